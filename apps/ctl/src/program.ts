@@ -52,7 +52,7 @@ export const PROGRAM: Program = {
   globals: BaseCommand.baseFlags,
 }
 
-/** Commands of older releases, which are still in many scripts and guides, and what does the same today. */
+/** Commands of older releases, which are still in many scripts and guides, and the commands that have replaced them. */
 const FORMER: Readonly<Record<string, string>> = {
   sync: 'Use "recover": IPFS is asked anew, and what has failed is tried again.',
   'peers add': 'A new peer adds itself: start it with "ipfs-cluster-service daemon --bootstrap ADDRESS".',

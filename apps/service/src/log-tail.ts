@@ -4,7 +4,7 @@ const LINES_MAX = 300
 /** A line may have a whole stack. */
 const LENGTH_MAX = 2_000
 
-/** Remembers the latest lines of the log, for those who cannot see where it is written to. */
+/** Remembers the latest lines of the log, so that the REST API can show them. */
 export class LogTail {
   #lines: string[] = []
 

@@ -8,11 +8,11 @@ export { Args, Flags, UsageError } from '@cluster/cli'
 export { ClusterError, errorText, isClusterError } from '@cluster/interface'
 export { BaseCommand, type Session } from './commands/base-command.ts'
 
-/** The private key is no part of these types: those of libp2p would have to be installed for them. */
+/** These types leave out the private key. Otherwise plugins would have to install the types of libp2p. */
 export interface LoadedPeer {
   config: ServiceConfig
   identity: { id: PeerId }
 }
 
-/** Loads the configuration and the identity of a peer, whether it runs or not. `say` gets what users should know. */
+/** Loads the configuration and the identity of a peer, whether it runs or not. `say` gets notices for the user. */
 export const loadPeer: (session: Session, say: (text: string) => void) => Promise<LoadedPeer> = load

@@ -10,7 +10,7 @@ interface Word {
 
 /** What can follow at one point of a command line: after the program, after a group of commands, or after a command. */
 interface Place {
-  /** The words before it, separated by spaces. Empty after the program. */
+  /** The words before this point, separated by spaces. Empty after the program. */
   readonly path: string
   readonly commands: readonly Word[]
   /** The flags that are allowed here, without those that are allowed everywhere. */

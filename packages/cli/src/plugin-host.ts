@@ -25,7 +25,7 @@ export const pluginFolder = (program: string, env: Readonly<Record<string, strin
 /** A program whose commands can be run. */
 export interface Program extends ProgramHelp {
   readonly commands: Readonly<Record<string, CommandHelp & (CommandClass | PluginCommand)>>
-  /** What oclif gives the commands and hooks of plugins, if there are any. */
+  /** The configuration that oclif gives to the commands and hooks of plugins. Missing without plugins. */
   readonly config?: LoadedPlugins['config']
 }
 
@@ -57,7 +57,7 @@ export async function withPlugins<P extends Program>(
   for (const { name, why } of failures) warn(`the plugin ${name} cannot be loaded: ${why}`)
   return {
     ...program,
-    // Its own come first in the help, too.
+    // The commands of the program override those of plugins, and come first in the help.
     commands: { ...program.commands, ...commands, ...program.commands },
     topics: { ...topics, ...program.topics },
     config,

@@ -12,7 +12,7 @@ import type { CommandClass, ProgramPackage } from './run-command.ts'
  * modules of any kind. The bundles of the programs have this module in a file of its own.
  */
 
-/** A command of a plugin. What the help needs is known without loading it. */
+/** A command of a plugin. Its help is available without loading its code. */
 export interface PluginCommand {
   readonly summary: string
   readonly hidden: boolean
@@ -27,11 +27,11 @@ export interface LoadedPlugins {
   readonly plugins: readonly { readonly name: string; readonly version: string; readonly ids: readonly string[] }[]
   /** The plugins that could not be loaded. */
   readonly failures: readonly { readonly name: string; readonly why: string }[]
-  /** By id: their words, separated by colons. */
+  /** The commands by id. An id is the words of the command, separated by colons. */
   readonly commands: Readonly<Record<string, PluginCommand>>
   /** The descriptions of groups of commands. */
   readonly topics: Readonly<Record<string, string>>
-  /** What oclif gives commands and hooks. */
+  /** The configuration that oclif gives to commands and hooks. */
   readonly config: Config
 }
 

@@ -35,7 +35,7 @@ export async function runCommand(
   const argv = [...words]
   const config = program?.config ?? plainConfig(pjson)
   const run = async () => {
-    // The type of oclif's classes is that of its abstract one.
+    // `new Class` does not compile: oclif types every command class as its abstract `Command`.
     const instance: unknown = Reflect.construct(Class, [argv, config])
     if (instance instanceof GoCommand) return instance.execute(program)
     // The program shows the help.

@@ -31,7 +31,7 @@ somebody must still have it.`
     const { file } = args
     if (file === undefined) throw new ClientError('', 'need a file')
     const { client, out } = await this.session(flags)
-    // First all of it is read: nothing is changed by a file that is damaged.
+    // The whole file is checked first, so that a damaged backup changes nothing.
     const facts = await factsOf(file)
     const isDryRun = flags['dry-run']
     const counts = { add: 0, change: 0, remove: 0, keep: 0, failed: 0 }

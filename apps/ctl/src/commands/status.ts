@@ -76,7 +76,7 @@ async function* checked(infos: AsyncIterable<GlobalPinInfo>): AsyncIterable<Glob
   }
 }
 
-/** In capitals or not, as lists show them. Unknown words are ignored if there is also a known one, as in Go. */
+/** The words may be in capitals, as lists show them. Unknown words are ignored if there is also a known one, as in Go. */
 function filterOf(text: string): number {
   if (text === '') return 0
   const words = text.replaceAll(' ', '').toLowerCase().split(',')

@@ -17,10 +17,10 @@ export const toPin = pinReader({
 const cidIn = (value: unknown): string | undefined =>
   typeof value === 'object' && value !== null && 'cid' in value && typeof value.cid === 'string' ? value.cid : undefined
 
-/** Yields the pins of a text as `state export` writes them, and the REST API. */
+/** Yields the pins of a text in the format of `state export` or of the REST API. */
 export const exportedPins = (chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Read<Pin>> => jsonObjects(chunks, toPin)
 
-/** Reads each object of a text. What `read` throws is the reason why the object is not valid. */
+/** Reads each object of a text. If `read` throws, its error is the reason why the object is not valid. */
 export async function* jsonObjects<T>(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   read: (value: unknown) => T,

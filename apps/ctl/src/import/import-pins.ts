@@ -27,7 +27,7 @@ export interface Tally {
 export interface ImportParts {
   readonly client: TargetClient
   readonly dryRun: boolean
-  /** Pins become as the source has them, and others are unpinned. Otherwise pins only gain. */
+  /** Pins get the options of the source, and pins that the source lacks are unpinned. Otherwise `improvement` merges them. */
   readonly isMirror: boolean
   /** The source is read repeatedly. Only pins that have changed in it since the last time are compared. */
   readonly isFollowing: boolean
@@ -69,17 +69,17 @@ const digestOf = (pin: Pin): string =>
   )
 
 /**
- * Pins what a source has in a running cluster. The pins of the source, which may be millions, are never in memory
- * together.
+ * Imports the pins of a source into a running cluster. The pins of the source, which may be millions, are never in
+ * memory together.
  */
 export class Importer {
-  /** Of the last run. */
+  /** The counts of the last run. */
   tally: Tally = noPins()
   readonly #parts: ImportParts
   readonly #target: Target
   /** The last pin in work for each CID. If a source has a CID twice, the second must wait for the first. */
   readonly #busy = new Map<CidText, Promise<void>>()
-  /** What the source has, if it is mirrored or followed, with the digest of each pin that needs no other try. */
+  /** The CIDs of a mirrored or followed source. A CID has the digest of its pin if the pin needs no other try. */
   #seen = new Map<CidText, string | undefined>()
   #seenBefore: ReadonlyMap<CidText, string | undefined> = new Map()
 

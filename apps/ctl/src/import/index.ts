@@ -1,4 +1,4 @@
-/** What `pin import` needs. Other commands do without the libraries of these modules. */
+/** The entry point of `pin import`. Other commands do without the libraries of these modules. */
 export { Importer } from './import-pins.ts'
 export { Report } from './report.ts'
 export { openSource, placedPins } from './source.ts'

@@ -23,7 +23,7 @@ const isCid = (cell: string): boolean => {
 /** Also true for a row whose CID is damaged: it must not be taken for titles. */
 const isPin = (row: readonly string[]): boolean => row.some((cell) => isCid(cell) || slipInCid(cell) !== undefined)
 
-/** The character between the cells. Spreadsheets use that of their country, and `ipfs pin ls` a space. */
+/** The character between the cells. Spreadsheets use the delimiter of their locale, and `ipfs pin ls` a space. */
 function delimiterOf(start: string): string {
   const lines = start.split(/\r?\n|\r/)
   const first = lines.find((line) => isPin(line.split(/[\s,;"]+/))) ?? ''

@@ -32,8 +32,8 @@ export const optionsOf = (pin: Pin): PinOptions => ({
 })
 
 /**
- * What a pin of the cluster must become to be as that of the source. Undefined if it is. Replication factors that the
- * source does not know stay, and all of the content is never given up for its root alone.
+ * The options that make a pin of the cluster equal to the pin of the source. Undefined if both are equal already.
+ * Replication factors that the source does not know stay, and a recursive pin never becomes a direct one.
  */
 export function replacement(known: Pin, theirs: Pin): PinOptions | undefined {
   if (known.type !== PinType.data) return undefined

@@ -6,7 +6,7 @@ import { ClientError } from '../client-error.ts'
 const SILENCE_MS = 120_000
 const ERROR_MAX = 500
 
-/** The fields of a value from outside. Without any if it is no object. */
+/** The fields of an unchecked value. Empty if the value is not an object. */
 export const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null ? { ...value } : {}
 

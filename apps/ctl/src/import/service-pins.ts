@@ -2,7 +2,7 @@ import { errorText, type Pin } from '@cluster/interface'
 import { type Read, toPin } from './exported-pins.ts'
 import { fieldsOf, type Place } from './place.ts'
 
-/** The most that a service of the IPFS Pinning Services API gives at once. */
+/** The largest page that the IPFS Pinning Services API allows. */
 const PAGE = 1_000
 const WANTED = `/pins?status=queued,pinning,pinned&limit=${PAGE}`
 

@@ -17,7 +17,7 @@ interface Where {
   /** A path, or an address. */
   readonly place: string
   readonly credentials: string | undefined
-  /** Is told of what is not read. */
+  /** Receives a warning about data of the source that is not read. */
   warn(text: string): void
 }
 type Open = (where: Where) => PinSource

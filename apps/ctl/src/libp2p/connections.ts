@@ -21,7 +21,7 @@ export function parseSecret(text = ''): Uint8Array | undefined {
 export const secretOf = ({ CLUSTER_SECRET }: NodeJS.ProcessEnv): string | undefined =>
   CLUSTER_SECRET?.replace(/^["'\s]+|["'\s]+$/g, '')
 
-/** Errors before anything was encrypted, and those of a host that is another one than the address says. */
+/** Errors that a wrong secret cannot cause: they come before the encryption, or the host has another id than its address. */
 const NOT_OF_SECRET = /ECONNREFUSED|EHOST|ENET|ENOTFOUND|EAI_|DNS|valid addresses|identity/
 
 /** Without the right secret, libp2p only says that it did not understand the other side, or waits until the time is up. */

@@ -38,14 +38,14 @@ const timeOf = (name: string): number => Date.parse(name.replace(NAME, '$1-$2-$3
 /** Milliseconds until the next try, if a backup has failed. */
 const AGAIN_MS = 10 * 60_000
 
-/** Runs `keepBackups`, and begins anew when its settings are others. */
+/** Runs `keepBackups`, and restarts it when the settings change. */
 export class ScheduledBackups {
   readonly #parts: Omit<BackupParts, 'settings'>
   readonly #signal: AbortSignal
   #settings: BackupSettings | undefined
   #former = new AbortController()
 
-  /** It ends when `signal` fires. */
+  /** The backups end when `signal` fires. */
   constructor(parts: Omit<BackupParts, 'settings'>, signal: AbortSignal) {
     this.#parts = parts
     this.#signal = signal
@@ -60,7 +60,10 @@ export class ScheduledBackups {
   }
 }
 
-/** Saves the pinset again and again, until `signal` fires. The time of the latest file counts, so also after a restart. */
+/**
+ * Saves the pinset at each interval, until `signal` fires. The interval counts from the latest file, also after a
+ * restart.
+ */
 export async function keepBackups(parts: BackupParts, signal: AbortSignal): Promise<void> {
   const { settings, clock, logger } = parts
   const { intervalMs, folder } = settings
@@ -69,13 +72,13 @@ export async function keepBackups(parts: BackupParts, signal: AbortSignal): Prom
     try {
       const latest = (await backupsIn(folder))[0]
       const dueMs = latest === undefined ? 0 : timeOf(latest) + intervalMs - clock.now()
-      // If the clock was set back, the latest one seems to come from the future.
+      // If the clock was set back, the latest backup seems to come from the future.
       if (dueMs > 0) await pause(clock, Math.min(dueMs, intervalMs), signal)
       if (!signal.aborted) await saveNow(parts, signal)
     } catch (err) {
       if (signal.aborted) return
       logger.error('the pinset was not backed up, which is tried again', { folder, err })
-      // It only rejects when `signal` fires, which ends the loop.
+      // The pause only rejects when `signal` fires, which ends the loop.
       await pause(clock, Math.min(AGAIN_MS, intervalMs), signal).catch(() => undefined)
     }
   }

@@ -15,7 +15,7 @@ export interface Session {
   logger: Logger
   /** Sets the log levels of service.json. Levels of the command line or the environment win. Missing in tests. */
   setLogLevels?: (levels: string) => void
-  /** The latest lines that it has written. Missing in tests. */
+  /** The latest lines of the log. Missing in tests. */
   logTail?: LogTail
   env: Readonly<Record<string, string | undefined>>
 }
@@ -86,7 +86,7 @@ export abstract class BaseCommand extends GoCommand {
   }
 }
 
-/** Many give the path of the file that is in it. */
+/** Resolves the configuration folder. Refuses a file: users often give the path of service.json by mistake. */
 function folderOf(path: string | undefined): string {
   const folder = resolve(path || defaultFolder())
   const isFile = statSync(folder, { throwIfNoEntry: false })?.isFile() ?? basename(folder) === 'service.json'

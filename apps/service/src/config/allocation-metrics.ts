@@ -8,7 +8,7 @@ const published = ({ informer: { disk, pinqueue, tags } }: ServiceConfig): reado
   ...Object.keys(tags?.tags ?? {}).map((name) => `tag:${name}`),
 ]
 
-/** Warns of metrics that decide about pins, and that this peer does not publish: it then gets none. */
+/** Warns of metrics in `allocate_by` that this peer does not publish. Without them the peer gets no pins. */
 export function allocationWarnings(config: ServiceConfig): readonly ConfigWarning[] {
   const known = published(config)
   return config.allocator.balanced.allocate_by

@@ -5,13 +5,13 @@ import { serviceSchema } from './schema.ts'
 /** The parts of a JSON Schema that the reference shows, too. */
 export interface EditorSchema {
   description?: string
-  /** What the absence of a key means. */
+  /** The value that applies if the key is absent. */
   default?: unknown
   properties?: Record<string, EditorSchema>
   required?: readonly string[]
 }
 
-/** Beside service.json, which names it. */
+/** The JSON Schema is written beside service.json, which refers to it by this name. */
 export const SCHEMA_FILE = 'service.schema.json'
 
 /** Other groups have defaults when they are absent, and so have their sections. */

@@ -84,8 +84,8 @@ export const plainValue = (given: string): string => {
 }
 
 /**
- * Sets the values of environment variables in `file`. `idle` has those whose section the file does not have, with the
- * name of the section.
+ * Sets the values of environment variables in `file`. `idle` has the variables whose section is missing in the file,
+ * with the name of the section.
  */
 export function applyEnvironment(
   file: JsonObject,

@@ -39,7 +39,10 @@ function textOf(bytes: Uint8Array): string {
 
 const TOKEN = /("(?:[^"\\]|\\.)*")\s*:|"(?:[^"\\]|\\.)*"|[{}]/g
 
-/** Keys that an object has more than once, and the line of the one that counts, the later. The content has to be JSON. */
+/**
+ * Keys that an object has more than once, with the line of the later occurrence, which wins. The content must be valid
+ * JSON.
+ */
 export function repeatedKeys(content: Uint8Array): readonly { key: string; line: number }[] {
   const text = decodeText(content)
   const open: Set<string>[] = []

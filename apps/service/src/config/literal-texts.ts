@@ -15,7 +15,7 @@ function* textsOf(value: Json, path: Text['path'] = []): Generator<Text> {
   else if (isObject(value)) for (const [key, item] of Object.entries(value)) yield* textsOf(item, [...path, key])
 }
 
-/** One problem for each text with a control character. No key has use for one, and the name of a file is easily cut by it. */
+/** One problem for each text with a control character. No key needs such a character, and it could cut a file name short. */
 export const controlCharacterProblems = (file: Json, setBy: ReadonlyMap<string, string>): readonly string[] =>
   [...textsOf(file)]
     .filter(({ value }) => /\p{Cc}/u.test(value.trim()))
@@ -29,7 +29,7 @@ export const controlCharacterProblems = (file: Json, setBy: ReadonlyMap<string, 
 /** `~/`, `$NAME` and `${NAME}`, which a shell replaces. */
 const OF_A_SHELL = /^~\/|\$\{?[A-Z_][A-Z0-9_]*\b|\$\(/
 
-/** Warns of what a shell would replace. As in Go, it is taken as it is, so that a folder is called `~`, for instance. */
+/** Warns of values that a shell would expand. As in Go, they are taken literally: `~` names a folder that is called `~`. */
 export const shellWarnings = (file: Json): readonly ConfigWarning[] =>
   [...textsOf(file)]
     .filter(({ value }) => OF_A_SHELL.test(value))

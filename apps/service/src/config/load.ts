@@ -25,7 +25,7 @@ export interface ConfigWarning {
 }
 
 export interface LoadedConfig {
-  /** Paths in it are absolute; `peerstore_file` is a name below the folder. */
+  /** Paths in the configuration are absolute; `peerstore_file` is a name below the folder. */
   config: ServiceConfig
   warnings: readonly ConfigWarning[]
   /** Keys of the identity that files before release 0.11 hold. */

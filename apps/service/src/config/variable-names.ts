@@ -27,7 +27,7 @@ const MEANT: ReadonlyMap<string, string> = new Map(
 /** If a name ends with a key of this length, this is not by chance. */
 const KEY_LENGTH_MIN = 8
 
-/** Finds a key that contains the written one, also without its last letter, or one that differs only in a few letters. */
+/** Finds a key that contains `written`, with or without its last letter, or that differs from it in only a few letters. */
 const likeIn = (keys: readonly string[], written: string): string | undefined =>
   keys.find((key) => key.includes(written.length > 4 ? written.slice(0, -1) : written)) ??
   nearest(written, keys, Math.floor(written.length / 4))

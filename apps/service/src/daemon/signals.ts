@@ -16,13 +16,13 @@ export interface SignalSteps {
   /** Ends the process at once. */
   kill(): void
   write(text: string): void
-  /** For SIGHUP. Without it that stops, too: the terminal of the peer was closed. */
+  /** Called on SIGHUP. Without `reload`, SIGHUP stops the peer, since it then means that the terminal was closed. */
   reload?(): void
 }
 
 /**
- * The first signal stops the peer properly, the third one at once (docs/go/cli.md#signals). SIGHUP lets it read its
- * configuration again. Gives the function that ends this.
+ * The first signal stops the peer properly, the third one at once (docs/go/cli.md#signals). SIGHUP lets the peer read
+ * its configuration again. Gives the function that removes the signal handlers.
  */
 export function onSignals({ stop, kill, write, reload }: SignalSteps): () => void {
   let count = 0

@@ -8,7 +8,7 @@ export async function leaderlessMsOf(config: ServiceConfig): Promise<number | un
   try {
     return (await clientOf(config).client.ready()).leaderContactMs
   } catch {
-    // That it does not answer is a finding of its own.
+    // Another check reports that the peer does not answer.
     return undefined
   }
 }

@@ -20,7 +20,7 @@ import { checkHistory, leaderlessMsOf } from './history.ts'
 import { addressFindings, checkMajority, checkPorts, dialPeers } from './network.ts'
 import { checkClock, checkIpfs } from './surroundings.ts'
 
-/** Nothing is logged, since the findings already have it. */
+/** Nothing is logged, since the findings already report each problem. */
 const silent = new LineLogger({
   levels: new Levels({ overall: 'fatal', facilities: new Map() }),
   format: 'plain',

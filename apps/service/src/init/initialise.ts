@@ -74,7 +74,8 @@ export async function initialise(options: InitOptions): Promise<void> {
     const content = await contentOf(options, { ipfs, peers, seeded }, prompt)
     const identity = await newIdentity(session, seeded?.identity ?? old)
     if (lock === undefined) {
-      // The lock creates the folder, so that it comes only now. Meanwhile another `init` may have finished.
+      // Taking the lock creates the folder, so it is taken only after the checks. Meanwhile another `init` may have
+      // finished.
       lock = await takeLock()
       if (has(CONFIG_FILE) || has(IDENTITY_FILE))
         throw new Failure('saving configuration', new ClusterError('LOCKED', { folder: session.folder }))

@@ -4,7 +4,7 @@ import { parseMultiaddr, parsePeerId } from '../config/fields.ts'
 
 export interface InitialPeer {
   id: PeerId
-  /** It ends with `/p2p/<id>`. */
+  /** A multiaddress that ends with `/p2p/<id>`. */
   address: string
 }
 

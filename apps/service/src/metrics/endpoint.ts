@@ -7,7 +7,7 @@ import type { PeerMetrics } from './peer-metrics.ts'
 /** Milliseconds. A later answer is useless to Prometheus. */
 const LIMIT_MS = 10_000
 
-/** Serves `GET /metrics`, as Go does. Gives the function that ends this. Throws PORT_IN_USE and CONFIG_INVALID. */
+/** Serves `GET /metrics`, as Go does. Gives the function that stops the server. Throws PORT_IN_USE and CONFIG_INVALID. */
 export async function serveMetrics(
   metrics: PeerMetrics,
   address: string,

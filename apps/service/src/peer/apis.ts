@@ -46,7 +46,7 @@ export class Apis {
     this.#parts = parts
   }
 
-  /** Where the web page is. Empty if it is switched off. */
+  /** The URLs of the dashboard. Empty if the dashboard is switched off. */
   get dashboards(): readonly string[] {
     return this.#dashboards
   }
@@ -112,7 +112,10 @@ export class Apis {
     }
   }
 
-  /** Goes on with other users, headers, CORS and certificates. Tells which certificates are others. */
+  /**
+   * Applies new users, headers, CORS settings and certificates to the running APIs. Gives the certificates that have
+   * changed.
+   */
   async configure({ api }: ServiceConfig): Promise<readonly ConfigChange[]> {
     const changes: ConfigChange[] = []
     for (const [name, server] of this.#servers) {

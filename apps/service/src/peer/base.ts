@@ -52,7 +52,7 @@ export interface Base {
   clusterId: string | undefined
   /** Resolves if another process with the same identity is found. The value says where it runs. */
   twin: Promise<string>
-  /** The members by the log. None until that is open. */
+  /** The members according to the log. Empty until the log is open. */
   known: { members: readonly PeerId[] }
   signal: AbortSignal
 }
@@ -92,7 +92,8 @@ export async function prepare(options: RunPeerOptions, signal: AbortSignal, onSt
   const twin = Promise.withResolvers<string>()
   const known: Base['known'] = { members: [] }
   const hearOfTwin = (place: string, from: string) => {
-    // Only a member may end a member. A peer without a log is told by the one that it joins through.
+    // Only a member may tell this peer to end. A peer without a log knows no members, and accepts the report from any
+    // peer.
     if (known.members.length === 0 || known.members.includes(from)) twin.resolve(place)
   }
   // Register all protocols before the first connection: Go remembers what the first identify says.
@@ -130,7 +131,7 @@ export async function prepare(options: RunPeerOptions, signal: AbortSignal, onSt
 async function tracingOf({ config, identity, logger }: RunPeerOptions, onStop: OnStop): Promise<Tracing | undefined> {
   const { tracing } = config.observations
   if (!tracing.enable_tracing) return undefined
-  // Only who wants it pays for the libraries.
+  // The libraries of OpenTelemetry are only loaded if tracing is on.
   const { OtlpTracing } = await import('../tracing/otlp-tracing.ts')
   const sent = new OtlpTracing(tracing, {
     peer: identity.id,

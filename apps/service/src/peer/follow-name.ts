@@ -4,8 +4,8 @@ import type { Base } from './base.ts'
 
 /**
  * Writes the id of the cluster to a file as soon as raft knows it. The file is for people, and for the case that the
- * log is lost. `said` is the id that the member has told through which this peer joins. It is used if raft does not
- * know one. Gives the function that ends this.
+ * log is lost. `said` is the id that a member has sent during the join. It is used if raft knows none. Gives the
+ * function that stops following raft.
  */
 export function followName(base: Base, { raft }: ComposedPeer, said: string | undefined): () => Promise<void> {
   const { folder, options } = base

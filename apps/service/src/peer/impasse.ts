@@ -78,7 +78,7 @@ export class ImpasseWatch {
 /** The advice for the operator, given the answers of the members. Undefined if waiting may still help. */
 export function adviceOf(self: PeerId, words: ReadonlyMap<PeerId, LogStanding>): string | undefined {
   const own = words.get(self)
-  // A peer without its log knows the peerset only from others, so that the answer of one with a log is preferred.
+  // A peer without its log knows the peerset only from others, so the answer of a peer with a log is preferred.
   const known = own?.log === 'member' ? own : ([...words.values()].find(({ log }) => log === 'member') ?? own)
   const isElsewhere = ({ log, group }: LogStanding) =>
     log === 'member' && group !== undefined && known?.group !== undefined && group !== known.group

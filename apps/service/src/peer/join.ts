@@ -94,7 +94,7 @@ async function expectRaft({ connections }: Network, peer: PeerId, signal: AbortS
   await stream.close()
 }
 
-/** Go peers have none. */
+/** Asks a peer for the id of its cluster. Go peers have no such id. */
 export async function clusterIdOf(
   remote: Pick<JoinRemote, 'clusterId'>,
   peer: PeerId,
@@ -182,8 +182,8 @@ export async function wasRemoved(
 
 /**
  * Waits until the log of this peer says that it is a member. Throws JOIN_REFUSED if the target does not list it any
- * more. Then it was removed again before it got the log, and nobody would ever tell it. This is not checked while
- * `isAsking`.
+ * more. Then the peer was removed again before it got the log, and no leader would ever tell it. This is not checked
+ * while `isAsking`.
  */
 export async function expectMembership(
   { self, remote, clock }: JoinParts,

@@ -26,15 +26,15 @@ export interface RemovalParts extends JoinParts {
 }
 
 export interface MissedRemoval extends OwnView {
-  /** Whether it was started with `--bootstrap`. */
+  /** Whether this peer was started with `--bootstrap`. */
   isToJoin: boolean
 }
 
 /**
- * Handles a peer that was removed while it was off. Nobody tells it, so that it would wait for ever. Here it learns
- * from a member that is not listed any more, and a warning says how to join again. When a majority has confirmed this,
- * this gives the error to end with. If the peer was started with `--bootstrap`, but reached nobody at first, it has
- * started as a member: then the next start joins the cluster.
+ * Handles a peer that was removed while it was off. No leader tells such a peer, so it would wait for ever. Here the
+ * peer learns from a member that the peerset does not list it any more, and a warning says how to join again. When a
+ * majority has confirmed the removal, the function gives the error to end with. If the peer was started with
+ * `--bootstrap`, but reached no member at first, it has started as a member: then the next start joins the cluster.
  */
 export async function missedRemoval(
   parts: RemovalParts,
@@ -54,9 +54,9 @@ export async function missedRemoval(
 }
 
 /**
- * Whether a majority confirms what one member says. Members that were recovered have another cluster now: the one of
- * this peer may still get its majority back. A member that is back at an old copy of its folder does not know who has
- * joined since.
+ * Whether a majority confirms what one member says. Members that were recovered have another cluster now: the cluster
+ * of this peer may still get its majority back. A member that is back at an old copy of its folder does not know which
+ * peers have joined since.
  */
 export async function isRemoved(parts: RemovalParts, mismatch: Mismatch, own: OwnView): Promise<boolean> {
   const { signal, group } = own
@@ -69,8 +69,8 @@ const othersOf = ({ onlyHere, onlyThere }: Mismatch, { members }: OwnView): Read
   new Set([...members.filter((id) => !onlyHere.includes(id)), ...onlyThere])
 
 /**
- * The log entry after which a member has other pins than this peer, if it can tell. Whoever has removed this peer has all
- * entries that it has, and more. Go peers cannot tell.
+ * The log entry after which a member has other pins than this peer. A member that has removed this peer has all entries
+ * of this peer, so the two can compare their digests. Go peers have no digests.
  */
 export async function differenceFrom(
   { remote }: Pick<RemovalParts, 'remote'>,

@@ -56,7 +56,7 @@ export class Network {
       })
   }
 
-  /** It does not listen yet, so that protocol handlers can be registered first. */
+  /** The host does not listen yet, so that protocol handlers can be registered first. */
   static async create(options: NetworkOptions): Promise<Network> {
     const { identity, logger, agentVersion, config } = options
     const book = new AddressBook({ file: options.peerstore, self: identity.id, logger: logger.child('pstoremgr') })

@@ -4,15 +4,15 @@ import { parsePeerAddress } from '@cluster/peerstore'
 import { isNamesake, type Target } from './join.ts'
 import type { LogContent } from './own-log.ts'
 
-/** What a peer knows when it starts. What only others know comes in when they have answered. */
+/** The input of `nextStep`. Facts that only other peers know are added when these peers have answered. */
 export interface StartFacts {
   readonly self: PeerId
   readonly disk: DiskFacts
   /** Set if the peer was told to join a cluster. */
   readonly order: JoinOrder | undefined
-  /** As it is configured. */
+  /** `init_peerset`, as it is configured. */
   readonly initPeerset: readonly string[]
-  /** The answer of the cluster to join, if it comes at once. A peer asks for it that may be a member already. */
+  /** The answer of the cluster to join, if it comes at once. Only a peer that may be a member already asks for it. */
   readonly briefReply?: Reply
   /** The answer of the cluster to join. */
   readonly reply?: Reply
@@ -23,13 +23,13 @@ export interface StartFacts {
    * folder, and has gone on without this peer.
    */
   readonly differsSince?: number | undefined
-  /** What the answers of other peers about their logs mean for a peer without one. */
+  /** For a peer without a log: the result of asking other peers about their logs. */
   readonly withoutLog?: WithoutLog
 }
 
 export interface DiskFacts extends LogContent {
   readonly folder: string
-  /** It has the log of a Go peer, which cannot be read. */
+  /** The folder has the log of a Go peer, which cannot be read. */
   readonly isGo: boolean
   /** The id of the cluster. Only a peer that was told to join looks at it here. */
   readonly group: string | undefined
@@ -38,24 +38,24 @@ export interface DiskFacts extends LogContent {
 export interface JoinOrder {
   /** Empty for a peer that has left its cluster or was removed. */
   readonly addresses: readonly MultiaddrText[]
-  /** It comes from the note of an earlier start, not from `--bootstrap`. */
+  /** The request to join comes from the note of an earlier start, not from `--bootstrap`. */
   readonly isResumed: boolean
-  /** An earlier start has tried it already. */
+  /** An earlier start has tried this join already. */
   readonly isRepeated: boolean
-  /** Where this peer has joined the cluster that its log is of. */
+  /** The addresses through which this peer has joined the cluster of its log. */
   readonly joinedThrough: readonly MultiaddrText[]
 }
 
-/** The error PEER_UNREACHABLE if nobody has answered. */
+/** The error PEER_UNREACHABLE if no peer has answered. */
 export type Reply = Target | ClusterError
 
 export type WithoutLog =
-  /** Nobody has a log: the peer founds a cluster with these. */
+  /** No peer has a log: this peer founds a cluster with `voters`. */
   | { readonly type: 'found'; readonly voters: readonly PeerId[] }
   /** A cluster lists this peer, which has lost its log. The leader lets it in again. */
   | { readonly type: 'come-back'; readonly target: Target }
 
-/** What others have to tell before the decision. */
+/** A question that other peers must answer before the decision. */
 export type Question =
   | { readonly type: 'ask-target-briefly' | 'ask-target'; readonly addresses: readonly MultiaddrText[] }
   | { readonly type: 'ask-whether-removed'; readonly target: Target }
@@ -63,12 +63,12 @@ export type Question =
 
 /** How the peer gets into a cluster. */
 export type Decision =
-  /** It does not start. */
+  /** The peer does not start. */
   | { readonly type: 'refuse'; readonly error: ClusterError }
-  /** It goes on with its log. */
+  /** The peer goes on with its log. */
   | { readonly type: 'go-on' }
   /**
-   * It goes on with its log, although it was told to join a cluster: it is a member already. Or nobody has answered at
+   * The peer was told to join a cluster, but goes on with its log: it is a member already, or no peer has answered at
    * the addresses in `silent`.
    */
   | { readonly type: 'stay'; readonly silent: readonly MultiaddrText[] }
@@ -80,11 +80,11 @@ export type Decision =
 export interface Join {
   readonly type: 'join'
   readonly target: Target
-  /** The addresses that it was told to join through. */
+  /** The addresses that the peer was told to join through. */
   readonly addresses: readonly MultiaddrText[]
   /** Whether the log here is of that cluster, from an earlier attempt to join it. */
   readonly keepsLog: boolean
-  /** The cluster lists this peer, whose log is gone. That is said once, and not at each attempt. */
+  /** The cluster lists this peer, whose log is gone. The loss is logged once, and not at each attempt. */
   readonly isLossNews: boolean
 }
 
@@ -100,9 +100,9 @@ function byItself({ self, disk, initPeerset, withoutLog }: StartFacts): Question
 }
 
 /**
- * Whether a first start that never had a leader had the list that is configured now. If it is another one, that takes
- * its place. No list at all does not: the list may have been in the environment of the first start only, and a peer
- * must not found a cluster of its own because of that.
+ * Whether a first start that never had a leader used the `init_peerset` that is configured now. A different list
+ * replaces the old one. An empty list does not: the old list may have come from a variable that only the first start
+ * had, and the peer must not found a cluster of its own because of that.
  */
 function isMeant(members: readonly PeerId[], initPeerset: readonly string[], self: PeerId): boolean {
   if (initPeerset.length === 0) return members.includes(self)
@@ -165,8 +165,8 @@ function isSameCluster(reply: Reply, { members, group }: DiskFacts, self: PeerId
 }
 
 /**
- * Whether this peer and the one that has answered are members of the same cluster, by their peersets. Then the log must
- * not be replaced: a voter must never lose its log.
+ * Whether this peer and the peer that has answered are members of the same cluster, by their peersets. Then the log
+ * must not be replaced: a voter must never lose its log.
  */
 const listEachOther = (ours: readonly PeerId[], { info }: Target, self: PeerId): boolean =>
   ours.includes(self) &&

@@ -78,7 +78,7 @@ export async function openPeer(parts: OpenParts): Promise<OpenedPeer> {
   }
 }
 
-/** What is on disk, and what the flags say. */
+/** Collects the facts from the disk and from the flags. */
 async function factsHere(parts: OpenParts, log: OwnLog): Promise<StartFacts> {
   const { self, folder, standings, logger, initPeerset } = parts
   const asked = othersAmong(parts.bootstrap, self)
@@ -92,7 +92,7 @@ async function factsHere(parts: OpenParts, log: OwnLog): Promise<StartFacts> {
   const disk = { ...content, folder: folder.path, isGo, group: undefined }
   if (isResumed && note === undefined) return { self, disk, order: undefined, initPeerset }
 
-  // It may wait for others for days, and must not hold all entries in memory meanwhile.
+  // The peer may wait for others for days, and must not hold all entries in memory meanwhile.
   await log.close()
   // Without the id, other peers are not told any. The warning comes later, when the log is opened.
   const group = await folder.clusterId().catch((err: unknown): undefined => {
@@ -144,7 +144,7 @@ async function decide(parts: OpenParts, log: OwnLog, known: StartFacts): Promise
   }
 }
 
-/** Prepares the folder for what was decided, and opens the log. */
+/** Prepares the folder for the decision, and opens the log. */
 async function carryOut(decision: Decision, parts: OpenParts, log: OwnLog, { disk }: StartFacts): Promise<OpenedPeer> {
   const { folder, logger, wire } = parts
   const raftLogger = logger.child('raft')
@@ -238,7 +238,10 @@ const lossText = ({ address }: Target): string =>
   `${address} lists this peer as a member, but its log is not here: it comes back as soon as a majority of the cluster ` +
   'that has the log is up. It counts for none before that'
 
-/** The log decides which cluster this is, not `init_peerset`. But somebody meant that list. */
+/**
+ * Warns of peers in `init_peerset` that are not members. The log decides the peerset, but the operator expected these
+ * peers.
+ */
 function warnOfStrangers({ raft }: ComposedPeer, { self, initPeerset, folder, logger }: OpenParts): void {
   const members = raft.status().configuration.servers.map(({ id }) => id)
   const strangers = initialVoters(initPeerset, self).filter((id) => !members.includes(id))

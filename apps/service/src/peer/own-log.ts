@@ -22,7 +22,7 @@ export class OwnLog extends FileStorage {
     return found
   }
 
-  /** It can be opened again, and is read anew then. */
+  /** The log can be opened again, and is read anew then. */
   override close(): Promise<void> {
     this.#found = undefined
     return super.close()

@@ -9,7 +9,10 @@ interface Parts {
   readonly signal: AbortSignal
 }
 
-/** After a crash the whole pinset is read for it: a million pins take some seconds. */
+/**
+ * How often to check whether the digest is ready. After a crash it is computed from all pins, which takes seconds for a
+ * million.
+ */
 const LOOKS = 600
 const LOOK_MS = 50
 

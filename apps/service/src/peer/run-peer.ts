@@ -26,7 +26,7 @@ export interface RunPeerOptions {
   /** Multiaddresses of peers to join, each with a peer id. */
   bootstrap: readonly string[]
   leaveOnShutdown: boolean
-  /** Ends a start at any point of it; what has started by then is to be stopped by `stop`. */
+  /** Aborts the start at any point. Parts that have started by then still have to be stopped by the method `stop`. */
   stop: AbortSignal
   logger: Logger
   /** The latest lines of the log. */
@@ -35,19 +35,22 @@ export interface RunPeerOptions {
 }
 
 export interface RunningPeer {
-  /** A member, reachable, and everything applied that was committed when this start began. Rejects when the start failed. */
+  /**
+   * Resolves when the peer is a reachable member, and has applied everything that was committed when this start began.
+   * Rejects when the start failed.
+   */
   ready: Promise<void>
-  /** Settles when the peer has stopped, for whatever reason; rejects with what made it stop. */
+  /** Settles when the peer has stopped, for whatever reason; rejects with the error that has stopped it. */
   stopped: Promise<void>
   stop(): Promise<void>
 }
 
-/** However long a write may wait for a leader: whoever stops a peer waits for it. */
+/** The time limit for leaving the cluster, however long other writes may wait for a leader: the shutdown waits for it. */
 const LEAVE_MS = 10_000
 
 /**
- * Runs a cluster peer on the files of its configuration folder, which the caller has locked. Throws when it cannot start
- * at all (a port, a file, a join that is refused), and STOPPED; what takes time is in `ready`.
+ * Runs a cluster peer on the files of its configuration folder, which the caller has locked. Throws when it cannot
+ * start at all (a port, a file, a join that is refused), and STOPPED; `ready` waits for the slow steps of the start.
  */
 export async function runPeer(options: RunPeerOptions): Promise<RunningPeer> {
   const stopping = new AbortController()
@@ -82,7 +85,7 @@ class Running implements RunningPeer {
   #isRunning = false
   #isReady = false
   #wasRemoved = false
-  /** By the latest peerset in the log, also after raft has stopped. */
+  /** Whether the latest peerset in the log lists this peer. Known also after raft has stopped. */
   #isMember = false
   #ending: Promise<void> | undefined
 
@@ -140,18 +143,19 @@ class Running implements RunningPeer {
         return []
       }
       onStop(live.onChange(configure))
-      // It may have changed since this start began.
+      // The configuration may have changed since this start began.
       await configure(live.config)
     }
     rpc.serve(peer.local, (id) => peer.membership.isMember(id))
-    // Before the peer that answers.
+    // Parts stop in reverse order, so RPC and the APIs stop before the peer that answers their calls.
     onStop(() => rpc.stop())
     onStop(() => apis.stop())
     late.open(peer.cluster)
     ipfs.onManyChanges(() => peer.cluster.publishMetrics())
     this.#stopping.signal.throwIfAborted()
     this.#isRunning = true
-    // Both tell of what has happened before, too. An end at an earlier point would miss what is started after it.
+    // Both listeners are also called for an earlier failure. They are added only now, because an earlier shutdown would
+    // miss the parts that start after it.
     peer.raft.onFatal((err) => this.#end(err))
     peer.state.onDamage((err) => this.#end(err))
     const { membership } = peer
@@ -211,7 +215,7 @@ class Running implements RunningPeer {
       signal: this.#stopping.signal,
       onMissedRemoval: (end) => !this.#isReady && this.#end(end),
     })
-    // From now on it tells others that it is ready, and may be told to leave.
+    // From now on the peer tells others that it is ready, and may be told to leave.
     this.#isReady = true
     await folder.forgetJoin()
     await folder.rememberLog()
@@ -225,10 +229,10 @@ class Running implements RunningPeer {
     this.#backups.configure(backupSettings(options.live?.config ?? options.config))
     unheardRemoval(this.#base, peer, this.#stopping.signal).then(
       () => this.#removed(() => peer.membership.leader() === undefined),
-      // It has stopped.
+      // The peer has stopped.
       () => undefined,
     )
-    // It is of use without IPFS, too.
+    // The start does not wait for IPFS: the peer is useful without it, too.
     void reportIpfs(ipfs, log)
   }
 
@@ -240,7 +244,8 @@ class Running implements RunningPeer {
     log.info('peer no longer in peerset. Initiating shutdown')
     const end = () => {
       if (isOut()) {
-        // This process has never been of use as a member. Whoever started it should know that the next one will not, either.
+        // A peer that is removed before it was ever ready ends with an error. So its supervisor knows that a restart
+        // does not help.
         this.#end(this.#isReady ? undefined : new ClusterError('REMOVED', {}))
         return
       }

@@ -4,20 +4,21 @@ import type { HostConfig } from '@cluster/host'
 import type { BackupSettings } from '../backup/scheduled.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 
-/** Ticks are the grain of raft's times; the shortest configured time should be several of them. */
+/** The longest tick. Raft counts time in ticks, so the shortest configured time should be several ticks long. */
 const TICK_MS_MAX = 50
 /**
- * On a long line that loses packets, answers to heartbeats come half a second late again and again while content is sent.
- * If they do so from all followers at once, the leader is still theirs.
+ * The lease of a leader is this many times `leader_lease_timeout`. On a long line that loses packets, answers to
+ * heartbeats are often half a second late while content is sent. The leader must not step down if all followers are
+ * late at once.
  */
 const LEASES = 2
 /**
- * So many heartbeats go out before a leader misses the majority. A follower waits for its leader at least as long. Each
- * one wakes all peers, which is most of what an idle cluster does.
+ * The number of heartbeats that a leader sends within its lease. A follower waits for its leader at least as long. Each
+ * heartbeat wakes all peers, which is most of what an idle cluster does.
  */
 const HEARTBEATS_PER_LEASE = 5
 
-/** What the parts of a peer take, from the sections of service.json. */
+/** Converts the sections of service.json to the settings of the parts of a peer. */
 export function peerSettings(config: ServiceConfig, leaveOnShutdown: boolean): PeerSettings {
   const { cluster, consensus, pin_tracker, monitor, allocator, informer } = config
   const { raft } = consensus

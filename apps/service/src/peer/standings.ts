@@ -19,7 +19,7 @@ export interface Answer {
   readonly isOurs: boolean
 }
 
-/** Exchanges with other peers who has a log. In each call, both sides tell each other about their own. */
+/** Finds out which peers have a log. In each call, both sides tell each other about their own log. */
 export class Standings {
   /** The answers of other peers, for the decision how this peer starts. */
   readonly heard = new Map<PeerId, LogStanding>()
@@ -95,8 +95,8 @@ export class Standings {
 }
 
 /**
- * What a peer with an open log tells others. `waits` is the peerset of the cluster that it joins, if that lists it
- * already.
+ * The standing of a peer whose log is open. `waits` is the peerset of the cluster that it joins, if that cluster lists
+ * the peer already.
  */
 export function standingOf(
   { memory, group, configuration, lastIndex, snapshotIndex }: RaftStatus,

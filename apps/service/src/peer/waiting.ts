@@ -6,7 +6,7 @@ import type { DialAttempt } from '@cluster/peerstore'
 const REPEAT_MS = 5_000
 const LAST_REPEAT_MS = 10 * 60_000
 
-/** Before there is a log, others are asked whether they have one. */
+/** The reason why a start waits. A peer without a log waits for other peers to say whether they have a log. */
 export type StartWaiting = Waiting | WordWaiting
 
 interface WordWaiting {
@@ -14,7 +14,10 @@ interface WordWaiting {
   readonly from: readonly PeerId[]
   /** This peer had a log. */
   readonly isLost: boolean
-  /** Those peers belong to what is to be founded. Others may be gone, and only an operator knows. */
+  /**
+   * True if the awaited peers are founders of the new cluster. Other peers may be gone for good, which only an operator
+   * knows.
+   */
   readonly isSure: boolean
 }
 
@@ -26,7 +29,7 @@ export interface WaitingReportParts {
   lastFailure: (peer: PeerId) => readonly DialAttempt[] | undefined
 }
 
-/** While a start waits it says for whom, with the last dial error of each address: at each new cause, and now and then. */
+/** Logs which peers a start waits for, with the last dial error of each address: at each new cause, and at intervals. */
 export class WaitingReport {
   readonly #parts: WaitingReportParts
   #waiting: StartWaiting | undefined
@@ -107,7 +110,7 @@ export class WaitingReport {
     return `${all - this.#parts.missing().length} of ${all} peers are up`
   }
 
-  /** Who is not there, and why not, one clause a peer. */
+  /** Names each missing peer, with the reason why it cannot be reached. */
   missingText(): string {
     return this.#parts
       .missing()

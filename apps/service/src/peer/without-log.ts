@@ -19,9 +19,9 @@ const SILENT_MS = 1_000
 const NO_NOTE: StartNote = { peerset: [], members: [], isAnew: false }
 
 /**
- * Asks other peers who has a log. If nobody has, this peer founds a cluster. If a cluster lists this peer, it has lost its
- * log, and comes back to that cluster. `former` are the members of an earlier first start that has failed. Throws
- * PEERSET_MISMATCH, LOG_MISSING, NO_LEADER.
+ * Asks other peers whether they have a log. If none has, this peer founds a cluster. If a cluster lists this peer, it
+ * has lost its log, and comes back to that cluster. `former` are the members of an earlier first start that has failed.
+ * Throws PEERSET_MISMATCH, LOG_MISSING, NO_LEADER.
  */
 export async function askWhoHasLog(parts: OpenParts, former: readonly PeerId[]): Promise<WithoutLog> {
   const plan = await planOf(parts, former)
@@ -45,9 +45,9 @@ export async function askWhoHasLog(parts: OpenParts, former: readonly PeerId[]):
 interface Plan {
   readonly startedMs: number
   readonly note: StartNote
-  /** The peers with which it would found a cluster. */
+  /** The peers with which this peer would found a cluster. */
   readonly list: readonly PeerId[]
-  /** Other peers that may have been in a cluster with it. */
+  /** Other peers that may have been in a cluster with this peer. */
   readonly known: readonly PeerId[]
 }
 
@@ -129,7 +129,7 @@ async function rememberLoss(parts: OpenParts, { note }: Plan, through: readonly 
   const [{ members, group } = { members: [], group: undefined }] = words
   const [peer = self] = through
   const ids = [...new Set(words.flatMap((word) => word.members.map(({ id }) => id)))]
-  // From now on it does not found a cluster, even if nobody answers who has the log.
+  // From now on this peer never founds a cluster, even if no peer with the log answers.
   await folder.writeStartNote({ ...note, members: ids, isAnew: false })
   standings.say(() => ({ log: 'lost', group, members, isNew: false }))
   logger.warn(`${peer} lists this peer as a member, but its log is not here: it waits to get it back from the leader`)

@@ -24,7 +24,7 @@ export class LiveConfig {
     this.#load = load
   }
 
-  /** What the peer runs with. */
+  /** The configuration that is in effect. */
   get config(): ServiceConfig {
     return this.#settings.config
   }
@@ -34,7 +34,7 @@ export class LiveConfig {
     return this.#settings
   }
 
-  /** Gives the function that ends this. */
+  /** Adds a listener that applies a reloaded configuration. Gives the function that removes the listener. */
   onChange(apply: Apply): () => Promise<void> {
     this.#users.add(apply)
     return async () => void this.#users.delete(apply)
@@ -61,7 +61,7 @@ export class LiveConfig {
       const what = meta.secret ? 'is another one' : `${shown(now)}, was ${shown(old)}`
       if (isLive(key, old, now)) {
         reload.changed.push({ key, what })
-        // A configuration has the form of its file: only the values are others.
+        // The cast is safe: a configuration has the same keys as its file, and only the types of the values differ.
         setAt(next as unknown as JsonObject, path, valueAt(fresh as unknown as JsonObject, path) ?? null)
         origins.set(key, freshOrigins.get(key) ?? 'default')
       } else reload.restart.push({ key, what })

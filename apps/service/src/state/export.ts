@@ -112,7 +112,7 @@ async function* withLogTail(
         order = byKey(record, next)
         if (order < 0) break
         merged.push(next)
-        // The newer one takes the place of the stored one.
+        // The pin from the log is newer, and replaces the stored pin.
         if (order === 0) break
       }
       if (order === 0) at++

@@ -72,7 +72,7 @@ export async function importState(request: ImportRequest): Promise<number> {
   }
 }
 
-/** The wrong data is in the input of the operator, and not in that of this peer, so that the error must be another one. */
+/** Converts DATA_DAMAGED to an error about the input: the file of the operator is damaged, and not the data of this peer. */
 const badInput = ({ file, offset, why }: ErrorData<'DATA_DAMAGED'>): ClusterError =>
   new ClusterError('BAD_REQUEST', { why: `${file}, byte ${offset}: ${why}` })
 

@@ -34,7 +34,7 @@ export async function runRestore({ session, file, isDryRun, say, input, output }
       const { added, changed, removed } = counts
       output.write(`the backup of ${time} has ${pins} pins: ${added} added, ${changed} changed, ${removed} removed\n`)
     } catch (err) {
-      // The state may be what the backup is to replace.
+      // A state that cannot be read is no obstacle: it may be the reason for the restore.
       if (!isClusterError(err)) throw err
       output.write(`the backup of ${time} has ${pins} pins. The present state cannot be read: ${errorText(err)}\n`)
     }

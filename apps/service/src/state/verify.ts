@@ -94,7 +94,7 @@ async function compared(folder: RaftFolder, { storage, entries, snapshot, state,
   }
 }
 
-/** Whether IPFS has a pin for each that is allocated to this peer. */
+/** Checks that IPFS has every pin that is allocated to this peer. */
 async function ipfsFinding(
   { config, identity }: LoadedPeer,
   state: PinState,
@@ -113,7 +113,7 @@ async function ipfsFinding(
       for (const pin of pins.filter(isOurs)) {
         count++
         if (held.has(pin.cid)) continue
-        // It may be pinned by another form of its CID, or below another pin.
+        // The content may be pinned by another form of its CID, or below another pin.
         const status = await connector.pinLsCid(pin)
         if (status === IpfsPinStatus.unpinned) missing.push(pin.cid)
       }

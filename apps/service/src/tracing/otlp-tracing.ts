@@ -23,7 +23,7 @@ import {
 } from '@opentelemetry/sdk-trace'
 import type { ServiceConfig } from '../config/schema.ts'
 
-/** Milliseconds between two messages to the collector, and for one of them. */
+/** Milliseconds between two messages to the collector, and the time limit of a message. */
 const SEND_MS = 5_000
 
 export interface TracedPeer {
@@ -94,7 +94,7 @@ export class OtlpTracing implements Tracing {
     return around && traceparentOf(trace.getSpan(around))
   }
 
-  /** Sends what is left. */
+  /** Sends the remaining spans. */
   async stop(): Promise<void> {
     await this.#provider.shutdown()
   }
@@ -116,7 +116,7 @@ const attributesOf = (fields: LogFields): Attributes =>
     Object.entries(fields).map(([key, value]) => [key, typeof value === 'number' ? value : String(value)]),
   )
 
-/** The library says nothing when the collector is away. It is logged once, and once when it is back. */
+/** The library says nothing when the collector is away. This wrapper logs the outage once, and its end. */
 function tellingFailures(exporter: SpanExporter, url: string, logger: Logger): SpanExporter {
   let isFailing = false
   return {

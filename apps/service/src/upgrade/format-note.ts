@@ -29,7 +29,7 @@ export async function dataFormatOf(folder: RaftFolder): Promise<Note | undefined
   try {
     return Note.parse(JSON.parse(await readFile(file, 'utf8')))
   } catch {
-    // It is written anew. Files of a newer version are refused by the log, too.
+    // A note that cannot be read is written anew. This is safe, since the log itself refuses files of a newer version.
     return OLDEST
   }
 }

@@ -9,8 +9,8 @@ import { exportedLines } from '../state/export.ts'
 import { DATA_FORMAT, markData, refuseNewerData } from './format-note.ts'
 
 /**
- * To be called before a peer is started, which brings older data to this format. The pinset is saved before that, and the
- * file is given. Throws NEWER_DATA.
+ * Call this before a peer starts, since the start converts older data to the present format. Saves the pinset of such
+ * data, and gives the path of the backup. Throws NEWER_DATA.
  */
 export async function prepareData(peer: LoadedPeer, logger: Logger): Promise<string | undefined> {
   const folder = new RaftFolder(peer.config.consensus.raft.data_folder)

@@ -4,7 +4,10 @@ import { errorText } from '@cluster/interface'
 import { ClientError, Ended, EXIT } from '../../client-error.ts'
 import { BaseCommand } from '../base-command.ts'
 
-/** Between two readings of a source that is followed. If reading takes longer, the pause is as long. */
+/**
+ * The pause between two readings of a followed source. After a reading that took longer, the pause is as long as that
+ * reading.
+ */
 const PAUSE_MS = 5_000
 
 export class PinImport extends BaseCommand {
@@ -71,7 +74,7 @@ may be stopped at any time: the same command goes on.`
       try {
         await importer.run(placedPins(source, client.peers()))
       } catch (err) {
-        // Later, a source or a cluster that does not answer may come back.
+        // Only the first reading must succeed. After it, a source or a cluster that does not answer is tried again.
         if (isFirst) throw err
         report.tell(`error${err instanceof ClientError ? ` ${err.doing}` : ''}: ${errorText(err)}`)
       } finally {

@@ -6,7 +6,7 @@ const shape = ipfsHttpConfig.shape
 
 export const ipfshttp = about(
   ipfsHttpConfig.extend({
-    // As in Go, it has to be there.
+    // As in Go, this key is required.
     node_multiaddress: shape.node_multiaddress.unwrap(),
     unpin_disable: shape.unpin_disable.meta({ hidden: true }),
     authorization: shape.authorization.meta({ hidden: true, secret: true }),
