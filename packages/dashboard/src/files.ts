@@ -11,7 +11,7 @@ export interface PageFile {
   readonly br: Buffer
   readonly gzip: Buffer
   readonly etag: string
-  /** Its name has the hash of its content. */
+  /** Whether the file name has the hash of the content. */
   readonly isFixed: boolean
 }
 
@@ -22,7 +22,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 }
 
-/** Beside the program that has this code. For the sources it is where `build.ts` puts it. */
+/** The folder of the built page: beside the bundled program, or where `build.ts` writes it if the sources are run. */
 const OWN_FOLDER = fileURLToPath(new URL(import.meta.url.endsWith('.ts') ? '../dist/page' : 'page', import.meta.url))
 
 /** The best quality takes a quarter of a second, for which the first visitor would wait, and saves 3 kB. */

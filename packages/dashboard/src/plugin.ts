@@ -2,11 +2,11 @@ import type { FastifyPluginAsync, FastifyReply, FastifyRequest } from 'fastify'
 import { type PageFile, readPage } from './files.ts'
 
 export interface DashboardOptions {
-  /** The folder with the files of the page. By default those that came with this package. */
+  /** The folder with the files of the page. By default the files of this package. */
   readonly folder?: string
 }
 
-/** The page loads its own files, and talks to its own server. Nothing of it runs in the page of somebody else. */
+/** The page loads its own files, and talks to its own server. Other sites cannot embed it. */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -18,7 +18,7 @@ const POLICY = [
   "frame-ancestors 'none'",
 ].join('; ')
 
-/** The worker that looks for another peer when that of the page is away. It has no data of the cluster. */
+/** The worker that looks for another peer when the peer of the page is away. It has no data of the cluster. */
 const REACH = 'reach.js'
 const REACH_POLICY = "default-src 'none'; connect-src http: https:"
 

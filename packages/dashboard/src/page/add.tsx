@@ -21,7 +21,7 @@ import {
 } from './upload.ts'
 
 const t = texts.add
-/** Of many files the first ones are shown. */
+/** The most files of an upload that are listed. */
 const SHOWN = 100
 const STATUS_MS = 1_500
 
@@ -75,7 +75,7 @@ const DropZone = () => {
   )
 }
 
-/** Files leave in their order, so that what is sent of all says what is sent of each. */
+/** Files are sent in order, so the progress of each file follows from the total of sent bytes. */
 const Files = ({ files, sent }: UploadState) => {
   let before = 0
   return (

@@ -13,7 +13,7 @@ export function alertText({ name, peer, value }: Alert, { peers }: ClusterOvervi
   const now = peers.find((each) => each.peer === peer)
   const who = peerName(peer, now?.peername ?? '')
   if (name === 'two_histories') return { what: t.twoHistories(who), fix: texts.finding.historiesFix }
-  // It goes on with a CID, which is too long to read.
+  // After the comma the value has a CID, which is too long to show.
   if (name === 'too_few_copies') return { what: value.split(',')[0] ?? '', fix: texts.finding.scarceFix }
   const fix = now === undefined ? t.removed : now.error === '' ? t.isBack : texts.finding.peerAwayFix
   if (name === 'ping') return { what: t.silent(who), fix }

@@ -65,7 +65,7 @@ const logout = () =>
   attempt(async () => {
     await server.logout()
     hasLogin.value = false
-    // Nothing that was shown stays in the page.
+    // Reloading clears all data of the cluster from the page.
     location.reload()
   })
 
@@ -124,7 +124,7 @@ const Frame = () => {
   )
 }
 
-/** When a login expires, the page stays behind the question for a new one, with all that was entered. */
+/** When a login expires, the page stays behind the login dialog, and keeps the input of the user. */
 export const App = () => (
   <>
     <Frame />

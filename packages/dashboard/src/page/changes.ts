@@ -6,16 +6,16 @@ import { needsLogin, server } from './server.ts'
 
 export interface SeenChange {
   readonly change: StateChange
-  /** Undefined if it was made before the page was opened. */
+  /** Undefined if the change was made before the page was opened. */
   readonly seenAt: number | undefined
 }
 
-/** When it was made, as far as that is known. A pin says it itself. */
+/** When a change was made, if that is known. A pin has its own timestamp. */
 export const timeOf = ({ change, seenAt }: SeenChange): number | undefined =>
   change.type === 'pin' && change.pin.timestamp !== undefined ? millis(change.pin.timestamp) : seenAt
 
 const KEPT = 50
-/** So many changes from before are shown, too. */
+/** How many changes from before the page was opened are shown, too. */
 const BEFORE = 12
 const AGAIN_MS = 2_000
 
@@ -24,7 +24,7 @@ export const changes = signal<readonly SeenChange[]>([])
 
 const listeners = new Set<(change: StateChange) => void>()
 
-/** Calls a function with each change. Gives the function that ends this. */
+/** Calls a function with each change. Gives the function that removes the listener. */
 export const onChange = (listener: (change: StateChange) => void): (() => void) => {
   listeners.add(listener)
   return () => listeners.delete(listener)
@@ -50,13 +50,13 @@ export async function followChanges(): Promise<never> {
       for await (const change of server.changes({ since, signal: hidden.signal })) {
         since = change.index
         const seenAt = change.index > openedAt ? Date.now() : undefined
-        // At the beginning this only says that older changes are not known any more.
+        // A `replaced` from before the page was opened only means that older changes are not known any more.
         if (change.type !== 'replaced' || seenAt !== undefined)
           changes.value = [{ change, seenAt }, ...changes.value].slice(0, KEPT)
         if (seenAt !== undefined) for (const listener of listeners) listener(change)
       }
     } catch {
-      // The banner says it when the peer is away.
+      // The error is ignored: the banner already shows that the peer is away.
     }
     document.removeEventListener('visibilitychange', onHidden)
     await new Promise((resolve) => setTimeout(resolve, AGAIN_MS))
@@ -70,7 +70,7 @@ async function latestPins(signal: AbortSignal): Promise<readonly SeenChange[] | 
   return pins.map((pin) => ({ change: { type: 'pin', index: 0, pin }, seenAt: undefined }))
 }
 
-/** Resolves when somebody looks at the page who may do so. */
+/** Resolves when the page is visible, and no login is needed. */
 const shown = (): Promise<void> =>
   new Promise((resolve) => {
     let stop = () => {}

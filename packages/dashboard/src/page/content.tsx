@@ -45,7 +45,7 @@ function useEntries(path: readonly string[]): Listing | undefined {
   return listing
 }
 
-/** What is in a pin: folders to look into, and files to save. */
+/** The content of a pin: folders to look into, and files to save. */
 export const Content = ({ cid, name }: { cid: string; name: string }) => {
   const [path, setPath] = useState<readonly string[]>([cid])
   const listing = useEntries(path)

@@ -66,7 +66,7 @@ export const Dialog = ({
     const dialog = element.current
     const before = document.activeElement
     dialog?.showModal()
-    // The first one would be the button that closes it.
+    // By default the browser would focus the button that closes the dialog.
     dialog?.querySelector<HTMLElement>('form input, footer button')?.focus()
     return () => {
       dialog?.close()

@@ -18,7 +18,7 @@ export const levelOf = (status: TrackerStatus): Level => {
   return status === TrackerStatus.pinned ? 'ok' : 'none'
 }
 
-/** How a pin is, in a few words: what is wrong, else what is under way, else how many copies there are. */
+/** The status of a pin in a few words: its errors, or else the work in progress, or else the number of copies. */
 export function copiesOf({ peerMap }: { peerMap: ReadonlyMap<string, Pick<PeerPinStatus, 'status'>> }): {
   level: Level
   text: string

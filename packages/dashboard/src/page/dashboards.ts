@@ -3,10 +3,7 @@ import { peerName } from './format.ts'
 
 const isLocal = (url: URL): boolean => /^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname)
 
-/**
- * The pages of the other peers. An address that counts on one machine only is of use if this page came from such an address,
- * too.
- */
+/** The dashboards of the other peers. Loopback addresses are only used if this page was loaded from loopback, too. */
 export const dashboardsOf = (
   { peers }: { readonly peers: readonly Pick<PeerOverview, 'peer' | 'peername' | 'dashboards'>[] },
   self: PeerId | undefined,

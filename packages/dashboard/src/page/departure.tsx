@@ -13,7 +13,7 @@ interface Asked {
   readonly onClose: () => void
 }
 
-/** Work that ends when its window is closed. That is no error. */
+/** A request that is aborted when its dialog is closed. The abort is not shown as an error. */
 function useWork(onClose: () => void) {
   const [control] = useState(() => new AbortController())
   const { signal } = control

@@ -4,10 +4,10 @@ import { dashboardsOf } from './dashboards.ts'
 import { texts } from './texts.ts'
 import { upload } from './upload.ts'
 
-/** A peer that starts again is back sooner. */
+/** How long to wait before the page moves to another peer. A restart of a peer takes less time. */
 const PATIENCE_MS = 6_000
 
-/** Loaded at once: when it is needed, the peer is away. */
+/** The worker is loaded at once: when it is needed, the peer that serves it is away. */
 const reach = new Worker('reach.js')
 
 /** Whether something would be lost elsewhere: files on their way, an open window, a selection, an undo. */
@@ -15,7 +15,7 @@ const isAtWork = (): boolean =>
   (upload.value !== undefined && upload.value.phase !== 'done') ||
   document.querySelector('dialog[open], .selection, .notice .action') !== null
 
-/** Leads to other peers, at the same place of the page, and goes there by itself when the browser reaches one of them. */
+/** Links to the same view on other peers, and opens it by itself when the browser reaches one of these peers. */
 export const Elsewhere = ({ overview, self }: { overview: ClusterOverview; self: PeerId | undefined }) => {
   const others = dashboardsOf(overview, self, new URL(location.href))
   const urls = others.map(({ url }) => url).join(' ')

@@ -12,7 +12,7 @@ export interface Finding {
   readonly query?: Readonly<Record<string, string>>
 }
 
-/** A pin that waits for so long waits for something that does not come by itself. */
+/** A pin that has waited for this long counts as stuck. */
 const LONG_MS = 3_600_000
 /** A peer with less than this part of its space left is nearly full. */
 const NEARLY_FULL = 0.05
@@ -30,7 +30,7 @@ export const workOf = ({ peers }: ClusterOverview) => {
   }
 }
 
-/** What is wrong, the worst first. */
+/** The problems of the cluster, the worst first. */
 export function findingsOf(overview: ClusterOverview, now: number): readonly Finding[] {
   const { peers, scarcePins } = overview
   const found: Finding[] = []
@@ -64,12 +64,12 @@ function ofPeer(peer: PeerOverview, all: readonly PeerOverview[], isLeaderless: 
   const path = ['peers', peer.peer]
   if (error !== '') return [{ level: 'bad', title: t.peerAway(name), fix: t.peerAwayFix, path }]
   const found: Finding[] = []
-  // Each of two sides says that the other differs. One of them is enough.
+  // With two histories, each side reports the other. One report is enough.
   for (const { peer: other } of all[0] === peer ? (status?.differsFrom ?? []) : []) {
     const peername = all.find((each) => each.peer === other)?.peername ?? ''
     found.push({ level: 'bad', title: t.histories(peerName(other, peername)), fix: t.historiesFix })
   }
-  // Without a leader none is ready, and that is said already.
+  // Without a leader no peer is ready, and the missing leader is a finding already.
   if (status !== undefined && !status.ready && !isLeaderless)
     found.push({ level: 'warn', title: t.notReady(name), fix: t.notReadyFix, path })
   if (ipfsError !== '') found.push({ level: 'bad', title: t.ipfs(name), fix: t.ipfsFix, path })

@@ -1,6 +1,6 @@
 import type { MetricHistory } from '@cluster/interface'
 
-/** With less there is no telling. */
+/** The shortest history that allows a forecast. */
 const LEAST_MS = 600_000
 const LEAST_POINTS = 5
 
@@ -19,7 +19,7 @@ export function fullIn(histories: readonly MetricHistory[], now: number): number
   return times.length === 0 ? undefined : Math.min(...times)
 }
 
-/** Of the straight line that is closest to all points. */
+/** The slope of the straight line that is closest to all points. */
 function slopeOf(points: MetricHistory['points']): number {
   const mean = (of: (point: readonly [number, number]) => number) =>
     points.reduce((sum, point) => sum + of(point), 0) / points.length

@@ -41,7 +41,7 @@ export const ago = (time: number, now = Date.now()): string =>
 export const dateTime = (time: number): string =>
   new Date(time).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'short' })
 
-/** The beginning and the end of a CID or peer id: the middle tells nobody anything. */
+/** The beginning and the end of a CID or peer id, which are enough to recognize it. */
 export const short = (id: string, start = 8, end = 6): string =>
   id.length <= start + end + 1 ? id : `${id.slice(0, start)}…${id.slice(-end)}`
 

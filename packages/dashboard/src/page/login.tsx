@@ -12,7 +12,7 @@ const failureOf = (err: unknown): string => {
   return err instanceof RestError && err.status === 401 ? t.wrong : errorOf(err)
 }
 
-/** Asks who it is. The password is sent once, for a cookie that stands for it, and not kept. */
+/** The login dialog. The password is sent once, in exchange for a cookie, and is not kept. */
 export const Login = () => {
   const [error, setError] = useState('')
   const [isBusy, setBusy] = useState(false)

@@ -5,12 +5,12 @@ import { texts } from './texts.ts'
 export interface Notice {
   readonly text: string
   readonly isError?: boolean
-  /** Something that can be done about it, once. */
+  /** A button of the notice, which can be pressed once. */
   readonly action?: { readonly name: string; readonly run: () => Promise<unknown> }
 }
 
 const PLAIN_MS = 6_000
-/** Time enough to read it, and to get to the button with a keyboard. */
+/** How long a notice with a button stays: long enough to read it, and to reach the button with a keyboard. */
 const ACTION_MS = 120_000
 const KEPT = 4
 
@@ -21,7 +21,7 @@ const remove = (id: number): void => {
   notices.value = notices.value.filter((notice) => notice.id !== id)
 }
 
-/** Says something in the corner. Errors stay until they are closed. */
+/** Shows a notice in the corner. Errors stay until they are closed. */
 export function notify(notice: Notice): void {
   const id = ++last
   notices.value = [...notices.value, { ...notice, id }].slice(-KEPT)
@@ -30,7 +30,7 @@ export function notify(notice: Notice): void {
 
 export const errorOf = (err: unknown): string => (err instanceof Error ? err.message : String(err))
 
-/** Runs something, and says why when it fails. True if it has not. */
+/** Runs an action, and shows its error as a notice. Gives true if the action has succeeded. */
 export async function attempt(run: () => Promise<unknown>): Promise<boolean> {
   try {
     await run()

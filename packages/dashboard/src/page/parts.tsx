@@ -27,7 +27,7 @@ export const Icon = ({ name }: { name: IconName }) => (
   </svg>
 )
 
-/** A state in a word, with a colour for those who look from afar. */
+/** A status in one word, coloured by its level. */
 export const Badge = ({ level, children }: { level: Level; children: ComponentChildren }) => (
   <span class={`badge ${level}`}>{children}</span>
 )

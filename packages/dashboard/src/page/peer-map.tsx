@@ -8,15 +8,15 @@ import { texts } from './texts.ts'
 const t = texts.map
 const WIDTH = 420
 const HEIGHT = 270
-/** For the names above and below. */
+/** Room for the peer names above and below the drawing. */
 const MARGIN = 46
-/** With more peers the lines would be a carpet. The list below names what is broken. */
+/** With more peers the drawing would be unreadable. The list below it names the broken connections. */
 const DRAWN_MAX = 24
 
 const stateOf = ({ isSeen, isSeenBack }: Link): 'good' | 'half' | 'broken' =>
   isSeen && isSeenBack ? 'good' : isSeen || isSeenBack ? 'half' : 'broken'
 
-/** Who reaches whom, as a picture and in words. */
+/** The connections between the peers, as a picture and in words. */
 export const PeerMap = ({ graph, overview }: { graph: ConnectGraph; overview: ClusterOverview }) => {
   const links = linksOf(graph)
   const peers = overview.peers.map(({ peer }) => peer)

@@ -6,9 +6,9 @@ import { texts } from './texts.ts'
 
 const t = texts.settings
 
-/** What a peer runs with. There are so many values that it takes a search. */
+/** The settings of a peer, with a search field. */
 export const PeerSettings = ({ peer }: { peer: string }) => {
-  // A Go peer tells none, and one that is away gives none.
+  // The request fails for a Go peer, and for a peer that is away. Then no settings are shown.
   const { value } = usePolled((signal) => server.peerConfig(peer, { signal }).catch(() => []), 30_000, peer)
   const [search, setSearch] = useState('')
   const words = search.toLowerCase().split(/\s+/)

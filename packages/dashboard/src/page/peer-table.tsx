@@ -35,7 +35,7 @@ const workText = ({ work }: PeerOverview): string | undefined => {
   return left === 0 ? t.nothingToDo : texts.counts.copies(left)
 }
 
-/** All peers with what matters of each. */
+/** The table of all peers, with the main figures of each. */
 export const PeerTable = ({ peers }: ClusterOverview) => {
   const newest = Math.max(0, ...peers.map(({ status }) => status?.commitIndex ?? 0))
   const lagOf = ({ status }: PeerOverview) => (status === undefined ? undefined : newest - status.appliedIndex)

@@ -15,7 +15,7 @@ import { texts } from './texts.ts'
 const t = texts.peerPage
 
 const Log = ({ peer }: { peer: string }) => {
-  // An older peer has none, and one that is away gives none.
+  // The request fails for a peer of an older release, and for a peer that is away. Then no log is shown.
   const { value } = usePolled((signal) => server.peerLog(peer, { signal }).catch(() => []), 5_000, peer)
   if (value === undefined || value.length === 0) return <Empty>{value === undefined ? texts.loading : t.noLog}</Empty>
   return (
@@ -26,7 +26,7 @@ const Log = ({ peer }: { peer: string }) => {
   )
 }
 
-/** Of a metric that has data for programs, it is enough that it was told. */
+/** Formats the value of a metric. JSON is meant for programs, and is not shown. */
 const metricText = (value: string): string =>
   /^\d+$/.test(value) ? number(Number(value)) : value.startsWith('{') ? '' : value
 
@@ -90,7 +90,7 @@ const State = (peer: PeerOverview) => (
   </Panel>
 )
 
-/** What only the peer itself can tell. */
+/** The details that only the peer itself can report. */
 const Details = ({ peer }: { peer: string }) => {
   const { value: infos } = usePolled((signal) => Array.fromAsync(server.peers({ signal })), 20_000)
   const addresses = infos?.find(({ id }) => id === peer)?.addresses ?? []

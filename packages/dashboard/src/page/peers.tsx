@@ -10,12 +10,12 @@ import { server } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.peers
-/** Every peer asks every other one. */
+/** The graph is polled rarely, because for it every peer asks every other peer. */
 const GRAPH_MS = 20_000
 
 const isLocal = (address: string): boolean => /^\/(ip4\/127\.|ip6\/::1\/)/.test(address)
 
-/** An address at which others reach this peer: not that of this machine alone, if there is another one. */
+/** An address at which others reach this peer. A loopback address is only used if there is no other. */
 const reachable = ({ addresses }: PeerInfo): string =>
   addresses.find((address) => !isLocal(address)) ?? addresses[0] ?? '/ip4/…/tcp/9096/p2p/…'
 

@@ -5,10 +5,10 @@ import { server } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.pinActions
-/** So many are worked on at the same time. */
+/** How many requests run at the same time. */
 const AT_ONCE = 8
 
-/** Everything about a pin that a request for it can say. The peers that hold it are preferred again. */
+/** The options of a request that makes the same pin again. The peers that hold it are preferred again. */
 export const optionsOf = (pin: Pin): Partial<PinOptions> => ({
   name: pin.name,
   mode: pin.mode,
@@ -20,7 +20,7 @@ export const optionsOf = (pin: Pin): Partial<PinOptions> => ({
   ...(pin.expireAt !== undefined && Number(pin.expireAt / 1_000_000n) > Date.now() && { expireAt: pin.expireAt }),
 })
 
-/** Does something with each of many. Gives those with which it went well, and says what has failed. */
+/** Runs a request for each item. Gives the results of the successful requests, and shows a notice about the failures. */
 async function forEach<T, R>(items: readonly T[], run: (item: T) => Promise<R>): Promise<readonly R[]> {
   const done: R[] = []
   const failures: unknown[] = []

@@ -41,7 +41,7 @@ const entriesOf = (pin: Pin): Entries => ({
   origins: pin.origins.join('\n'),
 })
 
-/** As the field for a time wants it: in the zone of the browser, without naming that. */
+/** Formats a time for an input field: in the time zone of the browser, without an offset. */
 const localTime = (time: number): string =>
   new Date(time - new Date(time).getTimezoneOffset() * 60_000).toISOString().slice(0, 16)
 
@@ -66,7 +66,7 @@ function optionsIn(entries: Entries, before: Pin | undefined): Partial<PinOption
   }
 }
 
-/** What a CID, a path or the address of a gateway stands for. */
+/** Reads the input of the user: a CID, a path, or the URL of a gateway. */
 function contentIn(text: string): { cid: string } | { path: string } | undefined {
   const path = text.trim() === '' ? undefined : contentPath(text)
   const cid = /^\/ipfs\/([^/]+)\/?$/.exec(path ?? '')?.[1]
@@ -75,14 +75,15 @@ function contentIn(text: string): { cid: string } | { path: string } | undefined
 
 type Plan = { readonly pin: Pin } | { readonly error: string } | undefined
 
-/** Asks for the plan of what is entered, a moment after the last change. */
+/** Requests the plan for the entries of the form, a moment after the last change. */
 function usePlan(entries: Entries, before: Pin | undefined): Plan {
   const [plan, setPlan] = useState<Plan>(undefined)
   const planned = useRef(entries.content)
   const isOut = needsLogin.value
   useEffect(() => {
     const content = contentIn(entries.content)
-    // Of the same content the last plan stays until the next one comes. Else a click after the last letter would be lost.
+    // For the same content the last plan stays until the next plan comes. Otherwise a click right after typing would be
+    // lost.
     if (planned.current !== entries.content) setPlan(undefined)
     planned.current = entries.content
     if (content === undefined || isOut) return
@@ -117,13 +118,13 @@ const PlanText = ({ plan, isAsked, overview }: { plan: Plan; isAsked: boolean; o
   return <p class="plan">{allocations.length === 0 ? t.planAll : t.plan(allocations.map(nameOf).sort().join(', '))}</p>
 }
 
-/** Whether two reads of a pin are the same to whoever changes it. */
+/** Whether two reads of a pin have the same fields. */
 const isSame = (a: Pin, b: Pin): boolean => JSON.stringify(a, asText) === JSON.stringify(b, asText)
 const asText = (_: string, value: unknown) => (typeof value === 'bigint' ? String(value) : value)
 
-/** Pins something, or changes a pin, after showing what will come of it. */
+/** The form that creates or changes a pin. It shows the planned result first. */
 export const PinForm = ({ pin, overview, onClose }: { pin?: Pin; overview: ClusterOverview; onClose: () => void }) => {
-  // The pin may change while the form is open. What is compared is that which the form began with.
+  // The pin may change while the form is open. To notice that, the form keeps the pin that it began with.
   const [before, setBefore] = useState(pin)
   const [entries, setEntries] = useState(pin === undefined ? EMPTY : entriesOf(pin))
   const [hasChanged, setChanged] = useState(false)

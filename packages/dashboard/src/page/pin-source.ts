@@ -24,24 +24,24 @@ export interface PinRow {
 type PinLists = Pick<RestClient, 'allocations' | 'statusAll' | 'statusCids'>
 
 const PAGE = 100
-/** To sort more pins by their age takes the peer too long, unless somebody asks for it. */
+/** The most pins that are sorted by age by default. Sorting more takes the peer long, so the user has to ask for it. */
 export const SORTED_MAX = 20_000
 /** A peer gives no more at a time. */
 const ROWS_MAX = 10_000
 const SOON_MS = 200
-/** So many pages are kept beside those that are shown. */
+/** So many pages are kept beside the visible pages. */
 const PAGES_KEPT = 200
 const EXPIRING_MS = 7 * 86_400_000
 const WAITING = TrackerStatus.pinning | TrackerStatus.pinQueued
-/** What a peer knows by itself. For the other failures it would have to ask its IPFS for all pins. */
+/** The failures that a peer knows without IPFS. For the other failures it would have to ask its IPFS for all pins. */
 const FAILED = TrackerStatus.pinError | TrackerStatus.unpinError
 
 /**
- * The pins that match a filter, of which only those are read that are shown. Without a filter the list can begin anywhere.
- * With one, each page follows the one before, and nobody knows how many there are until the last one.
+ * The pins that match a filter. Only the visible pages are read. Without a filter the list can begin anywhere. With a
+ * filter each page follows the page before, and the number of pins is unknown until the last page.
  */
 export class PinSource {
-  /** Changes with everything that is to be seen. */
+  /** Changes whenever the list has to be drawn again. */
   readonly version = signal(0)
   readonly statuses = new Map<string, GlobalPinInfo>()
   error: unknown
@@ -50,7 +50,7 @@ export class PinSource {
   readonly #filter: PinFilter
   /** Is replaced when all is read anew. */
   #pages = new Map<number, readonly PinRow[]>()
-  /** Of the next page, as far as it is there: of a million pins, to find one takes seconds, and the rest as long. */
+  /** The rows of the next page that have arrived so far. Among a million pins, each match can take seconds to find. */
   #found: readonly PinRow[] = []
   #total: number | undefined
   #range: readonly [number, number] = [0, 0]
@@ -88,7 +88,7 @@ export class PinSource {
     return (page === this.#pages.size && !this.#isFree ? this.#found : this.#pages.get(page))?.[index % PAGE]
   }
 
-  /** All rows that are there. */
+  /** All rows that were read. */
   get loaded(): readonly PinRow[] {
     return [...[...this.#pages.values()].flat(), ...this.#found]
   }
@@ -104,12 +104,12 @@ export class PinSource {
     void this.#load()
   }
 
-  /** The pinset has changed. What is shown stays until the new rows are there. */
+  /** Call this when the pinset has changed. The old rows stay visible until the new rows have arrived. */
   async reload(): Promise<void> {
     const shown = this.#shownPages()
     const first = this.#isFree ? (shown[0] ?? 0) : 0
     const wanted = ((shown.at(-1) ?? 0) - first + 1) * PAGE
-    // Whoever has scrolled so far sees new pins when he comes back.
+    // Too many rows to read again. A user who has scrolled so far sees new pins after scrolling back.
     if (wanted > ROWS_MAX) return
     try {
       const rows = await Array.fromAsync(this.#rows(first, undefined, wanted))
@@ -148,7 +148,7 @@ export class PinSource {
     return this.#total === undefined && this.#shownPages().some((page) => page >= next) ? next : undefined
   }
 
-  /** One page after the other. Those that were scrolled past meanwhile are left out. */
+  /** Loads one page after the other. Pages that the user has scrolled past meanwhile are left out. */
   async #load(): Promise<void> {
     if (this.isLoading) return
     this.isLoading = true
@@ -223,7 +223,7 @@ export class PinSource {
     }
   }
 
-  /** Asks how the pins are that are shown. Those that are done are not asked about again, unless `all` is set. */
+  /** Reads the statuses of the visible pins. Finished pins are skipped, unless `all` is set. */
   async look(all: boolean): Promise<void> {
     const [first, last] = this.#range
     const cids: string[] = []
@@ -242,7 +242,7 @@ export class PinSource {
     this.version.value++
   }
 
-  /** Rows that come one after the other are not drawn one after the other. */
+  /** Delays the redraw, so that rows that arrive one by one are drawn together. */
   #changedSoon(): void {
     this.#drawing ??= setTimeout(() => {
       this.#drawing = undefined

@@ -73,7 +73,7 @@ const Options = ({ pin }: { pin: Pin }) => (
   </dl>
 )
 
-/** The changes that were seen, and the one that the pin itself tells of. */
+/** The changes of a pin that the page has seen, and the change at the timestamp of the pin. */
 function historyOf(cid: string, pin: Pin | undefined): readonly SeenChange[] {
   const seen = changes.value.filter(
     ({ change }) => change.type !== 'replaced' && (change.type === 'pin' ? change.pin.cid : change.cid) === cid,

@@ -22,9 +22,9 @@ const PAUSE_MS = 300
 /** A busy cluster changes many times a second. */
 const RELOAD_MS = 2_000
 const LOOK_MS = 4_000
-/** Pins that are done are looked at again each so many times. */
+/** The statuses of finished pins are only read in one of this many polls. */
 const LOOK_AT_ALL = 5
-/** So many are named before they are unpinned. */
+/** How many pins the confirmation of an unpin names. */
 const NAMED = 8
 
 const filterIn = (query: URLSearchParams, pins: number): PinFilter => ({
@@ -134,7 +134,7 @@ const useLiveRows = (source: PinSource): void => {
       isLooking = true
       // The peer may answer again.
       if (source.error !== undefined) await source.reload()
-      // The banner says it when the peer is away.
+      // The error is ignored: the banner already shows that the peer is away.
       await source.look(round++ % LOOK_AT_ALL === 0).catch(() => undefined)
       isLooking = false
     }

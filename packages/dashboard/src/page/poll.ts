@@ -3,7 +3,7 @@ import { useEffect, useMemo } from 'preact/hooks'
 import { needsLogin } from './server.ts'
 
 export interface Polled<T> {
-  /** The last answer. It stays when a later question fails. */
+  /** The last answer. It stays when a later request fails. */
   readonly value: T | undefined
   readonly error: unknown
   /** Asks again at once. */
@@ -14,8 +14,8 @@ export interface Polled<T> {
 const AFTER_FAILURE_MS = 2_000
 
 /**
- * Asks again and again, as long as the page can be seen by somebody who may. The next question waits for the last answer, so that a slow line
- * is never filled. `key` says what is asked for: when it changes, old answers are gone.
+ * Polls as long as the page is visible and no login is needed. Each request waits for the last answer, so that a slow
+ * line is never filled. `key` identifies the request: when it changes, the old answer is dropped.
  */
 export function usePolled<T>(ask: (signal: AbortSignal) => Promise<T>, everyMs: number, key = ''): Polled<T> {
   const poll = useMemo(() => startPolling(ask, everyMs), [key])

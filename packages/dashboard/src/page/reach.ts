@@ -1,12 +1,13 @@
 /**
- * A worker that finds out which of some pages the browser can reach, and tells the first one. The policy of the page lets it
- * talk to its own peer only. This file has a policy of its own, and nothing of the page but these addresses.
+ * A worker that reports the first of several dashboards that the browser can reach. The content security policy of the
+ * page only allows requests to its own peer. The worker has a policy of its own, and gets no data of the page but these
+ * URLs.
  */
 
 const LIMIT_MS = 5_000
 
 const ask = async (page: string): Promise<string> => {
-  // The answer cannot be read. That there is one is enough.
+  // With `no-cors` the answer cannot be read, but any answer shows that the peer is reachable.
   const how = { mode: 'no-cors', credentials: 'omit', cache: 'no-store' } as const
   await fetch(new URL('icon.svg', page), { ...how, signal: AbortSignal.timeout(LIMIT_MS) })
   return page

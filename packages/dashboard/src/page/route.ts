@@ -12,7 +12,7 @@ const read = (): Place => {
   return { path: path.split('/').filter(Boolean).map(decode), query: new URLSearchParams(query) }
 }
 
-/** A link that somebody has damaged leads to what it says, rather than to an error. */
+/** A part with invalid percent-encoding is taken literally, so that a damaged link causes no error. */
 const decode = (part: string): string => {
   try {
     return decodeURIComponent(part)
@@ -33,7 +33,7 @@ export const to = (path: readonly string[], query: Readonly<Record<string, strin
   return `#/${path.map(encodeURIComponent).join('/')}${text && `?${text}`}`
 }
 
-/** Goes to a place. With `replace` the way back does not lead through this one. */
+/** Goes to a place. With `replace` the current place is removed from the history of the browser. */
 export const go = (address: string, { replace = false } = {}): void => {
   if (!replace) location.hash = address
   else {

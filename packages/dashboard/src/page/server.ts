@@ -10,9 +10,9 @@ const LIMIT_MS = 60_000
 
 /** Whether the peer gives no answer at all. */
 export const isAway = signal(false)
-/** Whether the API wants to know who asks. */
+/** Whether the API has asked for credentials. */
 export const needsLogin = signal(false)
-/** Whether somebody has logged in, and may log out. */
+/** Whether a user has logged in, and may log out. */
 export const hasLogin = signal(recall('login') === 'yes')
 effect(() => remember('login', hasLogin.value ? 'yes' : ''))
 
@@ -36,7 +36,7 @@ const transport: Transport = async (request) => {
   try {
     const answer = await quietly(request)
     isAway.value = false
-    // An answer to what was asked before the login says nothing any more.
+    // A 401 for a request from before the login is out of date.
     if (answer.status === 401 && sentAt > loggedInAt) needsLogin.value = true
     return answer
   } catch (err) {

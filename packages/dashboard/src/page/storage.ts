@@ -1,4 +1,4 @@
-/** What the browser keeps for the page: choices, never a secret. It may forbid that; then they count for this visit. */
+/** Stores preferences in the browser, never secrets. If the browser forbids storage, they only last for this visit. */
 
 export const recall = (name: string): string | undefined => {
   try {
@@ -12,6 +12,6 @@ export const remember = (name: string, value: string): void => {
   try {
     localStorage.setItem(`cluster-${name}`, value)
   } catch {
-    // See above.
+    // The browser forbids storage.
   }
 }

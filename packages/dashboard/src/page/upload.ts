@@ -5,7 +5,7 @@ import { API, isAway, needsLogin } from './server.ts'
 import { texts } from './texts.ts'
 
 export interface Chosen {
-  /** With the folders that it is in. */
+  /** The name of the file, with its folders. */
   readonly path: string
   readonly file: File
 }
@@ -32,8 +32,8 @@ export const forgetUpload = (): void => {
 const pathOf = (chosen: Chosen): string => chosen.path.split('/')[0] ?? ''
 
 /**
- * Sends files, and follows how far they are. `fetch` cannot tell that. The browser reads them from the disk bit by bit, so that
- * they may be of any size.
+ * Uploads files with XMLHttpRequest, because `fetch` reports no progress. The browser streams the files from the disk,
+ * so they may be of any size.
  */
 export function startUpload(files: readonly Chosen[], name: string): void {
   const size = files.reduce((sum, { file }) => sum + file.size, 0)
@@ -86,7 +86,10 @@ function messageIn(json: unknown): string | undefined {
   return 'message' in json && typeof json.message === 'string' ? json.message : undefined
 }
 
-/** What was dropped, with everything in folders. To be called at once: later the browser has forgotten it. */
+/**
+ * The dropped files, with all files in dropped folders. Call this during the event: afterwards the browser clears
+ * `items`.
+ */
 export async function droppedFiles(items: DataTransferItemList): Promise<readonly Chosen[]> {
   const entries = [...items].flatMap((item) => item.webkitGetAsEntry() ?? [])
   const found: Chosen[] = []
@@ -103,7 +106,7 @@ async function collect(entry: FileSystemEntry, folder: string, found: Chosen[]):
   if (!isFolder(entry)) return
   const reader = entry.createReader()
   for (;;) {
-    // It gives a hundred at a time, and none at the end.
+    // `readEntries` gives a hundred entries at a time, and none at the end.
     const some = await new Promise<FileSystemEntry[]>((resolve, reject) => reader.readEntries(resolve, reject))
     if (some.length === 0) return
     for (const each of some) await collect(each, `${path}/`, found)

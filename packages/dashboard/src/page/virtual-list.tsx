@@ -5,7 +5,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 const HEIGHT_MAX = 16_000_000
 const BESIDE = 4
 
-/** Who comes back from one of the rows finds the list as it was. */
+/** The scroll position of the list that was left last. It is restored when the user comes back to that list. */
 let left = { name: '', top: 0 }
 
 export interface VirtualListProps {
@@ -13,14 +13,14 @@ export interface VirtualListProps {
   readonly name: string
   readonly count: number
   readonly rowHeight: number
-  /** Told of the rows that are shown. */
+  /** Called with the range of the visible rows. */
   readonly onRange: (first: number, last: number) => void
   readonly children: (index: number) => ComponentChildren
 }
 
 /**
- * A list of any length, of which only the rows exist that can be seen. Roles make a table of it: rows of a real one cannot be
- * moved to where they belong.
+ * A list of any length that renders only the visible rows. ARIA roles make it a table, since the rows of a real table
+ * cannot be positioned.
  */
 export const VirtualList = ({ name, count, rowHeight, onRange, children }: VirtualListProps) => {
   const box = useRef<HTMLDivElement>(null)
@@ -37,7 +37,7 @@ export const VirtualList = ({ name, count, rowHeight, onRange, children }: Virtu
   }, [])
   const whole = count * rowHeight
   const shown = Math.min(whole, HEIGHT_MAX)
-  // Of the whole list, where the upper edge is.
+  // The offset of the upper edge in the whole list, which may be higher than the element that scrolls.
   const at = shown <= height ? top : Math.min(top / (shown - height), 1) * (whole - height)
   const first = Math.max(0, Math.floor(at / rowHeight) - BESIDE)
   const last = Math.min(count - 1, Math.ceil((at + height) / rowHeight) + BESIDE)
