@@ -60,7 +60,7 @@ export interface RaftStorage {
   close(): Promise<void>
 }
 
-/** What the state machine returns for a command. Raft only passes it on to whoever has proposed the command. */
+/** What the state machine returns for a command. Raft only passes it on to the caller that has proposed the command. */
 export type ApplyResult = unknown
 
 /**
@@ -68,7 +68,7 @@ export type ApplyResult = unknown
  * exception, which would stop the node. All calls come from the loop of the node, one at a time.
  */
 export interface StateMachine {
-  /** It has applied everything up to here already, if it has a storage of its own. */
+  /** The state machine has applied everything up to here already, if it has a storage of its own. */
   appliedIndex(): Index
   /** Gives one result for each entry, in order. All entries are commands. */
   apply(entries: readonly Entry[]): Promise<readonly ApplyResult[]>
@@ -101,9 +101,9 @@ export interface RaftTransport {
   /** The last connection to a peer closed. */
   onDisconnected(listener: (peer: NodeId) => void): void
   start(): Promise<void>
-  /** Queues a request. Each peer has a queue of its own; what does not fit into it is reported to `onUnreachable`. */
+  /** Queues a request. Each peer has a queue of its own; a request that does not fit is reported to `onUnreachable`. */
   send(request: Exclude<Request, { type: 'snapshot' }>): void
-  /** Sends it as fast as the receiver takes it. Closes `source` in any case. */
+  /** Sends a snapshot as fast as the receiver takes it. Closes `source` in any case. */
   sendSnapshot(request: Extract<Request, { type: 'snapshot' }>, source: SnapshotSource, options?: AbortOptions): void
   /** Reports nothing any more once it resolves. */
   stop(): Promise<void>

@@ -24,7 +24,7 @@ const LONELY_TERMS_MAX = 1_000
 export function tickElection(state: RaftState): void {
   state.ticksSinceLeader++
   state.electionTicks++
-  // The only voter need not wait for anybody. But if it hears a leader, its log is old, and there are other voters now.
+  // The only voter need not wait for votes. But if it hears a leader, its log is old, and there are other voters now.
   if (state.membership.isSoleVoter(state.id) && state.mayCampaign && !state.hearsFromLeader) {
     if (state.role.name !== 'candidate') campaign(state, false)
     return

@@ -20,7 +20,7 @@ function accepts(state: RaftState, message: FromLeader): boolean {
   const { membership, leader } = state
   const isMember = !state.knowsMembers || membership.knows(message.from)
   const isOther = leader !== message.from
-  // Only one leader is elected in a term. If two claim to be, and one of them is no member, it is the other one.
+  // Only one leader is elected in a term. If a member and a non-member both claim to lead, the member is followed.
   const isFirst = !state.isLeader && (leader === undefined || (isMember && !membership.knows(leader)))
   if (message.term === state.term && isOther && !isFirst) {
     state.trace('second leader refused', { from: message.from, term: message.term, leader })
@@ -128,9 +128,9 @@ function truncate(state: RaftState, index: Index, term: Term): void {
 }
 
 /**
- * By its log this server is the only voter, but somebody else leads. So its disk was put back to a copy from before the
- * others joined. What it has committed since then is in no other log. A snapshot would delete it, and cannot be
- * compared with it.
+ * By its log this server is the only voter, but another server leads. So its disk was put back to a copy from before
+ * the others joined. The entries that it has committed since then are in no other log. A snapshot would delete them,
+ * and cannot be compared with them.
  */
 function checkLoneHistory(state: RaftState, meta: SnapshotMeta): void {
   const { log, membership, id, leader = '', term } = state

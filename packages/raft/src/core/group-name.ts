@@ -21,8 +21,8 @@ const newName = (random: () => number): string =>
 
 /**
  * The name of the group (docs/raft.md#the-name-of-the-group). The first leader makes it up and writes it into the log,
- * so that all members have the same one. The first name that is committed counts for ever. One whose entry was deleted
- * never did.
+ * so that all members have the same one. The first name that is committed counts for ever. A name whose entry was
+ * deleted has never counted.
  */
 export class GroupName {
   /** The name that others have told, while it is not known here. */
@@ -55,7 +55,7 @@ export class GroupName {
     return this.#inForce || UNKNOWN
   }
 
-  /** Whether the group is new, and nobody has proposed a name. */
+  /** Whether the group is new, and no leader has proposed a name. */
   get isNameless(): boolean {
     return this.toldAsking === ''
   }
@@ -91,8 +91,8 @@ export class GroupName {
   }
 
   /**
-   * A founder that was away since the beginning does not know the name, and may know nobody who leads the group now.
-   * But the other founders answer it. Gives true if a majority of the voters that it knows has told the same name.
+   * A founder that was away since the beginning does not know the name, and may not know the present leader. But the
+   * other founders answer it. Gives true if a majority of the voters that it knows has told the same name.
    */
   hear(from: NodeId, told: string | undefined, hasMajority: (holds: (id: NodeId) => boolean) => boolean): boolean {
     if (isName(this.#inForce) || !isName(told)) return false
@@ -107,7 +107,10 @@ export class GroupName {
     return told === this.#inForce
   }
 
-  /** Whether an answer comes from another group. One without a name does not: a new member may not know the name yet. */
+  /**
+   * Whether an answer comes from another group. An answer without a name does not: a new member may not know the name
+   * yet.
+   */
   isForeignAnswer(told: string | undefined): boolean {
     return isName(told) && this.isShared(told) === false
   }

@@ -62,7 +62,7 @@ export class Membership {
   }
 
   /**
-   * Whether `id` may lead: as a voter of the latest configuration, or as one that is being removed, until that is
+   * Whether `id` may lead: as a voter of the latest configuration, or as a voter that is being removed, until that is
    * committed. Otherwise there could be no leader for ever (dissertation 4.2.2): of two voters, the leader removes
    * itself, and crashes before the other one has the entry. Its log is longer, so it refuses the other one, and has to
    * lead again by itself.

@@ -16,7 +16,7 @@ export function asksToBeLetIn(state: RaftState, message: AppendRequest | Heartbe
 }
 
 /**
- * A Go leader cannot let anybody in. It is followed without that, and this server votes when it has what that leader
+ * A Go leader cannot let a server in. It is followed without that, and this server votes when it has what that leader
  * called committed.
  */
 function isLetIn(state: RaftState, { from, term, group, commit, admits }: AppendRequest): boolean {

@@ -49,11 +49,11 @@ export class Progress {
   snapshotId = 0
   /** The entry that has removed the peer. It still gets the log up to there, so that it learns of it. */
   removedAt: Index | undefined
-  /** Set from when it has lost its log until it is let in again. Meanwhile nothing that it says counts. */
+  /** Set from when the peer has lost its log until it is let in again. Meanwhile nothing that it says counts. */
   forgot: Forgetful | undefined
-  /** It has said in this term that it does not have all yet that it may have promised. */
+  /** The peer has said in this term that it still lacks entries that it may have acknowledged. */
   isReturning = false
-  /** The name of its group, as it has told it in this term. */
+  /** The name of the group that the peer has sent in this term. */
   group: string | undefined
   #newestId = 0
   #sent: Sent[] = []
@@ -93,18 +93,21 @@ export class Progress {
     return !this.counts && !this.#isLetIn
   }
 
-  /** Whether it may become a voter. Not before it was heard in this term, since the leader does not know what it has. */
+  /**
+   * Whether the peer may become a voter. Not before it was heard in this term, since the leader does not know what it
+   * has.
+   */
   get mayVote(): boolean {
     return this.heard && this.counts && !this.isReturning
   }
 
-  /** With this the next request lets it in. */
+  /** The fields with which the next request lets the peer in. */
   get admission(): Omit<Admission, 'group'> | undefined {
     const { life, since } = this.forgot ?? {}
     return life === undefined || since === undefined ? undefined : { life, since }
   }
 
-  /** Gives true if it has answered a later request already. Then what this answer says of its log is out of date. */
+  /** Gives true if the peer has answered a later request already. Then what this answer says of its log is out of date. */
   heardFrom(id: number): boolean {
     const isLate = id < this.#newestId
     this.#newestId = Math.max(this.#newestId, id)

@@ -7,14 +7,15 @@ import { EntryType } from './types.ts'
 
 /**
  * Lets servers in that may have forgotten what they promised (docs/raft.md#the-rule). First such a server loses its
- * vote, by a change that the others commit without it. So nobody depends on its promises any more. Then it gets the
- * log, as every new server does.
+ * vote, by a change that the others commit without it. So no majority depends on its promises any more. Then it gets
+ * the log, as every new server does.
  */
 export function readmitPeers(state: RaftState, leadership: Leadership): void {
   for (const peer of leadership.peers.values()) {
     if ((peer.counts && !peer.isReturning) || peer.removedAt !== undefined) continue
     if (state.membership.isVoter(peer.id)) takeVote(state, leadership, peer)
-    // It has no vote to lose. An empty entry marks the point: what was committed before may have needed its promises.
+    // The peer has no vote to lose. An empty entry marks the point: entries that were committed before may have needed
+    // its promises.
     else if (peer.forgot)
       peer.forgot.since ??= appendOwn(state, leadership, { type: EntryType.noop, data: new Uint8Array(0) })
     peer.mayReturn(state.log.commit)

@@ -40,7 +40,7 @@ function needsAppend({ log }: RaftState, { announced }: Leadership, peer: Progre
   const last = peer.removedAt ?? log.lastIndex
   if (peer.state === 'probe') return peer.match < last || peer.commitAcked < Math.min(log.commit, last)
   if (peer.next <= last) return true
-  // If entries are on their way, the next ones will tell what is committed.
+  // If entries are on their way, the next request with entries will carry the commit index.
   return peer.waiting === 0 && peer.commitAcked < Math.min(announced, peer.match, last)
 }
 

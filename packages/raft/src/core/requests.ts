@@ -50,7 +50,7 @@ export function changeMembers(state: RaftState, context: number, change: ConfCha
     return 'CONF_CHANGE_PENDING'
   }
   const peer = leadership.peers.get(change.id)
-  // Otherwise it could vote before it has again what it once acknowledged.
+  // Otherwise the peer could vote before it has all entries again that it once acknowledged.
   if (change.type === 'add-voter' && peer && !(peer.mayVote && knowsOfItself(state, peer))) return 'CONF_CHANGE_PENDING'
   const configuration = changeConfiguration(membership.latest, change)
   if (typeof configuration === 'string') return configuration
@@ -61,8 +61,8 @@ export function changeMembers(state: RaftState, context: number, change: ConfCha
 }
 
 /**
- * Whether the peer knows that it is a member. One that was removed and added again may only have the entry that removes
- * it, and would put its log away.
+ * Whether the peer knows that it is a member. A peer that was removed and added again may only have the entry that
+ * removes it, and would put its log away.
  */
 const knowsOfItself = ({ membership }: RaftState, peer: Progress): boolean =>
   !membership.contains(peer.id) || peer.match >= membership.latestIndex

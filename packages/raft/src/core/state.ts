@@ -42,10 +42,13 @@ export interface Transfer {
 export interface Leadership {
   readonly peers: Map<NodeId, Progress>
   readonly reads: ReadIndex
-  /** The first entry of this term, which is empty. Until it is committed the leader may not know all that is (paper 8). */
+  /**
+   * The first entry of this term, which is empty. Until it is committed the leader may not know which entries are
+   * committed (paper 8).
+   */
   readonly firstIndex: Index
   ticks: number
-  /** Up to where followers are told what is committed, also if there are no entries to send with it. */
+  /** The commit index that followers are sent, also if there are no entries to send with it. */
   announced: Index
   transfer: Transfer | undefined
 }
@@ -144,11 +147,11 @@ export class RaftState {
   get knowsMembers(): boolean {
     return !this.membership.isEmpty && !this.isReturning
   }
-  /** It was let in, and does not have all that it may have promised. */
+  /** This server was let in, and still lacks entries that it may have acknowledged. */
   get isReturning(): boolean {
     return this.memory === 'returning'
   }
-  /** Whether it would be `returning` after a crash. Answers that do not wait for the disk tell the leader this. */
+  /** Whether this server would be `returning` after a crash. Answers that do not wait for the disk tell the leader this. */
   get wouldReturn(): boolean {
     return this.since !== undefined
   }
@@ -163,8 +166,8 @@ export class RaftState {
   }
 
   /**
-   * Up to where the log is deleted when a snapshot covers `index`. What stays, for followers that lag, takes half of
-   * the room at most. The other half is for new proposals.
+   * Up to where the log is deleted when a snapshot covers `index`. The entries that stay for lagging followers take
+   * half of the room at most. The other half is for new proposals.
    */
   compactionPoint(index: Index, keepEntries: number): Index {
     const { tailEntriesMax, tailBytesMax } = this.config
@@ -211,7 +214,7 @@ export class RaftState {
     this.electionTimeout = least + Math.floor(random() * least)
   }
 
-  /** The leader was heard within the shortest election timeout, so nobody needs to replace it (dissertation 4.2.3). */
+  /** The leader was heard within the shortest election timeout, so no election is needed (dissertation 4.2.3). */
   get hearsFromLeader(): boolean {
     return this.isLeader || (this.leader !== undefined && this.ticksSinceLeader < this.config.electionTicks)
   }
@@ -234,7 +237,7 @@ export class RaftState {
 
   /**
    * A leader lets in this server, which has lost its log. The server has no vote left in this term: before the loss it
-   * may have voted for somebody else.
+   * may have voted for another candidate.
    */
   admit(leader: NodeId, term: Term, since: Index, group: string | undefined): void {
     this.since = since
@@ -303,8 +306,8 @@ export class RaftState {
   }
 
   /**
-   * An answer that promises something waits until that is on disk. One that only tells the term need not wait, if the
-   * term is there already.
+   * An answer that promises something waits until that is on disk. An answer that only tells the term need not wait, if
+   * the term is there already.
    */
   answer(response: Response, after: 'persist' | 'term'): void {
     if (after === 'persist' || this.durableTerm < this.term) this.sendAfterPersist(response)

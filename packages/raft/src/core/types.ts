@@ -16,7 +16,7 @@ export interface Entry {
   readonly index: Index
   readonly term: Term
   readonly type: EntryType
-  /** The core never looks into it. What a configuration entry says is in `configuration`. */
+  /** The core never reads the data. The peerset of a configuration entry is in `configuration`. */
   readonly data: Uint8Array
   /**
    * Present exactly when `type` is configuration. Then `data` is empty: storage and transport encode this in their own
@@ -38,7 +38,7 @@ export interface Configuration {
 /** What has to survive a crash, besides the log. It is on disk before any answer that depends on it leaves. */
 export interface HardState {
   readonly term: Term
-  /** Who got this node's vote in `term`. */
+  /** The candidate that got this node's vote in `term`. */
   readonly vote: NodeId | undefined
   /** The name of the group: '' while it has none, undefined while this server does not know whether it has one. */
   readonly group?: string
@@ -131,10 +131,7 @@ export interface SnapshotResponse extends Header {
   /** `meta.index` of the request. It is never on the wire: like `id`, the transport takes it from the request. */
   readonly index: Index
 }
-/**
- * This message has no term on the wire. Its `term` and that of the answer are 0 when they arrive, and nobody reads
- * them.
- */
+/** This message has no term on the wire. Its `term` and that of the answer are 0 when they arrive, and are never read. */
 export interface TimeoutNow extends Header {
   readonly type: 'timeout-now'
 }
@@ -256,7 +253,7 @@ export interface PeerProgress {
   readonly match: Index
   readonly next: Index
   readonly state: 'probe' | 'replicate' | 'snapshot'
-  /** Ticks since anything was heard from it. */
+  /** Ticks since anything was heard from the peer. */
   readonly silentTicks: number
 }
 

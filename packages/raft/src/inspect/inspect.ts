@@ -31,7 +31,7 @@ export async function* inspect(fs: FileSystem, folder: string): AsyncGenerator<I
   if (gap) yield damage(new Error(gap))
 }
 
-/** Gives whether there is a file of it. */
+/** Returns whether the log has any segment file. */
 async function* inspectLog(fs: FileSystem, folder: string, image: LogImage): AsyncGenerator<Inspection, boolean> {
   const sequences = (await fs.list(folder)).map(sequenceOf).filter((sequence) => sequence !== undefined)
   let firstFrame: number | undefined

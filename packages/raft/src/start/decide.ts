@@ -2,31 +2,34 @@ import { isQuorum, quorumSize } from '../core/quorum.ts'
 import type { NodeId } from '../core/types.ts'
 import { type LogStanding, lists } from './standing.ts'
 
-/** What a server knows when it starts and nobody has told it to join a group. */
+/** The input of `decideStart`, for a server that was not told to join a group. */
 export interface StartFacts {
   readonly self: NodeId
-  /** On the own disk. `lost`: a note that this server has found out before that its log is lost. */
+  /** The log on the disk of this server. `lost`: a note that this server has found out before that its log is lost. */
   readonly disk: LogStanding['log']
-  /** A note that this server had a log once. Those who do not answer may have what it has lost. */
+  /** A note that this server had a log once. Servers that do not answer may have the entries that it has lost. */
   readonly hadLog?: boolean
-  /** The voters of the group that it would found, itself among them. */
+  /** The voters of the group that this server would found, itself among them. */
   readonly list: readonly NodeId[]
-  /** Other servers that may have been in a group with it. */
+  /** Other servers that may have been in a group with this server. */
   readonly known: readonly NodeId[]
-  /** What others have told this process, as `laterWord` has it. */
+  /** The answer of each other server to this process. `laterWord` chooses between two answers. */
   readonly heard: ReadonlyMap<NodeId, LogStanding>
-  /** Where a majority is enough, those who have not answered by now are not waited for any more. */
+  /** Where a majority is enough, servers that have not answered by now are not waited for any more. */
   readonly isPatienceOver: boolean
 }
 
 export type StartStep =
-  /** It starts with the log that it has. */
+  /** The server starts with the log that it has. */
   | { readonly type: 'go-on' }
-  /** As a voter of a new group of these servers. */
+  /** The server founds a group whose voters are `list`. */
   | { readonly type: 'found'; readonly list: readonly NodeId[] }
-  /** It starts without a log. A group lists it, and the leader lets it in again. `through`: those who have said so. */
+  /**
+   * The server starts without a log. A group lists it, and the leader lets it in again. `through` are the servers that
+   * have said so.
+   */
   | { readonly type: 'return'; readonly through: readonly NodeId[] }
-  /** It does not start. The group of that server runs without this one, or is to be founded with another list. */
+  /** The server does not start. The group of `by` runs without this server, or is to be founded with another list. */
   | { readonly type: 'refuse'; readonly by: NodeId }
   /** These have to answer first. */
   | { readonly type: 'ask'; readonly whom: readonly NodeId[] }
@@ -54,7 +57,7 @@ export function decideStart(facts: StartFacts): StartStep {
   if (through.length > 0) return { type: 'return', through }
   const [without] = said('member')
   if (without !== undefined) {
-    // Its log may be old. Others may list this server.
+    // The log of that member may be old, and the silent servers may list this server.
     const isCertain = silent.length === 0 || facts.isPatienceOver
     return isCertain ? { type: 'refuse', by: without.id } : { type: 'ask', whom: silent }
   }
@@ -63,14 +66,15 @@ export function decideStart(facts: StartFacts): StartStep {
     return founders.length > 0 ? { type: 'return', through: founders } : { type: 'ask', whom: others }
   const differing = words.find((word) => isOtherPlan(word, facts))
   if (differing !== undefined) return { type: 'refuse', by: differing.id }
-  // They can elect a leader without this server. And it may have founded the group with them before it lost its disk.
+  // These founders can elect a leader without this server. And this server may have founded the group with them before
+  // it lost its disk.
   if (founders.length >= quorumSize(list.length)) return { type: 'return', through: founders }
   return silent.length === 0 || (founders.length === 0 && mayLeaveOut(silent, facts))
     ? { type: 'found', list }
     : { type: 'ask', whom: silent }
 }
 
-/** Whether two who are to found a group together have different lists. */
+/** Whether two servers that are to found a group together have different lists. */
 function isOtherPlan(word: Word, { self, list }: StartFacts): boolean {
   const { id, members } = word
   if (members.length === 0 || !(list.includes(id) || lists(word, self))) return false
@@ -78,8 +82,8 @@ function isOtherPlan(word: Word, { self, list }: StartFacts): boolean {
 }
 
 /**
- * Whether the group may be founded without these. A majority of the list is enough in the end. But a server that is
- * only known from before, and not in the list, could be the one that has the log.
+ * Whether the group may be founded without the silent servers. A majority of the list is enough in the end. But a
+ * server that is only known from before, and not in the list, could have the log.
  */
 const mayLeaveOut = (silent: readonly NodeId[], { list, hadLog, isPatienceOver }: StartFacts): boolean =>
   isPatienceOver && !hadLog && silent.every((id) => list.includes(id)) && isQuorum(list, (id) => !silent.includes(id))

@@ -1,19 +1,19 @@
 import { isQuorum } from '../core/quorum.ts'
 import type { NodeId, Server } from '../core/types.ts'
 
-/** What is left of a group that has no leader. */
+/** Which members of a group without a leader still have the log. */
 export interface Outlook {
   /** Voters that have the log, as far as they have said so. */
   readonly withLog: readonly NodeId[]
   /** Voters that have not said anything: each may have more of the log than the others. */
   readonly silent: readonly NodeId[]
-  /** Members that have lost it. */
+  /** Members that have lost the log. */
   readonly lost: readonly NodeId[]
-  /** Too many voters have lost their log: there is no majority that could let them in, whoever else comes back. */
+  /** Too many voters have lost their log: there is no majority that could let them in, even if all other voters come back. */
   readonly needsDecision: boolean
 }
 
-/** `hasLog`: undefined for who has not said anything. */
+/** `hasLog` gives undefined for a server that has not answered. */
 export function outlookOf(members: readonly Server[], hasLog: (id: NodeId) => boolean | undefined): Outlook {
   const voters = members.flatMap(({ id, suffrage }) => (suffrage === 'voter' ? [id] : []))
   return {

@@ -11,7 +11,7 @@ export interface LogStanding {
   readonly log: 'none' | 'lost' | 'founding' | 'member'
   /** The identity of the group, where that is known. */
   readonly group: string | undefined
-  /** Of the group; of one that is still to be founded, if there is no log; empty for who will found none. */
+  /** The members of the group. Without a log, the members of the group to be founded; empty if the server will found none. */
   readonly members: readonly Server[]
   /** The log was founded by this process: nothing in it is older than that. */
   readonly isNew: boolean

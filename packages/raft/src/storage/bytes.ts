@@ -1,4 +1,4 @@
-/** The bytes are not in this format. Whoever reads the file turns this into DATA_DAMAGED, with the place. */
+/** The bytes are not in this format. The reader of the file turns this error into DATA_DAMAGED, with the place. */
 export class FormatError extends Error {
   override readonly name = 'FormatError'
 }

@@ -124,7 +124,7 @@ export class FileStorage implements RaftStorage {
       image.reset(snapshot.index)
     }
     const entries = image.entries
-    // From now on the core has them.
+    // From now on the core owns the entries.
     image.entries = []
     return { hardState: image.hardState, snapshot, entries }
   }

@@ -6,7 +6,7 @@ export interface OpenFile {
   /** Fills `into` from `position`. Gives the number of bytes, which is less than asked for only at the end of the file. */
   read(into: Uint8Array, position: number): Promise<number>
   /**
-   * Writes all of it. If the file was opened as `durable`, it is on disk then. After a failure the file may hold
+   * Writes all of `data`. If the file was opened as `durable`, it is on disk then. After a failure the file may hold
    * anything.
    */
   write(data: Uint8Array, position: number): Promise<void>
@@ -16,7 +16,7 @@ export interface OpenFile {
   close(): Promise<void>
 }
 
-/** `create` makes a file, or empties it. `durable` opens one that exists, and each write to it waits for the disk. */
+/** `create` makes a file, or empties it. `durable` opens an existing file, and each write to it waits for the disk. */
 export type FileMode = 'read' | 'create' | 'durable'
 
 /** The calls that the storage makes. A test can replace them by a disk that is slow, full or broken. */

@@ -58,7 +58,7 @@ export type FrameAt =
 const NONE: FrameAt = { kind: 'none' }
 const BEYOND: FrameAt = { kind: 'beyond' }
 
-/** What is at `at`. Does not read beyond `end`. */
+/** Reads the frame at `at`. Does not read beyond `end`. */
 export function frameAt(bytes: Buffer, at: number, end: number, salt: number): FrameAt {
   if (at + FRAME_HEADER_BYTES > end) return BEYOND
   const length = bytes.readUInt32LE(at)

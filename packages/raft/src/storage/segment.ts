@@ -76,7 +76,7 @@ export interface SegmentScan {
 
 export interface SegmentScanOptions {
   readonly path: string
-  /** As its name says. */
+  /** The sequence number in the file name. */
   readonly sequence: number
   /** Only the last segment may end in an unfinished write. */
   readonly isLast: boolean
@@ -128,7 +128,7 @@ class ReadAhead {
 
   #read(): Promise<number> {
     const read = this.#file.read(this.bytes.subarray(this.filled, this.filled + READ_BYTES), this.filled)
-    // The next call of `more` throws it.
+    // The next call of `more` throws the error.
     read.catch(() => undefined)
     return read
   }

@@ -111,7 +111,7 @@ export class SnapshotFiles {
 
   async #prune(): Promise<void> {
     try {
-      // One that is still being read can be deleted, too: an open file can be read to its end.
+      // A snapshot that is still being read can be deleted, too: an open file can be read to its end.
       for (const { name } of (await this.#names()).slice(this.#kept)) await this.#fs.remove(join(this.#folder, name))
     } catch (err) {
       this.#logger.warn('cannot remove an old snapshot', { err })

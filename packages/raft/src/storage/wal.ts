@@ -20,7 +20,7 @@ import {
 interface Segment {
   readonly path: string
   readonly sequence: number
-  /** Only the last segment may have none. */
+  /** Only the last segment may have no frames. */
   frames: number
   /** The highest index of its entries, without those that were replaced later; 0 if there are none. */
   lastIndex: Index
@@ -46,7 +46,7 @@ const AWAITED_SEGMENT_BYTES_MAX = 1 << 20
 export interface WalOptions {
   readonly folder: string
   readonly nodeId: NodeId
-  /** Size of a segment. One that a write waits for is smaller, and a write that is larger gets a longer one. */
+  /** Size of a segment. A segment that a write waits for is smaller, and a write that is larger gets a longer one. */
   readonly segmentBytes: number
   readonly fs: FileSystem
   readonly logger: Logger
@@ -75,7 +75,7 @@ export class Wal {
     this.#options = options
   }
 
-  /** Reads all of it into `image`. Throws DATA_DAMAGED, WRONG_CLUSTER, DISK_FAILED. */
+  /** Reads the whole log into `image`. Throws DATA_DAMAGED, WRONG_CLUSTER, DISK_FAILED. */
   static async open(options: WalOptions): Promise<Wal> {
     const wal = new Wal(options)
     try {
@@ -92,7 +92,7 @@ export class Wal {
     return this.#isNew
   }
 
-  /** Resolves when it is on disk. After a crash all of it is there, or nothing. */
+  /** Resolves when the content is on disk. After a crash all of it is there, or nothing. */
   async append(content: FrameContent): Promise<void> {
     if (this.#failure) throw this.#failure
     if (isEmpty(content)) return

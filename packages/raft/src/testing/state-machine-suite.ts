@@ -5,7 +5,7 @@ import { snapshotMeta } from './entries.ts'
 
 export interface StateMachineSuite {
   readonly name: string
-  /** An empty one. */
+  /** Creates an empty state machine. */
   create(): Promise<StateMachine>
   destroy(stateMachine: StateMachine): Promise<void>
   /** The n-th of a row of different, valid commands. */

@@ -7,7 +7,7 @@ export interface StorageSuite {
   readonly name: string
   /** A fresh, unopened storage. */
   create(): Promise<RaftStorage>
-  /** What a restarted process has of a closed one: unopened, on the same disk. */
+  /** A new, unopened storage on the disk of a closed storage, as after a restart. */
   reopen(storage: RaftStorage): Promise<RaftStorage>
   destroy(storage: RaftStorage): Promise<void>
 }
