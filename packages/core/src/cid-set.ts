@@ -56,7 +56,7 @@ class Part {
   #mask = 15
   #size = 0
 
-  /** Gives false if it was there already. */
+  /** Gives false if the fingerprint was in the set already. */
   add(print: Uint32Array): boolean {
     if (!this.#insert(print, 0)) return false
     this.#size++

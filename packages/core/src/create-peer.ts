@@ -93,7 +93,7 @@ export async function createPeer(options: PeerOptions): Promise<ComposedPeer> {
     await peer.startTasks()
     return { ...peer, stop }
   } catch (err) {
-    // The first error is thrown. What fails while the rest is stopped follows from it.
+    // The first error is thrown. Errors while the other parts are stopped only follow from it.
     await stop().catch(() => undefined)
     throw err
   }

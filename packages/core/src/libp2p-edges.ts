@@ -12,12 +12,12 @@ type NetworkEdges = Pick<PeerEdges, 'self' | 'raftTransport' | 'remote' | 'addre
 
 export interface Libp2pEdges {
   readonly edges: NetworkEdges
-  /** Answers other peers. What changes the cluster is for members only. */
+  /** Answers other peers. Calls that change the cluster are for members only. */
   serve(peer: ComposedPeer): Promise<void>
   stop(): Promise<void>
 }
 
-/** Connects a peer with others through a libp2p node, which stays that of the caller. */
+/** Connects a peer with others through a libp2p node, which the caller starts and stops. */
 export function libp2pEdges(libp2p: Libp2p, { clock, logger }: { clock: Clock; logger: Logger }): Libp2pEdges {
   const self = libp2p.peerId.toString()
   const book = new AddressBook({ file: undefined, self, logger })

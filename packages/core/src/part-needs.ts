@@ -7,15 +7,15 @@ const VERSION = 'version='
 const FORMER = 'former='
 const ROOTED = 'roots'
 
-/** Who needs a part of sharded content, which is a shard or a node of a cluster DAG. */
+/** The roots and adds that need a part of sharded content, which is a shard or a node of a cluster DAG. */
 export interface Needs {
-  /** Whether it belongs to a root in the pinset. The cluster DAG of a root tells which parts it has. */
+  /** Whether the part belongs to a root in the pinset. The cluster DAG of a root tells which parts it has. */
   readonly isRooted: boolean
-  /** The adds that need it and have not ended. */
+  /** The adds that need the part and have not ended. */
   readonly adds: readonly string[]
 }
 
-/** What needs a part. Without the key, Go or an earlier release has pinned it. Then it belongs to a root. */
+/** Reads the needs of a part. Without the key, Go or an earlier release has pinned it. Then it belongs to a root. */
 export function needsOf(part: Pin | undefined): Needs {
   const words = part === undefined ? [] : wordsOf(part)
   if (words === undefined) return { isRooted: true, adds: [] }
@@ -43,7 +43,7 @@ export const versionOf = (part: Pin | undefined): string =>
   part === undefined ? 'none' : (wordAfter(wordsOf(part), VERSION) ?? 'unknown')
 
 /**
- * Whether the needs to be written were derived from those that are stored now. A pin without needs may always be
+ * Whether the needs to be written were derived from the needs that are stored now. A pin without needs may always be
  * written.
  */
 export function isUpToDate(written: Pin, stored: Pin | undefined): boolean {

@@ -2,7 +2,7 @@ const SCHEME = /^(?:[a-z]+:\/\/|\/(?:ip(?:v?[46])?|dns[46]?)\/)/i
 const PLACE = /^(?:\[([^\]]+)\]|([\w.:-]+?))(?::|\/tcp\/|\/)(\d+)(\/p2p\/\w+)?\/?$/
 
 /**
- * What may be wrong with the text of a multiaddress: `why`, and how it is written, if that can be seen. People write
+ * The error text for a wrong multiaddress: `why`, and the correct form if that can be guessed. People write
  * `0.0.0.0:9094`, `http://ipfs:5001`, `/ip4/ipfs/tcp/5001` and `/ip4/127.0.0.1/9094`.
  */
 export function slipInAddress(text: string, why: string): string {

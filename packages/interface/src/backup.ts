@@ -8,7 +8,7 @@ export interface BackupFacts {
   /** The log entry up to which the pinset has all changes. */
   readonly index: number
   readonly pins: number
-  /** When it was made, as RFC 3339. */
+  /** When the backup was made, as RFC 3339. */
   readonly time: string
   /** SHA-256 of all bytes before this line, in hexadecimal digits. */
   readonly sha256: string
@@ -38,9 +38,9 @@ export const backupFactsOf = (line: unknown): BackupFacts | undefined => {
 }
 
 export interface RestoreOptions {
-  /** Only tells what would be done. */
+  /** Only reports the planned changes. */
   readonly isDryRun?: boolean
-  /** Unpins what is not in the backup. Otherwise it stays. */
+  /** Unpins the pins that are not in the backup. Otherwise they stay. */
   readonly removesOthers?: boolean
 }
 
@@ -48,10 +48,10 @@ export interface RestoreOptions {
 export interface RestoredPin {
   readonly cid: CidText
   readonly name: string
-  /** `keep`: it is not in the backup, and stays. */
+  /** `keep`: the pin is not in the backup, and stays. */
   readonly change: 'add' | 'change' | 'remove' | 'keep'
   /** For a change the keys that differ, separated by commas. Otherwise empty. */
   readonly what: string
-  /** Why it could not be done. Empty if it was. */
+  /** Why the change has failed. Empty if it has succeeded. */
   readonly error: string
 }

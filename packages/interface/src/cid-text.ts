@@ -16,7 +16,7 @@ const V0_LAST = 'QmfZy5bvk7a3DQAjCbGNtmrPXWkyVvPrdnZMyBZ5q5ieKG'
 export const isUsualCid = (text: string): text is CidText =>
   USUAL_V1.test(text) || (V0.test(text) && text >= V0_FIRST && text <= V0_LAST)
 
-/** White space, and characters that nobody sees, which come along when text is copied from a page. */
+/** White space, and invisible characters, which come along when text is copied from a page. */
 const AROUND = /^[\s\u200b-\u200f\u2060]$/
 /** `jq` prints texts in quotation marks, office programs in others, and Markdown has addresses in `<>`. */
 const QUOTED = /^(?:(["'`])(.*)\1|[<(“„‘‚«](.*)[>)”“’‘»])$/s
@@ -62,7 +62,7 @@ const V1_LENGTH = 59
 /** A shorter text is taken for a word, not for a damaged CID. */
 const LENGTH_MIN = 20
 
-/** The character in quotation marks, or its number if nobody would see it. */
+/** The character in quotation marks, or its number if it is invisible. */
 const visible = (character: string): string =>
   /^[\p{Cf}\p{Zs}]$/u.test(character) && character !== ' '
     ? `U+${character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`

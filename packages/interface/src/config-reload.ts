@@ -1,24 +1,24 @@
-/** A setting of a peer, as it counts. */
+/** A setting of a peer, with the value that is in effect. */
 export interface ConfigValue {
   /** A key of service.json, as `cluster.replication_factor_min`. */
   readonly key: string
-  /** As JSON, since it may be of any kind. Of a secret, only that there is one. */
+  /** The value as JSON, since it may be of any type. For a secret, this only says that it is set. */
   readonly value: string
-  /** Where it comes from: a file, a variable or a flag, or `default`. */
+  /** Where the value comes from: a file, a variable or a flag, or `default`. */
   readonly origin: string
 }
 
 export interface ConfigChange {
   /** A key of service.json, as `cluster.replication_factor_min`. */
   readonly key: string
-  /** What is different now. Without the value if that is secret. */
+  /** Describes the change. A secret value is left out. */
   readonly what: string
 }
 
-/** What came of reading service.json again while the peer runs. */
+/** The result of reading service.json again while the peer runs. */
 export interface ConfigReload {
-  /** What the peer goes on with. */
+  /** The changes that are in effect now. */
   readonly changed: readonly ConfigChange[]
-  /** What counts only after a restart. */
+  /** The changes that need a restart. */
   readonly restart: readonly ConfigChange[]
 }

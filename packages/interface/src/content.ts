@@ -4,7 +4,7 @@ import type { CidText } from './pin.ts'
 export interface ContentEntry {
   readonly name: string
   readonly cid: CidText
-  /** Bytes of a file. Of a folder, everything below, with what that takes in IPFS. */
+  /** The bytes of a file. For a folder, the bytes that everything below it takes in IPFS. */
   readonly size: bigint
   readonly isFolder: boolean
 }

@@ -16,7 +16,7 @@ export const goDuration = z
     },
     encode: formatGoDuration,
   })
-  // For editors, which know its JSON Schema alone.
+  // Editors only know the JSON Schema, so they need the format as a pattern.
   .meta({ pattern: '^(0|((\\d+\\.?\\d*|\\.\\d+)(ns|us|µs|μs|ms|s|m|h))+)$' })
 
 /** A duration above zero. */

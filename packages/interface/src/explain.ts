@@ -4,7 +4,7 @@ import type { TrackerStatus } from './status.ts'
 
 /** An operation on a CID in the IPFS daemon. Times are unix milliseconds. */
 export interface OperationExplanation {
-  /** `remote`: unpinning what is allocated to other peers now. */
+  /** `remote`: unpinning a pin that is allocated to other peers now. */
   kind: 'pin' | 'unpin' | 'remote'
   status: TrackerStatus
   attempts: number
@@ -31,7 +31,7 @@ export interface OperationExplanation {
 /** What the tracker of one peer knows of a CID. */
 export interface TrackerExplanation {
   cid: CidText
-  /** Whether the cluster itself pinned it in this IPFS daemon, according to its records. */
+  /** Whether the cluster itself pinned the CID in this IPFS daemon, according to its records. */
   ledger: 'started' | 'held' | undefined
   /** Set while the IPFS daemon does not answer: nothing is pinned or unpinned. */
   ipfsAway: { error: string; sinceMs: number } | undefined
@@ -45,13 +45,13 @@ export interface PeerExplanation {
   peer: PeerId
   peername: string
   allocated: boolean
-  /** Why it is, or is not, allocated to this peer. */
+  /** Why the pin is, or is not, allocated to this peer. */
   allocation: string
   status: TrackerStatus
   error: string
   /**
-   * Whether the pin is in the pinset of that peer. This and the next two are undefined for a Go peer, and for one that
-   * does not answer.
+   * Whether the pin is in the pinset of that peer. This and the next two are undefined for a Go peer, and for a peer
+   * that does not answer.
    */
   inPinset: boolean | undefined
   /** How the IPFS daemon of that peer pins it: `recursive`, `direct` or `unpinned`; or the error that it gives. */

@@ -1,4 +1,7 @@
-/** Older ones lack parts of JavaScript that all packages use, and some calls would wait for ever, without an error. */
+/**
+ * Older releases of Node lack parts of JavaScript that all packages use, and some calls would wait for ever, without an
+ * error.
+ */
 const NODE_MIN = 24
 
 const version: string | undefined = globalThis.process?.versions?.node

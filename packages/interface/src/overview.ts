@@ -6,13 +6,13 @@ export interface PeerWork {
   readonly queued: number
   readonly pinning: number
   readonly failed: number
-  /** Copies that are to be dropped, those included that could not be. */
+  /** Copies that are to be unpinned, including copies whose unpin has failed. */
   readonly unpinning: number
-  /** When the pin was made that waits longest. */
+  /** The timestamp of the oldest waiting pin. */
   readonly oldest: UnixNanos | undefined
 }
 
-/** What a peer tells of itself at a glance. It costs little, so that it may be asked for every few seconds. */
+/** A short report of a peer about itself. It is cheap, so it may be requested every few seconds. */
 export interface PeerOverview {
   readonly peer: PeerId
   readonly peername: string

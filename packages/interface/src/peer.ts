@@ -35,12 +35,12 @@ export interface PeerDrain {
   everywhere: number
 }
 
-/** What operators have said of a peer. */
+/** Whether a peer is drained or in maintenance. */
 export interface PeerUpkeep {
   peer: PeerId
-  /** It gets no new pins. */
+  /** The peer gets no new pins. */
   isDrained: boolean
-  /** Until then it may be away: its pins stay, and nobody is alerted. Unix milliseconds. */
+  /** Until this time the peer may be away: its pins stay, and there is no alert. Unix milliseconds. */
   maintenanceUntil: number | undefined
 }
 
@@ -55,9 +55,9 @@ export interface Rebalance {
 
 export interface PeerShare {
   peer: PeerId
-  /** Pins that are allocated to it, without those that are on all peers. */
+  /** Pins that are allocated to the peer, without the pins that are on all peers. */
   pins: number
-  /** How many it has when all is done. */
+  /** How many pins the peer will have after all moves. */
   planned: number
 }
 
@@ -101,7 +101,7 @@ export interface PingValue {
   ipfsAddresses: readonly MultiaddrText[]
   /** Tasks of the cluster that this peer does not do. Go peers do not send this. */
   leavesToOthers: readonly string[]
-  /** What operators have said of peers, as far as this peer knows it. Go peers do not send this. */
+  /** The notes about drained peers and maintenance that this peer has. Go peers do not send this. */
   upkeep: readonly unknown[]
 }
 

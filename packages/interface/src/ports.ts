@@ -24,7 +24,7 @@ import type { PinsetCheck, VerifyOptions } from './verify.ts'
 export interface ListOptions extends AbortOptions {
   /** Behind this CID. */
   readonly after?: CidText
-  /** So many pins further on. They are not read, which is several times as fast. */
+  /** How many pins are skipped. They are not read, which is several times as fast. */
   readonly skip?: number
 }
 
@@ -70,7 +70,7 @@ export interface PinTracker {
   status(cid: CidText, options?: AbortOptions): Promise<PinInfo>
   /** In lists, since there may be millions. */
   statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<readonly PinInfo[]>
-  /** Queues it again if it failed or is missing in IPFS. */
+  /** Queues the pin again if it failed or is missing in IPFS. */
   recover(cid: CidText, options?: AbortOptions): Promise<PinInfo>
   /** Yields the pins that were queued again. */
   recoverAll(options?: AbortOptions): AsyncIterable<readonly PinInfo[]>
@@ -101,7 +101,7 @@ export interface PinLocalOptions extends AbortOptions {
    * those stay that exist when the request begins, which takes longer to find out.
    */
   readonly wantedAt?: number
-  /** So many other pins are wanted already, and come with the next requests. */
+  /** How many more pins are waiting, and will come with the next requests. */
   readonly waiting?: number
 }
 
@@ -179,7 +179,7 @@ export interface IpfsConnector extends Startable {
   /** Logs failures, and does not throw them. */
   connectSwarms(addresses: readonly MultiaddrText[], options?: ConnectOptions): Promise<void>
   swarmPeers(options?: AbortOptions): Promise<readonly PeerId[]>
-  /** The connected peers that IPFS asks for all content that it wants. Not implemented by nodes that ask everybody. */
+  /** The connected peers that IPFS asks for all content that it wants. Not implemented by nodes that ask all peers. */
   askedPeers?(options?: AbortOptions): Promise<readonly PeerId[]>
   configKey(path: string, options?: AbortOptions): Promise<unknown>
   repoStat(options?: AbortOptions): Promise<RepoStat>
@@ -220,7 +220,7 @@ export interface Monitor extends Startable {
   latest(name: string): readonly Metric[]
   latestOf(name: string, peer: PeerId): Metric | undefined
   names(): readonly string[]
-  /** Called with every metric that is stored. Gives the function that ends this. */
+  /** Called with every metric that is stored. Gives the function that removes the listener. */
   onMetric(listener: (metric: Metric) => void): () => void
   /** Called once when a metric of a member has expired. */
   onAlert(listener: (alert: Alert) => void): void
@@ -382,11 +382,11 @@ export interface ClusterApi extends UpkeepApi, OperatorApi {
   resolve(path: string, options?: AbortOptions): Promise<CidText>
   /** The file at a path. Throws IPFS_FAILED if there is none. */
   fileAt?(path: string, options?: AbortOptions): Promise<ContentFile>
-  /** What the folder at a path has. Of a file, the file alone. */
+  /** The entries of the folder at a path. For a file, the only entry is the file itself. */
   entriesAt?(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]>
 
   connectGraph(options?: AbortOptions): Promise<ConnectGraph>
-  /** What every peer tells of itself at a glance. Reads no list of pins. */
+  /** A short report of every peer. Reads no list of pins. */
   overview?(options?: AbortOptions): Promise<ClusterOverview>
   /** The latest lines of the log of a peer. None if its settings do not allow that. */
   peerLog?(peer: PeerId, options?: AbortOptions): Promise<readonly string[]>

@@ -15,7 +15,7 @@ export function successorOf({ cid, metadata }: Pick<Pin, 'cid' | 'metadata'>): C
   return replaced === cid ? by : undefined
 }
 
-/** Marks a pin as one that `by` will replace. Undefined takes the mark away. */
+/** Marks a pin as to be replaced by `by`. Undefined takes the mark away. */
 export function withSuccessor(pin: Pin, by: CidText | undefined): Pin {
   const { [KEY]: _, ...metadata } = pin.metadata
   return { ...pin, metadata: by === undefined ? metadata : { ...metadata, [KEY]: `${pin.cid} ${by}` } }

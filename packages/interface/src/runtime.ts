@@ -57,24 +57,24 @@ export interface Logger {
   info(text: string, fields?: LogFields): void
   warn(text: string, fields?: LogFields): void
   error(text: string, fields?: LogFields): void
-  /** The same for all children. Missing where a program cannot change them. */
+  /** The log levels, which all child loggers share. Missing if the program cannot change them. */
   readonly levels?: LogLevels
 }
 
 /** Tells a collector how long the steps of a request take, on all peers that have a part in it. */
 export interface Tracing {
   /**
-   * Runs what a request starts. All of that belongs to it, until `end` is called. `traceparent` is what the client has sent of
-   * its own trace (W3C Trace Context).
+   * Starts the trace of a request. All work that `run` starts belongs to the trace, until `end` is called.
+   * `traceparent` is the header that continues a trace of the client (W3C Trace Context).
    */
   request(traceparent: string | undefined, run: (end: (name: string, fields: LogFields) => void) => void): void
-  /** Runs a step of `parent`, or else of the step that runs now. If there is none, it is only run. */
+  /** Runs a step of `parent`, or else of the step that runs now. Without either, the work runs untraced. */
   step<T>(
     name: string,
     run: () => Promise<T>,
     options?: { readonly parent?: string | undefined; readonly fields?: LogFields },
   ): Promise<T>
-  /** The `traceparent` of the step that runs now, to go on with in another process. Undefined if nobody wants to know. */
+  /** The `traceparent` of the step that runs now, to go on with in another process. Undefined if the work is not traced. */
   current(): string | undefined
 }
 
@@ -82,6 +82,6 @@ export interface Tracing {
 export interface LogLevels {
   /** As the flag `--loglevel` takes it: `info,pintracker:debug`. */
   readonly text: string
-  /** Changes the levels that the text names. Throws Error with what is wrong, and then changes nothing. */
+  /** Changes the levels that the text names. Throws if the text is not valid, and then changes nothing. */
   change(text: string): void
 }

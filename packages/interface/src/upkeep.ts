@@ -3,9 +3,9 @@ import type { PeerId } from './pin.ts'
 import type { ChangeOptions } from './runtime.ts'
 
 export interface DrainOptions {
-  /** Also if too few peers are left for some pins, which stay. */
+  /** Drains the peer even if too few peers are left for some pins. These pins stay with the peer. */
   readonly isForced?: boolean
-  /** Only tells what would be done: `pending` is the number of pins that others would get. */
+  /** Only reports the plan: `pending` is the number of pins that others would get. */
   readonly isDryRun?: boolean
 }
 
@@ -17,13 +17,13 @@ export interface UpkeepApi {
    */
   peerDrain?(peer: PeerId, options?: DrainOptions & ChangeOptions): AsyncIterable<readonly PeerDrain[]>
   peerUndrain?(peer: PeerId, options?: ChangeOptions): Promise<void>
-  /** For `forMs` the peer may be away: its pins stay with it, and nobody is alerted. 0 ends that. */
+  /** For `forMs` the peer may be away: its pins stay with it, and there is no alert. 0 ends the maintenance. */
   peerMaintenance?(peer: PeerId, forMs: number, options?: ChangeOptions): Promise<void>
   /** The peers that are drained or in maintenance. */
   upkeep?(): readonly PeerUpkeep[]
   /**
-   * Moves pins to peers that have few for their space. Tells first what it comes to; `isDryRun`: only that. After an
-   * interruption the next call goes on.
+   * Moves pins to peers that have few pins for their space. The first item is the plan; with `isDryRun` it is the only
+   * item. After an interruption the next call goes on.
    */
   rebalance?(options?: { isDryRun?: boolean; perSecond?: number } & ChangeOptions): AsyncIterable<readonly Rebalance[]>
 }

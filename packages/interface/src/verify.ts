@@ -18,7 +18,7 @@ export interface PinsetCheck {
   /** How many blocks and bytes were read from its disk. */
   blocks: number
   bytes: number
-  /** What is wrong. The peer has started to repair it. */
+  /** The faults that were found. The peer has started to repair them. */
   faults: readonly PinFault[]
   /** How many more faults there are than in `faults`. */
   more: number

@@ -88,7 +88,7 @@ export class AddressBook implements PeerAddresses {
     this.#listeners.add(listener)
   }
 
-  /** Adds addresses that others have sent. Those that are not valid are ignored. */
+  /** Adds addresses that others have sent. Invalid addresses are ignored. */
   async learn(addresses: readonly MultiaddrText[]): Promise<void> {
     const { self, logger } = this.#options
     const changed = new Set<PeerId>()
@@ -103,7 +103,10 @@ export class AddressBook implements PeerAddresses {
     await this.#changed(changed)
   }
 
-  /** Sets the addresses that a peer tells about itself. They replace all that were learned before, except DNS names. */
+  /**
+   * Sets the addresses that a peer tells about itself. They replace all addresses that were learned before, except DNS
+   * names.
+   */
   async replace(peer: PeerId, addresses: readonly MultiaddrText[]): Promise<void> {
     if (peer === this.#options.self || addresses.length === 0) return
     const entry = this.#entry(peer)

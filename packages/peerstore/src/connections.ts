@@ -148,7 +148,8 @@ export class PeerConnections implements Startable {
   async connect(peer: PeerId, options: AbortOptions = {}): Promise<Connection> {
     const existing = this.#connection(peer)
     if (existing !== undefined) return existing
-    // If the caller has given up already, do not dial: nobody would handle the error, and Node would end the process.
+    // If the caller has given up already, do not dial: no caller would handle the error, and Node would end the
+    // process.
     options.signal?.throwIfAborted()
     let dialing = this.#dialing.get(peer)
     if (dialing === undefined) {

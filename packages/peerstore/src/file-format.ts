@@ -42,7 +42,7 @@ export function parsePeerAddress(written: string): PeerAddress {
   return { peer: idOf(peer), address: parsed.toString() }
 }
 
-/** The text, or the fault of a file that is none. */
+/** Decodes the file. Gives the problem if the file is not text. */
 const textOf = (content: string | Uint8Array): string | BadLine => {
   if (typeof content === 'string') return content
   try {

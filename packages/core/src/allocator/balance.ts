@@ -1,6 +1,6 @@
 import type { PeerId, PeerShare } from '@cluster/interface'
 
-/** Less than this part of what a peer should have is no reason to copy content. */
+/** Content is not copied for an imbalance of less than this fraction of the pins that a peer should have. */
 const TOLERANCE = 0.05
 
 export interface BalanceFacts {
@@ -8,7 +8,7 @@ export interface BalanceFacts {
   readonly pins: ReadonlyMap<PeerId, number>
   /** The space of each of these peers, used or not, in any unit. */
   readonly space: ReadonlyMap<PeerId, number>
-  /** By metric: the group that each peer is in. The copies of a pin stay in as many groups as they are. */
+  /** For each metric, the group of each peer. A move must not spread the copies of a pin over fewer groups. */
   readonly groups: readonly ReadonlyMap<PeerId, string>[]
 }
 
@@ -31,12 +31,12 @@ export class Balance {
     this.#goals = new Map([...facts.pins.keys()].map((peer) => [peer, (facts.space.get(peer) ?? 0) * perSpace]))
   }
 
-  /** What each peer had, and what it has after the moves so far. */
+  /** The number of pins of each peer, at the beginning and after the moves so far. */
   get shares(): readonly PeerShare[] {
     return [...this.#pins].map(([peer, planned]) => ({ peer, pins: this.#facts.pins.get(peer) ?? 0, planned }))
   }
 
-  /** The best move of a pin with these allocations, which then counts as done. Undefined: it is well where it is. */
+  /** The best move of a pin with these allocations, which then counts as done. Undefined if no move helps. */
   move(allocations: readonly PeerId[]): Move | undefined {
     const givers = allocations.filter((peer) => this.#pins.has(peer))
     const takers = [...this.#pins.keys()].filter((peer) => !allocations.includes(peer))
@@ -44,7 +44,7 @@ export class Balance {
     for (const from of givers) {
       for (const to of takers) {
         const gain = this.#excess(from) - this.#excess(to)
-        // One pin more or less changes nothing: it would only go back and forth.
+        // A difference of one pin is not evened out: the pin would only move back and forth.
         if (gain <= 1 + TOLERANCE * (this.#goals.get(to) ?? 0) || gain <= (best?.gain ?? 0)) continue
         if (this.#keepsGroups(allocations, from, to)) best = { from, to, gain }
       }

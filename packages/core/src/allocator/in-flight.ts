@@ -13,8 +13,8 @@ interface Given {
 
 /**
  * Counts the pins that each peer was given lately. The free space of a peer only shrinks when the content arrives.
- * Without this count, all pins until then would go to the peer with the most free space. Nobody tells when the content
- * of a pin is there, or how large it is. So each pin counts less and less with time.
+ * Without this count, all pins until then would go to the peer with the most free space. This peer does not learn when
+ * the content of a pin has arrived, or how large it is. So each pin counts less and less with time.
  */
 export class InFlight {
   readonly #clock: Clock

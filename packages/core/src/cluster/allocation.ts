@@ -11,7 +11,7 @@ type Excluded = ReadonlyMap<PeerId, string>
 
 /**
  * Chooses the peers of a pin. If there are too few, members without metrics are first asked for them: right after a
- * restart nobody has published any yet.
+ * restart no peer has published any yet.
  */
 export async function allocatePin(
   parts: ClusterParts,
@@ -55,8 +55,8 @@ export function allocateNow(
 }
 
 /**
- * Asks members without metrics for them. Resolves when all that can be reached have published them, or the time is up.
- * Gives those that cannot be reached, with the reason.
+ * Asks members without metrics to publish them. Resolves when all reachable members have done so, or the time is up.
+ * Gives the unreachable members, with the reason.
  */
 export async function freshMetrics(
   parts: ClusterParts,

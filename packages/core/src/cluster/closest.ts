@@ -8,8 +8,8 @@ const peerHash = (peer: PeerId): Uint8Array => hash(base58btc.baseDecode(peer))
 
 /**
  * Says which peer does the work that a CID needs once in the whole cluster (docs/go/cluster.md#the-closest-peer). All
- * peers come to the same answer without asking each other. `peers` are only those that live: nobody does the work of a
- * dead one.
+ * peers come to the same answer without asking each other. `peers` must be living peers: work that falls to a dead peer
+ * would never be done.
  */
 export class Closest {
   readonly #hashes = new Map<PeerId, Uint8Array>()

@@ -9,7 +9,7 @@ import type { ClusterParts } from './parts.ts'
 
 /** Milliseconds for reading a cluster DAG. That is enough, since the IPFS daemons of all peers pin it. */
 export const READ_MS = 10_000
-/** How many cluster DAGs are read at the same time. Garbage collection waits for them, also for those that are lost. */
+/** How many cluster DAGs are read at the same time. Garbage collection waits for these reads, also if a DAG is lost. */
 const READS_AT_ONCE = 32
 
 type Readers = Pick<ClusterParts, 'ipfs' | 'state'>
@@ -37,8 +37,8 @@ export async function partsOf(
 export const mayBeTopOnly = (pin: Pin): boolean => pin.type === PinType.clusterDag && !tellsNeeds(pin)
 
 /**
- * Pins the other nodes of these cluster DAGs. Otherwise garbage collection would remove them, and nobody could find the
- * shards any more. Then the top node gets a note of its needs, which shows that all nodes are pinned.
+ * Pins the other nodes of these cluster DAGs. Otherwise garbage collection would remove them, and the shards could not
+ * be found any more. Then the top node gets a note of its needs, which shows that all nodes are pinned.
  */
 export async function pinWhole(parts: ClusterParts, tops: readonly Pin[], options: AbortOptions): Promise<void> {
   for (let at = 0; at < tops.length; at += READS_AT_ONCE) {

@@ -39,7 +39,7 @@ export const LIVE_SETTINGS = [
   ...(['stateSyncIntervalMs', 'pinRecoverIntervalMs', 'replicationFactorMin', 'replicationFactorMax'] as const),
   ...(['disableRepinning', 'repinGraceMs'] as const),
 ] as const satisfies readonly (keyof ClusterSettings)[]
-/** Those of them that say how often something is done. */
+/** The live settings that are intervals. */
 export type IntervalKey = 'pinRecoverIntervalMs' | 'stateSyncIntervalMs'
 export type LiveSettings = Pick<ClusterSettings, (typeof LIVE_SETTINGS)[number]>
 

@@ -11,7 +11,7 @@ import { exporter, type UnixFSDirectoryEntry, type UnixFSEntry, walkPath } from 
 import { CID } from 'multiformats/cid'
 import type { ClusterParts } from './parts.ts'
 
-/** Milliseconds for one block. Perhaps nobody has it. */
+/** The time limit for one block, since it may be that no IPFS node has the block. */
 const BLOCK_MS = 30_000
 /** Blocks that are fetched ahead of the reader. */
 const AHEAD = 8
@@ -28,7 +28,7 @@ export async function fileAt(parts: Parts, path: string, options: AbortOptions =
   return { ...entryOf(found), read: () => clearly(path, read()) }
 }
 
-/** What a folder has. Of a file, the file alone. */
+/** The entries of the folder at a path. For a file, the only entry is the file itself. */
 export async function* entriesAt(
   parts: Parts,
   path: string,

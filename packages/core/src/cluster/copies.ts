@@ -11,7 +11,7 @@ export interface CopiesParts {
   clock: Clock
 }
 
-/** Gets blocks of a pin from other peers. Those that it is allocated to are asked first. */
+/** Gets blocks of a pin from other peers. The peers that the pin is allocated to are asked first. */
 export const copiesFrom =
   ({ self, members, remote, clock }: CopiesParts) =>
   (pin: Pin): CopiesOf => {

@@ -14,9 +14,9 @@ import { needsOfPins } from './repinning.ts'
 import { FOR_GOOD } from './upkeep.ts'
 
 /**
- * Has others hold the pins of a peer. It stays a member, and gets no new pins from now on. If this is interrupted, the
- * next call moves the remaining pins. With `isDryRun` nothing changes, and the answer is the number of pins that others
- * would get. Throws NOT_A_MEMBER, PEER_NEEDED, DISK_FAILED.
+ * Moves the pins of a peer to other peers. The peer stays a member, and gets no new pins from now on. If this is
+ * interrupted, the next call moves the remaining pins. With `isDryRun` nothing changes, and the answer is the number of
+ * pins that others would get. Throws NOT_A_MEMBER, PEER_NEEDED, DISK_FAILED.
  */
 export async function* drainPeer(
   parts: ClusterParts,
@@ -41,7 +41,7 @@ export async function* drainPeer(
   }
 }
 
-/** Meta pins have no allocations either, but nobody pins them. */
+/** Meta pins have no allocations either, but no peer pins them. */
 const isOnAll = (pin: Pin): boolean => isEverywhere(pin) && pin.type !== PinType.meta
 
 export function mustBeMember({ consensus }: ClusterParts, peer: PeerId): void {

@@ -22,8 +22,9 @@ import { endKilledAdds, unpinRoot } from './unpin.ts'
 
 /**
  * Unpins expired pins. A pin counts as expired if it is so by the clocks of most members, because one wrong clock must
- * not cost data. One peer unpins it: the closest one of those that see it as expired. Afterwards this removes parts
- * that only killed adds have needed, and pins that were replaced, and pins the cluster DAGs of old releases as a whole.
+ * not cost data. One peer unpins it: the closest of the peers that see the pin as expired. Afterwards this removes
+ * parts that only killed adds have needed, and pins that were replaced, and pins the cluster DAGs of old releases as a
+ * whole.
  */
 export async function unpinExpired(
   parts: ClusterParts,

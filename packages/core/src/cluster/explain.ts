@@ -21,7 +21,7 @@ import { askAll } from './fan-out.ts'
 import type { ClusterParts } from './parts.ts'
 import { statusOnAll } from './status.ts'
 
-/** Milliseconds to wait for IPFS. Without its answer the rest is told, before the peer that asks gives up. */
+/** Milliseconds to wait for IPFS. After that the explanation is sent without IPFS, before the asking peer gives up. */
 const IPFS_LIMIT_MS = 10_000
 
 type Cause = Pick<PeerExplanation, 'cause' | 'fix'>
@@ -72,7 +72,7 @@ export async function explainPin(
   return { cid, pin, peers }
 }
 
-/** What this peer knows of a pin on itself. */
+/** Explains the status of a pin on this peer. */
 export async function explainHere(parts: ClusterParts, cid: CidText, options: AbortOptions = {}): Promise<OwnWord> {
   const { state, clock } = parts
   const pin = await state.get(cid)
@@ -102,7 +102,7 @@ async function heldAs(
   return 'unpinned'
 }
 
-/** What each peer that answers knows of the pin. */
+/** Asks each peer to explain its status of the pin. Peers that do not answer are left out. */
 async function wordsOf(
   parts: ClusterParts,
   cid: CidText,
@@ -113,7 +113,7 @@ async function wordsOf(
   const ask = (peer: PeerId, to: AbortOptions) =>
     peer === self ? explainHere(parts, cid, to) : remote.explain(peer, cid, to)
   const words = new Map<PeerId, OwnWord>()
-  // If a peer does not answer this, its status is all that is known. That is so with each Go peer.
+  // Go peers never answer this call. Of a peer without an answer, only the status is known.
   for await (const answer of askAll(peers, ask, { clock, ...options }))
     if ('value' in answer) words.set(answer.peer, answer.value)
   return words
@@ -166,7 +166,7 @@ function waitingFor(
     return { cause: `IPFS of this peer does not answer: ${ipfsAway.error}`, fix: ERRORS.IPFS_UNREACHABLE.fix }
   if (paused && status === TrackerStatus.pinQueued)
     return { cause: 'IPFS of this peer is collecting garbage', fix: 'nothing: it goes on when that is done' }
-  // If IPFS does not tell the progress of a pin, nobody knows whether it waits for content.
+  // If IPFS does not tell the progress of a pin, it is unknown whether the pin waits for content.
   if (operation.stalled && operation.blocks !== undefined) {
     const seconds = Math.round((clock.now() - (operation.lastProgressAt ?? 0)) / 1000)
     const found = `${operation.blocks} blocks so far, none for ${seconds} s: nobody seems to have the content`

@@ -1,7 +1,10 @@
 import type { ReadGate } from '../consensus/read-gate.ts'
 import type { ControlledTracker } from './parts.ts'
 
-/** The tracker for those who answer users and other peers: its statuses are those of the pinset. */
+/**
+ * The tracker for requests of users and other peers. Statuses follow from the pinset, so they wait for the read gate,
+ * too.
+ */
 export const gatedTracker = (tracker: ControlledTracker, gate: ReadGate): ControlledTracker => ({
   async status(cid, options) {
     await gate.pass(options)

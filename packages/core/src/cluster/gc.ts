@@ -27,9 +27,10 @@ export async function collectGarbage(parts: ClusterParts, options: LocalOption =
 }
 
 /**
- * Collects only what nobody needs (docs/content.md#garbage-collection). Meanwhile no pin and no add begins. What the
- * pinset wants is pinned before, as far as its content is here. Some versions of IPFS wait until the running pins have
- * ended; then pins that get no content are put back. If one of these steps is not possible, nothing is collected.
+ * Collects only blocks that no pin and no add needs (docs/content.md#garbage-collection). Meanwhile no pin and no add
+ * begins. First IPFS pins the pins of this peer, as far as their content is here. Some versions of IPFS wait until the
+ * running pins have ended; then pins that get no content are put back. If one of these steps is not possible, nothing
+ * is collected.
  */
 export async function collectLocalGarbage(parts: ClusterParts, options: AbortOptions = {}): Promise<RepoGc> {
   const { self, identity, tracker, ipfs } = parts

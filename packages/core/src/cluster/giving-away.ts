@@ -13,14 +13,14 @@ const LOOK_MS = 1_000
 /** The status of so many pins is asked for at the same time. */
 const AT_ONCE = 32
 
-/** Pins that have got another peer, those of them that it does not hold yet, and those that no peer can take. */
+/** Counts of pins. `moved` have got another peer, `pending` are moved but not copied yet, and no peer can take `short`. */
 export interface GivenAway {
   moved: number
   pending: number
   short: number
 }
 
-/** Gives the pins of a peer to others. With `waits` it ends when these hold them. */
+/** Gives the pins of a peer to others. With `waits` it ends only when the new peers hold the pins. */
 export async function* givePinsAway(
   parts: ClusterParts,
   leaving: PeerId,

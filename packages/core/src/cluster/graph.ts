@@ -12,7 +12,7 @@ interface Links {
   swarm: readonly PeerId[]
 }
 
-/** Who is connected to whom, as each member sees it (docs/go/cluster.md#connections). */
+/** The connections between the peers, as each member sees them (docs/go/cluster.md#connections). */
 export async function connectGraph(parts: ClusterParts, options: AbortOptions = {}): Promise<ConnectGraph> {
   const { self, consensus, clock } = parts
   const members = consensus.peers()

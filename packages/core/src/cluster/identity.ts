@@ -18,8 +18,8 @@ const LIMIT_MS = 10_000
 const FRESH_MS = 1_000
 
 /**
- * The name of this peer, and what was last known of its IPFS. Nobody waits for IPFS to get it: if IPFS hangs, the pings
- * of this peer still have to be sent.
+ * The name of this peer, and what was last known of its IPFS. Reading `current` never waits for IPFS: if IPFS hangs,
+ * the pings of this peer still have to be sent.
  */
 export class OwnIdentity {
   readonly #peername: string
@@ -43,7 +43,7 @@ export class OwnIdentity {
     return { peername: this.#peername, ipfsId: this.#ipfsId, ipfsAddresses: this.#ipfsAddresses }
   }
 
-  /** What IPFS says of itself, or has said within the last second. Several callers share one call. Never rejects. */
+  /** The id and addresses of IPFS, at most `FRESH_MS` old. Several callers share one call. Never rejects. */
   askIpfs(): Promise<IpfsId> {
     if (this.#asking === undefined || this.#clock.monotonic() >= this.#freshUntil) {
       // All callers share this call until it has ended.

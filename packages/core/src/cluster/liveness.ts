@@ -28,7 +28,7 @@ export const tasksLeft = ({ followerMode, disableRepinning }: ClusterSettings): 
 export const doersOf = (task: Task, peers: readonly PeerId[], { monitor }: ClusterParts): readonly PeerId[] =>
   peers.filter((peer) => !decodePing(monitor.latestOf('ping', peer)?.value).leavesToOthers.includes(task))
 
-/** Remembers since when members are silent that should not be. */
+/** Remembers since when each member is silent, unless its absence is expected. */
 export class Absences {
   readonly #since = new Map<PeerId, number>()
 

@@ -59,7 +59,7 @@ export class MetricsPush implements Startable {
     await Promise.all([this.#refresh, ...this.#pushes].map((loop) => loop.stop()))
   }
 
-  /** Publishes everything now, for a peer that lacks it. */
+  /** Publishes all metrics now, for a peer that lacks them. */
   now(): void {
     const now = this.#clock.monotonic()
     if (now - this.#requestedAt < REQUEST_PAUSE_MS) return
@@ -67,7 +67,7 @@ export class MetricsPush implements Startable {
     this.again()
   }
 
-  /** Publishes everything once more, since it has changed. */
+  /** Publishes all metrics again, because their values have changed. */
   again(): void {
     for (const loop of this.#pushes) loop.trigger()
   }

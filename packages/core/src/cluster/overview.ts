@@ -35,7 +35,7 @@ export class Overview {
     this.#space = new Recent(clock, SPACE_MS, () => ipfs.repoStat())
   }
 
-  /** What this peer tells of itself. */
+  /** The overview of this peer. */
   async here(status: PeerOverview['status'], options: AbortOptions = {}): Promise<PeerOverview> {
     const { self, version, identity, clock, monitor, host } = this.#parts
     const soon = <T>(ask: () => Promise<T>) => within(clock, IPFS_MS, options, ask)
@@ -85,7 +85,7 @@ export class Overview {
     }
   }
 
-  /** A peer that does not know the question still tells who it is. */
+  /** For a peer without the overview call: asks only for its identity. */
   async #plain(peer: PeerId, err: unknown, options: AbortOptions): Promise<PeerOverview> {
     if (!isClusterError(err, 'RPC_FAILED') && !isClusterError(err, 'RPC_NOT_AUTHORIZED')) throw err
     const { peername, version, error, ipfs } = await this.#parts.remote.id(peer, options)

@@ -20,7 +20,7 @@ const mayRun = (add: string, self: PeerId, members: readonly PeerId[]): boolean 
   return peer === self ? running.has(add) : members.includes(peer)
 }
 
-/** The adds that need a part, without those that were killed. */
+/** The running adds that need a part. Killed adds are left out. */
 export const liveAddsOf = ({ self, consensus }: ClusterParts, part: Pin): readonly string[] =>
   needsOf(part).adds.filter((add) => mayRun(add, self, consensus.peers()))
 

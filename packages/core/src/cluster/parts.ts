@@ -36,7 +36,7 @@ export interface HostInfo {
   /** Own addresses, each with `/p2p/ID`. */
   addresses(): readonly MultiaddrText[]
   bandwidth(): ReadonlyMap<string, Bandwidth>
-  /** Where the web page of this peer is. Missing where there is none. */
+  /** The URLs of the dashboard of this peer. Missing if the program has no dashboard. */
   dashboards?(): readonly string[]
   /** The latest lines of its log, as far as others may see them. */
   log?(): readonly string[]

@@ -38,7 +38,7 @@ interface Found extends PinsetDifference {
 /**
  * Notices two histories (docs/operations/two-histories.md). Peers with the same log have the same pins after each
  * entry. So each peer compares the digest of its pinset with that of all members, every minute. A peer also compares
- * when it is asked by one that it does not count as a member. So both sides notice it when each goes on without the
+ * when it is asked by a peer that it does not count as a member. So both sides notice it when each goes on without the
  * other.
  */
 export class PinsetComparison implements Startable {

@@ -11,14 +11,14 @@ import { catchUp } from './pin.ts'
 const BATCH = 32
 
 export interface RebalanceOptions extends AbortOptions {
-  /** Only tells what would be moved. */
+  /** Only reports the planned moves. */
   readonly isDryRun?: boolean
   /** So many pins at most get another peer in a second. */
   readonly perSecond?: number
 }
 
 /**
- * Moves pins to peers that have few for their space, such as new ones. It keeps nothing in mind: after an interruption,
+ * Moves pins to peers that have few pins for their space, such as new ones. It keeps no state: after an interruption,
  * the next call goes on. A peer drops its copy only when others hold the pin.
  */
 export async function* rebalance(
@@ -59,7 +59,10 @@ export async function* rebalance(
   logger.info('moved pins to peers that had few', { moved })
 }
 
-/** The peers that may get pins now, what they have, and how large they are. Where that is unknown, all count the same. */
+/**
+ * The peers that may get pins now, with their pins and their space. If the space is unknown, all peers count as equally
+ * large.
+ */
 async function factsOf(parts: ClusterParts, options: AbortOptions): Promise<BalanceFacts> {
   const { self, state, monitor, allocator, consensus, upkeep, remote, ipfs, clock } = parts
   await freshMetrics(parts, options)
@@ -97,7 +100,7 @@ async function give(
     await catchUp(parts, tryOptions)
     const pin = await parts.state.get(cid)
     isDone = pin?.allocations.includes(from) === true && !pin.allocations.includes(to)
-    // The time of the pin stays: what users pin meanwhile is fetched before it.
+    // The pin keeps its timestamp, so that newer pins of users are fetched before it.
     return pin && isDone ? inPlaceOf(pin, { ...pin, allocations: withOther(pin.allocations, from, to) }) : undefined
   }
   await parts.consensus.logPin(decide, options)

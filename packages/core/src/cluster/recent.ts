@@ -16,7 +16,7 @@ export class Recent<T> {
 
   get(): Promise<T> {
     if (this.#answer === undefined || this.#clock.monotonic() >= this.#freshUntil) {
-      // While the question is under way, nobody asks it again.
+      // Until this call has ended, all callers share it.
       this.#freshUntil = Number.POSITIVE_INFINITY
       this.#answer = this.#ask()
       this.#answer.then(

@@ -14,8 +14,8 @@ export async function removePeer(parts: ClusterParts, peer: PeerId, options: Abo
 }
 
 /**
- * Removes a peer without losing copies. A peer that can be reached stays until others hold its pins. One that cannot is
- * removed at once, and its pins are copied from the peers that are left.
+ * Removes a peer without losing copies. A peer that can be reached stays until others hold its pins. An unreachable
+ * peer is removed at once, and its pins are copied from the peers that are left.
  */
 export async function* removalOf(
   parts: ClusterParts,

@@ -25,7 +25,7 @@ const BATCH_PAUSE_MS = 1_000
 /** After so many milliseconds all pins are looked at again, even if the peers are the same. */
 const REPEAT_AFTER_MS = 12 * 60_000
 
-/** Why it is not chosen. */
+/** The reason why the allocator refuses a leaving peer. */
 const LEAVING = 'its pins are given away'
 
 /** Counts pins that no other peer can take. There can be very many, for the same reason, so one line is logged for all. */
@@ -95,8 +95,9 @@ export async function needsOfPins(
 }
 
 /**
- * Finds new peers for pins that have too few copies, because peers have left the cluster or have failed. With `cid` only
- * for that one. The options of the pins stay. Somebody has asked for it, so it does not wait for the grace period.
+ * Finds new peers for pins that have too few copies, because peers have left the cluster or have failed. With `cid`
+ * only for that pin. The options of the pins stay. The grace period does not apply, since an operator has asked for
+ * this.
  */
 export async function makeGood(parts: ClusterParts, cid: CidText | undefined, options: AbortOptions): Promise<void> {
   const { state, consensus, settings, logger } = parts
@@ -122,7 +123,7 @@ export async function makeGood(parts: ClusterParts, cid: CidText | undefined, op
 
 /**
  * Finds new peers for the pins of peers that have failed for longer than the grace period, if too few copies are left.
- * It runs again and again, and may stop anywhere, since the next run goes on with what is left.
+ * It runs again and again, and may stop anywhere, since the next run goes on with the remaining pins.
  */
 export class Repinner {
   readonly #parts: ClusterParts
@@ -181,10 +182,7 @@ export class Repinner {
   }
 }
 
-/**
- * The silent peers that do not answer a call either. Metrics can get lost, and this peer may be the one that hears
- * none.
- */
+/** The silent peers that do not answer a call either. Metrics can get lost, and the fault may be with this peer. */
 async function unreachable(
   silent: readonly PeerId[],
   { remote, clock }: ClusterParts,
@@ -238,8 +236,8 @@ async function reallocate(
 }
 
 /**
- * Chooses peers for a pin that has lost some. If there are too few for its minimum, it gets those that there are: two
- * copies are safer than one. The other places stay with its former peers, first with those that live: a peer with a
+ * Chooses peers for a pin that has lost some. If there are too few for its minimum, the pin gets all available peers:
+ * two copies are safer than one. The other places stay with its former peers, first with the living ones: a peer with a
  * full disk publishes no free space, but still has its copy.
  */
 function asManyAsPossible(

@@ -5,7 +5,7 @@ import type { ClusterParts } from './parts.ts'
 
 const TELL_SPACE = 'tell the size of its IPFS repository, and is left out of the total'
 
-/** The repositories of all members together. Those that cannot be asked do not count. */
+/** The repositories of all members together. Members that cannot be asked do not count. */
 export async function totalRepoStat(parts: ClusterParts, options: AbortOptions = {}): Promise<RepoStat> {
   const { self, consensus, remote, ipfs, clock, troubles } = parts
   const statOf = async (peer: PeerId): Promise<RepoStat> => {

@@ -25,8 +25,8 @@ export async function* backupOf(parts: ClusterParts, options: AbortOptions = {})
 }
 
 /**
- * Makes the pinset what a backup says, and tells each difference. It may be repeated, also after it was interrupted. Pins
- * keep their time, and the peers that hold them, as far as these are members.
+ * Restores the pinset from a backup, and reports each difference. It may be repeated, also after it was interrupted.
+ * Pins keep their time, and the peers that hold them, as far as these are members.
  */
 export async function* restorePins(
   parts: ClusterParts,
@@ -74,7 +74,7 @@ interface Step {
 function stepOf(parts: ClusterParts, { stored, wanted, keys }: Difference, removesOthers: boolean): readonly Step[] {
   if (wanted !== undefined) {
     if (isPast(wanted.expireAt, parts.clock)) return []
-    // An upload that had not ended: nobody needs its parts any more.
+    // This part belongs to an add that was still running during the backup. No root needs it.
     if (isPart(wanted) && !needsOf(wanted).isRooted) return []
     const { cid, name } = wanted
     const told = { cid, name, change: stored === undefined ? 'add' : 'change', what: keys.join(', ') } as const

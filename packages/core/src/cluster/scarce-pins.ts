@@ -16,7 +16,7 @@ export class ScarcePins {
   readonly #parts: ClusterParts
   #startedAt: number | undefined
   #live = ''
-  /** Until then it is not counted again, unless a peer comes or goes. Monotonic milliseconds. */
+  /** Until this time the pins are not counted again, unless a peer comes or goes. Monotonic milliseconds. */
   #restsUntil = 0
   #count = 0
   #alert: Alert | undefined

@@ -1,6 +1,6 @@
 import type { Clock, Logger } from '@cluster/interface'
 
-/** If the clock of the machine jumps ahead by more than this, somebody has set it. */
+/** If the clock of the machine jumps ahead by more than this, the clock counts as set to a new time. */
 const STEP_MS = 60_000
 /** For this time, the new setting is not believed: it may be corrected. */
 const DOUBT_MS = 3_600_000

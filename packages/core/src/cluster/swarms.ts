@@ -11,7 +11,7 @@ export interface SwarmLinksParts {
   members: () => readonly PeerId[]
   /** The addresses of the cluster peers. */
   addresses: Pick<PeerAddresses, 'addressesOf'>
-  /** Milliseconds between two checks of who is connected; 0 means never. */
+  /** Milliseconds between two checks of the connections; 0 means never. */
   intervalMs: number
   /** Called when IPFS can ask another member for content. */
   onConnected: () => void

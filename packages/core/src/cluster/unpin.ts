@@ -54,7 +54,7 @@ export async function unpinPath(parts: ClusterParts, path: string, options: Chan
   return unpinCid(parts, await parts.ipfs.resolve(path, options), options)
 }
 
-/** Unpins the parts of a meta pin, except those that other roots or running adds need. */
+/** Unpins the parts of a meta pin, except parts that other roots or running adds need. */
 export async function unpinParts(parts: ClusterParts, meta: Pin, options: UnpinOptions): Promise<void> {
   const dag = meta.reference === undefined ? undefined : await parts.state.get(meta.reference)
   // If this is interrupted, the whole cluster DAG is needed to find the other shards.
@@ -84,7 +84,10 @@ interface SettleOptions extends UnpinOptions {
   readonly rootsNeed: () => Promise<ReadonlySet<CidText>>
 }
 
-/** Unpins the parts that nobody needs. If a part has changed since the roots were read, it is looked at again. */
+/**
+ * Unpins the parts that no root and no running add needs. If a part has changed since the roots were read, it is looked
+ * at again.
+ */
 async function settleParts(parts: ClusterParts, cids: readonly CidText[], options: SettleOptions): Promise<void> {
   const { signal, isWanted = always, rootsNeed } = options
   let left = cids
@@ -122,8 +125,8 @@ const areSame = (a: Needs, b: Needs): boolean => a.isRooted === b.isRooted && a.
 type OwnParts = { isLost: false; cids: readonly CidText[] } | { isLost: true; reference: CidText }
 
 /**
- * Finds the parts of a meta pin. If the cluster DAG is lost, this says so: then the root can still be unpinned, but
- * nobody can find its shards.
+ * Finds the parts of a meta pin. If the cluster DAG is lost, this says so: then the root can still be unpinned, but its
+ * shards cannot be found.
  */
 async function ownParts(parts: ClusterParts, meta: Pin, options: AbortOptions): Promise<OwnParts> {
   const { ipfs, clock, logger } = parts

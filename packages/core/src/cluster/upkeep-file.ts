@@ -7,7 +7,10 @@ import { type UpkeepStore, upkeepNote } from './upkeep.ts'
 
 const content = z.strictObject({ format: z.literal(1), notes: z.array(upkeepNote) })
 
-/** Keeps what operators have said of peers in `upkeep.json` of the raft folder: it belongs to that cluster. */
+/**
+ * Stores the notes about drained peers and maintenance in `upkeep.json`. The file is in the raft folder, because the
+ * notes belong to that cluster.
+ */
 export const upkeepFile = (folder: string): UpkeepStore => {
   const file = join(folder, 'upkeep.json')
   return {

@@ -5,7 +5,7 @@ import { z } from 'zod'
 const WHATS = ['drain', 'maintenance'] as const
 export type UpkeepKind = (typeof WHATS)[number]
 
-/** For what has no end. */
+/** The `until` of a note that never expires. */
 export const FOR_GOOD = Number.MAX_SAFE_INTEGER
 /** All notes have to fit into a ping. The newest ones go first. */
 const TOLD_MAX = 400
@@ -14,12 +14,12 @@ const time = z.number().int().nonnegative()
 export const upkeepNote = z.object({
   peer: z.string().min(1).max(128),
   what: z.enum(WHATS),
-  /** Unix milliseconds. 0: it has been ended. */
+  /** When the note expires, in unix milliseconds. 0 if an operator has revoked it. */
   until: time,
-  /** Unix milliseconds. Of two notes the later one counts. */
+  /** When the note was made, in unix milliseconds. Of two notes the later one counts. */
   saidAt: time,
 })
-/** What an operator has said of a peer. */
+/** A note that a peer is drained or in maintenance. */
 export type UpkeepNote = z.infer<typeof upkeepNote>
 
 /** Keeps the notes over restarts. */
@@ -38,8 +38,9 @@ export interface UpkeepParts {
 }
 
 /**
- * What operators have said of peers. Each peer keeps all of it on its disk, and tells it in its pings. So it outlives
- * restarts and leaders, and needs no entry in the log, which Go peers could not read.
+ * The notes about drained peers and peers in maintenance. Each peer keeps all notes on its disk, and sends them in its
+ * pings. So the notes survive restarts and changes of the leader. They need no log entries, which Go peers could not
+ * read.
  */
 export class Upkeep {
   readonly #parts: UpkeepParts
@@ -51,7 +52,7 @@ export class Upkeep {
     this.#parts = parts
   }
 
-  /** Reads what was said before. If the file is damaged, the others tell it again. */
+  /** Reads the notes from the disk. If the file is damaged, the pings of other peers bring the notes back. */
   async load(): Promise<void> {
     const { store, logger } = this.#parts
     try {
@@ -61,7 +62,7 @@ export class Upkeep {
     }
   }
 
-  /** The notes about members, for the others. */
+  /** The notes about members, to be sent in pings. */
   get notes(): readonly UpkeepNote[] {
     if (this.#notes.size === 0) return []
     const members = new Set(this.#parts.members())
@@ -76,7 +77,7 @@ export class Upkeep {
     return [...this.#notes.values()].filter((note) => note.what === what && note.until > now).map(({ peer }) => peer)
   }
 
-  /** Whether a peer may lack metrics: one that is drained publishes only pings. */
+  /** Whether a peer may lack metrics: a drained peer publishes only pings. */
   isExcused(peer: PeerId): boolean {
     return this.peers('maintenance').includes(peer) || this.peers('drain').includes(peer)
   }
@@ -97,16 +98,16 @@ export class Upkeep {
       }))
   }
 
-  /** Resolves when it is on disk. Throws DISK_FAILED. */
+  /** Makes a note, and resolves when the note is on disk. Throws DISK_FAILED. */
   async say(what: UpkeepKind, peer: PeerId, until: number): Promise<void> {
     const before = this.#notes.get(keyOf({ peer, what }))
-    // The clock of the peer that said it before may be ahead of this one.
+    // The clock of the peer that made the previous note may be ahead of this peer's clock.
     const saidAt = Math.max(this.#parts.clock.now(), (before?.saidAt ?? 0) + 1)
     this.#take({ peer, what, until, saidAt })
     await this.#write()
   }
 
-  /** Takes in what another member tells. What is no note is ignored. */
+  /** Merges the notes from the ping of another member. Invalid notes are ignored. */
   hear(told: readonly unknown[]): void {
     const members = new Set(this.#parts.members())
     const news = told.flatMap((item) => {

@@ -52,8 +52,8 @@ export const damageIn = async (folder: string): Promise<string | undefined> => {
 }
 
 /**
- * The same for one that is open. Files that LevelDB is just writing or deleting look damaged, too, so it is checked
- * twice.
+ * As `damageIn`, for a LevelDB that is open. Files that LevelDB is just writing or deleting look damaged, too, so the
+ * folder is checked twice.
  */
 export const damageInOpen = async (folder: string): Promise<string | undefined> => {
   const damage = await damageIn(folder)

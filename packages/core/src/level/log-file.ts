@@ -9,9 +9,8 @@ const FIRST = 2
 const LAST = 4
 
 /**
- * The records of a log of LevelDB, which its MANIFEST is, too (the log format of LevelDB). Gives false at the end if
- * the last one is cut, as a process leaves it that is killed while it writes. Throws for all else that was not written
- * so.
+ * Yields the records of a file in the log format of LevelDB, which MANIFEST has, too. Returns false if the last record
+ * is cut off, as after a kill during a write. Throws for any other damage.
  */
 export function* logRecords(bytes: Buffer): Generator<Buffer, boolean> {
   let pieces: Buffer[] = []

@@ -9,7 +9,7 @@ export interface LiveFiles {
   readonly log: number
 }
 
-/** What MANIFEST says: a record for each change (version_edit.cc of LevelDB). Throws if it is not as it was written. */
+/** Reads MANIFEST, which has a record for each change (version_edit.cc of LevelDB). Throws if the file is damaged. */
 export const liveFiles = (manifest: Buffer): LiveFiles => {
   const tables = new Map<number, number>()
   let log = 0

@@ -9,8 +9,8 @@ const TRAILER = 5
 const SNAPPY = 1
 
 /**
- * Checks each block of a table of LevelDB (the table format of LevelDB), and gives its size. They lie one behind the
- * other: the data, a filter, the list of filters, the list of data blocks. Throws where one is not as it was written.
+ * Checks each block of a table of LevelDB (the table format of LevelDB), and gives its size. The blocks lie one behind
+ * the other: the data, a filter, the list of filters, the list of data blocks. Throws if a block is damaged.
  */
 export function* tableBlocks(bytes: Buffer): Generator<number, void> {
   const footer = bytes.length - FOOTER

@@ -16,7 +16,7 @@ interface Series {
   points: Point[]
 }
 
-/** Remembers how the metrics changed that are numbers. The longer it runs, the further the points are apart. */
+/** Remembers the history of numeric metrics. The longer the peer runs, the further the points are apart. */
 export class MetricHistories {
   readonly #series = new Map<string, Series>()
 
@@ -33,14 +33,14 @@ export class MetricHistories {
       series.points = series.points.filter((_, i) => i % 2 === 1)
       series.stepMs *= 2
     }
-    // So the first one is always that of the peer that has been silent for longest.
+    // Moves the series to the end of the map. So the first series belongs to the peer that has been silent for longest.
     this.#series.delete(key)
     this.#series.set(key, series)
     const [first = key] = this.#series.keys()
     if (this.#series.size > SERIES_MAX) this.#series.delete(first)
   }
 
-  /** Those of the members, sorted by peer. */
+  /** The histories of one metric of the members, sorted by peer. */
   of(name: string, members: readonly PeerId[]): readonly MetricHistory[] {
     return [...members].sort().flatMap((peer) => {
       const series = this.#series.get(`${peer} ${name}`)

@@ -48,7 +48,7 @@ export function lifetimeOf({ metric, nowMs, arrivedAt, expectedMs, before }: Arr
   const gap = [...gaps].sort((a, b) => a - b)[(gaps.length - 1) >> 1]
   // A single long gap may mean that the peer was away.
   const seenMax = gaps.length === GAPS ? Number.POSITIVE_INFINITY : LONGEST * Math.max(expectedMs, USUAL_TTL_MS)
-  // If the time to live is an ordinary one, long gaps mean that the peer was away, as one that crashes again and again.
+  // If the time to live is an ordinary one, long gaps mean that the peer was away, for example after repeated crashes.
   const ordinary = [expectedMs, USUAL_TTL_MS].find((ttlMs) => Math.abs(saidMs - ttlMs) <= ttlMs / 2)
   const seenMs = gap === undefined ? expectedMs : (ordinary ?? Math.min(2 * gap, seenMax))
   const longest = Math.max(expectedMs, seenMs, USUAL_TTL_MS)

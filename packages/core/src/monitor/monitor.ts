@@ -24,7 +24,7 @@ const WARN_PAUSE_MS = 3_600_000
 
 const SILENT = 'a peer has published no metrics lately: it gets no new pins'
 
-/** Metrics as peers send them. `decode` throws on what is no metric. */
+/** Metrics as peers send them. `decode` throws if the bytes are not a metric. */
 export interface MetricCodec {
   encode(metric: Metric): Uint8Array
   decode(data: Uint8Array): Metric
@@ -40,7 +40,7 @@ export interface MonitorParts {
   ttlMs: ReadonlyMap<string, number>
   clock: Clock
   logger: Logger
-  /** That the connection to a peer is gone is said by who keeps it. */
+  /** The silence of a disconnected peer is not logged here: the part that keeps the connections logs it. */
   isConnected?: (peer: PeerId) => boolean
   /** Whether a peer may be silent, so that there is no alert as long as this lasts. */
   isExcused?: (peer: PeerId) => boolean
@@ -53,7 +53,7 @@ export class PubSubMonitor implements Monitor {
   readonly #metricListeners = new Set<(metric: Metric) => void>()
   readonly #alertListeners = new Set<(alert: Alert) => void>()
   readonly #warned = new Map<string, number>()
-  /** Since when peers are silent that this was said of. */
+  /** Since when each peer is silent whose silence was logged. */
   readonly #silent = new Map<PeerId, number>()
   #timer: Timer | undefined
 
@@ -134,7 +134,7 @@ export class PubSubMonitor implements Monitor {
     try {
       if (data.length > MESSAGE_MAX) throw new Error(`${data.length} bytes`)
       const metric = this.#parts.codec.decode(withoutOldPrefix(data))
-      // Anybody can publish a metric with any name on it. Only those that a peer sends of itself count.
+      // A peer can put any peer id into a metric. Only the metrics that a peer sends about itself count.
       if (metric.peer !== from) throw new Error(`a metric of ${metric.peer}, signed by ${from}`)
       this.receive(metric)
     } catch (err) {
@@ -153,7 +153,7 @@ export class PubSubMonitor implements Monitor {
     const { clock, checkIntervalMs } = this.#parts
     const from = clock.monotonic()
     this.#timer = clock.schedule(checkIntervalMs, () => {
-      // If this process or machine was stopped for a while, it has heard nobody meanwhile.
+      // If this process or machine was stopped for a while, it has received no metrics meanwhile.
       const now = clock.monotonic()
       if (now - from > 2 * checkIntervalMs) this.#store.resume(from, now)
       this.#check()

@@ -7,7 +7,7 @@ import { CHARACTERS_MAX, parseCid } from './read-cid.ts'
 /**
  * Converts CIDs between text and bytes. With a million pins, each CID is converted several times, and the library takes
  * 7 to 11 µs for each. The two usual forms, version 1 in base32 and version 0 in base58, take a tenth of that here. The
- * library converts all others, and finds out what is wrong with those that are not valid.
+ * library converts all other forms, and gives the error for an invalid CID.
  */
 
 const V0_LENGTH = 34

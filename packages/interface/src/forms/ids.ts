@@ -44,7 +44,7 @@ const remembering = (make: (bytes: Uint8Array) => string): ((bytes: Uint8Array) 
   }
 }
 
-/** Keeps what was read. */
+/** Caches the results of `parse`. */
 const rememberingText = <T extends Uint8Array | string>(parse: (text: string) => T): ((text: string) => T) => {
   const known = new Map<string, T>()
   return (text) => {

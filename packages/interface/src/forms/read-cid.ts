@@ -8,7 +8,7 @@ import { CID } from 'multiformats/cid'
 import { isUsualCid, slipInCid } from '../cid-text.ts'
 import { ClusterError, errorText } from '../errors.ts'
 
-/** Bases in which a CID is read. What is written has the canonical one. */
+/** Bases in which a CID is read. A CID is always written in its canonical base. */
 export const CID_BASES: readonly MultibaseCodec<string>[] = [
   base32,
   base58btc,

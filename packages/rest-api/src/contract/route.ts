@@ -11,7 +11,7 @@ export type Answer<T> =
   | { readonly kind: 'stream'; readonly codec: Codec<T> }
   /** Changes without an end, as server-sent events, or as a JSON object in each line. */
   | { readonly kind: 'events'; readonly codec: Codec<T> }
-  /** A file of JSON lines. One that could not be completed ends with the connection, and lacks its last line. */
+  /** A file of JSON lines. After an error the connection is closed, and the file lacks its last line. */
   | { readonly kind: 'text'; readonly codec: Codec<T> }
   /** Status 204 without a body. */
   | { readonly kind: 'nothing' }

@@ -72,7 +72,7 @@ export const ROUTES = {
   peers: route('GET /peers', 'All peers; those that do not answer carry an error.', stream(peerInfo)),
   peerAdd: route('POST /peers', 'Add a peer to the cluster.', one(peerInfo), { body: 'json' }),
   peerRemove: route('DELETE /peers/:peer', 'Remove a peer from the cluster.', nothing),
-  // Go does not have these two. Behind its last route with DELETE they would change its 405 for others.
+  // Go does not have these two routes. After Go's last DELETE route they would change the 405 answers for other paths.
   undrain: route('DELETE /peers/:peer/drain', 'Let a drained peer get new pins again.', nothing),
   endMaintenance: route('DELETE /peers/:peer/maintenance', 'Say that a peer in maintenance is back.', nothing),
   add: route('POST /add', 'Add files or a CAR to IPFS and pin the root.', add, {

@@ -35,7 +35,7 @@ export class StreamSocket extends Duplex {
       if (!this.push(data.subarray()) && stream.readStatus === 'readable') stream.pause()
     })
     stream.addEventListener('end', () => this.#ended())
-    // If the other side has sent everything, what is not read yet stays readable, and `end` follows it.
+    // If the other side has sent everything, unread data stays readable, and `end` follows it.
     stream.addEventListener('close', ({ error }) => {
       if (error !== undefined && !isComplete) this.destroy(error)
     })

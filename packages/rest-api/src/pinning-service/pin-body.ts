@@ -38,7 +38,7 @@ const objectOf = (value: unknown, where: string, type: string): Readonly<Record<
 const originsOf = (value: unknown): readonly MultiaddrText[] => {
   if (value === undefined || value === null) return []
   if (!Array.isArray(value)) throw wrongKind(value, 'struct field Pin.origins', '[]string')
-  // Nobody can connect to an address without a peer id.
+  // An address without a peer id cannot be dialled.
   return value.map((origin) => textOf(origin, 'struct field Pin.origins')).filter((origin) => namesPeer(origin))
 }
 

@@ -72,7 +72,7 @@ const hashOf = (text: string): number => {
 export const createdOf = (cid: CidText, time: UnixNanos | undefined): UnixNanos | undefined =>
   time === undefined ? undefined : (time / SECOND) * SECOND + BigInt(hashOf(cid) % 1_000) * MILLISECOND
 
-/** Undefined for pins that are not shown (docs/go/pinning-service.md#status), and for those that will be replaced. */
+/** Undefined for pins that are not shown (docs/go/pinning-service.md#status), and for pins that will be replaced. */
 export const pinStatusOf = (info: GlobalPinInfo): PinStatus | undefined => {
   if (successorOf(info) !== undefined) return undefined
   const status = serviceStatusOf(info.peerMap.values())

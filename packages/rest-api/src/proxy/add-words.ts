@@ -14,7 +14,7 @@ export const ADD_SHORT_NAMES = {
   t: 'trickle',
 }
 
-/** These change what is stored, or where, in a way that the cluster does not support. */
+/** These parameters change what is stored, or where, in a way that the cluster does not support. */
 const UNSUPPORTED = [
   'only-hash',
   'to-files',

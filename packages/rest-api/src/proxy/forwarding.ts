@@ -15,7 +15,7 @@ const HOP_BY_HOP = new Set([
   'expect',
 ])
 
-/** The raw headers without those of the connection, without those that `Connection` names, and without `dropped`. */
+/** The raw headers, except for hop-by-hop headers, the headers that `Connection` names, and `dropped`. */
 const endToEnd = ({ rawHeaders, headers }: IncomingMessage, dropped: readonly string[] = []): string[] => {
   const named = (headers.connection ?? '').split(',').map((name) => name.trim().toLowerCase())
   const left = new Set([...HOP_BY_HOP, ...named, ...dropped])

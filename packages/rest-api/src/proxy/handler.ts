@@ -78,7 +78,7 @@ const matchOf = ({ method = '' }: IncomingMessage, target: string): Match | unde
   return taken?.argument && arg && rest.length === 0 ? match(taken, arg) : undefined
 }
 
-/** What changes nothing. */
+/** The commands that only read. */
 const READS: ReadonlySet<Taken['run']> = new Set([pinList, repoStat])
 
 const refuse: Taken['run'] = async () => {

@@ -13,13 +13,13 @@ const SAVED_ONLY = {
   'X-Content-Type-Options': 'nosniff',
 }
 
-/** The characters that RFC 8187 allows as they are are fewer than those of `encodeURIComponent`. */
+/** RFC 8187 leaves fewer characters unescaped than `encodeURIComponent`. */
 const encoded = (name: string): string =>
   encodeURIComponent(name.toWellFormed()).replace(/['()*]/g, (char) => `%${char.charCodeAt(0).toString(16)}`)
 
 /**
- * Sends a file as fast as the client takes it. What fails before the first byte is an ordinary error. After that the connection
- * breaks, so that nobody takes a part for the whole.
+ * Sends a file as fast as the client takes it. A failure before the first byte is an ordinary error. After that the
+ * connection breaks, so that the client cannot take a part for the whole file.
  */
 export async function sendFile(
   reply: FastifyReply,
@@ -28,7 +28,7 @@ export async function sendFile(
 ): Promise<void> {
   const chunks = read()[Symbol.asyncIterator]()
   let next = await chunks.next()
-  // Where all sites may read what is pinned, they still must not read the content of private clusters.
+  // Even if CORS lets all sites read the pinset, they must not read the content, which may be private.
   if (reply.getHeader(ALLOW_ORIGIN) === '*') reply.removeHeader(ALLOW_ORIGIN)
   const res = takeOver(reply)
   const fileName = `filename*=UTF-8''${encoded(name || cid)}`

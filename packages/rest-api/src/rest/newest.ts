@@ -5,7 +5,7 @@ import { PAGE_MAX, selectablePin } from './status-pages.ts'
 /** A pin of an old peer may have no time. It counts as the oldest. */
 const timeOf = ({ timestamp = 0n }: Pin): UnixNanos => timestamp
 
-/** The newest first. Of one second, by their CID. */
+/** The newest first. Pins of the same second are sorted by CID. */
 const byAge = (a: Pin, b: Pin): number =>
   timeOf(a) === timeOf(b) ? (a.cid < b.cid ? -1 : 1) : timeOf(a) > timeOf(b) ? -1 : 1
 

@@ -22,9 +22,9 @@ export interface Selectable {
   readonly cid: CidText
   readonly name: string
   readonly metadata: Readonly<Record<string, string>>
-  /** When it was pinned. */
+  /** When the pin was made. */
   readonly created: UnixNanos | undefined
-  /** The peers that hold it. Empty: all of them. */
+  /** The peers that hold the pin. An empty list means all peers. */
   readonly allocations: readonly PeerId[]
   /** Undefined: never, or not known. */
   readonly expireAt?: UnixNanos | undefined
