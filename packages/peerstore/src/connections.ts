@@ -12,6 +12,7 @@ import {
   type Startable,
   type Timer,
 } from '@cluster/interface'
+import { unlessAborted } from '@cluster/runtime'
 import type { Connection, Libp2p, PeerId as Libp2pPeerId, Stream } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
@@ -156,7 +157,7 @@ export class PeerConnections implements Startable {
       dialing = this.#dial(peer).finally(() => this.#dialing.delete(peer))
       this.#dialing.set(peer, dialing)
     }
-    return abortable(dialing, options.signal)
+    return unlessAborted(dialing, options.signal)
   }
 
   /** Opens a stream. Throws PEER_UNREACHABLE, also if the peer does not support the protocol. */
@@ -330,16 +331,3 @@ export class PeerConnections implements Startable {
 
 const IS_OWN =
   'this peer itself has that address; if the other one is behind a port mapping, set cluster.announce_multiaddress there'
-
-/** Waits for work that several callers share. If the signal fires, only this caller stops waiting. */
-async function abortable<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (signal === undefined) return work
-  const { promise: aborted, reject } = Promise.withResolvers<never>()
-  const onAbort = () => reject(signal.reason)
-  signal.addEventListener('abort', onAbort, { once: true })
-  try {
-    return await Promise.race([work, aborted])
-  } finally {
-    signal.removeEventListener('abort', onAbort)
-  }
-}

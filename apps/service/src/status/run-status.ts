@@ -9,7 +9,7 @@ import {
   parseGoDuration,
 } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
-import { systemClock } from '@cluster/runtime'
+import { asError, systemClock } from '@cluster/runtime'
 import type { Session } from '../commands/base-command.ts'
 import { loadConfig } from '../config/load.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
@@ -27,9 +27,7 @@ export async function runStatus(session: Session, wait: string, print: (line: st
   const { client, host } = clientOf(config)
   const end = systemClock.monotonic() + waitMs
   for (;;) {
-    const status = await client
-      .ready()
-      .catch((err: unknown) => (err instanceof Error ? err : new Error(errorText(err))))
+    const status = await client.ready().catch(asError)
     const isLast = systemClock.monotonic() >= end
     if (status instanceof Error) {
       if (isLast) throw noAnswer(host, status)

@@ -8,6 +8,7 @@ import {
   type Pin,
   standingOf,
 } from '@cluster/interface'
+import { pause } from '@cluster/runtime'
 
 /** Milliseconds between two checks of the new pin. Each pause is twice as long as the one before, up to a limit. */
 const FIRST_LOOK_MS = 50
@@ -45,7 +46,7 @@ export async function replacePin(
 
 async function untilHeld({ api, clock }: Parts, pin: Pin, options: AbortOptions): Promise<void> {
   const settledAt = clock.monotonic() + SETTLED_AFTER_MS
-  for (let pause = FIRST_LOOK_MS; ; pause = Math.min(2 * pause, LAST_LOOK_MS)) {
+  for (let pauseMs = FIRST_LOOK_MS; ; pauseMs = Math.min(2 * pauseMs, LAST_LOOK_MS)) {
     options.signal?.throwIfAborted()
     const { isHeld, fault } = standingOf(pin, await api.status(pin.cid, options))
     if (isHeld) return
@@ -53,6 +54,6 @@ async function untilHeld({ api, clock }: Parts, pin: Pin, options: AbortOptions)
       const why = `${pin.cid} could not be pinned, and ${pin.pinUpdate} stays pinned: ${fault}`
       throw new ClusterError('IPFS_FAILED', { why })
     }
-    await new Promise<void>((resolve) => clock.schedule(pause, resolve))
+    await pause(clock, pauseMs)
   }
 }
