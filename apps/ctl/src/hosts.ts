@@ -1,4 +1,5 @@
 import { lookup } from 'node:dns/promises'
+import { errorText } from '@cluster/interface'
 import { ClientError } from './client-error.ts'
 
 const DNS = /^\/dns([46]?)\/([^/]+)(\/.*)?$/
@@ -26,6 +27,6 @@ async function addressesOf(name: string, version: string) {
   try {
     return await lookup(name, { all: true, family: Number(version) })
   } catch (err) {
-    throw new ClientError('creating configs', `lookup ${name}: ${err instanceof Error ? err.message : String(err)}`)
+    throw new ClientError('creating configs', `lookup ${name}: ${errorText(err)}`)
   }
 }

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import { errorText } from '@cluster/interface'
 import ignore from 'ignore'
 import { ClientError } from './client-error.ts'
 
@@ -19,6 +20,6 @@ function readRules(path: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch (err) {
-    throw new ClientError(`reading ignore rules of ${path}`, err instanceof Error ? err.message : String(err))
+    throw new ClientError(`reading ignore rules of ${path}`, errorText(err))
   }
 }

@@ -14,6 +14,7 @@ import {
   watchOutput,
   withPlugins,
 } from '@cluster/cli'
+import { errorText } from '@cluster/interface'
 import pjson from '../package.json' with { type: 'json' }
 import { ClientError, Ended, EXIT } from './client-error.ts'
 import { BaseCommand } from './commands/base-command.ts'
@@ -111,6 +112,6 @@ async function report(err: unknown, program: Program, topic: string | undefined)
   }
   if (process.env.DEBUG !== undefined && err instanceof Error) process.stderr.write(`${err.stack}\n`)
   const doing = err instanceof ClientError ? err.doing : ''
-  process.stderr.write(`error ${doing}: ${err instanceof Error ? err.message : String(err)}\n`)
+  process.stderr.write(`error ${doing}: ${errorText(err)}\n`)
   return err instanceof ClientError ? err.exitCode : EXIT.client
 }

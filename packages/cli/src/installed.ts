@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { errorText } from './error-text.ts'
 import { UsageError } from './usage-error.ts'
 
 type Json = Readonly<Record<string, unknown>>
@@ -13,7 +14,7 @@ const readPackage = (folder: string): Json => {
   try {
     return objectOf(JSON.parse(readFileSync(file, 'utf8')))
   } catch (err) {
-    throw new UsageError(`${file}: ${err instanceof Error ? err.message : String(err)}`, { cause: err })
+    throw new UsageError(`${file}: ${errorText(err)}`, { cause: err })
   }
 }
 

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { errorText } from './error-text.ts'
 import { installed } from './installed.ts'
 import { type PluginHost, type Program, pluginsOf, wordsOf } from './plugin-host.ts'
 import { UsageError } from './usage-error.ts'
@@ -12,7 +13,7 @@ async function npm(folder: string, words: readonly string[]): Promise<void> {
     stdio: ['ignore', 2, 2],
   })
   const [code] = await once(child, 'close').catch((err: unknown) => {
-    throw new UsageError(`npm cannot be run: ${err instanceof Error ? err.message : String(err)}`)
+    throw new UsageError(`npm cannot be run: ${errorText(err)}`)
   })
   if (code !== 0) throw new UsageError(`npm ended with ${code}`)
 }

@@ -1,6 +1,7 @@
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import { type Invocation, readCommandLine } from './command-line.ts'
+import { errorText } from './error-text.ts'
 import type { CommandHelp, ProgramHelp } from './help.ts'
 import { installed } from './installed.ts'
 import type { LoadedPlugins, PluginCommand } from './plugins.ts'
@@ -50,7 +51,7 @@ export async function withPlugins<P extends Program>(
   warn: (text: string) => void,
 ): Promise<Program> {
   const loaded = await pluginsOf(program, host).catch((err: unknown) => {
-    warn(`the plugins cannot be loaded: ${err instanceof Error ? err.message : String(err)}`)
+    warn(`the plugins cannot be loaded: ${errorText(err)}`)
   })
   if (loaded === undefined) return program
   const { failures, commands, topics, config } = loaded

@@ -4,6 +4,7 @@ import type { Command } from '@oclif/core/command'
 import { Config, Plugin } from '@oclif/core/config'
 import { CommandHelp, HelpFormatter } from '@oclif/core/help'
 import { toConfiguredId } from '@oclif/core/util/ids'
+import { errorText } from './error-text.ts'
 import type { PluginHost } from './plugin-host.ts'
 import type { CommandClass, ProgramPackage } from './run-command.ts'
 
@@ -37,8 +38,6 @@ export interface LoadedPlugins {
 
 /** Characters of a line of help. */
 const WIDTH = 110
-
-const textOf = (err: unknown): string => (err instanceof Error ? err.message : String(err))
 
 const offered = new Set<string>()
 
@@ -96,7 +95,7 @@ export async function loadPlugins(
       ids: plugin.commands.map(({ id }) => id),
     })),
     failures: loaded.flatMap((each, i) =>
-      each.status === 'rejected' ? [{ name: names[i] ?? '', why: textOf(each.reason) }] : [],
+      each.status === 'rejected' ? [{ name: names[i] ?? '', why: errorText(each.reason) }] : [],
     ),
     commands: Object.fromEntries(config.commands.map((command) => [command.id, commandOf(command, config)])),
     topics: Object.fromEntries(config.topics.map(({ name: topic, description = '' }) => [topic, render(description)])),

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import { errorText } from './error-text.ts'
 import { UsageError } from './usage-error.ts'
 
 /** Variables with secrets. `NAME_FILE` may name a file that has the value, as containers get secrets. */
@@ -24,7 +25,7 @@ function contentOf(name: string, path: string): string {
   try {
     text = readFileSync(path, 'utf8')
   } catch (err) {
-    throw refuse(err instanceof Error ? err.message : String(err))
+    throw refuse(errorText(err))
   }
   if (text.length > BYTES_MAX) throw refuse(`${path} has more than ${BYTES_MAX} characters`)
   const value = text.replace(/^\ufeff/, '').trim()

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { errorText } from '@cluster/interface'
 import { CarBlockIterator } from '@ipld/car'
 import type { CID } from 'multiformats/cid'
 import type { FakeFault, FakeKubo } from './fake-kubo.ts'
@@ -308,7 +309,7 @@ class Answer {
       }
       this.#end()
     } catch (err) {
-      this.#fail(err instanceof Error ? err.message : String(err))
+      this.#fail(errorText(err))
     }
   }
 

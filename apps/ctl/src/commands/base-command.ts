@@ -1,4 +1,5 @@
 import { Flags, GoCommand } from '@cluster/cli'
+import { errorText } from '@cluster/interface'
 import {
   createClient,
   createNodeTransport,
@@ -84,7 +85,7 @@ export abstract class BaseCommand extends GoCommand {
     try {
       return { client: createClient({ ...options, host }), out }
     } catch (err) {
-      throw new ClientError('parsing host multiaddress', err instanceof Error ? err.message : String(err))
+      throw new ClientError('parsing host multiaddress', errorText(err))
     }
   }
 

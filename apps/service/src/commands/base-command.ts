@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { Flags, GoCommand, homeFolder, UsageError } from '@cluster/cli'
-import type { Logger } from '@cluster/interface'
+import { errorText, type Logger } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import { Bursts } from '../bursts.ts'
 import { LogTail } from '../log-tail.ts'
@@ -103,6 +103,6 @@ function levelsOf({ debug, loglevel }: GlobalFlags, ofFile = ''): LevelRules {
   try {
     return parseLevels(loglevel ?? '', before)
   } catch (err) {
-    throw new UsageError(`Incorrect Usage: --loglevel: ${err instanceof Error ? err.message : String(err)}`)
+    throw new UsageError(`Incorrect Usage: --loglevel: ${errorText(err)}`)
   }
 }

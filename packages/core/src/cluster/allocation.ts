@@ -1,4 +1,4 @@
-import { type AbortOptions, isClusterError, type Metric, type PeerId, type Pin } from '@cluster/interface'
+import { type AbortOptions, errorText, isClusterError, type Metric, type PeerId, type Pin } from '@cluster/interface'
 import { allocate } from '../allocator/allocate.ts'
 import type { ClusterParts } from './parts.ts'
 
@@ -98,7 +98,7 @@ export async function freshMetrics(
       const asked = peer === self ? Promise.resolve() : remote.id(peer, signal ? { signal } : {})
       asked.catch((err: unknown) => {
         missing.delete(peer)
-        unreachable.set(peer, err instanceof Error ? err.message : String(err))
+        unreachable.set(peer, errorText(err))
         check()
       })
     }

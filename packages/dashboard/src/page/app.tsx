@@ -1,10 +1,10 @@
-import type { ClusterOverview, PeerInfo } from '@cluster/interface'
+import { type ClusterOverview, errorText, type PeerInfo } from '@cluster/interface'
 import { useEffect } from 'preact/hooks'
 import { AddPage } from './add.tsx'
 import { Elsewhere } from './elsewhere.tsx'
 import { peerName } from './format.ts'
 import { Login } from './login.tsx'
-import { attempt, errorOf, Notices } from './notices.tsx'
+import { attempt, Notices } from './notices.tsx'
 import { OverviewPage } from './overview.tsx'
 import { Icon, type IconName } from './parts.tsx'
 import { PeerPage } from './peer.tsx'
@@ -116,7 +116,7 @@ const Frame = () => {
         {overview !== undefined ? (
           <Page overview={overview} self={self} />
         ) : (
-          <p class="empty">{error === undefined || isAway.value ? texts.loading : errorOf(error)}</p>
+          <p class="empty">{error === undefined || isAway.value ? texts.loading : errorText(error)}</p>
         )}
       </main>
       <Notices />

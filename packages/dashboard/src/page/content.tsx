@@ -1,7 +1,6 @@
-import type { ContentEntry } from '@cluster/interface'
+import { type ContentEntry, errorText } from '@cluster/interface'
 import { useEffect, useState } from 'preact/hooks'
 import { bytes } from './format.ts'
-import { errorOf } from './notices.tsx'
 import { Empty, Icon, Panel } from './parts.tsx'
 import { API, needsLogin, server } from './server.ts'
 import { texts } from './texts.ts'
@@ -65,7 +64,7 @@ export const Content = ({ cid, name }: { cid: string; name: string }) => {
       {listing === undefined ? (
         <Empty>{texts.loading}</Empty>
       ) : listing.error !== undefined ? (
-        <Empty>{t.failed(errorOf(listing.error))}</Empty>
+        <Empty>{t.failed(errorText(listing.error))}</Empty>
       ) : (
         <ul class="feed files">
           {listing.entries.map((entry) => {

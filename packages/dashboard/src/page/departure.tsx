@@ -1,7 +1,7 @@
-import type { PeerDrain, PeerRemoval } from '@cluster/interface'
+import { errorText, type PeerDrain, type PeerRemoval } from '@cluster/interface'
 import { useEffect, useState } from 'preact/hooks'
 import { ActionButton, Dialog } from './controls.tsx'
-import { errorOf, notify } from './notices.tsx'
+import { notify } from './notices.tsx'
 import { needsLogin, server } from './server.ts'
 import { texts } from './texts.ts'
 
@@ -40,7 +40,7 @@ const Plan = ({ peer }: { peer: string }) => {
     const ask = async () => {
       for await (const told of server.peerDrain(peer, { isDryRun: true, signal: control.signal })) setPlan(told)
     }
-    ask().catch((err: unknown) => control.signal.aborted || setPlan(errorOf(err)))
+    ask().catch((err: unknown) => control.signal.aborted || setPlan(errorText(err)))
     return () => control.abort()
   }, [peer, isOut])
   return (

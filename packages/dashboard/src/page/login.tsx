@@ -1,7 +1,7 @@
+import { errorText } from '@cluster/interface'
 import { createClient, isTransportError, RestError } from '@cluster/rest-api/client'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { Field } from './controls.tsx'
-import { errorOf } from './notices.tsx'
 import { API, loggedIn, quietly } from './server.ts'
 import { texts } from './texts.ts'
 
@@ -9,7 +9,7 @@ const t = texts.login
 
 const failureOf = (err: unknown): string => {
   if (isTransportError(err)) return texts.connection.away
-  return err instanceof RestError && err.status === 401 ? t.wrong : errorOf(err)
+  return err instanceof RestError && err.status === 401 ? t.wrong : errorText(err)
 }
 
 /** The login dialog. The password is sent once, in exchange for a cookie, and is not kept. */

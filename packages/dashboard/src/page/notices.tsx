@@ -1,3 +1,4 @@
+import { errorText } from '@cluster/interface'
 import { signal } from '@preact/signals'
 import { Icon } from './parts.tsx'
 import { texts } from './texts.ts'
@@ -28,15 +29,13 @@ export function notify(notice: Notice): void {
   if (!notice.isError) setTimeout(remove, notice.action === undefined ? PLAIN_MS : ACTION_MS, id)
 }
 
-export const errorOf = (err: unknown): string => (err instanceof Error ? err.message : String(err))
-
 /** Runs an action, and shows its error as a notice. Gives true if the action has succeeded. */
 export async function attempt(run: () => Promise<unknown>): Promise<boolean> {
   try {
     await run()
     return true
   } catch (err) {
-    notify({ text: errorOf(err), isError: true })
+    notify({ text: errorText(err), isError: true })
     return false
   }
 }

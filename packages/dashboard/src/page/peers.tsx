@@ -1,7 +1,6 @@
-import type { ClusterOverview, PeerInfo } from '@cluster/interface'
+import { type ClusterOverview, errorText, type PeerInfo } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { CopyButton, Dialog } from './controls.tsx'
-import { errorOf } from './notices.tsx'
 import { Empty, Icon, Panel } from './parts.tsx'
 import { PeerMap } from './peer-map.tsx'
 import { PeerTable } from './peer-table.tsx'
@@ -48,7 +47,7 @@ export const PeersPage = ({ overview, self }: { overview: ClusterOverview; self:
       </div>
       <Panel title={texts.map.title}>
         {graph === undefined ? (
-          <Empty>{error === undefined ? texts.loading : errorOf(error)}</Empty>
+          <Empty>{error === undefined ? texts.loading : errorText(error)}</Empty>
         ) : (
           <PeerMap graph={graph} overview={overview} />
         )}

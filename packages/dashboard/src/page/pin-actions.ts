@@ -1,6 +1,6 @@
-import type { Pin, PinOptions } from '@cluster/interface'
+import { errorText, type Pin, type PinOptions } from '@cluster/interface'
 import { short } from './format.ts'
-import { errorOf, notify } from './notices.tsx'
+import { notify } from './notices.tsx'
 import { server } from './server.ts'
 import { texts } from './texts.ts'
 
@@ -35,7 +35,7 @@ async function forEach<T, R>(items: readonly T[], run: (item: T) => Promise<R>):
     }
   }
   await Promise.all(Array.from({ length: AT_ONCE }, work))
-  if (failures.length > 0) notify({ text: t.failed(failures.length, errorOf(failures[0])), isError: true })
+  if (failures.length > 0) notify({ text: t.failed(failures.length, errorText(failures[0])), isError: true })
   return done
 }
 

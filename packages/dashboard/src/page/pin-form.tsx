@@ -1,8 +1,8 @@
-import { type ClusterOverview, contentPath, type Pin, type PinOptions } from '@cluster/interface'
+import { type ClusterOverview, contentPath, errorText, type Pin, type PinOptions } from '@cluster/interface'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ActionButton, Dialog, Field } from './controls.tsx'
 import { millis, peerName, short } from './format.ts'
-import { errorOf, notify } from './notices.tsx'
+import { notify } from './notices.tsx'
 import { optionsOf } from './pin-actions.ts'
 import { go, to } from './route.ts'
 import { needsLogin, server } from './server.ts'
@@ -98,7 +98,7 @@ function usePlan(entries: Entries, before: Pin | undefined): Plan {
             : await server.pinPathDryRun(content.path, options, { signal })
         setPlan({ pin })
       } catch (err) {
-        if (!signal.aborted) setPlan({ error: errorOf(err) })
+        if (!signal.aborted) setPlan({ error: errorText(err) })
       }
     }
     const timer = setTimeout(ask, PAUSE_MS)

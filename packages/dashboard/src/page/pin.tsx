@@ -1,11 +1,10 @@
-import { type ClusterOverview, type PeerExplanation, type Pin, STATUS_NAMES } from '@cluster/interface'
+import { type ClusterOverview, errorText, type PeerExplanation, type Pin, STATUS_NAMES } from '@cluster/interface'
 import { useEffect, useState } from 'preact/hooks'
 import { changes, onChange, type SeenChange, timeOf } from './changes.ts'
 import { Content } from './content.tsx'
 import { ActionButton, CopyButton, Dialog } from './controls.tsx'
 import { copiesOf, levelOf } from './copies.ts'
 import { ago, bytes, dateTime, millis, number, peerName, short } from './format.ts'
-import { errorOf } from './notices.tsx'
 import { Badge, Empty, Icon, Panel } from './parts.tsx'
 import { recover, unpin } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
@@ -119,7 +118,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
     return (
       <>
         {back}
-        <p class={error === undefined ? 'empty' : 'banner'}>{error === undefined ? texts.loading : errorOf(error)}</p>
+        <p class={error === undefined ? 'empty' : 'banner'}>{error === undefined ? texts.loading : errorText(error)}</p>
       </>
     )
   const { pin, peers } = value

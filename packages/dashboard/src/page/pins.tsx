@@ -1,11 +1,10 @@
-import type { ClusterOverview } from '@cluster/interface'
+import { type ClusterOverview, errorText } from '@cluster/interface'
 import { useSignal } from '@preact/signals'
 import { useCallback, useEffect, useMemo, useState } from 'preact/hooks'
 import { onChange } from './changes.ts'
 import { ActionButton, Dialog } from './controls.tsx'
 import { copiesOf } from './copies.ts'
 import { ago, millis, peerName, short } from './format.ts'
-import { errorOf } from './notices.tsx'
 import { Badge, Icon } from './parts.tsx'
 import { recover, unpin } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
@@ -221,7 +220,7 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
           </button>
         </div>
       )}
-      {source.error !== undefined && !isAway.value && <p class="banner">{errorOf(source.error)}</p>}
+      {source.error !== undefined && !isAway.value && <p class="banner">{errorText(source.error)}</p>}
       <div class="panel pins" role="table" aria-label={t.title} aria-rowcount={source.hasMore ? -1 : count + 1}>
         <div role="rowgroup">
           <div role="row" class="virtual-row head" aria-rowindex={1}>
