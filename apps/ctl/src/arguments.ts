@@ -3,6 +3,7 @@ import {
   type CidText,
   cidIn,
   contentPath,
+  nanosOf,
   type PeerId,
   type PinMode,
   parseGoDuration,
@@ -139,5 +140,5 @@ export function expireArgument(text: string, nowMs: number): UnixNanos | undefin
       'parsing expire-in',
       `time: invalid duration ${JSON.stringify(text)}: write it as 30m, or 168h for a week`,
     )
-  return BigInt(Math.trunc(nowMs + ms)) * 1_000_000n
+  return nanosOf(nowMs + ms)
 }

@@ -132,6 +132,6 @@ export {
   TrackerStatus,
 } from './status.ts'
 export { decodeLoosely, decodeText, notUtf8, Utf8Stream } from './text.ts'
-export { formatTime, parseTime } from './time.ts'
+export { formatTime, isUnsetTime, millisOf, nanosOf, parseTime } from './time.ts'
 export type { DrainOptions, UpkeepApi } from './upkeep.ts'
 export type { PinFault, PinsetCheck, VerifyOptions } from './verify.ts'

@@ -127,3 +127,12 @@ const plainlyRead = (text: string): UnixNanos | 'zero' | undefined => {
   if (nanos < FIRST || nanos > LAST) return undefined
   return nanos === ZERO_NANOS ? 'zero' : nanos
 }
+
+/** Converts unix milliseconds to nanoseconds. A fraction of a millisecond is dropped. */
+export const nanosOf = (ms: number): UnixNanos => BigInt(Math.trunc(ms)) * 1_000_000n
+
+/** Converts unix nanoseconds to whole milliseconds. */
+export const millisOf = (time: UnixNanos): number => Number(time / 1_000_000n)
+
+/** Whether a time is not set. As in Go, the time 0 counts as not set. */
+export const isUnsetTime = (time: UnixNanos | undefined): time is undefined | 0n => time === undefined || time === 0n

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
-import { formatTime, parseTime } from '../src/time.ts'
+import { expect, it, test } from 'vitest'
+import { formatTime, isUnsetTime, millisOf, nanosOf, parseTime } from '../src/time.ts'
 
 test('texts are those of the platform, for days in any order, and come back as the same time', () => {
   const seconds = fc.integer({ min: -62_135_596_799, max: 253_402_300_799 })
@@ -74,4 +74,13 @@ test('a time whose zone puts it outside of the years that can be written is refu
 test('years that RFC 3339 cannot write become the last and the first', () => {
   expect(formatTime(2n ** 80n)).toBe('9999-12-31T23:59:59.999999999Z')
   expect(formatTime(-(2n ** 80n))).toBe('0000-01-01T00:00:00Z')
+})
+
+it('converts between milliseconds and nanoseconds, without fractions of a millisecond', () => {
+  expect(nanosOf(1_800_000_000_123.9)).toBe(1_800_000_000_123_000_000n)
+  expect(millisOf(1_800_000_000_123_999_999n)).toBe(1_800_000_000_123)
+})
+
+it('counts a missing time and the time 0 as not set', () => {
+  expect([undefined, 0n, 1n, -1n].map(isUnsetTime)).toEqual([true, true, false, false])
 })

@@ -14,6 +14,7 @@ import {
   type ListOptions,
   type Metric,
   matchesFilter,
+  nanosOf,
   type PeerId,
   type PeerInfo,
   type PeerPinStatus,
@@ -112,7 +113,7 @@ export class FakeClusterApi implements ClusterApi {
   }
 
   #now(): bigint {
-    return BigInt(this.#clock.now()) * 1_000_000n
+    return nanosOf(this.#clock.now())
   }
 
   async id(): Promise<PeerInfo> {

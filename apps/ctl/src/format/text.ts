@@ -3,14 +3,16 @@ import {
   type Alert,
   type Bandwidth,
   type GlobalPinInfo,
+  isUnsetTime,
   type Metric,
+  millisOf,
+  nanosOf,
   type PeerInfo,
   type PeerUpkeep,
   PIN_TYPE_NAMES,
   type Pin,
   type Rebalance,
   type RepoGc,
-  type UnixNanos,
 } from '@cluster/interface'
 import { humanBytes, relativeTime } from './human.ts'
 import { statusWord } from './status-word.ts'
@@ -53,8 +55,8 @@ export function pinText(pin: Pin): string {
   const factor = everywhere ? '-1' : `${min}--${max}`
   const allocations = everywhere ? '[everywhere]' : `[${[...pin.allocations].sort().join(' ')}]`
   const type = `${PIN_TYPE_NAMES[pin.type].toUpperCase()}${pin.mode === 'direct' ? '-DIRECT' : ''}`
-  const expires = isUnset(pin.expireAt) ? '∞' : localTime(pin.expireAt)
-  const added = isUnset(pin.timestamp) ? 'unknown' : localTime(pin.timestamp)
+  const expires = isUnsetTime(pin.expireAt) ? '∞' : localTime(pin.expireAt)
+  const added = isUnsetTime(pin.timestamp) ? 'unknown' : localTime(pin.timestamp)
   return (
     `${pin.cid} | ${pin.name} | ${type} | Repl. Factor: ${factor} | Allocations: ${allocations} | ` +
     `${depthWord(pin.maxDepth)} | Metadata: ${Object.keys(pin.metadata).length > 0 ? 'yes' : 'no'} | ` +
@@ -62,18 +64,16 @@ export function pinText(pin: Pin): string {
   )
 }
 
-const isUnset = (time: UnixNanos | undefined): time is undefined => time === undefined || time === 0n
-
 export const addedText = ({ cid, name }: AddedOutput): string => `added ${cid ?? ''} ${name}`
 
 export function metricText({ peer, name, value, weight, expire }: Metric, nowMs: number): string {
   const shown = name === 'freespace' && weight > 0n ? humanBytes(weight) : value
-  return `${peer} | ${name}: ${shown} | Expires in: ${relativeTime(Number(expire / 1_000_000n), nowMs)}`
+  return `${peer} | ${name}: ${shown} | Expires in: ${relativeTime(millisOf(expire), nowMs)}`
 }
 
 export function alertText({ peer, name, expire, triggeredAt }: Alert, nowMs: number): string {
-  const expired = relativeTime(Number(expire / 1_000_000n), nowMs)
-  return `${peer}: ${name}. Expired at: ${expired}. Triggered at: ${relativeTime(Number(triggeredAt / 1_000_000n), nowMs)}`
+  const expired = relativeTime(millisOf(expire), nowMs)
+  return `${peer}: ${name}. Expired at: ${expired}. Triggered at: ${relativeTime(millisOf(triggeredAt), nowMs)}`
 }
 
 export function bandwidthText(protocols: ReadonlyMap<string, Bandwidth>): string {
@@ -92,9 +92,7 @@ export const upkeepText = ({ peer, isDrained, maintenanceUntil }: PeerUpkeep): s
   [
     peer,
     ...(isDrained ? ['drained: it gets no new pins'] : []),
-    ...(maintenanceUntil === undefined
-      ? []
-      : [`in maintenance until ${localTime(BigInt(maintenanceUntil) * 1_000_000n)}`]),
+    ...(maintenanceUntil === undefined ? [] : [`in maintenance until ${localTime(nanosOf(maintenanceUntil))}`]),
   ].join(' | ')
 
 export const rebalanceText = ({ moved, left, peers }: Rebalance): string =>

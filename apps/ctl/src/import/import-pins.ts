@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { type CidText, type Pin, type PinOptions, PinType } from '@cluster/interface'
+import { type CidText, nanosOf, type Pin, type PinOptions, PinType } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import type { Read } from './exported-pins.ts'
 import { improvement, optionsOf, replacement } from './merge.ts'
@@ -149,7 +149,7 @@ export class Importer {
   async #pin(at: string, pin: Pin): Promise<boolean> {
     const { tally } = this
     const { expireAt = 0n, cid, type } = pin
-    const isExpired = expireAt !== 0n && expireAt <= BigInt(this.#parts.now()) * 1_000_000n
+    const isExpired = expireAt !== 0n && expireAt <= nanosOf(this.#parts.now())
     if (isExpired || type === PinType.clusterDag || type === PinType.shard) {
       tally[isExpired ? 'expired' : 'sharded']++
       return true

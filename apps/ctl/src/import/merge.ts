@@ -1,14 +1,11 @@
 import { isDeepStrictEqual } from 'node:util'
-import { modeOfDepth, type Pin, type PinOptions, PinType, type UnixNanos } from '@cluster/interface'
-
-/** Time 0 means that none is set, as in Go. */
-const isUnset = (time: UnixNanos | undefined): time is undefined => time === undefined || time === 0n
+import { isUnsetTime, modeOfDepth, type Pin, type PinOptions, PinType, type UnixNanos } from '@cluster/interface'
 
 /** The pinset keeps whole seconds. */
 const wholeSeconds = (time: UnixNanos): UnixNanos => time - (time % 1_000_000_000n)
 
 const later = (a: UnixNanos | undefined, b: UnixNanos | undefined): UnixNanos | undefined => {
-  if (isUnset(a) || isUnset(b)) return undefined
+  if (isUnsetTime(a) || isUnsetTime(b)) return undefined
   return a > b ? a : b
 }
 
@@ -23,7 +20,7 @@ export const optionsOf = (pin: Pin): PinOptions => ({
   replicationFactorMax: pin.replicationFactorMax,
   shardSize: pin.shardSize,
   userAllocations: pin.userAllocations.length > 0 ? pin.userAllocations : pin.allocations,
-  expireAt: isUnset(pin.expireAt) ? undefined : wholeSeconds(pin.expireAt),
+  expireAt: isUnsetTime(pin.expireAt) ? undefined : wholeSeconds(pin.expireAt),
   metadata: { ...pin.metadata },
   // It must not be set: the cluster would copy the options of that other pin.
   pinUpdate: undefined,

@@ -10,6 +10,7 @@ import {
   ClusterError,
   defaultPinOptions,
   type Logger,
+  nanosOf,
 } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { makeFolder, onDisk, writeStream } from '@cluster/runtime/files'
@@ -110,7 +111,7 @@ async function pinFile({ cluster, settings, clock }: BackupParts, file: string, 
   const options: AddOptions = {
     ...defaultPinOptions(),
     name: basename(file),
-    expireAt: BigInt(Math.ceil(clock.now() + keep * intervalMs)) * 1_000_000n,
+    expireAt: nanosOf(Math.ceil(clock.now() + keep * intervalMs)),
     ...{ local: false, recursive: false, hidden: false, wrap: false, shard: false, noPin: false, noCopy: false },
     ...{ streamChannels: true, progress: false, format: 'unixfs', layout: 'balanced', chunker: 'size-262144' },
     ...{ rawLeaves: true, hashFunction: 'sha2-256', cidVersion: 1 },

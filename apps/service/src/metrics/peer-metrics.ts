@@ -1,6 +1,6 @@
 import type { ComposedPeer } from '@cluster/core'
 import type { Host } from '@cluster/host'
-import { type IpfsConnector, TrackerStatus } from '@cluster/interface'
+import { type IpfsConnector, millisOf, TrackerStatus } from '@cluster/interface'
 import type { Answered } from '@cluster/rest-api'
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
 import { countedIpfs, type IpfsCounts } from './counted-ipfs.ts'
@@ -92,7 +92,7 @@ export class PeerMetrics {
         for await (const infos of cluster.statusAll(OPEN, { local: true })) {
           for (const { created, peerMap } of infos) {
             for (const { status } of peerMap.values()) byStatus.get(status)?.inc()
-            if (created !== undefined) oldest = Math.min(oldest, Number(created / 1_000_000n))
+            if (created !== undefined) oldest = Math.min(oldest, millisOf(created))
           }
         }
         return Math.max(0, (Date.now() - oldest) / 1000)

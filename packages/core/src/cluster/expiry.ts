@@ -2,6 +2,7 @@ import {
   type AbortOptions,
   type CidText,
   type Clock,
+  nanosOf,
   type PeerId,
   type Pin,
   PinType,
@@ -16,7 +17,7 @@ import { hasKilledAdd } from './part-changes.ts'
 import type { ClusterParts } from './parts.ts'
 import { catchUp } from './pin.ts'
 import { unpinReplaced } from './replacement.ts'
-import { isPast, nanosOf } from './time.ts'
+import { isPast } from './time.ts'
 import { tellUnpin } from './told.ts'
 import { endKilledAdds, unpinRoot } from './unpin.ts'
 

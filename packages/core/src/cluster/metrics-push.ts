@@ -1,7 +1,15 @@
-import type { Clock, Informer, Logger, Metric, Monitor, PeerId, Startable } from '@cluster/interface'
+import {
+  type Clock,
+  type Informer,
+  type Logger,
+  type Metric,
+  type Monitor,
+  nanosOf,
+  type PeerId,
+  type Startable,
+} from '@cluster/interface'
 import { encodePing, type OwnIdentity } from './identity.ts'
 import { Loop } from './loop.ts'
-import { nanosOf } from './time.ts'
 import type { Upkeep } from './upkeep.ts'
 
 export interface MetricsPushParts {

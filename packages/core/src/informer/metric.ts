@@ -1,4 +1,4 @@
-import type { Clock, Metric, PeerId } from '@cluster/interface'
+import { type Clock, type Metric, nanosOf, type PeerId } from '@cluster/interface'
 
 export interface InformerParts {
   self: PeerId
@@ -15,7 +15,7 @@ export const metricOf = (
   name,
   peer: self,
   value: of?.value ?? '',
-  expire: BigInt(Math.trunc(clock.now() + ttlMs)) * 1_000_000n,
+  expire: nanosOf(clock.now() + ttlMs),
   valid: of !== undefined,
   weight: of?.weight ?? 0n,
   partitionable: of?.partitionable ?? false,

@@ -1,4 +1,4 @@
-import type { Metric, MetricHistory, PeerId } from '@cluster/interface'
+import { type Metric, type MetricHistory, millisOf, type PeerId } from '@cluster/interface'
 
 /** When there are so many points, every second one is dropped, and from then on half as many are taken. */
 const POINTS_MAX = 512
@@ -25,7 +25,7 @@ export class MetricHistories {
     if (!valid || value.trim() === '' || !Number.isFinite(number)) return
     const key = `${peer} ${name}`
     const series = this.#series.get(key) ?? { peer, name, stepMs: FIRST_STEP_MS, points: [] }
-    const time = Number(receivedAt / 1_000_000n)
+    const time = millisOf(receivedAt)
     const last = series.points.at(-1)
     if (last !== undefined && time < last[0] + series.stepMs) return
     series.points.push([time, number])

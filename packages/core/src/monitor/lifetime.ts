@@ -1,4 +1,4 @@
-import type { Metric } from '@cluster/interface'
+import { type Metric, millisOf } from '@cluster/interface'
 
 /** Time to live of every metric in Go's default configuration. */
 export const USUAL_TTL_MS = 30_000
@@ -43,7 +43,7 @@ export interface Lifetime {
  * alive for ever. All peers send two metrics in each time to live.
  */
 export function lifetimeOf({ metric, nowMs, arrivedAt, expectedMs, before }: Arrival): Lifetime {
-  const saidMs = Number(metric.expire / 1_000_000n) - nowMs
+  const saidMs = millisOf(metric.expire) - nowMs
   const gaps = before === undefined ? [] : [arrivedAt - before.arrivedAt, ...before.gaps].slice(0, GAPS)
   const gap = [...gaps].sort((a, b) => a - b)[(gaps.length - 1) >> 1]
   // A single long gap may mean that the peer was away.

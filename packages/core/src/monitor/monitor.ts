@@ -6,6 +6,7 @@ import {
   type Logger,
   type Metric,
   type Monitor,
+  nanosOf,
   type PeerId,
   type Timer,
 } from '@cluster/interface'
@@ -84,7 +85,7 @@ export class PubSubMonitor implements Monitor {
     })
     if (skewMs !== 0 && peer !== self)
       this.#warn(`skew ${peer}`, 'the clock of a peer seems to be wrong', { peer, name, skewMs })
-    const received = { ...metric, receivedAt: BigInt(Math.trunc(clock.now())) * 1_000_000n }
+    const received = { ...metric, receivedAt: nanosOf(clock.now()) }
     if (!this.#store.put({ metric: received, lapsesAt: arrivedAt + lifetimeMs, rhythm })) {
       logger.debug('a peer has too many metrics', { peer, name })
       return
@@ -182,7 +183,7 @@ export class PubSubMonitor implements Monitor {
     const { clock, logger, isConnected } = this.#parts
     for (const stored of lapsed) {
       stored.alerted = true
-      const alert = { ...stored.metric, triggeredAt: BigInt(Math.trunc(clock.now())) * 1_000_000n }
+      const alert = { ...stored.metric, triggeredAt: nanosOf(clock.now()) }
       for (const listener of this.#alertListeners) listener(alert)
     }
     if (this.#silent.has(peer)) return

@@ -1,5 +1,5 @@
-import type { Alert, ClusterOverview } from '@cluster/interface'
-import { ago, millis, peerName } from './format.ts'
+import { type Alert, type ClusterOverview, millisOf } from '@cluster/interface'
+import { ago, peerName } from './format.ts'
 import { Empty, Panel } from './parts.tsx'
 import { usePolled } from './poll.ts'
 import { server } from './server.ts'
@@ -43,7 +43,7 @@ export const Alerts = ({ overview }: { overview: ClusterOverview }) => {
                   <b>{what}</b>
                   <small>{fix}</small>
                 </div>
-                <time>{ago(millis(alert.triggeredAt))}</time>
+                <time>{ago(millisOf(alert.triggeredAt))}</time>
               </li>
             )
           })}

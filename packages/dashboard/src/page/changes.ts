@@ -1,6 +1,5 @@
-import { PinType, type StateChange } from '@cluster/interface'
+import { millisOf, PinType, type StateChange } from '@cluster/interface'
 import { effect, signal } from '@preact/signals'
-import { millis } from './format.ts'
 import { SORTED_MAX } from './pin-source.ts'
 import { needsLogin, server } from './server.ts'
 
@@ -12,7 +11,7 @@ export interface SeenChange {
 
 /** When a change was made, if that is known. A pin has its own timestamp. */
 export const timeOf = ({ change, seenAt }: SeenChange): number | undefined =>
-  change.type === 'pin' && change.pin.timestamp !== undefined ? millis(change.pin.timestamp) : seenAt
+  change.type === 'pin' && change.pin.timestamp !== undefined ? millisOf(change.pin.timestamp) : seenAt
 
 const KEPT = 50
 /** How many changes from before the page was opened are shown, too. */

@@ -1,5 +1,5 @@
-import type { ClusterOverview, PeerOverview } from '@cluster/interface'
-import { bytes, millis, peerName, span } from './format.ts'
+import { type ClusterOverview, millisOf, type PeerOverview } from '@cluster/interface'
+import { bytes, peerName, span } from './format.ts'
 import { texts } from './texts.ts'
 
 /** Something that needs attention, and what to do about it. */
@@ -22,7 +22,7 @@ const t = texts.finding
 export const workOf = ({ peers }: ClusterOverview) => {
   const sum = (of: (work: NonNullable<PeerOverview['work']>) => number) =>
     peers.reduce((total, { work }) => total + (work === undefined ? 0 : of(work)), 0)
-  const oldest = peers.flatMap(({ work }) => (work?.oldest === undefined ? [] : [millis(work.oldest)]))
+  const oldest = peers.flatMap(({ work }) => (work?.oldest === undefined ? [] : [millisOf(work.oldest)]))
   return {
     making: sum(({ queued, pinning }) => queued + pinning),
     failed: sum(({ failed }) => failed),

@@ -32,8 +32,6 @@ export const span = (ms: number): string => {
   return 'a moment'
 }
 
-export const millis = (nanos: bigint): number => Number(nanos / 1_000_000n)
-
 /** How long ago something was, or when it will be. */
 export const ago = (time: number, now = Date.now()): string =>
   time <= now ? (now - time < 60_000 ? 'just now' : `${span(now - time)} ago`) : `in ${span(time - now)}`

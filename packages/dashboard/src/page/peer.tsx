@@ -1,9 +1,9 @@
-import type { ClusterOverview, PeerOverview } from '@cluster/interface'
+import { type ClusterOverview, millisOf, type PeerOverview } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { Chart } from './chart.tsx'
 import { ActionButton, CopyButton } from './controls.tsx'
 import { Drain, Removal } from './departure.tsx'
-import { ago, millis, number, peerName } from './format.ts'
+import { ago, number, peerName } from './format.ts'
 import { Badge, Empty, Icon, Panel } from './parts.tsx'
 import { PeerSettings } from './peer-settings.tsx'
 import { RoleBadge, SpaceBar } from './peer-table.tsx'
@@ -49,7 +49,7 @@ const Metrics = ({ peer }: { peer: string }) => {
         <>
           <dt key={name}>{name}</dt>
           <dd>
-            <span class="mono">{metricText(text)}</span> <small>{ago(millis(receivedAt))}</small>
+            <span class="mono">{metricText(text)}</span> <small>{ago(millisOf(receivedAt))}</small>
           </dd>
         </>
       ))}

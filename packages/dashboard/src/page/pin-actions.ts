@@ -1,4 +1,4 @@
-import { errorText, type Pin, type PinOptions } from '@cluster/interface'
+import { errorText, millisOf, type Pin, type PinOptions } from '@cluster/interface'
 import { short } from './format.ts'
 import { notify } from './notices.tsx'
 import { server } from './server.ts'
@@ -17,7 +17,7 @@ export const optionsOf = (pin: Pin): Partial<PinOptions> => ({
   userAllocations: pin.allocations,
   metadata: pin.metadata,
   origins: pin.origins,
-  ...(pin.expireAt !== undefined && Number(pin.expireAt / 1_000_000n) > Date.now() && { expireAt: pin.expireAt }),
+  ...(pin.expireAt !== undefined && millisOf(pin.expireAt) > Date.now() && { expireAt: pin.expireAt }),
 })
 
 /** Runs a request for each item. Gives the results of the successful requests, and shows a notice about the failures. */

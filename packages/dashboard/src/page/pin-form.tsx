@@ -1,7 +1,15 @@
-import { type ClusterOverview, contentPath, errorText, type Pin, type PinOptions } from '@cluster/interface'
+import {
+  type ClusterOverview,
+  contentPath,
+  errorText,
+  millisOf,
+  nanosOf,
+  type Pin,
+  type PinOptions,
+} from '@cluster/interface'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ActionButton, Dialog, Field } from './controls.tsx'
-import { millis, peerName, short } from './format.ts'
+import { peerName, short } from './format.ts'
 import { notify } from './notices.tsx'
 import { optionsOf } from './pin-actions.ts'
 import { go, to } from './route.ts'
@@ -34,7 +42,7 @@ const entriesOf = (pin: Pin): Entries => ({
   copies: pin.replicationFactorMin < 0 ? 'all' : 'some',
   min: String(Math.max(1, pin.replicationFactorMin)),
   max: String(Math.max(1, pin.replicationFactorMax)),
-  expires: pin.expireAt === undefined ? '' : localTime(millis(pin.expireAt)),
+  expires: pin.expireAt === undefined ? '' : localTime(millisOf(pin.expireAt)),
   metadata: Object.entries(pin.metadata)
     .map((pair) => pair.join('='))
     .join('\n'),
@@ -62,7 +70,7 @@ function optionsIn(entries: Entries, before: Pin | undefined): Partial<PinOption
     replicationFactorMax: Math.max(least, most),
     metadata: Object.fromEntries(pairs),
     origins: entries.origins.split(/\s+/).filter(Boolean),
-    ...(expires !== '' && { expireAt: BigInt(new Date(expires).getTime()) * 1_000_000n }),
+    ...(expires !== '' && { expireAt: nanosOf(new Date(expires).getTime()) }),
   }
 }
 

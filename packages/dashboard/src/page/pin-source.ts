@@ -1,4 +1,4 @@
-import { type GlobalPinInfo, type Pin, PinType, TrackerStatus } from '@cluster/interface'
+import { type GlobalPinInfo, nanosOf, type Pin, PinType, TrackerStatus } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import { signal } from '@preact/signals'
 import { copiesOf } from './copies.ts'
@@ -203,7 +203,7 @@ export class PinSource {
       const skip = cursor === undefined ? page * PAGE : 0
       const isNewestFirst = this.#filter.isNewestFirst
       const before = isNewestFirst && last !== undefined ? { before: last.created ?? 0n } : {}
-      const expiresBefore = BigInt(Date.now() + EXPIRING_MS) * 1_000_000n
+      const expiresBefore = nanosOf(Date.now() + EXPIRING_MS)
       const selection = {
         ...options,
         ...before,

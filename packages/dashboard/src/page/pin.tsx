@@ -1,10 +1,17 @@
-import { type ClusterOverview, errorText, type PeerExplanation, type Pin, STATUS_NAMES } from '@cluster/interface'
+import {
+  type ClusterOverview,
+  errorText,
+  millisOf,
+  type PeerExplanation,
+  type Pin,
+  STATUS_NAMES,
+} from '@cluster/interface'
 import { useEffect, useState } from 'preact/hooks'
 import { changes, onChange, type SeenChange, timeOf } from './changes.ts'
 import { Content } from './content.tsx'
 import { ActionButton, CopyButton, Dialog } from './controls.tsx'
 import { copiesOf, levelOf } from './copies.ts'
-import { ago, bytes, dateTime, millis, number, peerName, short } from './format.ts'
+import { ago, bytes, dateTime, number, peerName, short } from './format.ts'
 import { Badge, Empty, Icon, Panel } from './parts.tsx'
 import { recover, unpin } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
@@ -50,9 +57,11 @@ const Options = ({ pin }: { pin: Pin }) => (
     <dt>{t.mode}</dt>
     <dd>{t.modes[pin.mode]}</dd>
     <dt>{t.created}</dt>
-    <dd>{pin.timestamp === undefined ? '–' : dateTime(millis(pin.timestamp))}</dd>
+    <dd>{pin.timestamp === undefined ? '–' : dateTime(millisOf(pin.timestamp))}</dd>
     <dt>{t.expires}</dt>
-    <dd>{pin.expireAt === undefined ? t.never : `${dateTime(millis(pin.expireAt))} (${ago(millis(pin.expireAt))})`}</dd>
+    <dd>
+      {pin.expireAt === undefined ? t.never : `${dateTime(millisOf(pin.expireAt))} (${ago(millisOf(pin.expireAt))})`}
+    </dd>
     {pin.pinUpdate && (
       <>
         <dt>{t.updateOf}</dt>

@@ -1,10 +1,10 @@
-import { type ClusterOverview, errorText } from '@cluster/interface'
+import { type ClusterOverview, errorText, millisOf } from '@cluster/interface'
 import { useSignal } from '@preact/signals'
 import { useCallback, useEffect, useMemo, useState } from 'preact/hooks'
 import { onChange } from './changes.ts'
 import { ActionButton, Dialog } from './controls.tsx'
 import { copiesOf } from './copies.ts'
-import { ago, millis, peerName, short } from './format.ts'
+import { ago, peerName, short } from './format.ts'
 import { Badge, Icon } from './parts.tsx'
 import { recover, unpin } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
@@ -113,10 +113,10 @@ const Cells = ({
       </span>
       <span role="cell">{copies ? <Badge level={copies.level}>{copies.text}</Badge> : <small>…</small>}</span>
       <span role="cell" class="wide">
-        <small>{row.created === undefined ? '' : ago(millis(row.created))}</small>
+        <small>{row.created === undefined ? '' : ago(millisOf(row.created))}</small>
       </span>
       <span role="cell" class="wide">
-        <small>{row.expireAt === undefined ? t.never : ago(millis(row.expireAt))}</small>
+        <small>{row.expireAt === undefined ? t.never : ago(millisOf(row.expireAt))}</small>
       </span>
     </>
   )
