@@ -1,5 +1,5 @@
 import { networkInterfaces } from 'node:os'
-import { isLoopback } from '@cluster/peerstore'
+import { isLoopback } from '@cluster/interface'
 import type { ServiceConfig } from './config/schema.ts'
 
 /** The addresses of this machine that others may reach. Link-local ones of IPv6 are left out. */

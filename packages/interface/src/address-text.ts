@@ -13,3 +13,6 @@ export function slipInAddress(text: string, why: string): string {
   const meant = `/${protocol}/${host}/tcp/${port}${peer}`
   return meant === text ? why : `${why}: write it as ${meant}`
 }
+
+/** Whether a multiaddress can only be reached from its own machine. */
+export const isLoopback = (address: string): boolean => /^\/(ip4\/127\.|ip6\/::1\/|dns[46]?\/localhost\/)/.test(address)

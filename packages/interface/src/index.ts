@@ -13,7 +13,7 @@
 
 import './node-version.ts'
 
-export { slipInAddress } from './address-text.ts'
+export { isLoopback, slipInAddress } from './address-text.ts'
 export {
   BACKUP_FORMAT,
   type BackupFacts,

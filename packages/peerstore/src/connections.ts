@@ -5,6 +5,7 @@ import {
   errorText,
   formatGoDuration,
   isAmong,
+  isLoopback,
   type Logger,
   type MultiaddrText,
   type PeerId,
@@ -19,7 +20,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import type { AddressBook } from './address-book.ts'
 import { explainDialError } from './dial-error.ts'
 import { ForeignProtocols } from './foreign-protocols.ts'
-import { isLoopback, withPeerId } from './own-addresses.ts'
+import { withPeerId } from './own-addresses.ts'
 
 export interface DialAttempt {
   readonly address: MultiaddrText

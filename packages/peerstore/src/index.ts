@@ -13,6 +13,7 @@
  * ```
  */
 
+export { isLoopback } from '@cluster/interface'
 export { AddressBook, type AddressBookOptions } from './address-book.ts'
 export {
   type ConnectionsConfig,
@@ -30,4 +31,4 @@ export {
   parsePeerAddress,
   parsePeerstore,
 } from './file-format.ts'
-export { fromOutside, isLoopback, seenAt, throughMapping, usableFrom, withPeerId } from './own-addresses.ts'
+export { fromOutside, seenAt, throughMapping, usableFrom, withPeerId } from './own-addresses.ts'

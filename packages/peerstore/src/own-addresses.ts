@@ -1,11 +1,8 @@
-import type { MultiaddrText, PeerId } from '@cluster/interface'
+import { isLoopback, type MultiaddrText, type PeerId } from '@cluster/interface'
 
 /** Adds the id of the peer to its address. The address may already have the id of another peer: that of a relay. */
 export const withPeerId = (address: MultiaddrText, peer: PeerId): MultiaddrText =>
   address.endsWith(`/p2p/${peer}`) ? address : `${address}/p2p/${peer}`
-
-export const isLoopback = (address: MultiaddrText): boolean =>
-  /^\/ip4\/127\.|^\/ip6\/::1\/|^\/dns[46]?\/localhost\//.test(address)
 
 /**
  * Removes addresses of another peer that cannot work from here. Its loopback addresses work only on the same machine,

@@ -1,4 +1,4 @@
-import type { PeerId } from '@cluster/interface'
+import { isLoopback, type PeerId } from '@cluster/interface'
 import type { ConfigWarning } from '../config/load.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import { isContainer, isEphemeral } from '../container.ts'
@@ -17,8 +17,7 @@ export const surroundingsOf = async (
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<Surroundings> => ({ container: isContainer(env), ephemeral: await isEphemeral(folder), ips: ownIps() })
 
-const LOOPBACK = /^\/(ip4\/127\.|ip6\/::1\/|dns[46]?\/localhost\/)/
-const isOpen = (address: string): boolean => !LOOPBACK.test(address) && !address.startsWith('/unix/')
+const isOpen = (address: string): boolean => !isLoopback(address) && !address.startsWith('/unix/')
 
 export const warningLine = ({ text, fix }: ConfigWarning): string => `${text}. Fix: ${fix}`
 
@@ -108,7 +107,7 @@ export function containerWarnings(
     const text = 'the configuration folder is not on a volume: identity and state are lost with this container'
     warnings.push({ text, fix: 'mount a volume there' })
   }
-  if (listen.length > 0 && listen.every((address) => LOOPBACK.test(address))) {
+  if (listen.length > 0 && listen.every((address) => isLoopback(address))) {
     warnings.push({
       text: `api.restapi listens on ${listen.join(', ')}, which nothing outside of this container reaches`,
       fix:
@@ -116,7 +115,7 @@ export function containerWarnings(
         (restapi?.basic_auth_credentials === null ? ' and CLUSTER_RESTAPI_BASICAUTHCREDENTIALS=NAME:PASSWORD' : ''),
     })
   }
-  if (ipfshttp !== undefined && LOOPBACK.test(ipfshttp.node_multiaddress)) {
+  if (ipfshttp !== undefined && isLoopback(ipfshttp.node_multiaddress)) {
     warnings.push({
       text: `ipfshttp.node_multiaddress is ${ipfshttp.node_multiaddress}, which is this container itself`,
       fix: 'set CLUSTER_IPFSHTTP_NODEMULTIADDRESS=/dns4/NAME_OF_IPFS/tcp/5001, unless IPFS runs in here',
