@@ -34,22 +34,24 @@ export { faultOfJson } from './json-fault.ts'
 export { isAmong, neverItself, tellListening } from './listening.ts'
 export { ObjectReader } from './object-reader.ts'
 export type { ClusterOverview, MetricHistory, PeerOverview, PeerWork } from './overview.ts'
-export type {
-  Alert,
-  Bandwidth,
-  ConnectGraph,
-  GcKey,
-  IpfsId,
-  Metric,
-  PeerDrain,
-  PeerInfo,
-  PeerRemoval,
-  PeerShare,
-  PeerUpkeep,
-  PingValue,
-  Rebalance,
-  RepoGc,
-  RepoStat,
+export {
+  type Alert,
+  type Bandwidth,
+  type ConnectGraph,
+  type GcKey,
+  type IpfsId,
+  type Metric,
+  PEER_ROLES,
+  type PeerDrain,
+  type PeerInfo,
+  type PeerRemoval,
+  type PeerRole,
+  type PeerShare,
+  type PeerUpkeep,
+  type PingValue,
+  type Rebalance,
+  type RepoGc,
+  type RepoStat,
 } from './peer.ts'
 export {
   type CidText,

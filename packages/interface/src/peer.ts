@@ -141,3 +141,7 @@ export interface RepoStat {
   /** Bytes that the repository may use. */
   storageMax: bigint
 }
+
+/** The roles of a peer in raft. An outsider is not in the peerset. */
+export const PEER_ROLES = ['leader', 'follower', 'candidate', 'non-voter', 'outsider'] as const
+export type PeerRole = (typeof PEER_ROLES)[number]

@@ -11,6 +11,7 @@ import type {
   Metric,
   PeerInfo,
   PeerRemoval,
+  PeerRole,
   RepoGc,
   RepoStat,
 } from './peer.ts'
@@ -284,13 +285,10 @@ export interface PinsetDifference {
   readonly index: number
 }
 
-/**
- * The state of a peer. `ready` means that it is a member, follows a leader, and has applied everything that was
- * committed before it started.
- */
+/** The state of a peer. A `ready` peer is a member, follows a leader, and has applied all commits from before its start. */
 export interface PeerStatus {
   ready: boolean
-  role: 'leader' | 'follower' | 'candidate' | 'non-voter' | 'outsider'
+  role: PeerRole
   leader: PeerId | undefined
   appliedIndex: number
   commitIndex: number

@@ -1,6 +1,6 @@
 import type { ComposedPeer } from '@cluster/core'
 import type { Host } from '@cluster/host'
-import { type IpfsConnector, millisOf, TrackerStatus } from '@cluster/interface'
+import { type IpfsConnector, millisOf, PEER_ROLES, TrackerStatus } from '@cluster/interface'
 import type { Answered } from '@cluster/rest-api'
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
 import { countedIpfs, type IpfsCounts } from './counted-ipfs.ts'
@@ -10,8 +10,6 @@ import { countedIpfs, type IpfsCounts } from './counted-ipfs.ts'
  * pinset.
  */
 const OPEN = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerStatus.pinError
-
-const ROLES = ['leader', 'follower', 'candidate', 'non-voter', 'outsider'] as const
 
 /** The metrics of a peer for Prometheus: those of Go, with the same names, and some more. */
 export class PeerMetrics {
@@ -139,7 +137,7 @@ export class PeerMetrics {
       registers: [this.#registry],
       collect() {
         const { role: current } = cluster.peerStatus()
-        for (const role of ROLES) this.set({ role }, role === current ? 1 : 0)
+        for (const role of PEER_ROLES) this.set({ role }, role === current ? 1 : 0)
       },
     })
   }

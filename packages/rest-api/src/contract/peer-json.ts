@@ -1,16 +1,22 @@
-import type {
-  Bandwidth,
-  ConnectGraph,
-  GcKey,
-  IpfsId,
-  PeerId,
-  PeerInfo,
-  PeerRemoval,
-  PeerStatus,
-  PinsetDifference,
-  RepoGc,
+import {
+  type Bandwidth,
+  type ConnectGraph,
+  type GcKey,
+  type IpfsId,
+  jsonFloat,
+  jsonIdList,
+  jsonList,
+  jsonMap,
+  jsonString,
+  jsonStrings,
+  PEER_ROLES,
+  type PeerId,
+  type PeerInfo,
+  type PeerRemoval,
+  type PeerStatus,
+  type PinsetDifference,
+  type RepoGc,
 } from '@cluster/interface'
-import { jsonFloat, jsonIdList, jsonList, jsonMap, jsonString, jsonStrings } from '@cluster/interface'
 import type { Codec } from './codec.ts'
 import {
   asBigInt,
@@ -146,8 +152,6 @@ export const bandwidthByProtocol: Codec<ReadonlyMap<string, Bandwidth>> = {
   decode: (json) => new Map(asEntries(json).map(([protocol, value]) => [protocol, decodeBandwidth(value)])),
 }
 
-const ROLES = ['leader', 'follower', 'candidate', 'non-voter', 'outsider'] as const
-
 const encodeDifference = ({ peer, index }: PinsetDifference): string => `{"peer":"${peer}","index":${index}}`
 const decodeDifference = (json: unknown): PinsetDifference => {
   const o = asObject(json)
@@ -168,7 +172,7 @@ export const peerStatus: Codec<PeerStatus> = {
     const o = asObject(json)
     return {
       ready: asBoolean(o.ready),
-      role: ROLES.find((role) => role === o.role) ?? 'outsider',
+      role: PEER_ROLES.find((role) => role === o.role) ?? 'outsider',
       leader: asOptionalString(o.leader),
       appliedIndex: asNumber(o.applied_index),
       commitIndex: asNumber(o.commit_index),

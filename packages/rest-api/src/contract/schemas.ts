@@ -1,4 +1,4 @@
-import { PIN_MODES, PIN_TYPE_NAMES, STATUS_NAMES } from '@cluster/interface'
+import { PEER_ROLES, PIN_MODES, PIN_TYPE_NAMES, STATUS_NAMES } from '@cluster/interface'
 import { z } from 'zod'
 
 /**
@@ -162,7 +162,7 @@ const Bandwidth = z.strictObject({ total_in: int64, total_out: int64, rate_in: z
 
 const PeerStatus = z.strictObject({
   ready: z.boolean(),
-  role: z.enum(['leader', 'follower', 'candidate', 'non-voter', 'outsider']),
+  role: z.enum(PEER_ROLES),
   leader: peerId.nullable(),
   applied_index: count,
   commit_index: count,
