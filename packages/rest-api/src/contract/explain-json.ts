@@ -11,13 +11,10 @@ import {
   type TrackerExplanation,
 } from '@cluster/interface'
 import type { Codec } from './codec.ts'
-import { asBoolean, asList, asNumber, asObject, asOptionalString, asString, asTime } from './json-values.ts'
+import { asBoolean, asList, asNumber, asObject, asOptionalString, asString, asTime, orNull } from './json-values.ts'
 import { storedPin } from './pin-json.ts'
 import { statusOfName } from './status-json.ts'
 
-/** Missing values are written as `null`, so that all keys are always there. Go does not have this route. */
-const orNull = <T>(value: T | undefined, encode: (value: T) => string): string =>
-  value === undefined ? 'null' : encode(value)
 const orUndefined = <T>(json: unknown, decode: (json: unknown) => T): T | undefined =>
   json === null || json === undefined ? undefined : decode(json)
 

@@ -45,3 +45,7 @@ export const asTime = (json: unknown): UnixNanos | undefined => {
   const time = typeof json === 'string' ? parseTime(json) : undefined
   return time === 'zero' ? undefined : time
 }
+
+/** Writes a missing value as `null`, so that an object always has all its keys. */
+export const orNull = <T>(value: T | undefined, encode: (value: T) => string): string =>
+  value === undefined ? 'null' : encode(value)

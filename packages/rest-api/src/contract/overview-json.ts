@@ -10,11 +10,9 @@ import {
   type PeerWork,
 } from '@cluster/interface'
 import type { Codec } from './codec.ts'
-import { asBigInt, asList, asNumber, asObject, asString, asStrings, asTime } from './json-values.ts'
+import { asBigInt, asList, asNumber, asObject, asString, asStrings, asTime, orNull } from './json-values.ts'
 import { peerStatus } from './peer-json.ts'
 
-const orNull = <T>(value: T | undefined, encode: (value: T) => string): string =>
-  value === undefined ? 'null' : encode(value)
 const unlessNull = <T>(json: unknown, decode: (json: unknown) => T): T | undefined =>
   json === null || json === undefined ? undefined : decode(json)
 
