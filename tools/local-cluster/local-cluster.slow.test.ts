@@ -16,7 +16,7 @@ const running = new Set<ChildProcess>()
 
 beforeEach(async () => {
   data = await mkdtemp(join(tmpdir(), 'local-cluster-'))
-  // Below the ports that systems give to whoever asks for any.
+  // Below the ephemeral ports of the system.
   do portOffset = Math.floor(Math.random() * 20_000) + 2_000
   while (await takenPort(planPeers(3, data, portOffset)))
 })

@@ -55,7 +55,7 @@ function fail(text: string, code = 2): never {
   process.exit(code)
 }
 
-/** Sets up the peers that are missing, with the secret of those that are not. */
+/** Sets up the peers that are missing, with the secret of the existing peers. */
 async function setUp(plans: readonly PeerPlan[]): Promise<void> {
   const known = plans.find(isInitialised)
   const secret = known ? secretOf(known) : randomBytes(32).toString('hex')

@@ -40,8 +40,8 @@ export function countPeers(dataFolder: string): number {
 export const isInitialised = ({ folder }: PeerPlan): boolean => existsSync(join(folder, 'service.json'))
 
 /**
- * Where a peer that has never been in the cluster finds it: at the first one that has, or that is to found it. Asked of
- * each peer at each start, so that a first start which was interrupted, or failed for one of them, is just gone on with.
+ * The member through which a new peer joins: the first peer that has been in the cluster, or else the founder. This is
+ * decided for each peer at each start, so that an interrupted or failed first start is simply continued.
  */
 export function memberToJoin(peer: PeerPlan, all: readonly PeerPlan[]): PeerPlan | undefined {
   const hasState = ({ folder }: PeerPlan): boolean => existsSync(join(folder, 'raft'))

@@ -124,7 +124,7 @@ describe('a daemon that cannot start', () => {
   })
 
   it('because its folder is read-only says so', async () => {
-    // A superuser may write everywhere: then somebody else tries.
+    // Root may write everywhere, so then the command runs as another user.
     const isRoot = process.getuid?.() === 0
     for (const folder of [root, place]) chmodSync(folder, 0o755)
     chmodSync(conf(), 0o555)

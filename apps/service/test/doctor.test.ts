@@ -18,7 +18,7 @@ import { temporaryFolder } from './folder.ts'
 
 const SELF = '12D3KooWNJUBeZDs1D3bymopUWr5P837kPRLUSpJkoJ2qJ8exYNe'
 const logger = new MemoryLogger()
-/** Ports that nobody has: the system chooses. The IPFS is the embedded one, which needs no daemon. */
+/** The system chooses free ports. The IPFS is the embedded one, which needs no daemon. */
 const quiet = {
   api: {},
   'cluster.listen_multiaddress': '/ip4/127.0.0.1/tcp/0',

@@ -58,7 +58,7 @@ async function startedPeer(bootstrap: readonly string[] = []): Promise<string> {
   })
 }
 
-/** What the peer at this address says of itself to somebody who has the secret. */
+/** The identify answer that the peer at this address gives to a host with the secret. */
 async function identified(address: string): Promise<IdentifyResult> {
   const { id, privateKey } = await generateIdentity()
   const logger = new MemoryLogger()

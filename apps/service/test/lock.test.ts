@@ -17,7 +17,7 @@ await lockFolder(process.argv[1])
 process.stdout.write('locked')
 setInterval(() => {}, 1_000_000)`
 
-/** Tells what taking the lock gives somebody who is not root. */
+/** A script that takes the lock as a user other than root, and prints the result. */
 const AS_NOBODY = `
 const { lockFolder } = await import(${SOURCE})
 if (process.getuid() === 0) process.setuid(${NOBODY})

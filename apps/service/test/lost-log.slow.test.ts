@@ -89,7 +89,7 @@ it('a joined peer without its raft folder comes back by itself, started as every
   await expectPins([a, b, c], pins)
   expect(await c.members()).toHaveLength(3)
 
-  // Once more, while nobody is there: then an operator has to decide.
+  // Once more, while the other peers are off: then an operator has to decide.
   await stopAll([a, b, c])
   rmSync(join(c.folder, 'raft'), { recursive: true })
   c.settings['consensus.raft.wait_for_leader_timeout'] = '1s'

@@ -17,7 +17,7 @@ const open = (port: number): Socket => {
 
 const CHUNK = `10000\r\n${' '.repeat(0x10000)}\r\n`
 
-/** Sends chunks for as long as somebody takes them. */
+/** Sends chunks for as long as the server takes them. */
 const sendWithoutEnd = async (socket: Socket): Promise<void> => {
   while (!socket.destroyed && socket.writable) {
     if (!socket.write(CHUNK)) await Promise.race([once(socket, 'drain'), once(socket, 'close')])
@@ -58,7 +58,7 @@ describe('a client that asks and does not read', () => {
       const { port } = await startServer(api)
       const socket = open(port)
       socket.pause()
-      // A long head, so that the client soon notices that nobody reads on.
+      // A long head, so that the client soon notices that the server has stopped reading.
       const request = `GET ${path} HTTP/1.1\r\nHost: x\r\nX: ${'x'.repeat(2_000)}\r\n\r\n`.repeat(30)
       let isTaken = true
       // The connection may end, too.

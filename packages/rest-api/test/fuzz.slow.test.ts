@@ -115,7 +115,7 @@ const headersOf = (random: SeededRandom): [string, string][] =>
     random.chance(0.7) ? random.pick(HEADER_VALUES) : anything(random).replace(/[^\x20-\x7e]/g, ''),
   ])
 
-/** A pin path points nowhere in the fake, which is the fault of nobody but reported as the IPFS daemon's. */
+/** In the fake no pin path can be resolved, which is reported as an error of the IPFS daemon. */
 const blamesIpfs = (body: string): boolean => /no link named/.test(body)
 
 describe('no request makes the server fail or hang', () => {

@@ -131,7 +131,7 @@ const proxyTo = (port: number): IpfsProxy =>
     },
   )
 let proxy: IpfsProxy
-/** Nobody listens behind this one. */
+/** A proxy whose daemon is not running. */
 let lonely: IpfsProxy
 
 beforeAll(async () => {

@@ -46,7 +46,7 @@ test('a connection ends that sends thousands of requests and waits for no answer
   socket.write('GET /id HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(3_000))
   await ended
   expect((await fetch(`http://127.0.0.1:${port}/version`)).status).toBe(200)
-  // Nobody is left who would read the answers to the others.
+  // The client is gone, so the other requests must not begin.
   expect(begun).toBeLessThan(2)
 })
 

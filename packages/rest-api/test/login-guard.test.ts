@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { createAuthentication } from '../src/http/authentication.ts'
 import { LoginGuard } from '../src/http/login-guard.ts'
 
-/** Logs in as somebody. Gives 200, 401, or after how many seconds the next login is looked at. */
+/** Logs in as a user. Gives 200, 401, or after how many seconds the next login is looked at. */
 function guarded() {
   const clock = new VirtualClock()
   const logger = new MemoryLogger()

@@ -32,7 +32,7 @@ export const methods = defineMethods({
 
 /** Methods whose callers gave up. */
 export const cancelled: string[] = []
-/** Methods that have begun to run, of those that take long. */
+/** The slow methods that have begun to run. */
 export const begun: string[] = []
 const handlers: Handlers<typeof methods> = {
   'Echo.Upper': async (arg) => arg.toUpperCase(),

@@ -6,7 +6,7 @@ import { responseCodec, serviceIdCodec } from '../src/header.ts'
 import { type Echo, echoes, PROTOCOL } from './echo.ts'
 
 let echo: Echo
-/** The same with a server and a client that wait for nobody. */
+/** The same with a server and a client that have short time limits. */
 let hasty: Echo
 beforeAll(async () => {
   echo = await echoes(2)

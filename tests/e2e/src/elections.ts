@@ -10,9 +10,9 @@ export const PLAIN = {
 
 const LINE = /\traft\t(became leader|new leader)\t(\{.*\})$/gm
 
-/** Who led in each term, as the peers of one cluster tell it themselves. */
+/** The leader of each term, as the peers of one cluster tell it themselves. */
 export class Elections {
-  /** How often somebody became the leader of a term: a second time is one too many, also for the same peer. */
+  /** How often a peer became the leader of a term: a second time is one too many, also for the same peer. */
   readonly #won = new Map<number, number>()
   readonly #seen = new Map<number, Set<string>>()
 

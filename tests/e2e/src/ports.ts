@@ -1,8 +1,6 @@
 import { createServer, type Server } from 'node:net'
 
-/**
- * Systems give ports from 32768 on to whoever asks for any: such a port, freed here, may be taken before its peer listens.
- */
+/** The system hands out ephemeral ports from 32768 on: such a port, freed here, may be taken before its peer listens. */
 const LOWEST = 10_240
 const HIGHEST = 32_767
 /** Test files that run at the same time: a peer that is down for a moment must find its port free again. */

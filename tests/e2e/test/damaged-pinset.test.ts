@@ -26,7 +26,7 @@ const levelOf = (state: string): string => join(state, readFileSync(join(state, 
 
 /** What is done to the folder of the state; `level` is the LevelDB in it. */
 const DAMAGES: Readonly<Record<string, (state: string, level: string) => void>> = {
-  // First: one that was built anew has everything in its log.
+  // This case comes first: a pinset that was built anew has everything in its log.
   'a wrong bit in a table': (_, level) => flip(level, /\.ldb$/),
   'a wrong bit in its log': (_, level) => flip(level, /\.log$/),
   'no manifest': (_, level) => {
@@ -144,7 +144,7 @@ it('an export after a crash and a new start of the machine has what is pinned, a
   ).toEqual([kept])
 })
 
-/** What somebody is told first who has followed the changes up to this index. */
+/** The first change that a client gets which has followed the changes up to this index. */
 async function firstChange(peer: Peer, since: number): Promise<unknown> {
   const signal = AbortSignal.timeout(20_000)
   const headers = { accept: 'application/x-ndjson' }

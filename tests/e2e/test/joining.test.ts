@@ -60,7 +60,7 @@ describe('a join that is tried again and again', () => {
       joiner.start({ args: ['--bootstrap', member.address] })
       await saidBy(joiner, moment)
       await joiner.kill()
-      // Before the intent is on disk nobody can know that it was to join.
+      // Before the intent is on disk the restarted peer cannot know that it was to join.
       const isKnown = existsSync(join(joiner.setup.folder, 'raft.join'))
       joiner.start({ args: isKnown || moment !== 'listening on' ? [] : ['--bootstrap', member.address] })
       await joiner.ready()

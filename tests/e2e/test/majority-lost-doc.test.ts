@@ -30,7 +30,7 @@ it('each command of the page on a lost majority does what the page says', async 
       async () => {
         const { stdout } = await left.service(['doctor'])
         expect(stdout).toMatch(/WARN {2}majority: 1 of 3 peers .*; no leader for \d/)
-        // The peer knows for how long; nobody is to give up the others after a few seconds.
+        // The peer knows how long it has had no leader. After a few seconds it must not advise giving up the others.
         expect(stdout).not.toContain('state recover')
         await left.stop()
         expect((await left.service(['doctor'])).stdout).toContain(`state recover --peers ${left.id}\``)

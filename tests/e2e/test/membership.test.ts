@@ -61,7 +61,7 @@ describe('removing peers', () => {
     await cluster.startFixed()
     const [a, b, back] = peers
     if (!a || !b || !back) throw new Error('three peers')
-    // One that has pins in its embedded IPFS stays for some seconds, in case others need them.
+    // A peer that has pins in its embedded IPFS stays for some seconds, in case others need them.
     await pinnedEverywhere(a, await addText(back, 'file', 'held by all'), peers)
     await a.ctlOk('peers', 'rm', back.id)
     const added = await fetch(`${a.restUrl}/peers`, { method: 'POST', body: JSON.stringify({ peer_id: back.id }) })

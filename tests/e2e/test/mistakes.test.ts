@@ -32,7 +32,7 @@ describe('a start that cannot work says why', () => {
     expect(ours).not.toBe(theirs)
     expect(a.log).toContain(`Missing ${b.id} (${b.address}: the secrets differ: ours is ${ours}, theirs ${theirs})`)
     expect(b.log).toContain(`the secrets differ: ours is ${theirs}, theirs ${ours}`)
-    // Whoever is dialled says so as well, and not at each attempt.
+    // The dialled peers log it as well, and not at each attempt.
     for (const { log } of [a, b])
       expect(log.split('refused a peer from /ip4/127.0.0.1: the secrets differ')).toHaveLength(2)
   })
@@ -212,7 +212,7 @@ describe('a start that works in spite of', () => {
     const cid = cidOf('for later')
     await pin(a, cid)
     await expectPins(a, [cid])
-    // Of all who need IPFS: one says what to do about it, one that this pin waits.
+    // Of all parts that need IPFS, one logs the fix, and one logs that this pin waits.
     await within(10_000, [a], async () => {
       const told = [...a.log.matchAll(/^\S+\t\w+\t(\w+)\t.*IPFS is not reachable/gm)].map(([, facility]) => facility)
       expect(told.toSorted()).toEqual(['cluster', 'pintracker'])

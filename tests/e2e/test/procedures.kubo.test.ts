@@ -134,7 +134,7 @@ describe('with real Kubo daemons', () => {
     await kubo.kill('SIGKILL')
     const cids = [...first, ...(await during), await add(40)]
     await kubo.restart()
-    // Less than `connect_swarms_delay`: a Kubo that starts knows nobody until its peer connects it.
+    // Less than `connect_swarms_delay`: a Kubo that starts knows no other node until its peer connects it.
     for (const cid of cids) await pinnedEverywhere(b, cid, cluster.peers, 25_000)
     const held = new Set((await kubo.ipfs('pin', 'ls', '--type=recursive', '--quiet')).split('\n'))
     expect(cids.filter((cid) => !held.has(cid))).toEqual([])

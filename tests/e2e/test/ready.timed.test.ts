@@ -10,7 +10,7 @@ const LIMIT_MS = 2_000
 const WRITES_PER_SECOND = 200
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
-/** `before` and after: how slow the machine was. The limit is for one that starts Node in 30 ms. */
+/** `before` and after: how slow the machine was. The limit is for a machine that starts Node in 30 ms. */
 async function expectReadyInTime(what: string, times: readonly number[], before: number): Promise<void> {
   const sorted = [...times].sort((a, b) => a - b).map(Math.round)
   const limit = LIMIT_MS * Math.max(before, await slowness())

@@ -34,7 +34,7 @@ class Upload {
         response.on('error', reject).on('end', () => resolve(this.said))
       })
     })
-    // Who cuts it does not wait for its end.
+    // A test that cuts the upload does not wait for its end.
     this.#ended.catch(() => undefined)
     this.#request.write(
       `--${this.#boundary}\r\nContent-Disposition: form-data; name="file"; filename="big"\r\n` +

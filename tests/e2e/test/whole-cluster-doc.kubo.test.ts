@@ -42,7 +42,7 @@ row('who follows the page on a whole cluster gets one, and its pins again on a f
   const env: Record<string, string> = {}
 
   const run = async ({ setup }: LabPeer, program: string, ...args: readonly string[]): Promise<string> => {
-    // Who enters the mounts of a host is at their root.
+    // A process that enters the mounts of a host starts in their root folder.
     const enter = [...(setup.enter ?? []), 'env', '-C', desk]
     const { code, stdout, stderr } = await runCommand(program, args, { env, enter })
     expect(code, `${args.join(' ')}: ${stdout}${stderr}`).toBe(0)
@@ -143,7 +143,7 @@ row('who follows the page on a whole cluster gets one, and its pins again on a f
   expect(lines.map((line, n) => line.slice(0, steps[n]?.[0].length))).toEqual(steps.map(([start]) => start))
   for (const [n, [, step]] of steps.entries()) await step(lines[n] ?? '')
 
-  // The page on backups has commands for one that is pinned.
+  // The page on backups has commands for a pinned backup.
   const [, cid = ''] = /the backup is pinned in the cluster\t\{"cid":"(\w+)"/.exec(first.log) ?? []
   const saved = await readFile(join(desk, 'pins.backup'))
   await rm(join(desk, 'pins.backup'))

@@ -17,7 +17,7 @@ export interface GoOptions {
   readonly host?: Host
 }
 
-/** Whoever has an id and an address: also a peer of ours. */
+/** Any peer with an id and an address, also a peer of ours. */
 export type Founder = Pick<GoMember, 'id' | 'address'>
 
 /** A peer that is not ours: the Go program of this folder, or Go's own service. */

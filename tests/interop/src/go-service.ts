@@ -84,7 +84,7 @@ export class GoService implements GoMember {
     await this.#start([], ids)
   }
 
-  /** Go's DHT does not tell loopback addresses: without knowing each other, Go peers only talk to those who dial them. */
+  /** Go's DHT does not tell loopback addresses: without knowing each other, Go peers only talk to peers that dial them. */
   async join(address: string, others: readonly GoMember[] = []): Promise<void> {
     await this.#know(others)
     await this.#start(['--bootstrap', address], [])

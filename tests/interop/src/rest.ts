@@ -1,4 +1,4 @@
-/** Whoever answers the paths of the cluster's REST API that these tests use: a peer of ours, gopeer, or Go's service. */
+/** A server for the paths of the cluster's REST API that these tests use: a peer of ours, gopeer, or Go's service. */
 export interface Speaker {
   readonly name: string
   readonly restUrl: string

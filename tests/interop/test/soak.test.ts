@@ -87,7 +87,7 @@ async function loaded(seconds: number, all: readonly Speaker[], go: readonly GoP
 
 /**
  * Loads the group for a while. Expects that at the end no more is open, and no more memory in use, than after the first
- * third, and that nobody was elected in between. While memory is measured, nothing is written.
+ * third, and that no leader was elected in between. While memory is measured, nothing is written.
  */
 async function soak(
   cluster: MixedCluster,
@@ -141,7 +141,7 @@ it(
     const go = await cluster.foundGoPeers(2)
     const [first] = go
     if (!first) throw new Error('two peers')
-    // Who asked for votes, and why, is in there.
+    // The debug log of raft shows which peer asked for votes, and why.
     const env = { ...MEASURABLE, IPFS_CLUSTER_LOG_LEVEL: 'info,raft:debug' }
     const one = await cluster.joinOurs(first, settings, env)
     await cluster.joinOurs(first, settings, env)

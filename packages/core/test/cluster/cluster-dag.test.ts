@@ -24,7 +24,7 @@ afterEach(() => world.stop())
 /** As Go peers pin it, and releases that gave parts no needs. */
 async function pinAsGo(): Promise<void> {
   const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1 }
-  // Nobody here has to pin thousands of shards.
+  // The shards are allocated to another peer, so that this test need not pin thousands of them.
   const elsewhere = { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [PEERS[3]] }
   const pins: Pin[] = [
     ...shards.map((cid, i) => ({

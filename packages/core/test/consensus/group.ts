@@ -57,7 +57,7 @@ export class Group {
     return group
   }
 
-  /** Starts a peer: of a new cluster of `voters`, restarted, or one that waits to be let in. */
+  /** Starts a peer. It founds a cluster of `voters`, restarts, or waits to be let in. */
   async add(id: PeerId, voters: readonly PeerId[] = []): Promise<Peer> {
     const { storage, stores } = this.#filesOf(id)
     const state = await PinState.open({ stores, clock: this.clock, logger: this.logger })

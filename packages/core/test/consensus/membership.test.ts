@@ -206,7 +206,7 @@ describe('the peerset', () => {
     await group.outcome(leader.consensus.rmPeer(leader.id))
     await group.advance(5_000)
     expect(told).toEqual([follower.id, leader.id])
-    // Whoever listens later learns it, too: a peer may hear of its removal in the moment in which it starts.
+    // A listener that is added later is called, too: a peer may hear of its removal in the moment in which it starts.
     follower.membership.onRemoved(() => told.push('late'))
     expect(told.at(-1)).toBe('late')
   })

@@ -119,7 +119,7 @@ describe('a damaged pin state', () => {
       const isDamaged = (err: unknown) => isClusterError(err, 'DATA_DAMAGED')
       await expect(read()).rejects.toSatisfy(isDamaged)
       expect(found).toEqual([expect.toSatisfy(isDamaged)])
-      // Nobody takes a pin for one that is not wanted any more.
+      // The read must fail: a pin that seems to be missing would be unpinned.
       await expect(state.get(cidOf(1))).rejects.toSatisfy(isDamaged)
       await state.close()
       const again = await open(folder)

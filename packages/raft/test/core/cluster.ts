@@ -198,7 +198,10 @@ export class Cluster {
     this.#cut = new Set()
   }
 
-  /** Delivers the oldest message; what meets a cut link or nobody is lost, and the sender of a request hears of it. */
+  /**
+   * Delivers the oldest message; a message over a cut link or to a stopped node is lost, and the sender of a request
+   * hears of it.
+   */
   deliver(): Message | undefined {
     const message = this.network.shift()
     if (message === undefined) return undefined

@@ -191,7 +191,7 @@ export class ChaosWorld {
       )
   }
 
-  /** Whoever may read must see all that anybody was shown before. */
+  /** A read must see every write that any client was shown before. */
   #read({ node, machine }: Member): void {
     const before = this.#shown
     node.readIndex().then(

@@ -18,7 +18,7 @@ export interface Standpoint {
   readonly lastTerm: number
   /** The latest in its log. */
   readonly configuration: Configuration
-  /** Those that may count again. */
+  /** Earlier configurations that may count again. */
   readonly earlier: readonly Configuration[]
   /** It may ask for votes: as a voter, or while it is not certain that it is none. */
   readonly mayLead: boolean
@@ -27,10 +27,10 @@ export interface Standpoint {
 }
 
 /**
- * A random set of nodes that raft must be able to go on with. A majority of the committed configuration is not enough: each
- * member decides by the latest configuration in its own log, so the set has a majority of each of those; and a log that ends
- * with what a non-voter got from a leader that is gone can keep that non-voter's vote from all that may ask for it, so there
- * is somebody who can win.
+ * A random set of nodes that raft must be able to go on with. A majority of the committed configuration is not enough:
+ * each member decides by the latest configuration in its own log, so the set has a majority of each of those; and a log
+ * that ends with what a non-voter got from a leader that is gone can keep that non-voter's vote from all that may ask
+ * for it, so the set has a node that can win.
  */
 export function chooseCore(nodes: readonly Standpoint[], random: SeededRandom): ReadonlySet<NodeId> {
   const waiting = [...nodes]
@@ -57,15 +57,17 @@ export function canGoOn(nodes: readonly Standpoint[], others: readonly Standpoin
 }
 
 /**
- * Whether this server may lose all that it remembers, or vanish, when any of the others may crash, or have to give up what
- * nobody committed. A leader that does not know it yet may still make a voter of it, and of those that have forgotten before.
+ * Whether this server may lose all that it remembers, or vanish, when any of the others may crash, or have to give up
+ * uncommitted entries. A leader that does not know it yet may still make a voter of it, and of servers that have
+ * forgotten before.
  */
 export function mayForget(id: NodeId, nodes: readonly Standpoint[]): boolean {
   const others = nodes.filter((node) => node.id !== id && node.remembers)
   const isPossible = (configuration: Configuration) =>
     hasMajority(configuration, others) && hasMajority(withVotes(configuration, others), others)
   const lost = nodes.find((node) => node.id === id)
-  // What it has sent may still reach those that cannot lead, and keep their votes from all others.
+  // The entries that this server has sent may still reach servers that cannot lead, and keep their votes from all
+  // others.
   const after = others.map((node) =>
     node.mayLead || lost === undefined || !isAhead(lost, node)
       ? node
@@ -84,8 +86,8 @@ const withVotes = ({ servers }: Configuration, others: readonly Standpoint[]): C
 })
 
 /**
- * Whether `leader` may be asked for this change. With servers that are down nobody needs to think of it: they come back, and
- * remember. But who takes away a voter that the others need instead of one that has lost its disk takes away the last majority.
+ * Whether `leader` may be asked for this change. Servers that are down do not matter: they come back with their logs.
+ * But after a server has lost its disk, removing another voter may take away the last majority.
  */
 export function mayChange(leader: Standpoint, change: ConfChange, nodes: readonly Standpoint[]): boolean {
   const remembering = nodes.filter((node) => node.remembers).map(({ id }) => id)

@@ -10,7 +10,7 @@ import type { Swarm } from './swarm.ts'
 /** Thousandths of a tick. */
 export const tick = 1000
 
-/** What a world does for those who disturb it. */
+/** The parts of a world that the injection of faults needs. */
 export interface Disturbed {
   readonly now: number
   readonly swarm: Swarm
@@ -109,7 +109,7 @@ export class Chaos {
     if (!node.isDown) this.#world.crash(node, this.#random.int(0, this.#world.swarm.downTicksMax))
   }
 
-  /** Some of those that lose it notice at once. */
+  /** Cuts off a node. Some of the nodes that lose their connection to it notice that at once. */
   #partition(lost: SimNode): void {
     const { network, nodes, now, swarm } = this.#world
     network.partition([...nodes.keys()], lost.id, now + this.#random.int(1, swarm.partitionTicksMax) * tick)

@@ -15,7 +15,7 @@ interface Call {
   readonly reads: number[]
 }
 
-/** Those who write and read. */
+/** The simulated clients, which write and read. */
 export class Clients {
   readonly #world: Served
   readonly #random: SeededRandom
@@ -40,7 +40,7 @@ export class Clients {
     return ++this.#context
   }
 
-  /** Mostly one that thinks it leads: requests to others are only refused. */
+  /** Mostly a node that thinks it leads: requests to others are only refused. */
   askedNode(): SimNode {
     const nodes = [...this.#world.nodes.values()]
     const leaders = nodes.filter((node) => node.isLeader)

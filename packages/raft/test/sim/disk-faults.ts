@@ -32,7 +32,7 @@ export class DiskFaults {
     if (random.chance(swarm.hungDiskRate)) this.#hang(victim(this.#world, random))
   }
 
-  /** One of these gets an old disk, if there is one that its group can bear. */
+  /** One of these nodes gets an old copy of its disk, if its group can bear that. */
   bringOneBack(nodes: readonly SimNode[]): void {
     nodes.some((node) => this.#bringBack(node))
   }
@@ -66,7 +66,7 @@ export class DiskFaults {
     this.#world.note(node, () => (copy === undefined ? 'has lost its disk' : 'has an old disk'))
   }
 
-  /** For a while, or until somebody restarts the process. */
+  /** The disk hangs for a while, or until the process is restarted. */
   #hang(node: SimNode): void {
     const { now, swarm } = this.#world
     if (!node.isUp || node.hangsUntil > now) return

@@ -2,7 +2,7 @@ import { bootstrapEntry } from '../../src/core/membership.ts'
 import type { Configuration, Entry, NodeId } from '../../src/core/types.ts'
 import { Checkers } from './checkers.ts'
 
-/** One of the groups of a world. All have the same secret: whoever is called answers. */
+/** One of the groups of a world. All have the same secret: a node also answers nodes of other groups. */
 export class Group {
   readonly founders: readonly NodeId[]
   readonly list: Configuration

@@ -20,7 +20,7 @@ interface Healed extends Disturbed {
 export class Healing {
   readonly #world: Healed
   readonly #random: SeededRandom
-  /** Those that have to go on, without all others. */
+  /** The nodes that must make progress without all others. */
   readonly #core = new Set<SimNode>()
   readonly #diskFaults: DiskFaults
   /** Everybody goes on, so that one of them may still get an old disk, and a leader that stays has to notice it. */
@@ -87,12 +87,12 @@ export class Healing {
     this.#world.crash(node)
   }
 
-  /** Nobody that was removed, or missed something, disturbs those that agree; and what clients ask is answered, by every member. */
+  /** Checks that removed or lagging nodes do not disturb the group, and that every member answers its clients. */
   #stayCalm(): void {
     const { swarm, groups, clients } = this.#world
     // By then is over what was begun before: changes of members, transfers, pauses, writes of slow disks.
     this.#run(2 + maxStallTicks / swarm.core.electionTicks)
-    // One that was added last may have been on its way until now.
+    // The member that was added last may have been catching up until now.
     this.#agree()
     const termsOf = () => groups.map((group) => this.#leaderOf(group)?.core?.status().term)
     const before = termsOf()
@@ -129,21 +129,21 @@ export class Healing {
     return [...this.#core].find((node) => node.group === group && node.isLeader)
   }
 
-  /** Members that the leader knows and that have to go on. Who was removed may leave, and be added again too late. */
+  /** Members that the leader knows and that have to go on. A node that was removed may leave, and be added again too late. */
   #membersOf(group: Group): readonly SimNode[] {
     const servers = this.#leaderOf(group)?.core?.status().configuration.servers ?? []
     const ids: readonly NodeId[] = servers.map(({ id }) => id)
     return [...this.#core].filter((node) => node.group === group && ids.includes(node.id) && !node.hasLeft)
   }
 
-  /** Also those who had lost their vote with their memory. */
+  /** Whether all members vote, including those that had lost their vote with their log. */
   #allVote(group: Group): boolean {
     const servers = this.#leaderOf(group)?.core?.status().configuration.servers ?? []
     const voters = servers.filter(({ suffrage }) => suffrage === 'voter').map(({ id }) => id)
     return voters.length > 0 && this.#membersOf(group).every(({ id }) => voters.includes(id))
   }
 
-  /** Somebody leads, and all its members of the core have applied more than was committed before. */
+  /** Whether the group has a leader, and all its members of the core have applied more than was committed before. */
   #hasConverged(group: Group, target: number): boolean {
     const status = this.#leaderOf(group)?.core?.status()
     if (status === undefined || status.commit < Math.max(target, status.configurationIndex)) return false

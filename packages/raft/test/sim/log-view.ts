@@ -79,7 +79,7 @@ export class LogView {
     this.#commit = commit
   }
 
-  /** What a leader adds by itself, to begin its term or to let somebody in, needs no room. */
+  /** Entries that a leader adds by itself, to begin its term or to let a server in, need no room. */
   #checkRoom({ tailEntries, applied, commit }: RaftStatus): void {
     const tailMax = this.#tailEntriesMax * 2
     if (tailEntries <= tailMax) return

@@ -14,12 +14,15 @@ interface Operated extends Disturbed {
   readonly groups: readonly Group[]
 }
 
-/** Somebody who removes members, lets others in, and moves them to another cluster; and what the product does about it. */
+/**
+ * The simulated operator, who removes members, lets others in, and moves them to another cluster; and the reactions of
+ * the product.
+ */
 export class Operator {
   readonly counts = { removals: 0, takenBack: 0, returns: 0, moves: 0 }
   readonly #world: Operated
   readonly #random: SeededRandom
-  /** Those who ask to be let in, and those who are added again without having asked. */
+  /** The nodes that ask to be let in, and the nodes that are added again without having asked. */
   readonly #joining = new Set<SimNode>()
   /** The process in which it was seen to be a member. */
   readonly #members = new Map<SimNode, number>()
@@ -55,7 +58,7 @@ export class Operator {
     return this.#random.chance(workRate)
   }
 
-  /** Somebody in its group who knows the leader passes the request on. */
+  /** A node of the same group that knows the leader passes the request on. */
   #leaderOf({ group }: SimNode): SimNode | undefined {
     const asked = this.#random.pick([...this.#world.nodes.values()].filter((node) => node.group === group))
     const leader = this.#world.nodes.get(asked.core?.status().leader ?? '')
@@ -87,7 +90,7 @@ export class Operator {
     this.counts.returns++
   }
 
-  /** Nobody has told its old group, which still lists it. */
+  /** Moves a node to another group. Its old group is not told, and still lists it. */
   #move(node: SimNode, to: Group): void {
     if (node.group === to || !mayForget(node.id, standpointsOf(this.#groupOf(node)))) return
     this.#putAway(node, to)
@@ -110,7 +113,7 @@ export class Operator {
     )
   }
 
-  /** The log is kept elsewhere. The peer does not start again before somebody tells it whom to join. */
+  /** The log is kept elsewhere. The peer does not start again before it is told which group to join. */
   #leave(node: SimNode): void {
     this.#putAway(node, node.group)
     this.#joining.delete(node)

@@ -7,7 +7,7 @@ import type { Swarm } from './swarm.ts'
 
 /** Something that will happen. */
 export interface Happening {
-  /** Whom it waits for while it is paused; undefined: nobody. */
+  /** The delivery waits while this node is paused. Undefined if it waits for no node. */
   readonly node: SimNode | undefined
   /** The process that it is for; undefined: whichever runs then. */
   readonly incarnation: number | undefined
@@ -28,7 +28,7 @@ export interface PostOffice {
   note(node: SimNode | undefined, text: () => string): void
 }
 
-/** Who sent a request, under which id. */
+/** The sender of a request, and the id of the request. */
 interface Asked {
   readonly node: SimNode
   readonly incarnation: number
@@ -51,7 +51,7 @@ export class Post {
   readonly #asked = new Map<number, Asked>()
   readonly #unanswered = new Map<number, NodeId>()
   #lastId = 0
-  /** Messages that reached somebody after sender or receiver had lost its disk. */
+  /** Messages that arrived after sender or receiver had lost its disk. */
   ghosts = 0
   /** Messages from one group to a server of another. */
   strangers = 0
@@ -114,14 +114,14 @@ export class Post {
   }
 
   /**
-   * After a world has healed: what was sent by a process that has ended since does not change any more what the others can do.
-   * Who waits for its answer hears that its connection closed.
+   * After a world has healed: drops a message of a process that has ended since. A node that waits for that answer
+   * hears that its connection closed.
    */
   #loseOfThePast(to: SimNode, message: Message): void {
     if (isResponse(message)) this.#tellUnreachable(to, to.incarnation, { to: message.from, id: message.id })
   }
 
-  /** The process that `to` was has ended: who waits for an answer of it hears so, as from a closed connection. */
+  /** The process of `to` has ended. Each node that waits for its answer is told so, as by a closed connection. */
   endOf(to: NodeId): void {
     for (const [id, asked] of this.#unanswered) if (asked === to) this.#report(id, to)
   }

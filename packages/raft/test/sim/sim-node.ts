@@ -30,7 +30,7 @@ export interface Sabotage {
   readonly answerEarly?: boolean
   /** A log that a snapshot was to replace when the process crashed is gone on with. */
   readonly keepSuperseded?: boolean
-  /** Who has no log founds a group, whoever has one. */
+  /** A server without a log founds a group, even if another server has a log. */
   readonly foundAgain?: boolean
 }
 
@@ -158,7 +158,7 @@ export class SimNode {
     return { id, lastIndex, lastTerm, hardState: stored.hardState, configuration: configurationIn(stored), isCandidate }
   }
 
-  /** One that was started to join others hears only them until it has a log, as the product does. */
+  /** A node that was started to join others hears only them until it has a log, as the product does. */
   listensTo({ group }: SimNode): boolean {
     return !this.isJoining || group === this.group || (this.log?.lastTerm ?? 0) > 0
   }

@@ -5,7 +5,7 @@ import { type LogStanding, laterWord } from '../../src/start/standing.ts'
 import { type Disturbed, tick } from './chaos.ts'
 import type { Sabotage, SimNode } from './sim-node.ts'
 
-/** How often, in each tick, a process that has to hear somebody asks. */
+/** How often in each tick a process asks while it waits for answers. */
 const askRate = 0.5
 /** After so many ticks a process that was refused is started again. */
 const retryTicks = 20
@@ -22,7 +22,7 @@ interface Opening extends Disturbed {
   open(node: SimNode): void
 }
 
-/** How founders start: who has no log asks the others what they have of one, and decides as the product does. */
+/** How founders start: a server without a log asks the others about their logs, and decides as the product does. */
 export class Starting {
   readonly #world: Opening
   readonly #random: SeededRandom

@@ -29,7 +29,7 @@ export interface Swarm {
   readonly oldDiskRate: number
   readonly hungDiskRate: number
   readonly hungTicksMax: number
-  /** Who founds a group waits so long for those of whom a majority has to be enough in the end. */
+  /** How long a founder waits for the answers of all servers. After that a majority is enough. */
   readonly patienceTicks: number
   readonly applyLatencyMax: number
   readonly proposalRate: number

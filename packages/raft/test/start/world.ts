@@ -19,8 +19,8 @@ interface Life {
 const empty = (): Disk => ({ log: 'none', group: undefined, entries: [] })
 
 /**
- * Servers of one list that start, stop and lose their disks. What raft does with those that have a log is reduced to its
- * result: while a majority of them is up, an entry is written on the one with the most entries and on some others.
+ * Servers of one list that start, stop and lose their disks. What raft does with servers that have a log is reduced to
+ * its result: while a majority of them is up, an entry is written on the one with the most entries and on some others.
  */
 export class World {
   readonly list: readonly NodeId[]
@@ -68,7 +68,10 @@ export class World {
     this.#decide(from)
   }
 
-  /** True if somebody leads. `picked` draws those who get the entry, beyond the majority that has to have it. */
+  /**
+   * True if the group has a leader. `picked` draws the servers that get the entry, beyond the majority that has to have
+   * it.
+   */
   write(picked: (id: NodeId) => boolean): boolean {
     const electors = this.list.filter((id) => this.#isOpen(id) && ['founding', 'member'].includes(this.#disk(id).log))
     if (!isQuorum(this.list, (id) => electors.includes(id))) return false
@@ -86,7 +89,7 @@ export class World {
     this.acknowledged.push(entry)
     const missing = this.acknowledged.filter((one) => !entries.includes(one))
     if (missing.length > 0) throw new Error(`the leader lacks what was acknowledged: ${missing.join()}`)
-    // Those that wait without a log are let in.
+    // Servers that wait without a log are let in.
     for (const id of this.list) {
       if (!this.#isOpen(id) || this.#disk(id).log !== 'lost') continue
       this.#disks.set(id, { log: 'member', group, entries })

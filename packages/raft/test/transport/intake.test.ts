@@ -56,7 +56,7 @@ describe('memory for requests', () => {
     const before = open(intake, 'a')
     before.stream.cut(new Error('too much'))
     const back = open(intake, 'a')
-    // Whoever served the stream that was cut closes it, too.
+    // The handler of the stream that was cut closes it, too.
     before.stream.close()
     const others = [open(intake, 'b'), open(intake, 'c')]
     back.stream.arriving(90)
