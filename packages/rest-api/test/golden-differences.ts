@@ -17,7 +17,7 @@ const refusedOption = (message: string): Difference => ({
 /** An answer that goes on behind Go's text. */
 const explained = (message: string): Difference => ({
   ...refusedOption(message),
-  row: 'Value of a parameter that is none',
+  row: 'Invalid value of a parameter',
 })
 
 const failedAdd = (status: number, message: string, row = 'Add that fails before its first line'): Difference => ({
