@@ -29,7 +29,7 @@ export function pluginCommands(
   class PluginsInstall extends GoCommand {
     static override summary = 'Install a plugin: a package of the npm registry, an archive or a folder'
     static override description = `
-A plugin is a package with commands for oclif. What it consists of runs with
+A plugin is a package with commands for oclif. Its code runs with
 your rights: install only what you trust.`
     static override argsUsage = '<package>'
     static override args = { package: Args.string() }

@@ -18,7 +18,7 @@ Try --dry-run first, which lists all of this and changes nothing. The command ma
 be repeated at any time, and goes on where it was interrupted.
 
 In a new cluster, pins go to its own peers. Their IPFS fetches the content, so
-somebody must still have it.`
+some IPFS node must still have it.`
   static override argsUsage = '<file>'
   static override args = { file: Args.string() }
   static override flags = {

@@ -8,8 +8,8 @@ export class Daemon extends BaseCommand {
   static override description = `
 Runs the peer until it is stopped by SIGINT or SIGTERM.
 
-SIGHUP lets it read service.json again: what can change while it runs does, and
-the log says what needs a restart. On a terminal it stops the peer.
+On SIGHUP the peer reads service.json again and applies the changes. The log
+says which of them need a restart. On a terminal SIGHUP stops the peer.
 
 --bootstrap makes it join the cluster of the given peers at its first start.
 Once it is a member the flag does nothing, so it may stay in a unit file.`

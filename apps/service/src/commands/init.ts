@@ -22,7 +22,7 @@ instance, take their identities from a seed, the same on all, and an index, whic
 each has for itself. With --bootstrap-expect N those of the indexes 0 to N-1 form
 a cluster at their first start, and --peers may give their addresses in that
 order without ids. The cluster secret follows from the seed as well, unless
-CLUSTER_SECRET has one. Whoever has the seed has the keys of every peer.
+CLUSTER_SECRET has one. The seed gives the keys of every peer.
 
 --force overwrites an existing configuration with default values. The identity
 is kept: for a new one remove identity.json first, and clean the raft state.`

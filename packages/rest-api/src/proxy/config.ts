@@ -37,7 +37,7 @@ export const ipfsProxySection = z.strictObject({
     .string()
     .min(1)
     .prefault('/api/v0/version')
-    .describe('What the daemon is asked for these headers.'),
+    .describe('The path at which the daemon is asked for the headers to extract.'),
   extract_headers_ttl: goDuration
     .prefault('5m0s')
     .describe('How long these headers are remembered. Shorter: the daemon is asked more often. `0s`: for ever.'),

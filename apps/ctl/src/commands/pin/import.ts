@@ -34,7 +34,7 @@ is unpinned.
 
 --dry-run prints what would be added (+), changed (~) and removed (-).
 
-What cannot be pinned is told with its line, and the exit code is 1. The command
+A pin that fails is reported with its line, and the exit code is 1. The command
 may be stopped at any time: the same command goes on.`
   static override argsUsage = '<file|-|address>'
   static override args = { source: Args.string() }

@@ -8,7 +8,7 @@ Writes the pinset of this stopped peer, one JSON object a line, to a file or to
 the standard output.
 
 If the peer does not start because its log or a snapshot is damaged, and there
-are no others from which it could get its pins, --damaged saves those that its
+are no other peers to get the pins from, --damaged saves the pins that its
 pinset still has. "state cleanup" and "state import" then make a new cluster.`
 
   static override flags = {

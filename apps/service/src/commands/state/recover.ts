@@ -10,8 +10,8 @@ has is kept.
 
 Stop all peers that are left, run it on each of them with the same lists, then
 start them. Peers whose disks are empty come back by themselves if --readmit
-names them. One that still has old data stays out: clean its state, then let it
-join with --bootstrap. What only the lost peers had is lost.`
+names them. A peer with old data stays out: clean its state, then let it
+join with --bootstrap. Pins that only the lost peers had are lost.`
 
   static override flags = {
     peers: Flags.string({ description: 'comma-separated ids of the other peers that are left' }),

@@ -8,7 +8,7 @@ Reads a file of "ipfs-cluster-ctl backup". First it tells how many pins that add
 changes and removes; --dry-run lists them, and ends with that.
 
 Afterwards this peer is a cluster of its own, as after "state import". Where the
-cluster runs, use "ipfs-cluster-ctl restore" instead: nobody has to be stopped.`
+cluster runs, use "ipfs-cluster-ctl restore" instead: all peers keep running.`
 
   static override args = { file: Args.string({ description: 'the backup' }) }
 

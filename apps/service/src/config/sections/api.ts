@@ -50,7 +50,7 @@ export const restapi = about(
   httpApi('/ip4/127.0.0.1/tcp/9094', REST_API).safeExtend({
     dashboard: about(
       z.boolean().prefault(true).meta(hidden),
-      'Whether the API has a web page at `/ui/`, which shows the cluster. Whoever uses it may do what the API lets them.',
+      'Whether the API has a web page at `/ui/`, which shows the cluster. Its users have the same rights as in the API.',
     ),
     show_log: about(
       z.boolean().prefault(false).meta(hidden),

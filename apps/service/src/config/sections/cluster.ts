@@ -18,12 +18,12 @@ const connectionManager = about(
   z.strictObject({
     high_water: about(
       positiveInt,
-      'Most connections. Beyond that new ones are refused, and those that nobody uses are closed.',
+      'Most connections. Beyond that new ones are refused, and idle connections are closed.',
       'It has to be larger than the number of peers, since each is connected with all others.',
       'More: more memory, if so many come.',
     ),
     low_water: withoutEffect(positiveInt, 'a peer always keeps a connection to each member', 'high_water'),
-    grace_period: withoutEffect(positiveDuration, 'only connections that nobody uses are closed, whatever their age'),
+    grace_period: withoutEffect(positiveDuration, 'only idle connections are closed, whatever their age'),
   }),
   'How many connections this peer has to others.',
 )
@@ -53,17 +53,17 @@ const pubsub = about(
     d_factor: about(
       positiveInt,
       'A peer passes messages on to about 6 times so many others.',
-      'More: each message arrives in more copies. Fewer: it takes more steps, and one that is lost is found later.',
+      'More: each message arrives in more copies. Fewer: it takes more steps, and a lost message is found later.',
     ),
     history_gossip: about(
       positiveInt,
       'For how many heartbeats others are told of a message. At most `history_length` count.',
-      'More: more traffic. Fewer: what was lost on the way is found less often.',
+      'More: more traffic. Fewer: lost messages are found less often.',
     ),
     history_length: about(
       positiveInt,
-      'For how many heartbeats a message is kept for those who ask for it.',
-      'More: more memory. Fewer: who asks late gets nothing.',
+      'For how many heartbeats a message is kept for peers that ask for it.',
+      'More: more memory. Fewer: a peer that asks late gets nothing.',
     ),
     flood_publish: about(
       z.boolean().prefault(false),
@@ -96,7 +96,7 @@ const keys = z.strictObject({
   secret: about(
     clusterSecret.meta({ secret: true }).prefault(''),
     'Key of the private network: 64 hexadecimal digits, the same on all peers.',
-    'Whoever has it can connect. Empty: everybody can. `init` writes a new one.',
+    'Any peer with the secret can connect. Empty: every peer can. `init` writes a new one.',
   ),
   leave_on_shutdown: about(
     z.boolean().prefault(false),
@@ -131,17 +131,17 @@ const keys = z.strictObject({
   ),
   pin_recover_interval: about(
     positiveDuration.prefault('12m0s'),
-    'How often this peer compares the pinset with what its IPFS holds, and tries again what has failed.',
-    'Longer: what IPFS has lost is pinned again later. Shorter: IPFS lists all its pins more often.',
+    'How often this peer compares the pinset with what its IPFS holds, and tries failed pins again.',
+    'Longer: pins that IPFS has lost are made again later. Shorter: IPFS lists all its pins more often.',
   ),
   replication_factor_min: about(
     everywhere.prefault(-1),
-    'Fewest peers that hold a pin, unless the pin says it. If there are fewer, it is refused.',
+    'Fewest peers that hold a pin, unless the pin has its own value. If there are fewer, it is refused.',
     '-1, or 0: all peers hold it.',
   ),
   replication_factor_max: about(
     everywhere.prefault(-1),
-    'Most peers that hold a pin, unless the pin says it. So many get it, if they are there.',
+    'Most peers that hold a pin, unless the pin has its own value. So many get it, if they are there.',
     'More: it survives more failures, and takes more space. -1, or 0: all peers hold it.',
   ),
   monitor_ping_interval: about(
@@ -196,12 +196,12 @@ const keys = z.strictObject({
   ),
   backup_folder: about(
     text.meta({ hidden: true }).prefault('backups'),
-    'Folder of these files, relative to the configuration folder. Another disk is a better place.',
+    'Folder of the scheduled backups, relative to the configuration folder. Another disk is a better place.',
   ),
-  backups_keep: about(positiveInt.meta({ hidden: true }).prefault(7), 'How many of these files are kept.'),
+  backups_keep: about(positiveInt.meta({ hidden: true }).prefault(7), 'How many scheduled backups are kept.'),
   backup_pin: about(
     z.boolean().meta({ hidden: true }).prefault(false),
-    'Whether each of them is also added to IPFS and pinned in the cluster, for as long as the file is kept. The log has its CID.',
+    'Whether each scheduled backup is also added to IPFS and pinned in the cluster, for as long as the file is kept. The log has its CID.',
   ),
   peerstore_file: about(
     text.meta({ hidden: true }).prefault('peerstore'),
@@ -237,7 +237,7 @@ export const cluster = about(
     }
     if (config.peerstore_file === '') problem('peerstore_file', 'is empty: name a file')
   }),
-  'This peer, its network, and what counts for pins that do not say it themselves.',
+  'This peer, its network, and the defaults for the options of pins.',
 )
 
 /** The initial values of keys that have another default if they are missing. */

@@ -25,7 +25,7 @@ export const stateless = about(
     priority_pin_max_retries: about(
       positiveInt.prefault(5),
       'Pins that have failed more often go after all others.',
-      'More: pins whose content nobody has delay the others for longer.',
+      'More: pins whose content cannot be found delay the others for longer.',
     ),
   }),
   'How this peer has its IPFS pin what the pinset wants of it.',
@@ -79,9 +79,9 @@ export const metrics = about(
     ),
     prometheus_endpoint: about(
       multiaddress,
-      'Where they are served: `GET /metrics`. Everybody who reaches it can read them, without a password.',
+      'Where the figures are served: `GET /metrics`. Everybody who reaches it can read them, without a password.',
     ),
-    reporting_interval: about(goDuration.prefault('30s'), 'No effect: they are read when somebody asks.'),
+    reporting_interval: about(goDuration.prefault('30s'), 'No effect: the figures are read at each request.'),
   }),
   'Figures for Prometheus.',
 )
@@ -103,7 +103,7 @@ export const tracing = about(
     jaeger_agent_endpoint: withoutEffect(multiaddress, 'traces go to `otlp_endpoint`'),
     sampling_prob: about(
       z.number().nonnegative().prefault(0),
-      'Which part of the requests is traced: 0.3 for three of ten, 1 for all. One that comes with a `traceparent` follows that.',
+      'Which part of the requests is traced: 0.3 for three of ten, 1 for all. For a request with a `traceparent`, that header decides.',
     ),
     service_name: about(z.string().prefault(''), 'The name of the service in traces.'),
   }),

@@ -80,8 +80,9 @@ const keys = z.strictObject({
   ),
   leader_lease_timeout: about(
     timeout.prefault('500ms'),
-    'A leader that hears of no majority for so long steps down. At most `heartbeat_timeout`.',
-    'Longer: one that is cut off notices it later. Shorter: a short fault of the network ends its term.',
+    'A leader that hears from no majority for twice this time, or for `heartbeat_timeout` if that is shorter, steps down.',
+    'It must not be longer than `heartbeat_timeout`.',
+    'Longer: a leader that is cut off notices it later. Shorter: more heartbeats, and a short fault of the network ends its term.',
   ),
 })
 
