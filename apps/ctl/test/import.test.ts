@@ -148,7 +148,12 @@ describe('pin import', () => {
 
   it('tells each line that fails, and goes on', async () => {
     const { api, run } = await importing('')
-    api.failNext('pin', new ClusterError('PIN_INVALID', { why: 'not this one' }))
+    // The pins of the first and the last line are sent together, and arrive in any order.
+    const pin = api.pin.bind(api)
+    api.pin = async (request) => {
+      if (request.cid === A) throw new ClusterError('PIN_INVALID', { why: 'not this one' })
+      return pin(request)
+    }
     const lines = [
       lineOf(A),
       'words',
