@@ -490,18 +490,21 @@ importers:
       classic-level:
         specifier: ^3.0.0
         version: 3.0.0
-      interface-blockstore:
-        specifier: ^7.0.1
-        version: 7.0.1
       ipfs-unixfs-exporter:
         specifier: ^16.2.2
         version: 16.2.2
+      it-length-prefixed:
+        specifier: ^11.0.1
+        version: 11.0.1
       libp2p:
         specifier: ^3.3.11
         version: 3.3.11
       multiformats:
         specifier: ^14.0.5
         version: 14.0.5
+      protons-runtime:
+        specifier: ^7.1.2
+        version: 7.1.2
       undici:
         specifier: ^8.12.4
         version: 8.12.4

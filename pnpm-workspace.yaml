@@ -15,5 +15,6 @@ allowBuilds:
 overrides:
   # Only for phones; 300 packages that no Node program loads.
   react-native-webrtc: "-"
-  # @helia/bitswap uses its types only. It brings WebRTC with a native binary, UPnP, HTTP gateways: 200 packages nobody loads.
+  # @helia/bitswap, a partner in tests, uses its types only.
+  # It brings WebRTC with a native binary, UPnP, HTTP gateways: 200 packages nobody loads.
   "@helia/libp2p": "-"

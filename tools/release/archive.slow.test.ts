@@ -63,7 +63,7 @@ describe.skipIf(missing.length > 0)('the archive, in a root file system that has
     if (existsSync('/usr/bin/man'))
       expect(execFileSync('man', ['--warnings', '-l', manual], { encoding: 'utf8' })).toContain('CLI for IPFS Cluster')
     const notices = await readFile(join(root, 'usr/local/THIRD-PARTY-NOTICES.txt'), 'utf8')
-    for (const name of ['Node.js is licensed', 'libstdc++', 'classic-level', 'fastify', '@helia/bitswap'])
+    for (const name of ['Node.js is licensed', 'libstdc++', 'classic-level', 'fastify', 'protons-runtime'])
       expect(notices).toContain(name)
   })
 

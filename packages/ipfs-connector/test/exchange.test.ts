@@ -48,7 +48,7 @@ it('a block that has come is given at once, also when another node takes no mess
   await Promise.all([first, second].map(({ cid }) => node.blockGet(cid)))
 
   detour.holdUp()
-  // Sending to the silent one is given up after ten seconds.
+  // Sending to the silent one is given up only after minutes.
   expect(await node.blockGet(wanted.cid, { signal: AbortSignal.timeout(5_000) })).toHaveLength(wanted.data.length)
 })
 

@@ -109,20 +109,21 @@ if (missing !== undefined) {
       expect(await kubo.pinLsCid(recursive(broken.root))).toBe(IpfsPinStatus.unpinned)
     })
 
-    it('exchanges content with an embedded node, both ways', async () => {
+    // Kubo sends a small block also when it is only asked whether it has it.
+    it.each([20, 200_000])('exchanges blocks of %i bytes with an embedded node, both ways', async (size) => {
       const { kubo } = await open()
       const embedded = await startNode(await tempFolder())
       await embedded.connectSwarms((await kubo.id()).addresses)
       await eventually(async () => expect(await kubo.swarmPeers()).toEqual([(await embedded.id()).id]))
 
-      const [here, there] = [tree('from embedded', 100), tree('from Kubo', 100)]
+      const [here, there] = [tree('from embedded'.padEnd(size), 100), tree('from Kubo'.padEnd(size), 100)]
       await embedded.blockPut(stream(here.blocks))
       await kubo.blockPut(stream(there.blocks))
       await Promise.all([kubo.pin(pinOf(here.root)), embedded.pin(pinOf(there.root))])
       expect(await kubo.pinLsCid(recursive(here.root))).toBe(IpfsPinStatus.recursive)
       expect(await embedded.pinLsCid(recursive(there.root))).toBe(IpfsPinStatus.recursive)
 
-      const later = tree('from Kubo, later', 20)
+      const later = tree('from Kubo, later'.padEnd(size), 20)
       const pin = embedded.pin(pinOf(later.root))
       await kubo.blockPut(stream(later.blocks))
       await pin

@@ -6,7 +6,7 @@ import { blake3 } from '@noble/hashes/blake3.js'
 import { keccak_256, keccak_512 } from '@noble/hashes/sha3.js'
 import type { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
-import type { MultihashHasher } from 'multiformats/hashes/interface'
+import type { MultihashDigest } from 'multiformats/hashes/interface'
 
 type Hash = (data: Uint8Array) => Uint8Array
 const native =
@@ -34,7 +34,7 @@ const FUNCTIONS: Readonly<Record<number, Hash>> = {
 /** Bytes. Shorter digests can be forged. Go's verifcid has the same limit. */
 const MIN_DIGEST = 20
 
-const digestOf = (code: number, data: Uint8Array, length: number | undefined): Uint8Array => {
+const digestOf = (code: number, data: Uint8Array, length: number): Uint8Array => {
   const digest = FUNCTIONS[code]
   if (digest === undefined) {
     throw new ClusterError('BAD_REQUEST', { why: `unknown hash function 0x${code.toString(16)} in a CID` })
@@ -52,13 +52,6 @@ export const isDataOf = (cid: CID, data: Uint8Array): boolean => {
   return digest.length >= MIN_DIGEST && Buffer.compare(digestOf(code, data, digest.length), digest) === 0
 }
 
-/** The hash function in the form that bitswap needs. */
-export const hasherOf = (code: number): MultihashHasher => {
-  const encode = (data: Uint8Array) => Uint8Array.from(digestOf(code, data, undefined))
-  return {
-    code,
-    name: `0x${code.toString(16)}`,
-    encode,
-    digest: (data, options) => Digest.create(code, encode(data).subarray(0, options?.truncate)),
-  }
-}
+/** Undefined if the hash function is not known, or a digest of `size` bytes would prove nothing. */
+export const multihashOf = (data: Uint8Array, code: number, size: number): MultihashDigest | undefined =>
+  Object.hasOwn(FUNCTIONS, code) && size >= MIN_DIGEST ? Digest.create(code, digestOf(code, data, size)) : undefined

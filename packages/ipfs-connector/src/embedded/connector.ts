@@ -247,7 +247,7 @@ export class EmbeddedConnector implements IpfsConnector {
   async blockPut(blocks: AsyncIterable<Block>, options: AbortOptions = {}): Promise<void> {
     const { repo, keeper, exchange } = this.#running
     using work = keeper.begin()
-    let waiting: (StoredBlock & { cid: CID })[] = []
+    let waiting: StoredBlock[] = []
     let bytes = 0
     let empty = true
     const store = async (): Promise<void> => {
@@ -255,7 +255,7 @@ export class EmbeddedConnector implements IpfsConnector {
       waiting = []
       bytes = 0
       await repo.put(stored)
-      exchange.announce(stored.map(({ cid }) => cid))
+      exchange.announce(stored)
     }
     using deadline = this.#deadline(0, () => new Error('no limit'), options)
     for await (const { cid: text, data } of untilAborted(blocks, deadline.signal)) {
@@ -267,7 +267,7 @@ export class EmbeddedConnector implements IpfsConnector {
       if (isIdentity(cid)) continue
       const key = keyOf(cid)
       await work.hold(key)
-      waiting.push({ cid, key, data })
+      waiting.push({ key, data })
       bytes += data.length
       if (bytes >= WRITE_BYTES) await store()
     }

@@ -1,10 +1,8 @@
 import { noise } from '@chainsafe/libp2p-noise'
 import { thriftyYamux } from '@cluster/host/yamux'
 import {
-  type Clock,
   ClusterError,
   errorText,
-  type Logger,
   type MultiaddrText,
   neverItself,
   type PeerId,
@@ -19,25 +17,13 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import type { CID } from 'multiformats/cid'
 import { type BlockKey, keyOf } from '../dag/block-key.ts'
-import { isDataOf } from '../dag/hashes.ts'
-import { type Broker, startBitswap } from './bitswap.ts'
-import type { Repo } from './repo.ts'
+import { Bitswap, type BitswapOptions } from './bitswap/bitswap.ts'
+import type { StoredBlock } from './repo.ts'
 
-/** Milliseconds until a block is asked for again. Bitswap does not do so by itself if a message was lost. */
-const FIRST_TRY_MS = 1_000
-const LAST_TRY_MS = 30_000
-/** Milliseconds between two looks whether bitswap has removed a want that has ended. */
-const PAUSE_MS = 50
-
-export interface ExchangeOptions {
+export interface ExchangeOptions extends BitswapOptions {
   privateKey: PrivateKey
   listen: readonly MultiaddrText[]
   announce: readonly MultiaddrText[]
-  repo: Repo
-  /** Called when another node gets a block from here. */
-  onGive: () => void
-  clock: Clock
-  log: Logger
 }
 
 interface Want {
@@ -49,13 +35,13 @@ interface Want {
 /** Exchanges blocks with other IPFS nodes. It has its own libp2p host. */
 export class Exchange {
   readonly #libp2p: Libp2p
-  readonly #broker: Broker
+  readonly #bitswap: Bitswap
   readonly #options: ExchangeOptions
   readonly #wants = new Map<BlockKey, Want>()
 
-  private constructor(libp2p: Libp2p, broker: Broker, options: ExchangeOptions) {
+  private constructor(libp2p: Libp2p, bitswap: Bitswap, options: ExchangeOptions) {
     this.#libp2p = libp2p
-    this.#broker = broker
+    this.#bitswap = bitswap
     this.#options = options
   }
 
@@ -71,6 +57,8 @@ export class Exchange {
       connectionGater: neverItself(() => libp2p.getMultiaddrs()),
       services: { identify: identify(), tellListening },
     })
+    const bitswap = new Bitswap(libp2p, options)
+    await bitswap.start()
     try {
       await libp2p.start()
     } catch (cause) {
@@ -81,12 +69,11 @@ export class Exchange {
       }
       throw new ClusterError('BAD_REQUEST', { why: `cannot listen on ${address}: ${errorText(cause)}` }, { cause })
     }
-    return new Exchange(libp2p, await startBitswap(libp2p, options.repo, options.onGive), options)
+    return new Exchange(libp2p, bitswap, options)
   }
 
   async stop(): Promise<void> {
     for (const { controller } of this.#wants.values()) controller.abort(new ClusterError('STOPPED', {}))
-    await this.#broker.stop()
     await this.#libp2p.stop()
   }
 
@@ -114,12 +101,9 @@ export class Exchange {
     await this.#libp2p.dial(target, { signal })
   }
 
-  /**
-   * Sends these blocks to nodes that wait for them. This is not awaited: a node that accepts no messages would delay
-   * it, and a garbage collection may have removed the blocks by then, which is only logged.
-   */
-  announce(cids: readonly CID[]): void {
-    for (const cid of cids) this.#broker.announce(cid).catch((err) => this.#options.log.debug('not announced', { err }))
+  /** Gives blocks that were stored to all who wait for them. A node that accepts no messages does not delay this. */
+  announce(blocks: readonly StoredBlock[]): void {
+    for (const block of blocks) this.#bitswap.announce(block)
   }
 
   /** Gets a block from any node that has it, and stores it. Waits until there is one. */
@@ -149,53 +133,10 @@ export class Exchange {
   }
 
   async #retrieve(cid: CID, key: BlockKey, signal: AbortSignal): Promise<Uint8Array> {
-    const found = Promise.withResolvers<Uint8Array>()
-    let stop = this.#ask(cid, signal, found.resolve)
-    try {
-      for (let limit = FIRST_TRY_MS; ; limit = Math.min(2 * limit, LAST_TRY_MS)) {
-        const data = await this.#within(limit, found.promise, signal)
-        if (data !== undefined) {
-          await this.#options.repo.put([{ key, data }])
-          this.announce([cid])
-          return data
-        }
-        // To ask again, the want must end first. Bitswap removes it only when all messages about wants have gone out,
-        // which takes seconds on a slow line. Another want, `bridge`, receives the block if it comes just then.
-        const bridge = this.#ask(cid, signal, found.resolve)
-        stop()
-        const { clock } = this.#options
-        const end = clock.monotonic() + limit
-        do await this.#within(PAUSE_MS, found.promise, signal)
-        while (this.#broker.isAsking(cid) && clock.monotonic() < end)
-        stop = this.#ask(cid, signal, found.resolve)
-        bridge()
-      }
-    } finally {
-      stop()
-    }
-  }
-
-  /** Asks all nodes that are or will be connected for a block. Gives the function that ends this. */
-  #ask(cid: CID, signal: AbortSignal, found: (data: Uint8Array) => void): () => void {
-    const ended = new AbortController()
-    this.#broker.retrieve(cid, { signal: AbortSignal.any([signal, ended.signal]) }).then(
-      (data) => {
-        if (isDataOf(cid, data)) found(data)
-      },
-      // The want has ended, or a message was lost. `#retrieve` asks again anyway.
-      () => {},
-    )
-    return () => ended.abort()
-  }
-
-  async #within(ms: number, found: Promise<Uint8Array>, signal: AbortSignal): Promise<Uint8Array | undefined> {
-    const over = Promise.withResolvers<undefined>()
-    const timer = this.#options.clock.schedule(ms, () => over.resolve(undefined))
-    try {
-      return await unlessAborted(Promise.race([found, over.promise]), signal)
-    } finally {
-      timer.cancel()
-    }
+    const data = await this.#bitswap.fetch(cid, signal)
+    await this.#options.repo.put([{ key, data }])
+    this.#bitswap.announce({ key, data })
+    return data
   }
 }
 

@@ -1,0 +1,69 @@
+import { hash } from 'node:crypto'
+import fc from 'fast-check'
+import { CID } from 'multiformats/cid'
+import * as Digest from 'multiformats/hashes/digest'
+import { expect, it } from 'vitest'
+import { isDataOf } from '../../src/dag/hashes.ts'
+import { decodeMessage, encodeMessage, LIST_MAX, type Message } from '../../src/embedded/bitswap/message.ts'
+
+const digest = (data: Uint8Array, size = 32) => Digest.create(0x12, hash('sha256', data, 'buffer').subarray(0, size))
+const block = fc
+  .uint8Array({ maxLength: 300 })
+  .chain((data) =>
+    fc
+      .constantFrom<CID>(
+        CID.createV0(digest(data)),
+        CID.createV1(0x55, digest(data)),
+        CID.createV1(0x129, digest(data, 20)),
+      )
+      .map((cid) => ({ cid, data })),
+  )
+const cid = block.map((each) => each.cid)
+const message: fc.Arbitrary<Message> = fc.record({
+  wants: fc.array(fc.record({ cid, kind: fc.constantFrom('block', 'have', 'cancel'), sendDontHave: fc.boolean() })),
+  isFull: fc.boolean(),
+  blocks: fc.array(block),
+  presences: fc.array(fc.record({ cid, has: fc.boolean() })),
+})
+const plain = ({ blocks, ...rest }: Message): unknown =>
+  JSON.parse(JSON.stringify({ ...rest, blocks: blocks.map(({ cid, data }) => [cid, ...data]) }))
+
+it('a message is read as it was written, also with fields that are not known', () => {
+  const unknown = [0x28, 0x80, 0x01, 0x32, 1, 7, 0x3d, 1, 2, 3, 4]
+  fc.assert(
+    fc.property(message, (sent) => {
+      expect(plain(decodeMessage(Uint8Array.of(...unknown, ...encodeMessage(sent))))).toEqual(plain(sent))
+    }),
+  )
+})
+
+it('any bytes are refused, or give only blocks that match their CIDs', () => {
+  const changed = fc.tuple(message.map(encodeMessage), fc.nat(), fc.nat(255))
+  const damaged = changed.map(([bytes, at, byte]) => bytes.with(at % bytes.length, byte))
+  fc.assert(
+    fc.property(fc.oneof(fc.uint8Array(), damaged), (bytes) => {
+      let read: Message
+      try {
+        read = decodeMessage(bytes)
+      } catch (err) {
+        return err instanceof Error
+      }
+      return read.blocks.every(({ cid, data }) => isDataOf(cid, data))
+    }),
+    { numRuns: 1_000 },
+  )
+})
+
+it('blocks with a short digest or an unknown hash function are left out', () => {
+  const data = Uint8Array.of(1)
+  const hashes = [digest(data, 19), Digest.create(0x99, new Uint8Array(32))]
+  const blocks = hashes.map((each) => ({ cid: CID.createV1(0x55, each), data }))
+  expect(decodeMessage(encodeMessage({ blocks })).blocks).toEqual([])
+})
+
+it('the rest of a long list and long CIDs are left out', () => {
+  const want = (size: number) =>
+    ({ cid: CID.createV1(0x55, Digest.create(0, new Uint8Array(size))), kind: 'block', sendDontHave: false }) as const
+  expect(decodeMessage(encodeMessage({ wants: Array(LIST_MAX + 1).fill(want(1)) })).wants).toHaveLength(LIST_MAX)
+  expect(decodeMessage(encodeMessage({ wants: [want(1_000)] })).wants).toEqual([])
+})
