@@ -14,10 +14,23 @@ export abstract class GoCommand extends Command {
 
   #program: Program | undefined
 
-  /** Runs the command without oclif's `run`, which would first search the disk for plugins. */
-  execute(program?: Program): Promise<unknown> {
+  /** Takes the command through oclif's lifecycle. The static `run` would first search the disk for plugins. */
+  async execute(program?: Program): Promise<unknown> {
     this.#program = program
-    return this._run()
+    let result: unknown
+    let failure: Error | undefined
+    try {
+      await this.init()
+      result = await this.run()
+    } catch (err) {
+      // oclif passes on whatever was thrown, although its types speak of errors only.
+      failure = err as Error
+      await this.catch(failure)
+    } finally {
+      await this.finally(failure)
+    }
+    if (result && this.jsonEnabled()) this.logJson(this.toSuccessJson(result))
+    return result
   }
 
   /** The program to which the command belongs. */
