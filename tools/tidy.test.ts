@@ -40,11 +40,34 @@ const folderOf = (file: string): string => file.split('/').slice(0, 2).join('/')
 const importsOf = (file: string): string[] =>
   [...code(file).matchAll(/(?:from|import)\s*\(?\s*'([^']+)'/g)].map((match) => match[1] ?? '')
 
-/** What makes V8, Node or a library do what they do not offer while they run. */
-const TRICKS: readonly [RegExp, string][] = [
-  [/\bsetFlagsFromString\b|expose[-_]gc/, 'flags are set when a process starts: `flags` in apps/*/bin'],
-  [/\bReflect\.(get|set)\([^,]+, '[a-z_]|\.prototype\.\w+ = /, 'take what a library offers, or write that part'],
+/** Files that may reach members by a computed name, because the objects are our own. */
+const REFLECTING = [
+  // Stands in for the API of a peer until that is open.
+  'apps/service/src/peer/late-api.ts',
+  // Hands our modules to plugins under a symbol of our own.
+  'packages/cli/src/plugins.ts',
+  // Replaces some methods of one of our ports.
+  'packages/core/src/with-methods.ts',
+  // Follows the path that a user names through parsed JSON.
+  'packages/ipfs-connector/src/config-value.ts',
+  // Calls the handler that our table of methods names.
+  'packages/rpc/src/functions.ts',
 ]
+
+const OFFERED = 'take what a library offers, or write that part'
+/** What makes V8, Node or a library do what they do not offer while they run. */
+const TRICKS: readonly [pattern: RegExp, instead: string, except?: readonly string[]][] = [
+  [/\bsetFlagsFromString\b|expose[-_]gc/, 'flags are set when a process starts: `flags` in apps/*/bin'],
+  [/\bReflect\.(get|set)\([^,]+,\s*'[a-z_]|\.prototype\.\w+ = /, OFFERED],
+  // A name with a capital is a field of Go's JSON.
+  [/\bReflect\.(get|set|defineProperty|deleteProperty)\b(?!\(\w+, '[A-Z]\w*'\))/, OFFERED, REFLECTING],
+  // Our own private members begin with #, so that one with an underscore is a library's. `_udp` is part of a DNS name.
+  [/(?<!\.)\._(?!udp\.)\w|[\w)\].]\['_\w+'\]|\b(const|let) \{[^}]*(?<=[{,]\s+)_\w/, OFFERED],
+]
+const tricksIn = (file: string, text: string): string[] =>
+  TRICKS.filter(([pattern, , except]) => pattern.test(text) && !except?.includes(file)).map(
+    ([pattern, instead]) => `${file}: ${pattern}: ${instead}`,
+  )
 
 /** Which workspace packages the sources of each folder may import, by the table of docs/architecture.md. */
 function allowedImports(): ReadonlyMap<string, readonly string[]> {
@@ -116,12 +139,23 @@ describe('sources', () => {
   })
 
   it('change no flags of V8 while they run, and reach for nothing private of others', () => {
-    const wrong = sources.flatMap((file) =>
-      TRICKS.filter(([pattern]) => pattern.test(code(file))).map(
-        ([pattern, instead]) => `${file}: ${pattern}: ${instead}`,
-      ),
-    )
-    expect(wrong).toEqual([])
+    expect(sources.flatMap((file) => tricksIn(file, code(file)))).toEqual([])
+  })
+
+  it.each([
+    'Reflect.get(at, key)',
+    'path.reduce(Reflect.get, broker)',
+    "Reflect.set(broker, 'network', own)",
+    'this._run()',
+    'socket?._handle',
+    "socket['_handle']",
+    'const { _handle } = socket',
+  ])('may not have %s', (text) => {
+    expect(tricksIn('any.ts', text)).not.toEqual([])
+  })
+
+  it('are allowed to reflect only as long as they need it', () => {
+    expect(REFLECTING.filter((file) => tricksIn('any.ts', code(file)).length === 0)).toEqual([])
   })
 
   it(`have at most ${LINES_MAX} lines: split by idea`, () => {
