@@ -71,6 +71,9 @@ export class Deadline implements Disposable {
   }
 }
 
+/** The error of a call that has reached its limit. */
+export const noAnswerWithin = (ms: number): Error => new Error(`no answer within ${ms / 1000}s`)
+
 /** Runs a call with a limit in milliseconds, even if it ignores its signal. The error at the limit says how long it was. */
 export async function within<T>(
   clock: Clock,
@@ -81,7 +84,7 @@ export async function within<T>(
   signal?.throwIfAborted()
   using deadline = new Deadline(clock, limitMs, {
     signal,
-    expired: () => new Error(`no answer within ${limitMs / 1000}s`),
+    expired: () => noAnswerWithin(limitMs),
   })
   return await unlessAborted(call({ signal: deadline.signal }), deadline.signal)
 }

@@ -11,7 +11,8 @@
  */
 
 export { asError, nextTurn, pause, unlessAborted, untilAborted } from './abort.ts'
+export { type BatchedCall, Batches, type RunBatch } from './batches.ts'
 export { systemClock } from './clock.ts'
-export { Deadline, type DeadlineOptions, within, withinOrAbort } from './deadline.ts'
+export { Deadline, type DeadlineOptions, noAnswerWithin, within, withinOrAbort } from './deadline.ts'
 export { keepRunning } from './keep-running.ts'
 export { silentLogger, systemRandom } from './surroundings.ts'
