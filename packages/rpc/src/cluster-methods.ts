@@ -44,7 +44,14 @@ export const clusterMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: GC_BYTES_MAX,
   }),
-  'PinTracker.Status': unary({ as: 'status', ...small, arg: requiredCid(), reply: pinInfoCodec, access: 'trusted' }),
+  'PinTracker.Status': unary({
+    as: 'status',
+    ...small,
+    isBatched: true,
+    arg: requiredCid(),
+    reply: pinInfoCodec,
+    access: 'trusted',
+  }),
   /** The argument is a filter: a sum of TrackerStatus bits. Without an argument, all statuses are sent. */
   'PinTracker.StatusAll': streaming({ ...small, arg: int(), reply: pinInfoCodec, access: 'trusted' }),
   'PinTracker.Recover': unary({ as: 'recover', ...small, arg: requiredCid(), reply: pinInfoCodec, access: 'trusted' }),
@@ -61,8 +68,8 @@ export const clusterMethods = defineMethods({
     reply: array(requiredPeerId()),
     access: 'trusted',
   }),
-  'Consensus.LogPin': unary({ arg: pinCodec, reply: empty(), access: 'trusted' }),
-  'Consensus.LogUnpin': unary({ arg: pinCodec, reply: empty(), access: 'trusted' }),
+  'Consensus.LogPin': unary({ isBatched: true, arg: pinCodec, reply: empty(), access: 'trusted' }),
+  'Consensus.LogUnpin': unary({ isBatched: true, arg: pinCodec, reply: empty(), access: 'trusted' }),
   'Consensus.AddPeer': unary({ as: 'addPeer', ...nothing, arg: requiredPeerId(), access: 'trusted' }),
   'Consensus.RmPeer': unary({ as: 'rmPeer', ...nothing, arg: requiredPeerId(), access: 'trusted' }),
 

@@ -1,7 +1,8 @@
 import type { AbortOptions, PeerId } from '@cluster/interface'
 import { empty } from '@cluster/msgpack'
-import type { CallOptions, RpcClient } from './client.ts'
+import type { RpcClient } from './client.ts'
 import type { ArgOf, CallContext, Methods, ReplyOf } from './methods.ts'
+import type { CallOptions } from './outgoing-call.ts'
 
 /** Who asks, and the signal that fires when it no longer waits. */
 export type CallerOptions = Pick<CallContext, 'from'> & AbortOptions

@@ -12,6 +12,8 @@ export interface UnaryMethod<A, R> {
   readonly kind: 'unary'
   /** The name of the function that calls it (`callers`), and of the one that answers it (`answers`). */
   readonly as?: string
+  /** Calls to a TypeScript peer in one turn of the event loop share a message. Each has its own reply or error. */
+  readonly isBatched?: boolean
   readonly access: Access
   readonly arg: Codec<A>
   readonly reply: Codec<R>
@@ -51,7 +53,7 @@ export interface MethodOptions<A, R> {
 const SIZES = { argBytesMax: 1 << 20, replyBytesMax: 16 << 20 }
 
 export const unary = <A, R, const N extends string = never>(
-  options: MethodOptions<A, R> & { readonly as?: N },
+  options: MethodOptions<A, R> & { readonly as?: N; readonly isBatched?: boolean },
 ): UnaryMethod<A, R> & { readonly as?: N } => ({ kind: 'unary', ...SIZES, ...options })
 
 export const streaming = <A, R>(options: MethodOptions<A, R>): StreamingMethod<A, R> => ({

@@ -6,6 +6,9 @@ export type Failure = Pick<ResponseHeader, 'error' | 'errorType' | 'code' | 'dat
 
 export const serverFailure = (error: string): Failure => ({ error, errorType: ErrorType.server, code: '', data: '' })
 
+/** How the error for an unknown service or method begins, as in Go. */
+export const NOT_FOUND = "rpc: can't find"
+
 export const notAuthorized = (method: string): Failure => ({
   // This is the text of Go. Callers in Go look only at the type.
   error: `client does not have permissions to call ${method}`,

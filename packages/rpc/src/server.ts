@@ -3,10 +3,11 @@ import { type Codec, ignored, MsgpackError } from '@cluster/msgpack'
 import { FrameWriter, STREAM_LIMITS, StreamReader } from '@cluster/msgpack/stream'
 import { asError, silentLogger, systemClock, withinOrAbort } from '@cluster/runtime'
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'
+import { BATCH_MARK, batchMethod, outcomesOf } from './batch.ts'
 import { keptProtocol, type ResponseHeader, responseCodec, SERVICE_ID_BYTES_MAX, serviceIdCodec } from './header.ts'
 import type { CallContext, Handlers, Method, Methods, StreamingMethod, UnaryMethod } from './methods.ts'
 import { finish, type Patience, patienceOf } from './patience.ts'
-import { type Failure, failureOf, notAuthorized, serverFailure } from './remote-error.ts'
+import { type Failure, failureOf, NOT_FOUND, notAuthorized, serverFailure } from './remote-error.ts'
 
 export interface RpcServerDeps<M extends Methods> {
   readonly libp2p: Pick<Libp2p, 'handle' | 'unhandle'>
@@ -92,17 +93,18 @@ export class RpcServer<M extends Methods> {
   async #answer(ends: Ends, from: PeerId): Promise<boolean> {
     const { clock } = this.#deps
     const { stream, reader } = ends
-    const id = await withinOrAbort(clock, this.#patience.argMs, stream, 'no call', () =>
-      reader.read(serviceIdCodec, SERVICE_ID_BYTES_MAX * 2),
-    )
+    const id = reader.isReady()
+      ? reader.readNow(serviceIdCodec)
+      : await withinOrAbort(clock, this.#patience.argMs, stream, 'no call', () => reader.read(serviceIdCodec))
     const call = new Call(ends, id, this.#patience, clock)
-    const name = `${id.service}.${id.method}`
+    const isBatch = id.method.endsWith(BATCH_MARK)
+    const name = `${id.service}.${isBatch ? id.method.slice(0, -BATCH_MARK.length) : id.method}`
     const method = Object.hasOwn(this.#deps.methods, name) ? this.#deps.methods[name] : undefined
     try {
-      if (method === undefined) {
+      if (method === undefined || (isBatch && !(method.kind === 'unary' && method.isBatched))) {
         const isService = this.#services.has(id.service)
         const what = isService ? `method ${id.method}` : `service ${id.service}`
-        return await call.fail(serverFailure(`rpc: can't find ${what}`))
+        return await call.fail(serverFailure(`${NOT_FOUND} ${what}`))
       }
       if (method.kind === 'closed') return await call.fail(notAuthorized(name))
       const refusal = await this.#refusalOf(name, method, from)
@@ -110,7 +112,8 @@ export class RpcServer<M extends Methods> {
       const context = { from, signal: call.signal }
       // `Handlers<M>` ensures that there is a handler of the right type for each method. TypeScript cannot infer it here.
       const handler = (this.#deps.handlers as Record<string, unknown>)[name]
-      if (method.kind === 'unary') return await call.unary(method, handler as UnaryHandler, context)
+      if (method.kind === 'unary')
+        return await call[isBatch ? 'batch' : 'unary'](method, handler as UnaryHandler, context)
       return await call.streaming(method, handler as StreamingHandler, context)
     } finally {
       call.detach()
@@ -136,7 +139,7 @@ interface Ends {
   readonly isKept: boolean
 }
 
-/** One call whose name was read. `unary` and `streaming` give true if the stream can be used for another call. */
+/** One call whose name was read. `unary`, `batch` and `streaming` give true if the stream can be used for another call. */
 class Call {
   readonly #ends: Ends
   readonly #service: ResponseHeader['service']
@@ -175,19 +178,36 @@ class Call {
     return this.#cancelled.signal
   }
 
-  async unary(method: UnaryMethod<unknown, unknown>, handler: UnaryHandler, context: CallContext): Promise<boolean> {
-    let arg: unknown
+  unary(method: UnaryMethod<unknown, unknown>, handler: UnaryHandler, context: CallContext): Promise<boolean> {
+    return this.#withArg(method, async (arg) =>
+      this.#send(SUCCESS, method.reply, await this.#unlessGone(handler(arg, context))),
+    )
+  }
+
+  batch(method: UnaryMethod<unknown, unknown>, handler: UnaryHandler, context: CallContext): Promise<boolean> {
+    return this.#withArg(batchMethod, (args) => {
+      const outcomes = outcomesOf(method, args, (arg) => handler(arg, context))
+      return this.#unlessGone(this.#sendAll(batchMethod.reply, outcomes))
+    })
+  }
+
+  /** Reads the one argument of a call, and lets `answer` send the replies. */
+  async #withArg<A>(method: UnaryMethod<A, unknown>, answer: (arg: A) => Promise<void>): Promise<boolean> {
+    let arg: A
     try {
-      arg = await withinOrAbort(this.#clock, this.#patience.argMs, this.#ends.stream, 'no argument', () =>
-        this.#ends.reader.read(method.arg, method.argBytesMax),
-      )
+      const { stream, reader } = this.#ends
+      // Mostly the argument has come with the name, and needs no timer.
+      arg = reader.isReady(method.argBytesMax)
+        ? reader.readNow(method.arg)
+        : await withinOrAbort(this.#clock, this.#patience.argMs, stream, 'no argument', () =>
+            reader.read(method.arg, method.argBytesMax),
+          )
     } catch (err) {
       if (!(err instanceof MsgpackError)) throw err
       return this.fail(serverFailure(`msgpack decode error: ${err.message}`))
     }
     try {
-      const reply = await this.#unlessGone(handler(arg, context))
-      await this.#send(SUCCESS, method.reply, reply)
+      await answer(arg)
     } catch (err) {
       this.signal.throwIfAborted()
       return this.fail(failureOf(err))

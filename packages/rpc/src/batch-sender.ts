@@ -1,0 +1,105 @@
+import { type AbortOptions, type Clock, isClusterError, type PeerId } from '@cluster/interface'
+import { type BatchedCall, Batches } from '@cluster/runtime'
+import { BATCH_CALLS_MAX, BATCH_MARK, BATCHED_BYTES_MAX, batchMethod } from './batch.ts'
+import type { UnaryMethod } from './methods.ts'
+import type { OutgoingCall } from './outgoing-call.ts'
+import { NOT_FOUND, remoteError } from './remote-error.ts'
+
+/** A peer of an earlier release knows no batches. After so many milliseconds it may have been upgraded. */
+const REFUSED_MS = 60_000
+
+interface Target<A = unknown, R = unknown> {
+  readonly peer: PeerId
+  readonly name: string
+  readonly method: UnaryMethod<A, R>
+}
+type Call = BatchedCall<unknown, unknown>
+type Open = (peer: PeerId, name: string, options: AbortOptions) => Promise<OutgoingCall>
+
+/** Sends calls of one method to one peer together. */
+export class BatchSender {
+  readonly #clock: Clock
+  readonly #open: Open
+  /** By peer and name of the method. */
+  readonly #batches = new Map<PeerId, Map<string, Batches<unknown, unknown>>>()
+  readonly #refusedUntil = new Map<PeerId, number>()
+
+  constructor(clock: Clock, open: Open) {
+    this.#clock = clock
+    this.#open = open
+  }
+
+  call<A, R>(target: Target<A, R>, arg: A, options: AbortOptions): Promise<R> {
+    // The reply is read by the codec of this method.
+    return this.#batchesOf(target).call(arg, options) as Promise<R>
+  }
+
+  #batchesOf(target: Target): Batches<unknown, unknown> {
+    const ofPeer = this.#batches.get(target.peer) ?? new Map<string, Batches<unknown, unknown>>()
+    let batches = ofPeer.get(target.name)
+    if (batches === undefined) {
+      batches = new Batches(BATCH_CALLS_MAX, (calls, options) => this.#send(target, calls, options))
+      this.#batches.set(target.peer, ofPeer.set(target.name, batches))
+    }
+    return batches
+  }
+
+  async #send(target: Target, calls: readonly Call[], options: AbortOptions): Promise<void> {
+    const { peer, method } = target
+    const mayShare = calls.length > 1 && (this.#refusedUntil.get(peer) ?? 0) <= this.#clock.monotonic()
+    const together = new Map<Call, Uint8Array>()
+    for (const call of calls) {
+      const encoded = mayShare ? encodedIfSmall(method, call.arg) : undefined
+      if (encoded === undefined) void this.#sendAlone(target, call, options)
+      else together.set(call, encoded)
+    }
+    if (together.size === 0) return
+    try {
+      await this.#sendTogether(target, together, options)
+    } catch (err) {
+      const isRefused = isClusterError(err, 'RPC_FAILED') && err.data.why.startsWith(NOT_FOUND)
+      if (isRefused) this.#refusedUntil.set(peer, this.#clock.monotonic() + REFUSED_MS)
+      for (const call of together.keys()) {
+        if (isRefused) void this.#sendAlone(target, call, options)
+        else call.reject(err)
+      }
+    }
+  }
+
+  async #sendAlone({ peer, name, method }: Target, call: Call, options: AbortOptions): Promise<void> {
+    try {
+      call.resolve(await (await this.#open(peer, name, options)).unary(method, call.arg))
+    } catch (err) {
+      call.reject(err)
+    }
+  }
+
+  async #sendTogether(
+    { peer, name, method }: Target,
+    calls: ReadonlyMap<Call, Uint8Array>,
+    options: AbortOptions,
+  ): Promise<void> {
+    const open = new Map([...calls.keys()].entries())
+    const outgoing = await this.#open(peer, name + BATCH_MARK, options)
+    await outgoing.unary(batchMethod, [...calls.values()], (outcomes) => {
+      for (const { index, reply, failure } of outcomes) {
+        const call = open.get(index)
+        if (call === undefined) throw new RangeError(`a reply to call ${index} of a batch, which waits for none`)
+        if (failure === undefined) call.resolve(method.reply.decode(reply))
+        else call.reject(remoteError(name, failure))
+        open.delete(index)
+      }
+      return open.size === 0
+    })
+  }
+}
+
+function encodedIfSmall(method: Target['method'], arg: unknown): Uint8Array | undefined {
+  try {
+    const encoded = method.arg.encode(arg)
+    return encoded.length <= BATCHED_BYTES_MAX ? encoded : undefined
+  } catch {
+    // The call is sent alone, and gets its error there.
+    return undefined
+  }
+}

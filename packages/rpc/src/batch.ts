@@ -1,0 +1,77 @@
+import { errorText } from '@cluster/interface'
+import { array, bytes, type CodecOf, field, int, nullable, optional, struct, text, uint } from '@cluster/msgpack'
+import { nextTurn } from '@cluster/runtime'
+import { type UnaryMethod, unary } from './methods.ts'
+import { type Failure, failureOf, serverFailure } from './remote-error.ts'
+
+/** Several calls of one method in one message, and how they are answered (packages/rpc/README.md#batches). */
+
+/** Follows the name of the method. No method of Go can have such a name. */
+export const BATCH_MARK = '[]'
+export const BATCH_CALLS_MAX = 64
+/** A call with a larger argument is sent alone. */
+export const BATCHED_BYTES_MAX = 8 << 10
+
+const failure = struct('ugorji', {
+  error: field('e', text()),
+  errorType: optional('t', int()),
+  code: optional('c', text()),
+  data: optional('d', text()),
+})
+const outcome = struct('ugorji', {
+  /** The position of the call in its batch. */
+  index: field('i', uint()),
+  reply: optional('r', bytes()),
+  failure: optional('f', nullable(failure)),
+})
+export type Outcome = CodecOf<typeof outcome>
+
+/** Arguments and replies are encoded one by one, so that a wrong one fails only its own call. */
+export const batchMethod = unary({
+  arg: array(bytes(), { maxLength: BATCH_CALLS_MAX }),
+  reply: array(outcome, { maxLength: BATCH_CALLS_MAX }),
+  // The server checks the access of the method that is called.
+  access: 'closed',
+  replyBytesMax: 64 << 20,
+})
+
+type Method = UnaryMethod<unknown, unknown>
+type Handle = (arg: unknown) => Promise<unknown>
+
+/** Runs all calls at once. Yields the outcomes of each turn of the event loop: a slow call does not hold up the others. */
+export async function* outcomesOf(
+  method: Method,
+  args: readonly Uint8Array[],
+  handle: Handle,
+): AsyncGenerator<Outcome[]> {
+  const ready: Outcome[] = []
+  let woken = Promise.withResolvers<void>()
+  const add = (done: Outcome) => {
+    if (ready.push(done) === 1) woken.resolve()
+  }
+  for (const [index, arg] of args.entries()) void outcomeOf(method, index, arg, handle).then(add)
+  for (let left = args.length; left > 0; ) {
+    await woken.promise
+    if (ready.length < left) await nextTurn()
+    left -= ready.length
+    woken = Promise.withResolvers()
+    yield ready.splice(0)
+  }
+}
+
+async function outcomeOf(method: Method, index: number, encoded: Uint8Array, handle: Handle): Promise<Outcome> {
+  let arg: unknown
+  try {
+    if (encoded.length > method.argBytesMax) throw new RangeError(`more than ${method.argBytesMax} bytes`)
+    arg = method.arg.decode(encoded)
+  } catch (err) {
+    return failed(index, serverFailure(`msgpack decode error: ${errorText(err)}`))
+  }
+  try {
+    return { index, reply: method.reply.encode(await handle(arg)), failure: undefined }
+  } catch (err) {
+    return failed(index, failureOf(err))
+  }
+}
+
+const failed = (index: number, failure: Failure): Outcome => ({ index, reply: new Uint8Array(), failure })

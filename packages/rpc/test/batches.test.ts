@@ -1,0 +1,120 @@
+import { ClusterError } from '@cluster/interface'
+import { text } from '@cluster/msgpack'
+import { eventually, VirtualClock } from '@cluster/testkit'
+import fc from 'fast-check'
+import { expect, onTestFinished, test } from 'vitest'
+import { outcomesOf } from '../src/batch.ts'
+import { type CallOptions, RpcClient, RpcServer, streamOpener, unary } from '../src/index.ts'
+import { collect, PROTOCOL } from './echo.ts'
+import { nodes } from './nodes.ts'
+
+const upper = (isBatched: boolean) =>
+  unary({ arg: text(), reply: text(), access: 'trusted', isBatched, argBytesMax: 20_000 })
+
+async function pair({ knowsBatches = true, isOurs = true, isTrusted = true } = {}) {
+  const [near, far] = await nodes(2)
+  if (near === undefined || far === undefined) throw new Error('two nodes are needed')
+  const seen = { messages: 0, args: [] as string[], hanging: [] as AbortSignal[] }
+  const methods = { 'Echo.Upper': upper(knowsBatches) }
+  const server = new RpcServer({
+    libp2p: far,
+    protocol: PROTOCOL,
+    methods,
+    // Access is checked once for each message.
+    isTrusted: () => ++seen.messages > 0 && isTrusted,
+    handlers: {
+      'Echo.Upper': async (arg, { signal }) => {
+        seen.args.push(arg)
+        if (arg === 'busy') throw new ClusterError('BUSY', { queue: 'pin', limit: 7 })
+        if (arg === 'hang') await new Promise(() => seen.hanging.push(signal))
+        return arg.toUpperCase()
+      },
+    },
+  })
+  await server.start()
+  onTestFinished(async () => {
+    await server.stop()
+    await Promise.all([near.stop(), far.stop()])
+  })
+  const clock = new VirtualClock()
+  const client = new RpcClient({
+    methods: { 'Echo.Upper': upper(true) },
+    protocol: PROTOCOL,
+    openStream: streamOpener({ libp2p: near }),
+    speaks: () => isOurs,
+    clock,
+  })
+  const call = (arg: string, options?: CallOptions) => client.call(far.peerId.toString(), 'Echo.Upper', arg, options)
+  const all = (...args: string[]) => Promise.all(args.map((arg) => call(arg).catch((err: ClusterError) => err.code)))
+  const upgrade = () => Object.assign(methods, { 'Echo.Upper': upper(true) })
+  return { call, all, seen, server, clock, upgrade }
+}
+
+test('a hundred calls of one turn take two messages, and each gets its own reply', async () => {
+  const { all, seen } = await pair()
+  const args = Array.from({ length: 100 }, (_, n) => `a${n}`)
+  expect(await all(...args)).toEqual(args.map((arg) => arg.toUpperCase()))
+  expect(seen.messages).toBe(2)
+})
+
+test('an error, or an argument that is too large, fails only its own call', async () => {
+  const { all } = await pair()
+  const outcomes = await all('a', 'busy', 'x'.repeat(10_000), 'x'.repeat(30_000), 'b')
+  expect(outcomes).toEqual(['A', 'BUSY', 'X'.repeat(10_000), 'RPC_FAILED', 'B'])
+})
+
+test('a call that hangs does not hold up the others, and is cancelled when its caller leaves', async () => {
+  const { call, seen, server } = await pair()
+  const control = new AbortController()
+  const hanging = call('hang', control)
+  expect(await call('a')).toBe('A')
+  control.abort(new Error('gone'))
+  await expect(hanging).rejects.toThrow('gone')
+  await eventually(() => expect([seen.hanging[0]?.aborted, server.openCalls]).toEqual([true, 0]))
+})
+
+test('when the stream breaks, the calls without a reply are lost, and not sent again', async () => {
+  const { all, call, seen, server } = await pair()
+  const hanging = all('hang', 'hang')
+  await call('a')
+  await server.stop()
+  expect(await hanging).toEqual(['RPC_LOST', 'RPC_LOST'])
+  expect(seen.args).toHaveLength(3)
+})
+
+test('a batch needs the access of its method', async () => {
+  const { all, seen } = await pair({ isTrusted: false })
+  expect(await all('a', 'b')).toEqual(['RPC_NOT_AUTHORIZED', 'RPC_NOT_AUTHORIZED'])
+  expect(seen.args).toEqual([])
+})
+
+test('a Go peer gets single calls', async () => {
+  const { all, seen } = await pair({ isOurs: false })
+  expect(await all('a', 'b')).toEqual(['A', 'B'])
+  expect(seen.messages).toBe(2)
+})
+
+test('a peer of an earlier release gets each call once, and batches again after a minute', async () => {
+  const { all, seen, clock, upgrade } = await pair({ knowsBatches: false })
+  expect(await all('a', 'b')).toEqual(['A', 'B'])
+  expect(seen.args.toSorted()).toEqual(['a', 'b'])
+  upgrade()
+  await all('c', 'd')
+  expect(seen.messages).toBe(4)
+  await clock.advance(60_000)
+  await all('e', 'f')
+  expect(seen.messages).toBe(5)
+})
+
+test('whatever bytes the arguments are, each call has exactly one outcome', async () => {
+  const arg = fc.oneof(
+    fc.uint8Array(),
+    fc.string().map((value) => text().encode(value)),
+  )
+  await fc.assert(
+    fc.asyncProperty(fc.array(arg), async (args) => {
+      const outcomes = (await collect(outcomesOf(upper(true), args, async (value) => value))).flat()
+      expect(outcomes.map(({ index }) => index).sort((a, b) => a - b)).toEqual([...args.keys()])
+    }),
+  )
+})
