@@ -1,5 +1,5 @@
 import { type AbortOptions, type Clock, isClusterError, type PeerId } from '@cluster/interface'
-import { within } from '@cluster/runtime'
+import { Deadline, noAnswerWithin } from '@cluster/runtime'
 
 /** Milliseconds that one peer may take to answer a question of a fan-out. */
 export const PEER_LIMIT_MS = 15_000
@@ -12,26 +12,38 @@ export async function* askAll<T>(
   ask: (peer: PeerId, options: { signal: AbortSignal }) => Promise<T>,
   { clock, signal, limitMs = PEER_LIMIT_MS }: { clock: Clock; limitMs?: number } & AbortOptions,
 ): AsyncIterable<Answer<T>> {
+  if (peers.length === 0) return
+  // All peers share one deadline: a signal for each would take more processor time than the question.
+  const deadline = new Deadline(clock, limitMs, { signal, expired: () => noAnswerWithin(limitMs) })
+  const options = { signal: deadline.signal }
+  const open = new Map(peers.entries())
   const answers: Answer<T>[] = []
   let wake = () => {}
-  for (const peer of peers) {
-    const call = (options: { signal: AbortSignal }) => ask(peer, options)
-    within(clock, limitMs, signal ? { signal } : {}, call)
-      .then(
-        (value) => answers.push({ peer, value }),
-        (error: unknown) => answers.push({ peer, error }),
-      )
-      .then(() => wake())
+  const add = (index: number, answer: Answer<T>) => {
+    if (!open.delete(index)) return
+    if (open.size === 0) deadline.end()
+    if (!('error' in answer && isClusterError(answer.error, 'RPC_NOT_AUTHORIZED'))) answers.push(answer)
+    wake()
   }
-  for (let left = peers.length; left > 0; left--) {
-    if (answers.length === 0) {
+  const giveUp = () => {
+    for (const [index, peer] of open) add(index, { peer, error: options.signal.reason })
+  }
+  const askOne = async (index: number, peer: PeerId) => {
+    try {
+      add(index, { peer, value: await ask(peer, options) })
+    } catch (error) {
+      add(index, { peer, error })
+    }
+  }
+  if (options.signal.aborted) giveUp()
+  options.signal.addEventListener('abort', giveUp)
+  for (const [index, peer] of open) void askOne(index, peer)
+  while (open.size + answers.length > 0) {
+    const answer = answers.shift()
+    if (answer !== undefined) yield answer
+    else
       await new Promise<void>((resolve) => {
         wake = resolve
       })
-    }
-    const answer = answers.shift()
-    if (answer === undefined) continue
-    if ('error' in answer && isClusterError(answer.error, 'RPC_NOT_AUTHORIZED')) continue
-    yield answer
   }
 }
