@@ -3,6 +3,8 @@ import type { RaftNode } from '@cluster/raft'
 
 /** So many pins are remembered. A peer takes milliseconds to decide on one, and a few seconds at most. */
 const REMEMBERED = 10_000
+/** So many are forgotten at once: to find the oldest entry of a Map, V8 walks over all that were deleted before it. */
+const FORGOTTEN_AT_ONCE = 1_000
 
 interface Write {
   /** Writes of the pin that are under way. */
@@ -58,8 +60,9 @@ export class LatestWrites {
   }
 
   #forget(): void {
+    if (this.#writes.size <= REMEMBERED) return
     for (const [cid, { open, index }] of this.#writes) {
-      if (this.#writes.size <= REMEMBERED || open > 0) return
+      if (this.#writes.size <= REMEMBERED - FORGOTTEN_AT_ONCE || open > 0) return
       this.#writes.delete(cid)
       this.#forgotten = Math.max(this.#forgotten, index)
     }

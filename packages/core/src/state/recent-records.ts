@@ -1,6 +1,6 @@
 import type { CidText } from '@cluster/interface'
 
-/** So many records are kept, which takes about a megabyte. */
+/** So many records are kept at most, which takes about a megabyte. */
 const REMEMBERED = 4_096
 
 /**
@@ -9,28 +9,30 @@ const REMEMBERED = 4_096
  * times the processor time of decoding the record.
  */
 export class RecentRecords {
-  readonly #records = new Map<CidText, Uint8Array | undefined>()
+  /**
+   * When the newer half is full, the older one is dropped. To find the oldest entry of one Map, V8 would walk over all
+   * entries that were deleted before it.
+   */
+  #newer = new Map<CidText, Uint8Array | undefined>()
+  #older = new Map<CidText, Uint8Array | undefined>()
 
   /** Also true for a CID that is known to have no record. */
   has(cid: CidText): boolean {
-    return this.#records.has(cid)
+    return this.#newer.has(cid) || this.#older.has(cid)
   }
 
   get(cid: CidText): Uint8Array | undefined {
-    return this.#records.get(cid)
+    return (this.#newer.has(cid) ? this.#newer : this.#older).get(cid)
   }
 
   set(cid: CidText, record: Uint8Array | undefined): void {
-    this.#records.delete(cid)
-    this.#records.set(cid, record)
-    if (this.#records.size <= REMEMBERED) return
-    for (const oldest of this.#records.keys()) {
-      this.#records.delete(oldest)
-      return
-    }
+    if (this.#newer.set(cid, record).size < REMEMBERED / 2) return
+    this.#older = this.#newer
+    this.#newer = new Map()
   }
 
   clear(): void {
-    this.#records.clear()
+    this.#newer.clear()
+    this.#older.clear()
   }
 }

@@ -18,6 +18,6 @@ test('only so many are kept: the oldest go', () => {
   const recent = new RecentRecords()
   for (let n = 0; n < 10_000; n++) recent.set(cid(n), record(n))
   expect(recent.has(cid(9_999))).toBe(true)
-  expect(recent.has(cid(9_999 - 4_095))).toBe(true)
+  expect(recent.has(cid(9_999 - 2_047))).toBe(true)
   expect(recent.has(cid(9_999 - 4_096))).toBe(false)
 })

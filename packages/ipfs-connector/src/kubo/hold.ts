@@ -12,6 +12,8 @@ import { linksOf } from '../dag/links.ts'
 const LINKS_MAX = 10_000
 /** So many keys take about 4 MB. */
 const REMEMBERED = 30_000
+/** To find the oldest key of a Set, V8 walks over all that were deleted before it. So it is not done for each block. */
+const FORGOTTEN_AT_ONCE = 1_000
 
 /**
  * Finds the blocks of an add to which no other block links. To pin these protects all others, too. If a block below
@@ -55,8 +57,8 @@ export class Tops {
 
   #remember(key: BlockKey): void {
     this.#below.add(key)
-    const [oldest] = this.#below
-    if (this.#below.size > REMEMBERED && oldest !== undefined) this.#below.delete(oldest)
+    if (this.#below.size <= REMEMBERED + FORGOTTEN_AT_ONCE) return
+    for (const oldest of this.#below.values().take(FORGOTTEN_AT_ONCE)) this.#below.delete(oldest)
   }
 }
 
