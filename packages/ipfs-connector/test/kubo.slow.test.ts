@@ -1,13 +1,23 @@
 import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'
-import { connectorSuite } from '@cluster/ipfs-connector/testing'
+import { connectorSuite, rawBlock } from '@cluster/ipfs-connector/testing'
 import { Kubo, kuboMissing, MemoryLogger, systemClock } from '@cluster/testkit'
-import { describe, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { burstsTo } from '../src/kubo/burst.ts'
+import { notPinnedIn } from '../src/kubo/names.ts'
 
 const missing = await kuboMissing()
 
 if (missing !== undefined) {
   it(`is not run: ${missing}`, () => console.log(missing))
 } else {
+  it('a real Kubo answers all questions of a burst, and names each CID without a pin', async () => {
+    await using kubo = await Kubo.start()
+    const cids = Array.from({ length: 100 }, (_, i) => rawBlock(`pin ${i}`).cid)
+    const send = burstsTo({ origin: `http://127.0.0.1:${kubo.api.split('/').at(-1)}`, socketPath: undefined }, {})
+    const paths = cids.map((cid) => `/api/v0/pin/ls?stream=true&arg=${cid}&type=recursive`)
+    expect([...notPinnedIn(await send(paths, new AbortController().signal))]).toEqual(cids)
+  })
+
   describe('Kubo connector with a real Kubo', () => {
     connectorSuite(
       async ({ pinTimeoutMs }) => {

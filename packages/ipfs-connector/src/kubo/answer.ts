@@ -9,18 +9,12 @@ export interface Request {
   path: string
   headers: Readonly<Record<string, string>>
   body: Readable | null
-  /** It changes nothing, so that it may be sent before the one before it is answered. */
-  isQuestion: boolean
 }
 
 /** Sends a POST request. Resolves when the headers have arrived. Rejects if there is no answer, or if the signal fires. */
-export const post = (
-  pool: Dispatcher,
-  { path, headers, body, isQuestion }: Request,
-  signal: AbortSignal,
-): Promise<Answer> => {
+export const post = (pool: Dispatcher, { path, headers, body }: Request, signal: AbortSignal): Promise<Answer> => {
   const answer = new Answer(signal)
-  pool.dispatch({ method: 'POST', path, headers, body, idempotent: isQuestion, blocking: false }, answer.handler)
+  pool.dispatch({ method: 'POST', path, headers, body, blocking: false }, answer.handler)
   return answer.started
 }
 

@@ -24,7 +24,7 @@ import {
   type UnpinOptions,
 } from '@cluster/interface'
 import { canonicalCid, parseCid } from '@cluster/interface/forms'
-import { silentLogger, systemClock } from '@cluster/runtime'
+import { type Batches, silentLogger, systemClock } from '@cluster/runtime'
 import { multiaddr } from '@multiformats/multiaddr'
 import { z } from 'zod'
 import type { IpfsHttpConfig } from '../config.ts'
@@ -35,8 +35,9 @@ import { blockPut, holdBlock } from './blocks.ts'
 import { blockGet, diskOf, readBlock } from './disk.ts'
 import { endpointOf } from './endpoint.ts'
 import { NAME, nameOver } from './names.ts'
-import { expectHere, pinAdd, pinLs, pinLsCid, pinnedAmong, pinUpdate } from './pin.ts'
+import { expectHere, pinAdd, pinUpdate } from './pin.ts'
 import { PinList } from './pin-list.ts'
+import { pinLs, pinLsCid, pinnedAmong, recursiveStatuses } from './pin-ls.ts'
 import { PinNames } from './pin-names.ts'
 import { Release } from './release.ts'
 import { KuboRpc } from './rpc.ts'
@@ -88,6 +89,7 @@ export class KuboConnector implements IpfsConnector {
   readonly #names: PinNames
   readonly #recursive: PinList
   readonly #direct: PinList
+  readonly #statuses: Batches<CidText, IpfsPinStatus>
 
   /** Does not connect yet. Throws BAD_REQUEST for an address that is not valid. */
   constructor({ config, clock = systemClock, log = silentLogger, onManyChanges }: KuboConnectorOptions) {
@@ -106,6 +108,7 @@ export class KuboConnector implements IpfsConnector {
     this.#names = new PinNames({ ...asking, release: this.#release })
     this.#recursive = new PinList(asking, 'recursive')
     this.#direct = new PinList(asking, 'direct')
+    this.#statuses = recursiveStatuses(this.#rpc, asking.timeoutMs)
   }
 
   /** Does not wait for the daemon, which may start later. */
@@ -124,7 +127,9 @@ export class KuboConnector implements IpfsConnector {
   async pin(pin: Pin, options: PinCallOptions = {}): Promise<void> {
     const cid = canonicalCid(pin.cid)
     const wanted = pin.maxDepth === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive
-    if ((await this.pinLsCid({ cid, maxDepth: pin.maxDepth }, options)) === wanted) return
+    // Most CIDs are new here, so that a request with others would answer nothing.
+    const status = await pinLsCid(this.#rpc, cid, pin.maxDepth, this.#config.ipfs_request_timeout, options.signal)
+    if (status === wanted) return
     this.#changed()
     if (pin.origins.length > 0 && !options.isOffline)
       void this.connectSwarms(pin.origins.slice(0, MAX_ORIGINS), options)
@@ -178,6 +183,7 @@ export class KuboConnector implements IpfsConnector {
   }
 
   pinLsCid(pin: Pick<Pin, 'cid' | 'maxDepth'>, options: AbortOptions = {}): Promise<IpfsPinStatus> {
+    if (pin.maxDepth !== 0) return this.#statuses.call(canonicalCid(pin.cid), options)
     return pinLsCid(this.#rpc, canonicalCid(pin.cid), pin.maxDepth, this.#config.ipfs_request_timeout, options.signal)
   }
 

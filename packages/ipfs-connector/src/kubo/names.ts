@@ -24,3 +24,7 @@ export const ownerNamed = (name: string): PinOwner => {
 }
 
 export const isNotPinned = (message: string): boolean => message.endsWith('not pinned')
+
+/** The CIDs of which Kubo says in a text that they have no pin. */
+export const notPinnedIn = (text: string): ReadonlySet<string> =>
+  new Set(Array.from(text.matchAll(/path '(?:\/ipfs\/)?(\w+)' is not pinned/g), ([, cid = '']) => cid))

@@ -2,7 +2,7 @@ import { type AbortOptions, type CidText, IpfsPinStatus, type PinOwner } from '@
 import { unlessAborted } from '@cluster/runtime'
 import { z } from 'zod'
 import { directBelow, isNotPinned, NAME, ownerNamed } from './names.ts'
-import { pinLsCid } from './pin.ts'
+import { pinLsCid } from './pin-ls.ts'
 import type { Release, ReleaseParts } from './release.ts'
 
 /** Up to this length it is faster to read the list of all pins than to ask for each CID. */

@@ -1,8 +1,7 @@
-import { type CidText, type Clock, ClusterError, IpfsPinStatus, type PinCallOptions } from '@cluster/interface'
-import { canonicalCid } from '@cluster/interface/forms'
+import { type CidText, type Clock, ClusterError, type PinCallOptions } from '@cluster/interface'
 import { Deadline } from '@cluster/runtime'
 import { z } from 'zod'
-import { isNotPinned, NAME } from './names.ts'
+import { NAME } from './names.ts'
 import type { KuboRpc } from './rpc.ts'
 
 const pinAdded = z.object({
@@ -12,7 +11,6 @@ const pinAdded = z.object({
 })
 /** A block, or in `Err` the reason why it cannot be read. */
 const reference = z.object({ Err: z.string().nullish() })
-const pinned = z.object({ Cid: z.string(), Type: z.string() })
 
 export type PinAddOptions = PinCallOptions & { readonly depth: number; readonly name: string }
 
@@ -95,90 +93,5 @@ export async function pinUpdate(call: PinCall, from: CidText, cid: CidText, opti
     if (err !== slow) throw err
     options.onProgress?.({ blocks: 0, bytes: undefined })
     await pinAdd(call, [cid], { ...options, depth: -1, name: NAME })
-  }
-}
-
-const STATUSES: Readonly<Record<string, IpfsPinStatus>> = {
-  direct: IpfsPinStatus.direct,
-  recursive: IpfsPinStatus.recursive,
-  indirect: IpfsPinStatus.indirect,
-}
-
-/** The type may be followed by more text, as in `indirect through Qm…`. */
-const statusOf = (type: string): IpfsPinStatus => STATUSES[type.split(' ')[0] ?? ''] ?? IpfsPinStatus.bug
-
-export async function pinLsCid(
-  rpc: KuboRpc,
-  cid: CidText,
-  depth: number,
-  timeoutMs: number,
-  signal: AbortSignal | undefined,
-): Promise<IpfsPinStatus> {
-  const path = `pin/ls?stream=true&arg=${cid}&type=${depth === 0 ? 'direct' : 'recursive'}`
-  using deadline = rpc.deadline(path, timeoutMs, signal)
-  let status: IpfsPinStatus = IpfsPinStatus.unpinned
-  for await (const answers of rpc.objects(pinned, { path, deadline, kind: 'short', isAnswer: isNotPinned })) {
-    for (const answer of answers) status = statusOf(answer.Type)
-  }
-  return status
-}
-
-/**
- * Finds the CIDs that have a recursive pin. Kubo can be asked for many at once, but its answer ends at the first CID
- * without a pin. If all are pinned, which is the usual case after their names have changed, one request is enough.
- */
-export async function pinnedAmong(
-  rpc: KuboRpc,
-  cids: readonly CidText[],
-  timeoutMs: number,
-  signal: AbortSignal | undefined,
-): Promise<ReadonlySet<CidText>> {
-  const pathOf = (asked: readonly CidText[]) =>
-    `pin/ls?stream=true&${asked.map((cid) => `arg=${cid}`).join('&')}&type=recursive`
-  const countPinned = async (asked: readonly CidText[]): Promise<number> => {
-    const path = pathOf(asked)
-    using deadline = rpc.deadline(path, timeoutMs, signal)
-    let count = 0
-    let hasFoundNone = false
-    const isAnswer = (message: string): boolean => {
-      hasFoundNone = isNotPinned(message)
-      return hasFoundNone
-    }
-    for await (const answers of rpc.objects(pinned, { path, deadline, kind: 'short', isAnswer }))
-      count += answers.length
-    if (count === asked.length || hasFoundNone) return count
-    throw new ClusterError('IPFS_FAILED', { why: `IPFS ended ${path} without having told of all` })
-  }
-  const found = new Set<CidText>()
-  let rest = cids
-  for (let count = 1; count > 0 && rest.length > 0; rest = rest.slice(count + 1)) {
-    count = await countPinned(rest)
-    for (const cid of rest.slice(0, count)) found.add(cid)
-  }
-  if (rest.length === 0) return found
-  // When a CID without a pin comes first, mostly all that follow are new, too, and are asked for one by one.
-  using deadline = rpc.deadline(`pin/ls of ${rest.length} CIDs`, timeoutMs, signal)
-  const ask = async (cid: CidText): Promise<void> => {
-    const path = pathOf([cid])
-    const answer = await rpc.bytes({ path, deadline, kind: 'question', isAnswer: isNotPinned })
-    if (answer.length > 0) found.add(cid)
-  }
-  await Promise.all(rest.map(ask))
-  return found
-}
-
-/** Lists all pins. `timeoutMs` is the longest time without an answer, not that of the whole list. */
-export async function* pinLs(
-  rpc: KuboRpc,
-  timeoutMs: number,
-  signal: AbortSignal | undefined,
-): AsyncGenerator<{ cid: CidText; status: IpfsPinStatus }> {
-  for (const type of ['recursive', 'direct']) {
-    const path = `pin/ls?stream=true&type=${type}`
-    using deadline = rpc.deadline(path, timeoutMs, signal)
-    for await (const answers of rpc.objects(pinned, { path, deadline, kind: 'short' })) {
-      for (const { Cid, Type } of answers) yield { cid: canonicalCid(Cid), status: statusOf(Type) }
-      deadline.restart()
-    }
   }
 }

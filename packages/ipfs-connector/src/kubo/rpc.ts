@@ -4,21 +4,20 @@ import { Deadline } from '@cluster/runtime'
 import { Pool } from 'undici'
 import { z } from 'zod'
 import { type Answer, post } from './answer.ts'
+import { burstsTo, type SendBurst } from './burst.ts'
 import { Circuit } from './circuit.ts'
 import type { Endpoint } from './endpoint.ts'
 import { JsonLines } from './json-lines.ts'
 
 /**
- * The most connections for each kind of call, so that short calls such as `id` do not wait for pins. Connections are opened
- * only when they are needed. Of questions, hundreds may come at once, each with an answer of one line. Several are sent over
- * a connection before the first is answered, which takes a third of the processor time.
+ * The most connections for each kind of call, so that short calls such as `id` do not wait for pins, or for
+ * questions about hundreds of CIDs. Connections are opened only when they are needed.
  */
-const POOLS = {
-  long: { connections: 512, pipelining: 1 },
-  short: { connections: 32, pipelining: 1 },
-  question: { connections: 2, pipelining: 64 },
-}
+const POOLS = { long: 512, short: 32, question: 4 }
 const KEEP_ALIVE_MS = 30_000
+const BURST_TIMEOUT_MS = 2_000
+/** A proxy before Kubo may not take requests that are sent ahead. After a burst has failed, none is sent for so long. */
+const NO_BURSTS_MS = 60_000
 const PROBE_TIMEOUT_MS = 10_000
 /** The most bytes of an answer that is read as a whole. A list of 100,000 swarm peers is smaller, and so is any block. */
 const MAX_ANSWER = 64 * 1024 * 1024
@@ -57,6 +56,9 @@ export class KuboRpc {
   readonly #pools: Readonly<Record<Call['kind'], Pool>>
   readonly #headers: Readonly<Record<string, string>>
   readonly #circuit: Circuit
+  readonly #sendBurst: SendBurst
+  readonly #closed = new AbortController()
+  #noBurstsUntil = Number.NEGATIVE_INFINITY
 
   constructor(options: KuboRpcOptions) {
     this.#options = options
@@ -67,6 +69,7 @@ export class KuboRpc {
       question: poolOf(options.endpoint, POOLS.question),
     }
     this.#headers = options.authorization === '' ? {} : { authorization: options.authorization }
+    this.#sendBurst = burstsTo(options.endpoint, this.#headers)
     this.#circuit = new Circuit({ address, clock, log, probe: () => this.#probe() })
   }
 
@@ -75,6 +78,7 @@ export class KuboRpc {
   }
 
   async close(): Promise<void> {
+    this.#closed.abort()
     await Promise.all(Object.values(this.#pools).map((pool) => pool.destroy()))
   }
 
@@ -129,14 +133,30 @@ export class KuboRpc {
     }
   }
 
+  /** Asks many questions at once (burst.ts). Gives the text of the answers, which is empty after any failure. */
+  async burst(paths: readonly string[]): Promise<string> {
+    const { clock, log } = this.#options
+    if (clock.monotonic() < this.#noBurstsUntil) return ''
+    using deadline = this.deadline(`${paths.length} questions`, BURST_TIMEOUT_MS, this.#closed.signal)
+    try {
+      return await this.#sendBurst(
+        paths.map((path) => `/api/v0/${path}`),
+        deadline.signal,
+      )
+    } catch (err) {
+      log.debug('IPFS has not answered questions that were sent at once: they are sent one by one', { err })
+      this.#noBurstsUntil = clock.monotonic() + NO_BURSTS_MS
+      return ''
+    }
+  }
+
   /** Sends the request. Undefined if Kubo's error is a normal answer by `isAnswer`. */
   async #open(call: Call): Promise<Answer | undefined> {
     const { signal } = call.deadline
     if (!this.#circuit.closed) await this.#circuit.pass(signal)
     signal.throwIfAborted()
     const headers = call.body === undefined ? this.#headers : { ...this.#headers, 'content-type': call.body.type }
-    const isQuestion = call.kind === 'question'
-    const request = { path: `/api/v0/${call.path}`, headers, body: call.body?.stream ?? null, isQuestion }
+    const request = { path: `/api/v0/${call.path}`, headers, body: call.body?.stream ?? null }
     let answer: Answer
     let refusal: Refusal | undefined
     try {
@@ -178,7 +198,7 @@ export class KuboRpc {
 
   async #probe(): Promise<void> {
     using deadline = this.deadline('version', PROBE_TIMEOUT_MS)
-    const request = { path: '/api/v0/version', headers: this.#headers, body: null, isQuestion: false }
+    const request = { path: '/api/v0/version', headers: this.#headers, body: null }
     const answer = await post(this.#pools.short, request, deadline.signal)
     await refusalOf('version', answer)
     answer.close()
@@ -215,9 +235,9 @@ async function readAll(path: string, answer: Answer): Promise<Uint8Array> {
   return chunks.length === 1 && only !== undefined ? only : Buffer.concat(chunks)
 }
 
-const poolOf = (endpoint: Endpoint, limits: { connections: number; pipelining: number }): Pool =>
+const poolOf = (endpoint: Endpoint, connections: number): Pool =>
   new Pool(endpoint.origin, {
-    ...limits,
+    connections,
     keepAliveTimeout: KEEP_ALIVE_MS,
     // Each call has its own deadline, from the configuration.
     headersTimeout: 0,

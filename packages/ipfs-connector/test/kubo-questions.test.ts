@@ -1,0 +1,92 @@
+import { once } from 'node:events'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { IpfsPinStatus, pinOf } from '@cluster/interface'
+import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'
+import { rawBlock } from '@cluster/ipfs-connector/testing'
+import { FakeKubo, VirtualClock } from '@cluster/testkit'
+import fc from 'fast-check'
+import { expect, it, onTestFinished } from 'vitest'
+import { burstsTo } from '../src/kubo/burst.ts'
+import { notPinnedIn } from '../src/kubo/names.ts'
+
+const cids = Array.from({ length: 20 }, (_, i) => rawBlock(`pin ${i}`).cid)
+const usersCid = rawBlock('pin 10').cid
+
+function connectorTo(api: string, clock = new VirtualClock()): KuboConnector {
+  const connector = new KuboConnector({ config: ipfsHttpConfig.parse({ node_multiaddress: api }), clock })
+  onTestFinished(() => connector.stop())
+  return connector
+}
+
+it('statuses that are asked for together take one request', async () => {
+  await using fake = await FakeKubo.start()
+  for (const cid of cids) fake.repo.pins.set(cid, 'recursive')
+  const kubo = connectorTo(fake.api)
+  const statuses = () => Promise.all(cids.map((cid) => kubo.pinLsCid(pinOf(cid))))
+  expect(await statuses()).toEqual(cids.map(() => IpfsPinStatus.recursive))
+  expect(fake.counts.get('pin/ls')).toBe(1)
+  fake.repo.pins.delete(usersCid)
+  expect(await statuses()).toEqual(cids.map((cid) => IpfsPinStatus[cid === usersCid ? 'unpinned' : 'recursive']))
+})
+
+it('a burst reaches a Kubo on a unix socket, with its authorization', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'burst-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  const [socketPath, authorization] = [join(folder, 'api'), 'Bearer secret']
+  await using _ = await FakeKubo.start({ socketPath, authorization })
+  const send = burstsTo({ origin: 'http://localhost', socketPath }, { authorization })
+  const text = await send(
+    cids.map((cid) => `/api/v0/pin/ls?arg=${cid}`),
+    new AbortController().signal,
+  )
+  expect([...notPinnedIn(text)]).toEqual(cids)
+})
+
+it.each<[string, ((socket: Socket, clock: VirtualClock) => unknown) | undefined]>([
+  ['passes on', undefined],
+  ['refuses', (socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n')],
+  ['resets', (socket) => socket.resetAndDestroy()],
+  ['floods', (socket) => socket.write(Buffer.alloc(1 << 20))],
+  ['never answers', (_, clock) => clock.advance(2_000)],
+])('new pins are made, and that of a user keeps its name, behind a proxy that %s a burst', async (_, onBurst) => {
+  await using fake = await FakeKubo.start({ everythingExists: true })
+  fake.repo.pins.set(usersCid, 'recursive')
+  fake.repo.pinNames.set(usersCid, 'mine')
+  const clock = new VirtualClock()
+  let bursts = 0
+  const proxy = createServer((socket) => {
+    socket.on('error', () => socket.destroy())
+    socket.once('data', (first) => {
+      const isBurst = first.lastIndexOf('POST ') > 0
+      if (isBurst) bursts++
+      if (isBurst && onBurst) return void onBurst(socket, clock)
+      const behind = connect(Number(fake.api.split('/').at(-1)), '127.0.0.1').on('error', () => socket.destroy())
+      behind.write(first)
+      socket.pipe(behind).pipe(socket)
+    })
+  }).listen(0, '127.0.0.1')
+  onTestFinished(() => void proxy.close())
+  await once(proxy, 'listening')
+  await connectorTo(`/ip4/127.0.0.1/tcp/${(proxy.address() as AddressInfo).port}`, clock).pinLocal(cids)
+  expect(bursts).toBe(1)
+  expect(cids.map((cid) => fake.repo.pinNames.get(cid))).toEqual(
+    cids.map((cid) => (cid === usersCid ? 'mine' : 'ipfs-cluster')),
+  )
+})
+
+it('no pinned CID is taken for unpinned, wherever the answers are cut into chunks', () => {
+  fc.assert(
+    fc.property(fc.subarray(cids), fc.nat(2_000), (pinned, at) => {
+      const text = cids
+        .map((Cid) => JSON.stringify(pinned.includes(Cid) ? { Cid } : { Message: `path '${Cid}' is not pinned` }))
+        .join('\n')
+      const unpinned = cids.filter((cid) => !pinned.includes(cid))
+      const found = [...notPinnedIn(`${text.slice(0, at)}\r\n1f\r\n${text.slice(at)}`)]
+      expect(unpinned).toEqual(expect.arrayContaining(found))
+      expect(found.length).toBeGreaterThanOrEqual(unpinned.length - 1)
+    }),
+  )
+})
