@@ -12,6 +12,8 @@ export interface WriteBufferOptions<V> {
   readonly write: (values: ReadonlyMap<CidText, V>) => Promise<void>
 }
 
+const AT_ONCE = Promise.resolve()
+
 /**
  * Collects values, by CID, that are to be written to a LevelDB. To pass a batch to the thread that writes it takes
  * longer than the rest of the work for a small pin. So values wait, and are written together. Of several values for a
@@ -56,8 +58,8 @@ export class WriteBuffer<V> {
   }
 
   /** To be awaited after `put`. Waits only if too many values wait, or the last write has failed. */
-  async room(): Promise<void> {
-    if (this.#hasFailed || this.#waiting.size >= this.#options.max) await this.flush()
+  room(): Promise<void> {
+    return this.#hasFailed || this.#waiting.size >= this.#options.max ? this.flush() : AT_ONCE
   }
 
   /**

@@ -109,9 +109,9 @@ export class LevelLedger implements PinLedger, Startable {
     return value === undefined ? undefined : markOf(value)
   }
 
-  async set(cid: CidText, mark: LedgerMark): Promise<void> {
+  set(cid: CidText, mark: LedgerMark): Promise<void> {
     this.#buffer.put(cid, mark)
-    await (isHeldMark(mark) ? this.#buffer.room() : this.#buffer.flush())
+    return isHeldMark(mark) ? this.#buffer.room() : this.#buffer.flush()
   }
 
   async delete(cid: CidText): Promise<void> {
@@ -144,7 +144,7 @@ export class LevelLedger implements PinLedger, Startable {
       const batch = this.#level.batch()
       for (const [cid, mark] of marks) {
         if (mark === undefined) batch.del(cidToBytes(cid))
-        else batch.put(cidToBytes(cid), Uint8Array.of(MARKS.indexOf(mark) + 1))
+        else batch.put(cidToBytes(cid), bytesOf(mark))
       }
       await batch.write()
       if (this.#isTorn) await this.#mend()
@@ -170,4 +170,6 @@ export class LevelLedger implements PinLedger, Startable {
   }
 }
 
+const BYTES = new Map(MARKS.map((mark, i) => [mark, Buffer.from([i + 1])]))
+const bytesOf = (mark: LedgerMark): Uint8Array => BYTES.get(mark) ?? new Uint8Array()
 const markOf = (value: Uint8Array): LedgerMark => MARKS[(value[0] ?? 0) - 1] ?? 'started'

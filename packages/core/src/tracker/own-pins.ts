@@ -20,14 +20,24 @@ export class OwnPins {
    * done it. Gives the new entry, for `held`.
    */
   async started(cid: CidText): Promise<LedgerMark> {
-    const mark = isUnnamed(await this.#ledger.get(cid)) ? 'claimed' : 'started'
+    const mark = startedMark(await this.#ledger.get(cid))
     await this.#ledger.set(cid, mark)
     return mark
   }
 
   /** Notes that IPFS holds the pin. `mark` is its entry, if that is known. */
   async held(cid: CidText, mark?: LedgerMark): Promise<void> {
-    await this.#ledger.set(cid, isUnnamed(mark ?? (await this.#ledger.get(cid))) ? 'adopted' : 'held')
+    await this.#ledger.set(cid, heldMark(mark ?? (await this.#ledger.get(cid))))
+  }
+
+  /** `started`, then `pin`, then `held`, for many CIDs. They share the writes of the ledger. */
+  async whilePinning(cids: readonly CidText[], pin: () => Promise<void> | undefined): Promise<void> {
+    const before = await Promise.all(cids.map((cid) => this.#ledger.get(cid)))
+    const note = (markOf: (before: LedgerMark | undefined) => LedgerMark) =>
+      Promise.all(new Set(cids.map((cid, i) => this.#ledger.set(cid, markOf(before[i])))))
+    await note(startedMark)
+    await pin()
+    await note(heldMark)
   }
 
   /**
@@ -52,3 +62,5 @@ export class OwnPins {
 }
 
 const isUnnamed = (mark: LedgerMark | undefined): boolean => mark === 'claimed' || mark === 'adopted'
+const startedMark = (before: LedgerMark | undefined): LedgerMark => (isUnnamed(before) ? 'claimed' : 'started')
+const heldMark = (before: LedgerMark | undefined): LedgerMark => (isUnnamed(before) ? 'adopted' : 'held')

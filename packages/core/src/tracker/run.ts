@@ -33,7 +33,8 @@ export const newRun = (request: RequestShare, kind: Pick<Run, 'isCounted' | 'isO
   lastProgressAt: clock.now(),
   stalled: false,
   isUnpinning: false,
-  ...kind,
+  isCounted: kind.isCounted,
+  isOffline: kind.isOffline,
 })
 
 export const noteProgress = (run: Run, { blocks, bytes }: PinProgress, clock: Clock): void => {

@@ -42,12 +42,11 @@ const STARTS_PER_TURN = 16
 /** So many pins may share a request. Their CIDs are in its URL. */
 const SHARED_MAX = 100
 /**
- * Pause between two shared requests, unless there are enough pins for a full one. Meanwhile pins gather. If many come
- * it is longer, since a request takes as much processor time as some dozen pins.
+ * Pause between two shared requests, unless there are enough pins for a full one. Meanwhile pins gather. If they come
+ * faster than one in a pause it is longer, since a request takes as much processor time as some dozen pins.
  */
 const GATHER_MS = 20
 const GATHER_MANY_MS = 100
-const MANY = 10
 /** Such requests at a time: IPFS makes one pin after the other, and the last ones must not reach the limit. */
 const SHARED_AT_ONCE = 4
 /** Limit for a shared request, since a large pin in it must not hold up the others. */
@@ -174,7 +173,7 @@ export class Workers {
       const operations = isGathering ? queue.nextSingle() : queue.nextPins(mayShare ? SHARED_MAX : 1)
       const [first] = operations
       if (first === undefined) return
-      if (mayShare && isShareable(first)) this.#gather(operations.length < MANY ? GATHER_MS : GATHER_MANY_MS)
+      if (mayShare && isShareable(first)) this.#gather(operations.length === 1 ? GATHER_MS : GATHER_MANY_MS)
       this.#start(operations, this.#pins)
     }
   }
@@ -300,11 +299,9 @@ export class Workers {
         outcomes.push(isWanted ? { type: 'done' } : { type: 'outdated', pin })
         if (isWanted) wanted.push(pin.cid)
       }
-      const marks = await Promise.all(wanted.map((cid) => own.started(cid)))
       const wantedAt = Math.max(...runs.map(({ operation }) => operation.queuedAt))
-      const waiting = queue.sharing
-      if (wanted.length > 0) await ipfs.pinLocal?.(wanted, { signal: request.signal, wantedAt, waiting })
-      await Promise.all(wanted.map((cid, i) => own.held(cid, marks[i])))
+      const pinAll = () => ipfs.pinLocal?.(wanted, { signal: request.signal, wantedAt, waiting: queue.sharing })
+      if (wanted.length > 0) await own.whilePinning(wanted, pinAll)
       return outcomes
     } catch {
       // IPFS does not say which pin is wrong. So each gets a request of its own.
