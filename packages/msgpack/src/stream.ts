@@ -58,7 +58,7 @@ export class StreamReader {
   #failure: Error | undefined
   /** The other side has ended the stream properly. `remoteWriteStatus` is `closed` also if the connection was lost. */
   #isEnded: boolean
-  #wake: (() => void) | undefined
+  #waiting: PromiseWithResolvers<void> | undefined
   #burst = 0
 
   constructor(stream: Stream, options: StreamReaderOptions = {}) {
@@ -143,27 +143,23 @@ export class StreamReader {
   #more(): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
     this.#burst = 0
-    return new Promise((resolve, reject) => {
-      this.#wake = () => {
-        this.#wake = undefined
-        if (this.#failure !== undefined) reject(this.#failure)
-        else resolve()
-      }
-      if (this.#stream.readStatus === 'paused') this.#stream.resume()
-    })
+    const waiting = Promise.withResolvers<void>()
+    this.#waiting = waiting
+    if (this.#stream.readStatus === 'paused') this.#stream.resume()
+    return waiting.promise
   }
 
   #arrived(data: Uint8Array): void {
     this.#decoder.push(data)
-    if (this.#wake === undefined) {
-      if (this.#decoder.buffered > PAUSE_AT && this.#stream.readStatus === 'readable') this.#stream.pause()
-      return
-    }
-    this.#wake()
+    if (this.#waiting !== undefined) this.#wakeUp()
+    else if (this.#decoder.buffered > PAUSE_AT && this.#stream.readStatus === 'readable') this.#stream.pause()
   }
 
   #wakeUp(): void {
-    this.#wake?.()
+    const waiting = this.#waiting
+    this.#waiting = undefined
+    if (this.#failure === undefined) waiting?.resolve()
+    else waiting?.reject(this.#failure)
   }
 
   #closed(error: Error | undefined): void {

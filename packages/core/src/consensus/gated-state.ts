@@ -15,9 +15,8 @@ export class GatedState implements StateReader {
     return this.#state.count
   }
 
-  async get(cid: CidText): Promise<Pin | undefined> {
-    await this.#gate.pass()
-    return this.#state.get(cid)
+  get(cid: CidText): Promise<Pin | undefined> {
+    return this.#gate.isOpen ? this.#state.get(cid) : this.#gate.pass().then(() => this.#state.get(cid))
   }
 
   async *list(options: ListOptions = {}): AsyncGenerator<readonly Pin[]> {

@@ -43,17 +43,20 @@ export interface RaftConsensusParts {
   readonly commitRetries: number
 }
 
+/** `from` is the peer that has forwarded the write. */
+type ForwardedOptions = LogOptions & { readonly from?: PeerId }
+
 /** What a leader does for other peers: the methods `Consensus.*` (docs/go/rpc.md#methods). They are not forwarded. */
 export interface LeaderService extends Pick<Consensus, 'addPeer' | 'rmPeer'> {
-  logPin(pin: Pin, options?: LogOptions): Promise<void>
-  logUnpin(pin: Pin, options?: LogOptions): Promise<void>
+  logPin(pin: Pin, options?: ForwardedOptions): Promise<void>
+  logUnpin(pin: Pin, options?: ForwardedOptions): Promise<void>
   readIndex(options?: AbortOptions): Promise<number>
 }
 
 /** A write: `here` if this peer leads, else `there`. It may be done twice without harm. */
 interface Write {
-  here(options: AbortOptions): Promise<void>
-  there(leader: PeerId, options: AbortOptions): Promise<void>
+  here(options: { signal: AbortSignal }): Promise<void>
+  there(leader: PeerId, options: { signal: AbortSignal }): Promise<void>
 }
 
 /**
@@ -143,7 +146,7 @@ export class RaftConsensus implements Consensus {
   }
 
   #log(type: 'pin' | 'unpin', pin: Pin | DecidePin, options: AbortOptions | undefined): Promise<void> {
-    return this.#step(`raft: ${type}`, undefined, (trace) => this.#logTraced(type, pin, { ...options, trace }))
+    return this.#step(`raft: ${type}`, undefined, (trace) => this.#logTraced(type, pin, trace, options))
   }
 
   /** `run` gets what others need to go on with the trace. Undefined if this is not traced. */
@@ -153,14 +156,19 @@ export class RaftConsensus implements Consensus {
     return tracing.step(name, () => run(tracing.current()), { parent })
   }
 
-  #logTraced(type: 'pin' | 'unpin', pin: Pin | DecidePin, { trace, ...options }: LogOptions): Promise<void> {
+  #logTraced(
+    type: 'pin' | 'unpin',
+    pin: Pin | DecidePin,
+    trace: string | undefined,
+    options?: AbortOptions,
+  ): Promise<void> {
     const { remote } = this.#parts
     const method = type === 'pin' ? 'logPin' : 'logUnpin'
     const writeOf = (decided: Pin, decidedAt?: number): Write => ({
-      here: (call) => this.#commit({ type, pin: decided, trace }, { ...call, decidedAt }),
+      here: (call) => this.#commit({ type, pin: decided, trace }, { signal: call.signal, decidedAt }),
       there: (leader, call) =>
         this.#shown.after(type, decided.cid, call, () =>
-          remote[method](leader, decided, { ...call, decidedAt, trace }),
+          remote[method](leader, decided, { signal: call.signal, decidedAt, trace }),
         ),
     })
     if (typeof pin !== 'function') return this.#write(writeOf(pin), options)
@@ -187,7 +195,7 @@ export class RaftConsensus implements Consensus {
     let isUncertain = false
     try {
       for (;;) {
-        await membership.whenLeader(call)
+        if (membership.leader() === undefined) await membership.whenLeader(call)
         const write = typeof next === 'function' ? await next(call) : next
         if (write === undefined) return
         // Meanwhile the leader may have changed. If there is none, `next` has to be asked again, since others may write
@@ -269,12 +277,15 @@ export class RaftConsensus implements Consensus {
    * The other peer answers its caller when its own pinset has the pin. So it is told at once that the entry is
    * committed.
    */
-  async #commitForAnother(op: LogOp, { trace: parent, ...options }: LogOptions = {}): Promise<void> {
-    await this.#step('raft: commit', parent, (trace) => this.#commit({ ...op, trace }, options))
-    this.#parts.raft.announceCommit()
+  async #commitForAnother(op: LogOp, options: ForwardedOptions = {}): Promise<void> {
+    await this.#step('raft: commit', options.trace, (trace) =>
+      this.#commit({ type: op.type, pin: op.pin, trace }, options),
+    )
+    this.#parts.raft.announceCommit(options.from)
   }
 
-  async #commit(op: LogOp, { decidedAt, ...options }: LogOptions = {}): Promise<void> {
+  async #commit(op: LogOp, options: LogOptions): Promise<void> {
+    const { decidedAt } = options
     if (tellsNeeds(op.pin)) return this.#partWrites.run(op.pin, () => this.#propose(op), options)
     if (decidedAt !== undefined && !this.#latest.isUnchanged(op.pin.cid, decidedAt))
       throw new ClusterError('PROPOSAL_DROPPED', {})

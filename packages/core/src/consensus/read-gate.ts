@@ -21,9 +21,13 @@ export class ReadGate {
     this.#parts = parts
   }
 
+  get isOpen(): boolean {
+    return this.#parts.membership.isCaughtUp
+  }
+
   async pass({ signal }: AbortOptions = {}): Promise<void> {
     const { membership, clock, waitMs } = this.#parts
-    if (membership.isCaughtUp) return
+    if (this.isOpen) return
     const deadline = new Deadline(clock, waitMs, signal === undefined ? {} : { signal })
     try {
       await membership.whenCaughtUp(deadline)

@@ -28,14 +28,20 @@ export class ShownHere {
 
   async after(type: 'pin' | 'unpin', cid: CidText, options: AbortOptions, write: () => Promise<void>): Promise<void> {
     const key = `${type} ${cid}`
-    const { promise: isOver, resolve } = Promise.withResolvers<void>()
+    const over = Promise.withResolvers<void>()
+    let isShown = false
+    const resolve = () => {
+      isShown = true
+      over.resolve()
+    }
     const waiting = this.#waiting.get(key) ?? new Set()
     this.#waiting.set(key, waiting.add(resolve))
     try {
       await write()
+      if (isShown) return
       const limit = new Deadline(this.#clock, LAG_MAX_MS, options)
       limit.signal.addEventListener('abort', () => resolve(), { once: true })
-      if (!limit.signal.aborted) await isOver
+      if (!limit.signal.aborted) await over.promise
       limit.end()
     } finally {
       waiting.delete(resolve)

@@ -9,7 +9,7 @@ export async function whileLeads<T>(
   membership: Pick<Membership, 'leader' | 'onLook'>,
   leader: PeerId,
   { signal }: AbortOptions,
-  ask: (options: AbortOptions) => Promise<T>,
+  ask: (options: { signal: AbortSignal }) => Promise<T>,
 ): Promise<T> {
   const control = new AbortController()
   const leave = () => control.abort(signal?.reason)

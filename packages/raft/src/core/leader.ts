@@ -107,9 +107,10 @@ function mayName(state: RaftState, leadership: Leadership): void {
   if (data !== undefined) appendOwn(state, leadership, { type: EntryType.noop, data })
 }
 
-/** Lets followers know what is committed by now, with a message of its own where there are no entries to send. */
-export function announce({ log }: RaftState, leadership: Leadership): void {
-  leadership.announced = log.commit
+/** Tells all followers, or only `to`, what is committed by now: by a message of its own if there are no entries to send. */
+export function announce({ log }: RaftState, leadership: Leadership, to?: NodeId): void {
+  const told = to === undefined ? leadership : leadership.peers.get(to)
+  if (told !== undefined) told.announced = log.commit
 }
 
 function dropRemovedPeers(state: RaftState, { peers }: Leadership): void {

@@ -120,12 +120,13 @@ export class Outbox {
       this.#truncateFrom !== undefined ||
       this.#snapshot !== undefined ||
       this.#hardState !== undefined
-    const collected = this.#collected
+    const { messages, messagesAfterPersist, snapshotsToSend, reads, proposed, refused, trace } = this.#collected
     const idle =
       !writes &&
       committed.length === 0 &&
       isSame(standing, this.#standing) &&
-      Object.values(collected).every((list) => list.length === 0)
+      messages.length + messagesAfterPersist.length + snapshotsToSend.length === 0 &&
+      reads.length + proposed.length + refused.length + trace.length === 0
     if (idle) return undefined
     const seq = ++this.#seq
     const output: RaftOutput = {
@@ -134,9 +135,17 @@ export class Outbox {
       truncateFrom: this.#truncateFrom,
       entries: this.#entries,
       hardState: this.#hardState,
-      ...collected,
+      messages,
+      messagesAfterPersist,
+      snapshotsToSend,
+      reads,
+      proposed,
+      refused,
+      trace,
       committed,
-      ...standing,
+      role: standing.role,
+      leader: standing.leader,
+      term: standing.term,
     }
     if (writes) {
       this.#pending.push({ seq, lastIndex: log.lastIndex, term: standing.term, at: now })

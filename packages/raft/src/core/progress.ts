@@ -46,6 +46,8 @@ export class Progress {
   ackedId = 0
   /** The commit index that the peer has acknowledged. */
   commitAcked: Index = 0
+  /** The commit index that this peer has to learn at once, before the others do. */
+  announced: Index = 0
   snapshotId = 0
   /** The entry that has removed the peer. It still gets the log up to there, so that it learns of it. */
   removedAt: Index | undefined

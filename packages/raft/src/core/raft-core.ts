@@ -47,7 +47,7 @@ export class RaftCore {
         onTick(state)
         break
       case 'announce':
-        if (state.role.name === 'leader') announce(state, state.role.leadership)
+        if (state.role.name === 'leader') announce(state, state.role.leadership, input.to)
         break
       case 'message':
         onMessage(state, input.message)

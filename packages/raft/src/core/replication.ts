@@ -41,7 +41,7 @@ function needsAppend({ log }: RaftState, { announced }: Leadership, peer: Progre
   if (peer.state === 'probe') return peer.match < last || peer.commitAcked < Math.min(log.commit, last)
   if (peer.next <= last) return true
   // If entries are on their way, the next request with entries will carry the commit index.
-  return peer.waiting === 0 && peer.commitAcked < Math.min(announced, peer.match, last)
+  return peer.waiting === 0 && peer.commitAcked < Math.min(Math.max(announced, peer.announced), peer.match, last)
 }
 
 function sendAppend(state: RaftState, peer: Progress): void {

@@ -156,7 +156,7 @@ export type RaftInput =
    * The leader is to tell its followers now what is committed, also if it has no entries to send. Each tick does it,
    * too.
    */
-  | { readonly type: 'announce' }
+  | { readonly type: 'announce'; readonly to?: NodeId | undefined }
   | { readonly type: 'message'; readonly message: Message }
   /** `context` names the proposal in `refused` and in `proposed`. */
   | { readonly type: 'propose'; readonly context: number; readonly data: readonly Uint8Array[] }

@@ -4,18 +4,22 @@ import type { AbortOptions } from '@cluster/interface'
 export class Caller<T> {
   readonly promise: Promise<T>
   readonly #signal: AbortSignal | undefined
-  #settle: { resolve(value: T): void; reject(err: unknown): void } | undefined
-  #onAbort: (() => void) | undefined
+  #settle: PromiseWithResolvers<T> | undefined
+  readonly #onAbort: (reason: unknown) => void
 
   /** `onAbort` is called when the caller gives up waiting, and must then settle it. */
   constructor({ signal }: AbortOptions, onAbort: (reason: unknown) => void) {
     this.#signal = signal
-    this.promise = new Promise((resolve, reject) => {
-      this.#settle = { resolve, reject }
-    })
-    if (!signal) return
-    this.#onAbort = () => onAbort(signal.reason)
-    signal.addEventListener('abort', this.#onAbort, { once: true })
+    this.#settle = Promise.withResolvers()
+    this.promise = this.#settle.promise
+    this.#onAbort = onAbort
+    // V8 puts a function that is assigned to a field among the old objects, where it would keep the whole request alive.
+    signal?.addEventListener('abort', this)
+  }
+
+  /** The signal has fired. */
+  handleEvent(): void {
+    this.#onAbort(this.#signal?.reason)
   }
 
   get isSettled(): boolean {
@@ -33,8 +37,7 @@ export class Caller<T> {
   #finish() {
     const settle = this.#settle
     this.#settle = undefined
-    if (this.#onAbort) this.#signal?.removeEventListener('abort', this.#onAbort)
-    this.#onAbort = undefined
+    this.#signal?.removeEventListener('abort', this)
     return settle
   }
 }

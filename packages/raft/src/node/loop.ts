@@ -23,7 +23,7 @@ import { Proposals } from './proposals.ts'
 import type { RaftNodeParts } from './raft-node.ts'
 import { Reads } from './reads.ts'
 import { fatalError, refusalErrors } from './refusals.ts'
-import { answeredBy, isRequest, OpenRequests } from './requests.ts'
+import { isRequest, OpenRequests } from './requests.ts'
 import { isFromStranger, mayNeed, type SnapshotRequest, Snapshots } from './snapshots.ts'
 import { Ticks } from './ticks.ts'
 import { Transfers } from './transfers.ts'
@@ -122,6 +122,7 @@ export class Loop {
 
   add(what: Parameters<Proposals['add']>[0], options: AbortOptions): Promise<readonly ApplyResult[]> {
     const proposal = this.#proposals.add(what, options)
+    this.#pace.onQueued()
     // Otherwise the loop wakes up when what the proposal waits for has ended.
     if (this.#takesProposals) this.#wake()
     return proposal
@@ -133,8 +134,8 @@ export class Loop {
     return read
   }
 
-  announce(): void {
-    this.#put({ type: 'announce' })
+  announce(to?: NodeId): void {
+    this.#put({ type: 'announce', to })
   }
 
   until(index: Index, options: AbortOptions): Promise<void> {
@@ -293,7 +294,7 @@ export class Loop {
       this.#snapshots.send(wanted)
     }
     for (const proposed of output.proposed) this.#proposals.onProposed(proposed)
-    this.#pace.onProposed(output.proposed.at(-1)?.last)
+    this.#pace.onProposed(output.proposed)
     for (const refusal of output.refused) this.#onRefused(refusal)
     for (const read of output.reads) this.#reads.onReadState(read)
     const last = output.committed.at(-1)
@@ -340,15 +341,12 @@ export class Loop {
     this.#wake()
   }
 
-  /** The core gives no answer to some requests, as to malformed ones. Their senders must not wait for it. */
   #closeUnanswered(inputs: readonly RaftInput[], output: RaftOutput | undefined): void {
     if (this.#requests.size === 0) return
-    const answered = output && answeredBy(output)
-    for (const input of inputs) {
-      if (input.type !== 'message') continue
-      if (isRequest(input.message) && !answered?.has(input.message.id)) this.#requests.drop(input.message.id)
-      if (input.message.type === 'snapshot' && !output?.snapshot) this.#refuseSnapshot(input.message)
-    }
+    this.#requests.dropUnanswered(inputs, output)
+    if (output?.snapshot) return
+    for (const input of inputs)
+      if (input.type === 'message' && input.message.type === 'snapshot') this.#refuseSnapshot(input.message)
   }
 
   #refuseSnapshot(request: SnapshotRequest): void {

@@ -133,9 +133,9 @@ export class RaftNode implements Startable {
     return this.#leading().read(options)
   }
 
-  /** Lets a leader tell its followers at once what is committed, without waiting for the next entries. */
-  announceCommit(): void {
-    this.#loop?.announce()
+  /** Lets a leader tell its followers, or only `to`, at once what is committed, without waiting for the next entries. */
+  announceCommit(to?: NodeId): void {
+    this.#loop?.announce(to)
   }
 
   /** Resolves when the state machine here has applied `index`. */

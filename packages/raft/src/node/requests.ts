@@ -1,4 +1,4 @@
-import type { Message, RaftOutput, Request, Response } from '../core/types.ts'
+import type { Message, RaftInput, RaftOutput, Request, Response } from '../core/types.ts'
 
 interface Open {
   readonly originalId: number
@@ -38,6 +38,16 @@ export class OpenRequests {
     this.#open.delete(id)
   }
 
+  /** The core gives no answer to some requests, as to malformed ones. Their senders must not wait for it. */
+  dropUnanswered(inputs: readonly RaftInput[], output: RaftOutput | undefined): void {
+    let answered: ReadonlySet<number> | undefined
+    for (const input of inputs) {
+      if (input.type !== 'message' || !isRequest(input.message)) continue
+      answered ??= output && answeredBy(output)
+      if (!answered?.has(input.message.id)) this.drop(input.message.id)
+    }
+  }
+
   end(): void {
     for (const id of [...this.#open.keys()]) this.drop(id)
   }
@@ -56,5 +66,5 @@ const REQUEST_TYPES: ReadonlySet<Message['type']> = new Set<Request['type']>([
 export const isRequest = (message: Message): message is Request => REQUEST_TYPES.has(message.type)
 
 /** The ids of the requests that an output answers, at once or after a write. */
-export const answeredBy = ({ messages, messagesAfterPersist }: RaftOutput): ReadonlySet<number> =>
+const answeredBy = ({ messages, messagesAfterPersist }: RaftOutput): ReadonlySet<number> =>
   new Set([...messages, ...messagesAfterPersist].filter((message) => !isRequest(message)).map(({ id }) => id))

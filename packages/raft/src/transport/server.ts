@@ -1,4 +1,4 @@
-import type { Clock } from '@cluster/interface'
+import type { Clock, Timer } from '@cluster/interface'
 import { MsgpackError } from '@cluster/msgpack'
 import { FrameWriter, StreamReader } from '@cluster/msgpack/stream'
 import { asError, withinOrAbort } from '@cluster/runtime'
@@ -54,6 +54,9 @@ class Serving {
   /** Settles when all answers so far are sent. */
   #answered: Promise<void> = Promise.resolve()
   #unanswered = 0
+  /** Since when the next request is awaited. */
+  #idleSince: number | undefined
+  #idleTimer: Timer | undefined
   #broken: Error | undefined
   #onBroken: (why: Error) => void = () => {}
 
@@ -69,22 +72,36 @@ class Serving {
       options.intake.arriving(this.#reader.buffered)
     })
     stream.addEventListener('close', ({ error }) => {
+      this.#idleTimer?.cancel()
       this.#broken = error ?? new Error('the stream was closed')
       this.#onBroken(this.#broken)
     })
   }
 
   async run(): Promise<void> {
-    const { clock, idleMs, intake, maxMessageBytes } = this.#options
+    const { clock, intake, maxMessageBytes } = this.#options
     for (;;) {
       const isFull = this.#unanswered >= UNANSWERED_MAX || intake.heldOfPeer >= maxMessageBytes
       if (isFull) await this.#unlessBroken(this.#answered)
-      const type = await withinOrAbort(clock, idleMs, this.#stream, NOTHING, () => this.#reader.byte())
+      this.#idleSince = clock.monotonic()
+      if (this.#idleTimer === undefined) this.#watchIdle()
+      const type = await this.#reader.byte()
+      this.#idleSince = undefined
       if (type === undefined) break
       await this.#serve(type)
     }
     await this.#unlessBroken(this.#answered)
     await this.#writer.close()
+  }
+
+  /** Aborts the stream when it was idle for too long. One timer serves many requests. */
+  #watchIdle(): void {
+    this.#idleTimer = undefined
+    if (this.#idleSince === undefined || this.#broken !== undefined) return
+    const { clock, idleMs } = this.#options
+    const left = this.#idleSince + idleMs - clock.monotonic()
+    if (left > 0) this.#idleTimer = clock.schedule(left, () => this.#watchIdle())
+    else this.#stream.abort(new Error(`${NOTHING} within ${idleMs} ms`))
   }
 
   get #consumed(): number {
@@ -105,7 +122,9 @@ class Serving {
     const start = this.#consumed
     const codec = requestReader(type, { from: this.#from, to: self }, nextId())
     if (codec === undefined) throw new MsgpackError('invalid', `unknown rpc type ${type}`)
-    const { request, size } = await withinOrAbort(clock, stallMs, this.#stream, NOTHING, () => this.#reader.read(codec))
+    const { request, size } = this.#reader.isReady()
+      ? this.#reader.readNow(codec)
+      : await withinOrAbort(clock, stallMs, this.#stream, NOTHING, () => this.#reader.read(codec))
     const payload = size === undefined ? undefined : new Payload(this.#reader, size, this.#stream, this.#options)
     const response = handler(request, payload)
     intake.arriving(this.#reader.buffered)

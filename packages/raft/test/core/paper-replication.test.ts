@@ -153,6 +153,16 @@ describe('paper 5.3: the leader', () => {
     expect(texts(cluster.at('c').applied)).toHaveLength(100)
   })
 
+  test('a commitment that is announced to one follower costs no message to the other', () => {
+    const cluster = leading()
+    cluster.propose('a', 'x')
+    while (cluster.network.length > 0) cluster.deliver()
+    cluster.step('a', { type: 'announce', to: 'b' })
+    expect(cluster.network.map(({ to }) => to)).toEqual(['b'])
+    cluster.deliver()
+    expect(texts(cluster.at('b').applied)).toEqual(['x'])
+  })
+
   test('a follower learns of a commitment with the next entries', () => {
     const cluster = leading()
     cluster.propose('a', 'x')
