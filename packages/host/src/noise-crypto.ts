@@ -20,10 +20,10 @@ const TAG_BYTES = 16
 const OPTIONS = { authTagLength: TAG_BYTES }
 
 /**
- * From this length on, OpenSSL is used. For shorter texts WebAssembly is faster: 250 bytes take it 4.6 us, and OpenSSL
- * 6.3. For 800 bytes it is 9.3 against 7.1.
+ * From this length on, OpenSSL is used. For shorter texts, such as an entry of raft's log, WebAssembly is faster: OpenSSL
+ * needs a new cipher object for each message.
  */
-const NATIVE_FROM_BYTES = 400
+const NATIVE_FROM_BYTES = 1_200
 const short = new ChaCha20Poly1305(newInstance())
 
 /** If a key is given as bytes, Node prepares it for each message, which takes 18 us. A KeyObject is prepared only once. */

@@ -36,6 +36,8 @@ const LEAST_RATE = 16
 const ANSWERS = 4
 /** Bytes of short messages, such as heartbeats, that each stream may always send in a round trip, whatever the limit is. */
 const SHORT_BYTES = 4_096
+/** Milliseconds between two pings while the limit is far. Otherwise each batch of raft's entries would be followed by one. */
+const MEASURE_MS = QUEUE_MS / 2
 
 /**
  * Limits how many bytes of one connection are on their way. TCP accepts megabytes at once. On a slow line these take
@@ -52,6 +54,7 @@ export class Pace {
   #sent = 0
   #arrived = 0
   #isMeasuring = false
+  #measuredAt = Number.NEGATIVE_INFINITY
   readonly #latest: number[] = []
   /** Milliseconds of the shortest round trip so far, which stands for an idle line. */
   shortest = Number.POSITIVE_INFINITY
@@ -85,13 +88,16 @@ export class Pace {
   sent(stream: Paced, bytes: number): void {
     this.#sent += bytes
     this.#sentBy.set(stream, (this.#sentBy.get(stream) ?? 0) + bytes)
-    if (this.#sent - this.#arrived >= SHORT_BYTES) this.measure()
+    const onTheWay = this.#sent - this.#arrived
+    if (onTheWay < SHORT_BYTES) return
+    if (onTheWay >= this.#limit / 2 || performance.now() - this.#measuredAt >= MEASURE_MS) this.measure()
   }
 
   /** Sends a ping. Its answer shows that everything that was sent before has arrived. */
   measure(): void {
     if (this.#isMeasuring) return
     this.#isMeasuring = true
+    this.#measuredAt = performance.now()
     this.#round().then(
       () => {
         this.#isMeasuring = false

@@ -93,15 +93,11 @@ class SecretConnection extends AbstractMultiaddrConnection {
     return { sentBytes: data.byteLength, canSendMore: !this.#inner.writableNeedsDrain }
   }
 
-  /** Encrypts into new memory: the sender may still need its bytes. */
+  /** Encrypts a copy: the sender may still need its bytes. */
   #flush(): void {
     if (this.#batchBytes === 0 || this.#inner.status !== 'open') return
-    const out = Buffer.allocUnsafeSlow(this.#batchBytes)
-    let at = 0
-    for (const part of this.#batch) {
-      this.#outgoing(out.subarray(at, at + part.byteLength), part)
-      at += part.byteLength
-    }
+    const out = Buffer.concat(this.#batch, this.#batchBytes)
+    this.#outgoing(out, out)
     this.#batch = []
     this.#batchBytes = 0
     this.#inner.send(out)

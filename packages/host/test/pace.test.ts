@@ -1,5 +1,5 @@
 import { eventually } from '@cluster/testkit'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { Pace } from '../src/pace.ts'
 
 const FRAME = 65_536
@@ -16,6 +16,21 @@ it('between machines whose answers are always late, a transfer still gets 16 kB 
 
 it('a packet that is lost in each round trip, and sent again, does not slow a transfer down', async () => {
   expect(await rate(5_000_000, [240], 480)).toBeGreaterThan(200)
+})
+
+it('a steady flow of small batches is not followed by a ping each', async () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const ping = vi.fn(async () => 1)
+  const pace = new Pace({ ping }, () => undefined)
+  const stream = { safeDispatchEvent: () => undefined }
+  for (let batch = 0; batch < 200; batch++) {
+    pace.sent(stream, 5_000)
+    await vi.advanceTimersByTimeAsync(5)
+  }
+  expect(ping.mock.calls.length).toBeLessThan(30)
+  // The limit is no more than the line has carried in a fifth of a second.
+  expect(pace.roomFor(stream, 1e9)).toBeLessThanOrEqual(200_000)
 })
 
 /** Bytes for each millisecond, if the first answers take so long, and all others `later`. */
