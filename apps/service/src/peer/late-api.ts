@@ -12,18 +12,28 @@ export interface LateApi {
  * STARTING, but for those of `own`.
  */
 export function lateApi(own: Pick<ClusterApi, 'reloadConfig'> = {}): LateApi {
-  let opened: ClusterApi | undefined
-  const get = (_: ClusterApi, name: string | symbol): unknown => {
-    if (Object.hasOwn(own, name)) return Reflect.get(own, name)
-    if (opened === undefined) throw new ClusterError('STARTING', {})
-    const member: unknown = Reflect.get(opened, name, opened)
-    return typeof member === 'function' ? member.bind(opened) : member
-  }
+  const api: ClusterApi = Object.assign(Object.create(STARTING), own)
   return {
-    // The object itself is not used: `get` gives all methods.
-    api: new Proxy({} as ClusterApi, { get }),
+    api,
     open(cluster) {
-      opened = cluster
+      // Each method is looked up only once: then `api` has it.
+      const get = (_: object, name: string | symbol): unknown => {
+        const member: unknown = Reflect.get(cluster, name, cluster)
+        if (typeof member !== 'function') return member
+        const value: unknown = member.bind(cluster)
+        Object.defineProperty(api, name, { value })
+        return value
+      }
+      Object.setPrototypeOf(api, new Proxy({}, { get }))
     },
   }
 }
+
+const STARTING = new Proxy(
+  {},
+  {
+    get() {
+      throw new ClusterError('STARTING', {})
+    },
+  },
+)

@@ -51,7 +51,7 @@ export interface ScopeParts {
 const escapeHtml = (text: string): string => text.replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`)
 
 /** As in Go, the path has to be written exactly as the route. */
-const isOpen = ({ routeOptions: { config, url }, originalUrl }: FastifyRequest): boolean =>
+const isOpen = ({ config, url }: FastifyRequest['routeOptions'], originalUrl: string): boolean =>
   config.isOpen === true && originalUrl.split('?', 1)[0] === url
 
 const asItIs = (text: string): string => text
@@ -113,9 +113,10 @@ export const prepareScope = (app: FastifyInstance, parts: ScopeParts): Authentic
   leaveBodies(app)
   app.decorateRequest('clusterUser', undefined)
   app.addHook('onRequest', (request, reply, done) => {
-    const { raw } = request
+    // Fastify builds `routeOptions` anew each time it is read.
+    const { raw, routeOptions } = request
     const { authentication, cors, fixed } = rules()
-    const identity = logins.check(raw, () => authentication.identify(raw, isOpen(request)))
+    const identity = logins.check(raw, () => authentication.identify(raw, isOpen(routeOptions, request.originalUrl)))
     if (!identity.ok) {
       // A page that may not read the answer would take a wrong password for missing settings.
       if (raw.headers.origin !== undefined) reply.headers(cors.headers(raw))
@@ -136,7 +137,7 @@ export const prepareScope = (app: FastifyInstance, parts: ScopeParts): Authentic
     }
     if (redirect(request, reply) !== undefined) return
     request.clusterUser = identity.user
-    noteOfRequest(raw, { user: identity.user, route: request.routeOptions.url })
+    noteOfRequest(raw, { user: identity.user, route: routeOptions.url })
     for (const [name, values] of fixed) reply.header(name, values)
     done()
   })

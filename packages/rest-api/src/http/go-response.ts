@@ -39,7 +39,7 @@ export class GoResponse<Request extends IncomingMessage = IncomingMessage> exten
   /** Calls `begun` when the headers are sent, or when there will be none. */
   onceBegun(begun: () => void): void {
     this.#begun = begun
-    this.once('close', () => this.#begins())
+    this.on('close', this.#begins)
   }
 
   #begins(): void {

@@ -11,28 +11,32 @@ const WAITING_MAX = 1_000
  * nothing could fill the memory in this way.
  */
 export function inTurn(handle: GoListener): GoListener {
+  /** The requests of each connection that have no complete answer yet. The first one is being handled. */
   const lines = new WeakMap<Socket, (() => void)[]>()
+  const lineOf = (socket: Socket): (() => void)[] => {
+    let line = lines.get(socket)
+    if (line === undefined) {
+      line = []
+      lines.set(socket, line)
+    }
+    return line
+  }
   return (req, res) => {
     const { socket } = req
     // Requests that came together with the one too many.
     if (socket.destroyed) return
-    const waiting = lines.get(socket)
+    const line = lineOf(socket)
     const begin = () => {
-      res.once('close', () => {
-        const next = lines.get(socket)?.shift()
-        if (next === undefined) lines.delete(socket)
-        else next()
+      res.on('close', () => {
+        line.shift()
+        line[0]?.()
       })
       beginRequest(req, res, () => handle(req, res))
     }
-    if (waiting !== undefined) {
-      if (waiting.push(begin) <= WAITING_MAX) return
-      // An error cannot be sent, because the earlier requests must be answered first. Nobody is left for the others.
-      waiting.length = 0
-      socket.destroy()
-    } else {
-      lines.set(socket, [])
-      begin()
-    }
+    if (line.push(begin) === 1) return begin()
+    if (line.length <= 1 + WAITING_MAX) return
+    // An error cannot be sent, because the earlier requests must be answered first.
+    line.length = 0
+    socket.destroy()
   }
 }

@@ -7,9 +7,13 @@ interface Known {
   readonly route: string | undefined
 }
 
-const known = new WeakMap<IncomingMessage, Known>()
+/** A property of the request. With a WeakMap, each search for garbage would have to look at all requests since the last. */
+const KNOWN = Symbol('known')
+type Request = IncomingMessage & { [KNOWN]?: Known }
 
-/** Notes what is found out about a request, for those who tell of it when it is answered. */
-export const noteOfRequest = (request: IncomingMessage, what: Known): void => void known.set(request, what)
-export const userOf = (request: IncomingMessage): string | undefined => known.get(request)?.user
-export const routeOf = (request: IncomingMessage): string | undefined => known.get(request)?.route
+/** Notes user and route of a request, for the access log and for traces. */
+export const noteOfRequest = (request: Request, what: Known): void => {
+  request[KNOWN] = what
+}
+export const userOf = (request: Request): string | undefined => request[KNOWN]?.user
+export const routeOf = (request: Request): string | undefined => request[KNOWN]?.route

@@ -82,6 +82,7 @@ const isPlain = (name: string, names: Names): boolean => name.startsWith('meta-'
  * BAD_REQUEST. All others are ignored, because they may be for another program.
  */
 export function withPlainNames(query: Query, names: Names): Query {
+  if (query.size === 0) return query
   const twice = repeatedNames(query).find((name) => name.startsWith('meta-') || names.has(lettersOf(name)))
   if (twice !== undefined) throw givenTwice(twice)
   if ([...query.keys()].every((name) => isPlain(name, names))) return query

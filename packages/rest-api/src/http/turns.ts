@@ -14,8 +14,11 @@ const PATIENCE_MS = 500
 
 /** What is answered from memory. Load balancers and monitoring ask for it all the time. */
 const QUICK = new Set(['/id', '/version', '/health', '/health/live', '/health/ready'])
-/** What reads all pins, or asks each peer about each other one. */
-const LARGE = /^(GET \/(pins|allocations|health\/graph)|POST \/pins\/recover|\w+ \/api\/v0\/pin\/ls)(\?|$)/
+/** By method: the requests that read all pins, or ask each peer about each other one. */
+const LARGE: Readonly<Record<string, RegExp>> = {
+  GET: /^\/(pins|allocations|health\/graph|api\/v0\/pin\/ls)(\?|$)/,
+  POST: /^\/(pins\/recover|api\/v0\/pin\/ls)(\?|$)/,
+}
 /** Each upload keeps this peer and others busy. */
 const UPLOAD = /^(\/api\/v0)?\/add(\?|$)/
 /** With one of these, only some pins are read. */
@@ -48,20 +51,22 @@ class Line {
     return this.#atWork < this.#atOnce
   }
 
-  /** Begins at once if nobody else waits. */
-  push(next: Waiting): void {
-    if (!areConnectionsComing() && !this.isWaiting && this.hasRoom) return void this.#begin(next)
+  /** Begins at once if no other request waits, and `isAlone`. */
+  push(next: Waiting, isAlone: boolean): void {
+    if (isAlone && !areConnectionsComing() && !this.isWaiting && this.hasRoom) return void this.#begin(next)
     if (this.#waiting.push(next) === 1) this.#latestAt = performance.now()
     schedule()
   }
 
   takeTurn(): void {
+    if (this.isWaiting && this.hasRoom) this.#latestAt = performance.now()
     for (let begun = 0; begun < BEGUN_MAX && this.isWaiting && this.hasRoom; begun++) this.#beginNext()
   }
 
   /** Begins more, also if there is no room. */
   beginMore(isIdle: boolean): void {
     const isLate = performance.now() - this.#latestAt > PATIENCE_MS
+    if (isIdle || isLate) this.#latestAt = performance.now()
     for (let more = isIdle ? MORE : Number(isLate); more > 0 && this.isWaiting; more--) this.#beginNext()
   }
 
@@ -79,7 +84,6 @@ class Line {
 
   #begin({ begin }: Waiting): void {
     this.#atWork++
-    this.#latestAt = performance.now()
     begin()
   }
 }
@@ -99,6 +103,8 @@ let isScheduled = false
 let isLooking = false
 let hasAccepted = false
 let held = 0
+/** The connection of the latest request. */
+let latestSocket: unknown
 
 const areConnectionsComing = (): boolean => hasAccepted || held > 0
 
@@ -147,10 +153,10 @@ export const ownTurn = (): Promise<void> =>
     schedule()
   })
 
-const lineOf = ({ method, url = '' }: IncomingMessage): Line => {
+const lineOf = ({ method = '', url = '' }: IncomingMessage): Line => {
   if (QUICK.has(url)) return quick
   if (UPLOAD.test(url)) return uploads
-  if (LARGE.test(`${method} ${url}`) && !NARROW.test(url)) return large
+  if (LARGE[method]?.test(url) && !NARROW.test(url)) return large
   return method === 'POST' || method === 'DELETE' ? writes : others
 }
 
@@ -160,15 +166,22 @@ const lineOf = ({ method, url = '' }: IncomingMessage): Line => {
  */
 export const beginRequest = (req: IncomingMessage, res: GoResponse, begin: () => void): void => {
   const line = lineOf(req)
-  line.push({
-    res,
-    begin: () => {
-      // Another answer that has begun does not count any more: some have no end.
-      if (line === large) res.once('close', () => line.end())
-      else res.onceBegun(() => line.end())
-      begin()
+  // Requests of several connections begin together, at the end of the turn. To read all, then handle all, then answer all takes
+  // less processor time than one request after the other, here and in the clients.
+  const isAlone = req.socket === latestSocket
+  latestSocket = req.socket
+  line.push(
+    {
+      res,
+      begin: () => {
+        // Another answer that has begun does not count any more: some have no end.
+        if (line === large) res.once('close', () => line.end())
+        else res.onceBegun(() => line.end())
+        begin()
+      },
     },
-  })
+    isAlone,
+  )
 }
 
 /** Call this for each new connection. Others that wait to be accepted then go first. */

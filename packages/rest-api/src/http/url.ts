@@ -50,8 +50,18 @@ const withoutAddresses = (path: string): string => {
   return /%2f/i.test(path) ? path.split('/').map(leadsTo).join('/') : path
 }
 
+/** Nearly all paths are made of names and CIDs, and need none of the steps above. */
+const USUAL = /^(?:\/\w+)+(?:\?|$)/
+/** Each URL is read twice in a row: for the router, and by the plugin. */
+let lastUsual: Target & { kind: 'path' } = { kind: 'path', target: '/id' }
+
 /** Reads the URL of a request before the router gets it. */
 export const parseTarget = (raw: string): Target => {
+  if (raw === lastUsual.target) return lastUsual
+  if (USUAL.test(raw)) {
+    lastUsual = { kind: 'path', target: raw }
+    return lastUsual
+  }
   const target = originForm(raw)
   const mark = target.indexOf('?')
   const encoded = withoutAddresses(mark < 0 ? target : target.slice(0, mark)) || '/'

@@ -167,7 +167,7 @@ export const createHandlers = (
   /** Options are always checked, even if the request changes nothing. */
   const checkedCid = (request: RestRequest) => {
     const cid = cidOf(request)
-    optionsOf(request)
+    if (request.query.size > 0) optionsOf(request)
     return cid
   }
   const peerOf = ({ params }: RestRequest) => parsed('error decoding Peer ID', () => parsePeerId(params.peer ?? ''))
@@ -177,7 +177,7 @@ export const createHandlers = (
     return api.verify({ ...wanted, signal })
   }
   return {
-    id: ({ signal }) => api.id({ signal }),
+    id: () => api.id(),
     version: () => api.version(),
     peers: ({ signal }) => oneByOne(api.peers({ signal })),
     peerAdd: async (request) => api.peerAdd(await peerOfBody(request), { by: request }),

@@ -77,7 +77,9 @@ const answererOf = ({ answer }: Route, handler: AnyHandler, { add, clock, ended 
     case 'one':
       return async (request, reply) => {
         const value = await handler(request, ended)
-        return sendJson(reply, answer.status?.(value) ?? 200, `${answer.codec.encode(value)}\n`)
+        sendJson(reply, answer.status?.(value) ?? 200, `${answer.codec.encode(value)}\n`)
+        // Fastify must wait for the reply only if a hook of the application still works on it.
+        return reply.sent ? undefined : reply
       }
   }
 }

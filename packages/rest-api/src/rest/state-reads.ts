@@ -1,5 +1,5 @@
-import { type Clock, type ClusterApi, ClusterError, type StateAge } from '@cluster/interface'
-import { formatAge } from '../contract/age-headers.ts'
+import { type Clock, type ClusterApi, ClusterError } from '@cluster/interface'
+import { setAge } from '../contract/age-headers.ts'
 import { CONSISTENT } from '../contract/parameters.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 
@@ -34,23 +34,17 @@ export interface StateReads {
 }
 
 export const createStateReads = (api: ClusterApi, clock: Clock): StateReads => {
-  const say = (request: RestRequest, age: StateAge): void => {
-    for (const [name, value] of formatAge(age)) request.setHeader(name, value)
-  }
   const catchUp = async (request: RestRequest): Promise<void> => {
     const asked = clock.monotonic()
     await api.readBarrier({ signal: request.signal })
     const { appliedIndex, ageMs = Number.POSITIVE_INFINITY } = api.stateAge()
-    say(request, { appliedIndex, ageMs: Math.min(ageMs, clock.monotonic() - asked) })
+    setAge(request, { appliedIndex, ageMs: Math.min(ageMs, clock.monotonic() - asked) })
   }
   /** The age is taken before the read, so that the answer is at least as new as its headers say. */
-  const prepare = (request: RestRequest, consistent: boolean): Promise<void> | void =>
-    consistent ? catchUp(request) : say(request, api.stateAge())
+  const prepare = (request: RestRequest, consistent: boolean): Promise<void> | undefined =>
+    consistent ? catchUp(request) : void setAge(request, api.stateAge())
   return {
-    one: async (request, read) => {
-      await prepare(request, isConsistent(request))
-      return read()
-    },
+    one: (request, read) => prepare(request, isConsistent(request))?.then(read) ?? read(),
     list: (request, read) => {
       const consistent = isConsistent(request)
       return deferred(async () => {

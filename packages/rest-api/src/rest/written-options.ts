@@ -16,7 +16,6 @@ function checkCid({ cid }: Readonly<Record<string, unknown>>, { params: { hash }
 
 /** Reads options from the body, which may be a JSON object or a form, as `curl -d` sends it. Go ignores the body. */
 async function optionsOfBody(request: RestRequest): Promise<Query> {
-  if (!request.hasBody) return new Map()
   const text = new TextDecoder().decode(await request.body(BODY_LIMIT)).trim()
   if (text.startsWith('{')) {
     try {
@@ -35,8 +34,8 @@ async function optionsOfBody(request: RestRequest): Promise<Query> {
 /** Reads the options of a new pin from the query and the body. Throws BAD_REQUEST if they are not clear. */
 export async function writtenOptions(request: RestRequest, clock: Clock): Promise<PinOptions> {
   const query = withPlainNames(request.query, PIN_NAMES)
+  if (!request.hasBody) return parsePinOptions(query, clock)
   const body = await optionsOfBody(request)
-  if (body.size === 0) return parsePinOptions(query, clock)
   const all = new Map(query)
   for (const [name, value] of body) addTo(all, name, value)
   return parsePinOptions(all, clock)
