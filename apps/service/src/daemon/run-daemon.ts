@@ -13,6 +13,7 @@ import { lockFolder } from '../lock.ts'
 import type { RunningPeer, RunPeerOptions } from '../peer/run-peer.ts'
 import { LiveConfig } from '../reload/live-config.ts'
 import { prepareData } from '../upgrade/prepare-data.ts'
+import { keepTicksFast } from './fast-ticks.ts'
 import { loadLockedPeer } from './load-peer.ts'
 import { notifyReady } from './notify.ts'
 import { startWarnings, surroundingsOf, warningLine } from './start-warnings.ts'
@@ -35,6 +36,7 @@ type RunPeer = (options: RunPeerOptions) => Promise<RunningPeer>
 
 /** Runs the peer of a folder until it stops. The folder is locked during that time. */
 export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promise<void> {
+  keepTicksFast()
   const { session, say } = options
   const bootstrap = parsePeers(options.bootstrap ?? '', '--bootstrap').map(({ address }) => address)
   const lock = await during('obtaining execution lock', () => lockFolder(session.folder))
