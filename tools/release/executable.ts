@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process'
 import { chmod, copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { nodeFlags } from './node-flags.ts'
 import { setRunPath } from './run-path.ts'
 
-const START_SCRIPT = join(import.meta.dirname, '../../apps/service/bin/ipfs-cluster-service')
 const POSTJECT = join(import.meta.dirname, '../../node_modules/postject/dist/cli.js')
 /** Node looks for its script only if this text was changed in its file. */
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2'
@@ -55,11 +55,4 @@ export async function writeExecutable(node: string, bin: string, platform: strin
   } finally {
     await rm(temporary, { recursive: true })
   }
-}
-
-/** What the script tells Node with which the programs start elsewhere. */
-async function nodeFlags(): Promise<readonly string[]> {
-  const [, flags] = /^flags='(.*)'$/m.exec(await readFile(START_SCRIPT, 'utf8')) ?? []
-  if (flags === undefined) throw new Error(`${START_SCRIPT} has no line with the flags of Node`)
-  return flags.split(' ')
 }

@@ -4,6 +4,7 @@ import { mkdir } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
+import { nodeFlags } from './node-flags.ts'
 import { writeScript } from './script.ts'
 
 it('starts the program by whose name it is called with the Node beside it, also through links from elsewhere', async () => {
@@ -15,12 +16,12 @@ it('starts the program by whose name it is called with the Node beside it, also 
   await writeScript(join(place, 'node'), place, 'lib/ipfs-cluster')
   symlinkSync('ipfs-cluster-service', join(place, 'bin/ipfs-cluster-ctl'))
   symlinkSync(join(place, 'bin/ipfs-cluster-ctl'), join(place, 'elsewhere/ipfs-cluster-ctl'))
-  for (const [file, program] of [
-    ['bin/ipfs-cluster-service', 'service'],
+  for (const [file, program, flags = ''] of [
+    ['bin/ipfs-cluster-service', 'service', `${(await nodeFlags()).join(' ')} `],
     ['bin/ipfs-cluster-ctl', 'ctl'],
     ['elsewhere/ipfs-cluster-ctl', 'ctl'],
   ] as const)
     expect(execFileSync(join(place, file), ['a b'], { encoding: 'utf8' })).toBe(
-      `${place}/bin/../lib/ipfs-cluster/apps/${program}/bin/ipfs-cluster-${program}.cjs a b\n`,
+      `${flags}${place}/bin/../lib/ipfs-cluster/apps/${program}/bin/ipfs-cluster-${program}.cjs a b\n`,
     )
 })
