@@ -7,10 +7,25 @@ import { CID } from 'multiformats/cid'
 
 export type FakePinType = 'recursive' | 'direct'
 
+/** As in Kubo, the direct pins can be listed without reading all others. */
+class FakePins extends Map<string, FakePinType> {
+  readonly #everDirect = new Set<string>()
+
+  override set(cid: string, type: FakePinType): this {
+    if (type === 'direct') this.#everDirect.add(cid)
+    return super.set(cid, type)
+  }
+
+  /** The CIDs that may have a pin of this type. */
+  candidates(type: string | null): Iterable<string> {
+    return type === 'direct' ? this.#everDirect : this.keys()
+  }
+}
+
 /** The blocks, pins and connections of a fake IPFS node. */
 export class FakeRepo {
   readonly peerId = newPeerId()
-  readonly pins = new Map<string, FakePinType>()
+  readonly pins = new FakePins()
   /** The names of pins that have one. */
   readonly pinNames = new Map<string, string>()
   readonly peers = new Set<FakeRepo>()
