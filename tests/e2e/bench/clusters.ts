@@ -1,5 +1,6 @@
 import { eventually } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
+import type { Programs } from '../src/command.ts'
 import type { Peer } from '../src/peer.ts'
 import { type FakeKubos, startFakeKubos } from './fake-kubos.ts'
 import { createGoPeers, GO_SERVICE, type GoPeer } from './go-peers.ts'
@@ -13,7 +14,7 @@ export interface BenchPeer extends Measured {
 
 /** Three peers of one program, with IPFS daemons that answer at once. */
 export interface BenchCluster extends AsyncDisposable {
-  readonly name: 'ours' | 'go'
+  readonly name: 'ours' | 'go' | 'earlier'
   readonly peers: readonly BenchPeer[]
   readonly kubos: FakeKubos
   leader(): Promise<BenchPeer>
@@ -26,15 +27,15 @@ export interface ClusterOptions {
   readonly state?: string
 }
 
-export async function startOurs({ state }: ClusterOptions = {}): Promise<BenchCluster> {
+export async function startOurs({ state }: ClusterOptions = {}, earlier?: Programs): Promise<BenchCluster> {
   const kubos = await startFakeKubos(PEERS)
   const cluster = await TestCluster.create()
-  for (const api of kubos.apis) await cluster.addPeer({ ipfs: { kubo: api } })
+  for (const api of kubos.apis) await cluster.addPeer({ ipfs: { kubo: api }, programs: earlier })
   const { peers } = cluster
   if (state === undefined) await cluster.startFixed()
   else await startWith(state, peers)
   return {
-    name: 'ours',
+    name: earlier === undefined ? 'ours' : 'earlier',
     peers,
     kubos,
     leader: async () => {

@@ -1,14 +1,15 @@
 import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { arch, cpus, tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { Kubo, kuboMissing } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
 import { cidOf } from '../src/pins.ts'
-import { atRest, type BenchCluster, startBoth } from './clusters.ts'
+import { atRest, type BenchCluster, startBoth, startOurs } from './clusters.ts'
 import { createGoPeers, GO_SERVICE } from './go-peers.ts'
 import { READS, warmUp } from './held-pins.ts'
 import { load } from './http-load.ts'
@@ -17,12 +18,14 @@ import { cpuMs, memoryMb, timed } from './process-figures.ts'
 /**
  * The figures of docs/performance.md, as a table: ours, and those of Go's programs where GO_CLUSTER_SERVICE is the path of
  * its `ipfs-cluster-service`, with `ipfs-cluster-ctl` beside it. All take turns. Needs a build.
+ * `--beside FOLDER` adds the programs of another checkout that is built, to compare two releases.
  * `node --conditions=@cluster/source tests/e2e/bench/goals.ts [--rounds N] [--seconds N] [--only idle,ctl,pins,reads,adds]`.
  */
 const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '2' },
+    beside: { type: 'string' },
     only: { type: 'string', default: 'idle,ctl,pins,reads,adds' },
   },
   strict: false,
@@ -31,26 +34,40 @@ const ROUNDS = Number(values.rounds)
 const SECONDS = Number(values.seconds)
 const wanted = new Set(String(values.only).split(','))
 const GO_CTL = GO_SERVICE && join(dirname(GO_SERVICE), 'ipfs-cluster-ctl')
+const EARLIER =
+  typeof values.beside === 'string'
+    ? { service: programIn(values.beside, 'service'), ctl: programIn(values.beside, 'ctl') }
+    : undefined
 const IDLE_SECONDS = 10 * SECONDS
 
-type Name = 'go' | 'ours' | 'ipfs'
+function programIn(checkout: string, name: string): string {
+  const file = resolve(checkout, `apps/${name}/bin/ipfs-cluster-${name}`)
+  // The first release has no start scripts.
+  return existsSync(file) ? file : `${file}.cjs`
+}
+
+type Name = BenchCluster['name'] | 'ipfs'
 /** Of each round the figures of all that took part. */
 type Rounds = readonly Partial<Record<Name, number>>[]
 
 const text = (value: number): string => value.toLocaleString('en', { maximumFractionDigits: value < 10 ? 2 : 0 })
 
 /** The median, and between which values all rounds were. */
-function spread(rounds: Rounds, name: Name): string {
-  const all = rounds.flatMap((round) => round[name] ?? []).sort((a, b) => a - b)
+function spread(figures: readonly number[]): string {
+  const all = figures.toSorted((a, b) => a - b)
   const [least, median, most] = [all[0], all[all.length >> 1], all.at(-1)]
   if (least === undefined || median === undefined || most === undefined) return ''
   return `${text(median)} (${text(least)} to ${text(most)})`
 }
 
-const row = (title: string, goal: string, rounds: Rounds): void =>
-  console.log(
-    `| ${title} | ${spread(rounds, 'go')} | ${spread(rounds, 'ours')} | ${spread(rounds, 'ipfs')} | ${goal} |`,
-  )
+const cells = (texts: readonly string[]): void => console.log(`| ${texts.join(' | ')} |`)
+
+function row(title: string, goal: string, rounds: Rounds): void {
+  const of = (name: Name) => spread(rounds.flatMap((round) => round[name] ?? []))
+  // Of each round by itself, since the speed of a shared machine changes from one minute to the next.
+  const ratios = rounds.flatMap(({ ours, earlier }) => (ours && earlier ? [ours / earlier] : []))
+  cells([title, of('go'), of('ours'), of('ipfs'), goal, ...(EARLIER ? [of('earlier'), spread(ratios)] : [])])
+}
 
 async function inTurns(run: (round: number) => Promise<Partial<Record<Name, number>>>): Promise<Rounds> {
   const rounds: Partial<Record<Name, number>>[] = []
@@ -83,7 +100,7 @@ async function idle(clusters: readonly BenchCluster[]): Promise<void> {
 async function ctl(clusters: readonly BenchCluster[]): Promise<void> {
   const rounds = await inTurns(() =>
     ofEach(clusters, async ({ name, peers }) => {
-      const program = name === 'ours' ? CTL : (GO_CTL ?? '')
+      const program = { ours: CTL, go: GO_CTL, earlier: EARLIER?.ctl }[name] ?? ''
       const host = `/ip4/127.0.0.1/tcp/${new URL(peers[0]?.restUrl ?? '').port}`
       const { ms, value } = await timed(() => runCommand(program, ['--host', host, 'id']))
       if (value.code !== 0) throw new Error(`${program} id: ${value.stderr}`)
@@ -137,6 +154,8 @@ async function adds(): Promise<void> {
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
   await cluster.startFixed()
+  const earlier = EARLIER && (await cluster.addPeer({ ipfs: { kubo: kubo.api }, programs: EARLIER }))
+  if (earlier) await cluster.startFixed([earlier])
   const [go] = GO_SERVICE === undefined ? [] : await createGoPeers(GO_SERVICE, [kubo.api])
   await using _ = go
   await go?.start([go])
@@ -163,6 +182,7 @@ async function adds(): Promise<void> {
     const round = async () => ({
       ipfs: size / (await add(make, (path) => kubo.ipfs('add', '-r', '-Q', path))),
       ours: size / (await add(make, (path) => peer.ctlOk('add', '-r', '-Q', path))),
+      ...(earlier && { earlier: size / (await add(make, (path) => earlier.ctlOk('add', '-r', '-Q', path))) }),
       ...(go && { go: size / (await add(make, byGo)) }),
     })
     // The first time V8 has not compiled what adds.
@@ -185,9 +205,18 @@ async function adds(): Promise<void> {
 console.log(
   `${cpus().length} processors (${cpus()[0]?.model}, ${arch()}), Node ${process.versions.node}, ${ROUNDS} rounds\n`,
 )
-console.log('| median (least to most) | Go | ours | `ipfs add` | goal |\n| --- | --- | --- | --- | --- |')
+const head = [
+  'median (least to most)',
+  'Go',
+  'ours',
+  '`ipfs add`',
+  'goal',
+  ...(EARLIER ? ['earlier', 'ours / earlier'] : []),
+]
+cells(head)
+cells(head.map(() => '---'))
 if (['idle', 'ctl', 'pins', 'reads'].some((name) => wanted.has(name))) {
-  const clusters = await startBoth()
+  const clusters = [...(await startBoth()), ...(EARLIER ? [await startOurs({}, EARLIER)] : [])]
   try {
     for (const cluster of clusters) await atRest(cluster)
     if (wanted.has('idle')) await idle(clusters)

@@ -6,6 +6,11 @@ import { fileURLToPath } from 'node:url'
 export const SERVICE = fileURLToPath(new URL('../../../apps/service/bin/ipfs-cluster-service', import.meta.url))
 export const CTL = fileURLToPath(new URL('../../../apps/ctl/bin/ipfs-cluster-ctl', import.meta.url))
 
+export interface Programs {
+  readonly service: string
+  readonly ctl: string
+}
+
 export interface CommandResult {
   code: number | null
   stdout: string

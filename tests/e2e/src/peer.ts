@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type CommandResult, CTL, runCommand, SERVICE } from './command.ts'
+import { type CommandResult, CTL, type Programs, runCommand, SERVICE } from './command.ts'
 
 export interface PeerPorts {
   cluster: number
@@ -28,6 +28,8 @@ export interface PeerSetup {
   env: Record<string, string>
   /** What makes a command run on the peer's host, where that is not the machine itself. */
   enter?: readonly string[]
+  /** The programs of another release. */
+  programs?: Programs | undefined
 }
 
 export interface StartOptions {
@@ -58,6 +60,10 @@ export class Peer {
 
   get name(): string {
     return this.setup.name
+  }
+
+  get programs(): Programs {
+    return this.setup.programs ?? { service: SERVICE, ctl: CTL }
   }
 
   get env(): NodeJS.ProcessEnv {
@@ -117,11 +123,11 @@ export class Peer {
 
   /** Runs another command of the service on this peer's folder. */
   service(args: readonly string[], env: Record<string, string> = {}, stdin = ''): Promise<CommandResult> {
-    return runCommand(SERVICE, args, { env: { ...this.env, ...env }, stdin, enter: this.setup.enter })
+    return runCommand(this.programs.service, args, { env: { ...this.env, ...env }, stdin, enter: this.setup.enter })
   }
 
   ctl(...args: readonly string[]): Promise<CommandResult> {
-    return runCommand(CTL, ['--host', `/ip4/127.0.0.1/tcp/${this.setup.ports.rest}`, ...args])
+    return runCommand(this.programs.ctl, ['--host', `/ip4/127.0.0.1/tcp/${this.setup.ports.rest}`, ...args])
   }
 
   /** Runs a ctl command that must succeed, and gives what it printed. */
@@ -161,7 +167,7 @@ export class Peer {
     if (this.#child !== undefined || this.#isRestarting) throw new Error(`${this.name} runs already`)
     const { args = [], env = {}, isSupervised = false } = options
     this.#told = new AbortController()
-    const [program = '', ...rest] = [...(this.setup.enter ?? []), SERVICE, 'daemon', ...args]
+    const [program = '', ...rest] = [...(this.setup.enter ?? []), this.programs.service, 'daemon', ...args]
     const child = spawn(program, rest, {
       env: { ...process.env, ...this.env, ...env },
       stdio: ['ignore', 'ignore', 'pipe'],
