@@ -1,7 +1,7 @@
 import { lstatSync, readFileSync, type Stats } from 'node:fs'
 import { open, readdir, readlink } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
-import type { AddSource } from '@cluster/interface'
+import { type AddSource, errorText } from '@cluster/interface'
 import { RestError } from '@cluster/rest-api/client'
 import { ClientError } from './client-error.ts'
 import type { Ignores } from './ignore-rules.ts'
@@ -95,7 +95,7 @@ async function* download(url: string): AsyncIterable<Uint8Array> {
     yield* answer.body
   } catch (err) {
     const cause = err instanceof Error && err.cause instanceof Error ? err.cause : err
-    throw new RestError(0, `Get "${url}": ${cause instanceof Error ? cause.message : String(cause)}`)
+    throw new RestError(0, `Get "${url}": ${errorText(cause)}`)
   }
 }
 
@@ -105,7 +105,7 @@ function statOf(path: string): Stats {
     return lstatSync(path)
   } catch (err) {
     const isMissing = err instanceof Error && 'code' in err && err.code === 'ENOENT'
-    const why = isMissing ? 'no such file or directory' : err instanceof Error ? err.message : String(err)
+    const why = isMissing ? 'no such file or directory' : errorText(err)
     throw new ClientError('', `lstat ${path}: ${why}`)
   }
 }

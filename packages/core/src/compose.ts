@@ -305,7 +305,7 @@ export async function composePeer(
     changes.stop()
     await raft.stop()
     unsubscribe()
-    // Whoever has called `startTasks` gets its error.
+    // The caller of `startTasks` gets its error.
     await starting.catch(() => undefined)
     for (const task of tasks.reverse()) await task.stop()
     await monitor.stop()

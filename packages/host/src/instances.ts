@@ -119,7 +119,7 @@ async function tellTwin(connection: Connection, place: string): Promise<void> {
 
 /**
  * Calls `listener` when a peer reports that another process has the same identity as this one and started earlier.
- * `place` says where that process runs. Whoever has the secret can say so: it is for the listener to know whether `from`
+ * `place` says where that process runs. Any peer with the secret can say so: it is for the listener to know whether `from`
  * is a member. Call this before the host starts.
  */
 export async function onTwin(host: Libp2p, listener: (place: string, from: string) => void): Promise<void> {

@@ -85,3 +85,7 @@ export function slipInCid(text: string): string | undefined {
   if (text.length < length) return `it is cut short: ${text.length} characters of ${length}`
   return text.length > length && isV0 ? `it is too long: ${text.length} characters, and not ${length}` : undefined
 }
+
+/** The first parts of the paths of IPFS. */
+export const PATH_NAMESPACES = ['ipfs', 'ipns', 'ipld'] as const
+export const isPathNamespace = (text: string): boolean => PATH_NAMESPACES.some((each) => each === text)

@@ -297,3 +297,10 @@ export const errorText = (err: unknown): string => {
     return err.errors.map((each) => errorText(each)).join('; ')
   return String(err)
 }
+
+/** Whether this release knows a code that another peer has sent. */
+export const isErrorCode = (code: string): code is ErrorCode => Object.hasOwn(ERRORS, code)
+
+/** Whether it is a ClusterError with one of these codes. */
+export const isOneOf = (err: unknown, codes: readonly string[]): boolean =>
+  isClusterError(err) && codes.includes(err.code)

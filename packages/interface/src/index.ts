@@ -21,14 +21,24 @@ export {
   type RestoredPin,
   type RestoreOptions,
 } from './backup.ts'
-export { cidIn, contentPath, isUsualCid, slipInCid } from './cid-text.ts'
+export { cidIn, contentPath, isPathNamespace, isUsualCid, PATH_NAMESPACES, slipInCid } from './cid-text.ts'
 export type { ConfigChange, ConfigReload, ConfigValue } from './config-reload.ts'
 export type { ContentEntry, ContentFile } from './content.ts'
 export { formatGoDuration, parseGoDuration } from './duration.ts'
 export { goDuration, positiveDuration } from './duration-codec.ts'
 export { ERROR_DATA } from './error-data.ts'
-export { ClusterError, ERRORS, type ErrorCode, type ErrorData, errorText, isClusterError } from './errors.ts'
+export {
+  ClusterError,
+  ERRORS,
+  type ErrorCode,
+  type ErrorData,
+  errorText,
+  isClusterError,
+  isErrorCode,
+  isOneOf,
+} from './errors.ts'
 export type { OperationExplanation, PeerExplanation, PinExplanation, TrackerExplanation } from './explain.ts'
+export { parseGoBool } from './go-bool.ts'
 export { escapeAsGo, jsonFloat, jsonIdList, jsonList, jsonMap, jsonString, jsonStrings } from './go-json.ts'
 export { faultOfJson } from './json-fault.ts'
 export { isAmong, neverItself, tellListening } from './listening.ts'
@@ -55,6 +65,7 @@ export {
 } from './peer.ts'
 export {
   type CidText,
+  DEFAULT_SHARD_SIZE,
   defaultPinOptions,
   depthOfMode,
   isAllocatedTo,

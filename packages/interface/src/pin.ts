@@ -90,3 +90,6 @@ export const pinOf = (cid: CidText, options: Partial<PinOptions> = {}): Pin => {
 export const isEverywhere = (pin: Pick<Pin, 'allocations'>): boolean => pin.allocations.length === 0
 export const isAllocatedTo = (pin: Pick<Pin, 'allocations'>, peer: PeerId): boolean =>
   isEverywhere(pin) || pin.allocations.includes(peer)
+
+/** Bytes of a shard, if an add names no size. */
+export const DEFAULT_SHARD_SIZE = 104_857_600n

@@ -1,7 +1,5 @@
-import { type CidText, ClusterError } from '@cluster/interface'
+import { type CidText, ClusterError, isPathNamespace } from '@cluster/interface'
 import { canonicalCid } from '@cluster/interface/forms'
-
-const NAMESPACES = new Set(['ipfs', 'ipns', 'ipld'])
 
 /**
  * Reads a content path: `/ipfs/…`, `/ipns/…`, `/ipld/…`, or a CID, which is taken for `/ipfs/CID`. If there is nothing
@@ -9,7 +7,7 @@ const NAMESPACES = new Set(['ipfs', 'ipns', 'ipld'])
  */
 export const plainPath = (text: string): { path: string; cid: CidText | undefined } => {
   const parts = text.split('/').filter((part) => part !== '')
-  const named = text.startsWith('/') && NAMESPACES.has(parts[0] ?? '')
+  const named = text.startsWith('/') && isPathNamespace(parts[0] ?? '')
   const [space, root, ...rest] = named ? parts : ['ipfs', ...parts]
   if (space === undefined || root === undefined)
     throw new ClusterError('BAD_REQUEST', { why: `invalid path ${JSON.stringify(text)}` })

@@ -1,4 +1,4 @@
-import { ClusterError, ERROR_DATA, type ErrorCode, errorText, isClusterError } from '@cluster/interface'
+import { ClusterError, ERROR_DATA, errorText, isClusterError, isErrorCode } from '@cluster/interface'
 import { ErrorType, type ResponseHeader } from './header.ts'
 
 /** The part of the header that tells the caller about an error. */
@@ -69,8 +69,6 @@ export const remoteError = (method: string, header: Failure): ClusterError => {
   }
   return new ClusterError('RPC_FAILED', { why: header.error })
 }
-
-const isErrorCode = (code: string): code is ErrorCode => Object.hasOwn(ERROR_DATA, code)
 
 /** The ClusterError that a TypeScript peer has sent. Undefined if this version does not know its code. */
 const carried = ({ code, data }: Failure): ClusterError | undefined => {

@@ -1,4 +1,4 @@
-import { errorText } from '@cluster/interface'
+import { errorText, parseGoBool } from '@cluster/interface'
 import { serviceSchema } from './schema.ts'
 import { isObject, isUnsetByEmpty, type Json, type JsonObject, type Kind, leaves, setAt, valueAt } from './walk.ts'
 
@@ -19,8 +19,6 @@ export const VARIABLES: ReadonlyMap<
   ]),
 )
 
-const TRUE = ['1', 't', 'T', 'TRUE', 'true', 'True']
-const FALSE = ['0', 'f', 'F', 'FALSE', 'false', 'False']
 /** Spaces around an item are removed: users write `a, b`. */
 const list = (text: string): string[] => (text === '' ? [] : text.split(',').map((item) => item.trim()))
 
@@ -62,8 +60,7 @@ export function fromText(text: string, kind: Kind): Json {
       return number
     }
     case 'boolean':
-      if (TRUE.includes(text)) return true
-      if (FALSE.includes(text)) return false
+      if (parseGoBool(text) !== undefined) return parseGoBool(text) === true
       throw new Error('neither true nor false')
     case 'list':
       return inFileForm(text, '[') ?? list(text)

@@ -1,4 +1,4 @@
-import { type Block, type Clock, ClusterError, type PeerId, type Timer } from '@cluster/interface'
+import { type Block, type Clock, ClusterError, errorText, type PeerId, type Timer } from '@cluster/interface'
 import { nextTurn } from '@cluster/runtime'
 import type { Troubles } from '../cluster/troubles.ts'
 import { Channel } from './channel.ts'
@@ -140,7 +140,7 @@ export class BlockSpread {
   #checkAlive(): void {
     const failures = this.#destinations.map(({ failure }) => failure)
     if (failures.some((failure) => failure === undefined)) return
-    const reasons = new Set(failures.map((failure) => (failure instanceof Error ? failure.message : String(failure))))
+    const reasons = new Set(failures.map((failure) => errorText(failure)))
     throw new ClusterError(
       'IPFS_FAILED',
       { why: `failed to put block on all destinations: ${[...reasons].join('; ')}` },

@@ -5,6 +5,7 @@ import {
   type Block,
   type CidText,
   ClusterError,
+  DEFAULT_SHARD_SIZE,
   type PeerId,
   type Pin,
   PinType,
@@ -25,7 +26,6 @@ import { type Placement, pinOptionsOf, placementOf } from './placement.ts'
 const DAG_CBOR = 0x71
 /** Links of one node, so that it stays below 256 KiB. */
 const LINKS_MAX = 5_984
-const DEFAULT_SHARD_SIZE = 104_857_600n
 /** Limit for unpinning the parts of an add that has failed. */
 const UNDO_LIMIT_MS = 60_000
 

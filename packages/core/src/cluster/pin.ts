@@ -13,7 +13,7 @@ import {
   PinType,
   pinOf,
 } from '@cluster/interface'
-import { cidToBytes } from '@cluster/interface/forms'
+import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
 import { allocatePin } from './allocation.ts'
 import { replicationFault } from './config.ts'
 import type { ClusterParts } from './parts.ts'
@@ -88,7 +88,6 @@ export function withFactors({ settings }: ClusterParts, pin: Pin): Pin {
   }
 }
 
-const LIBP2P_KEY = 0x72
 /** Whether a CID is the key of an IPNS name. IPFS never finds content for it, so that a pin would be tried for ever. */
 const isKey = (cid: CidText): boolean => {
   if (isUsualCid(cid)) return false

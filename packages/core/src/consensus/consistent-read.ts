@@ -1,4 +1,4 @@
-import { type AbortOptions, type Clock, ClusterError, isClusterError, type PeerId } from '@cluster/interface'
+import { type AbortOptions, type Clock, ClusterError, isClusterError, isOneOf, type PeerId } from '@cluster/interface'
 import type { RaftNode } from '@cluster/raft'
 import { Deadline } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
@@ -18,7 +18,6 @@ export interface ConsistentReadParts {
 const AGAIN: readonly string[] = ['NOT_LEADER', 'PROPOSAL_DROPPED', 'PEER_UNREACHABLE', 'RPC_LOST']
 /** The errors with which a Go leader refuses a method that it does not know. */
 const UNKNOWN: readonly string[] = ['RPC_NOT_AUTHORIZED', 'RPC_FAILED']
-const isOneOf = (err: unknown, codes: readonly string[]): boolean => isClusterError(err) && codes.includes(err.code)
 
 /**
  * Resolves when this peer has applied everything that was acknowledged before the call: what is read after that is

@@ -6,6 +6,7 @@ import {
   type DecidePin,
   errorText,
   isClusterError,
+  isOneOf,
   type Logger,
   type PeerId,
   type Pin,
@@ -67,7 +68,6 @@ const NOT_DONE = ['NOT_LEADER', 'PROPOSAL_DROPPED', 'PEER_UNREACHABLE'] as const
 const MAYBE_DONE = ['UNKNOWN_OUTCOME', 'RPC_LOST'] as const
 /** With these errors another leader ends. It has not written, and there will be a new one. */
 const LEADER_ENDS = ['STOPPED', 'DISK_FAILED'] as const
-const isOneOf = (err: unknown, codes: readonly string[]): boolean => isClusterError(err) && codes.includes(err.code)
 
 /**
  * Writes pins and peerset through raft. If this peer leads, it writes by itself; otherwise it calls the leader. If the

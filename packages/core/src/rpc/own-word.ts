@@ -1,4 +1,4 @@
-import { ERROR_DATA, type ErrorCode, type TrackerExplanation, TrackerStatus } from '@cluster/interface'
+import { isErrorCode, type TrackerExplanation, TrackerStatus } from '@cluster/interface'
 import { z } from 'zod'
 
 /** What a peer tells about a pin on itself. */
@@ -15,8 +15,6 @@ export interface OwnWord {
 /** Absent values are `null` on the wire. */
 const orNone = <T>(schema: z.ZodType<T>) => schema.nullable().transform((value) => value ?? undefined)
 const time = z.number()
-
-const isErrorCode = (code: string): code is ErrorCode => Object.hasOwn(ERROR_DATA, code)
 
 const operation = z.object({
   kind: z.enum(['pin', 'unpin', 'remote']),

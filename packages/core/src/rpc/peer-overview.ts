@@ -1,7 +1,7 @@
-import type { PeerOverview } from '@cluster/interface'
+import { PEER_ROLES, type PeerOverview } from '@cluster/interface'
 import { z } from 'zod'
 
-/** What a peer tells of itself. Who it is, the connection proves. */
+/** What a peer tells of itself. Its id is known from the connection. */
 export type ToldOverview = Omit<PeerOverview, 'peer' | 'error'>
 
 const count = z.int().nonnegative()
@@ -21,7 +21,7 @@ const large = orNone(
 const status = z
   .object({
     ready: z.boolean(),
-    role: z.enum(['leader', 'follower', 'candidate', 'non-voter', 'outsider']),
+    role: z.enum(PEER_ROLES),
     leader: orNone(z.string()),
     appliedIndex: count,
     commitIndex: count,

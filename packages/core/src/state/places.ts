@@ -9,7 +9,7 @@ const STEP = 10_000
 /** After so many log entries the places are not used any more: each entry may have moved them by one. */
 const DRIFT_MAX = 1_000
 
-/** Finds where a list begins. It remembers some places, so that whoever skips a million pins need not count all each time. */
+/** Finds where a list begins. It remembers some places, so that a list that skips a million pins need not count them each time. */
 export class Places {
   #level: Level | undefined
   #since: Index = 0

@@ -1,4 +1,4 @@
-import { ClusterError } from '@cluster/interface'
+import { ClusterError, errorText } from '@cluster/interface'
 import { cidFromBytes, fromSnapshotKey, snapshotKey } from '@cluster/interface/forms'
 import { MsgpackError, Reader, Writer } from '@cluster/msgpack'
 import { decodePinRecord, encodePinRecord, keyOfRecord } from './pin-record.ts'
@@ -79,7 +79,7 @@ const readEntries = (bytes: Uint8Array, offset: number): { records: readonly Uin
     }
   } catch (err) {
     if (!(err instanceof MsgpackError && err.code === 'truncated')) {
-      throw damaged(offset + used, err instanceof Error ? err.message : String(err), err)
+      throw damaged(offset + used, errorText(err), err)
     }
   }
   return { records, used }

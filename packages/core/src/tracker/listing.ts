@@ -7,6 +7,7 @@ import {
   IpfsPinStatus,
   type MultiaddrText,
   matchesFilter,
+  nanosOf,
   type PeerId,
   type Pin,
   type PinInfo,
@@ -14,8 +15,8 @@ import {
   type StateReader,
   type StatusFilter,
   TrackerStatus,
-  type UnixNanos,
 } from '@cluster/interface'
+import { asError } from '@cluster/runtime'
 import { CidSet } from '../cid-set.ts'
 import type { PinLedger } from './ledger.ts'
 import { OPERATION_STATUSES, type Operation, statusOf } from './operation.ts'
@@ -214,7 +215,7 @@ export async function heldByIpfs({ ipfs, finished }: ListingParts, options: Abor
   } catch (err) {
     finished.delete(onFinished)
     options.signal?.throwIfAborted()
-    failure = err instanceof Error ? err : new Error(errorText(err))
+    failure = asError(err)
   }
   return {
     failure,
@@ -228,12 +229,10 @@ const ofOperation = (parts: ListingParts, operation: Operation, pin: Pin | undef
     status: statusOf(operation),
     error: operation.phase === 'error' ? operation.error : '',
   }),
-  timestamp: nanos(operation.changedAt),
+  timestamp: nanosOf(operation.changedAt),
   attemptCount: operation.attempts,
   priorityPin: operation.priority,
 })
-
-const nanos = (ms: number): UnixNanos => BigInt(Math.trunc(ms)) * 1_000_000n
 
 const pinInfo = (
   { self, identity, clock }: ListingParts,
@@ -254,7 +253,7 @@ const pinInfo = (
     ipfsPeerId: ipfsId,
     ipfsPeerAddresses: ipfsAddresses,
     status: of.status,
-    timestamp: pin?.timestamp ?? nanos(clock.now()),
+    timestamp: pin?.timestamp ?? nanosOf(clock.now()),
     error: of.error ?? '',
     attemptCount: 0,
     priorityPin: false,

@@ -1,4 +1,4 @@
-import { type ErrorCode, errorText, isClusterError, type PeerId, type Pin } from '@cluster/interface'
+import { type ErrorCode, errorText, isClusterError, millisOf, type PeerId, type Pin } from '@cluster/interface'
 import { MOVED_SHAPE, type Operation, PLAIN_SHAPE, type Run, shapeOf } from './operation.ts'
 import { pinnedHere } from './pinned-here.ts'
 import { isSearching, type Outcome } from './run.ts'
@@ -117,7 +117,7 @@ export const targetOf = (
     now,
   }: { self: PeerId; before?: Operation | undefined; hasTried?: boolean; now: number },
 ): Target => {
-  const createdAt = pin?.timestamp === undefined ? now : Number(pin.timestamp / 1_000_000n)
+  const createdAt = pin?.timestamp === undefined ? now : millisOf(pin.timestamp)
   if (pin === undefined) return { kind: 'unpin', shape: '', createdAt }
   if (pinnedHere(pin, self)) return { kind: 'pin', shape: shapeOf(pin), createdAt }
   if (before?.kind === 'pin' && !(hasTried && before.shape === MOVED_SHAPE))

@@ -1,4 +1,4 @@
-import type { CidText, PeerWork } from '@cluster/interface'
+import { type CidText, nanosOf, type PeerWork } from '@cluster/interface'
 import { nextTurn } from '@cluster/runtime'
 import type { Operation } from './operation.ts'
 
@@ -18,5 +18,5 @@ export async function countWork(operations: ReadonlyMap<CidText, Operation>): Pr
     }
     if (++seen % AT_ONCE === 0) await nextTurn()
   }
-  return { ...work, oldest: Number.isFinite(oldest) ? BigInt(Math.trunc(oldest)) * 1_000_000n : undefined }
+  return { ...work, oldest: Number.isFinite(oldest) ? nanosOf(oldest) : undefined }
 }

@@ -70,7 +70,7 @@ export const peerToBytes: (text: PeerId) => Uint8Array = rememberingText((text) 
   return bytes
 })
 
-const LIBP2P_KEY = 0x72
+export const LIBP2P_KEY = 0x72
 
 /** The canonical text of a peer id that is written as such, or as the CID of a key. Throws BAD_REQUEST with Go's words. */
 export const parsePeerId: (text: string) => PeerId = rememberingText((text) => {

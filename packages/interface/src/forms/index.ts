@@ -3,5 +3,13 @@
  * multiformats, which clients in a browser do without.
  */
 export { canonicalCid, cidFromBytes, cidToBytes, fromSnapshotKey, snapshotKey } from './cid.ts'
-export { multiaddrFromBytes, multiaddrToBytes, parseMultiaddr, parsePeerId, peerFromBytes, peerToBytes } from './ids.ts'
+export {
+  LIBP2P_KEY,
+  multiaddrFromBytes,
+  multiaddrToBytes,
+  parseMultiaddr,
+  parsePeerId,
+  peerFromBytes,
+  peerToBytes,
+} from './ids.ts'
 export { CID_BASES, isIdentity, parseCid } from './read-cid.ts'

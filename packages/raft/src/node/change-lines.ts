@@ -18,7 +18,7 @@ export class ChangeLines {
     this.#electionTicks = electionTicks
   }
 
-  /** Whoever stops loses leader and connections, which is nothing to warn of. */
+  /** A node that stops loses its leader and connections, which is nothing to warn of. */
   stopping(): void {
     this.#isStopping = true
   }

@@ -1,21 +1,16 @@
-import { type AddOptions, type Clock, ClusterError } from '@cluster/interface'
+import { type AddOptions, type Clock, ClusterError, DEFAULT_SHARD_SIZE, parseGoBool } from '@cluster/interface'
 import { parsePinOptions } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
 
 const DEFAULT_CHUNKER = 'size-262144'
-/** Bytes. Go's server has no default, because its clients always send this parameter. */
-const DEFAULT_SHARD_SIZE = 104_857_600n
-
-const TRUE = new Set(['1', 't', 'T', 'TRUE', 'true', 'True'])
-const FALSE = new Set(['0', 'f', 'F', 'FALSE', 'false', 'False'])
 
 const invalid = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 const booleanOf = (query: Query, name: string): boolean | undefined => {
   const text = query.get(name)
   if (!text) return undefined
-  if (TRUE.has(text)) return true
-  if (FALSE.has(text)) return false
+  const value = parseGoBool(text)
+  if (value !== undefined) return value
   throw invalid(`parameter ${name} invalid: ${JSON.stringify(text)} is neither true nor false`)
 }
 

@@ -209,4 +209,4 @@ export type AnswerOf<N extends RouteName> = (typeof ROUTES)[N]['answer']
 export type ValueOf<N extends RouteName> = AnswerOf<N> extends { codec: Codec<infer T> } ? T : undefined
 
 /** The first part of paths for `pinPath` and `unpinPath`. */
-export const PATH_NAMESPACES = ['ipfs', 'ipns', 'ipld'] as const
+export { PATH_NAMESPACES } from '@cluster/interface'

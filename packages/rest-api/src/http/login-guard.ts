@@ -10,7 +10,7 @@ const PAUSE_MS = 5_000
 const REMEMBERED = 10_000
 
 /**
- * Slows down who guesses passwords. Logins that were right before always pass, so that nobody can lock out those who work
+ * Slows down clients that guess passwords. Logins that were right before always pass, so that nobody can lock out users who work
  * with the API, also where all requests come from one proxy.
  */
 export class LoginGuard {
@@ -63,7 +63,7 @@ const tooMany = (seconds: number): Identity => ({
   retryAfter: seconds,
 })
 
-/** Whoever has one IPv6 address has its whole network. */
+/** A client with one IPv6 address has its whole network. */
 const networkOf = (address = ''): string =>
   address.includes(':') && !address.startsWith('::ffff:') ? address.split(':').slice(0, 4).join(':') : address
 

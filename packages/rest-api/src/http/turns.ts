@@ -89,7 +89,7 @@ class Line {
 }
 
 const quick = new Line(Number.POSITIVE_INFINITY)
-/** Those that wait together share one entry in the log of raft, and one write to the disk of each peer. */
+/** Writes that wait together share one message of raft, and one write to the disk of each peer. */
 const writes = new Line(256)
 // With more at a time, none is faster.
 const others = new Line(64)

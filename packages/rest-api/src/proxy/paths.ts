@@ -1,8 +1,6 @@
-import { ClusterError, contentPath, errorText } from '@cluster/interface'
+import { ClusterError, contentPath, errorText, isPathNamespace } from '@cluster/interface'
 import { cleanPath } from '../contract/clean-path.ts'
 import { parseIpfsPath } from '../http/ids.ts'
-
-const NAMESPACES = new Set(['ipfs', 'ipns', 'ipld'])
 
 const bad = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
@@ -10,7 +8,7 @@ const parsePath = (text: string): string => {
   const [before, namespace = '', root = '', ...rest] = (text.startsWith('/') ? cleanPath(text) : text).split('/')
   const invalid = (why: string) => bad(`invalid path ${JSON.stringify(text)}: ${why}`)
   if (before !== '' || root === '') throw invalid('path does not have enough components')
-  if (!NAMESPACES.has(namespace)) throw invalid(`unknown namespace: ${JSON.stringify(namespace)}`)
+  if (!isPathNamespace(namespace)) throw invalid(`unknown namespace: ${JSON.stringify(namespace)}`)
   return parseIpfsPath(namespace, [root, ...rest].join('/'), '')
 }
 
