@@ -59,9 +59,11 @@ export function fromText(text: string, kind: Kind): Json {
       if (Number.isNaN(number)) throw new Error('no number')
       return number
     }
-    case 'boolean':
-      if (parseGoBool(text) !== undefined) return parseGoBool(text) === true
-      throw new Error('neither true nor false')
+    case 'boolean': {
+      const value = parseGoBool(text)
+      if (value === undefined) throw new Error('neither true nor false')
+      return value
+    }
     case 'list':
       return inFileForm(text, '[') ?? list(text)
     case 'map':
