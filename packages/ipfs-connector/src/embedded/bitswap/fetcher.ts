@@ -46,7 +46,7 @@ export class Fetcher {
       resolve(data)
     }
     signal.addEventListener('abort', abort, { once: true })
-    // A guess saves the round trip of asking who has it.
+    // A guess saves the round trip of asking which node has the block.
     const chosen = quickest(this.#sources.values().filter((source) => source.isPromising))
     const search: Search = { cid, key: keyOf(cid), holders: new Set(), found, chosen }
     this.#searches.set(search.key, search)
@@ -129,7 +129,7 @@ function betterHolder({ key, chosen, holders }: Search): Source | undefined {
   if (chosen === undefined || (chosen.next === key && isComing(chosen, key))) return undefined
   const other = quickest(holders.values().filter((holder) => holder !== chosen))
   if (other === undefined) return undefined
-  // Even the slowest node is better than one that sends nothing.
+  // Even the slowest node is better than a node that sends nothing.
   const limitMs = chosen.isSending ? 2 * other.delayMs : Math.min(2 * other.delayMs, PATIENCE_MS)
   return chosen.waitedMs(key) > limitMs ? other : undefined
 }

@@ -31,7 +31,7 @@ interface Answer {
 /** Answers the wants of one other node. */
 export class Giver {
   readonly #options: GiverOptions
-  /** A want stays until it is cancelled or what it asks for has left. */
+  /** A want stays until it is cancelled or its answer is sent. */
   readonly #wants = new Map<BlockKey, Want>()
   /** The wants for which the repository is to be looked at. The others wait for their block. */
   readonly #due = new Map<BlockKey, Want>()
