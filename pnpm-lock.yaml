@@ -232,6 +232,9 @@ importers:
 
   packages/cli:
     dependencies:
+      '@cluster/interface':
+        specifier: workspace:*
+        version: link:../interface
       '@oclif/core':
         specifier: ^5.1.9
         version: 5.1.9

@@ -3,6 +3,8 @@ import {
   type CidText,
   cidIn,
   contentPath,
+  hasV0Form,
+  isPathNamespace,
   nanosOf,
   type PeerId,
   type PinMode,
@@ -14,11 +16,11 @@ import type { SelectionOptions } from '@cluster/rest-api/client'
 import { parseTime } from '@cluster/rest-api/contract'
 import { ClientError } from './client-error.ts'
 
-const V0 = /^Qm[1-9A-HJ-NP-Za-km-z]{44}$/
 /** CIDs of version 1 in all common bases. The first letter names the base. */
 const V1 =
   /^(b[a-z2-7]{20,}|B[A-Z2-7]{20,}|k[a-z0-9]{20,}|z[1-9A-HJ-NP-Za-km-z]{20,}|f[0-9a-f]{20,}|F[0-9A-F]{20,}|[mMuU][A-Za-z0-9+/_-]{20,}=*)$/
-const PEER = /^(1[1-9A-HJ-NP-Za-km-z]{40,}|Qm[1-9A-HJ-NP-Za-km-z]{44}|[bkz][a-zA-Z0-9]{40,})$/
+/** Ids of peers that contain their key, and ids that are written as a CID. */
+const PEER = /^(1[1-9A-HJ-NP-Za-km-z]{40,}|[bkz][a-zA-Z0-9]{40,})$/
 
 /** The first letters of all bases. For any other letter the error is the same as in Go. */
 const MULTIBASE = /^[079fFvVtTbBcChkKzZmMuU]/
@@ -30,7 +32,8 @@ function whyNoCid(text: string): string {
   return `invalid cid: ${JSON.stringify(text)} is not the text of a CID`
 }
 
-const isCid = (text: string): boolean => V0.test(text) || V1.test(text)
+const isCid = (text: string): boolean => hasV0Form(text) || V1.test(text)
+const isPeer = (text: string): boolean => hasV0Form(text) || PEER.test(text)
 
 /** Checks only the form of a CID. The server checks the rest. Throws `error <doing>: …`. */
 export function cidArgument(written: string | undefined, doing = 'parsing cid'): CidText {
@@ -41,7 +44,7 @@ export function cidArgument(written: string | undefined, doing = 'parsing cid'):
 
 export function peerArgument(written: string | undefined): PeerId {
   const text = written?.trim() ?? ''
-  if (PEER.test(text)) return text
+  if (isPeer(text)) return text
   throw new ClientError('parsing peer ID', `failed to parse peer ID: ${whyNoCid(text)}`)
 }
 
@@ -51,7 +54,7 @@ export function pathArgument(text = ''): string {
   if (path === undefined)
     throw new ClientError('', `${JSON.stringify(text)} is neither a CID, nor a path, nor the URL of a gateway`)
   const [, namespace = '', root = ''] = path.split('/')
-  if (!['ipfs', 'ipns', 'ipld'].includes(namespace) || root === '')
+  if (!isPathNamespace(namespace) || root === '')
     throw new ClientError('', `invalid path ${JSON.stringify(path)}: path does not have enough components`)
   if (namespace !== 'ipns' && !isCid(root))
     throw new ClientError('', `invalid path ${JSON.stringify(path)}: ${whyNoCid(root)}`)
@@ -72,7 +75,7 @@ export const listArgument = (text: string): readonly string[] =>
 /** Reads comma-separated peer ids. */
 export function allocationsArgument(text: string): readonly PeerId[] {
   const peers = listArgument(text)
-  const wrong = peers.filter((peer) => !PEER.test(peer))
+  const wrong = peers.filter((peer) => !isPeer(peer))
   if (wrong.length > 0)
     throw new ClientError(
       'decoding allocations',

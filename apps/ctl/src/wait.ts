@@ -1,5 +1,6 @@
 import { type CidText, type GlobalPinInfo, isEverywhere, type Pin, TrackerStatus } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
+import { Deadline, systemClock } from '@cluster/runtime'
 import { ClientError, EXIT } from './client-error.ts'
 
 const POLL_MS = 250
@@ -8,8 +9,6 @@ const SETTLE_MS = 1_000
 const SETTLE_POLL_MS = 50
 /** Each request gets at least so many milliseconds, so that there can still be an answer when the time is nearly over. */
 const LOOK_MS = 1_000
-/** The longest timer of Node, which is 24 days. */
-const TIMER_MAX_MS = 2 ** 31 - 1
 
 /** The passing of time, in milliseconds. */
 export interface Stopwatch {
@@ -55,9 +54,10 @@ export async function waitForStatus(
   const end = timeoutMs > 0 ? watch.elapsed() + timeoutMs : Number.POSITIVE_INFINITY
   const late = () => new ClientError('waiting for pin status', 'context deadline exceeded', EXIT.waitedTooLong)
   for (;;) {
-    const signal = limitOf(end - watch.elapsed())
-    const info = await client.status(cid, { signal }).catch((err: unknown) => {
-      throw signal?.aborted ? late() : err
+    // The contacted peer may hang, so each request has a limit.
+    using limit = new Deadline(systemClock, timeoutMs > 0 ? Math.max(end - watch.elapsed(), LOOK_MS) : 0)
+    const info = await client.status(cid, { signal: limit.signal }).catch((err: unknown) => {
+      throw limit.hasPassed ? late() : err
     })
     const { reached, wanted } = progressOf(info, options)
     if (reached >= wanted) return info
@@ -67,10 +67,6 @@ export async function waitForStatus(
     await watch.pause(Math.min(POLL_MS, left))
   }
 }
-
-/** The time limit of one request. It is needed because the contacted peer may hang. */
-const limitOf = (leftMs: number): AbortSignal | undefined =>
-  leftMs > TIMER_MAX_MS ? undefined : AbortSignal.timeout(Math.ceil(Math.max(leftMs, LOOK_MS)))
 
 function progressOf({ peerMap }: GlobalPinInfo, { target, limit }: WaitOptions): { reached: number; wanted: number } {
   const statuses = [...peerMap.values()].map(({ status }) => status)

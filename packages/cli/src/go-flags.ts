@@ -1,3 +1,4 @@
+import { parseGoBool } from '@cluster/interface'
 import { FlagError } from './usage-error.ts'
 
 /** What must be known of a flag to parse it. */
@@ -54,12 +55,9 @@ export function readFlag(words: readonly string[], index: number, names: FlagNam
   return { flag: { name, written, value }, next: next + 1 }
 }
 
-const TRUE = ['1', 't', 'T', 'TRUE', 'true', 'True']
-const FALSE = ['0', 'f', 'F', 'FALSE', 'false', 'False']
-
 function truthOf(text: string, written: string): boolean {
-  if (TRUE.includes(text)) return true
-  if (FALSE.includes(text)) return false
+  const truth = parseGoBool(text)
+  if (truth !== undefined) return truth
   throw new FlagError(`invalid boolean value ${JSON.stringify(text)} for -${written}: parse error`)
 }
 

@@ -1,12 +1,11 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { errorText } from './error-text.ts'
+import { errorText, isObject } from '@cluster/interface'
 import { UsageError } from './usage-error.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
-const objectOf = (value: unknown): Json =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) ? Object.fromEntries(Object.entries(value)) : {}
+const objectOf = (value: unknown): Json => (isObject(value) ? value : {})
 
 const readPackage = (folder: string): Json => {
   const file = join(folder, 'package.json')

@@ -1,7 +1,7 @@
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
+import { errorText } from '@cluster/interface'
 import { type Invocation, readCommandLine } from './command-line.ts'
-import { errorText } from './error-text.ts'
 import type { CommandHelp, ProgramHelp } from './help.ts'
 import { installed } from './installed.ts'
 import type { LoadedPlugins, PluginCommand } from './plugins.ts'

@@ -1,10 +1,10 @@
 import { registerHooks } from 'node:module'
 import { join } from 'node:path'
+import { errorText } from '@cluster/interface'
 import type { Command } from '@oclif/core/command'
 import { Config, Plugin } from '@oclif/core/config'
 import { CommandHelp, HelpFormatter } from '@oclif/core/help'
 import { toConfiguredId } from '@oclif/core/util/ids'
-import { errorText } from './error-text.ts'
 import type { PluginHost } from './plugin-host.ts'
 import type { CommandClass, ProgramPackage } from './run-command.ts'
 

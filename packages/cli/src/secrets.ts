@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { errorText } from './error-text.ts'
+import { errorText } from '@cluster/interface'
 import { UsageError } from './usage-error.ts'
 
 /** Variables with secrets. `NAME_FILE` may name a file that has the value, as containers get secrets. */

@@ -12,9 +12,12 @@ const V0 = /^Qm[1-9A-HJ-NP-Za-km-z]{44}$/
 const V0_FIRST = 'QmNLei78zWmzUdbeRB3CiUfAizWUrbeeZh5K1rhAQKCh51'
 const V0_LAST = 'QmfZy5bvk7a3DQAjCbGNtmrPXWkyVvPrdnZMyBZ5q5ieKG'
 
+/** Whether a text looks like a CID of version 0. The id of a peer with an RSA key has the same form. */
+export const hasV0Form = (text: string): boolean => V0.test(text)
+
 /** True for most CIDs in their canonical form. False means that the text must be decoded to find out, which is slow. */
 export const isUsualCid = (text: string): text is CidText =>
-  USUAL_V1.test(text) || (V0.test(text) && text >= V0_FIRST && text <= V0_LAST)
+  USUAL_V1.test(text) || (hasV0Form(text) && text >= V0_FIRST && text <= V0_LAST)
 
 /** White space, and invisible characters, which come along when text is copied from a page. */
 const AROUND = /^[\s\u200b-\u200f\u2060]$/

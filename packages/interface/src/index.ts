@@ -21,7 +21,7 @@ export {
   type RestoredPin,
   type RestoreOptions,
 } from './backup.ts'
-export { cidIn, contentPath, isPathNamespace, isUsualCid, PATH_NAMESPACES, slipInCid } from './cid-text.ts'
+export { cidIn, contentPath, hasV0Form, isPathNamespace, isUsualCid, PATH_NAMESPACES, slipInCid } from './cid-text.ts'
 export type { ConfigChange, ConfigReload, ConfigValue } from './config-reload.ts'
 export type { ContentEntry, ContentFile } from './content.ts'
 export { formatGoDuration, parseGoDuration } from './duration.ts'
@@ -41,6 +41,7 @@ export type { OperationExplanation, PeerExplanation, PinExplanation, TrackerExpl
 export { parseGoBool } from './go-bool.ts'
 export { escapeAsGo, jsonFloat, jsonIdList, jsonList, jsonMap, jsonString, jsonStrings } from './go-json.ts'
 export { faultOfJson } from './json-fault.ts'
+export { isObject } from './json-object.ts'
 export { isAmong, neverItself, tellListening } from './listening.ts'
 export { ObjectReader } from './object-reader.ts'
 export type { ClusterOverview, MetricHistory, PeerOverview, PeerWork } from './overview.ts'

@@ -1,4 +1,5 @@
 import { errorText } from './errors.ts'
+import { isObject } from './json-object.ts'
 import {
   type CidText,
   depthOfMode,
@@ -81,9 +82,6 @@ const checked = <T>(key: string, value: string, check: (text: string) => T): T =
     throw new TypeError(`${key}: ${JSON.stringify(value)}: ${errorText(err)}`, { cause: err })
   }
 }
-
-const isObject = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 const metadataAt = (fields: Fields): Readonly<Record<string, string>> => {
   const value = fields.metadata ?? {}

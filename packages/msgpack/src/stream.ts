@@ -1,3 +1,4 @@
+import { setImmediate as otherTurns } from 'node:timers/promises'
 import type { Stream } from '@libp2p/interface'
 import { type Codec, written } from './codec.ts'
 import { Decoder } from './decoder.ts'
@@ -27,7 +28,6 @@ const PAUSE_AT = 256 * 1024
 const BURST = 64
 /** Bytes after which other work is let in, too. To read so many takes a millisecond or two. */
 const BURST_BYTES = 64 * 1_024
-const otherTurns = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 /** Frames wait for the end of the tick, but only until there are so many bytes. */
 const BATCH_BYTES = 60_000
 

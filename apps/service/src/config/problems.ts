@@ -1,7 +1,7 @@
 import { nearest } from '@cluster/cli'
 import type { z } from 'zod'
 import { serviceSchema } from './schema.ts'
-import { bare, type Json, type JsonObject, shapeOf, valueAt } from './walk.ts'
+import { bare, isObject, type Json, type JsonObject, shapeOf, valueAt } from './walk.ts'
 
 const VALUE_LENGTH_MAX = 60
 
@@ -83,7 +83,7 @@ export function problemTexts(
     if (seen.has(place)) return []
     seen.add(place)
     const value = valueAt(file, issue.path)
-    const leaf = typeof value === 'object' && value !== null && !Array.isArray(value)
+    const leaf = isObject(value)
     const path = issue.path
       .map((key) => (typeof key === 'number' ? `[${key}]` : `.${String(key)}`))
       .join('')

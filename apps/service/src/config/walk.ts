@@ -1,3 +1,4 @@
+import { isObject as isAnyObject } from '@cluster/interface'
 import { z } from 'zod'
 import type { FieldMeta } from './fields.ts'
 
@@ -6,8 +7,8 @@ export type Json = string | number | boolean | null | readonly Json[] | JsonObje
 export interface JsonObject {
   [key: string]: Json
 }
-export const isObject = (value: unknown): value is JsonObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
+/** For values of a parsed file, all of whose members are JSON. */
+export const isObject = (value: unknown): value is JsonObject => isAnyObject(value)
 
 /** The inner schema without defaults and other wrappers, and all metadata of the wrappers. */
 export function bare(schema: z.core.$ZodType): { schema: z.core.$ZodType; meta: FieldMeta } {

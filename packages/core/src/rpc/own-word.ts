@@ -1,5 +1,6 @@
 import { isErrorCode, type TrackerExplanation, TrackerStatus } from '@cluster/interface'
 import { z } from 'zod'
+import { orNone } from './or-none.ts'
 
 /** What a peer tells about a pin on itself. */
 export interface OwnWord {
@@ -12,8 +13,6 @@ export interface OwnWord {
   fix: string
 }
 
-/** Absent values are `null` on the wire. */
-const orNone = <T>(schema: z.ZodType<T>) => schema.nullable().transform((value) => value ?? undefined)
 const time = z.number()
 
 const operation = z.object({

@@ -1,16 +1,11 @@
 import { PEER_ROLES, type PeerOverview } from '@cluster/interface'
 import { z } from 'zod'
+import { orNone } from './or-none.ts'
 
 /** What a peer tells of itself. Its id is known from the connection. */
 export type ToldOverview = Omit<PeerOverview, 'peer' | 'error'>
 
 const count = z.int().nonnegative()
-/** Absent values are `null` on the wire. */
-const orNone = <T>(schema: z.ZodType<T>) =>
-  schema
-    .nullable()
-    .optional()
-    .transform((value) => value ?? undefined)
 const large = orNone(
   z
     .string()

@@ -1,5 +1,6 @@
 import { type AbortOptions, type Block, isClusterError, type PeerId, type Pin } from '@cluster/interface'
 import { callers, type RpcClient } from '@cluster/rpc'
+import { oneByOne } from '@cluster/runtime'
 import { AT_ANY_TIME, type PeerMethods, peerMethods } from './methods.ts'
 import type { LogOptions, RemotePeers } from './remote-peers.ts'
 
@@ -39,10 +40,6 @@ async function log(
     }
   }
   await client.call(peer, type === 'pin' ? 'Consensus.LogPin' : 'Consensus.LogUnpin', pin, options)
-}
-
-async function* oneByOne<T>(items: AsyncIterable<T>): AsyncIterable<readonly T[]> {
-  for await (const item of items) yield [item]
 }
 
 async function sendBlocks(

@@ -1,4 +1,4 @@
-import { ClusterError } from '@cluster/interface'
+import { ClusterError, isObject } from '@cluster/interface'
 import { ADD_OPTIONS, PIN_OPTIONS } from '../contract/parameters.ts'
 import type { Parameter } from '../contract/route.ts'
 import { type Query, repeatedNames } from './query.ts'
@@ -101,9 +101,6 @@ export function addTo(query: Map<string, string>, name: string, value: string): 
   if (other && value && other !== value) throw givenTwice(name)
   query.set(name, other || value)
 }
-
-export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Options may also be together under one key. */
 const entriesOf = (json: Readonly<Record<string, unknown>>): readonly (readonly [string, unknown])[] =>

@@ -17,6 +17,7 @@ import {
   type VerifyOptions,
 } from '@cluster/interface'
 import { parsePeerId } from '@cluster/interface/forms'
+import { oneByOne } from '@cluster/runtime'
 import type { Codec } from '../contract/codec.ts'
 import { DRY_RUN, FORCE, NEWEST, REMOVE, SCARCE, SINCE, WHOLE } from '../contract/parameters.ts'
 import type { AnswerOf, RouteName } from '../contract/routes.ts'
@@ -87,10 +88,6 @@ const statusFilter = (query: Query): StatusFilter => {
   const filter = text.split(',').reduce((sum, word) => sum | (filterBitsOf(word) ?? 0), 0)
   if (filter === 0) throw badFilter(text, STATUS_FILTER_WORDS)
   return filter
-}
-
-async function* oneByOne<T>(items: AsyncIterable<T>): AsyncIterable<readonly T[]> {
-  for await (const item of items) yield [item]
 }
 
 const BODY_LIMIT = 64 * 1024

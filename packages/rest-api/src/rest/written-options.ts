@@ -1,6 +1,6 @@
-import { type Clock, ClusterError, errorText, type PinOptions } from '@cluster/interface'
+import { type Clock, ClusterError, errorText, isObject, type PinOptions } from '@cluster/interface'
 import { parseCidText } from '../http/ids.ts'
-import { addTo, isObject, optionsOfJson, PIN_NAMES, withPlainNames } from '../http/parameter-names.ts'
+import { addTo, optionsOfJson, PIN_NAMES, withPlainNames } from '../http/parameter-names.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 import { parseQuery, type Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
