@@ -1,11 +1,11 @@
 import type { ComposedPeer } from '@cluster/core'
 import { ClusterError, errorText } from '@cluster/interface'
-import type { Base } from './base.ts'
 import type { Entrance } from './entrance.ts'
 import { expectMembership } from './join.ts'
 import { missedRemoval, ownViewOf } from './missed-removal.ts'
 import type { OpenedPeer } from './open-peer.ts'
 import { type Mismatch, PeersetCheck } from './peerset-check.ts'
+import type { Base } from './prepare-peer.ts'
 import { startTips } from './tips.ts'
 import { WaitingReport } from './waiting.ts'
 

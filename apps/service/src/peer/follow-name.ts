@@ -1,6 +1,6 @@
 import type { ComposedPeer } from '@cluster/core'
 import { errorText } from '@cluster/interface'
-import type { Base } from './base.ts'
+import type { Base } from './prepare-peer.ts'
 
 /**
  * Writes the id of the cluster to a file as soon as raft knows it. The file is for people, and for the case that the

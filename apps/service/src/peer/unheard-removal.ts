@@ -1,10 +1,10 @@
 import type { ComposedPeer } from '@cluster/core'
 import { errorText } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
-import type { Base } from './base.ts'
 import { checkPeerset, joinParts } from './become-ready.ts'
 import { isRemoved, ownViewOf } from './missed-removal.ts'
 import type { Mismatch } from './peerset-check.ts'
+import type { Base } from './prepare-peer.ts'
 
 /** After so many milliseconds without a leader the members are asked whether they still list this peer. */
 const SILENCE_MS = 5_000

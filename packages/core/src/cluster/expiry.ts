@@ -12,13 +12,13 @@ import {
 import { Closest } from './closest.ts'
 import { mayBeTopOnly, pinWhole } from './cluster-dag.ts'
 import { doersOf } from './liveness.ts'
+import { tellUnpin } from './log-lines.ts'
 import { pingLifetimeMs } from './metrics-push.ts'
 import { hasKilledAdd } from './part-changes.ts'
 import type { ClusterParts } from './parts.ts'
 import { catchUp } from './pin.ts'
 import { unpinReplaced } from './replacement.ts'
 import { isPast } from './time.ts'
-import { tellUnpin } from './told.ts'
 import { endKilledAdds, unpinRoot } from './unpin.ts'
 
 /**

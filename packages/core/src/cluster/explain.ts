@@ -16,7 +16,7 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import type { OwnWord } from '../rpc/own-word.ts'
+import type { LocalExplanation } from '../rpc/pin-explanation.ts'
 import { askAll } from './fan-out.ts'
 import type { ClusterParts } from './parts.ts'
 import { statusOnAll } from './status.ts'
@@ -43,16 +43,16 @@ export async function explainPin(
   cid: CidText,
   options: AbortOptions = {},
 ): Promise<PinExplanation> {
-  const [pin, { peerMap }, words] = await Promise.all([
+  const [pin, { peerMap }, explanations] = await Promise.all([
     parts.state.get(cid),
     statusOnAll(parts, cid, options),
     wordsOf(parts, cid, options),
   ])
   const members = new Set(parts.consensus.peers())
   const peers = [...peerMap].map(([peer, status]) => {
-    const word = words.get(peer)
-    const differs = word !== undefined && word.cause === '' && word.inPinset !== (pin !== undefined)
-    const known = differs ? PINSETS_DIFFER : (word ?? causeOf(parts, status, undefined))
+    const local = explanations.get(peer)
+    const differs = local !== undefined && local.cause === '' && local.inPinset !== (pin !== undefined)
+    const known = differs ? PINSETS_DIFFER : (local ?? causeOf(parts, status, undefined))
     const { cause, fix } = members.has(peer) ? known : PEER_LEFT
     return {
       peer,
@@ -62,9 +62,9 @@ export async function explainPin(
       allocation: pin === undefined ? 'it is not in the pinset' : allocationOf(parts, pin, peer),
       status: status.status,
       error: status.error,
-      inPinset: word?.inPinset,
-      ipfs: word?.ipfs,
-      tracker: word?.tracker,
+      inPinset: local?.inPinset,
+      ipfs: local?.ipfs,
+      tracker: local?.tracker,
       cause,
       fix,
     }
@@ -73,7 +73,11 @@ export async function explainPin(
 }
 
 /** Explains the status of a pin on this peer. */
-export async function explainHere(parts: ClusterParts, cid: CidText, options: AbortOptions = {}): Promise<OwnWord> {
+export async function explainHere(
+  parts: ClusterParts,
+  cid: CidText,
+  options: AbortOptions = {},
+): Promise<LocalExplanation> {
   const { state, clock } = parts
   const pin = await state.get(cid)
   const patiently = <T>(ask: (to: AbortOptions) => Promise<T>): Promise<T> => within(clock, IPFS_LIMIT_MS, options, ask)
@@ -107,16 +111,16 @@ async function wordsOf(
   parts: ClusterParts,
   cid: CidText,
   options: AbortOptions,
-): Promise<ReadonlyMap<PeerId, OwnWord>> {
+): Promise<ReadonlyMap<PeerId, LocalExplanation>> {
   const { self, remote, clock, settings, consensus } = parts
   const peers = settings.followerMode ? [self] : consensus.peers()
   const ask = (peer: PeerId, to: AbortOptions) =>
     peer === self ? explainHere(parts, cid, to) : remote.explain(peer, cid, to)
-  const words = new Map<PeerId, OwnWord>()
+  const explanations = new Map<PeerId, LocalExplanation>()
   // Go peers never answer this call. Of a peer without an answer, only the status is known.
   for await (const answer of askAll(peers, ask, { clock, ...options }))
-    if ('value' in answer) words.set(answer.peer, answer.value)
-  return words
+    if ('value' in answer) explanations.set(answer.peer, answer.value)
+  return explanations
 }
 
 function allocationOf({ allocator, monitor, consensus }: ClusterParts, pin: Pin, peer: PeerId): string {

@@ -4,10 +4,10 @@ import type { LocalPeer } from '../rpc/remote-peers.ts'
 import type { Cluster } from './cluster.ts'
 import { explainHere } from './explain.ts'
 import { collectLocalGarbage } from './gc.ts'
+import { tellPeerRequest } from './log-lines.ts'
 import type { ClusterParts } from './parts.ts'
 import { addPeer } from './peers.ts'
 import { removePeer } from './removal.ts'
-import { tellPeerRequest } from './told.ts'
 import { verifyHere } from './verify.ts'
 
 /** What this peer does when others call it. `asLeader` does what only a leader can. */

@@ -16,9 +16,9 @@ import {
 import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
 import { allocatePin } from './allocation.ts'
 import { replicationFault } from './config.ts'
+import { tellPin } from './log-lines.ts'
 import type { ClusterParts } from './parts.ts'
 import { isPast, now } from './time.ts'
-import { tellPin } from './told.ts'
 
 export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterError('PIN_INVALID', { why })
 

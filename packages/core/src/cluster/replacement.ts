@@ -8,10 +8,10 @@ import {
   successorOf,
   withSuccessor,
 } from '@cluster/interface'
+import { tellUnpin } from './log-lines.ts'
 import type { ClusterParts } from './parts.ts'
 import { catchUp, moreOf, pinCid, refuse, refuseFollower, storedPin, withFactors } from './pin.ts'
 import { statusOfCid } from './status.ts'
-import { tellUnpin } from './told.ts'
 import { unpinRoot } from './unpin.ts'
 
 /**

@@ -11,10 +11,10 @@ import { backupText, pinsOfBackup } from '../state/backup-text.ts'
 import { decodePinRecord } from '../state/pin-record.ts'
 import { type Difference, differencesOf } from '../state/pinset-difference.ts'
 import type { PinsetView } from '../state/pinset-view.ts'
+import { tellRestore } from './log-lines.ts'
 import type { ClusterParts } from './parts.ts'
 import { catchUp, planPin, refuseFollower } from './pin.ts'
 import { isPast } from './time.ts'
-import { tellRestore } from './told.ts'
 import { unpinCid } from './unpin.ts'
 
 /** The text of a backup of everything that was acknowledged before the call. */

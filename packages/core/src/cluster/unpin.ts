@@ -11,10 +11,10 @@ import { within } from '@cluster/runtime'
 import { isIpfsAway } from '../ipfs-away.ts'
 import { isPart, type Needs, needsOf, versionOf, withNeeds } from '../part-needs.ts'
 import { mayBeTopOnly, partsOf, pinWhole, READ_MS } from './cluster-dag.ts'
+import { tellUnpin } from './log-lines.ts'
 import { changePart, hasKilledAdd, liveAddsOf, type PartChange } from './part-changes.ts'
 import type { ClusterParts } from './parts.ts'
 import { catchUp, refuseFollower, storedPin } from './pin.ts'
-import { tellUnpin } from './told.ts'
 
 /** Milliseconds for reading a cluster DAG. After that it counts as lost. */
 const SEARCH_MS = 60_000

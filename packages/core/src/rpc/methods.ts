@@ -2,8 +2,8 @@ import type { VerifyOptions } from '@cluster/interface'
 import { bytes, type Codec, empty, field, int, mapped, own, struct, text, uint } from '@cluster/msgpack'
 import { clusterMethods, defineMethods, pinCodec, pinInfoListCodec, requiredCid, streaming, unary } from '@cluster/rpc'
 import { z } from 'zod'
-import { decodeOwnWord, encodeOwnWord } from './own-word.ts'
 import { decodePeerOverview, encodePeerOverview } from './peer-overview.ts'
+import { decodeLocalExplanation, encodeLocalExplanation } from './pin-explanation.ts'
 import { decodePinsetCheck, decodeVerifyOptions, encodePinsetCheck, encodeVerifyOptions } from './pinset-check.ts'
 
 /** JSON in a text. That is enough for methods that only our peers have, and that are not called often. */
@@ -99,7 +99,7 @@ export const peerMethods = defineMethods({
     ...small,
     as: 'explain',
     arg: requiredCid(),
-    reply: json(decodeOwnWord, encodeOwnWord),
+    reply: json(decodeLocalExplanation, encodeLocalExplanation),
     access: 'trusted',
     replyBytesMax: 1 << 20,
   }),

@@ -1,6 +1,6 @@
 import { backupFactsOf, ClusterError, errorText, ObjectReader, type Pin, storedPinJson } from '@cluster/interface'
-import { parsePinLine, pinFromJson } from './pin-json.ts'
 import { decodePinRecord, encodePinRecord } from './pin-record.ts'
+import { parsePinLine, pinFromJson } from './read-pin-json.ts'
 
 /** Values that every imported pin gets, instead of those in its text. */
 export type PinOverrides = Partial<Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax' | 'allocations'>>

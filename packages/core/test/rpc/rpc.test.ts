@@ -19,8 +19,8 @@ import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { type PinsetPoint, peerMethods } from '../../src/rpc/methods.ts'
-import type { OwnWord } from '../../src/rpc/own-word.ts'
 import type { ToldOverview } from '../../src/rpc/peer-overview.ts'
+import type { LocalExplanation } from '../../src/rpc/pin-explanation.ts'
 import type { LocalPeer, LogOptions, RemotePeers } from '../../src/rpc/remote-peers.ts'
 import { rpcHandlers } from '../../src/rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../../src/rpc/rpc-remote-peers.ts'
@@ -58,7 +58,7 @@ const status = (n: number): PinInfo => ({
   priorityPin: true,
 })
 
-const WORD: OwnWord = {
+const EXPLANATION: LocalExplanation = {
   inPinset: true,
   ipfs: 'direct',
   tracker: {
@@ -151,7 +151,7 @@ class RecordingPeer implements LocalPeer {
 
   async explain(cid: string) {
     this.#take('explain', cid)
-    return WORD
+    return EXPLANATION
   }
   async blockGet(cid: string) {
     this.#take('blockGet', cid)
@@ -331,8 +331,8 @@ describe('what one peer asks of another', () => {
     await expect(ask(to, none)).rejects.toMatchObject({ code: 'STARTING' })
   })
 
-  test('the word of a peer on a pin comes back whole', async () => {
-    expect(await remote.explain(to, cidOf(1))).toEqual(WORD)
+  test('a peer’s explanation of a pin comes back whole', async () => {
+    expect(await remote.explain(to, cidOf(1))).toEqual(EXPLANATION)
     expect(await remote.log(to)).toEqual(await local.log())
     expect(await remote.config(to)).toEqual(await local.config())
     expect(await remote.overview(to)).toEqual(OVERVIEW)

@@ -1,7 +1,7 @@
 import { type Pin, pinOf } from '@cluster/interface'
 import { describe, expect, test } from 'vitest'
 import { decodeLogOp, encodeLogOp } from '../../src/state/log-op.ts'
-import { pinFromJson } from '../../src/state/pin-json.ts'
+import { pinFromJson } from '../../src/state/read-pin-json.ts'
 import { traceOf } from '../../src/state/trace-context.ts'
 import { fromHex, toHex, vectors } from '../golden-vectors.ts'
 

@@ -1,8 +1,8 @@
 import { type Pin, pinOf, storedPinJson } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { describe, expect, test } from 'vitest'
-import { pinFromJson } from '../../src/state/pin-json.ts'
 import { asStored, decodePinRecord, encodePinRecord } from '../../src/state/pin-record.ts'
+import { pinFromJson } from '../../src/state/read-pin-json.ts'
 import { fromHex, toHex, vectors } from '../golden-vectors.ts'
 
 const C1 = 'QmP63DkAFEnDYNjDYBpyNDfttu1fvUw99x1brscPzpqmmq'

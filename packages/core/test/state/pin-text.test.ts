@@ -1,9 +1,9 @@
 import { isClusterError, pinOf, storedPinJson } from '@cluster/interface'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { parsePinLine } from '../../src/state/pin-json.ts'
 import { decodePinRecord } from '../../src/state/pin-record.ts'
 import { type PinOverrides, PinTextReader, pinLines } from '../../src/state/pin-text.ts'
+import { parsePinLine } from '../../src/state/read-pin-json.ts'
 import { vectors } from '../golden-vectors.ts'
 import { cidOf, PEERS } from './commands.ts'
 

@@ -1,29 +1,18 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import {
-  type ComposedPeer,
-  composePeer,
-  LevelLedger,
-  levelStores,
-  type PeerSettings,
-  RaftFolder,
-  upkeepFile,
-} from '@cluster/core'
-import { HostPubSub, onTwin } from '@cluster/host'
+import { type PeerSettings, RaftFolder } from '@cluster/core'
+import { onTwin } from '@cluster/host'
 import { errorText, type PeerId, type Tracing } from '@cluster/interface'
 import { parsePeerstore } from '@cluster/peerstore'
-import { Libp2pTransport, type Request } from '@cluster/raft'
+import { Libp2pTransport } from '@cluster/raft'
 import { systemRandom } from '@cluster/runtime'
 import pjson from '../../package.json' with { type: 'json' }
-import { shownValues } from '../config/show.ts'
 import { serveMetrics } from '../metrics/endpoint.ts'
 import type { PeerMetrics } from '../metrics/peer-metrics.ts'
 import { Apis } from './apis.ts'
-import { followMembers } from './follow-members.ts'
 import { createIpfs, type Ipfs } from './ipfs.ts'
 import { LastIndexes } from './last-index.ts'
 import { Network } from './network.ts'
-import type { Opening } from './open-peer.ts'
 import { createRpc, type Rpc } from './rpc.ts'
 import type { RunPeerOptions } from './run-peer.ts'
 import { hostConfig, peerSettings, peerstorePath, raftFolderPath } from './settings.ts'
@@ -57,6 +46,7 @@ export interface Base {
   signal: AbortSignal
 }
 
+/** Starts the network and IPFS, and makes the other parts that need no log. */
 export async function prepare(options: RunPeerOptions, signal: AbortSignal, onStop: OnStop): Promise<Base> {
   const { config, configFolder, identity, clock, logger } = options
   const log = logger.child('cluster')
@@ -160,55 +150,4 @@ async function companionsIn(peerstore: string, self: PeerId): Promise<readonly P
   const peers = new Set(parsePeerstore(text).addresses.map(({ peer }) => peer))
   peers.delete(self)
   return [...peers]
-}
-
-/** Opens the log and the pinset, and connects all parts of the peer. */
-export async function wirePeer(base: Base, { log, bootstrap, entrance }: Opening): Promise<ComposedPeer> {
-  const { options, settings, folder, network, rpc, transport, ipfs } = base
-  const { identity, clock, logger } = options
-  base.lastIndexes.end()
-  let peer: ComposedPeer | undefined
-  const hasPeerset = () => peer !== undefined && peer.membership.peers().length > 0
-  await folder.create()
-  // The raft log knows the id itself, unless an earlier release has written it.
-  base.clusterId = await folder.clusterId().catch((err: unknown): undefined => {
-    logger.child('cluster').warn(errorText(err))
-  })
-  const edges = {
-    self: identity.id,
-    version: pjson.version,
-    clock,
-    random: systemRandom,
-    logger,
-    raftStorage: log,
-    raftTransport: transport,
-    // A peer without a peerset follows the first leader that sends something. That may be the leader of its former
-    // cluster, which still lists it, although the peer has removed its log to join another one.
-    admits: (request: Request) => entrance === undefined || hasPeerset() || entrance.admits(request),
-    stateStores: levelStores(folder.statePath),
-    ledger: new LevelLedger(folder.ledgerPath, { clock, logger: logger.child('pintracker') }),
-    ipfs: base.metrics?.count(ipfs.connector) ?? ipfs.connector,
-    pubsub: new HostPubSub(network.host),
-    metricCodec: rpc.metricCodec,
-    remote: rpc.remote,
-    addresses: network.book,
-    host: {
-      addresses: () => network.addresses(),
-      bandwidth: () => network.bandwidth.byProtocol(),
-      dashboards: () => base.apis.dashboards,
-      config: () => (options.live === undefined ? [] : [...shownValues(options.live.settings)]),
-      log: () => (options.config.api.restapi?.show_log ? (options.logTail?.() ?? []) : []),
-    },
-    isConnected: (peer: string) => network.connections.isConnected(peer),
-    clusterId: () => base.clusterId,
-    freeBytes: ipfs.freeBytes,
-    upkeep: upkeepFile(folder.path),
-    tracing: base.tracing,
-    onCommit: base.metrics?.committed,
-  }
-  const raft = { ...settings.raft, ...(base.clusterId !== undefined && { group: base.clusterId }) }
-  peer = await composePeer(edges, { ...settings, raft }, bootstrap)
-  followMembers(peer, network, logger)
-  base.metrics?.follow(peer, network.host)
-  return peer
 }

@@ -2,8 +2,8 @@ import { isErrorCode, type TrackerExplanation, TrackerStatus } from '@cluster/in
 import { z } from 'zod'
 import { orNone } from './or-none.ts'
 
-/** What a peer tells about a pin on itself. */
-export interface OwnWord {
+/** The state of a pin on one peer, as that peer explains it. */
+export interface LocalExplanation {
   inPinset: boolean
   /** How IPFS has pinned it, or the error if IPFS does not answer. */
   ipfs: string
@@ -34,7 +34,7 @@ const operation = z.object({
   nextTryAt: orNone(time),
 })
 
-const ownWord = z.object({
+const localExplanation = z.object({
   inPinset: z.boolean(),
   ipfs: z.string(),
   tracker: z.object({
@@ -48,7 +48,7 @@ const ownWord = z.object({
   fix: z.string(),
 })
 
-export const encodeOwnWord = (word: OwnWord): string =>
-  JSON.stringify(word, (_, value: unknown) => (value === undefined ? null : value))
+export const encodeLocalExplanation = (explanation: LocalExplanation): string =>
+  JSON.stringify(explanation, (_, value: unknown) => (value === undefined ? null : value))
 /** Throws if a field is missing or wrong. */
-export const decodeOwnWord = (json: string): OwnWord => ownWord.parse(JSON.parse(json))
+export const decodeLocalExplanation = (json: string): LocalExplanation => localExplanation.parse(JSON.parse(json))

@@ -1,0 +1,61 @@
+import { type ComposedPeer, composePeer, LevelLedger, levelStores, upkeepFile } from '@cluster/core'
+import { HostPubSub } from '@cluster/host'
+import { errorText } from '@cluster/interface'
+import type { Request } from '@cluster/raft'
+import { systemRandom } from '@cluster/runtime'
+import pjson from '../../package.json' with { type: 'json' }
+import { shownValues } from '../config/show.ts'
+import { followMembers } from './follow-members.ts'
+import type { Opening } from './open-peer.ts'
+import type { Base } from './prepare-peer.ts'
+
+/** Opens the log and the pinset, and connects all parts of the peer. */
+export async function wirePeer(base: Base, { log, bootstrap, entrance }: Opening): Promise<ComposedPeer> {
+  const { options, settings, folder, network, rpc, transport, ipfs } = base
+  const { identity, clock, logger } = options
+  base.lastIndexes.end()
+  let peer: ComposedPeer | undefined
+  const hasPeerset = () => peer !== undefined && peer.membership.peers().length > 0
+  await folder.create()
+  // The raft log knows the id itself, unless an earlier release has written it.
+  base.clusterId = await folder.clusterId().catch((err: unknown): undefined => {
+    logger.child('cluster').warn(errorText(err))
+  })
+  const edges = {
+    self: identity.id,
+    version: pjson.version,
+    clock,
+    random: systemRandom,
+    logger,
+    raftStorage: log,
+    raftTransport: transport,
+    // A peer without a peerset follows the first leader that sends something. That may be the leader of its former
+    // cluster, which still lists it, although the peer has removed its log to join another one.
+    admits: (request: Request) => entrance === undefined || hasPeerset() || entrance.admits(request),
+    stateStores: levelStores(folder.statePath),
+    ledger: new LevelLedger(folder.ledgerPath, { clock, logger: logger.child('pintracker') }),
+    ipfs: base.metrics?.count(ipfs.connector) ?? ipfs.connector,
+    pubsub: new HostPubSub(network.host),
+    metricCodec: rpc.metricCodec,
+    remote: rpc.remote,
+    addresses: network.book,
+    host: {
+      addresses: () => network.addresses(),
+      bandwidth: () => network.bandwidth.byProtocol(),
+      dashboards: () => base.apis.dashboards,
+      config: () => (options.live === undefined ? [] : [...shownValues(options.live.settings)]),
+      log: () => (options.config.api.restapi?.show_log ? (options.logTail?.() ?? []) : []),
+    },
+    isConnected: (peer: string) => network.connections.isConnected(peer),
+    clusterId: () => base.clusterId,
+    freeBytes: ipfs.freeBytes,
+    upkeep: upkeepFile(folder.path),
+    tracing: base.tracing,
+    onCommit: base.metrics?.committed,
+  }
+  const raft = { ...settings.raft, ...(base.clusterId !== undefined && { group: base.clusterId }) }
+  peer = await composePeer(edges, { ...settings, raft }, bootstrap)
+  followMembers(peer, network, logger)
+  base.metrics?.follow(peer, network.host)
+  return peer
+}
