@@ -40,7 +40,7 @@ export type HostServices = {
 }
 export type Host = Libp2p<HostServices>
 
-export interface HostDeps {
+export interface HostParts {
   privateKey: PrivateKey
   /** Default: an empty one in memory. */
   book?: AddressBook
@@ -63,10 +63,10 @@ const EARLY_STREAMS_MAX = 1_000
  * The libp2p host of a cluster peer, not started yet. Register the protocol handlers before `start`: a Go peer
  * remembers the protocols that identify has told it (docs/go/network.md#identify). `start` throws PORT_IN_USE.
  */
-export async function createHost(deps: HostDeps, settings: Partial<HostConfig> = {}): Promise<Host> {
+export async function createHost(parts: HostParts, settings: Partial<HostConfig> = {}): Promise<Host> {
   const config = { ...defaultHostConfig, ...settings }
-  const { privateKey, logger = silentLogger, agentVersion = 'ipfs-cluster-typescript' } = deps
-  const book = deps.book ?? new AddressBook({ self: peerIdFromPrivateKey(privateKey).toString(), logger })
+  const { privateKey, logger = silentLogger, agentVersion = 'ipfs-cluster-typescript' } = parts
+  const book = parts.book ?? new AddressBook({ self: peerIdFromPrivateKey(privateKey).toString(), logger })
   const host: Host = await createLibp2p({
     start: false,
     privateKey,
@@ -77,11 +77,11 @@ export async function createHost(deps: HostDeps, settings: Partial<HostConfig> =
       announceFilter: announceFilter(config.noAnnounce),
     },
     transports: [tcp()],
-    ...withMetrics(deps.bandwidth),
+    ...withMetrics(parts.bandwidth),
     ...(config.secret ? { connectionProtector: protectorOf(config.secret, logger) } : {}),
     connectionEncrypters: [thriftyNoise()],
     streamMuxers: [thriftyYamux({ maxEarlyStreams: EARLY_STREAMS_MAX })],
-    ...(deps.dns ? { dns: deps.dns } : {}),
+    ...(parts.dns ? { dns: parts.dns } : {}),
     connectionGater: neverItself(() => host.getMultiaddrs()),
     connectionManager: {
       // Many peers on one machine, or behind one NAT, may start at the same moment. There may also be connections that

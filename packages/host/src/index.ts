@@ -16,9 +16,10 @@
 
 export { BandwidthCounter } from './bandwidth.ts'
 export { defaultHostConfig, defaultPubSubConfig, type HostConfig, type PubSubConfig } from './config.ts'
-export { createHost, type Host, type HostDeps, type HostServices, startHost } from './host.ts'
+export * from './deprecated.ts'
+export { createHost, type Host, type HostParts, type HostServices, startHost } from './host.ts'
 export { instanceAgent, onTwin } from './instances.ts'
-export { type MdnsDeps, MdnsDiscovery } from './mdns.ts'
+export { MdnsDiscovery, type MdnsParts } from './mdns.ts'
 export { thriftyNoise } from './noise-crypto.ts'
 export { privateNetwork } from './private-network.ts'
 export { HostPubSub } from './pubsub.ts'

@@ -19,7 +19,7 @@ const ANSWER_INTERVAL_MS = 1_000
 /** A text in DNS has at most 255 bytes. Longer addresses are left out. */
 const TXT_BYTES_MAX = 255
 
-export interface MdnsDeps {
+export interface MdnsParts {
   self: PeerId
   /** The addresses of this peer, each with /p2p/<self> at its end. */
   addresses: () => readonly MultiaddrText[]
@@ -35,7 +35,7 @@ export interface MdnsDeps {
  * connect if they have the secret.
  */
 export class MdnsDiscovery implements Startable {
-  readonly #deps: MdnsDeps
+  readonly #parts: MdnsParts
   /** Random, as in Go, where this name has 32 to 63 characters. */
   readonly #instance = randomBytes(20).toString('hex')
   #mdns: multicastDns.MulticastDNS | undefined
@@ -44,12 +44,12 @@ export class MdnsDiscovery implements Startable {
   /** Set while an answer has to wait. */
   #late: NodeJS.Timeout | undefined
 
-  constructor(deps: MdnsDeps) {
-    this.#deps = deps
+  constructor(parts: MdnsParts) {
+    this.#parts = parts
   }
 
   async start(): Promise<void> {
-    const { logger, openNetwork = openLocalNetwork } = this.#deps
+    const { logger, openNetwork = openLocalNetwork } = this.#parts
     const mdns = openNetwork()
     this.#mdns = mdns
     // Some networks have no multicast, for example in containers. This is no reason to stop: peers can be found by
@@ -97,7 +97,7 @@ export class MdnsDiscovery implements Startable {
 
   #tell(): void {
     this.#answeredMs = performance.now()
-    const addresses = this.#deps.addresses().filter((address) => /^\/ip[46]\/[^/]+\/tcp\/\d+\/p2p\//.test(address))
+    const addresses = this.#parts.addresses().filter((address) => /^\/ip[46]\/[^/]+\/tcp\/\d+\/p2p\//.test(address))
     const [first] = fromOutside(addresses)
     if (first === undefined) return
     const instance = `${this.#instance}.${SERVICE}`
@@ -125,9 +125,11 @@ export class MdnsDiscovery implements Startable {
     )
     // Anybody may answer, so that only IP addresses are accepted. Names would be kept for ever, and would replace the
     // IP addresses in the peerstore file.
-    const others = found.filter((address) => /^\/ip[46]\/.*\/p2p\//.test(address) && !address.endsWith(this.#deps.self))
+    const others = found.filter(
+      (address) => /^\/ip[46]\/.*\/p2p\//.test(address) && !address.endsWith(this.#parts.self),
+    )
     // Loopback addresses are only used if the peer has no other address: they may be those of another machine.
-    if (others.length > 0) this.#deps.onPeer(fromOutside(others))
+    if (others.length > 0) this.#parts.onPeer(fromOutside(others))
   }
 }
 

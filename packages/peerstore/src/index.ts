@@ -17,11 +17,12 @@ export { isLoopback } from '@cluster/interface'
 export { AddressBook, type AddressBookOptions } from './address-book.ts'
 export {
   type ConnectionsConfig,
-  type ConnectionsDeps,
+  type ConnectionsParts,
   type DialAttempt,
   defaultConnectionsConfig,
   PeerConnections,
 } from './connections.ts'
+export * from './deprecated.ts'
 export { dialCause, explainDialError } from './dial-error.ts'
 export {
   addressesToKeep,

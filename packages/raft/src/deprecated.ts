@@ -1,4 +1,4 @@
-/** Internals that the first release exported. They stay importable, but should not be used: they may change. */
+/** Internals and former names that the first release exported. They stay importable, but should not be used. */
 
 export type {
   /** @deprecated An internal. */
@@ -18,3 +18,7 @@ export type {
   /** @deprecated An internal. */
   TraceEvent,
 } from './core/types.ts'
+export type {
+  /** @deprecated Use `Libp2pTransportParts`. */
+  Libp2pTransportParts as Libp2pTransportDeps,
+} from './transport/libp2p.ts'

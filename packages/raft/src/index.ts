@@ -73,8 +73,8 @@ export type { FileSystem, OpenFile } from './storage/file-system.ts'
 export { MemoryDisk, MemoryStorage } from './storage/memory-storage.ts'
 export {
   Libp2pTransport,
-  type Libp2pTransportDeps,
   type Libp2pTransportLimits,
+  type Libp2pTransportParts,
   RAFT_PROTOCOL,
 } from './transport/libp2p.ts'
 export { MemoryNetwork, type MemoryNetworkOptions, MemoryTransport } from './transport/memory.ts'

@@ -1,4 +1,4 @@
-/** Internals that the first release exported. They stay importable, but should not be used: they may change. */
+/** Internals and former names that the first release exported. They stay importable, but should not be used. */
 
 export {
   /** @deprecated Import it from `@cluster/interface/forms`. */
@@ -20,7 +20,10 @@ export {
   /** @deprecated Import it from `@cluster/interface/forms`. */
   snapshotKey,
 } from '@cluster/interface/forms'
-
+export type {
+  /** @deprecated Use `RpcClientParts`. */
+  RpcClientParts as RpcClientDeps,
+} from './client.ts'
 export {
   /** @deprecated An internal. */
   blockCodec,
@@ -47,3 +50,11 @@ export {
   /** @deprecated An internal. */
   versionCodec,
 } from './cluster-types.ts'
+export type {
+  /** @deprecated Use `StreamOpenerParts`. */
+  StreamOpenerParts as StreamOpenerDeps,
+} from './open-stream.ts'
+export type {
+  /** @deprecated Use `RpcServerParts`. */
+  RpcServerParts as RpcServerDeps,
+} from './server.ts'
