@@ -15,7 +15,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 const CID = 'bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku'
 const ipfsOf = (section: JsonObject) => {
   const { config } = readConfig(changed({ ipfs_connector: section }), 'service.json', folder, {})
-  return createIpfs(config, folder, { clock: new VirtualClock(), log: new MemoryLogger() })
+  return createIpfs(config, folder, { clock: new VirtualClock(), logger: new MemoryLogger() })
 }
 
 it('tells of many changes, so that metrics can follow at once', async () => {

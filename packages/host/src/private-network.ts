@@ -30,7 +30,7 @@ export const privateNetwork = (
   return () => ({
     async protect(connection, options = { signal: AbortSignal.timeout(NONCES_MS) }) {
       if (!isOfNetwork(connection)) throw new TypeError('only a connection has a private network, not a stream in it')
-      const log = connection.log.newScope('pnet')
+      const logger = connection.log.newScope('pnet')
       const localNonce = nonceOf()
       const bytes = byteStream(connection)
       const [remoteNonce] = await Promise.all([
@@ -46,7 +46,7 @@ export const privateNetwork = (
       }
       const outgoing = createXsalsa20(localNonce, secret)
       const incoming = createXsalsa20(received, secret)
-      return new SecretConnection(bytes.unwrap(), log, outgoing, incoming)
+      return new SecretConnection(bytes.unwrap(), logger, outgoing, incoming)
     },
   })
 }
@@ -66,8 +66,8 @@ class SecretConnection extends AbstractMultiaddrConnection {
   #batch: Uint8Array[] = []
   #batchBytes = 0
 
-  constructor(inner: MultiaddrConnection, log: Logger, outgoing: StreamCipher, incoming: StreamCipher) {
-    super({ remoteAddr: inner.remoteAddr, direction: inner.direction, log })
+  constructor(inner: MultiaddrConnection, logger: Logger, outgoing: StreamCipher, incoming: StreamCipher) {
+    super({ remoteAddr: inner.remoteAddr, direction: inner.direction, log: logger })
     this.#inner = inner
     this.#outgoing = outgoing
     inner.addEventListener('message', ({ data }) => {

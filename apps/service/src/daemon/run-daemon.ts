@@ -92,13 +92,13 @@ function followLogLevels(live: LiveConfig, { setLogLevels }: Session): void {
   })
 }
 
-async function tellReload(live: LiveConfig, log: Logger): Promise<void> {
+async function tellReload(live: LiveConfig, logger: Logger): Promise<void> {
   try {
     const { changed, restart } = await live.reload()
-    log.info('service.json was read again', { changed })
-    if (restart.length > 0) log.warn('these changes need a restart', { restart })
+    logger.info('service.json was read again', { changed })
+    if (restart.length > 0) logger.warn('these changes need a restart', { restart })
   } catch (err) {
-    log.error('service.json was read again, and nothing is changed: it is wrong', { err })
+    logger.error('service.json was read again, and nothing is changed: it is wrong', { err })
   }
 }
 

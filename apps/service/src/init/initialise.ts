@@ -204,15 +204,15 @@ async function write(
   { peers, identity }: Pick<Choices, 'peers'> & { identity: Identity | undefined },
 ): Promise<void> {
   const { session, say, source } = options
-  const log = session.logger
-  for (const warning of variableWarnings(session.env)) log.child('config').warn(warningLine(warning))
+  const { logger } = session
+  for (const warning of variableWarnings(session.env)) logger.child('config').warn(warningLine(warning))
   if (config.cluster.secret === undefined && source === undefined) {
-    log.child('cluster').warn('Cluster secret is empty, cluster will start on unprotected network.')
+    logger.child('cluster').warn('Cluster secret is empty, cluster will start on unprotected network.')
   }
   const at = (name: string) => join(session.folder, name)
   const save = (name: string, content: string, mode?: number) =>
     onDisk(at(name), () => writeDurably(at(name), content, mode))
-  log.child('config').info('Saving configuration')
+  logger.child('config').info('Saving configuration')
   const schema = source === undefined ? JSON.stringify(editorSchema()) : undefined
   await during('saving configuration', async () => {
     if (schema !== undefined) await save(SCHEMA_FILE, schema, 0o666)
@@ -220,7 +220,7 @@ async function write(
   })
   say(`configuration written to ${at(CONFIG_FILE)}.`)
   if (identity !== undefined) {
-    log.child('config').info('Saving identity')
+    logger.child('config').info('Saving identity')
     await during('saving identity', () => saveIdentity(session.folder, identity))
     say(`new identity written to ${at(IDENTITY_FILE)}`)
   }

@@ -35,13 +35,13 @@ export interface Ipfs {
 export async function createIpfs(
   config: ServiceConfig,
   configFolder: string,
-  parts: { clock: Clock; log: Logger },
+  { clock, logger }: { clock: Clock; logger: Logger },
 ): Promise<Ipfs> {
   const { embedded, ipfshttp } = config.ipfs_connector
   const manyChanges = new Listeners()
   const doubt = new Listeners()
   const events = { onManyChanges: manyChanges.add, onDoubt: doubt.add }
-  const edges = { ...parts, onManyChanges: manyChanges.tell, onDoubt: doubt.tell }
+  const edges = { clock, log: logger, onManyChanges: manyChanges.tell, onDoubt: doubt.tell }
   if (ipfshttp !== undefined) {
     const connector = new KuboConnector({ config: ipfshttp, ...edges })
     const freeBytes = (options?: AbortOptions) => connector.freeBytes(options)

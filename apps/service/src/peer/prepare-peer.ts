@@ -49,7 +49,6 @@ export interface Base {
 /** Starts the network and IPFS, and makes the other parts that need no log. */
 export async function prepare(options: RunPeerOptions, signal: AbortSignal, onStop: OnStop): Promise<Base> {
   const { config, configFolder, identity, clock, logger } = options
-  const log = logger.child('cluster')
   const network = await Network.create({
     identity,
     config: hostConfig(config),
@@ -90,8 +89,8 @@ export async function prepare(options: RunPeerOptions, signal: AbortSignal, onSt
   await Promise.all([rpc.offer(), transport.offer(), apis.offerOn(network.host), onTwin(network.host, hearOfTwin)])
   signal.throwIfAborted()
   await network.start()
-  log.info(`IPFS Cluster v${pjson.version} listening on: ${network.addresses().join(' ')}`)
-  const ipfs = await createIpfs(config, configFolder, { clock, log: logger.child('ipfshttp') })
+  logger.child('cluster').info(`IPFS Cluster v${pjson.version} listening on: ${network.addresses().join(' ')}`)
+  const ipfs = await createIpfs(config, configFolder, { clock, logger: logger.child('ipfshttp') })
   onStop(() => ipfs.connector.stop())
   await ipfs.connector.start()
   signal.throwIfAborted()

@@ -209,8 +209,8 @@ class Running implements RunningPeer {
   /** Steps 5 to 8. */
   async #beginWork(opened: OpenedPeer): Promise<void> {
     const { options, folder, ipfs } = this.#base
-    const { logger, identity } = options
-    const log = logger.child('cluster')
+    const { identity } = options
+    const logger = options.logger.child('cluster')
     const { peer } = opened
     await becomeReady(this.#base, opened, {
       signal: this.#stopping.signal,
@@ -221,11 +221,11 @@ class Running implements RunningPeer {
     await folder.forgetJoin()
     await folder.rememberLog()
     await peer.startTasks()
-    ipfs.onDoubt(() => void recoverHere(peer).catch((err: unknown) => log.warn(errorText(err))))
-    logger.child('raft').info(`Current Raft Leader: ${peer.membership.leader()}`)
-    log.info(peersText(peer.membership.peers().filter((id) => id !== identity.id)))
-    log.info('** IPFS Cluster is READY **')
-    const backupParts = { cluster: peer.cluster, clock: options.clock, logger: log }
+    ipfs.onDoubt(() => void recoverHere(peer).catch((err: unknown) => logger.warn(errorText(err))))
+    options.logger.child('raft').info(`Current Raft Leader: ${peer.membership.leader()}`)
+    logger.info(peersText(peer.membership.peers().filter((id) => id !== identity.id)))
+    logger.info('** IPFS Cluster is READY **')
+    const backupParts = { cluster: peer.cluster, clock: options.clock, logger }
     this.#backups = new ScheduledBackups(backupParts, this.#stopping.signal)
     this.#backups.configure(backupSettings(options.live?.config ?? options.config))
     unheardRemoval(this.#base, peer, this.#stopping.signal).then(
@@ -234,15 +234,15 @@ class Running implements RunningPeer {
       () => undefined,
     )
     // The start does not wait for IPFS: the peer is useful without it, too.
-    void reportIpfs(ipfs, log)
+    void reportIpfs(ipfs, logger)
   }
 
   #removed(isOut: () => boolean): void {
     if (this.#opened?.entrance?.isAsking) return
     this.#wasRemoved = true
     const { ipfs, options } = this.#base
-    const log = options.logger.child('cluster')
-    log.info('peer no longer in peerset. Initiating shutdown')
+    const logger = options.logger.child('cluster')
+    logger.info('peer no longer in peerset. Initiating shutdown')
     const end = () => {
       if (isOut()) {
         // A peer that is removed before it was ever ready ends with an error. So its supervisor knows that a restart
@@ -251,7 +251,7 @@ class Running implements RunningPeer {
         return
       }
       this.#wasRemoved = false
-      log.info('this peer was added again meanwhile, and goes on')
+      logger.info('this peer was added again meanwhile, and goes on')
     }
     ipfs.whenUnneeded({ signal: this.#stopping.signal }).then(end, end)
   }
@@ -262,11 +262,11 @@ class Running implements RunningPeer {
 
   async #shutDown(cause: unknown): Promise<void> {
     const { options, folder, network } = this.#base
-    const log = options.logger.child('cluster')
-    log.info('shutting down Cluster')
+    const logger = options.logger.child('cluster')
+    logger.info('shutting down Cluster')
     const left = cause === undefined && (await this.#leave())
     this.#stopping.abort(cause ?? new ClusterError('STOPPED', {}))
-    if (this.#isReady) await network.book.save().catch((err: unknown) => log.error(errorText(err)))
+    if (this.#isReady) await network.book.save().catch((err: unknown) => logger.error(errorText(err)))
     const stopped = await this.#stops.run().then(
       () => undefined,
       (err: unknown) => err,
@@ -275,7 +275,7 @@ class Running implements RunningPeer {
     if (left || (this.#wasRemoved && !this.#isMember)) {
       await folder.rememberRemoval()
       const kept = await folder.replace(options.config.consensus.raft.backups_rotate)
-      log.info(`the state of this peer is no longer part of the cluster; it is kept in ${kept}`)
+      logger.info(`the state of this peer is no longer part of the cluster; it is kept in ${kept}`)
     }
     if (cause !== undefined) throw cause
     if (stopped !== undefined) throw stopped
@@ -285,8 +285,8 @@ class Running implements RunningPeer {
   async #leave(): Promise<boolean> {
     const { options, settings } = this.#base
     if (!settings.cluster.leaveOnShutdown || !this.#isReady || !this.#isMember) return false
-    const log = options.logger.child('cluster')
-    log.info('attempting to leave the cluster. This may take some seconds')
+    const logger = options.logger.child('cluster')
+    logger.info('attempting to leave the cluster. This may take some seconds')
     const signal = AbortSignal.timeout(LEAVE_MS)
     try {
       await this.#opened?.peer.consensus.rmPeer(options.identity.id, { signal })
@@ -297,7 +297,7 @@ class Running implements RunningPeer {
         : signal.aborted
           ? `no majority has agreed within ${LEAVE_MS / 1000} s; it may still do so when there is one again`
           : errorText(err)
-      log.error(`this peer has not left the cluster: ${why}`)
+      logger.error(`this peer has not left the cluster: ${why}`)
       return false
     }
   }

@@ -19,7 +19,7 @@ export async function cleanRaftFolder(
   if (successor === undefined) await folder.writeStartNote({ peerset: [], members: [], isAnew: true })
   else await folder.forgetStart()
   await markData(folder)
-  const log = logger.child('raft')
-  if (backup === undefined) log.info(`cleaning empty Raft data folder (${folder.path})`)
-  else log.info(`cleaning and backing up Raft data folder (${folder.path})`, { backup })
+  const raftLogger = logger.child('raft')
+  if (backup === undefined) raftLogger.info(`cleaning empty Raft data folder (${folder.path})`)
+  else raftLogger.info(`cleaning and backing up Raft data folder (${folder.path})`, { backup })
 }

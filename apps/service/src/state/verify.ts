@@ -101,7 +101,7 @@ async function ipfsFinding(
   configFolder: string,
   logger: Logger,
 ): Promise<Finding> {
-  const { connector } = await createIpfs(config, configFolder, { clock: systemClock, log: logger.child('ipfshttp') })
+  const { connector } = await createIpfs(config, configFolder, { clock: systemClock, logger: logger.child('ipfshttp') })
   const isOurs = (pin: Pin) => pin.type !== PinType.meta && isAllocatedTo(pin, identity.id)
   try {
     await connector.start()

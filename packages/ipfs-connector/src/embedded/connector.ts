@@ -69,7 +69,7 @@ export class EmbeddedConnector implements IpfsConnector {
   readonly keepsPins: boolean
   readonly #config: EmbeddedConfig
   readonly #clock: Clock
-  readonly #log: Logger
+  readonly #logger: Logger
   readonly #onManyChanges: () => void
   readonly #onDoubt: () => void
   readonly #healing = new Set<CidText>()
@@ -84,7 +84,7 @@ export class EmbeddedConnector implements IpfsConnector {
     this.#config = config
     this.keepsPins = config.unpin_disable
     this.#clock = clock
-    this.#log = log
+    this.#logger = log
     this.#onManyChanges = onManyChanges ?? (() => {})
     this.#onDoubt = onDoubt ?? (() => {})
   }
@@ -98,10 +98,10 @@ export class EmbeddedConnector implements IpfsConnector {
       const onGive = () => {
         this.#gaveAt = this.#clock.monotonic()
       }
-      const edges = { onGive, clock: this.#clock, log: this.#log }
+      const edges = { onGive, clock: this.#clock, logger: this.#logger }
       const exchange = await Exchange.start({ privateKey, listen, announce, repo, ...edges })
       this.#node = { repo, keeper: new Keeper(repo), exchange }
-      this.#log.info('embedded IPFS runs', { id: exchange.id, addresses: exchange.addresses })
+      this.#logger.info('embedded IPFS runs', { id: exchange.id, addresses: exchange.addresses })
     } catch (err) {
       await repo.close()
       throw err
@@ -198,9 +198,9 @@ export class EmbeddedConnector implements IpfsConnector {
       using deadline = this.#deadline(DIAL_TIMEOUT_MS, () => new Error('no connection in time'), options)
       try {
         await exchange.connect(address, deadline.signal)
-        this.#log.debug('IPFS connected to a peer', { address })
+        this.#logger.debug('IPFS connected to a peer', { address })
       } catch (err) {
-        this.#log.debug('IPFS could not connect to a peer', { address, err })
+        this.#logger.debug('IPFS could not connect to a peer', { address, err })
       }
     }
     // libp2p limits how many connections it opens at the same time.
@@ -306,14 +306,14 @@ export class EmbeddedConnector implements IpfsConnector {
     if (now < this.#doubtsUntil) return
     this.#doubtsUntil = now + DOUBT_MS
     const { folder } = this.#config
-    this.#log.error(
+    this.#logger.error(
       'the repository of the embedded IPFS is damaged: all pins are looked through, and what is missing is fetched from other peers. Check the disk; `ipfs-cluster-ctl status --filter error` shows what nobody has',
       { folder, why },
     )
     node?.repo
       .doubtPins()
       .then(this.#onDoubt)
-      .catch((err: unknown) => this.#log.error('pins that may lack blocks still count', { err }))
+      .catch((err: unknown) => this.#logger.error('pins that may lack blocks still count', { err }))
   }
 
   /** Fetches a damaged block from other nodes. */
@@ -324,9 +324,9 @@ export class EmbeddedConnector implements IpfsConnector {
     using deadline = this.#deadline(this.#config.pin_timeout, () => new Error('nobody has it'), {})
     try {
       await exchange.fetch(cid, deadline.signal)
-      this.#log.info('a damaged block was fetched again', { cid: text })
+      this.#logger.info('a damaged block was fetched again', { cid: text })
     } catch (err) {
-      this.#log.warn('a damaged block was not fetched again', { cid: text, err })
+      this.#logger.warn('a damaged block was not fetched again', { cid: text, err })
     } finally {
       this.#healing.delete(text)
     }

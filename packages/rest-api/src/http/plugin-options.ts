@@ -20,13 +20,13 @@ export interface ApiOptions {
 }
 
 /** Fastify takes the fields first. */
-const loggerOf = (log: FastifyBaseLogger): Logger => ({
-  child: () => loggerOf(log),
-  debugEnabled: () => log.level === 'debug' || log.level === 'trace',
-  debug: (text, fields) => log.debug(fields, text),
-  info: (text, fields) => log.info(fields, text),
-  warn: (text, fields) => log.warn(fields, text),
-  error: (text, fields) => log.error(fields, text),
+const loggerOf = (logger: FastifyBaseLogger): Logger => ({
+  child: () => loggerOf(logger),
+  debugEnabled: () => logger.level === 'debug' || logger.level === 'trace',
+  debug: (text, fields) => logger.debug(fields, text),
+  info: (text, fields) => logger.info(fields, text),
+  warn: (text, fields) => logger.warn(fields, text),
+  error: (text, fields) => logger.error(fields, text),
 })
 
 const answersOf = ({ config }: ApiOptions): (() => AnswerConfig) => {

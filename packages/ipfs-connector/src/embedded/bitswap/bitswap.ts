@@ -16,7 +16,7 @@ export interface BitswapOptions {
   /** Called when another node gets a block from here. */
   onGive: () => void
   clock: Clock
-  log: Logger
+  logger: Logger
 }
 
 interface Partner {
@@ -74,8 +74,8 @@ export class Bitswap {
   }
 
   #newPartner(peer: PeerId): Partner {
-    const { repo, onGive, clock, log } = this.#options
-    const onError = (err: unknown) => log.debug('an exchange of blocks has failed', { peer: String(peer), err })
+    const { repo, onGive, clock, logger } = this.#options
+    const onError = (err: unknown) => logger.debug('an exchange of blocks has failed', { peer: String(peer), err })
     const edges = { clock, onError }
     // Each has its own stream, so that wants do not wait behind blocks.
     const newSender = () => sender(() => this.#newestConnection(peer), edges)
