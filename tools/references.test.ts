@@ -2,7 +2,12 @@ import { describe, expect, it } from 'vitest'
 import { anchorsOf, brokenReferences } from './references.ts'
 
 const PAGE = '# The page\n\n## How it begins\n\n```\n## no heading\n```\n'
-const files = ['docs/page.md', 'packages/one/src/core/work.ts', 'packages/one/docs/format.md']
+const files = [
+  'docs/page.md',
+  'packages/one/src/core/work.ts',
+  'packages/one/src/core/view.tsx',
+  'packages/one/docs/format.md',
+]
 const faultsOf = (file: string, text: string): string[] =>
   brokenReferences(new Map([['docs/page.md', PAGE], ...[[file, text] as const]]), [...files, file])
 
@@ -30,15 +35,21 @@ describe('a link in a document', () => {
 })
 
 describe('a file that is named in a comment', () => {
-  it.each(['docs/page.md', 'docs/page.md#how-it-begins', 'docs/format.md', 'core/work.ts', '../../docs/format.md'])(
-    'is there: %s',
-    (name) => {
-      expect(faultsOf('packages/one/src/core/other.ts', `/** As ${name} says. */`)).toEqual([])
-    },
-  )
+  it.each([
+    'docs/page.md',
+    'docs/page.md#how-it-begins',
+    'packages/one/docs/format.md',
+    'core/view.tsx',
+    'core/work.ts',
+    '../../docs/format.md',
+  ])('is there: %s', (name) => {
+    expect(faultsOf('packages/one/src/core/other.ts', `/** As ${name} says. */`)).toEqual([])
+  })
 
   it.each([
     ['docs/gone.md', 'there is no such file'],
+    ['docs/format.md', 'there is no such file'],
+    ['core/gone.tsx', 'there is no such file'],
     ['wire.md', 'there is no such file'],
     ['core/gone.ts', 'there is no such file'],
     ['docs/page.md#gone', 'there is no such heading'],

@@ -4,10 +4,12 @@ import { posix } from 'node:path'
 
 const LINK = /\]\((?!https?:|mailto:)([^)#\s]*)(?:#([^)\s]+))?[^)]*\)/g
 /** A file that is named in a text, maybe with a heading: `docs/go/rpc.md#headers`, `core/types.ts`. */
-const NAMED_FILE = /(?<![\w/.:*@-])((?:[\w.-]+\/)*[\w.-]+\.(?:md|ts))\b(?:#([\w-]+))?(?:,? §?(\d))?/g
+const NAMED_FILE = /(?<![\w/.:*@-])((?:[\w.-]+\/)*[\w.-]+\.(?:md|tsx?))\b(?:#([\w-]+))?(?:,? §?(\d))?/g
 /** A number of a list that is not in the repository: `(S7)`, `(C5, C8)`, `it('R2: …')`. */
 const NUMBER = /[('][CNQRSW]\d{1,2}(?:, [CNQRSW]\d{1,2})*(?:\)|: )/g
 const COMMENT = /\/\*[\s\S]*?\*\/|(?<=^|\s)\/\/.*$/gm
+/** Readers look for these folders at the root, although a package may have one of the same name. */
+const FROM_ROOT = /^(apps|docs|packages|tests|tools)\//
 const FENCE = /^( *)```[\s\S]*?^\1```/gm
 
 /**
@@ -58,7 +60,9 @@ class Places {
 
   faultOfName(from: string, name: string, heading: string | undefined): string | undefined {
     const path = name.startsWith('.') ? posix.join(posix.dirname(from), name) : name
-    return this.#fault(this.#byEnd.get(path) ?? [], heading)
+    const files = this.#byEnd.get(path) ?? []
+    const isFromRoot = name.startsWith('.') || FROM_ROOT.test(name)
+    return this.#fault(isFromRoot ? files.filter((file) => file === path) : files, heading)
   }
 
   #fault(targets: readonly string[], heading: string | undefined): string | undefined {

@@ -167,7 +167,7 @@ describe('sources', () => {
 
   it('carry no unfinished marks: file an issue', () => {
     const marked = tracked
-      .filter((file) => /\.(ts|md|cjs|yaml)$/.test(file) && file !== 'tools/tidy.test.ts')
+      .filter((file) => /\.(tsx?|md|cjs|yaml)$/.test(file) && file !== 'tools/tidy.test.ts')
       .filter((file) => /\b(TODO|FIXME|XXX|HACK)\b/.test(read(file)))
     expect(marked).toEqual([])
   })
@@ -176,7 +176,7 @@ describe('sources', () => {
 describe('documents', () => {
   it('and comments refer only to files and headings that exist', () => {
     const others = /^tools\/references\./
-    const texts = tracked.filter((file) => /\.(md|ts)$/.test(file) && !others.test(file))
+    const texts = tracked.filter((file) => /\.(md|tsx?)$/.test(file) && !others.test(file))
     expect(brokenReferences(new Map(texts.map((file) => [file, read(file)])), tracked)).toEqual([])
   })
 

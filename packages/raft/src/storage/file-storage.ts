@@ -21,7 +21,7 @@ export interface FileStorageOptions {
   readonly fs?: FileSystem
 }
 
-/** Log and snapshots in files, in the subfolders `wal` and `snapshots`. Format: docs/wal-format.md. */
+/** Log and snapshots in files, in the subfolders `wal` and `snapshots`. Format: packages/raft/docs/wal-format.md. */
 export class FileStorage implements RaftStorage {
   readonly location: string
   readonly #options: FileStorageOptions

@@ -7,7 +7,7 @@ import { aligned, findFrameAbove, frameAt } from './frame.ts'
 /** Version 1 cannot hold the name of the group. A file of version 1 is written to until there is a name to hold. */
 export type SegmentVersion = 1 | 2
 
-/** Each file of the log begins with this: docs/wal-format.md has the bytes. */
+/** Each file of the log begins with this: packages/raft/docs/wal-format.md has the bytes. */
 export interface SegmentHeader {
   readonly version: SegmentVersion
   /** 1, 2, 3 … without a gap among the files of a log. */

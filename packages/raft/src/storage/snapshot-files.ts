@@ -57,7 +57,10 @@ function decodeMeta(bytes: Buffer): SnapshotMeta {
   return { index, term, configurationIndex, configuration: readConfiguration(reader) }
 }
 
-/** The snapshots of one node, in a folder of their own. Only the newest are kept. Format: docs/wal-format.md. */
+/**
+ * The snapshots of one node, in a folder of their own. Only the newest are kept. Format:
+ * packages/raft/docs/wal-format.md.
+ */
 export class SnapshotFiles {
   readonly #folder: string
   readonly #kept: number

@@ -55,9 +55,9 @@ export interface WalOptions {
 const SPARE_NAME = 'spare.tmp'
 
 /**
- * The log on disk, in segment files to which it only appends. Format: docs/wal-format.md. One call at a time, except
- * `removeBelow`. After a failure all calls but `close` throw the same error: the system may have lost what it could not
- * write.
+ * The log on disk, in segment files to which it only appends. Format: packages/raft/docs/wal-format.md. One call at a
+ * time, except `removeBelow`. After a failure all calls but `close` throw the same error: the system may have lost what
+ * it could not write.
  */
 export class Wal {
   readonly image = new LogImage()

@@ -7,7 +7,7 @@ import { contentBytesMax, type FrameContent, readRecord, writeContent } from '..
 import { decodeSegmentHeader, encodeSegmentHeader } from '../../src/storage/segment.ts'
 import { command, configurationEntry, noop, plain } from '../../src/testing/entries.ts'
 
-/** The examples of docs/wal-format.md. */
+/** The examples of packages/raft/docs/wal-format.md. */
 describe('the format', () => {
   test('of a segment header', () => {
     const header = { version: 2, sequence: 7, salt: 0x01020304, size: 4_000, nodeId: 'ab' } as const
