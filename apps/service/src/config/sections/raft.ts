@@ -56,7 +56,7 @@ const keys = z.strictObject({
   ),
   commit_timeout: withoutEffect(
     durationAtLeast(1, 'is too low: 1ms at least').prefault('50ms'),
-    'the others hear of a commit within 50 ms',
+    'the leader tells the others of a commit with its next entries, or after a short, fixed time',
   ),
   max_append_entries: about(
     z.int().min(1).max(1024).prefault(1024),
