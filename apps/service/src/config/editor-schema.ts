@@ -17,7 +17,7 @@ export const SCHEMA_FILE = 'service.schema.json'
 /** Other groups have defaults when they are absent, and so have their sections. */
 const REQUIRED = ['cluster', 'consensus', 'informer']
 
-const OURS = ['noEffect', 'tiedTo', 'hidden', 'secret', 'unsetByEmpty'] satisfies (keyof FieldMeta)[]
+const OURS = ['noEffect', 'tiedTo', 'formerInit', 'hidden', 'secret', 'unsetByEmpty'] satisfies (keyof FieldMeta)[]
 
 /** service.json as a JSON Schema, by which editors complete and explain keys, and mark what the program would refuse. */
 export function editorSchema(): EditorSchema {

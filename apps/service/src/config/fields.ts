@@ -11,6 +11,8 @@ export interface FieldMeta {
   noEffect?: string | undefined
   /** Another key of the section, which must be changed together with this one. */
   tiedTo?: string | undefined
+  /** For a key without effect: the value that `init` of earlier Go releases wrote. `doctor` does not warn about it. */
+  formerInit?: string
   /** Not written to the file as long as it has its initial value. */
   hidden?: boolean
   /** Never displayed. */

@@ -11,10 +11,11 @@ export function withoutEffectWarnings(config: ServiceConfig, env: Environment): 
   const file = fileOf(config)
   const usual = fileOf(serviceSchema.parse(initFile()))
   const isUsual = (path: readonly string[]) => isDeepStrictEqual(valueAt(file, path), valueAt(usual, path))
-  return [...leaves(serviceSchema)].flatMap(({ path, schema, meta: { noEffect, tiedTo } }) => {
+  return [...leaves(serviceSchema)].flatMap(({ path, schema, meta: { noEffect, tiedTo, formerInit } }) => {
     if (noEffect === undefined || isUsual(path)) return []
     if (tiedTo !== undefined && !isUsual([...path.slice(0, -1), tiedTo])) return []
     const value = valueAt(file, path)
+    if (formerInit !== undefined && value === formerInit) return []
     const absent = z.safeParse(schema, undefined)
     if (absent.success && isDeepStrictEqual(value, z.encode(schema, absent.data))) return []
     const name = variableOf(path)

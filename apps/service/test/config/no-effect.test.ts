@@ -36,3 +36,14 @@ it('but not where another key demands that value', () => {
 it('nor where it says what is so anyway', () => {
   expect(warningsOf(changed({ 'cluster.enable_relay_hop': false, 'cluster.resource_manager': {} }))).toEqual([])
 })
+
+it('a key whose initial value Go has changed is named only with a value that no release wrote', () => {
+  const key = 'observations.metrics.reporting_interval'
+  expect(warningsOf(changed({ [key]: '2s' }))).toEqual([])
+  expect(warningsOf(changed({ [key]: '10s' }))).toEqual([
+    {
+      text: `${key} is "10s", without any effect: the figures are read at each request`,
+      fix: 'write "30s", as `init` does',
+    },
+  ])
+})

@@ -81,7 +81,10 @@ export const metrics = about(
       multiaddress,
       'Where the figures are served: `GET /metrics`. Everybody who reaches it can read them, without a password.',
     ),
-    reporting_interval: about(goDuration.prefault('30s'), 'No effect: the figures are read at each request.'),
+    reporting_interval: withoutEffect(
+      goDuration.meta({ formerInit: '2s' }).prefault('30s'),
+      'the figures are read at each request',
+    ),
   }),
   'Figures for Prometheus.',
 )
