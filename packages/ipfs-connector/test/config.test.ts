@@ -44,7 +44,11 @@ describe('the section embedded', () => {
     ['512MiB', 512 * 2 ** 20],
     ['1.5 TB', 1.5e12],
     ['1000', 1000],
-    ['10g', undefined],
+    ['10gb', 10e9],
+    ['2kib', 2048],
+    ['.5GB', 5e8],
+    ['0', 0],
+    ['10x', undefined],
     ['', undefined],
     ['-1GB', undefined],
   ])('takes sizes as Kubo writes them: %s', (text, bytes) => {

@@ -25,6 +25,12 @@ export interface FieldMeta {
 export const about = <S extends z.ZodType>(schema: S, ...sentences: readonly string[]): S =>
   schema.describe(sentences.join(' '))
 
+/** Copies the description of a package's key to the service's own schema for that key. */
+export const describedAs = <S extends z.ZodType>(key: z.ZodType, schema: S): S => about(schema, key.description ?? '')
+
+/** The value of a package's key if it is missing. */
+export const defaultOf = <S extends z.ZodType>(key: S): z.output<S> => key.parse(undefined)
+
 /** Marks a key as one without effect. Its value is checked, and `doctor` gives a warning if it was changed. */
 export const withoutEffect = <S extends z.ZodType>(schema: S, noEffect: string, tiedTo?: string): S =>
   schema.meta({ description: `No effect: ${noEffect}.`, noEffect, tiedTo })

@@ -129,6 +129,7 @@ describe('ipfs_connector.embedded', () => {
   it.each([
     ['500mb', 5e8],
     ['10G', 1e10],
+    ['.5GB', 5e8],
     ['1.5 TiB', 1.5 * 2 ** 40],
     ['2000', 2000],
   ])('takes the size %s', (storage_max, bytes) => {

@@ -1,6 +1,6 @@
 import { httpApiSection, initialCors, ipfsProxySection } from '@cluster/rest-api/config'
 import { z } from 'zod'
-import { about, httpAddresses, multiaddress, multiaddresses, peerId } from '../fields.ts'
+import { about, describedAs, httpAddresses, multiaddress, multiaddresses, peerId } from '../fields.ts'
 
 /** An empty list means the default address, as in Go; an API is switched off by leaving its section out. */
 const listenAt = (fallback: string) =>
@@ -11,9 +11,6 @@ const listenAt = (fallback: string) =>
     })
     .meta({ unsetByEmpty: true })
     .prefault(fallback)
-
-/** Adds a description to a key that is written in another way than in the package of the APIs, but does the same. */
-const describedAs = <S extends z.ZodType>(key: z.ZodType, schema: S): S => about(schema, key.description ?? '')
 
 const hidden = { hidden: true }
 const http = httpApiSection.shape
