@@ -1,5 +1,7 @@
 import { hostname } from 'node:os'
-import { errorText, goDuration, positiveDuration } from '@cluster/interface'
+import { defaultSettings } from '@cluster/core'
+import { defaultHostConfig, defaultPubSubConfig } from '@cluster/host/config'
+import { errorText, formatGoDuration, goDuration, positiveDuration } from '@cluster/interface'
 import { z } from 'zod'
 import { parseLevels } from '../../logging.ts'
 import {
@@ -13,6 +15,8 @@ import {
   wholeNumber,
   withoutEffect,
 } from '../fields.ts'
+
+const defaults = defaultSettings.cluster
 
 const connectionManager = about(
   z.strictObject({
@@ -41,12 +45,12 @@ const resourceManager = about(
 const pubsub = about(
   z.strictObject({
     seen_messages_ttl: about(
-      positiveDuration.prefault('30m0s'),
+      positiveDuration.prefault(formatGoDuration(defaultPubSubConfig.seenMessagesTtlMs)),
       'How long a peer remembers which messages it has had, so that it passes each on once.',
       'Longer: more memory. Shorter than a message travels: it is passed on again.',
     ),
     heartbeat_interval: about(
-      positiveDuration.prefault('10s'),
+      positiveDuration.prefault(formatGoDuration(defaultPubSubConfig.heartbeatIntervalMs)),
       'How often a peer looks to whom it passes messages on, and tells others which it has.',
       'Longer: the way round a failed peer is found later. Shorter: more traffic.',
     ),
@@ -66,16 +70,20 @@ const pubsub = about(
       'More: more memory. Fewer: a peer that asks late gets nothing.',
     ),
     flood_publish: about(
-      z.boolean().prefault(false),
+      z.boolean().prefault(defaultPubSubConfig.floodPublish),
       "Whether this peer sends its own messages to all others at once. They arrive sooner, and cost this peer's line more.",
     ),
   }),
   'How the metrics of the peers travel: each peer passes on what it hears.',
 )
 
-const connectionManagerInit = { high_water: 400, low_water: 100, grace_period: '2m0s' }
+const connectionManagerInit = { high_water: defaultHostConfig.connectionsMax, low_water: 100, grace_period: '2m0s' }
 const resourceManagerInit = { enabled: true, memory_limit_bytes: 0, file_descriptors_limit: 0 }
-const pubsubInit = { d_factor: 4, history_gossip: 2, history_length: 6 }
+const pubsubInit = {
+  d_factor: defaultPubSubConfig.dFactor,
+  history_gossip: defaultPubSubConfig.historyGossip,
+  history_length: defaultPubSubConfig.historyLength,
+}
 const everywhere = orDefault(-1)
 
 /** Replaces unusual spaces, and joins accents with their letters, so that two names that look the same are the same. */
@@ -99,7 +107,7 @@ const keys = z.strictObject({
     'Any peer with the secret can connect. Empty: every peer can. `init` writes a new one.',
   ),
   leave_on_shutdown: about(
-    z.boolean().prefault(false),
+    z.boolean().prefault(defaults.leaveOnShutdown),
     'Whether this peer leaves the cluster whenever it is stopped, and has to join anew. The last peer never leaves.',
   ),
   listen_multiaddress: about(
@@ -120,37 +128,37 @@ const keys = z.strictObject({
   resource_manager: resourceManager.prefault(resourceManagerInit),
   pubsub: pubsub.prefault(pubsubInit),
   dial_peer_timeout: about(
-    positiveDuration.prefault('3s'),
+    positiveDuration.prefault(formatGoDuration(defaultHostConfig.dialTimeoutMs)),
     'How long connecting with one address of a peer may take.',
     'Longer: an address that is dead holds up the next one. Shorter than a slow line needs: the peer is not reached.',
   ),
   state_sync_interval: about(
-    positiveDuration.prefault('5m0s'),
+    positiveDuration.prefault(formatGoDuration(defaults.stateSyncIntervalMs)),
     'How often pins are looked for that have expired, or whose replacement has arrived.',
     'Longer: they stay for longer. Shorter: the whole pinset is read more often.',
   ),
   pin_recover_interval: about(
-    positiveDuration.prefault('12m0s'),
+    positiveDuration.prefault(formatGoDuration(defaults.pinRecoverIntervalMs)),
     'How often this peer compares the pinset with what its IPFS holds, and tries failed pins again.',
     'Longer: pins that IPFS has lost are made again later. Shorter: IPFS lists all its pins more often.',
   ),
   replication_factor_min: about(
-    everywhere.prefault(-1),
+    everywhere.prefault(defaults.replicationFactorMin),
     'Fewest peers that hold a pin, unless the pin has its own value. If there are fewer, it is refused.',
     '-1, or 0: all peers hold it.',
   ),
   replication_factor_max: about(
-    everywhere.prefault(-1),
+    everywhere.prefault(defaults.replicationFactorMax),
     'Most peers that hold a pin, unless the pin has its own value. So many get it, if they are there.',
     'More: it survives more failures, and takes more space. -1, or 0: all peers hold it.',
   ),
   monitor_ping_interval: about(
-    positiveDuration.prefault('15s'),
+    positiveDuration.prefault(formatGoDuration(defaults.monitorPingIntervalMs)),
     'How often this peer tells the others that it lives. After twice that time without a word they take it for failed.',
     'Longer: failures are noticed later. Shorter: more traffic, and a short pause looks like a failure.',
   ),
   peer_watch_interval: about(
-    positiveDuration.prefault('5s'),
+    positiveDuration.prefault(formatGoDuration(defaults.peerWatchIntervalMs)),
     "How often this peer asks whether it was removed, after it has heard so from a leader of Go's cluster that then fell silent.",
     'Longer: it stops later. Shorter: more requests.',
   ),
@@ -160,20 +168,20 @@ const keys = z.strictObject({
   ),
   pin_only_on_trusted_peers: withoutEffect(z.boolean().prefault(false), 'with raft every member is trusted'),
   pin_only_on_untrusted_peers: about(
-    z.boolean().prefault(false),
+    z.boolean().prefault(defaults.pinOnlyOnUntrustedPeers),
     'With `true` new pins are refused, but those for all peers: with raft every member is trusted.',
   ),
   disable_repinning: about(
-    z.boolean().prefault(false),
+    z.boolean().prefault(defaults.disableRepinning),
     'Whether the pins of a failed peer stay with it. They have a copy less until it is back.',
   ),
   repin_grace_period: about(
-    positiveDuration.meta({ hidden: true }).prefault('10m0s'),
+    positiveDuration.meta({ hidden: true }).prefault(formatGoDuration(defaults.repinGraceMs)),
     'How long a peer may be silent before its pins are given to others.',
     'Longer: they have a copy less for longer. Shorter than a reboot or an upgrade: content is copied without need.',
   ),
   follower_mode: about(
-    z.boolean().meta({ hidden: true }).prefault(false),
+    z.boolean().meta({ hidden: true }).prefault(defaults.followerMode),
     'Whether this peer refuses what would change the cluster. It leaves expired pins and those of failed peers to the others.',
   ),
   log_level: about(

@@ -1,29 +1,31 @@
-import { diskConfig, pinQueueConfig, tagsConfig } from '@cluster/core'
-import { goDuration, positiveDuration } from '@cluster/interface'
+import { defaultSettings, diskConfig, pinQueueConfig, tagsConfig } from '@cluster/core'
+import { formatGoDuration, goDuration, positiveDuration } from '@cluster/interface'
 import { z } from 'zod'
 import { about, multiaddress, orDefault, positiveInt, withoutEffect } from '../fields.ts'
+
+const { tracker, monitorCheckIntervalMs } = defaultSettings
 
 export const stateless = about(
   z.strictObject({
     max_pin_queue_size: about(
-      positiveInt.meta({ hidden: true }).prefault(1_000_000),
+      positiveInt.meta({ hidden: true }).prefault(tracker.maxPinQueueSize),
       'How many pins, and how many unpins, may wait. Those beyond fail, and are tried again later.',
       'More: more memory, if so many come.',
     ),
     concurrent_pins: about(
-      orDefault(10)
+      orDefault(tracker.concurrentPins)
         .refine((n) => n > 0, { error: 'must be larger than 0' })
-        .prefault(10),
+        .prefault(tracker.concurrentPins),
       'How many pins get content at the same time.',
       'More: many small pins are done sooner, with more load on IPFS. Fewer: slow ones hold up the others. 0: the default.',
     ),
     priority_pin_max_age: about(
-      positiveDuration.prefault('24h0m0s'),
+      positiveDuration.prefault(formatGoDuration(tracker.priorityPinMaxAgeMs)),
       'Pins that are younger go before all others.',
       'Longer: a backlog of old pins is worked off together with new ones. Shorter: old pins wait while new ones come.',
     ),
     priority_pin_max_retries: about(
-      positiveInt.prefault(5),
+      positiveInt.prefault(tracker.priorityPinMaxRetries),
       'Pins that have failed more often go after all others.',
       'More: pins whose content cannot be found delay the others for longer.',
     ),
@@ -41,7 +43,9 @@ export const pubsubmon = about(
   }),
   'Watches the metrics of the other peers.',
 )
-export const pubsubmonInit = { check_interval: '15s' } satisfies z.input<typeof pubsubmon>
+export const pubsubmonInit = {
+  check_interval: formatGoDuration(monitorCheckIntervalMs),
+} satisfies z.input<typeof pubsubmon>
 
 const DEFAULT_ALLOCATE_BY = ['tag:group', 'freespace']
 

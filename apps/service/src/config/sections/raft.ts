@@ -1,9 +1,14 @@
-import { goDuration, positiveDuration } from '@cluster/interface'
+import { defaultSettings } from '@cluster/core'
+import { formatGoDuration, goDuration, positiveDuration } from '@cluster/interface'
+import { raftConfig } from '@cluster/raft'
 import { z } from 'zod'
-import { about, durationAtLeast, peerId, text, wholeNumber, withoutEffect } from '../fields.ts'
+import { about, defaultOf, durationAtLeast, peerId, text, wholeNumber, withoutEffect } from '../fields.ts'
 
 /** hashicorp/raft refuses shorter ones. */
 const timeout = durationAtLeast(5, 'is too low: 5ms at least')
+
+const node = raftConfig.shape
+const electionTimeout = timeout.prefault(formatGoDuration(defaultOf(node.electionTimeoutMs)))
 
 const keys = z.strictObject({
   data_folder: about(
@@ -18,7 +23,7 @@ const keys = z.strictObject({
     'Empty: this peer founds a cluster of its own, or joins one with `--bootstrap`.',
   ),
   wait_for_leader_timeout: about(
-    goDuration.prefault('15s'),
+    goDuration.prefault(formatGoDuration(defaultSettings.waitForLeaderMs)),
     'How long a first start waits for a majority, a join for a member, and a write for a leader, before they fail.',
     'Longer: more time for peers that start late. Shorter: users hear sooner that there is no leader.',
     '`0s`: as long as it takes.',
@@ -33,7 +38,7 @@ const keys = z.strictObject({
     'After a lost connection or a change of the leader it is sent again in any case, until `wait_for_leader_timeout` is over.',
   ),
   commit_retry_delay: about(
-    goDuration.prefault('200ms'),
+    goDuration.prefault(formatGoDuration(defaultSettings.retryDelayMs)),
     'Pause before a write is sent again, unless another leader is known before.',
     'Longer: the write takes longer. Shorter: more requests to a leader that is in trouble.',
   ),
@@ -44,13 +49,13 @@ const keys = z.strictObject({
   ),
   datastore_namespace: withoutEffect(text.meta({ hidden: true }).prefault('/r'), 'the pinset has a folder of its own'),
   heartbeat_timeout: about(
-    timeout.prefault('1s'),
+    electionTimeout,
     'Silence of the leader after which the others elect a new one.',
     'Longer: nothing can be pinned for longer after the leader has failed.',
     'Shorter: pauses of the network or of a busy machine lead to elections, in which nothing can be pinned.',
   ),
   election_timeout: withoutEffect(
-    timeout.prefault('1s'),
+    electionTimeout,
     '`heartbeat_timeout` counts for elections, too, and must not be longer than this',
     'heartbeat_timeout',
   ),
@@ -59,22 +64,22 @@ const keys = z.strictObject({
     'the leader tells the others of a commit with its next entries, or after a short, fixed time',
   ),
   max_append_entries: about(
-    z.int().min(1).max(1024).prefault(1024),
+    z.int().min(1).max(1024).prefault(defaultOf(node.appendEntriesMax)),
     'Most entries of the log in one message of the leader.',
     'Fewer: a peer that was away needs more messages to catch up.',
   ),
   trailing_logs: about(
-    wholeNumber.prefault(10240),
+    wholeNumber.prefault(defaultOf(node.trailingEntries)),
     'Entries of the log that are kept behind a snapshot. A peer that lacks older ones gets the whole pinset.',
     'More: a peer can be away for longer before that, but each peer needs more memory and disk. At most 125000 count.',
   ),
   snapshot_interval: about(
-    timeout.prefault('2m0s'),
+    timeout.prefault(formatGoDuration(defaultOf(node.snapshotIntervalMs))),
     'Least time between two snapshots of the pinset, unless the log needs too much memory.',
     'Longer: the log grows larger, and takes longer to read at a start. Shorter: the pinset is written more often.',
   ),
   snapshot_threshold: about(
-    wholeNumber.prefault(8192),
+    wholeNumber.prefault(defaultOf(node.snapshotThreshold)),
     'Least number of new entries of the log between two snapshots.',
     'More: the log grows larger, and takes longer to read at a start. Fewer: the pinset is written more often.',
   ),
@@ -100,4 +105,4 @@ export const raft = about(
   'Who founds the cluster, and how the peers agree on the pinset.',
 )
 
-export const raftInit = { commit_retries: 1 } satisfies z.input<typeof raft>
+export const raftInit = { commit_retries: defaultSettings.commitRetries } satisfies z.input<typeof raft>
