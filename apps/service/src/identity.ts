@@ -1,10 +1,11 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError, errorText, type PeerId } from '@cluster/interface'
+import { parsePeerId } from '@cluster/interface/forms'
 import { onDisk, writeDurably } from '@cluster/runtime/files'
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import type { PrivateKey } from '@libp2p/interface'
-import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id'
+import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { z } from 'zod'
 import { type Environment, plainValue } from './config/environment.ts'
 import { formatJson, JsonError, parseJsonObject } from './config/json.ts'
@@ -33,7 +34,7 @@ export function parseIdentity({ id, private_key }: IdentityKeys, file: string): 
   if (private_key === undefined || private_key === '') throw invalid(file, 'no identity private_key set')
   let canonical: PeerId
   try {
-    canonical = peerIdFromString(id).toString()
+    canonical = parsePeerId(id)
   } catch (err) {
     throw invalid(file, `id ${JSON.stringify(id)}: error decoding cluster ID: ${errorText(err)}`)
   }

@@ -8,7 +8,11 @@ export interface PeerAddress {
   readonly address: MultiaddrText
 }
 
-const idOf = (text: string): PeerId => {
+/**
+ * The canonical text of a peer id that libp2p can dial. Throws if it is not the id of a key. `parsePeerId` of
+ * `@cluster/interface/forms` takes any multihash, as Go does, and so lets more typing errors pass.
+ */
+export const dialablePeerId = (text: string): PeerId => {
   try {
     return peerIdFromString(text).toString()
   } catch (err) {
@@ -39,7 +43,7 @@ export function parsePeerAddress(written: string): PeerAddress {
   const peer = last?.name === 'p2p' ? last.value : undefined
   if (peer === undefined) throw new Error('it does not end in /p2p/<peer id>')
   // `multiaddr` only checks the characters of the id. This checks that it is the id of a key.
-  return { peer: idOf(peer), address: parsed.toString() }
+  return { peer: dialablePeerId(peer), address: parsed.toString() }
 }
 
 /** Decodes the file. Gives the problem if the file is not text. */

@@ -27,6 +27,7 @@ export { dialCause, explainDialError } from './dial-error.ts'
 export {
   addressesToKeep,
   type BadLine,
+  dialablePeerId,
   formatPeerstore,
   type PeerAddress,
   parsePeerAddress,

@@ -1,5 +1,5 @@
 import { errorText, goDuration, slipInAddress } from '@cluster/interface'
-import { peerIdFromString } from '@libp2p/peer-id'
+import { dialablePeerId } from '@cluster/peerstore'
 import { multiaddr } from '@multiformats/multiaddr'
 import { z } from 'zod'
 
@@ -108,11 +108,7 @@ export const parsePeerId = (written: string): string => {
         .findLast((component) => component.name === 'p2p')?.value
     : text
   if (id === undefined) throw new Error('the multiaddress has no /p2p/ID at its end')
-  try {
-    return peerIdFromString(id).toString()
-  } catch (err) {
-    throw new Error(`${JSON.stringify(id)} is no peer ID`, { cause: err })
-  }
+  return dialablePeerId(id)
 }
 
 export const peerId = z.codec(z.string(), z.string(), {

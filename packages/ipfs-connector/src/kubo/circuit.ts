@@ -1,4 +1,4 @@
-import { type Clock, ClusterError, type Logger } from '@cluster/interface'
+import { type Clock, ClusterError, errorText, type Logger } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
 
 /** Milliseconds between two tests of a daemon that does not answer. */
@@ -50,7 +50,7 @@ export class Circuit {
   /** Call this if there was no answer, but not for requests that were cancelled. Gives the error to throw. */
   failed(err: unknown): ClusterError {
     const { clock, log, address } = this.#options
-    const failure = new ClusterError('IPFS_UNREACHABLE', { address, why: reasonOf(err) }, { cause: err })
+    const failure = new ClusterError('IPFS_UNREACHABLE', { address, why: errorText(err) }, { cause: err })
     if (this.#away !== undefined) return failure
     const now = clock.monotonic()
     this.#away = { since: now, askedAt: now, failure, probe: undefined }
@@ -81,10 +81,4 @@ export class Circuit {
     }
     this.answered()
   }
-}
-
-/** The text of a socket error. If several addresses were tried, it is an AggregateError without its own text. */
-const reasonOf = (err: unknown): string => {
-  if (err instanceof AggregateError) return err.errors.map(reasonOf).join('; ')
-  return err instanceof Error ? err.message || err.name : String(err)
 }

@@ -1,5 +1,5 @@
 import type { AddedOutput, StateAge } from '@cluster/interface'
-import { jsonList } from '@cluster/interface'
+import { errorText, jsonList } from '@cluster/interface'
 import { parseAge } from '../contract/age-headers.ts'
 import type { Codec } from '../contract/codec.ts'
 import { decodeInBandError, NDJSON } from '../contract/in-band-error.ts'
@@ -76,7 +76,7 @@ const textOf = (err: unknown): string => {
   if (err instanceof Error && /wrong version number/.test(err.message)) return 'the server does not speak https'
   if (err instanceof Error && err.cause instanceof Error && err.cause.name === 'TimeoutError')
     return 'timeout: the answer took too long'
-  return err instanceof Error ? err.message : String(err)
+  return errorText(err)
 }
 
 /** Passes the content on. `failure` gives the error if reading it has failed. */

@@ -28,6 +28,11 @@ export const formatTypeFilter = (filter: number): string =>
         .map((type) => PIN_TYPE_NAMES[type])
         .join()
 
+/**
+ * Reads a pin in the answer of a peer. `pinReader` of `@cluster/interface` is for files that users may have edited, and
+ * refuses unknown keys, types and modes. A client must accept those from a newer peer, and needs no parsers of CIDs and
+ * addresses.
+ */
 const decodePin = (json: unknown): Pin => {
   const o = asObject(json)
   const mode: PinMode = o.mode === 'direct' ? 'direct' : 'recursive'

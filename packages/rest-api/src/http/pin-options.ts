@@ -3,6 +3,7 @@ import {
   type Clock,
   ClusterError,
   defaultPinOptions,
+  errorText,
   type PinMode,
   type PinOptions,
   parseGoDuration,
@@ -67,7 +68,7 @@ const updateOf = (query: Query): CidText | undefined => {
   try {
     return parseCidText(text)
   } catch (err) {
-    return fail(`error decoding update option parameter: ${err instanceof Error ? err.message : err}`)
+    return fail(`error decoding update option parameter: ${errorText(err)}`)
   }
 }
 

@@ -1,5 +1,5 @@
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Clock } from '@cluster/interface'
+import { nextTurn } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { BlockKey } from '../../dag/block-key.ts'
 import type { Want } from './message.ts'
