@@ -15,8 +15,9 @@ const INSTANCE_DIGITS = 16
 /** So many of these digits are the time when the process started, in milliseconds since 1970. */
 const TIME_DIGITS = 11
 /**
- * Releases before December 2026 have random digits in place of the time. Mostly they give a date in later centuries.
- * Then that process is taken for the one that started later. It does not know the protocol, and so it continues to run.
+ * The earliest valid start time. Releases before December 2026 send random digits in place of the time. Read as a time,
+ * these mostly lie centuries ahead, so the old process counts as the later one and is told to end. It does not know
+ * that protocol, and keeps running.
  */
 const FIRST_TIME = Date.UTC(2026, 11)
 

@@ -56,7 +56,7 @@ const textOf = (content: string | Uint8Array): string | BadLine => {
   }
 }
 
-/** From its sign to the end of the line. */
+/** A comment: from `#`, `//` or `;` to the end of the line. The sign begins the line, or follows a space. */
 const COMMENT = /(^|\s)(#|\/\/|;).*$/
 /** The addresses of a line, mostly one. Control characters, such as the zeros that a power cut leaves, are no text. */
 const itemsOf = (line: string): readonly string[] =>

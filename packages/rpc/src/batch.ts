@@ -6,7 +6,7 @@ import { type Failure, failureOf, serverFailure } from './remote-error.ts'
 
 /** Several calls of one method in one message, and how they are answered (packages/rpc/README.md#batches). */
 
-/** Follows the name of the method. No method of Go can have such a name. */
+/** Appended to the name of a method to mark a batch. No Go method can have such a name. */
 export const BATCH_MARK = '[]'
 export const BATCH_CALLS_MAX = 64
 /** A call with a larger argument is sent alone. */

@@ -16,7 +16,7 @@ export interface RpcServerParts<M extends Methods> {
   readonly handlers: Handlers<NoInfer<M>>
   /**
    * Whether a peer may call trusted methods. It is called before the argument is read. If it throws, the caller gets
-   * the error. Default: nobody may.
+   * the error. By default no peer is trusted.
    */
   readonly isTrusted?: (peer: PeerId) => boolean | Promise<boolean>
   readonly clock?: Clock

@@ -127,7 +127,7 @@ export class FakeKuboCommands {
     return Number(this.#kubo.version.split('.')[1])
   }
 
-  /** Recursively, in turn; what comes before the first that is not here stays pinned. */
+  /** Pins the CIDs recursively, in order. Fails at the first CID with a missing block; the earlier CIDs stay pinned. */
   #pinLocal(args: readonly string[]): Output {
     const { repo, contents } = this.#kubo
     const texts: string[] = []

@@ -27,7 +27,7 @@ export interface DaemonOptions {
   tracing: boolean
   /** Fires when the peer must stop, also while it is starting. */
   stop: AbortSignal
-  /** Its event `reload` lets the peer read its configuration again. */
+  /** Emits `reload` when the peer should read its configuration again. */
   hangUp?: EventTarget
   say(text: string): void
 }

@@ -149,7 +149,7 @@ export class Cluster implements ClusterApi, Startable {
     this.#push.now()
   }
 
-  /** Publishes the metrics of this peer now, for one that lacks them. */
+  /** Publishes the metrics of this peer now, for a peer that lacks them. */
   publishMetrics(): void {
     this.#push.now()
   }

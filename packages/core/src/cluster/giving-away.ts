@@ -66,7 +66,7 @@ async function* copiesPending(
     if (pending.size === 0) return
     yield pending.size
     left = pending
-    // To read a large pinset takes seconds, and must not take all of the time.
+    // Pause at least as long as the last pass took: reading a large pinset takes seconds.
     await pause(clock, Math.max(LOOK_MS, clock.monotonic() - begunAt), options.signal)
   }
 }

@@ -4,7 +4,7 @@ import { askAll, PEER_LIMIT_MS } from './fan-out.ts'
 import type { ClusterParts } from './parts.ts'
 import { allPeers } from './peers.ts'
 
-/** Each peer that is asked asks all others, and may wait the full time for one that hangs. */
+/** Each peer that is asked asks all others, and may wait the full time for a peer that hangs. */
 const LIMIT_MS = 2 * PEER_LIMIT_MS
 
 interface Links {

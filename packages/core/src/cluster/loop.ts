@@ -3,7 +3,7 @@ import { isIpfsAway } from '../ipfs-away.ts'
 
 export interface LoopOptions {
   name: string
-  /** A function is asked after each run. */
+  /** If this is a function, it is called after each run. */
   intervalMs: number | (() => number)
   clock: Clock
   logger: Logger

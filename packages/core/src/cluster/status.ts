@@ -51,7 +51,7 @@ export async function statusOfCid(
   return gather(parts, cid, { ...options, asked: allocatedTo, ask: askStatus(parts, cid) })
 }
 
-/** The same, but all peers are asked: one that the pin is not allocated to may still have it, and be about to drop it. */
+/** The same, but all peers are asked: a peer without an allocation may still have the pin, and be about to drop it. */
 export function statusOnAll(parts: ClusterParts, cid: CidText, options: AbortOptions = {}): Promise<GlobalPinInfo> {
   const asked: Asked = (pin, members) => [...new Set([...members, ...allocatedTo(pin, members)])]
   return gather(parts, cid, { ...options, asked, ask: askStatus(parts, cid) })

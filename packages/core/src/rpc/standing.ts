@@ -4,12 +4,12 @@ import type { RpcClient } from '@cluster/rpc'
 import { z } from 'zod'
 import type { PeerMethods } from './methods.ts'
 
-/** Gets what another peer has of a log, and gives what this one has. Throws STARTING if that is not known yet. */
+/** Answers a peer that sends the standing of its log with the standing of this log. Throws STARTING if that is unknown. */
 export type TellStanding = (from: PeerId, theirs: LogStanding) => LogStanding
 
 /**
- * Tells a peer what this one has of a log, and gives what that one has. A peer that does not know the method gives
- * RPC_NOT_AUTHORIZED or RPC_FAILED.
+ * Sends the standing of this log to a peer, and returns the standing of that peer's log. A peer that does not know the
+ * method gives RPC_NOT_AUTHORIZED or RPC_FAILED.
  */
 export type AskStanding = (peer: PeerId, own: LogStanding, options?: AbortOptions) => Promise<LogStanding>
 

@@ -38,8 +38,8 @@ const logOp = struct(
 )
 
 /**
- * Encodes a command, and decodes it once more as a check: one that a Go peer cannot read stops its whole pinset. Throws
- * if a CID, a peer id or a multiaddress is wrong.
+ * Encodes a command, and decodes it once more as a check: a command that a Go peer cannot read stops its whole
+ * pinset. Throws if a CID, a peer id or a multiaddress is wrong.
  */
 export const encodeLogOp = (op: LogOp): Uint8Array => {
   const encoded = logOp.encode({ span: op.trace, tags: undefined, pin: op.pin, type: OP_NUMBERS[op.type] })

@@ -190,7 +190,7 @@ export const timeOfRecord = (record: Uint8Array): number => {
 }
 
 /**
- * Decodes a record. For one that Go has written, `cid` is its key, which counts instead of the CID inside. Unknown
+ * Decodes a record. If Go has written it, `cid` is its key, which counts instead of the CID inside. Unknown
  * fields are skipped, and a reference that is no CID becomes undefined, as in Go. Throws if a peer id or an origin is
  * wrong, or the record ends too early.
  */

@@ -15,8 +15,8 @@ interface Changes {
 }
 
 /**
- * Finds the blocks of `writes` that are stored already. Gives the sizes of those that will be removed, and 0 for those
- * that are written again, whose size is not needed. Damaged blocks count as missing.
+ * Finds the blocks of `writes` that are stored already. Gives the size of each block that will be removed, and 0 for a
+ * block that is written again, whose size is not needed. Damaged blocks count as missing.
  */
 export async function sizesOf(
   blocks: Blocks,

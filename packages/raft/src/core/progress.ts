@@ -17,8 +17,8 @@ export interface Sent {
 /** A peer that has lost its log, or a part of it that it had acknowledged. */
 interface Forgetful {
   /**
-   * The number of the process that says so. Undefined if only the leader has noticed it: then the peer keeps what it
-   * has.
+   * The random number of the peer's process that has reported the loss. Undefined if the leader noticed the loss
+   * itself: then the peer keeps its log.
    */
   readonly life: number | undefined
   /** The entry that was written for its return (docs/raft.md#the-rule). */

@@ -6,9 +6,9 @@ import type { RaftChange } from './changes.ts'
 export class ChangeLines {
   readonly #logger: Logger
   readonly #electionTicks: number
-  /** The last one that was known, until it is said that it is lost. */
+  /** The last known leader. Undefined once its loss is logged. */
   #leader: NodeId | undefined
-  /** The leader gives way to another, as one that is stopped: that is no loss, unless the other does not come. */
+  /** The leader hands over, as it does when it is stopped. That is a loss only if no successor is elected. */
   #isHandover = false
   #isStarted = false
   #isStopping = false
@@ -40,7 +40,8 @@ export class ChangeLines {
     const hasLed = before.role === 'leader'
     if (before.leader !== undefined)
       this.#isHandover = hasLed ? term > before.term : ticksSinceLeader < this.#electionTicks
-    // Removed peers hear no leader any more. Who stands for election by itself has waited in vain.
+    // A removed peer hears no leader, so it logs nothing. During a handover the loss is logged only when this peer
+    // becomes a pre-candidate.
     if ((this.#isHandover && role !== 'pre-candidate') || !configuration.servers.some((server) => server.id === id))
       return
     this.#leader = undefined
@@ -53,7 +54,7 @@ export class ChangeLines {
     const isStart = !this.#isStarted
     this.#isStarted = true
     this.#logger.debug('peerset', { members })
-    // What was there at the start is said when the peer is ready.
+    // The peerset at the start is logged when the peer is ready.
     if (isStart) return
     const peers = servers.length
     if (before.servers.length === 0) {

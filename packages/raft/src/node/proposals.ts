@@ -25,8 +25,8 @@ export interface ProposalLimits {
 }
 
 /**
- * Proposals whose callers wait for the outcome. Each caller learns one of three: the result, that nothing has happened,
- * or that nobody can tell.
+ * Proposals whose callers wait for the outcome. Each caller gets the result, or learns that the proposal was not
+ * applied, or that its outcome is unknown.
  */
 export class Proposals {
   readonly #limits: ProposalLimits

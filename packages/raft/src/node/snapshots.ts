@@ -53,7 +53,7 @@ export class Snapshots {
   #lastIndex: number
   #lastTime: number
   #retryTime = 0
-  /** Looks again without new entries: a log that is full takes none, and nobody may write for days. */
+  /** Tries a snapshot again without waiting for new entries: a full log takes none, and an idle cluster writes none. */
   #retry: Timer | undefined
   #seen: { readonly applied: number; readonly tail: Tail } | undefined
   /** A snapshot that was received, until the core has decided whether to use it. */

@@ -21,8 +21,8 @@ const collect = async (body: AsyncIterable<Uint8Array>): Promise<Blob> => {
 }
 
 /**
- * The error of a request without an answer. A browser does not say whether nobody is there, or the peer does not allow
- * the page to read the answer. A request whose answer nobody reads tells the two apart.
+ * The error of a request without an answer. A browser does not say whether the peer is unreachable, or does not allow
+ * the page to read the answer. A `no-cors` request tells the two apart.
  */
 const reasonOf = async (err: unknown, place: string): Promise<unknown> => {
   const { location } = globalThis as { location?: { readonly origin: string } }

@@ -93,7 +93,7 @@ export interface SelectionOptions {
 }
 
 export interface PinSelection extends ReadOptions, SelectionOptions {
-  /** Pins to leave out first, before any are selected. This is fast. */
+  /** How many pins to skip before the selection applies. This is fast. */
   readonly skip?: number
   /** The newest first. It needs a limit. For the next page, `cursor` and `before` are CID and time of the last pin. */
   readonly isNewestFirst?: boolean

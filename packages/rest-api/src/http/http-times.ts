@@ -10,7 +10,7 @@ export interface HttpTimes {
   readonly max_header_bytes: number
 }
 
-/** The keys for them. `idle` is the default of `idle_timeout`. */
+/** The schema of the HTTP timeouts. `idle` is the default of `idle_timeout`. */
 export const httpTimes = (idle: string) => ({
   read_timeout: goDuration
     .prefault('0s')

@@ -22,7 +22,7 @@ export class Source {
   readonly #send: Send
   readonly #clock: Clock
   readonly #unsent = new Map<BlockKey, Want>()
-  /** The wants that the node knows of. Only they are cancelled, so that nothing piles up for one that does not read. */
+  /** The wants that the node knows of. Only they are cancelled, so that nothing piles up if the node does not read. */
   readonly #told = new Set<BlockKey>()
   /** Since when each block is expected from the node, the oldest first. */
   readonly #expected = new Map<BlockKey, number>()
