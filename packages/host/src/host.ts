@@ -29,7 +29,7 @@ import { thriftyNoise } from './noise-crypto.ts'
 import { privateNetwork } from './private-network.ts'
 import { renewGossip } from './renew-gossip.ts'
 import { strangerReport } from './stranger-report.ts'
-import { thriftyYamux } from './yamux.ts'
+import { thriftyYamux } from './yamux/index.ts'
 
 export type HostServices = {
   identify: Identify

@@ -1,8 +1,12 @@
 import { eventually } from '@cluster/testkit'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { Pace } from '../src/pace.ts'
+import { Pace } from '../src/yamux/pace.ts'
 
 const FRAME = 65_536
+const STREAM = 1
+
+const paceOf = (ping: () => Promise<number>, onRoom = () => {}) =>
+  new Pace({ ping, onRoom, latestRoundTrip: () => -1, log: () => undefined })
 
 it('a transfer goes on when the way has become slow, though nothing else is sent', async () => {
   // Fast at first, so that much is on the way when that ends.
@@ -22,15 +26,14 @@ it('a steady flow of small batches is not followed by a ping each', async () => 
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const ping = vi.fn(async () => 1)
-  const pace = new Pace({ ping }, () => undefined)
-  const stream = { safeDispatchEvent: () => undefined }
+  const pace = paceOf(ping)
   for (let batch = 0; batch < 200; batch++) {
-    pace.sent(stream, 5_000)
+    pace.sent(STREAM, 5_000)
     await vi.advanceTimersByTimeAsync(5)
   }
   expect(ping.mock.calls.length).toBeLessThan(30)
   // The limit is no more than the line has carried in a fifth of a second.
-  expect(pace.roomFor(stream, 1e9)).toBeLessThanOrEqual(200_000)
+  expect(pace.roomFor(STREAM, 1e9)).toBeLessThanOrEqual(200_000)
 })
 
 /** Bytes for each millisecond, if the first answers take so long, and all others `later`. */
@@ -47,13 +50,12 @@ async function rate(size: number, first: readonly number[], later: number): Prom
 
 /** Sends so many bytes; `ping` gives the milliseconds of each round trip. */
 async function transfer(size: number, ping: () => Promise<number>): Promise<void> {
-  const pace = new Pace({ ping }, () => undefined)
+  const pace = paceOf(ping, () => send())
   let left = size
-  const stream = { safeDispatchEvent: () => send() }
   const send = () => {
     for (let room = 1; left > 0 && room > 0; ) {
-      room = Math.min(left, FRAME, pace.roomFor(stream, left))
-      if (room > 0) pace.sent(stream, room)
+      room = Math.min(left, FRAME, pace.roomFor(STREAM, left))
+      if (room > 0) pace.sent(STREAM, room)
       left -= room
     }
   }

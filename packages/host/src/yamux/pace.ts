@@ -1,19 +1,15 @@
-import type { AbortOptions } from '@libp2p/interface'
-
-/** The part of yamux that is needed here. */
-export interface Pinged {
+export interface PaceParts {
   /**
    * Gives the milliseconds until the answer. The other side answers after it has received everything that was sent
    * before.
    */
-  ping(options?: AbortOptions): Promise<number>
+  ping(): Promise<number>
+  /** The milliseconds of the last ping, which may be one that keeps the connection alive. -1 if there was none. */
+  latestRoundTrip(): number
+  /** There may be room again. */
+  onRoom(): void
+  log(format: string, ...values: unknown[]): void
 }
-
-export interface Paced {
-  safeDispatchEvent(type: 'drain'): void
-}
-
-type Log = (format: string, ...values: unknown[]) => void
 
 /** How long a heartbeat may wait behind other data, in milliseconds. A leader without answers for a second steps down. */
 const QUEUE_MS = 100
@@ -45,11 +41,9 @@ const MEASURE_MS = QUEUE_MS / 2
  * than on an idle line.
  */
 export class Pace {
-  readonly #muxer: Pinged
-  readonly #log: Log
-  readonly #waiting = new Set<Paced>()
+  readonly #parts: PaceParts
   /** How many bytes each stream has sent since the last answer. */
-  #sentBy = new WeakMap<Paced, number>()
+  readonly #sentBy = new Map<number, number>()
   #limit = LEAST_LIMIT
   #sent = 0
   #arrived = 0
@@ -59,33 +53,21 @@ export class Pace {
   /** Milliseconds of the shortest round trip so far, which stands for an idle line. */
   shortest = Number.POSITIVE_INFINITY
 
-  constructor(muxer: Pinged, log: Log) {
-    this.#muxer = muxer
-    this.#log = log
-    // While a ping waits for its answer, further calls get the same one.
-    const ping = muxer.ping.bind(muxer)
-    muxer.ping = async (options) => {
-      const took = await ping(options)
-      this.shortest = Math.min(this.shortest, took)
-      return took
-    }
+  constructor(parts: PaceParts) {
+    this.#parts = parts
   }
 
-  /**
-   * How many of `size` bytes a stream may send now. If it is 0, the stream gets a `drain` event when there is room
-   * again.
-   */
-  roomFor(stream: Paced, size: number): number {
+  /** How many of `size` bytes a stream may send now. If it is 0, `onRoom` is called later. */
+  roomFor(stream: number, size: number): number {
     const short = size > SHORT_BYTES ? 0 : SHORT_BYTES - (this.#sentBy.get(stream) ?? 0)
     const room = Math.max(short, this.#limit - (this.#sent - this.#arrived))
     if (room > 0) return room
-    this.#waiting.add(stream)
-    // Otherwise nobody might measure: nothing can be sent now, and `sent` is not called.
+    // Nothing can be sent now, so `sent` will not begin a measurement.
     this.measure()
     return 0
   }
 
-  sent(stream: Paced, bytes: number): void {
+  sent(stream: number, bytes: number): void {
     this.#sent += bytes
     this.#sentBy.set(stream, (this.#sentBy.get(stream) ?? 0) + bytes)
     const onTheWay = this.#sent - this.#arrived
@@ -98,21 +80,19 @@ export class Pace {
     if (this.#isMeasuring) return
     this.#isMeasuring = true
     this.#measuredAt = performance.now()
-    this.#round().then(
-      () => {
-        this.#isMeasuring = false
-        this.#goOn()
-      },
-      // There is no answer only if the connection has ended. Then nothing more can be sent or measured.
-      (err: unknown) => this.#log('the way was not measured: %e', err),
-    )
+    // This fails only if the connection has ended. Then nothing more can be sent or measured.
+    this.#round().catch((err: unknown) => this.#parts.log('the way was not measured: %e', err))
   }
 
   async #round(): Promise<void> {
     const [sent, onTheWay] = [this.#sent, this.#sent - this.#arrived]
-    const took = await this.#muxer.ping()
+    // A ping that keeps the connection alive mostly meets an idle line.
+    const before = this.#parts.latestRoundTrip()
+    if (before >= 0) this.shortest = Math.min(this.shortest, before)
+    const took = await this.#parts.ping()
+    this.shortest = Math.min(this.shortest, took)
     this.#arrived = sent
-    this.#sentBy = new WeakMap()
+    this.#sentBy.clear()
     this.#latest.push(took)
     if (this.#latest.length > ANSWERS) this.#latest.shift()
     // A lost packet takes a second round trip. That does not mean that the line is full.
@@ -123,11 +103,7 @@ export class Pace {
     // If much less was sent than the limit allows, a fast answer does not show that the limit could be higher.
     if (change < 1 || onTheWay >= this.#limit / 2)
       this.#limit = Math.min(LIMIT_MAX, Math.floor(Math.max(least, this.#limit * change)))
-  }
-
-  #goOn(): void {
-    const waiting = [...this.#waiting]
-    this.#waiting.clear()
-    for (const stream of waiting) stream.safeDispatchEvent('drain')
+    this.#isMeasuring = false
+    this.#parts.onRoom()
   }
 }

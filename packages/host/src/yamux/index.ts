@@ -1,0 +1,105 @@
+import { type YamuxMuxerInit, yamux } from '@chainsafe/libp2p-yamux'
+import { type AbortOptions, type MessageStream, serviceCapabilities } from '@libp2p/interface'
+import { AbstractMessageStream } from '@libp2p/utils'
+import { type Bytes, type Frame, frameOf, framesIn, HEADER_BYTES, HeaderReader, RST } from './frames.ts'
+import { Outbox } from './outbox.ts'
+import { Pace } from './pace.ts'
+import { FIRST_WINDOW, Windows } from './windows.ts'
+
+type YamuxFactory = ReturnType<ReturnType<typeof yamux>>
+type YamuxMuxer = ReturnType<YamuxFactory['createStreamMuxer']>
+
+const LARGEST_WINDOW = 16 * 2 ** 20
+
+/**
+ * yamux for connections that have both large transfers and the heartbeats of raft. Followers that hear no heartbeat for too
+ * long elect another leader, so heartbeats must not wait behind much data.
+ *
+ * - Data is sent in small frames, and only as fast as the line takes it (`Outbox`, `Pace`).
+ * - The receiver of a stream grants the sender a window: the bytes that it may send before the next grant. A window grows
+ *   only until it keeps the line busy, and small messages are not answered with a grant each (`Windows`).
+ */
+export const thriftyYamux =
+  (init: YamuxMuxerInit = {}): (() => YamuxFactory) =>
+  () => {
+    const streamOptions = { initialStreamWindowSize: FIRST_WINDOW, maxStreamWindowSize: LARGEST_WINDOW }
+    const factory = yamux({ ...init, streamOptions })()
+    return {
+      protocol: factory.protocol,
+      createStreamMuxer: (connection) => new ShapedConnection(connection, factory).muxer,
+      [Symbol.toStringTag]: '@cluster/host/yamux',
+      [serviceCapabilities]: ['@libp2p/stream-multiplexing'],
+    }
+  }
+
+/** The connection that the library gets. It reads the frames of both directions, and changes only those that leave. */
+class ShapedConnection extends AbstractMessageStream {
+  readonly muxer: YamuxMuxer
+  readonly #inner: MessageStream
+  readonly #windows: Windows
+  readonly #outbox: Outbox
+
+  constructor(inner: MessageStream, factory: YamuxFactory) {
+    super({ log: inner.log, direction: inner.direction, maxReadBufferLength: inner.maxReadBufferLength })
+    this.#inner = inner
+    const pace = new Pace({
+      ping: () => this.muxer.ping(),
+      latestRoundTrip: () => this.muxer.getRTT(),
+      onRoom: () => this.#outbox.goOn(),
+      log: inner.log,
+    })
+    const streamOf = (id: number) => this.muxer.streams.find(({ streamId }) => streamId === id)
+    this.#windows = new Windows(pace)
+    this.#outbox = new Outbox({
+      pace,
+      send: (bytes) => void inner.send(bytes),
+      onWaiting: (id) => streamOf(id)?.onMuxerNeedsDrain(),
+      onSent: (id) => streamOf(id)?.onMuxerDrain(),
+    })
+    this.muxer = factory.createStreamMuxer(this)
+    this.#listen()
+  }
+
+  #listen(): void {
+    const headers = new HeaderReader((header) => {
+      this.#windows.received(header)
+      if (header.flags & RST) this.#outbox.drop(header.stream)
+    })
+    this.#inner.addEventListener('message', ({ data }) => {
+      for (const part of data instanceof Uint8Array ? [data] : data) headers.read(part)
+      this.onData(data)
+      this.#windows.keepOnly(this.muxer.streams)
+    })
+    this.#inner.addEventListener('drain', () => this.onMuxerDrain())
+    this.#inner.addEventListener('close', ({ error }) => this.onTransportClosed(error))
+  }
+
+  override sendData(data: Bytes) {
+    const sentBytes = data.byteLength
+    for (const frame of framesIn(data)) this.#send(frame)
+    return { sentBytes, canSendMore: !this.#inner.writableNeedsDrain }
+  }
+
+  #send(frame: Frame): void {
+    const length = this.#windows.sending(frame)
+    if (length === frame.length) this.#outbox.put(frame)
+    else if (length > 0 || frame.flags !== 0)
+      this.#outbox.put(frameOf({ ...frame, length }, frame.bytes.sublist(HEADER_BYTES)))
+  }
+
+  override close(options?: AbortOptions): Promise<void> {
+    return this.#inner.close(options)
+  }
+
+  override sendReset(err: Error): void {
+    this.#inner.abort(err)
+  }
+
+  override sendPause(): void {
+    this.#inner.pause()
+  }
+
+  override sendResume(): void {
+    this.#inner.resume()
+  }
+}

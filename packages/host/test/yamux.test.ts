@@ -1,0 +1,178 @@
+import { yamux } from '@chainsafe/libp2p-yamux'
+import { eventually } from '@cluster/testkit'
+import type { Stream } from '@libp2p/interface'
+import { multiaddrConnectionPair } from '@libp2p/utils'
+import fc from 'fast-check'
+import { Uint8ArrayList } from 'uint8arraylist'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import {
+  type Bytes,
+  DATA,
+  FIN,
+  type Frame,
+  frameOf,
+  framesIn,
+  GO_AWAY,
+  GRANT,
+  type Header,
+  HeaderReader,
+  RST,
+  SYN,
+} from '../src/yamux/frames.ts'
+import { thriftyYamux } from '../src/yamux/index.ts'
+import { Outbox } from '../src/yamux/outbox.ts'
+import { FIRST_WINDOW, Windows } from '../src/yamux/windows.ts'
+import { drained } from './counted-stream.ts'
+
+/** The releases of `uint8arraylist` work together. Only their types differ. */
+const listOf = (...parts: readonly Uint8Array[]) => new Uint8ArrayList(...parts) as never as Bytes
+const data = (stream: number, length: number, flags = 0): Frame =>
+  frameOf({ type: DATA, flags, stream, length }, listOf(new Uint8Array(length).fill(1)))
+const grant = (stream: number, length: number, flags = 0): Frame =>
+  frameOf({ type: GRANT, flags, stream, length }, listOf())
+const headerOf = ({ type, flags, stream, length }: Header): Header => ({ type, flags, stream, length })
+
+it('headers are found wherever the bytes are cut', () => {
+  const number = fc.nat(2 ** 32 - 1)
+  const frame = fc.oneof(
+    fc.tuple(number, fc.nat(40), fc.nat(15)).map((args) => data(...args)),
+    fc.tuple(number, number, fc.nat(15)).map((args) => grant(...args)),
+  )
+  fc.assert(
+    fc.property(fc.array(frame), fc.infiniteStream(fc.integer({ min: 1, max: 60 })), (frames, sizes) => {
+      const all = listOf(...frames.map(({ bytes }) => bytes.subarray()))
+      const found: Header[] = []
+      const reader = new HeaderReader((header) => found.push(header))
+      for (let rest = all.slice(); rest.length > 0; ) {
+        const size = Number(sizes.next().value)
+        reader.read(rest.subarray(0, size))
+        rest = rest.subarray(size)
+      }
+      expect(found).toEqual(frames.map(headerOf))
+      expect(framesIn(all).map(headerOf)).toEqual(found)
+    }),
+  )
+})
+
+describe('frames that find no room on the line', () => {
+  function line(first: number) {
+    let room = first
+    const sent: Header[] = []
+    const writers: string[] = []
+    const outbox = new Outbox({
+      pace: {
+        roomFor: () => room,
+        sent: (_, bytes) => {
+          room -= bytes
+        },
+      },
+      send: (bytes) => sent.push(...framesIn(bytes).map(headerOf)),
+      onWaiting: (stream) => writers.push(`${stream} waits`),
+      onSent: (stream) => writers.push(`${stream} goes on`),
+    })
+    const widen = (bytes: number) => {
+      room += bytes
+      outbox.goOn()
+    }
+    return { outbox, sent, writers, widen }
+  }
+
+  it('hold up their writer and the end of their stream, but no grant', () => {
+    const { outbox, sent, writers, widen } = line(10)
+    outbox.put(data(1, 30, SYN | FIN))
+    outbox.put(grant(1, 500))
+    expect(sent).toEqual([data(1, 10, SYN), grant(1, 500)].map(headerOf))
+    expect(writers).toEqual(['1 waits'])
+    widen(20)
+    expect(sent.slice(2)).toEqual([headerOf(data(1, 20, FIN))])
+    expect(writers).toEqual(['1 waits', '1 goes on'])
+  })
+
+  it('take turns with those of other streams', () => {
+    const { outbox, sent, widen } = line(0)
+    for (const stream of [1, 3]) outbox.put(data(stream, 100))
+    for (let round = 0; round < 4; round++) widen(10)
+    expect(sent.map(({ stream }) => stream)).toEqual([1, 3, 1, 3])
+  })
+
+  it('are dropped when their stream is reset', () => {
+    const { outbox, sent, widen } = line(0)
+    outbox.put(data(1, 100))
+    outbox.put(grant(1, 0, RST))
+    widen(100)
+    expect(sent).toEqual([headerOf(grant(1, 0, RST))])
+  })
+
+  it('are sent before the reset if their writer had ended', () => {
+    const { outbox, sent, widen } = line(0)
+    const frames = [data(1, 100), grant(1, 0, FIN), grant(1, 0, RST)]
+    for (const frame of frames) outbox.put(frame)
+    widen(100)
+    expect(sent).toEqual(frames.map(headerOf))
+  })
+
+  it('are sent before the connection is closed', () => {
+    const { outbox, sent } = line(0)
+    const frames = [data(1, 100), frameOf({ type: GO_AWAY, flags: 0, stream: 0, length: 0 }, listOf())]
+    for (const frame of frames) outbox.put(frame)
+    expect(sent).toEqual(frames.map(headerOf))
+  })
+})
+
+describe('a window', () => {
+  const HALF = FIRST_WINDOW / 2
+  /** The grant on the wire after half of the first window has arrived, when the library grants `offered` bytes. */
+  function grantAtHalf(shortest: number, offered: number): number {
+    const windows = new Windows({ measure: () => undefined, shortest })
+    windows.received(grant(1, 0, SYN))
+    windows.received(data(1, HALF - 1))
+    expect(windows.sending(grant(1, HALF - 1))).toBe(0)
+    windows.received(data(1, 1))
+    return windows.sending(grant(1, offered - (HALF - 1)))
+  }
+
+  it('doubles if half of it was used within a round trip', () => {
+    expect(grantAtHalf(60_000, 16 * FIRST_WINDOW)).toBe(HALF + FIRST_WINDOW)
+  })
+
+  it('keeps its size while the round trip is not known, whatever the library grants', () => {
+    expect(grantAtHalf(Number.POSITIVE_INFINITY, 16 * FIRST_WINDOW)).toBe(HALF)
+  })
+
+  it('is never larger than the library has granted', () => {
+    expect(grantAtHalf(60_000, HALF)).toBe(HALF)
+  })
+})
+
+it.each([
+  ['to another', thriftyYamux, thriftyYamux],
+  ['to the plain library', thriftyYamux, yamux],
+  ['from the plain library', yamux, thriftyYamux],
+])('streams arrive whole %s, also if their reader pauses and the connection is closed at once', async (_, from, to) => {
+  const [near, far] = multiaddrConnectionPair()
+  const [sender, receiver] = [from()().createStreamMuxer(near), to()().createStreamMuxer(far)]
+  onTestFinished(() => receiver.abort(new Error('the test is over')))
+  const arrived = new Map<string, Bytes>()
+  receiver.addEventListener('stream', ({ detail: stream }) => {
+    const bytes = listOf()
+    arrived.set(stream.id, bytes)
+    stream.addEventListener('message', ({ data }) => {
+      bytes.append(data)
+      if (stream.readStatus !== 'readable') return
+      stream.pause()
+      setImmediate(() => stream.readStatus === 'paused' && stream.resume())
+    })
+  })
+  const write = async (stream: Stream, bytes: Uint8Array, piece: number) => {
+    for (let at = 0; at < bytes.length; at += piece)
+      if (!stream.send(bytes.subarray(at, at + piece))) await drained(stream)
+    await stream.close()
+  }
+  const content = Buffer.from(Uint32Array.from({ length: 300_000 }, (_, n) => n).buffer)
+  const pieces = [5_000, 65_536, content.length]
+  await Promise.all(pieces.map(async (piece) => write(await sender.createStream(), content, piece)))
+  await sender.close()
+  await eventually(() =>
+    expect([...arrived.values()].map((bytes) => content.equals(bytes.subarray()))).toEqual(pieces.map(() => true)),
+  )
+})
