@@ -104,7 +104,7 @@ export class LevelLedger implements PinLedger, Startable {
 
   async get(cid: CidText): Promise<LedgerMark | undefined> {
     if (this.#buffer.has(cid)) return this.#buffer.get(cid)
-    // To hand it over to the threads of LevelDB would cost more than all the rest of a small pin.
+    // Synchronous: a read on LevelDB's threads would cost more than all the rest of a small pin.
     const value = this.#level.getSync(cidToBytes(cid))
     return value === undefined ? undefined : markOf(value)
   }

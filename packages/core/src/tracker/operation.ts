@@ -32,34 +32,34 @@ export interface Run {
 /** The progress of a run. */
 export type Progress = Pick<Run, 'startedAt' | 'blocks' | 'bytes' | 'lastProgressAt'>
 
-/** The work on one CID. There is only one for each, until IPFS has what the pinset wants. */
+/** The work on one CID. There is only one for each, until IPFS has what the pinset wants. Only `Operations` changes it. */
 export interface Operation {
   readonly cid: CidText
-  kind: OperationKind
-  phase: OperationPhase
-  attempts: number
-  priority: boolean
+  readonly kind: OperationKind
+  readonly phase: OperationPhase
+  readonly attempts: number
+  readonly priority: boolean
   /** Wall clock milliseconds at which the pin was made; decides on priority. */
-  createdAt: number
+  readonly createdAt: number
   /** What IPFS has to know of a pin. If it changes, a running pin is started again. */
-  shape: string
+  readonly shape: string
   /** Wall clock milliseconds of the last change of phase. */
-  changedAt: number
+  readonly changedAt: number
   /** Monotonic milliseconds at which it came into the queue. */
-  queuedAt: number
-  error: string
-  errorCode: ErrorCode | undefined
+  readonly queuedAt: number
+  readonly error: string
+  readonly errorCode: ErrorCode | undefined
   /** Wall clock milliseconds of the next automatic try. */
-  nextTryAt: number | undefined
-  run: Run | undefined
+  readonly nextTryAt: number | undefined
+  readonly run: Run | undefined
   /** The progress of the last run, for `pin explain`. */
-  reached: Progress | undefined
+  readonly reached: Progress | undefined
   /** It needs a request of its own: content is missing, or IPFS has to know more than the CID. */
-  isSingle: boolean
+  readonly isSingle: boolean
   /** IPFS has the pin, but has lost some of its blocks. */
-  isDamaged: boolean
+  readonly isDamaged: boolean
   /** A pin was aborted. IPFS may finish it all the same, even after the unpin that follows. */
-  mayReappear: boolean
+  readonly mayReappear: boolean
 }
 
 export const statusOf = (operation: Operation): TrackerStatus => {

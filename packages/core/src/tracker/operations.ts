@@ -1,11 +1,11 @@
 import type { CidText, Pin } from '@cluster/interface'
+import { tellDone, tellFailure } from './log-lines.ts'
 import { newOperation, type Operation, type Run, shapeOf } from './operation.ts'
 import type { TrackerParts } from './parts.ts'
-import { OperationQueue } from './queue.ts'
+import { hasPriority, OperationQueue } from './queue.ts'
 import { Retries } from './retries.ts'
-import type { Outcome } from './run.ts'
+import { type Outcome, reachedBy } from './run.ts'
 import { step, type Target, type TrackerEvent, targetOf } from './step.ts'
-import { tellDone, tellFailure } from './told.ts'
 
 /**
  * Owns the operations: what is still to be done in IPFS, one operation for each CID. `step` decides what happens to an
@@ -56,10 +56,7 @@ export class Operations {
   mend(pin: Pin): void {
     if (this.#stopped || this.#all.has(pin.cid)) return
     const now = this.#parts.clock.now()
-    const operation = newOperation('pin', pin.cid, shapeOf(pin), now, now)
-    operation.isDamaged = true
-    operation.isSingle = true
-    this.#add(operation)
+    this.#add({ ...newOperation('pin', pin.cid, shapeOf(pin), now, now), isDamaged: true, isSingle: true })
   }
 
   retry(operation: Operation): void {
@@ -78,9 +75,16 @@ export class Operations {
     if (operation.phase !== 'error') return
     this.#retries.delete(operation)
     this.#awaitingIpfs.delete(operation)
+    change(operation, { nextTryAt: undefined })
   }
 
-  readonly ended = (operation: Operation, run: Run, outcome: Outcome): void => {
+  /** A worker has begun a run of the operation. */
+  begun(operation: Operation, run: Run): void {
+    change(operation, { run, phase: 'running', changedAt: run.startedAt, attempts: operation.attempts + 1 })
+  }
+
+  ended(operation: Operation, run: Run, outcome: Outcome): void {
+    change(operation, { run: undefined, reached: reachedBy(run) })
     if (this.#stopped) return
     if (run.superseded) this.#happen(operation, { type: 'retried' })
     else if (outcome.type !== 'outdated') this.#happen(operation, { type: 'ended', run, outcome }, run)
@@ -101,7 +105,7 @@ export class Operations {
     const { changes, move } = step(operation, event)
     const before = operation.error
     if (move === 'queue') this.take(operation)
-    Object.assign(operation, changes)
+    change(operation, changes)
     switch (move) {
       case 'nothing':
         break
@@ -125,27 +129,25 @@ export class Operations {
         break
       case 'try later':
         this.#setAside(operation)
-        this.#retries.add(operation)
+        change(operation, { nextTryAt: this.#retries.add(operation) })
         tellFailure(this.#parts, operation, errorOf(event) ?? operation.error, before)
     }
   }
 
   #enqueue(operation: Operation): void {
-    const now = this.#parts.clock.now()
-    operation.changedAt = now
-    operation.queuedAt = this.#parts.clock.monotonic()
-    operation.phase = 'queued'
-    if (!this.queue.push(operation, now)) this.#happen(operation, { type: 'refused' })
+    const { clock, config } = this.#parts
+    const now = clock.now()
+    const priority = operation.kind === 'pin' ? hasPriority(operation, config, now) : operation.priority
+    change(operation, { phase: 'queued', changedAt: now, queuedAt: clock.monotonic(), priority })
+    if (!this.queue.push(operation)) this.#happen(operation, { type: 'refused' })
   }
 
   #setAside(operation: Operation): void {
-    operation.phase = 'error'
-    operation.changedAt = this.#parts.clock.now()
+    change(operation, { phase: 'error', changedAt: this.#parts.clock.now() })
   }
 
   #supersede(operation: Operation): void {
-    operation.phase = 'queued'
-    operation.changedAt = this.#parts.clock.now()
+    change(operation, { phase: 'queued', changedAt: this.#parts.clock.now() })
     const { run } = operation
     if (run === undefined) return
     run.superseded = true
@@ -153,6 +155,9 @@ export class Operations {
     if (!run.isUnpinning) run.request.abort()
   }
 }
+
+/** The fields of an operation are read-only, so that no other file changes them. */
+const change = (operation: Operation, changes: Partial<Operation>): void => void Object.assign(operation, changes)
 
 const errorOf = (event: TrackerEvent): unknown =>
   event.type === 'ended' && event.outcome.type === 'failed' ? event.outcome.err : undefined

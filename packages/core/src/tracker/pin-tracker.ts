@@ -47,8 +47,7 @@ export class StatePinTracker implements PinTracker, Startable {
         for (const finished of this.#finished) finished(cid)
       },
     })
-    const { queue, ended } = this.#operations
-    this.#workers = new Workers({ ...parts, queue, own: this.#own }, ended, () => {
+    this.#workers = new Workers({ ...parts, operations: this.#operations, own: this.#own }, () => {
       this.#operations.retryPromptly()
       // IPFS may have crashed, and lost its last pins.
       this.#compareAll({ verify: true })

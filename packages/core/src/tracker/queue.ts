@@ -53,12 +53,10 @@ export class OperationQueue {
     return this.#shared.size + this.#normal.size
   }
 
-  /** False when the queue that it belongs to is full. Sets `priority`. */
-  push(operation: Operation, now: number): boolean {
+  /** False when the queue that it belongs to is full. */
+  push(operation: Operation): boolean {
     if (operation.kind === 'unpin') return this.#add(this.#unpin, this.#unpin.size, operation)
     if (operation.kind === 'remote') return this.#add(this.#remote, this.#remote.size, operation)
-    const { priorityPinMaxAgeMs, priorityPinMaxRetries } = this.#config
-    operation.priority = now < operation.createdAt + priorityPinMaxAgeMs && operation.attempts <= priorityPinMaxRetries
     if (!operation.priority) return this.#add(this.#normal, this.#normal.size, operation)
     const size = this.#shared.size + this.#single.size
     return this.#add(isShareable(operation) ? this.#shared : this.#single, size, operation)
@@ -129,6 +127,10 @@ export class OperationQueue {
     return true
   }
 }
+
+/** Whether a pin is young enough, and has had few enough attempts, to go first. */
+export const hasPriority = ({ createdAt, attempts }: Operation, config: QueueConfig, now: number): boolean =>
+  now < createdAt + config.priorityPinMaxAgeMs && attempts <= config.priorityPinMaxRetries
 
 /** Whether it may share a request with others. */
 export const isShareable = ({ isSingle, attempts }: Operation): boolean => !isSingle && attempts === 0

@@ -24,18 +24,17 @@ export class Retries {
     this.#onDue = onDue
   }
 
-  /** Sets `nextTryAt`. */
-  add(operation: Operation): void {
+  /** Gives the time of the wall clock at which it is due. */
+  add(operation: Operation): number | undefined {
     const list = this.#lists[Math.min(Math.max(operation.attempts, 1), DELAYS_MS.length) - 1]
-    if (list === undefined) return
+    if (list === undefined) return undefined
     const { delayMs } = list
-    operation.nextTryAt = this.#clock.now() + delayMs
     list.waiting.push(operation.cid, { operation, due: this.#clock.monotonic() + delayMs })
     this.#arm()
+    return this.#clock.now() + delayMs
   }
 
   delete(operation: Operation): void {
-    operation.nextTryAt = undefined
     for (const { waiting } of this.#lists) if (waiting.delete(operation.cid)) return
   }
 
@@ -72,7 +71,6 @@ export class Retries {
       for (let next = waiting.peek(); next !== undefined && next.due <= now && left > 0; next = waiting.peek()) {
         left--
         waiting.shift()
-        next.operation.nextTryAt = undefined
         this.#onDue(next.operation)
       }
     }

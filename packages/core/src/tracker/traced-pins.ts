@@ -17,7 +17,7 @@ export class TracedPins {
     this.#tracing = tracing
   }
 
-  /** The same pinset. Which request has written a pin is known before anybody hears of the pin. */
+  /** Wraps the state machine: it notes the trace of each entry before listeners hear of its pin. */
   state(state: StateMachine): StateMachine {
     return withMethods(state, {
       apply: (entries) => {

@@ -1,33 +1,11 @@
-import {
-  type AbortOptions,
-  type CidText,
-  ClusterError,
-  IpfsPinStatus,
-  isClusterError,
-  type Pin,
-  type PinProgress,
-  PinType,
-  type Timer,
-} from '@cluster/interface'
+import { type AbortOptions, isClusterError, type Timer } from '@cluster/interface'
+import { type AttemptParts, attempt, attemptTogether } from './attempt.ts'
 import { IpfsWatch } from './ipfs-watch.ts'
-import { isHeldMark } from './ledger.ts'
-import { mend } from './mending.ts'
-import { MOVED_SHAPE, type Operation, type Run } from './operation.ts'
-import type { OwnPins } from './own-pins.ts'
-import type { TrackerParts } from './parts.ts'
-import { pinnedHere } from './pinned-here.ts'
-import { isShareable, type OperationQueue } from './queue.ts'
-import { IpfsRequest, type RequestShare } from './request.ts'
-import {
-  checkForStall,
-  isSearching,
-  newRun,
-  noteProgress,
-  type Outcome,
-  type Running,
-  reachedBy,
-  unlessNotHere,
-} from './run.ts'
+import type { Operation } from './operation.ts'
+import type { Operations } from './operations.ts'
+import { isShareable } from './queue.ts'
+import { IpfsRequest } from './request.ts'
+import { checkForStall, isSearching, newRun, type Outcome, type Running } from './run.ts'
 
 /** So many unpins run at a time, and as many drops of pins that others hold: one that hangs must not stop the rest. */
 const UNPIN_WORKERS = 4
@@ -49,20 +27,16 @@ const GATHER_MS = 20
 const GATHER_MANY_MS = 100
 /** Such requests at a time: IPFS makes one pin after the other, and the last ones must not reach the limit. */
 const SHARED_AT_ONCE = 4
-/** Limit for a shared request, since a large pin in it must not hold up the others. */
-const SHARED_MAX_MS = 10_000
 /** So many times `concurrentPins` may wait for content beside the others. */
 const STALLED_FACTOR = 4
 
-export interface WorkerParts extends TrackerParts {
-  queue: OperationQueue
-  own: OwnPins
+export interface WorkerParts extends AttemptParts {
+  operations: Pick<Operations, 'queue' | 'begun' | 'ended'>
 }
 
 /** Takes operations from the queue, and lets IPFS do them, as many at a time as are allowed. */
 export class Workers {
   readonly #parts: WorkerParts
-  readonly #onEnd: (operation: Operation, run: Run, outcome: Outcome) => void
   readonly #pins = new Set<Operation>()
   readonly #unpins = new Set<Operation>()
   readonly #remotes = new Set<Operation>()
@@ -77,13 +51,8 @@ export class Workers {
   #gatherTimer: Timer | undefined
   #sharedRequests = 0
 
-  constructor(
-    parts: WorkerParts,
-    onEnd: (operation: Operation, run: Run, outcome: Outcome) => void,
-    onIpfsBack: () => void,
-  ) {
+  constructor(parts: WorkerParts, onIpfsBack: () => void) {
     this.#parts = parts
-    this.#onEnd = onEnd
     this.watch = new IpfsWatch(parts.ipfs, parts.clock, parts.logger, () => {
       onIpfsBack()
       this.wake()
@@ -122,8 +91,8 @@ export class Workers {
   }
 
   /**
-   * Resolves when no pin runs. To be called while none begins. Pins that wait for content go back into the queue. One
-   * that has a part of its content gets more time, since it would lose that.
+   * Resolves when no pin runs. Call `pausePins` first. Stalled pins go back into the queue. A pin that has some of its
+   * blocks gets `LOST_AFTER_MS` first, since garbage collection would take them.
    */
   async endPins(options: AbortOptions): Promise<void> {
     this.#ending++
@@ -147,10 +116,10 @@ export class Workers {
     }
   }
 
-  /** Begins all operations that may run now. */
+  /** Begins all operations that may run now. While IPFS is away none begins: all stay in the queue. */
   wake(): void {
     if (!this.#running || this.watch.away !== undefined) return
-    const { queue } = this.#parts
+    const { queue } = this.#parts.operations
     this.#startUnpins(this.#unpins, () => queue.nextUnpin())
     this.#startUnpins(this.#remotes, () => queue.nextRemote())
     if (this.#pauses === 0) this.#startPins()
@@ -165,8 +134,8 @@ export class Workers {
   }
 
   #startPins(): void {
-    const { ipfs, queue } = this.#parts
-    const mayShare = ipfs.pinLocal !== undefined
+    const { queue } = this.#parts.operations
+    const mayShare = this.#parts.ipfs.pinLocal !== undefined
     while (this.#startsLeft > 0 && this.#mayPin()) {
       const isGathering =
         this.#sharedRequests >= SHARED_AT_ONCE || (this.#gatherTimer !== undefined && queue.sharing < SHARED_MAX)
@@ -210,7 +179,7 @@ export class Workers {
 
   /** Too many pins wait for content. If others are queued, the one that has waited longest goes back into the queue. */
   #giveWay(requests: readonly Operation[]): void {
-    if (this.#parts.queue.pins === 0) return
+    if (this.#parts.operations.queue.pins === 0) return
     const runs = requests.flatMap(({ run }) => (run === undefined ? [] : [run]))
     // One is being put back already.
     if (runs.some(({ request }) => request.isAborted)) return
@@ -236,125 +205,34 @@ export class Workers {
     const request = new IpfsRequest()
     const runs = operations.map((operation, i) => ({
       operation,
-      run: this.#begin(operation, request.share(), { isCounted: i === 0, isOffline }),
+      run: newRun(request.share(), { isCounted: i === 0, isOffline }, this.#parts.clock),
     }))
-    for (const operation of operations) among.add(operation)
+    for (const { operation, run } of runs) {
+      among.add(operation)
+      this.#parts.operations.begun(operation, run)
+    }
     this.#watchForStalls()
     const [first] = runs
     const outcomes =
       first !== undefined && runs.length === 1
-        ? [await this.#outcome(first, request.signal)]
-        : await this.#sharedOutcomes(runs, request)
+        ? [await attempt(this.#parts, first, request.signal)]
+        : await this.#share(runs, request)
     for (const [i, { operation, run }] of runs.entries()) {
       among.delete(operation)
-      operation.run = undefined
-      operation.reached = reachedBy(run)
       const outcome = outcomes[i] ?? { type: 'single' }
       if (outcome.type === 'failed' && isClusterError(outcome.err, 'IPFS_UNREACHABLE')) this.watch.report(outcome.err)
-      this.#onEnd(operation, run, outcome)
+      this.#parts.operations.ended(operation, run, outcome)
     }
     for (const ended of this.#ended) ended()
     this.wake()
     return outcomes
   }
 
-  #begin(operation: Operation, request: RequestShare, kind: Pick<Run, 'isCounted' | 'isOffline'>): Run {
-    const run = newRun(request, kind, this.#parts.clock)
-    operation.run = run
-    operation.phase = 'running'
-    operation.changedAt = run.startedAt
-    operation.attempts++
-    return run
-  }
-
-  async #outcome({ operation, run }: Running, signal: AbortSignal): Promise<Outcome> {
-    const { state, self } = this.#parts
-    try {
-      const pin = await state.get(operation.cid)
-      const isWanted = pin !== undefined && pinnedHere(pin, self)
-      const hasMoved = pin !== undefined && !isWanted && operation.shape === MOVED_SHAPE
-      if (hasMoved) await unlessNotHere(this.#pin(pin, { ...run, isOffline: true }, signal))
-      if (isWanted !== (operation.kind === 'pin')) return { type: 'outdated', pin }
-      if (isWanted && operation.isDamaged) await mend(this.#parts, pin, run, signal)
-      if (isWanted) await this.#pin(pin, run, signal)
-      else await this.#unpin(operation, run, pin, signal)
-      return { type: 'done' }
-    } catch (err) {
-      if (run.request.isAborted) return { type: 'aborted' }
-      return run.isOffline ? { type: 'aborted', why: err } : { type: 'failed', err }
-    }
-  }
-
-  /** Pins content that is here already with one request for all: for small pins, the request takes most of the time. */
-  async #sharedOutcomes(runs: readonly Running[], request: IpfsRequest): Promise<readonly Outcome[]> {
-    const { state, self, own, ipfs, clock, queue } = this.#parts
-    const wanted: CidText[] = []
-    const outcomes: Outcome[] = []
-    const limit = clock.schedule(SHARED_MAX_MS, () => request.end())
+  async #share(runs: readonly Running[], request: IpfsRequest): Promise<readonly Outcome[]> {
     this.#sharedRequests++
-    try {
-      for (const { operation } of runs) {
-        const pin = await state.get(operation.cid)
-        const isWanted = pin !== undefined && pinnedHere(pin, self)
-        outcomes.push(isWanted ? { type: 'done' } : { type: 'outdated', pin })
-        if (isWanted) wanted.push(pin.cid)
-      }
-      const wantedAt = Math.max(...runs.map(({ operation }) => operation.queuedAt))
-      const pinAll = () => ipfs.pinLocal?.(wanted, { signal: request.signal, wantedAt, waiting: queue.sharing })
-      if (wanted.length > 0) await own.whilePinning(wanted, pinAll)
-      return outcomes
-    } catch {
-      // IPFS does not say which pin is wrong. So each gets a request of its own.
-      return runs.map(({ run }) => ({ type: run.request.isAborted ? 'aborted' : 'single' }))
-    } finally {
-      this.#sharedRequests--
-      limit.cancel()
-    }
-  }
-
-  async #pin(pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
-    const { own, ipfs, clock } = this.#parts
-    const { cid } = pin
-    if (pin.maxDepth === 0) await this.#dropRecursive(cid, signal)
-    const mark = await own.started(cid)
-    signal.throwIfAborted()
-    const onProgress = (progress: PinProgress) => noteProgress(run, progress, clock)
-    await ipfs.pin(pin, { signal, isOffline: run.isOffline, onProgress })
-    await own.held(cid, mark)
-  }
-
-  /** IPFS makes no direct pin while there is a recursive one, which is still there if the pin came before the unpin ran. */
-  async #dropRecursive(cid: CidText, signal: AbortSignal): Promise<void> {
-    const { own, ipfs, onHold } = this.#parts
-    const status = await ipfs.pinLsCid({ cid, maxDepth: -1 }, { signal })
-    if (status !== IpfsPinStatus.recursive) return
-    if (!(await own.has(cid, { signal }))) throw new ClusterError('PINNED_BY_USER', { cid })
-    await ipfs.unpin(cid, { signal, onHold, keepsBlock: true })
-  }
-
-  /** `pin` is the pin in the pinset, if other peers hold it now. */
-  async #unpin(operation: Operation, run: Run, pin: Pin | undefined, signal: AbortSignal): Promise<void> {
-    const { ledger, own, ipfs, handover, onHold } = this.#parts
-    const { cid } = operation
-    const mark = await ledger.get(cid)
-    if (mark === undefined || ipfs.keepsPins) return
-    // If there is no pin of the cluster, IPFS is not asked to unpin: a user may just be pinning the same.
-    if (!(await own.has(cid, { signal }))) return operation.mayReappear ? undefined : own.forget(cid)
-    if (pin !== undefined && pin.type !== PinType.meta && (isHeldMark(mark) || (await this.#isHeld(pin, signal)))) {
-      const { held, needed } = await handover(pin, { signal })
-      if (held < needed) throw new ClusterError('COPIES_PENDING', { cid, held, needed })
-    }
-    await own.started(cid)
-    signal.throwIfAborted()
-    run.isUnpinning = true
-    await ipfs.unpin(cid, { signal, onHold })
-    if (!operation.mayReappear) await own.forget(cid)
-  }
-
-  /** Whether IPFS has the pin. The ledger does not know it if a pin was about to be made. */
-  async #isHeld(pin: Pin, signal: AbortSignal): Promise<boolean> {
-    const status = await this.#parts.ipfs.pinLsCid(pin, { signal })
-    return status === IpfsPinStatus.recursive || status === IpfsPinStatus.direct
+    const outcomes = await attemptTogether(this.#parts, runs, request, () => this.#parts.operations.queue.sharing)
+    this.#sharedRequests--
+    return outcomes
   }
 
   #watchForStalls(): void {

@@ -123,7 +123,7 @@ export class Loop {
   add(what: Parameters<Proposals['add']>[0], options: AbortOptions): Promise<readonly ApplyResult[]> {
     const proposal = this.#proposals.add(what, options)
     this.#pace.onQueued()
-    // Otherwise the loop wakes up when what the proposal waits for has ended.
+    // If the loop takes no proposals now, it wakes up by itself when it does again.
     if (this.#takesProposals) this.#wake()
     return proposal
   }

@@ -63,7 +63,7 @@ class Line {
     for (let begun = 0; begun < BEGUN_MAX && this.isWaiting && this.hasRoom; begun++) this.#beginNext()
   }
 
-  /** Begins more, also if there is no room. */
+  /** Begins requests beyond the limit: `MORE` if the peer is idle, and one if none has begun for `PATIENCE_MS`. */
   beginMore(isIdle: boolean): void {
     const isLate = performance.now() - this.#latestAt > PATIENCE_MS
     if (isIdle || isLate) this.#latestAt = performance.now()

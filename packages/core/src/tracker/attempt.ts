@@ -1,0 +1,119 @@
+import { type CidText, ClusterError, IpfsPinStatus, type Pin, type PinProgress, PinType } from '@cluster/interface'
+import { isHeldMark } from './ledger.ts'
+import { mend } from './mending.ts'
+import { MOVED_SHAPE, type Operation, type Run } from './operation.ts'
+import type { OwnPins } from './own-pins.ts'
+import type { TrackerParts } from './parts.ts'
+import { pinnedHere } from './pinned-here.ts'
+import type { IpfsRequest } from './request.ts'
+import { noteProgress, type Outcome, type Running, unlessNotHere } from './run.ts'
+
+/** Limit for a shared request, since a large pin in it must not hold up the others. */
+const SHARED_MAX_MS = 10_000
+
+export interface AttemptParts extends TrackerParts {
+  own: OwnPins
+}
+
+/** Does in IPFS what the pinset wants of one CID now. Never throws. */
+export async function attempt(parts: AttemptParts, { operation, run }: Running, signal: AbortSignal): Promise<Outcome> {
+  const { state, self } = parts
+  try {
+    const pin = await state.get(operation.cid)
+    const isWanted = pin !== undefined && pinnedHere(pin, self)
+    const hasMoved = pin !== undefined && !isWanted && operation.shape === MOVED_SHAPE
+    if (hasMoved) await unlessNotHere(makePin(parts, pin, { ...run, isOffline: true }, signal))
+    if (isWanted !== (operation.kind === 'pin')) return { type: 'outdated', pin }
+    if (isWanted && operation.isDamaged) await mend(parts, pin, run, signal)
+    if (isWanted) await makePin(parts, pin, run, signal)
+    else await removePin(parts, operation, run, pin, signal)
+    return { type: 'done' }
+  } catch (err) {
+    if (run.request.isAborted) return { type: 'aborted' }
+    return run.isOffline ? { type: 'aborted', why: err } : { type: 'failed', err }
+  }
+}
+
+/**
+ * Pins content that is here already with one request for all: for small pins, the request takes most of the time.
+ * `waiting` tells how many more such pins are queued. Never throws.
+ */
+export async function attemptTogether(
+  parts: AttemptParts,
+  runs: readonly Running[],
+  request: IpfsRequest,
+  waiting: () => number,
+): Promise<readonly Outcome[]> {
+  const { state, self, own, ipfs, clock } = parts
+  const wanted: CidText[] = []
+  const outcomes: Outcome[] = []
+  const limit = clock.schedule(SHARED_MAX_MS, () => request.end())
+  try {
+    for (const { operation } of runs) {
+      const pin = await state.get(operation.cid)
+      const isWanted = pin !== undefined && pinnedHere(pin, self)
+      outcomes.push(isWanted ? { type: 'done' } : { type: 'outdated', pin })
+      if (isWanted) wanted.push(pin.cid)
+    }
+    const wantedAt = Math.max(...runs.map(({ operation }) => operation.queuedAt))
+    const pinAll = () => ipfs.pinLocal?.(wanted, { signal: request.signal, wantedAt, waiting: waiting() })
+    if (wanted.length > 0) await own.whilePinning(wanted, pinAll)
+    return outcomes
+  } catch {
+    // IPFS does not say which pin is wrong. So each gets a request of its own.
+    return runs.map(({ run }) => ({ type: run.request.isAborted ? 'aborted' : 'single' }))
+  } finally {
+    limit.cancel()
+  }
+}
+
+async function makePin(parts: AttemptParts, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
+  const { own, ipfs, clock } = parts
+  const { cid } = pin
+  if (pin.maxDepth === 0) await dropRecursive(parts, cid, signal)
+  const mark = await own.started(cid)
+  signal.throwIfAborted()
+  const onProgress = (progress: PinProgress) => noteProgress(run, progress, clock)
+  await ipfs.pin(pin, { signal, isOffline: run.isOffline, onProgress })
+  await own.held(cid, mark)
+}
+
+/** IPFS makes no direct pin while there is a recursive one, which is still there if the pin came before the unpin ran. */
+async function dropRecursive(parts: AttemptParts, cid: CidText, signal: AbortSignal): Promise<void> {
+  const { own, ipfs, onHold } = parts
+  const status = await ipfs.pinLsCid({ cid, maxDepth: -1 }, { signal })
+  if (status !== IpfsPinStatus.recursive) return
+  if (!(await own.has(cid, { signal }))) throw new ClusterError('PINNED_BY_USER', { cid })
+  await ipfs.unpin(cid, { signal, onHold, keepsBlock: true })
+}
+
+/** `pin` is the pin in the pinset, if other peers hold it now. */
+async function removePin(
+  parts: AttemptParts,
+  operation: Operation,
+  run: Run,
+  pin: Pin | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  const { ledger, own, ipfs, handover, onHold } = parts
+  const { cid } = operation
+  const mark = await ledger.get(cid)
+  if (mark === undefined || ipfs.keepsPins) return
+  // If there is no pin of the cluster, IPFS is not asked to unpin: a user may just be pinning the same.
+  if (!(await own.has(cid, { signal }))) return operation.mayReappear ? undefined : own.forget(cid)
+  if (pin !== undefined && pin.type !== PinType.meta && (isHeldMark(mark) || (await isHeld(parts, pin, signal)))) {
+    const { held, needed } = await handover(pin, { signal })
+    if (held < needed) throw new ClusterError('COPIES_PENDING', { cid, held, needed })
+  }
+  await own.started(cid)
+  signal.throwIfAborted()
+  run.isUnpinning = true
+  await ipfs.unpin(cid, { signal, onHold })
+  if (!operation.mayReappear) await own.forget(cid)
+}
+
+/** Whether IPFS has the pin. The ledger does not know it if a pin was about to be made. */
+async function isHeld(parts: AttemptParts, pin: Pin, signal: AbortSignal): Promise<boolean> {
+  const status = await parts.ipfs.pinLsCid(pin, { signal })
+  return status === IpfsPinStatus.recursive || status === IpfsPinStatus.direct
+}
