@@ -33,7 +33,7 @@ export class Proposals {
   /** Not given to the core yet. */
   readonly #queued: Proposal[] = []
   /** Given to the core, which says within the same turn what became of them. */
-  readonly #stepping = new Map<number, Proposal>()
+  #stepping = new Map<number, Proposal>()
   /** In the log, in the same order. If a caller gives up, its proposal stays here until its entries are applied. */
   #logged: Proposal[] = []
   #queuedBytes = 0
@@ -82,6 +82,9 @@ export class Proposals {
       count++
     }
     const taken = this.#queued.splice(0, count)
+    // A Map links each table that it has outgrown to the next one. In a Map that lives long, that chain would keep all
+    // proposals alive until V8 searches its whole memory.
+    this.#stepping = new Map(this.#stepping)
     for (const proposal of taken) {
       this.#queuedBytes -= proposal.bytes
       this.#stepping.set(proposal.input.context, proposal)
