@@ -4,13 +4,13 @@ import type { Troubles } from '../cluster/troubles.ts'
 import { Channel } from './channel.ts'
 
 /** So many bytes may wait for one destination. After that the upload waits for it. */
-const BUFFER_BYTES = 4 * 1024 * 1024
+const BUFFER_BYTES = 1024 * 1024
 /** Each block counts so many bytes more than its data, so that the number of small blocks is limited, too. */
 const BLOCK_OVERHEAD = 1024
 /** A block is not sent again if it is among so many before it. Many files have long runs of zeros. */
 const REMEMBERED = 2
 /** After so many milliseconds other work gets its turn, also while thousands of small files are added. */
-const TURN_MS = 5
+const TURN_MS = 2
 /** If a destination takes nothing for so many milliseconds, and others wait for it, it is left out. */
 const HELD_UP_MS = 30_000
 const CHECK_MS = 5_000
