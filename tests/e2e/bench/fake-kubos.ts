@@ -4,6 +4,8 @@ import { join } from 'node:path'
 
 /** Fake Kubos that pin at once whatever they are asked for. */
 export interface FakeKubos extends Disposable {
+  /** Of the process that has all of them. */
+  readonly pid: number | undefined
   /** Multiaddresses of their RPC. */
   readonly apis: readonly string[]
   /** How many pins each holds. */
@@ -17,6 +19,7 @@ export async function startFakeKubos(count: number, preloaded = 0): Promise<Fake
   })
   const [apis] = await once(child, 'message')
   return {
+    pid: child.pid,
     apis,
     async counts() {
       child.send('counts')

@@ -23,6 +23,8 @@ const PINS = Number(values.pins)
 const REST_SECONDS = 20
 const WRITES = 1_000
 const SCRAPES = 50
+/** V8 gives back memory when a process has been idle for some 20 seconds. */
+const IDLE_SECONDS = 30
 
 async function command(peer: Peer, ...args: string[]): Promise<string> {
   const { ms, value } = await timed(() => peer.service(['state', ...args]))
@@ -36,7 +38,7 @@ async function list(peer: Peer, path: string): Promise<string> {
   const response = await fetch(`${peer.restUrl}${path}`)
   let first = 0
   let lines = 0
-  let [all, own] = [0, 0]
+  let { all, own } = memoryMb(peer)
   for await (const chunk of response.body ?? []) {
     first ||= performance.now() - from
     for (let at = chunk.indexOf(10); at >= 0; at = chunk.indexOf(10, at + 1)) lines++
@@ -92,6 +94,11 @@ for (const start of ['first start', 'restart']) {
 console.log(`GET /allocations: ${await list(peer, '/allocations')}`)
 console.log(`GET /pins: ${await list(peer, '/pins')}`)
 console.log(`GET /pins?filter=error: ${await list(peer, '/pins?filter=error')}`)
+await sleep(IDLE_SECONDS * 1_000)
+const { all, own, peak } = memoryMb(peer)
+console.log(
+  `${IDLE_SECONDS} s after the lists: ${all} MB (goal: 400), ${own} MB without mapped files; ${peak} MB at most so far`,
+)
 const beforeScrapes = cpuMs(peer)
 for (let n = 0; n < SCRAPES; n++) await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text()
 console.log(`GET /metrics: ${((cpuMs(peer) - beforeScrapes) / SCRAPES).toFixed(1)} ms of CPU`)

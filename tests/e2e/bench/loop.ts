@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
-import { writeFile } from 'node:fs/promises'
+import { readdir, writeFile } from 'node:fs/promises'
+import { constants, setPriority } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { FAKE_PEER_ID } from '@cluster/testkit'
@@ -42,12 +43,22 @@ await loopDelays([peer])
 
 const add = () => peer.ctlOk('add', '-Q', file)
 const lists = (...paths: readonly string[]) => Promise.all(paths.map((path) => list(`${peer.restUrl}${path}`)))
-for (const [what, run] of [
-  [`GET /allocations of ${PINS} pins`, () => lists('/allocations')],
-  [`GET /pins of ${PINS} pins`, () => lists('/pins')],
-  [`add of ${MEGABYTES} MiB`, add],
-  ['all of it at once', () => Promise.all([lists('/allocations', '/pins'), add()])],
-] as const) {
-  const { ms } = await timed<unknown>(run)
-  console.log(`${what}, ${seconds(ms)}: ${await loopDelays([peer])}`)
+async function measure(): Promise<void> {
+  for (const [what, run] of [
+    [`GET /allocations of ${PINS} pins`, () => lists('/allocations')],
+    [`GET /pins of ${PINS} pins`, () => lists('/pins')],
+    [`add of ${MEGABYTES} MiB`, add],
+    ['all of it at once', () => Promise.all([lists('/allocations', '/pins'), add()])],
+  ] as const) {
+    const { ms } = await timed<unknown>(run)
+    console.log(`${what}, ${seconds(ms)}: ${await loopDelays([peer])}`)
+  }
 }
+
+console.log('The peer shares the cores with its clients and with IPFS:')
+await measure()
+// On Linux each thread has its own priority. `ctl` gets that of this process.
+for (const pid of [process.pid, fakes.pid])
+  for (const thread of await readdir(`/proc/${pid}/task`)) setPriority(Number(thread), constants.priority.PRIORITY_LOW)
+console.log('Clients and IPFS have the lowest priority, so that the peer need not wait for a core:')
+await measure()
