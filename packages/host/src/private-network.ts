@@ -53,6 +53,21 @@ export const privateNetwork = (
 
 const isOfNetwork = (stream: MessageStream): stream is MultiaddrConnection => 'remoteAddr' in stream
 
+/**
+ * libp2p-noise finds the end of each packet by throwing and catching a RangeError. To record its stack takes a tenth of the
+ * time of a small message. Other errors that are made during this call have no stack either, but handlers of protocols mostly
+ * run later.
+ */
+function withoutStacks(run: () => void): void {
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = 0
+  try {
+    run()
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit
+  }
+}
+
 /** Bytes that may wait for the end of the turn. If there are more, they are sent at once. */
 const BATCH_BYTES = 64 * 1024
 
@@ -74,7 +89,7 @@ class SecretConnection extends AbstractMultiaddrConnection {
       // Nobody else uses these bytes, so that they can be decrypted without a copy.
       for (const part of data instanceof Uint8Array ? [data] : data) {
         incoming(part, part)
-        this.onData(part)
+        withoutStacks(() => this.onData(part))
       }
     })
     inner.addEventListener('drain', () => this.onMuxerDrain())

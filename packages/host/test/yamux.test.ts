@@ -3,15 +3,13 @@ import { eventually } from '@cluster/testkit'
 import type { Stream } from '@libp2p/interface'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import fc from 'fast-check'
-import { Uint8ArrayList } from 'uint8arraylist'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import {
-  type Bytes,
   DATA,
   FIN,
   type Frame,
+  frameIn,
   frameOf,
-  framesIn,
   GO_AWAY,
   GRANT,
   type Header,
@@ -24,12 +22,9 @@ import { Outbox } from '../src/yamux/outbox.ts'
 import { FIRST_WINDOW, Windows } from '../src/yamux/windows.ts'
 import { drained } from './counted-stream.ts'
 
-/** The releases of `uint8arraylist` work together. Only their types differ. */
-const listOf = (...parts: readonly Uint8Array[]) => new Uint8ArrayList(...parts) as never as Bytes
 const data = (stream: number, length: number, flags = 0): Frame =>
-  frameOf({ type: DATA, flags, stream, length }, listOf(new Uint8Array(length).fill(1)))
-const grant = (stream: number, length: number, flags = 0): Frame =>
-  frameOf({ type: GRANT, flags, stream, length }, listOf())
+  frameOf({ type: DATA, flags, stream, length }, new Uint8Array(length).fill(1))
+const grant = (stream: number, length: number, flags = 0): Frame => frameOf({ type: GRANT, flags, stream, length })
 const headerOf = ({ type, flags, stream, length }: Header): Header => ({ type, flags, stream, length })
 
 it('headers are found wherever the bytes are cut', () => {
@@ -40,16 +35,16 @@ it('headers are found wherever the bytes are cut', () => {
   )
   fc.assert(
     fc.property(fc.array(frame), fc.infiniteStream(fc.integer({ min: 1, max: 60 })), (frames, sizes) => {
-      const all = listOf(...frames.map(({ bytes }) => bytes.subarray()))
+      const all = Buffer.concat(frames.map(({ bytes }) => bytes.subarray()))
       const found: Header[] = []
       const reader = new HeaderReader((header) => found.push(header))
-      for (let rest = all.slice(); rest.length > 0; ) {
+      for (let rest = all; rest.length > 0; ) {
         const size = Number(sizes.next().value)
         reader.read(rest.subarray(0, size))
         rest = rest.subarray(size)
       }
       expect(found).toEqual(frames.map(headerOf))
-      expect(framesIn(all).map(headerOf)).toEqual(found)
+      expect(frames.map(({ bytes }) => headerOf(frameIn(bytes)))).toEqual(found)
     }),
   )
 })
@@ -66,7 +61,7 @@ describe('frames that find no room on the line', () => {
           room -= bytes
         },
       },
-      send: (bytes) => sent.push(...framesIn(bytes).map(headerOf)),
+      send: (bytes) => sent.push(headerOf(frameIn(bytes))),
       onWaiting: (stream) => writers.push(`${stream} waits`),
       onSent: (stream) => writers.push(`${stream} goes on`),
     })
@@ -113,7 +108,7 @@ describe('frames that find no room on the line', () => {
 
   it('are sent before the connection is closed', () => {
     const { outbox, sent } = line(0)
-    const frames = [data(1, 100), frameOf({ type: GO_AWAY, flags: 0, stream: 0, length: 0 }, listOf())]
+    const frames = [data(1, 100), frameOf({ type: GO_AWAY, flags: 0, stream: 0, length: 0 })]
     for (const frame of frames) outbox.put(frame)
     expect(sent).toEqual(frames.map(headerOf))
   })
@@ -152,12 +147,12 @@ it.each([
   const [near, far] = multiaddrConnectionPair()
   const [sender, receiver] = [from()().createStreamMuxer(near), to()().createStreamMuxer(far)]
   onTestFinished(() => receiver.abort(new Error('the test is over')))
-  const arrived = new Map<string, Bytes>()
+  const arrived = new Map<string, Uint8Array[]>()
   receiver.addEventListener('stream', ({ detail: stream }) => {
-    const bytes = listOf()
+    const bytes: Uint8Array[] = []
     arrived.set(stream.id, bytes)
     stream.addEventListener('message', ({ data }) => {
-      bytes.append(data)
+      bytes.push(data.subarray())
       if (stream.readStatus !== 'readable') return
       stream.pause()
       setImmediate(() => stream.readStatus === 'paused' && stream.resume())
@@ -173,6 +168,6 @@ it.each([
   await Promise.all(pieces.map(async (piece) => write(await sender.createStream(), content, piece)))
   await sender.close()
   await eventually(() =>
-    expect([...arrived.values()].map((bytes) => content.equals(bytes.subarray()))).toEqual(pieces.map(() => true)),
+    expect([...arrived.values()].map((bytes) => content.equals(Buffer.concat(bytes)))).toEqual(pieces.map(() => true)),
   )
 })

@@ -1,9 +1,9 @@
-import type { AbstractMessageStream } from '@libp2p/utils'
+import type { MessageStream } from '@libp2p/interface'
 
 /** The frames of yamux, as its specification has them: https://github.com/libp2p/specs/blob/master/yamux/README.md */
 
-/** A list of byte arrays, in the release of `uint8arraylist` that libp2p uses. Noise uses another one. */
-export type Bytes = Parameters<AbstractMessageStream['sendData']>[0]
+/** An array of bytes, or a list of such arrays. */
+export type Bytes = Parameters<MessageStream['send']>[0]
 
 export const HEADER_BYTES = 12
 
@@ -30,60 +30,56 @@ export interface Frame extends Header {
   readonly bytes: Bytes
 }
 
-const headerOf = (bytes: Buffer): Header => ({
-  type: bytes.readUInt8(1),
-  flags: bytes.readUInt16BE(2),
-  stream: bytes.readUInt32BE(4),
-  length: bytes.readUInt32BE(8),
+/** A number whose highest byte comes first. */
+function numberAt(bytes: Uint8Array, from: number, to: number): number {
+  let number = 0
+  for (let at = from; at < to; at++) number = number * 256 + (bytes[at] ?? 0)
+  return number
+}
+
+const headerOf = (bytes: Uint8Array): Header => ({
+  type: numberAt(bytes, 1, 2),
+  flags: numberAt(bytes, 2, 4),
+  stream: numberAt(bytes, 4, 8),
+  length: numberAt(bytes, 8, 12),
 })
 
-const dataBytes = ({ type, length }: Header): number => (type === DATA ? length : 0)
+/** Reads a whole frame. */
+export function frameIn(bytes: Bytes): Frame {
+  const { type, flags, stream, length } = headerOf(
+    bytes instanceof Uint8Array ? bytes : bytes.subarray(0, HEADER_BYTES),
+  )
+  return { type, flags, stream, length, bytes }
+}
 
-/** Makes a frame by putting a header before `bytes`. */
-export function frameOf({ type, flags, stream, length }: Header, bytes: Bytes): Frame {
+/** Makes a frame. If `data` is a list, the header is put into it, so that nothing is copied. */
+export function frameOf({ type, flags, stream, length }: Header, data: Bytes = new Uint8Array()): Frame {
   const header = Buffer.allocUnsafe(HEADER_BYTES)
   // The first byte is the version, 0.
   header.writeUInt16BE(type, 0)
   header.writeUInt16BE(flags, 2)
   header.writeUInt32BE(stream, 4)
   header.writeUInt32BE(length, 8)
-  bytes.prepend(header)
-  return { type, flags, stream, length, bytes }
+  if (data instanceof Uint8Array) return { type, flags, stream, length, bytes: Buffer.concat([header, data]) }
+  data.prepend(header)
+  return { type, flags, stream, length, bytes: data }
 }
 
 /** Cuts a frame of data in two. The first one gets `length` bytes and the flags that open a stream. */
 export function cut({ flags, stream, length: all, bytes }: Frame, length: number): [Frame, Frame] {
-  const end = HEADER_BYTES + length
+  const part = (from: number, to: number) =>
+    bytes instanceof Uint8Array ? bytes.subarray(from, to) : bytes.sublist(from, to)
+  const middle = HEADER_BYTES + length
   return [
-    frameOf({ type: DATA, flags: flags & ~(FIN | RST), stream, length }, bytes.sublist(HEADER_BYTES, end)),
-    frameOf({ type: DATA, flags: flags & (FIN | RST), stream, length: all - length }, bytes.sublist(end)),
+    frameOf({ type: DATA, flags: flags & ~(FIN | RST), stream, length }, part(HEADER_BYTES, middle)),
+    frameOf({ type: DATA, flags: flags & (FIN | RST), stream, length: all - length }, part(middle, bytes.byteLength)),
   ]
-}
-
-/** Splits bytes that consist of whole frames. */
-export function framesIn(bytes: Bytes): readonly Frame[] {
-  const frames: Frame[] = []
-  for (let at = 0; at < bytes.byteLength; ) {
-    const view = bytes.subarray(at, at + HEADER_BYTES)
-    const header = headerOf(Buffer.from(view.buffer, view.byteOffset, view.length))
-    const size = HEADER_BYTES + dataBytes(header)
-    const { type, flags, stream, length } = header
-    frames.push({
-      type,
-      flags,
-      stream,
-      length,
-      bytes: size === bytes.byteLength ? bytes : bytes.sublist(at, at + size),
-    })
-    at += size
-  }
-  return frames
 }
 
 /** Finds the headers in bytes that are cut anywhere. It keeps no data. */
 export class HeaderReader {
   readonly #onHeader: (header: Header) => void
-  readonly #header = Buffer.alloc(HEADER_BYTES)
+  readonly #header = new Uint8Array(HEADER_BYTES)
   #filled = 0
   /** So many bytes of data come before the next header. */
   #skipped = 0
@@ -99,7 +95,7 @@ export class HeaderReader {
       if (this.#filled < HEADER_BYTES) continue
       const header = headerOf(this.#header)
       this.#filled = 0
-      at += dataBytes(header)
+      if (header.type === DATA) at += header.length
       this.#onHeader(header)
     }
     this.#skipped = at - bytes.length

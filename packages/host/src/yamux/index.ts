@@ -1,7 +1,7 @@
 import { type YamuxMuxerInit, yamux } from '@chainsafe/libp2p-yamux'
-import { type AbortOptions, type MessageStream, serviceCapabilities } from '@libp2p/interface'
+import { type AbortOptions, type MessageStream, StreamMessageEvent, serviceCapabilities } from '@libp2p/interface'
 import { AbstractMessageStream } from '@libp2p/utils'
-import { type Bytes, type Frame, frameOf, framesIn, HEADER_BYTES, HeaderReader, RST } from './frames.ts'
+import { type Bytes, frameIn, frameOf, HeaderReader, RST } from './frames.ts'
 import { Outbox } from './outbox.ts'
 import { Pace } from './pace.ts'
 import { FIRST_WINDOW, Windows } from './windows.ts'
@@ -40,7 +40,7 @@ class ShapedConnection extends AbstractMessageStream {
   readonly #outbox: Outbox
 
   constructor(inner: MessageStream, factory: YamuxFactory) {
-    super({ log: inner.log, direction: inner.direction, maxReadBufferLength: inner.maxReadBufferLength })
+    super({ log: inner.log, direction: inner.direction })
     this.#inner = inner
     const pace = new Pace({
       ping: () => this.muxer.ping(),
@@ -67,24 +67,24 @@ class ShapedConnection extends AbstractMessageStream {
     })
     this.#inner.addEventListener('message', ({ data }) => {
       for (const part of data instanceof Uint8Array ? [data] : data) headers.read(part)
-      this.onData(data)
+      this.dispatchEvent(new StreamMessageEvent(data))
       this.#windows.keepOnly(this.muxer.streams)
     })
     this.#inner.addEventListener('drain', () => this.onMuxerDrain())
     this.#inner.addEventListener('close', ({ error }) => this.onTransportClosed(error))
   }
 
-  override sendData(data: Bytes) {
-    const sentBytes = data.byteLength
-    for (const frame of framesIn(data)) this.#send(frame)
-    return { sentBytes, canSendMore: !this.#inner.writableNeedsDrain }
-  }
-
-  #send(frame: Frame): void {
+  /** The library sends one frame with each call. It goes on at once: the inner connection has a buffer already. */
+  override send(data: Bytes): boolean {
+    const frame = frameIn(data)
     const length = this.#windows.sending(frame)
     if (length === frame.length) this.#outbox.put(frame)
-    else if (length > 0 || frame.flags !== 0)
-      this.#outbox.put(frameOf({ ...frame, length }, frame.bytes.sublist(HEADER_BYTES)))
+    else if (length > 0 || frame.flags !== 0) this.#outbox.put(frameOf({ ...frame, length }))
+    return !this.#inner.writableNeedsDrain
+  }
+
+  override sendData(data: Bytes) {
+    return { sentBytes: data.byteLength, canSendMore: this.send(data) }
   }
 
   override close(options?: AbortOptions): Promise<void> {
