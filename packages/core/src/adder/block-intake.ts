@@ -7,7 +7,7 @@ import {
   ClusterError,
   type IpfsConnector,
 } from '@cluster/interface'
-import { pause, within } from '@cluster/runtime'
+import { Deadline, pause, within } from '@cluster/runtime'
 
 /** Milliseconds that garbage collection waits for adds. New adds have to wait meanwhile. */
 const WAIT_MS = 60_000
@@ -16,7 +16,6 @@ const WAIT_MS = 60_000
  * destinations, and for a leader. After so many milliseconds the add has failed.
  */
 const PIN_FOLLOWS_MS = 60_000
-const LOOK_MS = 200
 
 /**
  * Takes the blocks of adds, and stores them in IPFS. Until they are pinned, garbage collection could delete them. So it
@@ -86,11 +85,11 @@ export class BlockIntake {
 
   /**
    * For garbage collection: resolves when no add needs blocks that are not pinned. No add begins until the returned
-   * function is called. Throws GC_MUST_WAIT if an add takes too long. `isPinned` tells whether the pinset wants a CID
-   * here. `isAlone` means that there is no other peer that could add.
+   * function is called. Throws GC_MUST_WAIT if an add takes too long. `untilPinned` resolves when the pinset wants a
+   * CID here. `isAlone` means that there is no other peer that could add.
    */
   async close(
-    isPinned: (cid: CidText) => Promise<boolean>,
+    untilPinned: (cid: CidText, options: { signal: AbortSignal }) => Promise<void>,
     { isAlone, ...options }: { isAlone: boolean } & AbortOptions,
   ): Promise<() => void> {
     while (this.#closed !== undefined) await this.#reopened(this.#closed, options)
@@ -105,8 +104,14 @@ export class BlockIntake {
       const forgottenMs = isAlone ? 0 : this.#forgotUntil - this.#clock.monotonic()
       if (forgottenMs > 0) await pause(this.#clock, forgottenMs, options.signal)
       for (const [cid, endedAt] of this.#received) {
-        while (this.#clock.monotonic() < endedAt + PIN_FOLLOWS_MS && !(await isPinned(cid)))
-          await pause(this.#clock, LOOK_MS, options.signal)
+        const leftMs = endedAt + PIN_FOLLOWS_MS - this.#clock.monotonic()
+        if (leftMs > 0) {
+          using limit = new Deadline(this.#clock, leftMs, options)
+          // If the pin does not come in time, its add has failed.
+          await untilPinned(cid, limit).catch((err: unknown) => {
+            if (!limit.hasPassed) throw err
+          })
+        }
         this.#received.delete(cid)
       }
       return reopen

@@ -61,7 +61,12 @@ async function* collected(parts: ClusterParts, options: AbortOptions): AsyncIter
     const pin = await state.get(cid)
     return pin !== undefined && pinnedHere(pin, self)
   }
-  const reopen = await intake.close(isPinned, { isAlone: consensus.peers().length === 1, ...options })
+  const untilPinned = async (cid: CidText, { signal }: { signal: AbortSignal }): Promise<void> => {
+    const since = parts.stateAge().appliedIndex
+    if (await isPinned(cid)) return
+    for await (const _ of parts.changes.read({ since, signal })) if (await isPinned(cid)) return
+  }
+  const reopen = await intake.close(untilPinned, { isAlone: consensus.peers().length === 1, ...options })
   try {
     await knowAllPins(parts, options)
     await pinClusterDags(parts, options)

@@ -16,23 +16,17 @@ import { WriteBuffer } from '../write-buffer.ts'
 import { DamageWatch } from './damage-watch.ts'
 import { Digests } from './digest.ts'
 import { type StateListener, StateListeners } from './listeners.ts'
-import { decodeLogOp, type LogOp } from './log-op.ts'
 import { fillStore, metaPut, readMeta, readRecords, type StoreMeta, sumUp } from './pin-level.ts'
-import { asStored, decodePinRecord, encodePinRecord } from './pin-record.ts'
+import { decodePinRecord } from './pin-record.ts'
 import { type PinsetView, viewOf } from './pinset-view.ts'
 import { Places } from './places.ts'
+import { type ApplyOutcome, plan, type Write } from './plan.ts'
 import { RecentRecords } from './recent-records.ts'
 import { decodeSnapshot, encodeSnapshot } from './snapshot-format.ts'
 import { StoreUse } from './store-use.ts'
 import type { Level, StateStores } from './stores.ts'
 
-export type { StateListener }
-
-/** What a committed command has done to the pinset. It is the same on every peer. */
-export type ApplyOutcome =
-  | { readonly type: 'pin' | 'unpin'; readonly cid: CidText; readonly index: number }
-  /** Nothing was changed. */
-  | { readonly type: 'ignored'; readonly why: string; readonly index: number }
+export type { ApplyOutcome, StateListener }
 
 export interface PinStateOptions {
   readonly stores: StateStores
@@ -41,14 +35,6 @@ export interface PinStateOptions {
 }
 
 type View = ReturnType<Level['snapshot']>
-
-/** The new record of a CID; without `value` the record is deleted. */
-interface Write {
-  readonly index: Index
-  readonly cid: CidText
-  readonly key: Uint8Array
-  readonly value: Uint8Array | undefined
-}
 
 /** Changes are written to the store after so many milliseconds, or so many pins. */
 const WAIT_MS = 100
@@ -86,6 +72,7 @@ export class PinState implements StateReader, StateMachine {
   #digests: Digests
   /** The pins at the start, if they have no digest yet, since an earlier release has written them. */
   #unsummed: View | undefined
+  #summing: Promise<void> | undefined
   /** Why nothing is written any more. */
   #failure: ClusterError | undefined
   #isClosed = false
@@ -138,8 +125,14 @@ export class PinState implements StateReader, StateMachine {
   digestAt(index: Index): string | undefined {
     const view = this.#unsummed
     this.#unsummed = undefined
-    if (view !== undefined) void this.#sumUp(view)
+    if (view !== undefined) this.#summing = this.#sumUp(view)
     return this.#digests.at(index)
+  }
+
+  /** As `digestAt`, but waits while the digest is computed from all pins. That takes seconds for a million. */
+  async digestWhenKnown(index: Index): Promise<string | undefined> {
+    if (this.digestAt(index) === undefined) await this.#summing
+    return this.digestAt(index)
   }
 
   /** Gives a function that ends the listening. */
@@ -200,7 +193,7 @@ export class PinState implements StateReader, StateMachine {
         continue
       }
       applied = entry.index
-      outcomes.push(this.#plan(entry, changes, writes))
+      outcomes.push(plan(entry, { changes, writes }, this.#logger))
     }
     await this.#take(writes)
     this.#applied = applied
@@ -289,26 +282,6 @@ export class PinState implements StateReader, StateMachine {
       this.#logger.warn('cannot remove the replaced state', { err })
     }
     this.#replaced.delete(old)
-  }
-
-  /** Turns one command into a write and a change. */
-  #plan(entry: Entry, changes: StateChange[], writes: Write[]): ApplyOutcome {
-    let op: LogOp
-    let key: Uint8Array
-    let value: Uint8Array | undefined
-    try {
-      op = decodeLogOp(entry.data)
-      key = cidToBytes(op.pin.cid)
-      if (op.type === 'pin') value = encodePinRecord(op.pin)
-    } catch (err) {
-      this.#logger.warn('a log entry was ignored: it is no pin or unpin', { index: entry.index, err })
-      return { type: 'ignored', why: errorText(err), index: entry.index }
-    }
-    const { index } = entry
-    const cid = op.pin.cid
-    writes.push({ index, cid, key, value })
-    changes.push(op.type === 'pin' ? { type: 'pin', index, pin: asStored(op.pin) } : { type: 'unpin', index, cid })
-    return { type: op.type, cid, index }
   }
 
   /** Synchronous, since another thread would take five times as long as the lookup itself. */

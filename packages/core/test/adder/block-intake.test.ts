@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { BlockIntake } from '../../src/adder/block-intake.ts'
 import { FakeIpfs } from '../support/fake-ipfs.ts'
 
-const isPinned = async () => true
+const untilPinned = async () => {}
 const intakeWith = (journal: string[]) => {
   const intake = new BlockIntake(new FakeIpfs('ipfs'), new VirtualClock())
   const note = (what: string) => (done: () => void) => {
@@ -12,7 +12,7 @@ const intakeWith = (journal: string[]) => {
   }
   return {
     add: () => intake.hold({}).then(note('add')),
-    collect: () => intake.close(isPinned, { isAlone: false }).then(note('gc')),
+    collect: () => intake.close(untilPinned, { isAlone: false }).then(note('gc')),
   }
 }
 

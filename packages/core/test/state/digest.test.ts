@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { type Pin, pinOf } from '@cluster/interface'
 import type { Entry, SnapshotMeta } from '@cluster/raft'
-import { eventually, MemoryLogger, SeededRandom, systemClock } from '@cluster/testkit'
+import { MemoryLogger, SeededRandom, systemClock } from '@cluster/testkit'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { exportPins, importPins, type StateStores } from '../../src/index.ts'
 import { PinSum } from '../../src/state/digest.ts'
@@ -138,7 +138,7 @@ describe('the digest behind a log entry', () => {
     await state.apply([pinned(3_001, 1), unpinEntry(3_002, cidOf(2))])
     expect(state.digestAt(3_002)).toBeUndefined()
     await state.apply([pinned(3_003, 5_000), unpinEntry(3_004, cidOf(1))])
-    await eventually(() => expect(state.digestAt(3_004)).toBeDefined())
+    expect(await state.digestWhenKnown(3_004)).toBeDefined()
     expect(state.digestAt(3_004)).toBe(sumOf(await pinsOf(state)))
     expect(state.digestAt(3_000)).toBe(sumOf(Array.from({ length: 3_000 }, (_, i) => pinAt(i + 1, i))))
     await state.apply([pinned(3_005, 1)])

@@ -1,0 +1,43 @@
+import { type CidText, errorText, type Logger, type StateChange } from '@cluster/interface'
+import { cidToBytes } from '@cluster/interface/forms'
+import type { Entry, Index } from '@cluster/raft'
+import { decodeLogOp, type LogOp } from './log-op.ts'
+import { asStored, encodePinRecord } from './pin-record.ts'
+
+/** What a committed command has done to the pinset. It is the same on every peer. */
+export type ApplyOutcome =
+  | { readonly type: 'pin' | 'unpin'; readonly cid: CidText; readonly index: number }
+  /** Nothing was changed. */
+  | { readonly type: 'ignored'; readonly why: string; readonly index: number }
+
+/** The new record of a CID; without `value` the record is deleted. */
+export interface Write {
+  readonly index: Index
+  readonly cid: CidText
+  readonly key: Uint8Array
+  readonly value: Uint8Array | undefined
+}
+
+/** Turns one command into a write for the store and a change for listeners, and adds them to the lists. */
+export function plan(
+  entry: Entry,
+  { changes, writes }: { changes: StateChange[]; writes: Write[] },
+  logger: Logger,
+): ApplyOutcome {
+  const { index } = entry
+  let op: LogOp
+  let key: Uint8Array
+  let value: Uint8Array | undefined
+  try {
+    op = decodeLogOp(entry.data)
+    key = cidToBytes(op.pin.cid)
+    if (op.type === 'pin') value = encodePinRecord(op.pin)
+  } catch (err) {
+    logger.warn('a log entry was ignored: it is no pin or unpin', { index, err })
+    return { type: 'ignored', why: errorText(err), index }
+  }
+  const { cid } = op.pin
+  writes.push({ index, cid, key, value })
+  changes.push(op.type === 'pin' ? { type: 'pin', index, pin: asStored(op.pin) } : { type: 'unpin', index, cid })
+  return { type: op.type, cid, index }
+}
