@@ -52,16 +52,16 @@ export async function unpin(peer: Peer, cid: string): Promise<void> {
 }
 
 /** The CIDs of the pinset as this peer has it. */
-export async function allocations(peer: Peer): Promise<Set<string>> {
-  const response = await fetch(`${peer.restUrl}/allocations`, { signal: AbortSignal.timeout(30_000) })
+export async function allocations(peer: Peer, query = ''): Promise<Set<string>> {
+  const response = await fetch(`${peer.restUrl}/allocations${query}`, { signal: AbortSignal.timeout(30_000) })
   if (response.status === 204) return new Set()
   if (!response.ok) throw new Error(`listing on ${peer.name}: ${response.status} ${await response.text()}`)
   const lines = (await response.text()).split('\n').filter((line) => line !== '')
   return new Set(lines.map((line) => String(JSON.parse(line).cid)))
 }
 
-export async function expectPins(peer: Peer, cids: Iterable<string>): Promise<void> {
-  const held = await allocations(peer)
+export async function expectPins(peer: Peer, cids: Iterable<string>, query = ''): Promise<void> {
+  const held = await allocations(peer, query)
   const missing = [...cids].filter((cid) => !held.has(cid))
   expect(missing, `acknowledged pins that ${peer.name} does not have`).toEqual([])
 }

@@ -131,12 +131,14 @@ it.runIf(isRoot)(
       expect(peer.log).toMatch(/error running cluster: cannot write .*(ENOSPC|No space left)/)
       await moreWrites(writer, peers)
       rmSync(ballast)
+      const beforeStart = [...writer.acknowledged]
       peer.start()
       await peer.ready()
-      await expectPins(peer, [...writer.acknowledged])
+      await expectPins(peer, beforeStart)
     }
     const acknowledged = await writer.stop()
-    for (const peer of peers) await expectPins(peer, acknowledged)
+    // A follower hears of the last commit some milliseconds after the client.
+    for (const peer of peers) await expectPins(peer, acknowledged, '?consistent=true')
   },
 )
 
