@@ -69,7 +69,8 @@ export class Answer {
       const chunk = this.#joined()
       if (chunk !== undefined) {
         this.#waiting -= chunk.length
-        if (this.#waiting < HIGH_WATER && this.#controller?.paused) this.#controller.resume()
+        // Only when all is read: with each `resume`, undici takes more from the socket, and copies all that it holds.
+        if (this.#waiting === 0 && this.#controller?.paused) this.#controller.resume()
         return chunk
       }
       if (this.#failure !== undefined) throw this.#failure
