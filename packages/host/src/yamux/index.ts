@@ -32,7 +32,7 @@ export const thriftyYamux =
     }
   }
 
-/** The connection that the library gets. It reads the frames of both directions, and changes only those that leave. */
+/** Stands between noise and libp2p-yamux. It reads the frames of both directions, and changes only outgoing frames. */
 class ShapedConnection extends AbstractMessageStream {
   readonly muxer: YamuxMuxer
   readonly #inner: MessageStream

@@ -4,7 +4,7 @@ export interface PaceParts {
    * before.
    */
   ping(): Promise<number>
-  /** The milliseconds of the last ping, which may be one that keeps the connection alive. -1 if there was none. */
+  /** The milliseconds of the last ping. Keep-alive pings of yamux count, too. -1 before the first answer. */
   latestRoundTrip(): number
   /** There may be room again. */
   onRoom(): void
