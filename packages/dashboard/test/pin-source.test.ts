@@ -40,8 +40,9 @@ test('of a search the pages follow each other, until all are known', async () =>
   const { source } = await open({ ...ALL, search: 'PIN' })
   expect(source.hasMore).toBe(true)
   source.show(0, 12)
-  await eventually(() => expect(nameAt(source, 0)).toBe('pin 0 seventh'))
-  expect([source.count(350), source.hasMore]).toEqual([100, true])
+  // Rows are there as they arrive, so the first row does not show that the page is whole.
+  await eventually(() => expect(source.isLoading).toBe(false))
+  expect([nameAt(source, 0), source.count(350), source.hasMore]).toEqual(['pin 0 seventh', 100, true])
   source.show(90, 349)
   await eventually(() => expect(source.hasMore).toBe(false))
   expect([source.count(350), nameAt(source, 349)]).toEqual([350, 'pin 349'])
