@@ -90,3 +90,48 @@ it('no pinned CID is taken for unpinned, wherever the answers are cut into chunk
     }),
   )
 })
+
+it('a long list that arrives at once, with a chunk for each line, is read in many turns of the event loop', async () => {
+  const line = `{"Cid":"${usersCid}","Type":"recursive"}\n`
+  const chunks = `${line.length.toString(16)}\r\n${line}\r\n`.repeat(10_000)
+  const server = createServer((socket) =>
+    socket.on('data', () => socket.write(`HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n${chunks}0\r\n\r\n`)),
+  ).listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  const kubo = connectorTo(`/ip4/127.0.0.1/tcp/${(server.address() as AddressInfo).port}`)
+  let [all, inTurn, most] = [0, 0, 0]
+  for await (const _ of kubo.pinLs()) {
+    if (inTurn++ === 0)
+      setImmediate(() => {
+        inTurn = 0
+      })
+    most = Math.max(most, inTurn)
+    all++
+  }
+  // Recursive and direct pins.
+  expect(all).toBe(20_000)
+  expect(most).toBeLessThan(1_500)
+})
+
+it('a Kubo that lists faster than the list is read has to wait', async () => {
+  const line = `{"Cid":"${usersCid}","Type":"recursive","Name":"${'n'.repeat(8_000)}"}\n`
+  const chunk = `${line.length.toString(16)}\r\n${line}\r\n`
+  let sent = 0
+  const server = createServer((socket) => {
+    const send = () => {
+      do sent++
+      while (socket.write(chunk) && sent < 20_000)
+    }
+    // The reader leaves in the middle of the list.
+    socket.on('error', () => socket.destroy()).on('drain', send)
+    socket.once('data', () => socket.write('HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n', send))
+  }).listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  const kubo = connectorTo(`/ip4/127.0.0.1/tcp/${(server.address() as AddressInfo).port}`)
+  let read = 0
+  for await (const _ of kubo.pinLs()) if (++read === 10_000) break
+  // The buffers of the operating system can hold some 40 MB.
+  expect(sent - read).toBeLessThan(6_000)
+})

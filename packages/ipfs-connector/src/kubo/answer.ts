@@ -4,6 +4,8 @@ import type { Dispatcher } from 'undici'
 
 /** When so many bytes wait to be read, the daemon must wait. */
 const HIGH_WATER = 256 * 1024
+/** Kubo sends each line of a list as a chunk. Those that wait are joined to so many bytes, which take 1 ms to read. */
+const JOINED_BYTES = 32 * 1024
 
 export interface Request {
   path: string
@@ -64,10 +66,11 @@ export class Answer {
   /** The next chunk; undefined at the end. Throws if the answer is not complete. */
   async next(): Promise<Buffer | undefined> {
     for (;;) {
-      const chunk = this.#chunks.shift()
+      const chunk = this.#joined()
       if (chunk !== undefined) {
         this.#waiting -= chunk.length
-        if (this.#waiting < HIGH_WATER && this.#controller?.paused) this.#controller.resume()
+        // Only when all is read: with each `resume`, undici takes more from the socket, and copies all that it holds.
+        if (this.#waiting === 0 && this.#controller?.paused) this.#controller.resume()
         return chunk
       }
       if (this.#failure !== undefined) throw this.#failure
@@ -83,6 +86,14 @@ export class Answer {
     if (this.#ended) return
     this.#end()
     this.#controller?.abort(new Error('nobody reads it any more'))
+  }
+
+  #joined(): Buffer | undefined {
+    let count = 0
+    for (let size = 0; size < JOINED_BYTES && count < this.#chunks.length; count++)
+      size += this.#chunks[count]?.length ?? 0
+    const chunks = this.#chunks.splice(0, count)
+    return chunks.length > 1 ? Buffer.concat(chunks) : chunks[0]
   }
 
   #take(chunk: Buffer): void {

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream'
 import { type Clock, ClusterError, formatGoDuration, type Logger } from '@cluster/interface'
-import { Deadline } from '@cluster/runtime'
+import { Deadline, nextTurn } from '@cluster/runtime'
 import { Pool } from 'undici'
 import { z } from 'zod'
 import { type Answer, post } from './answer.ts'
@@ -21,6 +21,8 @@ const NO_BURSTS_MS = 60_000
 const PROBE_TIMEOUT_MS = 10_000
 /** The most bytes of an answer that is read as a whole. A list of 100,000 swarm peers is smaller, and so is any block. */
 const MAX_ANSWER = 64 * 1024 * 1024
+/** After so many bytes of a list, other work gets its turn. Node reads up to 2 MiB from a socket without a pause. */
+const TURN_BYTES = 32 * 1024
 
 export interface KuboRpcOptions {
   endpoint: Endpoint
@@ -122,9 +124,14 @@ export class KuboRpc {
     const answer = await this.#open(call)
     if (answer === undefined) return
     const lines = new JsonLines()
+    let bytes = 0
     try {
       for (let chunk = await this.#next(call, answer); chunk; chunk = await this.#next(call, answer)) {
         yield lines.push(chunk).map((value) => checked(schema, call, value))
+        bytes += chunk.length
+        if (bytes < TURN_BYTES) continue
+        bytes = 0
+        await nextTurn()
       }
       yield lines.end().map((value) => checked(schema, call, value))
       this.#checkEnd(call, answer)
