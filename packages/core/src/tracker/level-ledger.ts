@@ -106,7 +106,7 @@ export class LevelLedger implements PinLedger, Startable {
     if (this.#buffer.has(cid)) return this.#buffer.get(cid)
     // Synchronous: a read on LevelDB's threads would cost more than all the rest of a small pin.
     const value = this.#level.getSync(cidToBytes(cid))
-    return value === undefined ? undefined : markOf(value)
+    return value === undefined ? undefined : markOf(value[0])
   }
 
   set(cid: CidText, mark: LedgerMark): Promise<void> {
@@ -126,13 +126,14 @@ export class LevelLedger implements PinLedger, Startable {
       await this.#level.close()
       await this.start()
     }
-    const iterator = this.#level.iterator({ highWaterMarkBytes: READ_AHEAD })
+    // LevelDB's binding makes a text much faster than a buffer.
+    const iterator = this.#level.iterator<Uint8Array, string>({ highWaterMarkBytes: READ_AHEAD, valueEncoding: 'utf8' })
     try {
       for (;;) {
         signal?.throwIfAborted()
         const entries = await iterator.nextv(LIST_CHUNK)
         if (entries.length === 0) return
-        yield entries.map(([key, value]) => [cidFromBytes(key), markOf(value)] as const)
+        yield entries.map(([key, value]) => [cidFromBytes(key), markOf(value.charCodeAt(0))] as const)
       }
     } finally {
       await iterator.close()
@@ -172,4 +173,4 @@ export class LevelLedger implements PinLedger, Startable {
 
 const BYTES = new Map(MARKS.map((mark, i) => [mark, Buffer.from([i + 1])]))
 const bytesOf = (mark: LedgerMark): Uint8Array => BYTES.get(mark) ?? new Uint8Array()
-const markOf = (value: Uint8Array): LedgerMark => MARKS[(value[0] ?? 0) - 1] ?? 'started'
+const markOf = (byte = 0): LedgerMark => MARKS[byte - 1] ?? 'started'
