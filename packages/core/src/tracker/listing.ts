@@ -16,7 +16,7 @@ import {
   type StatusFilter,
   TrackerStatus,
 } from '@cluster/interface'
-import { asError } from '@cluster/runtime'
+import { asError, nextTurn } from '@cluster/runtime'
 import { CidSet } from '../cid-set.ts'
 import type { PinLedger } from './ledger.ts'
 import { OPERATION_STATUSES, type Operation, statusOf } from './operation.ts'
@@ -27,6 +27,7 @@ import { pinnedHere } from './pinned-here.ts'
  * takes long.
  */
 const ASKED_BEFORE_LIST = 10
+const OPERATIONS_IN_A_TURN = 20_000
 const SHOULD_BE_PINNED = 'the item should be pinned but it is not'
 
 export interface Identity {
@@ -128,7 +129,10 @@ async function* listOperations(
   filter: StatusFilter,
   includes: (operation: Operation) => boolean,
 ): AsyncIterable<readonly PinInfo[]> {
+  let seen = 0
   for (const operation of parts.operations.values()) {
+    // There may be a million that the filter leaves out.
+    if (++seen % OPERATIONS_IN_A_TURN === 0) await nextTurn()
     if (!includes(operation) || !matchesFilter(statusOf(operation), filter)) continue
     yield [ofOperation(parts, operation, await parts.state.get(operation.cid))]
   }
