@@ -200,7 +200,8 @@ export async function composePeer(
     config: settings.tracker,
     handover: handoverOf(edges.remote, clock),
     copiesOf: copiesFrom({ self, members: () => membership.peers(), remote: edges.remote, clock }),
-    onHold: (nodes) => holds.begin(nodes),
+    onHold: (...hold) => holds.begin(...hold),
+    onDone: (cid) => holds.done(cid),
     onIpfsBack: () => links.connectNow(),
   })
   const holds = new AddHolds({

@@ -141,9 +141,10 @@ export interface HoldNode {
 export interface BlockPutOptions extends AbortOptions {
   /**
    * Protects the blocks from garbage collection until they have a pin, if IPFS collects by itself. For this, IPFS pins
-   * nodes that link to them. This is called with these nodes before they are pinned. `unpin` them later.
+   * nodes that link to them. This is called with these nodes before they are pinned. `unpin` them later, but not before
+   * `requestEnded` resolves: until then IPFS may still pin them.
    */
-  readonly onHold?: (nodes: readonly HoldNode[]) => Promise<void>
+  readonly onHold?: (nodes: readonly HoldNode[], requestEnded: Promise<void>) => Promise<void>
 }
 
 export interface ConnectOptions extends AbortOptions {

@@ -296,6 +296,17 @@ it('has IPFS hold a block while its pin becomes a direct one', async () => {
   expect([...fake.repo.pins.keys()]).toEqual(held)
 })
 
+it('says when IPFS has ended the request that pins the nodes of an add', async () => {
+  const { fake, kubo } = await open()
+  let pinnedByThen: Promise<boolean> | undefined
+  await kubo.blockPut(stream([rawBlock('held')]), {
+    onHold: async (nodes, requestEnded) => {
+      pinnedByThen = requestEnded.then(() => nodes.every((node) => fake.repo.pins.get(node.cid) === 'recursive'))
+    },
+  })
+  expect(await pinnedByThen).toBe(true)
+})
+
 it('asks for each of many pins where IPFS has many direct ones', async () => {
   const { fake, kubo } = await open()
   for (let i = 0; i < 2_000; i++) fake.repo.pins.set(rawBlock(`direct ${i}`).cid, 'direct')

@@ -1,24 +1,26 @@
 import {
   type AbortOptions,
+  type BlockPutOptions,
   type CidText,
   type Clock,
-  type HoldNode,
   type IpfsConnector,
   isClusterError,
   type Logger,
   type PeerId,
   type Startable,
   type StateReader,
-  type Timer,
 } from '@cluster/interface'
+import { Deadline, nextTurn, pause, unlessAborted } from '@cluster/runtime'
 import { decode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
-import type { PinLedger } from '../tracker/ledger.ts'
+import { isHeldMark, type PinLedger } from '../tracker/ledger.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 
 /** Milliseconds in which the pin of an add follows its blocks. Later the add has failed. */
 const PIN_FOLLOWS_MS = 60_000
-const LOOK_MS = 2_000
+/** Milliseconds until the next try, when IPFS does not answer. */
+const RETRY_MS = 2_000
+const LOOKS_IN_A_TURN = 200
 /** Requests to IPFS at the same time. */
 const AT_ONCE = 4
 
@@ -33,13 +35,6 @@ export interface AddHoldsParts {
   readonly logger: Logger
 }
 
-interface Held {
-  /** The linked CIDs that have no pin yet. Undefined after a restart of this peer: then they are read from the node. */
-  waiting: readonly CidText[] | undefined
-  /** An add that has not made its pins by then has failed. Monotonic milliseconds. */
-  readonly until: number
-}
-
 /**
  * While an add runs, IPFS could collect the blocks as garbage, since their pin is made only at the end. So the
  * connector first pins nodes that link to these blocks. This class unpins such a node when the real pins are made, or
@@ -47,86 +42,108 @@ interface Held {
  */
 export class AddHolds implements Startable {
   readonly #parts: AddHoldsParts
-  readonly #held = new Map<CidText, Held>()
+  /** The work for each node that is held. It does not reject. */
+  readonly #held = new Map<CidText, Promise<void>>()
+  /** What to call when the tracker is done with a CID. */
+  readonly #waiting = new Map<CidText, Set<() => void>>()
+  /** The last request of each lane. Each waits for the one before it. */
+  readonly #lanes: Promise<unknown>[] = []
   readonly #stopped = new AbortController()
-  #timer: Timer | undefined
-  #looking: Promise<void> | undefined
+  #requests = 0
+  #looks = 0
 
   constructor(parts: AddHoldsParts) {
     this.#parts = parts
   }
 
   /** Call this before IPFS pins the nodes. It notes them in the ledger, so that they are also found after a crash. */
-  readonly begin = async (nodes: readonly HoldNode[]): Promise<void> => {
+  readonly begin: NonNullable<BlockPutOptions['onHold']> = async (nodes, requestEnded) => {
+    for (const { cid, links } of nodes) this.#held.set(cid, this.#hold(cid, links, requestEnded))
     await Promise.all(nodes.map(({ cid }) => this.#parts.ledger.set(cid, 'adding')))
-    for (const { cid, links } of nodes) this.#hold(cid, links)
+  }
+
+  /** Call this when nothing is left to do in IPFS about a CID. */
+  done(cid: CidText): void {
+    for (const wake of this.#waiting.get(cid) ?? []) wake()
   }
 
   /** Continues with the nodes that an earlier run of this peer has pinned. */
   async start(): Promise<void> {
     for await (const entries of this.#parts.ledger.list({ signal: this.#stopped.signal }))
-      for (const [cid, mark] of entries) if (mark === 'adding' && !this.#held.has(cid)) this.#hold(cid, undefined)
+      for (const [cid, mark] of entries)
+        if (mark === 'adding' && !this.#held.has(cid)) this.#held.set(cid, this.#hold(cid))
   }
 
   async stop(): Promise<void> {
     this.#stopped.abort()
-    this.#timer?.cancel()
-    await this.#looking
+    await Promise.all(this.#held.values())
   }
 
-  #hold(cid: CidText, waiting: readonly CidText[] | undefined): void {
-    const { clock } = this.#parts
-    this.#held.set(cid, { waiting, until: clock.monotonic() + PIN_FOLLOWS_MS })
-    this.#schedule()
-  }
-
-  #schedule(): void {
-    if (this.#stopped.signal.aborted || this.#timer !== undefined || this.#held.size === 0) return
-    this.#timer = this.#parts.clock.schedule(LOOK_MS, () => {
-      this.#looking = this.#look().finally(() => {
-        this.#timer = undefined
-        this.#schedule()
-      })
-    })
-  }
-
-  async #look(): Promise<void> {
-    const all = this.#held.entries()
-    const options = { signal: this.#stopped.signal }
-    const next = async (): Promise<void> => {
-      for (const [cid, held] of all) {
-        if (options.signal.aborted) return
-        try {
-          if (await this.#isSettled(cid, held, options)) await this.#release(cid, options)
-        } catch (err) {
-          // IPFS does not answer, or the peer is stopping. The node is looked at again later.
-          if (!options.signal.aborted) this.#parts.logger.debug('an add is still held in IPFS', { cid, err })
-        }
+  /** `links` are unknown after a restart of this peer: then they are read from the node. */
+  async #hold(cid: CidText, links?: readonly CidText[], requestEnded = Promise.resolve()): Promise<void> {
+    const { ipfs, ledger, clock, logger } = this.#parts
+    const { signal } = this.#stopped
+    // An unpin that overtakes the request would leave the node pinned for ever.
+    await unlessAborted(requestEnded, signal).catch(() => undefined)
+    using pinFollows = new Deadline(clock, PIN_FOLLOWS_MS, { signal })
+    while (!signal.aborted) {
+      try {
+        for (const link of links ?? (await this.#request(() => this.#linksOf(cid, { signal }))))
+          await this.#untilSettled(link, pinFollows)
+        await this.#request(() => ipfs.unpin(cid, { signal }))
+        await ledger.delete(cid)
+        break
+      } catch (err) {
+        if (!signal.aborted) logger.debug('an add is still held in IPFS', { cid, err })
+        await pause(clock, RETRY_MS, signal).catch(() => undefined)
       }
     }
-    await Promise.all(Array.from({ length: AT_ONCE }, next))
-  }
-
-  async #isSettled(cid: CidText, held: Held, options: AbortOptions): Promise<boolean> {
-    const { self, state, isBusy, clock } = this.#parts
-    held.waiting ??= await this.#linksOf(cid, options)
-    const mayFollow = clock.monotonic() < held.until
-    const waiting: CidText[] = []
-    for (const link of held.waiting) {
-      const pin = await state.get(link)
-      // If other peers are to pin the content instead, they may still be fetching it from here.
-      const isHere = pin !== undefined && pinnedHere(pin, self)
-      if ((mayFollow && !isHere) || isBusy(link)) waiting.push(link)
-    }
-    held.waiting = waiting
-    return waiting.length === 0
-  }
-
-  async #release(cid: CidText, options: AbortOptions): Promise<void> {
-    const { ipfs, ledger } = this.#parts
-    await ipfs.unpin(cid, options)
-    await ledger.delete(cid)
     this.#held.delete(cid)
+  }
+
+  /** Resolves when IPFS has the pin of the CID, or when none will come. */
+  async #untilSettled(cid: CidText, pinFollows: Deadline): Promise<void> {
+    for (;;) {
+      this.#stopped.signal.throwIfAborted()
+      // It listens before it looks, so that it misses nothing.
+      using done = this.#listen(cid, pinFollows.hasPassed ? this.#stopped.signal : pinFollows.signal)
+      const isDue = pinFollows.hasPassed || (await this.#isPinned(cid))
+      if (isDue && !this.#parts.isBusy(cid)) break
+      await done.promise
+    }
+    // A node can have thousands of links.
+    if (++this.#looks % LOOKS_IN_A_TURN === 0) await nextTurn()
+  }
+
+  /** False if only other peers are to pin the content: they may still be fetching it from here. */
+  async #isPinned(cid: CidText): Promise<boolean> {
+    const { self, state, ledger } = this.#parts
+    const pin = await state.get(cid)
+    return pin !== undefined && pinnedHere(pin, self) && isHeldMark(await ledger.get(cid))
+  }
+
+  /** The promise resolves when the tracker is done with the CID, or when the signal fires. */
+  #listen(cid: CidText, signal: AbortSignal): { promise: Promise<void> } & Disposable {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const wake = () => resolve()
+    const all = this.#waiting.get(cid) ?? new Set()
+    this.#waiting.set(cid, all.add(wake))
+    signal.addEventListener('abort', wake)
+    return {
+      promise,
+      [Symbol.dispose]: () => {
+        signal.removeEventListener('abort', wake)
+        all.delete(wake)
+        if (all.size === 0) this.#waiting.delete(cid)
+      },
+    }
+  }
+
+  #request<T>(call: () => Promise<T>): Promise<T> {
+    const lane = this.#requests++ % AT_ONCE
+    const answer = Promise.resolve(this.#lanes[lane]).then(call)
+    this.#lanes[lane] = answer.catch(() => undefined)
+    return answer
   }
 
   /** Empty if the node was never stored. */

@@ -122,6 +122,7 @@ export class Operations {
         this.#all.delete(operation.cid)
         if (run !== undefined) tellDone(this.#parts, operation, run)
         if (operation.kind === 'pin') this.#onPinned(operation.cid)
+        this.#parts.onDone?.(operation.cid)
         break
       case 'await IPFS':
         this.#setAside(operation)

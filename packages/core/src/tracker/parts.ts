@@ -1,6 +1,7 @@
 import type {
   AbortOptions,
   BlockPutOptions,
+  CidText,
   Clock,
   CopiesOf,
   IpfsConnector,
@@ -30,6 +31,8 @@ export interface TrackerParts {
   copiesOf: (pin: Pin) => CopiesOf
   /** Called with nodes that hold blocks in IPFS until their real pin is made. */
   onHold: NonNullable<BlockPutOptions['onHold']>
+  /** Called when nothing is left to do in IPFS about a CID. */
+  onDone?: (cid: CidText) => void
   /** Called when IPFS answers again after it was away. */
   onIpfsBack: () => void
 }

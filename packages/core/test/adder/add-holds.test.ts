@@ -11,6 +11,7 @@ import { MemoryState } from '../support/memory-state.ts'
 
 const file = cidOf('a file')
 const node: HoldNode = { cid: cidOf('its node'), links: [file] }
+const ENDED = Promise.resolve()
 
 const world = () => {
   const clock = new VirtualClock()
@@ -31,8 +32,8 @@ const world = () => {
     return made
   }
   const isHeld = async (afterMs: number) => {
-    await clock.advance(afterMs)
     await settle()
+    await clock.advance(afterMs)
     return ipfs.journal.length === 0
   }
   return { clock, ipfs, ledger, state, busy, holds, isHeld }
@@ -41,38 +42,65 @@ const world = () => {
 describe('an add is held in IPFS', () => {
   it('until its pin is made, and no longer', async () => {
     const { ledger, state, busy, holds, isHeld } = world()
-    await holds().begin([node])
+    const held = holds()
+    await held.begin([node], ENDED)
     expect(await isHeld(30_000)).toBe(true)
     busy.add(file)
     state.apply({ type: 'pin', pin: { ...pinOf(file), allocations: ['me'] } })
     expect(await isHeld(600_000)).toBe(true)
     busy.delete(file)
-    expect(await isHeld(5_000)).toBe(false)
+    held.done(file)
+    expect(await isHeld(0)).toBe(false)
     expect(ledger.marks.size).toBe(0)
+  })
+
+  it('until IPFS has the pins of all its links, whichever comes first', async () => {
+    const { ledger, state, holds, isHeld } = world()
+    const [held, links] = [holds(), ['one', 'two', 'three'].map((name) => cidOf(name))]
+    await held.begin([{ ...node, links }], ENDED)
+    for (const link of links) state.apply({ type: 'pin', pin: { ...pinOf(link), allocations: ['me'] } })
+    for (const link of links.toReversed()) {
+      expect(await isHeld(1_000)).toBe(true)
+      await ledger.set(link, 'held')
+      held.done(link)
+    }
+    expect(await isHeld(0)).toBe(false)
+  })
+
+  it('at least until the request that pins its node has ended', async () => {
+    const { holds, isHeld } = world()
+    const request = Promise.withResolvers<void>()
+    await holds().begin([{ ...node, links: [] }], request.promise)
+    expect(await isHeld(600_000)).toBe(true)
+    request.resolve()
+    expect(await isHeld(0)).toBe(false)
   })
 
   it('for a minute when no pin follows, since it has failed', async () => {
     const { holds, isHeld } = world()
-    await holds().begin([node])
+    await holds().begin([node], ENDED)
     expect(await isHeld(58_000)).toBe(true)
     expect(await isHeld(5_000)).toBe(false)
   })
 
   it('also by a peer that was killed meanwhile', async () => {
     const { ipfs, busy, holds, isHeld } = world()
-    await holds().begin([node])
+    const killed = holds()
+    await killed.begin([node], ENDED)
+    await killed.stop()
     ipfs.blocks.set(node.cid, encode({ links: [CID.parse(file)] }))
     busy.add(file)
     const next = holds()
     await next.start()
     expect(await isHeld(100_000)).toBe(true)
     busy.delete(file)
-    expect(await isHeld(5_000)).toBe(false)
+    next.done(file)
+    expect(await isHeld(0)).toBe(false)
   })
 
   it('until IPFS can be told, when it is away', async () => {
     const { ipfs, ledger, holds, isHeld } = world()
-    await holds().begin([node])
+    await holds().begin([node], ENDED)
     ipfs.away = true
     await isHeld(100_000)
     expect(ledger.marks.get(node.cid)).toBe('adding')

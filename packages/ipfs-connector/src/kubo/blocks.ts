@@ -55,6 +55,7 @@ export async function blockPut(
   { signal, onHold }: BlockPutOptions,
 ): Promise<void> {
   const ended = new AbortController()
+  const request = Promise.withResolvers<void>()
   const outer = signal === undefined ? ended.signal : AbortSignal.any([signal, ended.signal])
   using deadline = new Deadline(rpc.clock, 0, { signal: outer })
   const counts: Counts = { given: 0, sent: 0, bytes: 0, tops: onHold && new Tops() }
@@ -69,7 +70,7 @@ export async function blockPut(
       if (holders.length === 0) return
       // With each pin Kubo flushes all blocks to the disk. For that, a node without links is enough.
       const flusher = counts.bytes < READ_AGAIN_BYTES ? undefined : await holderOf([])
-      await onHold?.(flusher === undefined ? holders : [...holders, flusher])
+      await onHold?.(flusher === undefined ? holders : [...holders, flusher], request.promise)
       const roots = flusher !== undefined && (await pinUnread(rpc, holders, deadline.signal)) ? [flusher] : holders
       counts.sent += roots.length
       yield NEXT_PART
@@ -80,6 +81,7 @@ export async function blockPut(
     if (stored === counts.sent) return
     throw new ClusterError('IPFS_FAILED', { why: `IPFS stored ${stored} of ${counts.sent} blocks` })
   } finally {
+    request.resolve()
     // End the source, which may be waiting for its next block.
     ended.abort(new Error('nobody takes it any more'))
     await sections.return(undefined)
@@ -93,14 +95,22 @@ export async function blockPut(
 export async function holdBlock(rpc: KuboRpc, text: CidText, { signal, onHold }: BlockPutOptions): Promise<void> {
   if (onHold === undefined) return
   const holder = await holderOf([CID.createV1(raw.code, parseCid(text).multihash)])
-  await onHold([holder])
-  using deadline = new Deadline(rpc.clock, HOLD_MS, { signal, expired: () => new Error('IPFS does not store a block') })
   const body = async function* () {
     yield Buffer.from(PART_HEADER)
     yield carOf([holder])
     yield FOOT
   }
-  await importCar(rpc, body(), deadline)
+  const request = Promise.withResolvers<void>()
+  try {
+    await onHold([holder], request.promise)
+    using deadline = new Deadline(rpc.clock, HOLD_MS, {
+      signal,
+      expired: () => new Error('IPFS does not store a block'),
+    })
+    await importCar(rpc, body(), deadline)
+  } finally {
+    request.resolve()
+  }
 }
 
 /** Pins nodes without reading what they link to. False if Kubo does not do so at once. */
