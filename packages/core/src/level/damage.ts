@@ -1,4 +1,4 @@
-import { readdir, readFile } from 'node:fs/promises'
+import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError, errorText } from '@cluster/interface'
 import { nextTurn } from '@cluster/runtime'
@@ -18,6 +18,7 @@ export const damageIn = async (folder: string): Promise<string | undefined> => {
   const names = (await readdir(folder).catch(() => [])).filter((name) => /^(CURRENT|MANIFEST-\d+|\d+\.\w+)$/.test(name))
   if (names.length === 0) return undefined
   let file = 'CURRENT'
+  const readFile = fileReader()
   const read = (name: string): Promise<Buffer> => {
     file = name
     return readFile(join(folder, name))
@@ -58,6 +59,27 @@ export const damageIn = async (folder: string): Promise<string | undefined> => {
 export const damageInOpen = async (folder: string): Promise<string | undefined> => {
   const damage = await damageIn(folder)
   return damage !== undefined && damage === (await damageIn(folder)) ? damage : undefined
+}
+
+/**
+ * Reads files into one buffer, so the bytes of a file are valid until the next is read. With a buffer for each table,
+ * a peer with a million pins kept 70 MB more for as long as it ran.
+ */
+const fileReader = (): ((path: string) => Promise<Buffer>) => {
+  let room = Buffer.alloc(0)
+  return async (path) => {
+    await using handle = await open(path)
+    const { size } = await handle.stat()
+    // Tables differ a little in size.
+    if (size > room.length) room = Buffer.allocUnsafeSlow(size + (size >> 3))
+    let length = 0
+    while (length < size) {
+      const { bytesRead } = await handle.read(room, length, size - length, length)
+      if (bytesRead === 0) break
+      length += bytesRead
+    }
+    return room.subarray(0, length)
+  }
 }
 
 /** Runs a generator to its end, and lets other work have its turn in between. */
