@@ -3,6 +3,7 @@ import type { CidText } from '@cluster/interface'
 import { mixBits } from './mix-bits.ts'
 
 const WORDS = 2
+const FIRST_SLOTS = 16
 const SEED_A = randomInt(2 ** 32)
 const SEED_B = randomInt(2 ** 32)
 /**
@@ -10,6 +11,8 @@ const SEED_B = randomInt(2 ** 32)
  * 100 ms.
  */
 const PARTS = 256
+/** From this size on, a part has pages of its own. */
+const PAGE_BYTES = 4096
 
 /**
  * A set of CIDs that takes 11 to 21 bytes for each; a million strings would take 150 MB. It holds fingerprints of 63
@@ -33,6 +36,12 @@ export class CidSet {
     return this.#partOf(cid).has(this.#print)
   }
 
+  /** Empties the set, and gives its memory back at once. V8 may not search for garbage for hours in a peer at rest. */
+  clear(): void {
+    for (const part of this.#parts) part.clear()
+    this.#size = 0
+  }
+
   /** The part that the CID belongs to. Its fingerprint is in `#print` then. */
   #partOf(cid: CidText): Part {
     let a = SEED_A
@@ -52,8 +61,8 @@ export class CidSet {
 }
 
 class Part {
-  #slots = new Uint32Array(16 * WORDS)
-  #mask = 15
+  #slots = newSlots(FIRST_SLOTS)
+  #mask = FIRST_SLOTS - 1
   #size = 0
 
   /** Gives false if the fingerprint was in the set already. */
@@ -69,6 +78,14 @@ class Part {
       if (this.#isEmpty(slot)) return false
       if (this.#matches(slot, print, 0)) return true
     }
+  }
+
+  clear(): void {
+    if (this.#size === 0) return
+    free(this.#slots)
+    this.#slots = newSlots(FIRST_SLOTS)
+    this.#mask = FIRST_SLOTS - 1
+    this.#size = 0
   }
 
   /** Inserts the fingerprint that begins at `at`. */
@@ -93,7 +110,18 @@ class Part {
   #grow(): void {
     const old = this.#slots
     this.#mask = (this.#mask + 1) * 2 - 1
-    this.#slots = new Uint32Array((this.#mask + 1) * WORDS)
+    this.#slots = newSlots(this.#mask + 1)
     for (let at = 0; at < old.length; at += WORDS) if (old[at + 1] !== 0) this.#insert(old, at)
+    free(old)
   }
+}
+
+/** A buffer that can be resized gets its pages from the operating system, and returns them when it shrinks. */
+function newSlots(count: number): Uint32Array<ArrayBuffer> {
+  const bytes = count * WORDS * Uint32Array.BYTES_PER_ELEMENT
+  return new Uint32Array(bytes < PAGE_BYTES ? new ArrayBuffer(bytes) : new ArrayBuffer(bytes, { maxByteLength: bytes }))
+}
+
+function free({ buffer }: Uint32Array<ArrayBuffer>): void {
+  if (buffer.resizable) buffer.resize(0)
 }

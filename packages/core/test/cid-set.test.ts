@@ -13,6 +13,15 @@ describe('a set of CIDs', () => {
     expect(Array.from({ length: 30_000 }, (_, i) => cidOf(`out ${i}`)).some((cid) => set.has(cid))).toBe(false)
   })
 
+  it('is empty after `clear`, and can be filled again', () => {
+    const set = new CidSet()
+    const texts = Array.from({ length: 200_000 }, (_, i) => `bafk${i}`)
+    for (const text of texts) set.add(text)
+    set.clear()
+    set.add('bafk7')
+    expect([set.size, texts.filter((text) => set.has(text))]).toEqual([1, ['bafk7']])
+  })
+
   it('tells texts apart that differ in one character', () => {
     const set = new CidSet()
     const cid = cidOf('x')

@@ -210,6 +210,11 @@ export async function heldByIpfs({ ipfs, finished }: ListingParts, options: Abor
   const direct = new CidSet()
   const onFinished = (cid: CidText) => recursive.add(cid)
   finished.add(onFinished)
+  const release = () => {
+    finished.delete(onFinished)
+    recursive.clear()
+    direct.clear()
+  }
   let failure: Error | undefined
   try {
     for await (const { cid, status } of ipfs.pinLs(options)) {
@@ -217,14 +222,14 @@ export async function heldByIpfs({ ipfs, finished }: ListingParts, options: Abor
       else if (status === IpfsPinStatus.direct) direct.add(cid)
     }
   } catch (err) {
-    finished.delete(onFinished)
+    release()
     options.signal?.throwIfAborted()
     failure = asError(err)
   }
   return {
     failure,
     has: ({ cid, maxDepth }) => recursive.has(cid) || (maxDepth === 0 && direct.has(cid)),
-    release: () => finished.delete(onFinished),
+    release,
   }
 }
 
