@@ -1,0 +1,23 @@
+import { execFileSync } from 'node:child_process'
+import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+
+/** Stands in for a later Node: it refuses one flag, and otherwise prints its arguments. */
+const NODE = `#!/bin/sh
+case "$*" in *--no-parallel-scavenge*) exit 9 ;; esac
+echo "$@"
+`
+
+it('the Node of the system gets only the flags that it knows', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'start-script-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const script = join(folder, 'service')
+  copyFileSync(join(import.meta.dirname, '../bin/ipfs-cluster-service'), script)
+  writeFileSync(join(folder, 'node'), NODE, { mode: 0o755 })
+  const env = { PATH: `${folder}${delimiter}${process.env.PATH}` }
+  const words = execFileSync('sh', [script, 'daemon'], { env, encoding: 'utf8' }).trim().split(' ')
+  expect(words).toContain('--max-semi-space-size=16')
+  expect(words.slice(-2)).toEqual([`${script}.cjs`, 'daemon'])
+})
