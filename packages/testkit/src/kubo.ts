@@ -91,6 +91,11 @@ export class Kubo {
     return this.#api
   }
 
+  /** Undefined before the first start. */
+  get pid(): number | undefined {
+    return this.#process?.pid
+  }
+
   get url(): string {
     const [, , host, , port] = this.#api.split('/')
     return `http://${host}:${port}/api/v0`

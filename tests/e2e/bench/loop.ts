@@ -3,7 +3,7 @@ import { readdir, writeFile } from 'node:fs/promises'
 import { constants, setPriority } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { FAKE_PEER_ID } from '@cluster/testkit'
+import { FAKE_PEER_ID, Kubo } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
 import { atRest } from './clusters.ts'
 import { startFakeKubos } from './fake-kubos.ts'
@@ -14,22 +14,43 @@ import { writeState } from './state-file.ts'
 
 /**
  * How long the event loop of a peer, on which raft lives, is held while a large pinset is listed and a large file is added.
- * `node --conditions=@cluster/source tests/e2e/bench/loop.ts [--pins N] [--megabytes N]`. Needs a build.
+ * `node --conditions=@cluster/source tests/e2e/bench/loop.ts [--pins N] [--megabytes N] [--kubo]`. Needs a build.
+ * With `--kubo` a real Kubo holds the pins. It takes ten minutes to make a million with `TMPDIR=/dev/shm`, and hours on a disk.
  */
 const { values } = parseArgs({
-  options: { pins: { type: 'string', default: '1000000' }, megabytes: { type: 'string', default: '1024' } },
+  options: {
+    pins: { type: 'string', default: '1000000' },
+    megabytes: { type: 'string', default: '1024' },
+    kubo: { type: 'boolean' },
+  },
   strict: false,
 })
 const PINS = Number(values.pins)
 const MEGABYTES = Number(values.megabytes)
 
+const ADDED_AT_ONCE = 1_000
+
+/** A Kubo with the pins of `writeState`. */
+async function filledKubo(): Promise<Kubo> {
+  const kubo = await Kubo.start()
+  for (let at = 0; at < PINS; at += ADDED_AT_ONCE) {
+    const body = new FormData()
+    for (let n = at; n < Math.min(at + ADDED_AT_ONCE, PINS); n++) body.append('file', new Blob([`pin ${n}`]), String(n))
+    const response = await fetch(`${kubo.url}/add?cid-version=1`, { method: 'POST', body })
+    const text = await response.text()
+    if (!response.ok) throw new Error(`Kubo has not added the pins from ${at} on: ${text}`)
+  }
+  return kubo
+}
+
+await using kubo = values.kubo === true ? await filledKubo() : undefined
 using fakes = await startFakeKubos(1)
 await using cluster = await TestCluster.create()
-const peer = await cluster.addPeer({ ipfs: { kubo: fakes.apis[0] ?? '' }, env: watched })
-// The pins are those of a peer that is no member, and must not be taken over.
+const peer = await cluster.addPeer({ ipfs: { kubo: kubo?.api ?? fakes.apis[0] ?? '' }, env: watched })
+// Without a real Kubo the pins are those of a peer that is no member, and must not be taken over.
 await peer.configure({ 'cluster.disable_repinning': true })
 const state = join(cluster.folder, 'state.jsonl')
-await writeState(state, PINS, FAKE_PEER_ID)
+await writeState(state, PINS, kubo === undefined ? FAKE_PEER_ID : undefined)
 const { code, stderr } = await peer.service(['state', 'import', '-f', state])
 if (code !== 0) throw new Error(`state import: ${stderr}`)
 const file = join(cluster.folder, 'large')
@@ -58,7 +79,7 @@ async function measure(): Promise<void> {
 console.log('The peer shares the cores with its clients and with IPFS:')
 await measure()
 // On Linux each thread has its own priority. `ctl` gets that of this process.
-for (const pid of [process.pid, fakes.pid])
+for (const pid of [process.pid, kubo?.pid ?? fakes.pid])
   for (const thread of await readdir(`/proc/${pid}/task`)) setPriority(Number(thread), constants.priority.PRIORITY_LOW)
 console.log('Clients and IPFS have the lowest priority, so that the peer need not wait for a core:')
 await measure()
