@@ -94,7 +94,8 @@ class Merge {
   /** The peers whose streams have not ended, by their places in the list. */
   #open: readonly number[]
   readonly #failures = new Map<number, unknown>()
-  readonly #partial = new Map<CidText, Words>()
+  #partial = new Map<CidText, Words>()
+  #completed = 0
   /** Complete CIDs, in lists for the reader. */
   readonly #ready: Words[][] = []
   /** For each peer, the number of CIDs that it has named and that are not complete yet. */
@@ -195,6 +196,8 @@ class Merge {
 
   #complete(cid: CidText, words: Words): void {
     this.#partial.delete(cid)
+    // A Map that V8 counts as old leaves its garbage among the old objects: 150 MB for a million CIDs. A copy is young.
+    if (++this.#completed % AHEAD === 0 && this.#partial.size <= 2 * AHEAD) this.#partial = new Map(this.#partial)
     for (const place of words.keys()) if (words[place] !== undefined) this.#count(place, -1)
     const last = this.#ready.at(-1)
     if (last === undefined || last.length === READY) this.#ready.push([words])
@@ -230,6 +233,7 @@ class Merge {
   }
 
   #wakeReaders(): void {
+    if (this.#readers.size === 0) return
     for (const wake of this.#readers) wake()
     this.#readers.clear()
   }
