@@ -1,13 +1,10 @@
 import { ClusterError } from '@cluster/interface'
-import { nextTurn } from '@cluster/runtime'
 import { UnixFS } from 'ipfs-unixfs'
 import { hamtDirectory } from './hamt.ts'
 import type { NamedLink, Node, NodeMaker } from './nodes.ts'
 
 /** If the names and CIDs of a directory have more bytes than this, it becomes a hash trie. */
 const FLAT_MAX = 256 * 1024
-/** To sort and to encode more links than this take milliseconds each, so other work gets its turn in between. */
-const MANY_LINKS = 1_000
 
 class Directory {
   readonly children = new Map<string, Directory | Node>()
@@ -91,9 +88,7 @@ async function directoryNode(make: NodeMaker, links: readonly NamedLink[]): Prom
   const estimate = links.reduce((sum, { name, node }) => sum + Buffer.byteLength(name) + node.cid.byteLength, 0)
   // A trie has its own order, so its names need not be sorted. With very many names that would take seconds.
   if (estimate > FLAT_MAX) return hamtDirectory(make, links)
-  const inOrder = sorted(links)
-  if (links.length > MANY_LINKS) await nextTurn()
-  return make.unixFs(new UnixFS({ type: 'directory' }), inOrder)
+  return make.unixFs(new UnixFS({ type: 'directory' }), sorted(links))
 }
 
 /** Sorts by the bytes of the names, as links are sorted in a block. */

@@ -1,3 +1,4 @@
+import { nextTurn } from '@cluster/runtime'
 import { encode } from '@ipld/dag-pb'
 import type { UnixFS } from 'ipfs-unixfs'
 import { varint } from 'multiformats'
@@ -9,6 +10,8 @@ import type { Hasher } from './hashers.ts'
 
 const DAG_PB = 0x70
 const SHA2_256 = 0x12
+/** To encode so many links takes 4 ms. A directory can have 7,000. */
+const LINKS_IN_A_TURN = 1_000
 
 /** A node that was made, with what its parent has to know. */
 export interface Node {
@@ -56,10 +59,16 @@ export class NodeMaker {
 
   /** `links` in the order in which they are to be encoded. */
   async unixFs(data: UnixFS, links: readonly NamedLink[] = []): Promise<Node> {
-    const block = encode({
-      Data: data.marshal(),
-      Links: links.map(({ name, node }) => ({ Hash: node.cid, Name: name, Tsize: Number(node.size) })),
-    })
+    // A block is its links, one after the other, and then its data. So it can be encoded in parts.
+    const parts: Uint8Array[] = []
+    for (let at = 0; at < links.length; at += LINKS_IN_A_TURN) {
+      const some = links.slice(at, at + LINKS_IN_A_TURN)
+      parts.push(
+        encode({ Links: some.map(({ name, node }) => ({ Hash: node.cid, Name: name, Tsize: Number(node.size) })) }),
+      )
+      if (links.length > LINKS_IN_A_TURN) await nextTurn()
+    }
+    const block = Buffer.concat([...parts, encode({ Data: data.marshal(), Links: [] })])
     const cid = await this.#putDagPb(block)
     const size = links.reduce((sum, { node }) => sum + node.size, BigInt(block.length))
     return { cid, size, fileSize: data.fileSize() }

@@ -17,7 +17,7 @@ export const hasKnownCodec = (cid: CID): boolean => isLeaf(cid) || LINKING.has(c
 export const linksOf = (cid: CID, data: Uint8Array): CID[] => {
   if (isLeaf(cid)) return []
   try {
-    if (cid.code === dagPb.code) return dagPb.decode(data).Links.map((link) => CID.decode(link.Hash.bytes))
+    if (cid.code === dagPb.code) return dagPb.decode(data).Links.map((link) => link.Hash)
     if (cid.code === dagCbor.code) return linksIn(dagCbor.decode(data))
     if (cid.code === dagJson.code) return linksIn(dagJson.decode(data))
   } catch (cause) {
