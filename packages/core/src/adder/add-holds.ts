@@ -83,8 +83,12 @@ export class AddHolds implements Startable {
   async #hold(cid: CidText, links?: readonly CidText[], requestEnded = Promise.resolve()): Promise<void> {
     const { ipfs, ledger, clock, logger } = this.#parts
     const { signal } = this.#stopped
+    // A stop only ends the wait. The node stays in the ledger, and the next start goes on with it.
+    const unlessStopped = (err: unknown) => {
+      if (!signal.aborted) logger.error('a wait for an add that is held in IPFS has failed', { cid, err })
+    }
     // An unpin that overtakes the request would leave the node pinned for ever.
-    await unlessAborted(requestEnded, signal).catch(() => undefined)
+    await unlessAborted(requestEnded, signal).catch(unlessStopped)
     using pinFollows = new Deadline(clock, PIN_FOLLOWS_MS, { signal })
     while (!signal.aborted) {
       try {
@@ -95,7 +99,7 @@ export class AddHolds implements Startable {
         break
       } catch (err) {
         if (!signal.aborted) logger.debug('an add is still held in IPFS', { cid, err })
-        await pause(clock, RETRY_MS, signal).catch(() => undefined)
+        await pause(clock, RETRY_MS, signal).catch(unlessStopped)
       }
     }
     this.#held.delete(cid)
@@ -142,6 +146,7 @@ export class AddHolds implements Startable {
   #request<T>(call: () => Promise<T>): Promise<T> {
     const lane = this.#requests++ % AT_ONCE
     const answer = Promise.resolve(this.#lanes[lane]).then(call)
+    // The caller gets the error. The next request only waits for the end of this one.
     this.#lanes[lane] = answer.catch(() => undefined)
     return answer
   }
