@@ -36,7 +36,7 @@ export class CidSet {
     return this.#partOf(cid).has(this.#print)
   }
 
-  /** Empties the set, and gives its memory back at once. V8 may not search for garbage for hours in a peer at rest. */
+  /** Empties the set, and gives its memory back at once. In a peer at rest V8 may not search for garbage at all. */
   clear(): void {
     for (const part of this.#parts) part.clear()
     this.#size = 0

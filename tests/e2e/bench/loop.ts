@@ -15,7 +15,7 @@ import { writeState } from './state-file.ts'
 /**
  * How long the event loop of a peer, on which raft lives, is held while a large pinset is listed and a large file is added.
  * `node --conditions=@cluster/source tests/e2e/bench/loop.ts [--pins N] [--megabytes N] [--kubo]`. Needs a build.
- * With `--kubo` a real Kubo holds the pins. It takes ten minutes to make a million with `TMPDIR=/dev/shm`, and hours on a disk.
+ * With `--kubo` a real Kubo holds the pins. Set `TMPDIR=/dev/shm` for it, since Kubo waits for the disk with each pin.
  */
 const { values } = parseArgs({
   options: {

@@ -63,7 +63,7 @@ export const damageInOpen = async (folder: string): Promise<string | undefined> 
 
 /**
  * Reads files into one buffer, so the bytes of a file are valid until the next is read. With a buffer for each table,
- * a peer with a million pins kept 70 MB more for as long as it ran.
+ * a peer with a million pins would keep 70 MB more: the allocator does not return them.
  */
 const fileReader = (): ((path: string) => Promise<Buffer>) => {
   let room = Buffer.alloc(0)
