@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto'
 import type { CidText } from '@cluster/interface'
+import { nextTurn } from '@cluster/runtime'
 import { mixBits } from './mix-bits.ts'
 
 const WORDS = 2
@@ -36,9 +37,9 @@ export class CidSet {
     return this.#partOf(cid).has(this.#print)
   }
 
-  /** Empties the set, and gives its memory back at once. In a peer at rest V8 may not search for garbage at all. */
+  /** Empties the set, and gives its memory back. In a peer at rest V8 may not search for garbage at all. */
   clear(): void {
-    for (const part of this.#parts) part.clear()
+    void freeInTurns(this.#parts.map((part) => part.clear()))
     this.#size = 0
   }
 
@@ -80,12 +81,13 @@ class Part {
     }
   }
 
-  clear(): void {
-    if (this.#size === 0) return
-    free(this.#slots)
+  /** Gives the slots that it had. */
+  clear(): Uint32Array<ArrayBuffer> {
+    const old = this.#slots
     this.#slots = newSlots(FIRST_SLOTS)
     this.#mask = FIRST_SLOTS - 1
     this.#size = 0
+    return old
   }
 
   /** Inserts the fingerprint that begins at `at`. */
@@ -124,4 +126,12 @@ function newSlots(count: number): Uint32Array<ArrayBuffer> {
 
 function free({ buffer }: Uint32Array<ArrayBuffer>): void {
   if (buffer.resizable) buffer.resize(0)
+}
+
+/** At once, the parts of a million CIDs would hold up the event loop for 10 ms. */
+async function freeInTurns(parts: readonly Uint32Array<ArrayBuffer>[]): Promise<void> {
+  for (const slots of parts.filter(({ buffer }) => buffer.resizable)) {
+    free(slots)
+    await nextTurn()
+  }
 }

@@ -1,3 +1,4 @@
+import { nextTurn } from '@cluster/runtime'
 import { describe, expect, it } from 'vitest'
 import { CidSet } from '../src/cid-set.ts'
 import { cidOf } from './support/cids.ts'
@@ -20,6 +21,16 @@ describe('a set of CIDs', () => {
     set.clear()
     set.add('bafk7')
     expect([set.size, texts.filter((text) => set.has(text))]).toEqual([1, ['bafk7']])
+  })
+
+  it('keeps what is added while `clear` still gives memory back', async () => {
+    const set = new CidSet()
+    const texts = Array.from({ length: 200_000 }, (_, i) => `bafk${i}`)
+    for (const text of texts) set.add(text)
+    set.clear()
+    for (const text of texts) set.add(text)
+    for (let turn = 0; turn < 300; turn++) await nextTurn()
+    expect(texts.filter((text) => !set.has(text))).toEqual([])
   })
 
   it('tells texts apart that differ in one character', () => {
