@@ -3,8 +3,8 @@ import { unlessAborted } from '@cluster/runtime'
 import { z } from 'zod'
 import type { ReleaseParts } from './release.ts'
 
-/** One question about a CID takes as long as reading so many entries of a list. */
-const ENTRIES_PER_QUESTION = 20
+/** In Kubo 0.43, one question of a burst takes as long as reading so many entries of a list. */
+const ENTRIES_PER_QUESTION = 8
 /** For fewer CIDs than this, the list is not read. */
 const MANY = 10
 /** Longer lists take too long, and too much memory. */
