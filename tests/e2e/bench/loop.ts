@@ -44,9 +44,9 @@ async function filledKubo(): Promise<Kubo> {
 }
 
 await using kubo = values.kubo === true ? await filledKubo() : undefined
-using fakes = await startFakeKubos(1)
+using fakes = kubo === undefined ? await startFakeKubos(1) : undefined
 await using cluster = await TestCluster.create()
-const peer = await cluster.addPeer({ ipfs: { kubo: kubo?.api ?? fakes.apis[0] ?? '' }, env: watched })
+const peer = await cluster.addPeer({ ipfs: { kubo: kubo?.api ?? fakes?.apis[0] ?? '' }, env: watched })
 // Without a real Kubo the pins are those of a peer that is no member, and must not be taken over.
 await peer.configure({ 'cluster.disable_repinning': true })
 const state = join(cluster.folder, 'state.jsonl')
@@ -79,7 +79,7 @@ async function measure(): Promise<void> {
 console.log('The peer shares the cores with its clients and with IPFS:')
 await measure()
 // On Linux each thread has its own priority. `ctl` gets that of this process.
-for (const pid of [process.pid, kubo?.pid ?? fakes.pid])
+for (const pid of [process.pid, (kubo ?? fakes)?.pid])
   for (const thread of await readdir(`/proc/${pid}/task`)) setPriority(Number(thread), constants.priority.PRIORITY_LOW)
 console.log('Clients and IPFS have the lowest priority, so that the peer need not wait for a core:')
 await measure()
