@@ -405,6 +405,9 @@ importers:
       xsalsa20:
         specifier: ^1.2.0
         version: 1.2.0
+      zod:
+        specifier: ^4.6.7
+        version: 4.6.7
     devDependencies:
       '@cluster/testkit':
         specifier: workspace:*

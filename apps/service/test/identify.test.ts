@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createHost, defaultPubSubConfig, startHost } from '@cluster/host'
+import { hostConfigOf } from '@cluster/host/section'
 import { AddressBook } from '@cluster/peerstore'
 import { systemClock } from '@cluster/runtime'
 import { eventually, MemoryLogger } from '@cluster/testkit'
@@ -10,7 +11,6 @@ import { expect, it, onTestFinished } from 'vitest'
 import { readConfig } from '../src/config/load.ts'
 import { generateIdentity } from '../src/identity.ts'
 import { runPeer } from '../src/peer/run-peer.ts'
-import { hostConfig } from '../src/peer/settings.ts'
 import { changed, read } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
 
@@ -64,7 +64,7 @@ async function identified(address: string): Promise<IdentifyResult> {
   const logger = new MemoryLogger()
   const config = {
     ...{ listen: [], announce: [], noAnnounce: [], mdns: false, dialTimeoutMs: 3_000, connectionsMax: 10 },
-    ...{ secret: hostConfig(read(changed(QUIET))).secret, pubsub: defaultPubSubConfig },
+    ...{ secret: hostConfigOf(read(changed(QUIET)).cluster).secret, pubsub: defaultPubSubConfig },
   }
   const book = new AddressBook({ file: undefined, self: id, logger })
   const host = await createHost({ privateKey, book, logger, agentVersion: 'test' }, config)

@@ -11,14 +11,7 @@ import {
   type StateChange,
   type Tracing,
 } from '@cluster/interface'
-import {
-  type Configuration,
-  type RaftConfigInput,
-  RaftNode,
-  type RaftStorage,
-  type RaftTransport,
-  type Request,
-} from '@cluster/raft'
+import { type Configuration, RaftNode, type RaftStorage, type RaftTransport, type Request } from '@cluster/raft'
 import { AddHolds } from './adder/add-holds.ts'
 import { BlockIntake } from './adder/block-intake.ts'
 import { BalancedAllocator } from './allocator/balanced.ts'
@@ -43,6 +36,7 @@ import { GatedState } from './consensus/gated-state.ts'
 import { Membership } from './consensus/membership.ts'
 import { RaftConsensus } from './consensus/raft-consensus.ts'
 import { ReadGate } from './consensus/read-gate.ts'
+import type { ConsensusSettings } from './consensus/section.ts'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from './informer/config.ts'
 import { DiskInformer, type DiskInformerParts } from './informer/disk.ts'
 import { PinQueueInformer } from './informer/pin-queue.ts'
@@ -93,13 +87,8 @@ export interface PeerEdges {
   freeBytes?: DiskInformerParts['freeBytes']
 }
 
-export interface PeerSettings {
+export interface PeerSettings extends ConsensusSettings {
   cluster: ClusterSettings
-  raft: Omit<RaftConfigInput, 'id'>
-  /** How long a write waits for a leader; 0 means for ever. */
-  waitForLeaderMs: number
-  retryDelayMs: number
-  commitRetries: number
   tracker: TrackerConfig
   allocateBy: readonly string[]
   disk: DiskConfig | undefined

@@ -17,13 +17,17 @@
  * ```
  */
 
-export { type ClusterSettings, clusterSettingsOf } from './cluster/config.ts'
+export { allocatorSection } from './allocator/section.ts'
+export type { ClusterSettings } from './cluster/config.ts'
+export { checkClusterKeys, clusterKeys, clusterSettingsOf } from './cluster/section.ts'
 export { upkeepFile } from './cluster/upkeep-file.ts'
 export { type ComposedPeer, composePeer, type PeerEdges, type PeerSettings } from './compose.ts'
 export { initialVoters } from './consensus/init-peerset.ts'
 export { Membership, type Waiting } from './consensus/membership.ts'
+export { peerIdKey, typedPeerId } from './consensus/peer-id-key.ts'
 export { RaftConsensus } from './consensus/raft-consensus.ts'
 export { type JoinIntent, RaftFolder, type StartNote } from './consensus/raft-folder.ts'
+export { consensusSettingsOf, raftInit, raftSection } from './consensus/section.ts'
 export { createPeer, type PeerOptions } from './create-peer.ts'
 export { defaultSettings } from './default-settings.ts'
 export * from './deprecated.ts'
@@ -36,6 +40,7 @@ export {
   tagsConfig,
 } from './informer/config.ts'
 export type { MetricCodec } from './monitor/monitor.ts'
+export { monitorInit, monitorSection } from './monitor/section.ts'
 export { type PeerMethods, type PinsetPoint, peerMethods } from './rpc/methods.ts'
 export type { LocalPeer, LogOptions, RemotePeers } from './rpc/remote-peers.ts'
 export { rpcHandlers } from './rpc/rpc-handlers.ts'
@@ -53,4 +58,5 @@ export { type Difference, differencesOf } from './state/pinset-difference.ts'
 export { alsoAsSnapshot } from './state/snapshot-format.ts'
 export type { StateStores } from './state/stores.ts'
 export { LevelLedger } from './tracker/level-ledger.ts'
+export { trackerConfigOf, trackerSection } from './tracker/section.ts'
 export { withMethods } from './with-methods.ts'

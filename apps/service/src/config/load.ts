@@ -1,17 +1,19 @@
 import { readFile, readlink, realpath } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
+import { monitorInit } from '@cluster/core'
 import { ClusterError, errorText, type Logger } from '@cluster/interface'
+import { typedMultiaddr } from '@cluster/interface/settings'
 import { z } from 'zod'
+import { metricsInit } from '../metrics/section.ts'
+import { tracingInit } from '../tracing/section.ts'
 import { allocationWarnings } from './allocation-metrics.ts'
 import { applyEnvironment, type Environment } from './environment.ts'
-import { parseMultiaddr } from './fields.ts'
 import { JsonError, parseJsonObject, repeatedKeys } from './json.ts'
 import { controlCharacterProblems, shellWarnings } from './literal-texts.ts'
 import { dropOldKeys } from './old-keys.ts'
 import { problemTexts } from './problems.ts'
 import { type ServiceConfig, serviceSchema } from './schema.ts'
 import { ipfshttpInit } from './sections/ipfs.ts'
-import { metricsInit, pubsubmonInit, tracingInit } from './sections/parts.ts'
 import { fetchSource, publicUrl } from './source.ts'
 import { variableWarnings } from './variable-names.ts'
 import { isObject, isUnsetByEmpty, type JsonObject, leaves, shapeOf, valueAt } from './walk.ts'
@@ -171,7 +173,7 @@ function addAbsentSections(json: JsonObject): void {
     api: {},
     ipfs_connector: {},
     pin_tracker: { stateless: {} },
-    monitor: { pubsubmon: { ...pubsubmonInit } },
+    monitor: { pubsubmon: { ...monitorInit } },
     allocator: { balanced: { allocate_by: ['freespace'] } },
     informer: {},
     observations: { metrics: { ...metricsInit }, tracing: { ...tracingInit } },
@@ -232,7 +234,7 @@ function addPeersetAddresses(config: ServiceConfig, json: JsonObject): void {
   const peerset = valueAt(json, ['consensus', 'raft', 'init_peerset'])
   for (const entry of Array.isArray(peerset) ? peerset : []) {
     if (typeof entry !== 'string' || !entry.trimStart().startsWith('/')) continue
-    const address = parseMultiaddr(entry)
+    const address = typedMultiaddr(entry)
     if (!config.cluster.peer_addresses.includes(address)) config.cluster.peer_addresses.push(address)
   }
 }

@@ -1,24 +1,21 @@
-import { z } from 'zod'
-import { httpApiInit, ipfsproxy, pinsvcapi, restapi } from './sections/api.ts'
-import { cluster, clusterInit } from './sections/cluster.ts'
-import { embedded, ipfshttp, ipfshttpInit } from './sections/ipfs.ts'
 import {
-  balanced,
-  disk,
-  diskInit,
-  metrics,
-  metricsInit,
-  pinqueue,
-  pinqueueInit,
-  pubsubmon,
-  pubsubmonInit,
-  stateless,
-  tags,
-  tagsInit,
-  tracing,
-  tracingInit,
-} from './sections/parts.ts'
-import { raft, raftInit } from './sections/raft.ts'
+  allocatorSection,
+  diskConfig,
+  monitorInit,
+  monitorSection,
+  pinQueueConfig,
+  raftInit,
+  raftSection,
+  tagsConfig,
+  trackerSection,
+} from '@cluster/core'
+import { hostInit } from '@cluster/host/section'
+import { z } from 'zod'
+import { metricsInit, metricsSection } from '../metrics/section.ts'
+import { tracingInit, tracingSection } from '../tracing/section.ts'
+import { httpApiInit, ipfsproxy, pinsvcapi, restapi } from './sections/api.ts'
+import { cluster } from './sections/cluster.ts'
+import { embedded, ipfshttp, ipfshttpInit } from './sections/ipfs.ts'
 
 const oneIpfs = { error: 'has both ipfshttp and embedded: a peer has one IPFS node' }
 
@@ -28,7 +25,7 @@ const oneIpfs = { error: 'has both ipfshttp and embedded: a peer has one IPFS no
  */
 export const serviceSchema = z.strictObject({
   cluster,
-  consensus: z.strictObject({ raft }),
+  consensus: z.strictObject({ raft: raftSection }),
   api: z.strictObject({
     ipfsproxy: ipfsproxy.optional(),
     pinsvcapi: pinsvcapi.optional(),
@@ -37,15 +34,15 @@ export const serviceSchema = z.strictObject({
   ipfs_connector: z
     .strictObject({ embedded: embedded.optional(), ipfshttp: ipfshttp.optional() })
     .refine((nodes) => nodes.embedded === undefined || nodes.ipfshttp === undefined, oneIpfs),
-  pin_tracker: z.strictObject({ stateless }),
-  monitor: z.strictObject({ pubsubmon }),
-  allocator: z.strictObject({ balanced }),
+  pin_tracker: z.strictObject({ stateless: trackerSection }),
+  monitor: z.strictObject({ pubsubmon: monitorSection }),
+  allocator: z.strictObject({ balanced: allocatorSection }),
   informer: z
-    .strictObject({ disk: disk.optional(), pinqueue: pinqueue.optional(), tags: tags.optional() })
+    .strictObject({ disk: diskConfig.optional(), pinqueue: pinQueueConfig.optional(), tags: tagsConfig.optional() })
     .refine((informers) => Object.values(informers).some((informer) => informer !== undefined), {
       error: 'has no section: no informers are passed. Add "disk": {"metric_ttl": "30s", "metric_type": "freespace"}',
     }),
-  observations: z.strictObject({ metrics, tracing }),
+  observations: z.strictObject({ metrics: metricsSection, tracing: tracingSection }),
 })
 
 export type ServiceConfig = z.output<typeof serviceSchema>
@@ -54,13 +51,17 @@ export type ServiceFile = z.input<typeof serviceSchema>
 
 /** The file that `init` writes. Keys that are not in it have their defaults. */
 export const initFile = (ipfs: 'kubo' | 'embedded' = 'kubo'): ServiceFile => ({
-  cluster: clusterInit,
+  cluster: hostInit,
   consensus: { raft: raftInit },
   api: { ipfsproxy: {}, pinsvcapi: { ...httpApiInit }, restapi: { ...httpApiInit } },
   ipfs_connector: ipfs === 'kubo' ? { ipfshttp: ipfshttpInit } : { embedded: {} },
   pin_tracker: { stateless: {} },
-  monitor: { pubsubmon: pubsubmonInit },
+  monitor: { pubsubmon: monitorInit },
   allocator: { balanced: {} },
-  informer: { disk: diskInit, pinqueue: pinqueueInit, tags: tagsInit },
+  informer: {
+    disk: { metric_ttl: '30s', metric_type: 'freespace' },
+    pinqueue: { metric_ttl: '30s', weight_bucket_size: 100_000 },
+    tags: { tags: { group: 'default' } },
+  },
   observations: { metrics: metricsInit, tracing: tracingInit },
 })

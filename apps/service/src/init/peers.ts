@@ -1,6 +1,7 @@
 import { UsageError } from '@cluster/cli'
+import { typedPeerId } from '@cluster/core'
 import { errorText, type PeerId } from '@cluster/interface'
-import { parseMultiaddr, parsePeerId } from '../config/fields.ts'
+import { typedMultiaddr } from '@cluster/interface/settings'
 
 export interface InitialPeer {
   id: PeerId
@@ -19,9 +20,9 @@ export function parsePeers(text: string, flag: string, ids: readonly PeerId[] = 
 
 function parsePeer(item: string, flag: string, id: PeerId | undefined): InitialPeer {
   try {
-    const given = parseMultiaddr(item)
+    const given = typedMultiaddr(item)
     const address = id === undefined || given.includes('/p2p/') ? given : `${given}/p2p/${id}`
-    return { address, id: parsePeerId(address) }
+    return { address, id: typedPeerId(address) }
   } catch (err) {
     throw new UsageError(
       `error parsing ${flag} multiaddress "${item}": ${errorText(err)}. Fix: write it as /ip4/192.168.1.2/tcp/9096/p2p/PEER_ID`,

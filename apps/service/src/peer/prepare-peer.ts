@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { type PeerSettings, RaftFolder } from '@cluster/core'
 import { onTwin } from '@cluster/host'
+import { hostConfigOf } from '@cluster/host/section'
 import { errorText, type PeerId, type Tracing } from '@cluster/interface'
 import { parsePeerstore } from '@cluster/peerstore'
 import { Libp2pTransport } from '@cluster/raft'
@@ -15,7 +16,7 @@ import { LastIndexes } from './last-index.ts'
 import { Network } from './network.ts'
 import { createRpc, type Rpc } from './rpc.ts'
 import type { RunPeerOptions } from './run-peer.ts'
-import { hostConfig, peerSettings, peerstorePath, raftFolderPath } from './settings.ts'
+import { peerSettings, peerstorePath, raftFolderPath } from './settings.ts'
 import { Standings } from './standings.ts'
 
 export type OnStop = (stop: () => Promise<unknown>) => void
@@ -51,7 +52,7 @@ export async function prepare(options: RunPeerOptions, signal: AbortSignal, onSt
   const { config, configFolder, identity, clock, logger } = options
   const network = await Network.create({
     identity,
-    config: hostConfig(config),
+    config: hostConfigOf(config.cluster),
     peerstore: peerstorePath(configFolder, config),
     permanent: config.cluster.peer_addresses,
     agentVersion: `ipfs-cluster-typescript/${pjson.version}`,

@@ -2,6 +2,7 @@ import type { ComposedPeer } from '@cluster/core'
 import { type Clock, ClusterError, errorText, isClusterError, type Logger } from '@cluster/interface'
 import type { Configuration } from '@cluster/raft'
 import { ScheduledBackups } from '../backup/scheduled.ts'
+import { backupSettingsOf } from '../backup/section.ts'
 import type { ServiceConfig } from '../config/schema.ts'
 import type { Identity } from '../identity.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
@@ -12,7 +13,7 @@ import { reportIpfs } from './ipfs.ts'
 import { lateApi } from './late-api.ts'
 import { type OpenedPeer, openPeer } from './open-peer.ts'
 import { type Base, type OnStop, prepare } from './prepare-peer.ts'
-import { backupSettings, peerSettings } from './settings.ts'
+import { peerSettings } from './settings.ts'
 import { standingOf } from './standings.ts'
 import { Stops } from './stops.ts'
 import { unheardRemoval } from './unheard-removal.ts'
@@ -140,7 +141,7 @@ class Running implements RunningPeer {
     if (live !== undefined) {
       const configure = async (next: ServiceConfig) => {
         peer.configure(peerSettings(next, options.leaveOnShutdown))
-        this.#backups?.configure(backupSettings(next))
+        this.#backups?.configure(backupSettingsOf(next.cluster))
         return []
       }
       onStop(live.onChange(configure))
@@ -227,7 +228,7 @@ class Running implements RunningPeer {
     logger.info('** IPFS Cluster is READY **')
     const backupParts = { cluster: peer.cluster, clock: options.clock, logger }
     this.#backups = new ScheduledBackups(backupParts, this.#stopping.signal)
-    this.#backups.configure(backupSettings(options.live?.config ?? options.config))
+    this.#backups.configure(backupSettingsOf((options.live?.config ?? options.config).cluster))
     unheardRemoval(this.#base, peer, this.#stopping.signal).then(
       () => this.#removed(() => peer.membership.leader() === undefined),
       // The peer has stopped.

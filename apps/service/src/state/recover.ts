@@ -1,8 +1,7 @@
 import { UsageError } from '@cluster/cli'
-import { RaftFolder } from '@cluster/core'
+import { RaftFolder, typedPeerId } from '@cluster/core'
 import { ClusterError, errorText, type Logger, type PeerId } from '@cluster/interface'
 import { type Configuration, FileStorage, recover } from '@cluster/raft'
-import { parsePeerId } from '../config/fields.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import { refuseNewerData } from '../upgrade/format-note.ts'
 
@@ -13,7 +12,7 @@ export function parsePeerIds(text: string, flag = '--peers'): readonly PeerId[] 
     .filter((item) => item !== '')
     .map((item) => {
       try {
-        return parsePeerId(item)
+        return typedPeerId(item)
       } catch (err) {
         throw new UsageError(
           `error parsing ${flag} item "${item}": ${errorText(err)}. Fix: write peer ids, with commas`,

@@ -1,9 +1,9 @@
 import { open } from 'node:fs/promises'
 import type { Readable, Writable } from 'node:stream'
 import { UsageError } from '@cluster/cli'
+import { typedPeerId } from '@cluster/core'
 import { ClusterError, errorText, type PeerId } from '@cluster/interface'
 import type { Session } from '../commands/base-command.ts'
-import { parsePeerId } from '../config/fields.ts'
 import { during } from '../failure.ts'
 import { Prompt } from '../prompt.ts'
 import { importState } from './import.ts'
@@ -70,7 +70,7 @@ function peersOf(text: string): readonly PeerId[] {
     .filter((item) => item !== '')
     .map((item) => {
       try {
-        return parsePeerId(item)
+        return typedPeerId(item)
       } catch {
         throw new UsageError(`Incorrect Usage: --allocations: "${item}" is no peer id`)
       }

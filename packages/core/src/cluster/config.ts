@@ -1,21 +1,4 @@
-/** The keys of section `cluster` that the use cases need, as read from service.json; intervals are milliseconds. */
-export interface ClusterKeys {
-  peername: string
-  leave_on_shutdown: boolean
-  state_sync_interval: number
-  pin_recover_interval: number
-  replication_factor_min: number
-  replication_factor_max: number
-  monitor_ping_interval: number
-  peer_watch_interval: number
-  pin_only_on_trusted_peers: boolean
-  pin_only_on_untrusted_peers: boolean
-  disable_repinning: boolean
-  repin_grace_period: number
-  follower_mode: boolean
-}
-
-/** The same in the words of the program. */
+/** What the use cases can be set to. `clusterKeys` says what each setting does. */
 export interface ClusterSettings {
   peername: string
   leaveOnShutdown: boolean
@@ -34,6 +17,25 @@ export interface ClusterSettings {
   followerMode: boolean
 }
 
+const SECOND_MS = 1_000
+const MINUTE_MS = 60 * SECOND_MS
+
+/** Every peer pins everything. */
+export const defaultClusterSettings: ClusterSettings = {
+  peername: '',
+  leaveOnShutdown: false,
+  stateSyncIntervalMs: 5 * MINUTE_MS,
+  pinRecoverIntervalMs: 12 * MINUTE_MS,
+  replicationFactorMin: -1,
+  replicationFactorMax: -1,
+  monitorPingIntervalMs: 15 * SECOND_MS,
+  peerWatchIntervalMs: 5 * SECOND_MS,
+  pinOnlyOnUntrustedPeers: false,
+  disableRepinning: false,
+  repinGraceMs: 10 * MINUTE_MS,
+  followerMode: false,
+}
+
 /** Settings that can change while a peer runs. */
 export const LIVE_SETTINGS = [
   ...(['stateSyncIntervalMs', 'pinRecoverIntervalMs', 'replicationFactorMin', 'replicationFactorMax'] as const),
@@ -42,22 +44,6 @@ export const LIVE_SETTINGS = [
 /** The live settings that are intervals. */
 export type IntervalKey = 'pinRecoverIntervalMs' | 'stateSyncIntervalMs'
 export type LiveSettings = Pick<ClusterSettings, (typeof LIVE_SETTINGS)[number]>
-
-export const clusterSettingsOf = (keys: ClusterKeys): ClusterSettings => ({
-  peername: keys.peername,
-  leaveOnShutdown: keys.leave_on_shutdown,
-  stateSyncIntervalMs: keys.state_sync_interval,
-  pinRecoverIntervalMs: keys.pin_recover_interval,
-  replicationFactorMin: keys.replication_factor_min,
-  replicationFactorMax: keys.replication_factor_max,
-  monitorPingIntervalMs: keys.monitor_ping_interval,
-  peerWatchIntervalMs: keys.peer_watch_interval,
-  pinOnlyOnTrustedPeers: keys.pin_only_on_trusted_peers,
-  pinOnlyOnUntrustedPeers: keys.pin_only_on_untrusted_peers,
-  disableRepinning: keys.disable_repinning,
-  repinGraceMs: keys.repin_grace_period,
-  followerMode: keys.follower_mode,
-})
 
 /** Why these replication factors are wrong, or undefined. The texts are Go's. */
 export const replicationFault = (min: number, max: number): string | undefined => {

@@ -1,6 +1,7 @@
+import { peerIdKey } from '@cluster/core'
+import { about, describedAs, httpAddresses, multiaddress, multiaddresses } from '@cluster/interface/settings'
 import { httpApiSection, initialCors, ipfsProxySection } from '@cluster/rest-api/config'
 import { z } from 'zod'
-import { about, describedAs, httpAddresses, multiaddress, multiaddresses, peerId } from '../fields.ts'
 
 /** An empty list means the default address, as in Go; an API is switched off by leaving its section out. */
 const listenAt = (fallback: string) =>
@@ -25,7 +26,7 @@ const httpApi = (address: string, description: string) =>
         libp2p_listen_multiaddress: describedAs(http.libp2p_listen_multiaddress, multiaddresses.prefault([])).meta(
           hidden,
         ),
-        id: describedAs(http.id, z.union([z.literal(''), peerId]).prefault('')).meta(hidden),
+        id: describedAs(http.id, z.union([z.literal(''), peerIdKey]).prefault('')).meta(hidden),
         private_key: http.private_key.meta(hidden),
       })
       .superRefine((config, ctx) => {

@@ -1,8 +1,37 @@
-import { defaultSettings } from '@cluster/core'
 import { formatGoDuration, goDuration, positiveDuration } from '@cluster/interface'
-import { raftConfig } from '@cluster/raft'
+import { about, defaultOf, durationAtLeast, refuseKey, wholeNumber, withoutEffect } from '@cluster/interface/settings'
+import { type RaftConfigInput, raftConfig } from '@cluster/raft'
 import { z } from 'zod'
-import { about, defaultOf, durationAtLeast, peerId, text, wholeNumber, withoutEffect } from '../fields.ts'
+import { peerIdKey } from './peer-id-key.ts'
+
+export interface ConsensusSettings {
+  raft: Omit<RaftConfigInput, 'id'>
+  /** How long a write waits for a leader; 0 means for ever. */
+  waitForLeaderMs: number
+  retryDelayMs: number
+  commitRetries: number
+}
+
+export const defaultConsensusSettings: ConsensusSettings = {
+  raft: {},
+  waitForLeaderMs: 15_000,
+  retryDelayMs: 200,
+  commitRetries: 1,
+}
+
+/** The longest tick. Raft counts time in ticks, so the shortest configured time should be several ticks long. */
+const TICK_MS_MAX = 50
+/**
+ * The lease of a leader is this many times `leader_lease_timeout`. On a long line that loses packets, answers to
+ * heartbeats are often half a second late while content is sent. The leader must not step down if all followers are
+ * late at once.
+ */
+const LEASES = 2
+/**
+ * The number of heartbeats that a leader sends within its lease. A follower waits for its leader at least as long. Each
+ * heartbeat wakes all peers, which is most of what an idle cluster does.
+ */
+const HEARTBEATS_PER_LEASE = 5
 
 /** hashicorp/raft refuses shorter ones. */
 const timeout = durationAtLeast(5, 'is too low: 5ms at least')
@@ -12,18 +41,18 @@ const electionTimeout = timeout.prefault(formatGoDuration(defaultOf(node.electio
 
 const keys = z.strictObject({
   data_folder: about(
-    text.meta({ hidden: true }).prefault(''),
+    z.string().meta({ hidden: true }).prefault(''),
     'Folder of the log and of the pinset, relative to the configuration folder.',
     'Empty: `raft`.',
   ),
   init_peerset: about(
-    z.array(peerId).prefault([]),
+    z.array(peerIdKey).prefault([]),
     'The peers that found the cluster: their ids, or addresses that end in one. The list is the same on all of them.',
     'It counts at the very first start only.',
     'Empty: this peer founds a cluster of its own, or joins one with `--bootstrap`.',
   ),
   wait_for_leader_timeout: about(
-    goDuration.prefault(formatGoDuration(defaultSettings.waitForLeaderMs)),
+    goDuration.prefault(formatGoDuration(defaultConsensusSettings.waitForLeaderMs)),
     'How long a first start waits for a majority, a join for a member, and a write for a leader, before they fail.',
     'Longer: more time for peers that start late. Shorter: users hear sooner that there is no leader.',
     '`0s`: as long as it takes.',
@@ -38,7 +67,7 @@ const keys = z.strictObject({
     'After a lost connection or a change of the leader it is sent again in any case, until `wait_for_leader_timeout` is over.',
   ),
   commit_retry_delay: about(
-    goDuration.prefault(formatGoDuration(defaultSettings.retryDelayMs)),
+    goDuration.prefault(formatGoDuration(defaultConsensusSettings.retryDelayMs)),
     'Pause before a write is sent again, unless another leader is known before.',
     'Longer: the write takes longer. Shorter: more requests to a leader that is in trouble.',
   ),
@@ -47,7 +76,10 @@ const keys = z.strictObject({
     'How many replaced states are kept, as `raft.old.0` (the latest), `raft.old.1` and so on.',
     'More: more space on the disk. Fewer: the oldest are deleted earlier.',
   ),
-  datastore_namespace: withoutEffect(text.meta({ hidden: true }).prefault('/r'), 'the pinset has a folder of its own'),
+  datastore_namespace: withoutEffect(
+    z.string().meta({ hidden: true }).prefault('/r'),
+    'the pinset has a folder of its own',
+  ),
   heartbeat_timeout: about(
     electionTimeout,
     'Silence of the leader after which the others elect a new one.',
@@ -91,18 +123,35 @@ const keys = z.strictObject({
   ),
 })
 
-export const raft = about(
-  keys.superRefine((config, ctx) => {
-    const problem = (key: keyof typeof config, message: string) =>
-      ctx.addIssue({ code: 'custom', path: [key], message, input: config[key] })
-    if (config.leader_lease_timeout > config.heartbeat_timeout) {
-      problem('leader_lease_timeout', 'must not be longer than heartbeat_timeout')
-    }
-    if (config.election_timeout < config.heartbeat_timeout) {
-      problem('election_timeout', 'must not be shorter than heartbeat_timeout')
-    }
+/** The section `consensus.raft` of service.json. */
+export const raftSection = about(
+  keys.superRefine((section, ctx) => {
+    if (section.leader_lease_timeout > section.heartbeat_timeout)
+      refuseKey(ctx, 'leader_lease_timeout', 'must not be longer than heartbeat_timeout')
+    if (section.election_timeout < section.heartbeat_timeout)
+      refuseKey(ctx, 'election_timeout', 'must not be shorter than heartbeat_timeout')
   }),
   'Who founds the cluster, and how the peers agree on the pinset.',
 )
 
-export const raftInit = { commit_retries: defaultSettings.commitRetries } satisfies z.input<typeof raft>
+export const raftInit = { commit_retries: defaultConsensusSettings.commitRetries } satisfies z.input<typeof raftSection>
+
+export function consensusSettingsOf(section: z.output<typeof raftSection>): ConsensusSettings {
+  const leaderLeaseMs = Math.round(Math.min(LEASES * section.leader_lease_timeout, section.heartbeat_timeout))
+  const heartbeatIntervalMs = Math.max(1, Math.round(leaderLeaseMs / HEARTBEATS_PER_LEASE))
+  return {
+    raft: {
+      tickMs: Math.max(1, Math.min(TICK_MS_MAX, heartbeatIntervalMs)),
+      electionTimeoutMs: Math.round(section.heartbeat_timeout),
+      heartbeatIntervalMs,
+      leaderLeaseMs,
+      snapshotThreshold: Math.max(1, section.snapshot_threshold),
+      snapshotIntervalMs: Math.round(section.snapshot_interval),
+      trailingEntries: section.trailing_logs,
+      appendEntriesMax: section.max_append_entries,
+    },
+    waitForLeaderMs: section.wait_for_leader_timeout,
+    retryDelayMs: section.commit_retry_delay,
+    commitRetries: section.commit_retries,
+  }
+}

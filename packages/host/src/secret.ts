@@ -1,0 +1,33 @@
+import { errorText } from '@cluster/interface'
+import { refuseValue } from '@cluster/interface/settings'
+import { z } from 'zod'
+
+const SECRET_BYTES = 32
+
+/** The error says what is wrong, but never contains the secret. */
+export const parseSecret = (written: string): Uint8Array<ArrayBuffer> | undefined => {
+  const text = written.trim()
+  if (text === '') return undefined
+  const wrong = /[^0-9a-f]/i.exec(text)
+  if (wrong !== null)
+    throw new Error(
+      `input secret has a character that is not hexadecimal, at ${wrong.index + 1}: 64 digits from 0 to 9 and a to f are needed`,
+    )
+  if (text.length % 2 === 1) throw new Error('input secret has an odd number of hexadecimal digits')
+  if (text.length !== SECRET_BYTES * 2) {
+    throw new Error(`input secret is ${text.length / 2} bytes, cluster secret should be ${SECRET_BYTES}`)
+  }
+  return Uint8Array.from(Buffer.from(text, 'hex'))
+}
+
+/** 64 hexadecimal digits. Empty for an open network. */
+export const clusterSecret = z.codec(z.string(), z.union([z.instanceof(Uint8Array), z.undefined()]), {
+  decode: (text, ctx) => {
+    try {
+      return parseSecret(text)
+    } catch (err) {
+      return refuseValue(ctx, errorText(err))
+    }
+  },
+  encode: (bytes) => (bytes === undefined ? '' : Buffer.from(bytes).toString('hex')),
+})

@@ -1,0 +1,61 @@
+import { multiaddr } from '@multiformats/multiaddr'
+import { z } from 'zod'
+import { slipInAddress } from '../address-text.ts'
+import { errorText } from '../errors.ts'
+import { refuseValue } from './keys.ts'
+
+/** The canonical text of an address that a user has typed. Spaces around it are ignored, because users write `A, B` in variables. */
+export const typedMultiaddr = (written: string): string => {
+  const text = written.trim()
+  if (text === '') throw new Error('a multiaddress is missing')
+  if (!text.startsWith('/')) throw new Error(slipInAddress(text, 'a multiaddress begins with /'))
+  // In a unix address, everything after `/unix` is the path. The library would read further protocols in it.
+  if (/^\/unix\/./.test(text)) return text
+  try {
+    return multiaddr(text).toString()
+  } catch (err) {
+    throw new Error(slipInAddress(text, errorText(err)), { cause: err })
+  }
+}
+
+const asMultiaddr = (text: string, ctx: z.core.ParsePayload): string => {
+  try {
+    return typedMultiaddr(text)
+  } catch (err) {
+    return refuseValue(ctx, `no multiaddress: ${errorText(err)}`)
+  }
+}
+
+/** A multiaddress in its canonical text (`/ipfs/ID` becomes `/p2p/ID`). */
+export const multiaddress = z.codec(z.string(), z.string(), { decode: asMultiaddr, encode: (text) => text })
+
+const oneOrMany = z.union([z.string(), z.array(z.string())], { error: 'expected a text or a list of texts' })
+
+/**
+ * A text or a list of texts, as in Go. An empty text is the empty list, and a list with one item is written as a text.
+ */
+const strings = (item: (text: string, ctx: z.core.ParsePayload) => string) =>
+  z.codec(oneOrMany, z.array(z.string()), {
+    decode: (value, ctx) => {
+      const list = typeof value === 'string' ? (value === '' ? [] : [value]) : value
+      return list.map((text, index) => {
+        const before = ctx.issues.length
+        const parsed = item(text, ctx)
+        if (ctx.issues.length > before && Array.isArray(value)) {
+          for (const issue of ctx.issues.slice(before)) Object.assign(issue, { path: [index], input: text })
+        }
+        return parsed
+      })
+    },
+    encode: (list) => (list.length === 1 && list[0] !== undefined ? list[0] : list),
+  })
+
+export const multiaddresses = strings(asMultiaddr)
+
+const HTTP_ADDRESS = /^\/(?:unix\/.+|(?:ip[46]|dns[46]?)\/[^/]+\/tcp\/\d+)$/
+/** Where an API can listen. */
+export const httpAddresses = strings((text, ctx) => {
+  const address = asMultiaddr(text, ctx)
+  if (ctx.issues.length > 0 || HTTP_ADDRESS.test(address)) return address
+  return refuseValue(ctx, slipInAddress(address, 'neither /ip4, /ip6 or /dns with /tcp, nor /unix'))
+})

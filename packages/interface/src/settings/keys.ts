@@ -1,0 +1,58 @@
+import { z } from 'zod'
+import { goDuration } from '../duration-codec.ts'
+
+/** Metadata of a key. The service uses it to write and show the file, in `doctor`, and for the reference. */
+export interface FieldMeta {
+  /** What the key does, and what a larger or smaller value changes. */
+  description?: string | undefined
+  /** For a key of Go that has no effect here: what is used instead. */
+  noEffect?: string | undefined
+  /** Another key of the section, which must be changed together with this one. */
+  tiedTo?: string | undefined
+  /** For a key without effect: the value that `init` of earlier Go releases wrote. `doctor` does not warn about it. */
+  formerInit?: string
+  /** Not written to the file as long as it has its initial value. */
+  hidden?: boolean
+  /** Never displayed. */
+  secret?: boolean
+  /** An empty text means the default. */
+  unsetByEmpty?: boolean
+}
+
+/** Adds a description to a key, for docs/reference/config.md and for editors. */
+export const about = <S extends z.ZodType>(schema: S, ...sentences: readonly string[]): S =>
+  schema.describe(sentences.join(' '))
+
+/** Copies the description of a package's key to the service's own schema for that key. */
+export const describedAs = <S extends z.ZodType>(key: z.ZodType, schema: S): S => about(schema, key.description ?? '')
+
+/** The value of a package's key if it is missing. */
+export const defaultOf = <S extends z.ZodType>(key: S): z.output<S> => key.parse(undefined)
+
+/** Marks a key as one without effect. Its value is checked, and `doctor` gives a warning if it was changed. */
+export const withoutEffect = <S extends z.ZodType>(schema: S, noEffect: string, tiedTo?: string): S =>
+  schema.meta({ description: `No effect: ${noEffect}.`, noEffect, tiedTo })
+
+/** Refuses the value that a codec decodes. */
+export const refuseValue = (ctx: z.core.ParsePayload, message: string): never => {
+  ctx.issues.push({ code: 'custom', input: ctx.value, message })
+  return z.NEVER
+}
+
+/** For a check of several keys together. The error names `key` and its value. */
+export const refuseKey = <S extends object>(
+  ctx: z.core.ParsePayload<S>,
+  key: keyof S & string,
+  message: string,
+): void => {
+  ctx.issues.push({ code: 'custom', path: [key], message, input: ctx.value[key], continue: true })
+}
+
+export const durationAtLeast = (minMs: number, text: string) => goDuration.refine((ms) => ms >= minMs, { error: text })
+
+/** For keys in which 0 means the default, as in Go. */
+export const orDefault = (value: number) =>
+  z.codec(z.int(), z.int(), { decode: (n) => (n === 0 ? value : n), encode: (n) => n })
+
+export const positiveInt = z.int().positive()
+export const wholeNumber = z.int().nonnegative()
