@@ -4,6 +4,7 @@ import * as dagPb from '@ipld/dag-pb'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 import { describe, expect, it } from 'vitest'
+import { partsWithLinks } from '../src/dag/links.ts'
 import { Tops } from '../src/kubo/hold.ts'
 
 interface Node {
@@ -18,7 +19,7 @@ const leaf = (text: string): Node => {
 }
 
 const above = async (below: readonly Node[]): Promise<Node> => {
-  const links = below.map(({ cid }, i) => ({ Name: String(i).padStart(3, '0'), Hash: cid, Tsize: 1 }))
+  const links = below.map(({ cid }, i) => ({ Name: String(i).padStart(4, '0'), Hash: cid, Tsize: 1 }))
   const data = dagPb.encode(dagPb.prepare({ Links: links }))
   return { cid: CID.createV1(dagPb.code, await sha256.digest(data)), data, below }
 }
@@ -28,11 +29,21 @@ const shuffled = (nodes: readonly Node[], random: SeededRandom): Node[] => {
   return nodes.flatMap(() => left.splice(random.int(0, left.length - 1), 1))
 }
 
-const topsOf = (nodes: readonly Node[]): string[] => {
+const topsOf = async (nodes: readonly Node[]): Promise<string[]> => {
   const tops = new Tops()
-  for (const { cid, data } of nodes) tops.add(cid, data)
+  for (const { cid, data } of nodes) await tops.add(cid, data)
   return tops.all().map(String).toSorted()
 }
+
+it('the parts of any bytes are these bytes, in their order', async () => {
+  const { cid, data } = await above(Array.from({ length: 2_000 }, (_, i) => leaf(String(i))))
+  const random = new SeededRandom(11)
+  for (let round = 0; round < 200; round++) {
+    const damaged = Uint8Array.from(data.subarray(0, random.int(0, data.length)))
+    for (let n = random.int(0, 50); n > 0; n--) damaged[random.int(0, damaged.length)] = random.int(0, 255)
+    expect(Buffer.concat([...partsWithLinks(cid, damaged)]).equals(damaged)).toBe(true)
+  }
+})
 
 describe('what is held of an import', () => {
   it('are its roots, in whatever order its blocks come, and however often', async () => {
@@ -43,24 +54,37 @@ describe('what is held of an import', () => {
         nodes.push(await above(Array.from({ length: random.int(1, 4) }, () => random.pick(nodes))))
       const linked = new Set(nodes.flatMap(({ below }) => below.map(({ cid }) => cid.toString())))
       const roots = [...new Set(nodes.map(({ cid }) => cid.toString()))].filter((cid) => !linked.has(cid)).toSorted()
-      expect(topsOf(nodes)).toEqual(roots)
-      expect(topsOf(nodes.toReversed())).toEqual(roots)
-      expect(topsOf(shuffled([...nodes, ...nodes], random))).toEqual(roots)
+      expect(await topsOf(nodes)).toEqual(roots)
+      expect(await topsOf(nodes.toReversed())).toEqual(roots)
+      expect(await topsOf(shuffled([...nodes, ...nodes], random))).toEqual(roots)
     }
   })
 
   it('is nothing when a part is missing: IPFS would wait for it', async () => {
     const [one, two] = [leaf('one'), leaf('two')]
     const both = await above([one, two])
-    expect(topsOf([one, both])).toEqual([])
-    expect(topsOf([both, two])).toEqual([])
-    expect(topsOf([one, both, two])).toEqual([both.cid.toString()])
+    expect(await topsOf([one, both])).toEqual([])
+    expect(await topsOf([both, two])).toEqual([])
+    expect(await topsOf([one, both, two])).toEqual([both.cid.toString()])
   })
 
-  it('is nothing when a block cannot be read', () => {
+  it('is a large directory only if none of its entries is missing, and other work goes on while it is read', async () => {
+    const files = Array.from({ length: 2_000 }, (_, i) => leaf(String(i)))
+    const directory = await above(files)
+    let hasOtherRun = false
+    setImmediate(() => {
+      hasOtherRun = true
+    })
+    expect(await topsOf([...files, directory])).toEqual([directory.cid.toString()])
+    expect(hasOtherRun).toBe(true)
+    for (const at of [0, 1_000, 1_999]) expect(await topsOf([...files.toSpliced(at, 1), directory])).toEqual([])
+    expect(await topsOf([...files, { ...directory, data: directory.data.subarray(0, -1) }])).toEqual([])
+  })
+
+  it('is nothing when a block cannot be read', async () => {
     const { data } = rawBlock('no dag-pb')
     expect(
-      topsOf([{ cid: CID.createV1(dagPb.code, CID.parse(rawBlock('x').cid).multihash), data, below: [] }]),
+      await topsOf([{ cid: CID.createV1(dagPb.code, CID.parse(rawBlock('x').cid).multihash), data, below: [] }]),
     ).toEqual([])
   })
 })

@@ -2,6 +2,7 @@ import { ClusterError } from '@cluster/interface'
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagJson from '@ipld/dag-json'
 import * as dagPb from '@ipld/dag-pb'
+import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import * as json from 'multiformats/codecs/json'
 import * as raw from 'multiformats/codecs/raw'
@@ -26,6 +27,34 @@ export const linksOf = (cid: CID, data: Uint8Array): CID[] => {
   throw new ClusterError('IPFS_FAILED', {
     why: `block ${cid} has the unknown codec 0x${cid.code.toString(16)}: only direct pins are possible`,
   })
+}
+
+/** To find the links in so many bytes of a directory takes 3 ms. */
+const PART_BYTES = 32 * 1024
+
+/**
+ * A large DAG-PB block in parts that `linksOf` can read one by one. Such a block is a row of fields, and each has a tag
+ * of one byte and a length. Other blocks, and what cannot be split, are one part.
+ */
+export function* partsWithLinks(cid: CID, data: Uint8Array): Generator<Uint8Array> {
+  let start = 0
+  if (cid.code === dagPb.code) {
+    for (let end = fieldEnd(data, 0); end < data.length; end = fieldEnd(data, end)) {
+      if (end - start < PART_BYTES) continue
+      yield data.subarray(start, end)
+      start = end
+    }
+  }
+  yield data.subarray(start)
+}
+
+function fieldEnd(data: Uint8Array, at: number): number {
+  try {
+    const [length, lengthBytes] = varint.decode(data, at + 1)
+    return at + 1 + lengthBytes + length
+  } catch {
+    return data.length
+  }
 }
 
 const linksIn = (value: unknown): CID[] => {

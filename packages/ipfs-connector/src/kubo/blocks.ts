@@ -176,7 +176,7 @@ async function* sectionsOf(
     if (isIdentity(cid)) continue
     counts.sent++
     counts.bytes += data.length
-    counts.tops?.add(cid, data)
+    await counts.tops?.add(cid, data)
     yield sectionStart(cid, data)
     yield data
   }

@@ -1,12 +1,13 @@
 import { randomUUID } from 'node:crypto'
 import type { HoldNode } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
+import { nextTurn } from '@cluster/runtime'
 import * as dagCbor from '@ipld/dag-cbor'
 import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
 import { type BlockKey, keyOf } from '../dag/block-key.ts'
-import { linksOf } from '../dag/links.ts'
+import { linksOf, partsWithLinks } from '../dag/links.ts'
 
 /** A node with so many links has about 400 KB. Kubo accepts blocks of up to 2 MiB. */
 const LINKS_MAX = 10_000
@@ -30,20 +31,26 @@ export class Tops {
   readonly #below = new Set<BlockKey>()
   #isReadable = true
 
-  add(cid: CID, data: Uint8Array): void {
+  /** The links of a large directory are read in several turns of the event loop. */
+  async add(cid: CID, data: Uint8Array): Promise<void> {
     const key = keyOf(cid)
     if (this.#missing.delete(key)) this.#remember(key)
     else if (!this.#below.has(key)) this.#tops.set(key, cid)
-    for (const link of this.#linksOf(cid, data)) {
-      const below = keyOf(link)
-      if (this.#tops.delete(below)) this.#remember(below)
-      else if (!this.#below.has(below) && !isIdentity(link)) this.#missing.add(below)
+    for (const part of partsWithLinks(cid, data)) {
+      if (part.length < data.length) await nextTurn()
+      for (const link of this.#linksOf(cid, part)) this.#linked(link)
     }
   }
 
   /** Empty if a block is missing. */
   all(): readonly CID[] {
     return this.#isReadable && this.#missing.size === 0 ? [...this.#tops.values()] : []
+  }
+
+  #linked(link: CID): void {
+    const below = keyOf(link)
+    if (this.#tops.delete(below)) this.#remember(below)
+    else if (!this.#below.has(below) && !isIdentity(link)) this.#missing.add(below)
   }
 
   #linksOf(cid: CID, data: Uint8Array): readonly CID[] {
