@@ -39,6 +39,7 @@ export class CidSet {
 
   /** Empties the set, and gives its memory back. In a peer at rest V8 may not search for garbage at all. */
   clear(): void {
+    if (this.#size === 0) return
     void freeInTurns(this.#parts.map((part) => part.clear()))
     this.#size = 0
   }

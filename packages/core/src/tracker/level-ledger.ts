@@ -131,9 +131,10 @@ export class LevelLedger implements PinLedger, Startable {
     try {
       for (;;) {
         signal?.throwIfAborted()
-        const entries = await iterator.nextv(LIST_CHUNK)
-        if (entries.length === 0) return
-        yield entries.map(([key, value]) => [cidFromBytes(key), markOf(value.charCodeAt(0))] as const)
+        // The buffers of the keys must not be kept while the caller works. V8 frees old buffers in one long turn.
+        const marks = await iterator.nextv(LIST_CHUNK).then(marksOf)
+        if (marks.length === 0) return
+        yield marks
       }
     } finally {
       await iterator.close()
@@ -174,3 +175,5 @@ export class LevelLedger implements PinLedger, Startable {
 const BYTES = new Map(MARKS.map((mark, i) => [mark, Buffer.from([i + 1])]))
 const bytesOf = (mark: LedgerMark): Uint8Array => BYTES.get(mark) ?? new Uint8Array()
 const markOf = (byte = 0): LedgerMark => MARKS[byte - 1] ?? 'started'
+const marksOf = (entries: readonly (readonly [Uint8Array, string])[]) =>
+  entries.map(([key, value]) => [cidFromBytes(key), markOf(value.charCodeAt(0))] as const)
