@@ -4,7 +4,7 @@ import { z } from 'zod'
 
 const SECRET_BYTES = 32
 
-/** The error says what is wrong, but never contains the secret. */
+/** Reads a secret of 64 hexadecimal digits. Errors leave the secret out, since they are logged. */
 export const parseSecret = (written: string): Uint8Array<ArrayBuffer> | undefined => {
   const text = written.trim()
   if (text === '') return undefined

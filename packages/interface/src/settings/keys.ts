@@ -5,7 +5,7 @@ import { goDuration } from '../duration-codec.ts'
 export interface FieldMeta {
   /** What the key does, and what a larger or smaller value changes. */
   description?: string | undefined
-  /** For a key of Go that has no effect here: what is used instead. */
+  /** The reason why this key of Go has no effect here. `doctor` prints it. */
   noEffect?: string | undefined
   /** Another key of the section, which must be changed together with this one. */
   tiedTo?: string | undefined
