@@ -119,14 +119,18 @@ class Part {
   }
 }
 
-/** A buffer that can be resized gets its pages from the operating system, and returns them when it shrinks. */
+/** A buffer that can be resized gets its pages from the operating system, and not from the allocator, which would keep them. */
 function newSlots(count: number): Uint32Array<ArrayBuffer> {
   const bytes = count * WORDS * Uint32Array.BYTES_PER_ELEMENT
   return new Uint32Array(bytes < PAGE_BYTES ? new ArrayBuffer(bytes) : new ArrayBuffer(bytes, { maxByteLength: bytes }))
 }
 
+/**
+ * A buffer that only shrinks keeps its addresses. V8 would give those of all such buffers back in one turn of the event
+ * loop, which takes 18 ms after a list of a million CIDs.
+ */
 function free({ buffer }: Uint32Array<ArrayBuffer>): void {
-  if (buffer.resizable) buffer.resize(0)
+  if (buffer.resizable) buffer.transferToFixedLength(0)
 }
 
 /** At once, the parts of a million CIDs would hold up the event loop for 10 ms. */
