@@ -1,12 +1,9 @@
-import { randomInt } from 'node:crypto'
 import type { CidText } from '@cluster/interface'
 import { nextTurn } from '@cluster/runtime'
-import { mixBits } from './mix-bits.ts'
+import { printOf, PRINT_WORDS as WORDS } from './cid-print.ts'
+import { giveBack, withOwnPages } from './own-pages.ts'
 
-const WORDS = 2
 const FIRST_SLOTS = 16
-const SEED_A = randomInt(2 ** 32)
-const SEED_B = randomInt(2 ** 32)
 /**
  * The set has so many parts, which grow one by one. With a million CIDs, one large set would hold up the event loop for
  * 100 ms.
@@ -17,12 +14,10 @@ const PAGE_BYTES = 4096
 
 /**
  * A set of CIDs that takes 11 to 21 bytes for each; a million strings would take 150 MB. It holds fingerprints of 63
- * bits. Two lists of a million CIDs have a common fingerprint by chance in one of ten million cases. Each process
- * computes other fingerprints, so nobody can search for CIDs that have the same one.
+ * bits. Two lists of a million CIDs have a common fingerprint by chance in one of ten million cases.
  */
 export class CidSet {
   readonly #parts = Array.from({ length: PARTS }, () => new Part())
-  readonly #print = new Uint32Array(WORDS)
   #size = 0
 
   get size(): number {
@@ -30,11 +25,13 @@ export class CidSet {
   }
 
   add(cid: CidText): void {
-    if (this.#partOf(cid).add(this.#print)) this.#size++
+    const print = printOf(cid)
+    if (this.#partOf(print).add(print)) this.#size++
   }
 
   has(cid: CidText): boolean {
-    return this.#partOf(cid).has(this.#print)
+    const print = printOf(cid)
+    return this.#partOf(print).has(print)
   }
 
   /** Empties the set, and gives its memory back. In a peer at rest V8 may not search for garbage at all. */
@@ -44,19 +41,8 @@ export class CidSet {
     this.#size = 0
   }
 
-  /** The part that the CID belongs to. Its fingerprint is in `#print` then. */
-  #partOf(cid: CidText): Part {
-    let a = SEED_A
-    let b = SEED_B
-    for (let i = 0; i < cid.length; i++) {
-      const code = cid.charCodeAt(i)
-      a = Math.imul(a ^ code, 0x01000193)
-      b = Math.imul(b ^ code, 0x5bd1e995) ^ (b >>> 15)
-    }
-    this.#print[0] = mixBits(a ^ (b >>> 7))
-    // Never zero, since zero marks an empty place.
-    this.#print[1] = mixBits(b) | 1
-    const part = this.#parts[(this.#print[1] >>> 8) % PARTS]
+  #partOf(print: Uint32Array): Part {
+    const part = this.#parts[((print[1] ?? 0) >>> 8) % PARTS]
     if (part === undefined) throw new RangeError('no such part')
     return part
   }
@@ -101,6 +87,7 @@ class Part {
     }
   }
 
+  /** The second word of a fingerprint is never zero. */
   #isEmpty(slot: number): boolean {
     return this.#slots[slot * WORDS + 1] === 0
   }
@@ -119,18 +106,13 @@ class Part {
   }
 }
 
-/** A buffer that can be resized gets its pages from the operating system, and not from the allocator, which would keep them. */
 function newSlots(count: number): Uint32Array<ArrayBuffer> {
   const bytes = count * WORDS * Uint32Array.BYTES_PER_ELEMENT
-  return new Uint32Array(bytes < PAGE_BYTES ? new ArrayBuffer(bytes) : new ArrayBuffer(bytes, { maxByteLength: bytes }))
+  return new Uint32Array(bytes < PAGE_BYTES ? new ArrayBuffer(bytes) : withOwnPages(bytes))
 }
 
-/**
- * A buffer that only shrinks keeps its addresses. V8 would give those of all such buffers back in one turn of the event
- * loop, which takes 18 ms after a list of a million CIDs.
- */
 function free({ buffer }: Uint32Array<ArrayBuffer>): void {
-  if (buffer.resizable) buffer.transferToFixedLength(0)
+  if (buffer.resizable) giveBack(buffer)
 }
 
 /** At once, the parts of a million CIDs would hold up the event loop for 10 ms. */

@@ -19,7 +19,7 @@ import {
 import { asError, nextTurn } from '@cluster/runtime'
 import { CidSet } from '../cid-set.ts'
 import type { PinLedger } from './ledger.ts'
-import { OPERATION_STATUSES, type Operation, statusOf } from './operation.ts'
+import { OPERATION_STATUSES, type Operation, type OperationsReader, statusOf } from './operation.ts'
 import { pinnedHere } from './pinned-here.ts'
 
 /**
@@ -27,7 +27,7 @@ import { pinnedHere } from './pinned-here.ts'
  * takes long.
  */
 const ASKED_BEFORE_LIST = 10
-const OPERATIONS_IN_A_TURN = 20_000
+const OPERATIONS_IN_A_TURN = 2_000
 const SHOULD_BE_PINNED = 'the item should be pinned but it is not'
 
 export interface Identity {
@@ -44,7 +44,7 @@ export interface ListingParts {
   ipfs: IpfsConnector
   ledger: PinLedger
   clock: Clock
-  operations: ReadonlyMap<CidText, Operation>
+  operations: OperationsReader
   /** Functions that are called with each pin that succeeds, since a list that IPFS is just giving may not have it. */
   finished: Set<(cid: CidText) => void>
 }

@@ -62,6 +62,14 @@ export interface Operation {
   readonly mayReappear: boolean
 }
 
+/** Reads operations. Those in a backlog are copies, which do not follow later changes. */
+export interface OperationsReader {
+  get(cid: CidText): Operation | undefined
+  has(cid: CidText): boolean
+  /** Gives each operation once, also if they change meanwhile. */
+  values(): Iterable<Operation>
+}
+
 export const statusOf = (operation: Operation): TrackerStatus => {
   if (operation.kind === 'remote' || operation.shape === MOVED_SHAPE) return TrackerStatus.remote
   const pin = operation.kind === 'pin'

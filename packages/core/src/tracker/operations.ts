@@ -1,6 +1,7 @@
 import type { CidText, Pin } from '@cluster/interface'
+import { CidSet } from '../cid-set.ts'
 import { tellDone, tellFailure } from './log-lines.ts'
-import { newOperation, type Operation, type Run, shapeOf } from './operation.ts'
+import { newOperation, type Operation, type OperationsReader, type Run, shapeOf } from './operation.ts'
 import type { TrackerParts } from './parts.ts'
 import { hasPriority, OperationQueue } from './queue.ts'
 import { Retries } from './retries.ts'
@@ -12,10 +13,11 @@ import { step, type Target, type TrackerEvent, targetOf } from './step.ts'
  * operation, and this class carries it out. An operation is always in one place: in the queue, at a worker, or set
  * aside until its next try or until IPFS answers.
  */
-export class Operations {
+export class Operations implements OperationsReader {
   readonly queue: OperationQueue
   readonly #parts: TrackerParts
-  readonly #all = new Map<CidText, Operation>()
+  /** All operations but those in the backlogs of the queue. */
+  readonly #objects = new Map<CidText, Operation>()
   readonly #retries: Retries
   /**
    * Pins that have failed because IPFS was away. They are queued again when it answers. All others stay in the queue
@@ -31,12 +33,48 @@ export class Operations {
     this.#parts = parts
     this.#wake = wake
     this.#onPinned = onPinned
-    this.queue = new OperationQueue(parts.config)
+    this.queue = new OperationQueue(parts.config, (operation) => this.#objects.set(operation.cid, operation))
     this.#retries = new Retries(parts.clock, (operation) => this.retry(operation))
   }
 
-  get all(): ReadonlyMap<CidText, Operation> {
-    return this.#all
+  get(cid: CidText): Operation | undefined {
+    let found = this.#objects.get(cid)
+    for (const { backlog } of this.queue.lanes) found ??= backlog.get(cid)
+    return found
+  }
+
+  has(cid: CidText): boolean {
+    return this.get(cid) !== undefined
+  }
+
+  *values(): Generator<Operation> {
+    // Backlogs come first: operations that move up meanwhile are found among the objects.
+    const backlogs = this.queue.lanes.map(({ backlog }) => backlog).filter(({ size }) => size > 0)
+    const given = backlogs.length === 0 ? undefined : new CidSet()
+    try {
+      for (const backlog of backlogs) {
+        for (const operation of backlog) {
+          given?.add(operation.cid)
+          yield operation
+        }
+      }
+      for (const operation of this.#objects.values()) if (!given?.has(operation.cid)) yield operation
+    } finally {
+      given?.clear()
+    }
+  }
+
+  /** Those that have failed, and wait for their next try. None of them is in a backlog. */
+  *failed(): Generator<Operation> {
+    for (const operation of this.#objects.values()) if (operation.phase === 'error') yield operation
+  }
+
+  /** All operations themselves, for `take`. It also gives those that are added meanwhile, and empties the backlogs. */
+  *toTake(): Generator<Operation> {
+    for (const operation of this.#objects.values()) {
+      yield operation
+      for (const lane of this.queue.lanes) lane.moveUp()
+    }
   }
 
   stop(): void {
@@ -47,14 +85,16 @@ export class Operations {
   /** Takes what the pinset wants of a CID now. The caller wakes the workers. */
   want(cid: CidText, pin: Pin | undefined, target = this.#targetOf(cid, pin)): void {
     if (this.#stopped) return
-    const operation = this.#all.get(cid)
-    if (operation !== undefined) this.#happen(operation, { type: 'wanted', target })
-    else this.#add(newOperation(target.kind, cid, target.shape, target.createdAt, this.#parts.clock.now()))
+    const operation = this.get(cid)
+    if (operation === undefined)
+      this.#add(newOperation(target.kind, cid, target.shape, target.createdAt, this.#parts.clock.now()))
+    else if (this.#objects.has(cid)) this.#happen(operation, { type: 'wanted', target })
+    else this.#wantInBacklog(operation, target)
   }
 
   /** Fetches what a pin has lost. Does nothing if there is an operation: the next check finds what that has left. */
   mend(pin: Pin): void {
-    if (this.#stopped || this.#all.has(pin.cid)) return
+    if (this.#stopped || this.has(pin.cid)) return
     const now = this.#parts.clock.now()
     this.#add({ ...newOperation('pin', pin.cid, shapeOf(pin), now, now), isDamaged: true, isSingle: true })
   }
@@ -93,12 +133,23 @@ export class Operations {
 
   #targetOf(cid: CidText, pin: Pin | undefined, hasTried = false): Target {
     const { self, clock } = this.#parts
-    return targetOf(pin, { self, before: this.#all.get(cid), hasTried, now: clock.now() })
+    return targetOf(pin, { self, before: this.get(cid), hasTried, now: clock.now() })
   }
 
   #add(operation: Operation): void {
-    this.#all.set(operation.cid, operation)
-    this.#enqueue(operation)
+    // A record in a backlog cannot say that blocks are lost.
+    const place = this.#enqueue(operation, { isNew: !operation.isDamaged })
+    if (place !== 'backlog') this.#objects.set(operation.cid, operation)
+  }
+
+  /** An operation in a backlog was never tried. So if something else is wanted, a new one takes its place. */
+  #wantInBacklog(copy: Operation, target: Target): void {
+    if (step(copy, { type: 'wanted', target }).move === 'nothing') {
+      for (const { backlog } of this.queue.lanes) backlog.setCreatedAt(copy.cid, target.createdAt)
+      return
+    }
+    this.queue.delete(copy)
+    this.want(copy.cid, undefined, target)
   }
 
   #happen(operation: Operation, event: TrackerEvent, run = operation.run): void {
@@ -110,7 +161,7 @@ export class Operations {
       case 'nothing':
         break
       case 'queue':
-        this.#enqueue(operation)
+        this.#enqueue(operation, { isNew: false })
         break
       case 'renew':
         run?.request.abort()
@@ -119,7 +170,7 @@ export class Operations {
         this.#supersede(operation)
         break
       case 'forget':
-        this.#all.delete(operation.cid)
+        this.#objects.delete(operation.cid)
         if (run !== undefined) tellDone(this.#parts, operation, run)
         if (operation.kind === 'pin') this.#onPinned(operation.cid)
         this.#parts.onDone?.(operation.cid)
@@ -135,12 +186,14 @@ export class Operations {
     }
   }
 
-  #enqueue(operation: Operation): void {
+  #enqueue(operation: Operation, options: { isNew: boolean }) {
     const { clock, config } = this.#parts
     const now = clock.now()
     const priority = operation.kind === 'pin' ? hasPriority(operation, config, now) : operation.priority
     change(operation, { phase: 'queued', changedAt: now, queuedAt: clock.monotonic(), priority })
-    if (!this.queue.push(operation)) this.#happen(operation, { type: 'refused' })
+    const place = this.queue.push(operation, options)
+    if (place === 'full') this.#happen(operation, { type: 'refused' })
+    return place
   }
 
   #setAside(operation: Operation): void {

@@ -101,13 +101,12 @@ export class StatePinTracker implements PinTracker, Startable {
    * wanted.
    */
   async *recoverAll(options: AbortOptions = {}): AsyncIterable<readonly PinInfo[]> {
-    for (const { phase, cid } of this.#operations.all.values()) {
-      if (phase !== 'error') continue
+    for (const { cid } of this.#operations.failed()) {
       await this.#recover(cid, options)
       yield [await this.status(cid, options)]
     }
     for await (const { cid, pin } of compare({ ...this.#listing(), verify: true }, options)) {
-      if (this.#operations.all.has(cid)) continue
+      if (this.#operations.has(cid)) continue
       this.#operations.want(cid, pin)
       this.#workers.wake()
       yield [await this.status(cid, options)]
@@ -133,7 +132,7 @@ export class StatePinTracker implements PinTracker, Startable {
 
   /** Whether something is still to be done in IPFS, or to be tried again. */
   isBusy(cid: CidText): boolean {
-    return this.#operations.all.has(cid)
+    return this.#operations.has(cid)
   }
 
   pinQueueSize(): number {
@@ -142,7 +141,7 @@ export class StatePinTracker implements PinTracker, Startable {
 
   /** How much is left to do. */
   work(): Promise<PeerWork> {
-    return countWork(this.#operations.all)
+    return countWork(this.#operations)
   }
 
   /** Everything this peer knows of one CID, for `pin explain`. */
@@ -150,7 +149,7 @@ export class StatePinTracker implements PinTracker, Startable {
     const { away } = this.#workers.watch
     const { ledger, clock } = this.#parts
     const queued = this.#operations.queue.whereIs(cid)
-    return explain(this.#operations.all.get(cid), { queued, away, paused: this.#workers.paused, ledger, clock, cid })
+    return explain(this.#operations.get(cid), { queued, away, paused: this.#workers.paused, ledger, clock, cid })
   }
 
   /**
@@ -178,8 +177,8 @@ export class StatePinTracker implements PinTracker, Startable {
       options.signal?.throwIfAborted()
       throw mustWait(`IPFS does not say what it holds: ${errorText(err)}`, err)
     })
-    // All workers share one iterator. It also gives operations that are added meanwhile.
-    const operations = this.#operations.all.values()
+    // All workers share one iterator.
+    const operations = this.#operations.toTake()
     let refusal: Error | undefined
     const pinNext = async (): Promise<void> => {
       for (const operation of operations) {
@@ -200,7 +199,7 @@ export class StatePinTracker implements PinTracker, Startable {
   }
 
   async #recover(cid: CidText, options: AbortOptions): Promise<void> {
-    const operation = this.#operations.all.get(cid)
+    const operation = this.#operations.get(cid)
     if (operation !== undefined) {
       if (operation.phase === 'error') this.#operations.retry(operation)
       return
@@ -240,7 +239,7 @@ export class StatePinTracker implements PinTracker, Startable {
     let found = 0
     for await (const { cid, pin } of compare({ ...this.#listing(), verify }, options)) {
       // Operations that run already, or wait for their next try, do not count.
-      if (verify && this.#operations.all.has(cid)) continue
+      if (verify && this.#operations.has(cid)) continue
       found++
       this.#operations.want(cid, pin)
       this.#workers.wake()
@@ -249,7 +248,7 @@ export class StatePinTracker implements PinTracker, Startable {
   }
 
   #listing() {
-    return { ...this.#parts, operations: this.#operations.all, finished: this.#finished, own: this.#own }
+    return { ...this.#parts, operations: this.#operations, finished: this.#finished, own: this.#own }
   }
 }
 

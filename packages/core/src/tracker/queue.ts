@@ -1,5 +1,5 @@
 import type { CidText } from '@cluster/interface'
-import { Fifo } from './fifo.ts'
+import { Lane } from './lane.ts'
 import type { Operation } from './operation.ts'
 
 export type QueueName = 'priority' | 'normal' | 'unpin'
@@ -25,19 +25,27 @@ const FAIRNESS = 10
  */
 export class OperationQueue {
   readonly #config: QueueConfig
-  readonly #shared = new Fifo<CidText, Operation>()
-  readonly #single = new Fifo<CidText, Operation>()
-  readonly #normal = new Fifo<CidText, Operation>()
-  readonly #unpin = new Fifo<CidText, Operation>()
+  readonly #shared: Lane
+  readonly #single: Lane
+  readonly #normal: Lane
+  readonly #unpin: Lane
   /**
    * Pins that other peers hold now. These peers are asked first, which can take long, so the unpins have a queue of
    * their own.
    */
-  readonly #remote = new Fifo<CidText, Operation>()
+  readonly #remote: Lane
+  readonly lanes: readonly Lane[]
   #picks = 0
 
-  constructor(config: QueueConfig) {
+  /** `onMovedUp`: an operation of a backlog has become an object. */
+  constructor(config: QueueConfig, onMovedUp: (operation: Operation) => void) {
     this.#config = config
+    this.#shared = new Lane(onMovedUp)
+    this.#single = new Lane(onMovedUp)
+    this.#normal = new Lane(onMovedUp)
+    this.#unpin = new Lane(onMovedUp)
+    this.#remote = new Lane(onMovedUp)
+    this.lanes = [this.#shared, this.#single, this.#normal, this.#unpin, this.#remote]
   }
 
   /** Pin operations that wait. */
@@ -53,19 +61,15 @@ export class OperationQueue {
     return this.#shared.size + this.#normal.size
   }
 
-  /** False when the queue that it belongs to is full. */
-  push(operation: Operation): boolean {
-    if (operation.kind === 'unpin') return this.#add(this.#unpin, this.#unpin.size, operation)
-    if (operation.kind === 'remote') return this.#add(this.#remote, this.#remote.size, operation)
-    if (!operation.priority) return this.#add(this.#normal, this.#normal.size, operation)
-    const size = this.#shared.size + this.#single.size
-    return this.#add(isShareable(operation) ? this.#shared : this.#single, size, operation)
+  /** Tells where it waits now. `full`: the queue that it belongs to has no room. */
+  push(operation: Operation, options: { isNew: boolean }): 'front' | 'backlog' | 'full' {
+    const lane = this.#laneOf(operation)
+    const size = lane === this.#shared || lane === this.#single ? this.#shared.size + this.#single.size : lane.size
+    return size >= this.#config.maxPinQueueSize ? 'full' : lane.push(operation, options)
   }
 
-  delete(operation: Operation): void {
-    const { cid } = operation
-    for (const queue of [this.#unpin, this.#remote, this.#shared, this.#single, this.#normal])
-      if (queue.delete(cid)) return
+  delete({ cid }: Operation): void {
+    for (const lane of this.lanes) if (lane.delete(cid)) return
   }
 
   nextPin(): Operation | undefined {
@@ -112,19 +116,23 @@ export class OperationQueue {
 
   /** Where a CID waits, and how many go before it. */
   whereIs(cid: CidText): { queue: QueueName; position: number } | undefined {
-    if (this.#shared.has(cid)) return { queue: 'priority', position: this.#shared.positionOf(cid) }
-    if (this.#single.has(cid)) return { queue: 'priority', position: this.#shared.size + this.#single.positionOf(cid) }
-    if (this.#normal.has(cid))
-      return { queue: 'normal', position: this.#shared.size + this.#single.size + this.#normal.positionOf(cid) }
-    for (const queue of [this.#unpin, this.#remote])
-      if (queue.has(cid)) return { queue: 'unpin', position: queue.positionOf(cid) }
+    for (const [queue, lane, before] of [
+      ['priority', this.#shared, 0],
+      ['priority', this.#single, this.#shared.size],
+      ['normal', this.#normal, this.#shared.size + this.#single.size],
+      ['unpin', this.#unpin, 0],
+      ['unpin', this.#remote, 0],
+    ] as const) {
+      const position = lane.positionOf(cid)
+      if (position !== undefined) return { queue, position: before + position }
+    }
     return undefined
   }
 
-  #add(to: Fifo<CidText, Operation>, size: number, operation: Operation): boolean {
-    if (size >= this.#config.maxPinQueueSize) return false
-    to.push(operation.cid, operation)
-    return true
+  #laneOf(operation: Operation): Lane {
+    if (operation.kind !== 'pin') return operation.kind === 'unpin' ? this.#unpin : this.#remote
+    if (!operation.priority) return this.#normal
+    return isShareable(operation) ? this.#shared : this.#single
   }
 }
 

@@ -1,12 +1,12 @@
-import { type CidText, nanosOf, type PeerWork } from '@cluster/interface'
+import { nanosOf, type PeerWork } from '@cluster/interface'
 import { nextTurn } from '@cluster/runtime'
-import type { Operation } from './operation.ts'
+import type { OperationsReader } from './operation.ts'
 
 /** After so many operations others may use the event loop. There may be a million. */
-const AT_ONCE = 20_000
+const AT_ONCE = 2_000
 
 /** Counts what is left to do in IPFS. */
-export async function countWork(operations: ReadonlyMap<CidText, Operation>): Promise<PeerWork> {
+export async function countWork(operations: OperationsReader): Promise<PeerWork> {
   const work = { queued: 0, pinning: 0, failed: 0, unpinning: 0 }
   let oldest = Number.POSITIVE_INFINITY
   let seen = 0

@@ -2,6 +2,7 @@ import { ClusterError, IpfsPinStatus, type PinInfo, PinType, pinOf, TrackerStatu
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { defaultTrackerConfig, type TrackerConfig } from '../../src/tracker/config.ts'
+import { FRONT_MAX } from '../../src/tracker/lane.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
 import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
 import { cidOf } from '../support/cids.ts'
@@ -1064,5 +1065,76 @@ describe('statuses', () => {
     const [info] = await collect(tracker.statusAll(0))
     expect(info).toMatchObject({ status: TrackerStatus.clusterError })
     expect(info?.error).toContain('connection refused')
+  })
+})
+
+describe('more pins than the queue keeps as objects', () => {
+  const many = Array.from({ length: FRONT_MAX + 300 }, (_, i) => cidOf(`many ${i}`))
+  const last = cidOf(`many ${many.length - 1}`)
+  const pinned = () => [...ipfs.pinned.keys()]
+  const finish = async () => {
+    resume()
+    for (let turn = 0; turn < many.length && (tracker.pinQueueSize() > 0 || ipfs.running > 0); turn++) await settle()
+    await settle()
+  }
+  let resume: () => void
+
+  beforeEach(async () => {
+    await start()
+    resume = await tracker.pause({ untilIdle: true })
+    state.pin(...many.map((cid) => pinOf(cid)))
+  })
+
+  it('all count as queued', async () => {
+    expect(await statusOf(last)).toBe(TrackerStatus.pinQueued)
+    expect(tracker.isBusy(last)).toBe(true)
+    expect(tracker.pinQueueSize()).toBe(many.length)
+    expect(await tracker.work()).toMatchObject({ queued: many.length })
+    expect((await tracker.explain(last)).operation).toMatchObject({ queue: 'priority', position: many.length - 1 })
+  })
+
+  it('are pinned in the order in which they came, also if one is pinned again', async () => {
+    state.pin(pinOf(cidOf(`many ${FRONT_MAX + 1}`)))
+    await finish()
+    expect(pinned()).toEqual(many)
+    expect(tracker.isBusy(last)).toBe(false)
+  })
+
+  it('are listed once each, also while the queue moves', async () => {
+    const listed: string[] = []
+    for await (const infos of tracker.statusAll(TrackerStatus.pinQueued)) {
+      listed.push(...infos.map(({ cid }) => cid))
+      if (listed.length === 100) for (const cid of many.slice(0, 200)) state.unpin(cid)
+    }
+    expect(listed.toSorted()).toEqual(many.slice(200).sort())
+  })
+
+  it('the last of them is not pinned if it is unpinned before its turn', async () => {
+    state.unpin(last)
+    await finish()
+    expect(pinned()).toEqual(many.slice(0, -1))
+  })
+
+  it('the last of them is pinned as it is wanted at its turn', async () => {
+    state.pin({ ...pinOf(last), maxDepth: 0 })
+    await finish()
+    expect(ipfs.pinned.get(last)).toBe(IpfsPinStatus.direct)
+    expect(ipfs.pinned.size).toBe(many.length)
+  })
+
+  it('are pinned before garbage is collected, as far as their content is here', async () => {
+    ipfs.stuck.add(cidOf(`many ${FRONT_MAX + 1}`))
+    await tracker.pinWhatIsHere({})
+    expect(pinned().sort()).toEqual(many.toSpliced(FRONT_MAX + 1, 1).sort())
+    expect(tracker.pinQueueSize()).toBe(1)
+  })
+
+  it('do not make the queue longer than its limit', async () => {
+    await tracker.stop()
+    tracker = newTracker({ maxPinQueueSize: many.length - 1 })
+    await tracker.pause({ untilIdle: true })
+    tracker.apply(many.map((cid, index) => ({ type: 'pin', index, pin: pinOf(cid) })))
+    expect(await tracker.work()).toMatchObject({ queued: many.length - 1, failed: 1 })
+    expect(await statusOf(last)).toBe(TrackerStatus.pinError)
   })
 })

@@ -1,0 +1,25 @@
+import { randomInt } from 'node:crypto'
+import type { CidText } from '@cluster/interface'
+import { mixBits } from './mix-bits.ts'
+
+export const PRINT_WORDS = 2
+const SEED_A = randomInt(2 ** 32)
+const SEED_B = randomInt(2 ** 32)
+const print = new Uint32Array(PRINT_WORDS)
+
+/**
+ * The fingerprint of a CID: 63 bits, of which the second word is never zero. Each process computes other fingerprints, so
+ * nobody can search for CIDs that have the same one. The next call overwrites the result.
+ */
+export function printOf(cid: CidText): Uint32Array {
+  let a = SEED_A
+  let b = SEED_B
+  for (let i = 0; i < cid.length; i++) {
+    const code = cid.charCodeAt(i)
+    a = Math.imul(a ^ code, 0x01000193)
+    b = Math.imul(b ^ code, 0x5bd1e995) ^ (b >>> 15)
+  }
+  print[0] = mixBits(a ^ (b >>> 7))
+  print[1] = mixBits(b) | 1
+  return print
+}

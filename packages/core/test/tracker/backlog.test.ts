@@ -1,0 +1,92 @@
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { Backlog } from '../../src/tracker/backlog.ts'
+import { newOperation, type Operation, PLAIN_SHAPE } from '../../src/tracker/operation.ts'
+
+const waiting = (cid: string, shape = PLAIN_SHAPE): Operation => ({
+  ...newOperation('pin', cid, shape, 1, 2),
+  queuedAt: 3,
+})
+
+const cids = fc.constantFrom(...'abcdefgh')
+const times = fc.double({ noNaN: true })
+const operations = fc
+  .record({
+    kind: fc.constantFrom('pin', 'unpin', 'remote'),
+    cid: cids,
+    shape: fc.oneof(fc.constant(PLAIN_SHAPE), fc.string({ unit: 'grapheme' })),
+    createdAt: times,
+    changedAt: times,
+    queuedAt: times,
+    priority: fc.boolean(),
+  })
+  .map((fields) => ({ ...newOperation(fields.kind, fields.cid, fields.shape, 0, 0), ...fields }))
+const steps = fc.oneof(
+  fc.record({ type: fc.constant('push'), operation: operations }),
+  fc.record({ type: fc.constant('delete'), cid: cids }),
+  fc.record({ type: fc.constant('renew'), cid: cids, createdAt: times }),
+  fc.record({ type: fc.constant('shift') }),
+)
+
+describe('a backlog', () => {
+  it('has the same operations in the same order as a Map, whatever is done to both', () => {
+    const agree = fc.property(fc.array(steps, { maxLength: 60, size: 'max' }), (all) => {
+      const backlog = new Backlog()
+      const model = new Map<string, Operation>()
+      for (const step of all) {
+        if (step.type === 'push' && !model.has(step.operation.cid)) {
+          expect(backlog.push(step.operation)).toBe(true)
+          model.set(step.operation.cid, step.operation)
+        } else if (step.type === 'delete') {
+          expect(backlog.delete(step.cid)).toBe(model.delete(step.cid))
+        } else if (step.type === 'renew') {
+          backlog.setCreatedAt(step.cid, step.createdAt)
+          const known = model.get(step.cid)
+          if (known !== undefined) model.set(step.cid, { ...known, createdAt: step.createdAt })
+        } else if (step.type === 'shift') {
+          const [first] = model.values()
+          expect(backlog.shift()).toEqual(first)
+          model.delete(first?.cid ?? '')
+        }
+        expect([backlog.size, ...backlog]).toEqual([model.size, ...model.values()])
+        for (const cid of 'abcdefgh') expect(backlog.get(cid)).toEqual(model.get(cid))
+      }
+    })
+    fc.assert(agree, { seed: 1, numRuns: 50 })
+  })
+
+  it('finds each operation and its position when they fill many pages', () => {
+    const backlog = new Backlog()
+    const all = Array.from({ length: 100_000 }, (_, i) => `cid ${i}`)
+    for (const cid of all) backlog.push(waiting(cid))
+    const [gone, left] = [all.slice(0, 40_000), all.slice(40_000)]
+    expect(gone.filter((cid) => backlog.shift()?.cid !== cid)).toEqual([])
+    expect(gone.filter((cid) => backlog.get(cid) !== undefined)).toEqual([])
+    expect(left.filter((cid, i) => backlog.positionOf(cid) !== i)).toEqual([])
+  })
+
+  it('goes on with a list whose next pages have been given back', () => {
+    const backlog = new Backlog()
+    for (let i = 0; i < 3_000; i++) backlog.push(waiting(`cid ${i}`, 'x'.repeat(1_000)))
+    const list = backlog[Symbol.iterator]()
+    list.next()
+    for (let i = 0; i < 2_998; i++) backlog.shift()
+    expect(Array.from(list, ({ cid }) => cid)).toEqual(['cid 2998', 'cid 2999'])
+  })
+
+  it('does not take an operation that is too long for a record', () => {
+    const backlog = new Backlog()
+    expect(backlog.push(waiting('a', 'x'.repeat(5_000)))).toBe(false)
+    expect(backlog.size).toBe(0)
+  })
+
+  it('does not grow without end when the same pin comes and goes behind one that stays', () => {
+    const backlog = new Backlog()
+    backlog.push(waiting('stays'))
+    let taken = 0
+    for (; taken < 50_000 && backlog.push(waiting('a')); taken++) backlog.delete('a')
+    expect(taken).toBeLessThan(11_000)
+    expect(backlog.shift()?.cid).toBe('stays')
+    expect(backlog.push(waiting('a'))).toBe(true)
+  })
+})
