@@ -9,7 +9,7 @@ import { atRest } from './clusters.ts'
 import { startFakeKubos } from './fake-kubos.ts'
 import { list } from './http-load.ts'
 import { loopDelays, watched } from './loop-delays.ts'
-import { seconds, timed } from './process-figures.ts'
+import { memoryMb, seconds, timed } from './process-figures.ts'
 import { writeState } from './state-file.ts'
 
 /**
@@ -83,3 +83,6 @@ for (const pid of [process.pid, (kubo ?? fakes)?.pid])
   for (const thread of await readdir(`/proc/${pid}/task`)) setPriority(Number(thread), constants.priority.PRIORITY_LOW)
 console.log('Clients and IPFS have the lowest priority, so that the peer need not wait for a core:')
 await measure()
+await atRest(cluster)
+const { all, own } = memoryMb(peer)
+console.log(`at rest after all this: ${all} MB, ${own} MB without mapped files`)
