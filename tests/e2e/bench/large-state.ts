@@ -23,7 +23,7 @@ const PINS = Number(values.pins)
 const REST_SECONDS = 20
 const WRITES = 1_000
 const SCRAPES = 50
-/** V8 gives back memory when a process has been idle for some 20 seconds. */
+/** V8 searches its memory for garbage when a process has been idle for some 20 seconds. */
 const IDLE_SECONDS = 30
 
 async function command(peer: Peer, ...args: string[]): Promise<string> {
