@@ -9,7 +9,7 @@ const print = new Uint32Array(PRINT_WORDS)
 
 /**
  * The fingerprint of a CID: 63 bits, of which the second word is never zero. Each process computes other fingerprints, so
- * nobody can search for CIDs that have the same one. The next call overwrites the result.
+ * nobody can search for two CIDs with the same fingerprint. The next call overwrites the array that is returned.
  */
 export function printOf(cid: CidText): Uint32Array {
   let a = SEED_A

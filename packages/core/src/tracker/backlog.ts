@@ -127,7 +127,7 @@ export class Backlog {
   #find(cid: CidText): number | undefined {
     let place = this.#buckets?.[bucketOf(cid)] ?? 0
     while (place >= this.#head) {
-      // Only the newest record of a CID can be one that is not deleted.
+      // The search goes from new to old records. All older records of this CID are deleted, so it ends at the first match.
       if (this.#cidAt(place) === cid) return this.#isDeleted(place) ? undefined : place
       place = this.#pageOf(place).readDoubleLE((place % PAGE_BYTES) + AT.before)
     }

@@ -64,12 +64,15 @@ export class Operations implements OperationsReader {
     }
   }
 
-  /** Those that have failed, and wait for their next try. None of them is in a backlog. */
+  /** The operations that have failed, and wait for their next try. A failed operation is never in a backlog. */
   *failed(): Generator<Operation> {
     for (const operation of this.#objects.values()) if (operation.phase === 'error') yield operation
   }
 
-  /** All operations themselves, for `take`. It also gives those that are added meanwhile, and empties the backlogs. */
+  /**
+   * Gives each operation as an object, since `take` cannot work on a copy. For that it empties the backlogs step by step.
+   * Operations that are added during the iteration are given, too.
+   */
   *toTake(): Generator<Operation> {
     for (const operation of this.#objects.values()) {
       yield operation
