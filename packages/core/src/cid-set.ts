@@ -1,6 +1,6 @@
 import type { CidText } from '@cluster/interface'
 import { nextTurn } from '@cluster/runtime'
-import { printOf, PRINT_WORDS as WORDS } from './cid-print.ts'
+import { PRINT_WORDS, printOf } from './cid-print.ts'
 import { giveBack, withOwnPages } from './own-pages.ts'
 
 const FIRST_SLOTS = 16
@@ -82,18 +82,19 @@ class Part {
     for (let slot = (prints[at] ?? 0) & this.#mask; ; slot = (slot + 1) & this.#mask) {
       if (this.#matches(slot, prints, at)) return false
       if (!this.#isEmpty(slot)) continue
-      for (let word = 0; word < WORDS; word++) this.#slots[slot * WORDS + word] = prints[at + word] ?? 0
+      for (let word = 0; word < PRINT_WORDS; word++) this.#slots[slot * PRINT_WORDS + word] = prints[at + word] ?? 0
       return true
     }
   }
 
   /** The second word of a fingerprint is never zero. */
   #isEmpty(slot: number): boolean {
-    return this.#slots[slot * WORDS + 1] === 0
+    return this.#slots[slot * PRINT_WORDS + 1] === 0
   }
 
   #matches(slot: number, prints: Uint32Array, at: number): boolean {
-    for (let word = 0; word < WORDS; word++) if (this.#slots[slot * WORDS + word] !== prints[at + word]) return false
+    for (let word = 0; word < PRINT_WORDS; word++)
+      if (this.#slots[slot * PRINT_WORDS + word] !== prints[at + word]) return false
     return true
   }
 
@@ -101,13 +102,13 @@ class Part {
     const old = this.#slots
     this.#mask = (this.#mask + 1) * 2 - 1
     this.#slots = newSlots(this.#mask + 1)
-    for (let at = 0; at < old.length; at += WORDS) if (old[at + 1] !== 0) this.#insert(old, at)
+    for (let at = 0; at < old.length; at += PRINT_WORDS) if (old[at + 1] !== 0) this.#insert(old, at)
     free(old)
   }
 }
 
 function newSlots(count: number): Uint32Array<ArrayBuffer> {
-  const bytes = count * WORDS * Uint32Array.BYTES_PER_ELEMENT
+  const bytes = count * PRINT_WORDS * Uint32Array.BYTES_PER_ELEMENT
   return new Uint32Array(bytes < PAGE_BYTES ? new ArrayBuffer(bytes) : withOwnPages(bytes))
 }
 
