@@ -6,7 +6,7 @@ import { onDisk, writeDurably } from '@cluster/runtime/files'
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import type { PrivateKey } from '@libp2p/interface'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
-import { z } from 'zod'
+import * as z from 'zod'
 import { type Environment, plainValue } from './config/environment.ts'
 import { formatJson, JsonError, parseJsonObject } from './config/json.ts'
 

@@ -1,6 +1,6 @@
 import { errorText } from '@cluster/interface'
 import { refuseValue } from '@cluster/interface/settings'
-import { z } from 'zod'
+import * as z from 'zod'
 
 const SECRET_BYTES = 32
 

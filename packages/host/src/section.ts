@@ -1,6 +1,6 @@
 import { formatGoDuration, goDuration, positiveDuration } from '@cluster/interface'
 import { about, multiaddresses, positiveInt, refuseKey, wholeNumber, withoutEffect } from '@cluster/interface/settings'
-import { z } from 'zod'
+import * as z from 'zod'
 import { defaultHostConfig, defaultPubSubConfig, type HostConfig } from './config.ts'
 import { clusterSecret } from './secret.ts'
 

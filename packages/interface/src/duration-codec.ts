@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import { formatGoDuration, parseGoDuration } from './duration.ts'
 
 /** A duration of a configuration file: text as in Go on disk, milliseconds in the program, never negative. */

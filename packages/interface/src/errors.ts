@@ -1,4 +1,4 @@
-import type { z } from 'zod'
+import type * as z from 'zod'
 import type { ERROR_DATA } from './error-data.ts'
 
 export type ErrorCode = keyof typeof ERROR_DATA

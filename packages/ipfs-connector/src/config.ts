@@ -1,5 +1,5 @@
 import { goDuration, slipInAddress } from '@cluster/interface'
-import { z } from 'zod'
+import * as z from 'zod'
 import { endpointOf } from './kubo/endpoint.ts'
 
 /**

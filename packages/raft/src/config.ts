@@ -1,5 +1,5 @@
 import type { Random } from '@cluster/interface'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { RaftCoreConfig } from './core/types.ts'
 
 const positive = (about: string, by: number) => z.int().positive().default(by).describe(about)

@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import { openApiDocument } from '../src/contract/openapi.ts'
 import type { Route } from '../src/contract/route.ts'
 import { ROUTES, type RouteName } from '../src/contract/routes.ts'

@@ -1,7 +1,7 @@
 import type { ClusterApi } from '@cluster/interface'
 import { FakeClusterApi, type FakeClusterOptions, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { onTestFinished } from 'vitest'
-import type { z } from 'zod'
+import type * as z from 'zod'
 import { createRestServer, type RestServer, restApiConfig } from '../src/index.ts'
 
 type Section = z.input<typeof restApiConfig>

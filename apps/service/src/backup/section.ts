@@ -1,6 +1,6 @@
 import { goDuration } from '@cluster/interface'
 import { about, positiveInt } from '@cluster/interface/settings'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { BackupSettings } from './scheduled.ts'
 
 /** The keys of section `cluster` of service.json for scheduled backups. */

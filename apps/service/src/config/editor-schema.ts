@@ -1,5 +1,5 @@
 import type { FieldMeta } from '@cluster/interface/settings'
-import { z } from 'zod'
+import * as z from 'zod'
 import { serviceSchema } from './schema.ts'
 
 /** The parts of a JSON Schema that the reference shows, too. */

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { z } from 'zod'
+import * as z from 'zod'
 import { type Environment, variableOf } from './environment.ts'
 import type { ConfigWarning } from './load.ts'
 import { initFile, type ServiceConfig, serviceSchema } from './schema.ts'

@@ -1,5 +1,5 @@
 import { nearest } from '@cluster/cli'
-import type { z } from 'zod'
+import type * as z from 'zod'
 import { serviceSchema } from './schema.ts'
 import { bare, isObject, type Json, type JsonObject, shapeOf, valueAt } from './walk.ts'
 

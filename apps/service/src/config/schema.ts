@@ -10,7 +10,7 @@ import {
   trackerSection,
 } from '@cluster/core'
 import { hostInit } from '@cluster/host/section'
-import { z } from 'zod'
+import * as z from 'zod'
 import { metricsInit, metricsSection } from '../metrics/section.ts'
 import { tracingInit, tracingSection } from '../tracing/section.ts'
 import { httpApiInit, ipfsproxy, pinsvcapi, restapi } from './sections/api.ts'

@@ -1,6 +1,6 @@
 import { isObject as isAnyObject } from '@cluster/interface'
 import type { FieldMeta } from '@cluster/interface/settings'
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** Any JSON value. */
 export type Json = string | number | boolean | null | readonly Json[] | JsonObject

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { z } from 'zod'
+import * as z from 'zod'
 import { formatJson } from './json.ts'
 import { initFile, type ServiceConfig, serviceSchema } from './schema.ts'
 import { isObject, type Json, type JsonObject, leaves, valueAt } from './walk.ts'

@@ -1,6 +1,6 @@
 import { goDuration } from '@cluster/interface'
 import { about, multiaddress, withoutEffect } from '@cluster/interface/settings'
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** The section `observations.metrics` of service.json. */
 export const metricsSection = about(

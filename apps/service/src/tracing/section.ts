@@ -1,5 +1,5 @@
 import { about, multiaddress, withoutEffect } from '@cluster/interface/settings'
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** The section `observations.tracing` of service.json. */
 export const tracingSection = about(

@@ -4,7 +4,7 @@ import { dirname } from 'node:path'
 import type { RaftFolder } from '@cluster/core'
 import { ClusterError } from '@cluster/interface'
 import { makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
-import { z } from 'zod'
+import * as z from 'zod'
 import pjson from '../../package.json' with { type: 'json' }
 
 /**

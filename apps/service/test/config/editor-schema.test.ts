@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { z } from 'zod'
+import * as z from 'zod'
 import { editorSchema } from '../../src/config/editor-schema.ts'
 import { initFile } from '../../src/config/schema.ts'
 import type { Json } from '../../src/config/walk.ts'

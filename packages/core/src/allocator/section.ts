@@ -1,5 +1,5 @@
 import { about } from '@cluster/interface/settings'
-import { z } from 'zod'
+import * as z from 'zod'
 
 const DEFAULT_ALLOCATE_BY = ['tag:group', 'freespace']
 

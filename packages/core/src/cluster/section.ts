@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import { formatGoDuration, positiveDuration } from '@cluster/interface'
 import { about, orDefault, refuseKey, withoutEffect } from '@cluster/interface/settings'
-import { z } from 'zod'
+import * as z from 'zod'
 import { type ClusterSettings, defaultClusterSettings as defaults, replicationFault } from './config.ts'
 
 const factor = orDefault(-1).refine((n) => n >= -1, { error: 'is invalid: it is -1 (everywhere) or larger than 0' })

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError, errorText } from '@cluster/interface'
 import { writeDurably } from '@cluster/runtime/files'
-import { z } from 'zod'
+import * as z from 'zod'
 import { type UpkeepStore, upkeepNote } from './upkeep.ts'
 
 const content = z.strictObject({ format: z.literal(1), notes: z.array(upkeepNote) })

@@ -1,5 +1,5 @@
 import { type Clock, errorText, type Logger, type PeerId, type PeerUpkeep } from '@cluster/interface'
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** A member gets no new pins, or may be silent for a while. */
 const WHATS = ['drain', 'maintenance'] as const

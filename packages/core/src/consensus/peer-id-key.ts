@@ -1,7 +1,7 @@
 import { refuseValue } from '@cluster/interface/settings'
 import { dialablePeerId } from '@cluster/peerstore'
 import { multiaddr } from '@multiformats/multiaddr'
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** Reads a peer id, or the peer id at the end of a multiaddress. */
 export const typedPeerId = (written: string): string => {

@@ -4,7 +4,7 @@ import { mkdir, readdir, readFile, rename, rm, unlink } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { ClusterError, errorText, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { syncPath, writeDurably } from '@cluster/runtime/files'
-import { z } from 'zod'
+import * as z from 'zod'
 import { initPeerOf } from './init-peerset.ts'
 
 /** The file in which a Go peer keeps its log. */

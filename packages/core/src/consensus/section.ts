@@ -1,7 +1,7 @@
 import { formatGoDuration, goDuration, positiveDuration } from '@cluster/interface'
 import { about, defaultOf, durationAtLeast, refuseKey, wholeNumber, withoutEffect } from '@cluster/interface/settings'
 import { type RaftConfigInput, raftConfig } from '@cluster/raft'
-import { z } from 'zod'
+import * as z from 'zod'
 import { peerIdKey } from './peer-id-key.ts'
 
 export interface ConsensusSettings {

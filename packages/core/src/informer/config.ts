@@ -1,5 +1,5 @@
 import { positiveDuration } from '@cluster/interface'
-import { z } from 'zod'
+import * as z from 'zod'
 
 const metricTtl = positiveDuration.describe(
   'How long a figure counts. It is published anew after half of that. ' +

@@ -1,6 +1,6 @@
 import { formatGoDuration, positiveDuration } from '@cluster/interface'
 import { about } from '@cluster/interface/settings'
-import { z } from 'zod'
+import * as z from 'zod'
 
 export const DEFAULT_CHECK_INTERVAL_MS = 15_000
 

@@ -1,7 +1,7 @@
 import type { VerifyOptions } from '@cluster/interface'
 import { bytes, type Codec, empty, field, int, mapped, own, struct, text, uint } from '@cluster/msgpack'
 import { clusterMethods, defineMethods, pinCodec, pinInfoListCodec, requiredCid, streaming, unary } from '@cluster/rpc'
-import { z } from 'zod'
+import * as z from 'zod'
 import { decodePeerOverview, encodePeerOverview } from './peer-overview.ts'
 import { decodeLocalExplanation, encodeLocalExplanation } from './pin-explanation.ts'
 import { decodePinsetCheck, decodeVerifyOptions, encodePinsetCheck, encodeVerifyOptions } from './pinset-check.ts'

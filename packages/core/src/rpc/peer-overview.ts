@@ -1,5 +1,5 @@
 import { PEER_ROLES, type PeerOverview } from '@cluster/interface'
-import { z } from 'zod'
+import * as z from 'zod'
 import { orNone } from './or-none.ts'
 
 /** What a peer tells of itself. Its id is known from the connection. */

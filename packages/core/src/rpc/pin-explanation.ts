@@ -1,5 +1,5 @@
 import { isErrorCode, type TrackerExplanation, TrackerStatus } from '@cluster/interface'
-import { z } from 'zod'
+import * as z from 'zod'
 import { orNone } from './or-none.ts'
 
 /** The state of a pin on one peer, as that peer explains it. */

@@ -1,5 +1,5 @@
 import type { PinsetCheck, VerifyOptions } from '@cluster/interface'
-import { z } from 'zod'
+import * as z from 'zod'
 
 const check = z.object({
   peer: z.string(),

@@ -1,7 +1,7 @@
 import { type AbortOptions, ClusterError, errorText, type PeerId } from '@cluster/interface'
 import type { LogStanding } from '@cluster/raft'
 import type { RpcClient } from '@cluster/rpc'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { PeerMethods } from './methods.ts'
 
 /** Answers a peer that sends the standing of its log with the standing of this log. Throws STARTING if that is unknown. */

@@ -1,6 +1,6 @@
 import { formatGoDuration, positiveDuration } from '@cluster/interface'
 import { about, orDefault, positiveInt } from '@cluster/interface/settings'
-import { z } from 'zod'
+import * as z from 'zod'
 import { defaultTrackerConfig as defaults, type TrackerConfig } from './config.ts'
 
 /** The section `pin_tracker.stateless` of service.json. */

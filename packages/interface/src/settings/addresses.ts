@@ -1,5 +1,5 @@
 import { multiaddr } from '@multiformats/multiaddr'
-import { z } from 'zod'
+import * as z from 'zod'
 import { slipInAddress } from '../address-text.ts'
 import { errorText } from '../errors.ts'
 import { refuseValue } from './keys.ts'

@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import { goDuration } from '../duration-codec.ts'
 
 /** Metadata of a key. The service uses it to write and show the file, in `doctor`, and for the reference. */

@@ -4,7 +4,7 @@ import { cidToBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline, untilAborted } from '@cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
-import { z } from 'zod'
+import * as z from 'zod'
 import { carOf, type Holder, holderOf, holdersOf, sectionStart, Tops } from './hold.ts'
 import type { KuboRpc } from './rpc.ts'
 

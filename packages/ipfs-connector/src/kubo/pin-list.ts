@@ -1,6 +1,6 @@
 import type { CidText, PinLocalOptions } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { ReleaseParts } from './release.ts'
 
 /** In Kubo 0.43, one question of a burst takes as long as reading so many entries of a list. */

@@ -1,7 +1,7 @@
 import { type CidText, ClusterError, IpfsPinStatus } from '@cluster/interface'
 import { canonicalCid } from '@cluster/interface/forms'
 import { Batches, unlessAborted } from '@cluster/runtime'
-import { z } from 'zod'
+import * as z from 'zod'
 import { isNotPinned, notPinnedIn } from './names.ts'
 import type { KuboRpc } from './rpc.ts'
 

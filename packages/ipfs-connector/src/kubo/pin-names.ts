@@ -1,6 +1,6 @@
 import { type AbortOptions, type CidText, IpfsPinStatus, type PinOwner } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
-import { z } from 'zod'
+import * as z from 'zod'
 import { directBelow, isNotPinned, NAME, ownerNamed } from './names.ts'
 import { pinLsCid } from './pin-ls.ts'
 import type { Release, ReleaseParts } from './release.ts'

@@ -1,6 +1,6 @@
 import { type CidText, type Clock, ClusterError, type PinCallOptions } from '@cluster/interface'
 import { Deadline } from '@cluster/runtime'
-import { z } from 'zod'
+import * as z from 'zod'
 import { NAME } from './names.ts'
 import type { KuboRpc } from './rpc.ts'
 

@@ -1,5 +1,5 @@
 import type { AbortOptions, Clock } from '@cluster/interface'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { KuboRpc } from './rpc.ts'
 
 /** Milliseconds after which the release of the daemon is read again. */

@@ -1,5 +1,5 @@
 import { PIN_TYPE_NAMES } from '@cluster/interface'
-import { z } from 'zod'
+import * as z from 'zod'
 import { AGE_HEADERS } from './age-headers.ts'
 import { NDJSON } from './in-band-error.ts'
 import { CONSISTENT, PIN_OPTIONS, PIN_TYPE_FILTER, SELECTION, STATUS_FILTER } from './parameters.ts'

@@ -1,5 +1,5 @@
 import { PEER_ROLES, PIN_MODES, PIN_TYPE_NAMES, STATUS_NAMES } from '@cluster/interface'
-import { z } from 'zod'
+import * as z from 'zod'
 
 /**
  * The JSON schemas of all types, for the OpenAPI document. They are not used to read or write: the codecs do that.

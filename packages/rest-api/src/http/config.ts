@@ -1,5 +1,5 @@
 import { goDuration } from '@cluster/interface'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { HttpServiceSettings } from './http-service.ts'
 import { httpTimes } from './http-times.ts'
 

@@ -1,5 +1,5 @@
 import { goDuration } from '@cluster/interface'
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** The time limits of all HTTP sections in service.json, in milliseconds. 0 means no limit. */
 export interface HttpTimes {

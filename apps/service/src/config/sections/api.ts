@@ -1,7 +1,7 @@
 import { peerIdKey } from '@cluster/core'
 import { about, describedAs, httpAddresses, multiaddress, multiaddresses } from '@cluster/interface/settings'
 import { httpApiSection, initialCors, ipfsProxySection } from '@cluster/rest-api/config'
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** An empty list means the default address, as in Go; an API is switched off by leaving its section out. */
 const listenAt = (fallback: string) =>

@@ -2,7 +2,7 @@ import { checkClusterKeys, clusterKeys } from '@cluster/core'
 import { checkHostKeys, hostKeys } from '@cluster/host/section'
 import { errorText } from '@cluster/interface'
 import { about, multiaddress, refuseKey } from '@cluster/interface/settings'
-import { z } from 'zod'
+import * as z from 'zod'
 import { backupKeys } from '../../backup/section.ts'
 import { parseLevels } from '../../logging.ts'
 

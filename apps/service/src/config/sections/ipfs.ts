@@ -1,6 +1,6 @@
 import { about, defaultOf, describedAs, multiaddresses } from '@cluster/interface/settings'
 import { bytesOf, embeddedSection, ipfsHttpConfig } from '@cluster/ipfs-connector'
-import { z } from 'zod'
+import * as z from 'zod'
 
 const shape = ipfsHttpConfig.shape
 
