@@ -511,9 +511,6 @@ importers:
       protons-runtime:
         specifier: ^7.1.2
         version: 7.1.2
-      undici:
-        specifier: ^8.12.4
-        version: 8.12.4
       zod:
         specifier: ^4.6.7
         version: 4.6.7
@@ -2873,10 +2870,6 @@ packages:
   undici-types@8.9.0:
     resolution: {integrity: sha512-KTDyRTYX8sWmKXAikPHHSyc63CRPETMctyjKFupcC6OBLXT3xsN0e9aF7m+mIXutFWpUXuedtowG7iLOzp0kQg==}
 
-  undici@8.12.4:
-    resolution: {integrity: sha512-8Mx+uNKKER2bA4AdtedkqRbwUCIJFr2nJckXRe5yrDqzePqwLP7VNcctN8/XdmDSbF7mS+jJKIszlL+vbam1VA==}
-    engines: {node: '>=22.19.0'}
-
   unlimited-timeout@0.1.0:
     resolution: {integrity: sha512-D4g+mxFeQGQHzCfnvij+R35ukJ0658Zzudw7j16p4tBBbNasKkKM4SocYxqhwT5xA7a9JYWDzKkEFyMlRi5sng==}
     engines: {node: '>=20'}
@@ -5218,8 +5211,6 @@ snapshots:
   undici-types@7.16.0: {}
 
   undici-types@8.9.0: {}
-
-  undici@8.12.4: {}
 
   unlimited-timeout@0.1.0: {}
 

@@ -1,6 +1,6 @@
-import type { IncomingHttpHeaders } from 'node:http'
+import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { Readable } from 'node:stream'
-import type { Dispatcher } from 'undici'
+import type { Pool } from './connections.ts'
 
 /** When so many bytes wait to be read, the daemon must wait. */
 const HIGH_WATER = 256 * 1024
@@ -14,49 +14,34 @@ export interface Request {
 }
 
 /** Sends a POST request. Resolves when the headers have arrived. Rejects if there is no answer, or if the signal fires. */
-export const post = (pool: Dispatcher, { path, headers, body }: Request, signal: AbortSignal): Promise<Answer> => {
-  const answer = new Answer(signal)
-  pool.dispatch({ method: 'POST', path, headers, body, blocking: false }, answer.handler)
+export const post = async (pool: Pool, { path, headers, body }: Request, signal: AbortSignal): Promise<Answer> => {
+  const request = await pool.post(path, headers, signal)
+  const answer = new Answer(request, signal)
+  if (body === null) request.end()
+  else body.on('error', (err) => request.destroy(err)).pipe(request)
   return answer.started
 }
 
-/**
- * The answer to a request, which is read in chunks. It uses the events of undici directly: for short calls, a Node
- * stream would take more time than everything else.
- */
+/** The answer to a request, which is read in chunks. */
 export class Answer {
   status = 0
   trailers: IncomingHttpHeaders = {}
-  readonly handler: Dispatcher.DispatchHandler
+  readonly #request: ClientRequest
   readonly #signal: AbortSignal
   readonly #started = Promise.withResolvers<Answer>()
-  #controller: Dispatcher.DispatchController | undefined
+  #response: IncomingMessage | undefined
   #chunks: Buffer[] = []
   #waiting = 0
   #ended = false
   #failure: unknown
   #wake: (() => void) | undefined
 
-  constructor(signal: AbortSignal) {
+  constructor(request: ClientRequest, signal: AbortSignal) {
+    this.#request = request
     this.#signal = signal
     signal.addEventListener('abort', this.#abort, { once: true })
-    this.handler = {
-      onRequestStart: (controller) => {
-        this.#controller = controller
-        if (this.#ended) controller.abort(new Error('nobody waits for it any more'))
-      },
-      onResponseStart: (_controller, status) => {
-        if (status < 200) return
-        this.status = status
-        this.#started.resolve(this)
-      },
-      onResponseData: (_controller, chunk) => this.#take(chunk),
-      onResponseEnd: (_controller, trailers) => {
-        this.trailers = trailers ?? {}
-        this.#end()
-      },
-      onResponseError: (_controller, err) => this.#fail(err),
-    }
+    request.on('error', (err) => this.#fail(err)).on('response', (response) => this.#read(response))
+    if (signal.aborted) this.#abort()
   }
 
   get started(): Promise<Answer> {
@@ -69,8 +54,7 @@ export class Answer {
       const chunk = this.#joined()
       if (chunk !== undefined) {
         this.#waiting -= chunk.length
-        // Only when all is read: with each `resume`, undici takes more from the socket, and copies all that it holds.
-        if (this.#waiting === 0 && this.#controller?.paused) this.#controller.resume()
+        if (this.#waiting === 0) this.#response?.resume()
         return chunk
       }
       if (this.#failure !== undefined) throw this.#failure
@@ -85,7 +69,23 @@ export class Answer {
   close(): void {
     if (this.#ended) return
     this.#end()
-    this.#controller?.abort(new Error('nobody reads it any more'))
+    this.#request.destroy()
+  }
+
+  #read(response: IncomingMessage): void {
+    this.#response = response
+    this.status = response.statusCode ?? 0
+    response.on('data', (chunk: Buffer) => this.#take(chunk))
+    response.on('error', (cause) =>
+      this.#fail(new Error('the connection was closed before the end of the answer', { cause })),
+    )
+    response.on('end', () => {
+      this.trailers = response.trailers
+      this.#end()
+      // Kubo may refuse a request before it has read all of its body.
+      if (!this.#request.writableEnded) this.#request.destroy()
+    })
+    this.#started.resolve(this)
   }
 
   #joined(): Buffer | undefined {
@@ -100,15 +100,14 @@ export class Answer {
     if (this.#ended) return
     this.#chunks.push(chunk)
     this.#waiting += chunk.length
-    if (this.#waiting >= HIGH_WATER) this.#controller?.pause()
+    if (this.#waiting >= HIGH_WATER) this.#response?.pause()
     this.#wake?.()
   }
 
   #abort = (): void => {
     if (this.#ended) return
-    const reason: unknown = this.#signal.reason
-    this.#fail(reason)
-    this.#controller?.abort(reason instanceof Error ? reason : new Error('aborted'))
+    this.#fail(this.#signal.reason)
+    this.#request.destroy()
   }
 
   #fail(err: unknown): void {

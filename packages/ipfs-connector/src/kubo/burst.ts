@@ -1,7 +1,5 @@
-import { addAbortSignal, type Duplex } from 'node:stream'
 import { finished } from 'node:stream/promises'
-import { unlessAborted } from '@cluster/runtime'
-import { buildConnector } from 'undici'
+import { connectTo } from './connections.ts'
 import type { Endpoint } from './endpoint.ts'
 
 /** An answer of Kubo with one line has 500 bytes, headers included. */
@@ -15,20 +13,12 @@ export type SendBurst = (paths: readonly string[], signal: AbortSignal) => Promi
  * not taken apart, which would take most of the processor time. So this is only for requests that change nothing, and whose
  * answers name their subject. The caller asks in the usual way for each answer that it does not find.
  */
-export function burstsTo({ origin, socketPath }: Endpoint, headers: Readonly<Record<string, string>>): SendBurst {
-  const { host, hostname, protocol, port } = new URL(origin)
-  const connector = buildConnector({ allowH2: false, socketPath: socketPath ?? null })
-  const lines = Object.entries({ host, 'content-length': '0', ...headers })
+export function burstsTo(endpoint: Endpoint, headers: Readonly<Record<string, string>>): SendBurst {
+  const lines = Object.entries({ host: new URL(endpoint.origin).host, 'content-length': '0', ...headers })
     .map(([name, value]) => `${name}: ${value}\r\n`)
     .join('')
-  const connect = (signal: AbortSignal) =>
-    new Promise<Duplex>((resolve, reject) => {
-      connector({ host, hostname: hostname.replace(/^\[|\]$/g, ''), protocol, port }, (err, socket) =>
-        err === null ? resolve(addAbortSignal(signal, socket)) : reject(err),
-      )
-    })
   return async (paths, signal) => {
-    const socket = await unlessAborted(connect(signal), signal)
+    const socket = connectTo(endpoint, signal)
     socket.write(`${paths.map((path) => `POST ${path} HTTP/1.1\r\n${lines}`).join('\r\n')}connection: close\r\n\r\n`)
     let text = ''
     socket.on('data', (chunk: Buffer) => {

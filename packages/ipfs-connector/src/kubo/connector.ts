@@ -26,7 +26,7 @@ import {
 import { canonicalCid, parseCid } from '@cluster/interface/forms'
 import { type Batches, silentLogger, systemClock } from '@cluster/runtime'
 import { multiaddr } from '@multiformats/multiaddr'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { IpfsHttpConfig } from '../config.ts'
 import { configValue } from '../config-value.ts'
 import { isWholeBlock, readBack } from '../dag/read-back.ts'
@@ -116,7 +116,7 @@ export class KuboConnector implements IpfsConnector {
 
   /** Ends all running calls. */
   async stop(): Promise<void> {
-    await this.#rpc.close()
+    this.#rpc.close()
   }
 
   async id(options: AbortOptions = {}): Promise<IpfsId> {

@@ -1,11 +1,11 @@
 import type { Readable } from 'node:stream'
 import { type Clock, ClusterError, formatGoDuration, type Logger } from '@cluster/interface'
 import { Deadline, nextTurn } from '@cluster/runtime'
-import { Pool } from 'undici'
-import { z } from 'zod'
+import * as z from 'zod'
 import { type Answer, post } from './answer.ts'
 import { burstsTo, type SendBurst } from './burst.ts'
 import { Circuit } from './circuit.ts'
+import { Pool } from './connections.ts'
 import type { Endpoint } from './endpoint.ts'
 import { JsonLines } from './json-lines.ts'
 
@@ -14,7 +14,6 @@ import { JsonLines } from './json-lines.ts'
  * questions about hundreds of CIDs. Connections are opened only when they are needed.
  */
 const POOLS = { long: 512, short: 32, question: 4 }
-const KEEP_ALIVE_MS = 30_000
 const BURST_TIMEOUT_MS = 2_000
 /** A proxy before Kubo may not take requests that are sent ahead. After a burst has failed, none is sent for so long. */
 const NO_BURSTS_MS = 60_000
@@ -66,9 +65,9 @@ export class KuboRpc {
     this.#options = options
     const { clock, log, address } = options
     this.#pools = {
-      short: poolOf(options.endpoint, POOLS.short),
-      long: poolOf(options.endpoint, POOLS.long),
-      question: poolOf(options.endpoint, POOLS.question),
+      short: new Pool(options.endpoint, POOLS.short, this.#closed.signal),
+      long: new Pool(options.endpoint, POOLS.long, this.#closed.signal),
+      question: new Pool(options.endpoint, POOLS.question, this.#closed.signal),
     }
     this.#headers = options.authorization === '' ? {} : { authorization: options.authorization }
     this.#sendBurst = burstsTo(options.endpoint, this.#headers)
@@ -79,9 +78,8 @@ export class KuboRpc {
     return this.#options.clock
   }
 
-  async close(): Promise<void> {
+  close(): void {
     this.#closed.abort()
-    await Promise.all(Object.values(this.#pools).map((pool) => pool.destroy()))
   }
 
   /** Makes a deadline for a call. If it is restarted for each chunk, it limits the time without data. 0 means no limit. */
@@ -241,17 +239,6 @@ async function readAll(path: string, answer: Answer): Promise<Uint8Array> {
   const [only] = chunks
   return chunks.length === 1 && only !== undefined ? only : Buffer.concat(chunks)
 }
-
-const poolOf = (endpoint: Endpoint, connections: number): Pool =>
-  new Pool(endpoint.origin, {
-    connections,
-    keepAliveTimeout: KEEP_ALIVE_MS,
-    // Each call has its own deadline, from the configuration.
-    headersTimeout: 0,
-    bodyTimeout: 0,
-    allowH2: false,
-    ...(endpoint.socketPath === undefined ? {} : { socketPath: endpoint.socketPath }),
-  })
 
 /** The text is the same as in Go, since users and dashboards may search for it. */
 const ipfsError = (call: Call, status: number, message: string) =>
