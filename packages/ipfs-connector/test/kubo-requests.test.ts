@@ -152,6 +152,16 @@ it('asks for each pin where IPFS has more than fit in a list', async () => {
   expect(fake.calls.filter((call) => call === 'pin/ls?stream=true&type=recursive')).toHaveLength(1)
 })
 
+it('reads no list for a few pins when the cluster has made many since the last list', async () => {
+  const time = new VirtualClock()
+  const { fake, kubo } = await open({}, { everythingExists: true }, time)
+  const cidsOf = (name: string, length: number) => Array.from({ length }, (_, i) => rawBlock(`${name} ${i}`).cid)
+  for (const name of ['first', 'second']) await kubo.pinLocal(cidsOf(name, 100), { wantedAt: time.monotonic() })
+  await time.advance(1)
+  await kubo.pinLocal(cidsOf('late', 20), { wantedAt: time.monotonic() })
+  expect(fake.calls.filter((call) => call === 'pin/ls?stream=true&type=recursive')).toHaveLength(1)
+})
+
 const BELOW = 'ipfs-cluster, over the direct pin '
 
 it.each(['0.43.1', '0.26.0'])(

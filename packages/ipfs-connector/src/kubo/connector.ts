@@ -85,6 +85,8 @@ export class KuboConnector implements IpfsConnector {
   readonly #rpc: KuboRpc
   readonly #onManyChanges: () => void
   #changes = 0
+  /** Whether no CID of the last shared request was pinned before. The next request is most likely the same. */
+  #wereAllNew = false
   readonly #release: Release
   readonly #names: PinNames
   readonly #recursive: PinList
@@ -150,7 +152,13 @@ export class KuboConnector implements IpfsConnector {
     // Leave out what is pinned already. Otherwise Kubo would remove these pins and make them again with another name.
     const all = cids.map(canonicalCid)
     const maybe = await this.#recursive.mayHave(all, options)
-    const pinned = await pinnedAmong(this.#rpc, maybe, this.#config.ipfs_request_timeout, options.signal)
+    const asking = {
+      timeoutMs: this.#config.ipfs_request_timeout,
+      signal: options.signal,
+      expectsNone: this.#wereAllNew,
+    }
+    const pinned = await pinnedAmong(this.#rpc, maybe, asking)
+    this.#wereAllNew = pinned.size === 0
     const missing = all.filter((cid) => !pinned.has(cid))
     if (missing.length === 0) return
     // Old releases do not announce such content to the network at once, but only a day later.
@@ -161,6 +169,7 @@ export class KuboConnector implements IpfsConnector {
     const how = { ...options, depth: -1, isOffline: true }
     if (plain.length > 0) await pinAdd(call, plain, { ...how, name: NAME })
     for (const [cid, name] of direct) await pinAdd(call, [cid], { ...how, name: nameOver(name) })
+    this.#recursive.grown(missing.length)
     this.#changed(missing.length)
   }
 

@@ -28,7 +28,7 @@ export class PinList {
   readonly #parts: Pick<ReleaseParts, 'rpc' | 'timeoutMs'>
   readonly #kind: 'recursive' | 'direct'
   #list: List | undefined
-  /** Entries of the last list. */
+  /** How long a list would be now: the entries of the last one, and the pins that the cluster has made since. */
   #length = 0
 
   constructor(parts: Pick<ReleaseParts, 'rpc' | 'timeoutMs'>, kind: 'recursive' | 'direct') {
@@ -56,6 +56,11 @@ export class PinList {
       if (this.#list === list && !signal?.aborted) this.#list = undefined
       throw err
     }
+  }
+
+  /** The cluster has made so many pins. */
+  grown(count: number): void {
+    this.#length += count
   }
 
   /** The list is always read to its end, because several callers may wait for it. */
