@@ -20,13 +20,15 @@ const STARTS_PER_TURN = 16
 /** So many pins may share a request. Their CIDs are in its URL. */
 const SHARED_MAX = 100
 /**
- * Pause between two shared requests, unless there are enough pins for a full one. Meanwhile pins gather. If they come
- * faster than one in a pause it is longer, since a request takes as much processor time as some dozen pins.
+ * Pause after a shared request, in which pins gather. If they come faster than one in a pause it is longer, since a
+ * request takes as much processor time as some dozen pins.
  */
 const GATHER_MS = 20
 const GATHER_MANY_MS = 100
 /** Such requests at a time: IPFS makes one pin after the other, and the last ones must not reach the limit. */
 const SHARED_AT_ONCE = 4
+/** So many waiting pins end the pause. Requests that leave together share what the connector asks IPFS before them. */
+const ENOUGH_GATHERED = SHARED_MAX * SHARED_AT_ONCE
 /** So many times `concurrentPins` may wait for content beside the others. */
 const STALLED_FACTOR = 4
 
@@ -136,9 +138,11 @@ export class Workers {
   #startPins(): void {
     const { queue } = this.#parts.operations
     const mayShare = this.#parts.ipfs.pinLocal !== undefined
+    const isDue = this.#gatherTimer === undefined || queue.sharing >= ENOUGH_GATHERED
     while (this.#startsLeft > 0 && this.#mayPin()) {
-      const isGathering =
-        this.#sharedRequests >= SHARED_AT_ONCE || (this.#gatherTimer !== undefined && queue.sharing < SHARED_MAX)
+      // The first request begins a new pause. Only full requests leave with it.
+      const mayLeave = isDue && (this.#gatherTimer === undefined || queue.sharing >= SHARED_MAX)
+      const isGathering = !mayLeave || this.#sharedRequests >= SHARED_AT_ONCE
       const operations = isGathering ? queue.nextSingle() : queue.nextPins(mayShare ? SHARED_MAX : 1)
       const [first] = operations
       if (first === undefined) return

@@ -507,23 +507,29 @@ describe('pins that share a request', () => {
     ])
   })
 
-  it('gather for longer where many come, until there are enough for a full request', async () => {
-    const [first = [], second = [], third = []] = [0, 100, 200].map((from) => cids.slice(from, from + 100))
-    const later = third.slice(0, 30)
+  it('gather for 100 ms where many come, and then full requests leave together', async () => {
+    const [first, second, third] = [cids.slice(0, 20), cids.slice(20, 120), cids.slice(120, 220)]
     const requests = () => ipfs.journal.filter((call) => !call.includes('ended'))
     state.pin(...first.map((cid) => pinOf(cid)))
     await clock.advance(40)
-    state.pin(...second.slice(0, 50).map((cid) => pinOf(cid)))
-    await clock.advance(40)
+    state.pin(...cids.slice(20).map((cid) => pinOf(cid)))
+    await clock.advance(59)
     expect(requests()).toEqual([`pin ${first.join(' ')}`])
-    state.pin(...second.slice(50).map((cid) => pinOf(cid)))
-    await settle()
-    expect(requests().slice(1)).toEqual([`pin ${second.join(' ')}`])
-    state.pin(...later.map((cid) => pinOf(cid)))
-    await clock.advance(99)
-    expect(requests()).toHaveLength(2)
     await clock.advance(1)
-    expect(requests().slice(2)).toEqual([`pin ${later.join(' ')}`])
+    expect(requests().slice(1)).toEqual([`pin ${second.join(' ')}`, `pin ${third.join(' ')}`])
+    await clock.advance(100)
+    expect(requests().slice(3)).toEqual([`pin ${cids.slice(220).join(' ')}`])
+  })
+
+  it('do not gather any longer when four hundred wait', async () => {
+    state.pin(...cids.slice(0, 20).map((cid) => pinOf(cid)))
+    await settle()
+    state.pin(...Array.from({ length: 399 }, (_, i) => pinOf(cidOf(`more ${i}`))))
+    await settle()
+    expect(ipfs.pinned.size).toBe(20)
+    state.pin(pinOf(a))
+    await settle()
+    expect(ipfs.pinned.size).toBeGreaterThanOrEqual(220)
   })
 
   it('do not hold up those that get a request of their own', async () => {
