@@ -27,6 +27,12 @@ const isDecodable = (url: string): boolean => {
   }
 }
 
+const noCompiler = (): never => {
+  throw new Error('the routes of a peer have no JSON schemas: they check their requests themselves')
+}
+/** Without compilers of its own, fastify would load ajv, which no route uses. */
+const WITHOUT_SCHEMAS = { compilersFactory: { buildValidator: noCompiler, buildSerializer: noCompiler } }
+
 /** A request that was answered. */
 export interface Answered {
   readonly method: string
@@ -51,7 +57,7 @@ export const createFastifyHandler = async <Options extends FastifyPluginOptions>
     beside?: FastifyPluginAsync | undefined
   } = {},
 ): Promise<RequestHandler> => {
-  const app = fastify({ ...settings, return503OnClosing: false })
+  const app = fastify({ ...settings, return503OnClosing: false, schemaController: WITHOUT_SCHEMAS })
   if (onAnswer !== undefined)
     app.addHook('onResponse', async ({ method, routeOptions }, reply) =>
       onAnswer({ method, route: routeOptions.url ?? '', status: reply.statusCode, seconds: reply.elapsedTime / 1000 }),
