@@ -30,6 +30,13 @@ const asFunction = (source: string): string =>
     (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )}\n})`
 
+/**
+ * esbuild names the function of each module after its file. V8 would keep a string and a hidden class for each of two thousand
+ * modules. Spaces take the place of the name, so that the source map stays right.
+ */
+const withoutModuleNames = (source: string): string =>
+  source.replace(/(?<=__(?:esm|commonJS)\(\{)"[^"]+"/g, (name) => 'module'.padEnd(name.length))
+
 const setApart = (files: readonly string[]): Plugin => ({
   name: 'apart',
   setup(builder) {
@@ -73,7 +80,7 @@ export async function bundleProgram({ entry, folder, external = [], apart = [] }
   } satisfies BuildOptions
   const file = join(folder, 'program.cjs')
   const program = await build({ ...options, entryPoints: [entry], outfile: file })
-  await writeFile(file, asFunction(await readFile(file, 'utf8')))
+  await writeFile(file, asFunction(withoutModuleNames(await readFile(file, 'utf8'))))
   // These are loaded without a code cache.
   const supported = { 'dynamic-import': true }
   const others = apart.map((file) =>
