@@ -18,6 +18,6 @@ it('the Node of the system gets only the flags that it knows', () => {
   writeFileSync(join(folder, 'node'), NODE, { mode: 0o755 })
   const env = { PATH: `${folder}${delimiter}${process.env.PATH}` }
   const words = execFileSync('sh', [script, 'daemon'], { env, encoding: 'utf8' }).trim().split(' ')
-  expect(words).toContain('--max-semi-space-size=8')
+  expect(words).toContain('--max-semi-space-size=16')
   expect(words.slice(-2)).toEqual([`${script}.cjs`, 'daemon'])
 })
