@@ -13,12 +13,14 @@ interface Delays {
   readonly max: number
   /** The longest turn in processor time. */
   readonly processor: number
+  /** The longest turn by the clock, without the time in which it waited for a core. */
+  readonly held: number
 }
 
 const own = monitorEventLoopDelay({ resolution: 1 })
 own.enable()
 
-const text = ({ p99, max }: Omit<Delays, 'processor'>) =>
+const text = ({ p99, max }: Pick<Delays, 'p99' | 'max'>) =>
   `${p99.toFixed(0)} ms in 1 of 100 cases, ${max.toFixed(0)} ms at most`
 
 /**
@@ -30,8 +32,9 @@ export async function loopDelays(peers: readonly Peer[]): Promise<string> {
   const worst = (key: keyof Delays) => Math.max(...all.map((each) => each[key]))
   const here = { p99: own.percentile(99) / 1e6, max: own.max / 1e6 }
   own.reset()
-  const held = text({ p99: worst('p99'), max: worst('max') })
-  return `event loop held for ${worst('processor').toFixed(0)} ms of processor time at most; by the clock ${held}; that of the bench: ${text(here)}`
+  const clock = text({ p99: worst('p99'), max: worst('max') })
+  const [processor, held] = [worst('processor'), worst('held')].map((ms) => ms.toFixed(0))
+  return `event loop held for ${processor} ms of processor time at most, ${held} ms without waits for a core; by the clock ${clock}; that of the bench: ${text(here)}`
 }
 
 async function delaysOf(peer: Peer): Promise<Delays> {
@@ -43,5 +46,5 @@ async function delaysOf(peer: Peer): Promise<Delays> {
     delays = await readFile(file, 'utf8').then(JSON.parse, () => undefined)
     return delays !== undefined
   })
-  return delays ?? { p99: Number.NaN, max: Number.NaN, processor: Number.NaN }
+  return delays ?? { p99: Number.NaN, max: Number.NaN, processor: Number.NaN, held: Number.NaN }
 }

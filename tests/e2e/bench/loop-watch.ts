@@ -1,30 +1,41 @@
-import { writeFileSync } from 'node:fs'
+import { openSync, readSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createHistogram, monitorEventLoopDelay, type RecordableHistogram } from 'node:perf_hooks'
+import { monitorEventLoopDelay } from 'node:perf_hooks'
 
 /**
- * Loaded into a daemon: at each SIGUSR2 it writes how long its event loop was held since the one before, in milliseconds, by
- * the clock and of processor time. Only the latter does not depend on what else runs on the machine.
+ * Loaded into a daemon: at each SIGUSR2 it writes how long its event loop was held since the one before, in milliseconds:
+ * by the clock, by the clock without the waits for a core, and in processor time. Linux only.
  */
 const delays = monitorEventLoopDelay({ resolution: 1 })
 delays.enable()
 
-const used = (): number => {
+const SCHEDULER = openSync(`/proc/self/task/${process.pid}/schedstat`, 'r')
+const line = Buffer.alloc(64)
+
+const waitedMs = (): number =>
+  Number(line.toString('latin1', 0, readSync(SCHEDULER, line, { position: 0 })).split(' ')[1]) / 1e6
+
+function times(): { processor: number; held: number } {
+  const waited = waitedMs()
   const { user, system } = process.threadCpuUsage()
-  return user + system
+  const now = performance.now()
+  // A wait between the two readings would count as held.
+  return waitedMs() === waited ? { processor: (user + system) / 1e3, held: now - waited } : times()
 }
-let turns: RecordableHistogram = createHistogram()
-let last = used()
+
+const longest = { processor: 0, held: 0 }
+let last = times()
 setInterval(() => {
-  const now = used()
-  turns.record(Math.max(1, now - last))
+  const now = times()
+  for (const key of ['processor', 'held'] as const) longest[key] = Math.max(longest[key], now[key] - last[key])
   last = now
 }, 1).unref()
 
 process.on('SIGUSR2', () => {
   const [p99, max] = [delays.percentile(99), delays.max].map((ns) => ns / 1e6)
   const file = join(process.env.IPFS_CLUSTER_PATH ?? '.', 'loop-delays.json')
-  writeFileSync(file, JSON.stringify({ p99, max, processor: turns.max / 1e3 }))
+  writeFileSync(file, JSON.stringify({ p99, max, ...longest }))
   delays.reset()
-  turns = createHistogram()
+  Object.assign(longest, { processor: 0, held: 0 })
+  last = times()
 })
