@@ -57,6 +57,16 @@ export async function statusOfCid(parts: ListingParts, cid: CidText, options: Ab
   } catch (err) {
     return pinInfo(parts, cid, undefined, { status: TrackerStatus.clusterError, error: errorText(err) })
   }
+  return statusOfPin(parts, cid, pin, options)
+}
+
+/** As `statusOfCid`, for a caller that has just read the pin of the CID. */
+export function statusOfPin(
+  parts: ListingParts,
+  cid: CidText,
+  pin: Pin | undefined,
+  options: AbortOptions,
+): PinInfo | Promise<PinInfo> {
   const operation = parts.operations.get(cid)
   if (operation !== undefined) return ofOperation(parts, operation, pin)
   if (pin === undefined) return pinInfo(parts, cid, undefined, { status: TrackerStatus.unpinned })

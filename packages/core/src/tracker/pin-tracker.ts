@@ -14,7 +14,7 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { explain } from './explain.ts'
-import { listStatuses, statusOfCid } from './listing.ts'
+import { listStatuses, statusOfCid, statusOfPin } from './listing.ts'
 import { isWaitingPin } from './operation.ts'
 import { Operations } from './operations.ts'
 import { OwnPins } from './own-pins.ts'
@@ -109,7 +109,7 @@ export class StatePinTracker implements PinTracker, Startable {
       if (this.#operations.has(cid)) continue
       this.#operations.want(cid, pin)
       this.#workers.wake()
-      yield [await this.status(cid, options)]
+      yield [await statusOfPin(this.#listing(), cid, pin, options)]
     }
   }
 
