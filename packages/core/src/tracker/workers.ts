@@ -1,4 +1,5 @@
 import { type AbortOptions, isClusterError, type Timer } from '@cluster/interface'
+import { nextTurn } from '@cluster/runtime'
 import { type AttemptParts, attempt, attemptTogether } from './attempt.ts'
 import { IpfsWatch } from './ipfs-watch.ts'
 import type { Operation } from './operation.ts'
@@ -233,7 +234,8 @@ export class Workers {
   }
 
   async #share(runs: readonly Running[], request: IpfsRequest): Promise<readonly Outcome[]> {
-    this.#sharedRequests++
+    // Each request reads its pins from the disk in a turn of its own. Four hundred would hold the event loop for 10 ms.
+    for (let before = this.#sharedRequests++; before > 0; before--) await nextTurn()
     const outcomes = await attemptTogether(this.#parts, runs, request, () => this.#parts.operations.queue.sharing)
     this.#sharedRequests--
     return outcomes

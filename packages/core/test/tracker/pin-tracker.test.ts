@@ -1,5 +1,5 @@
 import { ClusterError, IpfsPinStatus, type PinInfo, PinType, pinOf, TrackerStatus } from '@cluster/interface'
-import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
+import { eventually, MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { defaultTrackerConfig, type TrackerConfig } from '../../src/tracker/config.ts'
 import { FRONT_MAX } from '../../src/tracker/lane.ts'
@@ -594,12 +594,15 @@ describe('concurrency', () => {
     const cids = Array.from({ length: 600 }, (_, i) => cidOf(`pin ${i}`))
     state.pin(...cids.map((cid) => pinOf(cid)))
     await clock.advance(200)
+    await eventually(() => ipfs.running === 4)
+    await settle()
     expect(ipfs.running).toBe(4)
     state.pin(pinOf(a, { origins: ['/ip4/10.0.0.9/tcp/4001'] }))
     await settle()
     expect(ipfs.running).toBe(5)
     ipfs.heal()
-    await clock.advance(200)
+    // In steps, since requests also wait for turns of the event loop.
+    for (let step = 0; step < 20; step++) await clock.advance(10)
     expect(ipfs.pinned.size).toBe(601)
   })
 
