@@ -15,6 +15,8 @@ interface Delays {
   readonly processor: number
   /** The longest turn by the clock, without the time in which it waited for a core. */
   readonly held: number
+  /** The page faults of the process in that turn. */
+  readonly faults: number
 }
 
 const own = monitorEventLoopDelay({ resolution: 1 })
@@ -32,9 +34,10 @@ export async function loopDelays(peers: readonly Peer[]): Promise<string> {
   const worst = (key: keyof Delays) => Math.max(...all.map((each) => each[key]))
   const here = { p99: own.percentile(99) / 1e6, max: own.max / 1e6 }
   own.reset()
+  const faults = all.find(({ held }) => held === worst('held'))?.faults
   const clock = text({ p99: worst('p99'), max: worst('max') })
   const [processor, held] = [worst('processor'), worst('held')].map((ms) => ms.toFixed(0))
-  return `event loop held for ${processor} ms of processor time at most, ${held} ms without waits for a core; by the clock ${clock}; that of the bench: ${text(here)}`
+  return `event loop held for ${processor} ms of processor time at most, ${held} ms without waits for a core (${faults} page faults); by the clock ${clock}; that of the bench: ${text(here)}`
 }
 
 async function delaysOf(peer: Peer): Promise<Delays> {
@@ -46,5 +49,5 @@ async function delaysOf(peer: Peer): Promise<Delays> {
     delays = await readFile(file, 'utf8').then(JSON.parse, () => undefined)
     return delays !== undefined
   })
-  return delays ?? { p99: Number.NaN, max: Number.NaN, processor: Number.NaN, held: Number.NaN }
+  return delays ?? { p99: Number.NaN, max: Number.NaN, processor: Number.NaN, held: Number.NaN, faults: Number.NaN }
 }

@@ -15,18 +15,21 @@ const line = Buffer.alloc(64)
 const waitedMs = (): number =>
   Number(line.toString('latin1', 0, readSync(SCHEDULER, line, { position: 0 })).split(' ')[1]) / 1e6
 
-function times(): { processor: number; held: number } {
+/** `faults` counts the first uses of pages. In a virtual machine they can take 3 ms for each megabyte. */
+function times(): { processor: number; held: number; faults: number } {
   const waited = waitedMs()
   const { user, system } = process.threadCpuUsage()
+  const faults = process.resourceUsage().minorPageFault
   const now = performance.now()
   // A wait between the two readings would count as held.
-  return waitedMs() === waited ? { processor: (user + system) / 1e3, held: now - waited } : times()
+  return waitedMs() === waited ? { processor: (user + system) / 1e3, held: now - waited, faults } : times()
 }
 
-const longest = { processor: 0, held: 0 }
+const longest = { processor: 0, held: 0, faults: 0 }
 let last = times()
 setInterval(() => {
   const now = times()
+  if (now.held - last.held > longest.held) longest.faults = now.faults - last.faults
   for (const key of ['processor', 'held'] as const) longest[key] = Math.max(longest[key], now[key] - last[key])
   last = now
 }, 1).unref()
@@ -36,6 +39,6 @@ process.on('SIGUSR2', () => {
   const file = join(process.env.IPFS_CLUSTER_PATH ?? '.', 'loop-delays.json')
   writeFileSync(file, JSON.stringify({ p99, max, ...longest }))
   delays.reset()
-  Object.assign(longest, { processor: 0, held: 0 })
+  Object.assign(longest, { processor: 0, held: 0, faults: 0 })
   last = times()
 })
