@@ -15,14 +15,6 @@ const letGo: Work = async (kubo) => {
   if ((await kubo.ownerOf(cid)) === 'cluster') await kubo.unpin(cid)
 }
 
-/** Leaves the connector expecting pins that are there. */
-const pinnedTwice =
-  (pinned: readonly string[]): Work =>
-  async (kubo) => {
-    await kubo.pinLocal(pinned)
-    await kubo.pinLocal(pinned)
-  }
-
 it.each<[string, { before?: Work; work: Work; asks: number; changes: number }]>([
   ['a new pin', { work: (kubo) => kubo.pin(pinOf(cid)), asks: 2, changes: 1 }],
   ['a new direct pin', { work: (kubo) => kubo.pin(pinOf(cid, { mode: 'direct' })), asks: 1, changes: 1 }],
@@ -41,10 +33,6 @@ it.each<[string, { before?: Work; work: Work; asks: number; changes: number }]>(
   ],
   ['a hundred new pins', { work: (kubo) => kubo.pinLocal(cids), asks: 101, changes: 1 }],
   [
-    'a hundred new pins after other new ones',
-    { before: (kubo) => kubo.pinLocal(others), work: (kubo) => kubo.pinLocal(cids), asks: 101, changes: 1 },
-  ],
-  [
     'a hundred new pins that have waited',
     { work: (kubo) => kubo.pinLocal(cids, { wantedAt: systemClock.monotonic() }), asks: 2, changes: 1 },
   ],
@@ -62,16 +50,12 @@ it.each<[string, { before?: Work; work: Work; asks: number; changes: number }]>(
   ],
   [
     'a hundred pins that are there',
-    { before: pinnedTwice(cids), work: (kubo) => kubo.pinLocal(cids), asks: 1, changes: 0 },
-  ],
-  [
-    'a hundred pins that are there, after new ones',
-    { before: (kubo) => kubo.pinLocal(cids), work: (kubo) => kubo.pinLocal(cids), asks: 101, changes: 0 },
+    { before: (kubo) => kubo.pinLocal(cids), work: (kubo) => kubo.pinLocal(cids), asks: 1, changes: 0 },
   ],
   [
     'a new pin among a hundred',
     {
-      before: pinnedTwice(cids.toSpliced(50, 1)),
+      before: (kubo) => kubo.pinLocal(cids.toSpliced(50, 1)),
       work: (kubo) => kubo.pinLocal(cids),
       asks: 3,
       changes: 1,

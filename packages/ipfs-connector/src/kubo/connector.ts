@@ -85,8 +85,6 @@ export class KuboConnector implements IpfsConnector {
   readonly #rpc: KuboRpc
   readonly #onManyChanges: () => void
   #changes = 0
-  /** Whether no CID of the last shared request was pinned before. The next request is most likely the same. */
-  #wereAllNew = false
   readonly #release: Release
   readonly #names: PinNames
   readonly #recursive: PinList
@@ -152,13 +150,7 @@ export class KuboConnector implements IpfsConnector {
     // Leave out what is pinned already. Otherwise Kubo would remove these pins and make them again with another name.
     const all = cids.map(canonicalCid)
     const maybe = await this.#recursive.mayHave(all, options)
-    const asking = {
-      timeoutMs: this.#config.ipfs_request_timeout,
-      signal: options.signal,
-      expectsNone: this.#wereAllNew,
-    }
-    const pinned = await pinnedAmong(this.#rpc, maybe, asking)
-    this.#wereAllNew = pinned.size === 0
+    const pinned = await pinnedAmong(this.#rpc, maybe, this.#config.ipfs_request_timeout, options.signal)
     const missing = all.filter((cid) => !pinned.has(cid))
     if (missing.length === 0) return
     // Old releases do not announce such content to the network at once, but only a day later.

@@ -66,12 +66,12 @@ export const recursiveStatuses = (rpc: KuboRpc, timeoutMs: number): Batches<CidT
 /**
  * Finds the CIDs that have a recursive pin. Kubo can be asked for many at once, but its answer ends at the first CID
  * without a pin. If all are pinned, which is the usual case after their names have changed, one request is enough.
- * With `expectsNone` each CID gets a question of its own from the start.
  */
 export async function pinnedAmong(
   rpc: KuboRpc,
   cids: readonly CidText[],
-  { timeoutMs, signal, expectsNone }: { timeoutMs: number; signal: AbortSignal | undefined; expectsNone: boolean },
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
 ): Promise<ReadonlySet<CidText>> {
   const countPinned = async (asked: readonly CidText[]): Promise<number> => {
     const path = pathOf(asked)
@@ -87,19 +87,17 @@ export async function pinnedAmong(
     if (count === asked.length || hasFoundNone) return count
     throw new ClusterError('IPFS_FAILED', { why: `IPFS ended ${path} without having told of all` })
   }
-  const withoutUnpinned = async (asked: readonly CidText[]): Promise<readonly CidText[]> => {
-    if (asked.length < BURST_FROM) return asked
-    const unpinned = notPinnedIn(await unlessAborted(rpc.burst(asked.map((cid) => pathOf([cid]))), signal))
-    return asked.filter((cid) => !unpinned.has(cid))
-  }
   const found = new Set<CidText>()
-  let rest = expectsNone ? await withoutUnpinned(cids) : cids
+  let rest = cids
   for (let count = 1; count > 0 && rest.length > 0; rest = rest.slice(count + 1)) {
     count = await countPinned(rest)
     for (const cid of rest.slice(0, count)) found.add(cid)
   }
   // When a CID without a pin comes first, mostly all that follow are new, too. Each needs a question of its own.
-  if (!expectsNone) rest = await withoutUnpinned(rest)
+  if (rest.length >= BURST_FROM) {
+    const unpinned = notPinnedIn(await unlessAborted(rpc.burst(rest.map((cid) => pathOf([cid]))), signal))
+    rest = rest.filter((cid) => !unpinned.has(cid))
+  }
   if (rest.length === 0) return found
   using deadline = rpc.deadline(`pin/ls of ${rest.length} CIDs`, timeoutMs, signal)
   const ask = async (cid: CidText): Promise<void> => {
