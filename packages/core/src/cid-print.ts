@@ -8,8 +8,9 @@ const SEED_B = randomInt(2 ** 32)
 const print = new Uint32Array(PRINT_WORDS)
 
 /**
- * The fingerprint of a CID: 63 bits, of which the second word is never zero. Each process computes other fingerprints, so
- * nobody can search for two CIDs with the same fingerprint. The next call overwrites the array that is returned.
+ * The fingerprint of a CID: 63 bits in two words. The second word is never zero.
+ * Each process has random seeds, so a client cannot prepare two CIDs with the same fingerprint.
+ * The next call of `printOf` overwrites the returned array.
  */
 export function printOf(cid: CidText): Uint32Array {
   let a = SEED_A

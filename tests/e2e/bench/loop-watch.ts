@@ -15,13 +15,13 @@ const line = Buffer.alloc(64)
 const waitedMs = (): number =>
   Number(line.toString('latin1', 0, readSync(SCHEDULER, line, { position: 0 })).split(' ')[1]) / 1e6
 
-/** `faults` counts the first uses of pages. In a virtual machine they can take 3 ms for each megabyte. */
+/** `faults` counts the first uses of pages. In a virtual machine, new pages can take 3 ms for each megabyte. */
 function times(): { processor: number; held: number; faults: number } {
   const waited = waitedMs()
   const { user, system } = process.threadCpuUsage()
   const faults = process.resourceUsage().minorPageFault
   const now = performance.now()
-  // A wait between the two readings would count as held.
+  // If the thread has waited for a core since the first reading, `now` includes a wait that `waited` lacks.
   return waitedMs() === waited ? { processor: (user + system) / 1e3, held: now - waited, faults } : times()
 }
 

@@ -234,7 +234,7 @@ export class Workers {
   }
 
   async #share(runs: readonly Running[], request: IpfsRequest): Promise<readonly Outcome[]> {
-    // Each request reads its pins from the disk in a turn of its own. Four hundred would hold the event loop for 10 ms.
+    // Each request reads its pins from the disk in a turn of its own. Four hundred pins would hold the event loop for 10 ms.
     for (let before = this.#sharedRequests++; before > 0; before--) await nextTurn()
     const outcomes = await attemptTogether(this.#parts, runs, request, () => this.#parts.operations.queue.sharing)
     this.#sharedRequests--

@@ -31,7 +31,7 @@ export class Pool {
   readonly #agent = new Agent({ keepAlive: true, keepAliveMsecs: TCP_KEEP_ALIVE_MS, timeout: IDLE_MS })
   readonly #host: string
   readonly #closed: AbortSignal
-  /** Requests wait here for a connection. The queue of Node's agent would open a connection for each cancelled one. */
+  /** Requests wait here for a connection. The queue of Node's agent would open a connection for each cancelled request. */
   readonly #waiting = new Set<() => void>()
   #free: number
 
