@@ -1,5 +1,5 @@
 import { setImmediate as otherTurns } from 'node:timers/promises'
-import type { Stream } from '@libp2p/interface'
+import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 import { type Codec, written } from './codec.ts'
 import { Decoder } from './decoder.ts'
 import { MsgpackError } from './errors.ts'
@@ -24,6 +24,11 @@ export type OpenStream = (peer: string, protocol: string, options: { signal: Abo
 const READ_BUFFER = 17 * 1024 * 1024
 /** When so many bytes wait to be read, the sender is made to wait. */
 const PAUSE_AT = 256 * 1024
+/**
+ * The decoder gets at most so many bytes at once. After a pause libp2p gives all that has arrived, up to 16 MiB. To copy
+ * that in one turn holds up the event loop for 30 ms.
+ */
+const PIECE_BYTES = 256 * 1024
 /** After so many values without a pause, other work of the process is let in. Promises alone would keep it out. */
 const BURST = 64
 /** Bytes after which other work is let in, too. To read so many takes a millisecond or two. */
@@ -43,6 +48,18 @@ export class StreamResetError extends Error {
   override readonly name = 'StreamResetError'
 }
 
+/** An array of bytes, or a list of such arrays. */
+type Bytes = StreamMessageEvent['data']
+
+/** Cuts bytes into pieces, and copies nothing. */
+function piecesOf(data: Bytes): Bytes[] {
+  if (data.byteLength <= PIECE_BYTES) return [data]
+  return Array.from({ length: Math.ceil(data.byteLength / PIECE_BYTES) }, (_, n) => {
+    const [from, to] = [n * PIECE_BYTES, Math.min(data.byteLength, (n + 1) * PIECE_BYTES)]
+    return data instanceof Uint8Array ? data.subarray(from, to) : data.sublist(from, to)
+  })
+}
+
 export interface StreamReaderOptions {
   /** The most bytes of one value. Default 4 MiB. */
   maxValueBytes?: number
@@ -55,6 +72,8 @@ export interface StreamReaderOptions {
 export class StreamReader {
   readonly #stream: Stream
   readonly #decoder: Decoder
+  /** What has arrived and is not in the decoder yet, the oldest first. */
+  readonly #pieces: Bytes[] = []
   #failure: Error | undefined
   /** The other side has ended the stream properly. `remoteWriteStatus` is `closed` also if the connection was lost. */
   #isEnded: boolean
@@ -66,7 +85,7 @@ export class StreamReader {
     this.#decoder = new Decoder(options)
     // If the connection had been lost, `status` would not be `open`.
     this.#isEnded = stream.remoteWriteStatus === 'closed' && stream.status === 'open'
-    stream.addEventListener('message', ({ data }) => this.#arrived(data.subarray()))
+    stream.addEventListener('message', ({ data }) => this.#arrived(data))
     stream.addEventListener('end', () => this.#wakeUp())
     stream.addEventListener('remoteCloseWrite', () => {
       this.#isEnded = true
@@ -78,12 +97,12 @@ export class StreamReader {
 
   /** The number of bytes that have arrived and were not read yet. */
   get buffered(): number {
-    return this.#decoder.buffered
+    return this.#pieces.reduce((sum, { byteLength }) => sum + byteLength, this.#decoder.buffered)
   }
 
   /** Waits for the next byte or the end of the stream. True at the end. Throws `StreamResetError`. */
   async ended(): Promise<boolean> {
-    while (this.#decoder.buffered === 0) {
+    while (this.#decoder.buffered === 0 && !this.#feed()) {
       if (this.#inputEnded()) return true
       await this.#more()
     }
@@ -99,7 +118,7 @@ export class StreamReader {
       this.#burst = 0
       await otherTurns()
     }
-    while (!this.#decoder.hasValue(maxBytes)) {
+    while (!this.#hasValue(maxBytes)) {
       if (this.#inputEnded()) throw new MsgpackError('truncated', 'the stream ended inside a value')
       await this.#more()
     }
@@ -108,7 +127,7 @@ export class StreamReader {
 
   /** Whether `readNow` can be called. Also false if other work should be let in first: then call `read`. */
   isReady(maxBytes?: number): boolean {
-    if (this.#burst >= BURST || !this.#decoder.hasValue(maxBytes)) return false
+    if (this.#burst >= BURST || !this.#hasValue(maxBytes)) return false
     this.#burst += 1 + Math.floor((this.#decoder.ready * BURST) / BURST_BYTES)
     return true
   }
@@ -126,6 +145,18 @@ export class StreamReader {
   /** Reads at most `max` raw bytes; undefined at the end. */
   async take(max: number): Promise<Uint8Array | undefined> {
     return (await this.ended()) ? undefined : this.#decoder.take(max)
+  }
+
+  #hasValue(maxBytes: number | undefined): boolean {
+    while (!this.#decoder.hasValue(maxBytes)) if (!this.#feed()) return false
+    return true
+  }
+
+  /** Gives the next piece to the decoder. False if no piece waits. */
+  #feed(): boolean {
+    const piece = this.#pieces.shift()
+    if (piece !== undefined) this.#decoder.push(piece.subarray())
+    return piece !== undefined
   }
 
   /**
@@ -149,10 +180,11 @@ export class StreamReader {
     return waiting.promise
   }
 
-  #arrived(data: Uint8Array): void {
-    this.#decoder.push(data)
+  #arrived(data: Bytes): void {
+    this.#pieces.push(...piecesOf(data))
+    while (this.#decoder.buffered < PIECE_BYTES && this.#feed());
     if (this.#waiting !== undefined) this.#wakeUp()
-    else if (this.#decoder.buffered > PAUSE_AT && this.#stream.readStatus === 'readable') this.#stream.pause()
+    else if (this.buffered > PAUSE_AT && this.#stream.readStatus === 'readable') this.#stream.pause()
   }
 
   #wakeUp(): void {

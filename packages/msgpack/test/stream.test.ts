@@ -46,6 +46,26 @@ describe('reading a stream', () => {
     expect(await reader.byte()).toBe(9)
   })
 
+  test('megabytes that libp2p gives at once are read in their order, and are never joined', async () => {
+    const { far } = await streamPair()
+    const reader = new StreamReader(far)
+    const values = Array.from({ length: 20 }, (_, n) => Buffer.alloc(100_000 + n * 20_000, n))
+    const raw = Buffer.alloc(4_000_000, 'raw')
+    const sent = [...values.map((value) => bytes().encode(value)), raw]
+    far.pause()
+    for (const part of sent) far.push(part)
+    far.resume()
+    expect(reader.buffered).toBe(Buffer.concat(sent).length)
+
+    for (const value of values) expect(value.equals(await reader.read(bytes()))).toBe(true)
+    const taken: Uint8Array[] = []
+    while (reader.buffered > 0) taken.push((await reader.take(raw.length)) ?? new Uint8Array())
+    expect(Buffer.concat(taken).equals(raw)).toBe(true)
+    expect(Math.max(...taken.map(({ buffer }) => (buffer === raw.buffer ? 0 : buffer.byteLength)))).toBeLessThan(
+      2 ** 21,
+    )
+  })
+
   test('an end inside a value is an error', async () => {
     const { near, far } = await streamPair()
     near.send(text().encode('cut short').subarray(0, 4))
