@@ -70,6 +70,8 @@ function withoutStacks(run: () => void): void {
 
 /** Bytes that may wait for the end of the turn. If there are more, they are sent at once. */
 const BATCH_BYTES = 64 * 1024
+/** After so many received bytes other work gets its turn. Node reads 2 MiB without a pause, which take up to 10 ms to handle. */
+const TURN_BYTES = 512 * 1024
 
 /**
  * Everything that is sent in one turn of the event loop is put together and sent at its end. A busy peer sends many
@@ -80,6 +82,7 @@ class SecretConnection extends AbstractMultiaddrConnection {
   readonly #outgoing: StreamCipher
   #batch: Uint8Array[] = []
   #batchBytes = 0
+  #receivedBytes = 0
 
   constructor(inner: MultiaddrConnection, logger: Logger, outgoing: StreamCipher, incoming: StreamCipher) {
     super({ remoteAddr: inner.remoteAddr, direction: inner.direction, log: logger })
@@ -91,12 +94,24 @@ class SecretConnection extends AbstractMultiaddrConnection {
         incoming(part, part)
         withoutStacks(() => this.onData(part))
       }
+      this.#receivedBytes += data.byteLength
+      if (this.#receivedBytes >= TURN_BYTES) this.#pauseForTurn()
     })
     inner.addEventListener('drain', () => this.onMuxerDrain())
     inner.addEventListener('close', ({ error, local }) => {
       if (error === undefined) this.onTransportClosed()
       else if (local === true) this.abort(error)
       else this.onRemoteReset()
+    })
+  }
+
+  #pauseForTurn(): void {
+    this.#receivedBytes = 0
+    if (this.#inner.status !== 'open') return
+    this.#inner.pause()
+    setImmediate(() => {
+      // The connection may have ended meanwhile, or its reader may have paused it.
+      if (this.#inner.status === 'open' && this.readStatus !== 'paused') this.#inner.resume()
     })
   }
 

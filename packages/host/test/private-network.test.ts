@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { SeededRandom } from '@cluster/testkit'
 import type { ConnectionProtector, MessageStream } from '@libp2p/interface'
 import { preSharedKey } from '@libp2p/pnet'
@@ -64,6 +65,48 @@ describe('a private network', () => {
     expect(sent).toBeLessThan(100)
     await sender.close()
     expect((await arrived).length).toBe((sent + 1) * piece.length)
+  })
+
+  describe('after half a megabyte', () => {
+    /** A receiver for which 768 KiB arrive in one turn of the event loop. */
+    const flooded = async () => {
+      const [a, b] = multiaddrConnectionPair()
+      const [, receiver] = await Promise.all([ours().protect(a), ours().protect(b)])
+      let size = 0
+      receiver.addEventListener('message', ({ data }) => {
+        size += data.byteLength
+      })
+      for (let n = 0; n < 12; n++) {
+        b.push(new Uint8Array(2 ** 16))
+        // A new listener makes libp2p hand over what was pushed.
+        b.addEventListener('message', () => {})
+        await Promise.resolve()
+      }
+      return { receiver, kibibytes: () => size / 1024 }
+    }
+
+    it('reads the rest in the next turn of the event loop', async () => {
+      const { kibibytes } = await flooded()
+      expect(kibibytes()).toBe(512)
+      await setImmediate()
+      expect(kibibytes()).toBe(768)
+    })
+
+    it('stays paused if its reader has paused it meanwhile', async () => {
+      const { receiver, kibibytes } = await flooded()
+      receiver.pause()
+      await setImmediate()
+      expect(receiver.readBufferLength).toBe(0)
+      receiver.resume()
+      expect(kibibytes()).toBe(768)
+    })
+
+    it('can be ended before the next turn', async () => {
+      const { receiver, kibibytes } = await flooded()
+      receiver.abort(new Error('away with it'))
+      await setImmediate()
+      expect(kibibytes()).toBe(512)
+    })
   })
 
   it('tells an end from a reset', async () => {
