@@ -401,6 +401,27 @@ it('stores all blocks with one request, whatever their hash functions are', asyn
   expect(fake.repo.blockCount).toBe(blocks.length + 1)
 })
 
+it('sends one large block in each turn of the event loop', async () => {
+  const { fake, kubo } = await open()
+  const blocks = Array.from({ length: 32 }, (_, n) => rawBlock(String(n).padEnd(2 ** 18)))
+  let inTurn = 0
+  let most = 0
+  async function* counted() {
+    for (const block of blocks) {
+      if (inTurn === 0) {
+        setImmediate(() => {
+          inTurn = 0
+        })
+      }
+      most = Math.max(most, ++inTurn)
+      yield block
+    }
+  }
+  await kubo.blockPut(counted())
+  expect(most).toBe(1)
+  expect(fake.repo.blockCount).toBe(blocks.length)
+})
+
 it('sends the Authorization header of the configuration', async () => {
   const { fake, kubo } = await open({ authorization: 'Bearer secret' }, { authorization: 'Bearer secret' })
   expect((await kubo.id()).id).toBe(fake.id)

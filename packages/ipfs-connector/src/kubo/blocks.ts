@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { type Block, type BlockPutOptions, type CidText, ClusterError } from '@cluster/interface'
 import { cidToBytes, isIdentity, parseCid } from '@cluster/interface/forms'
-import { Deadline, untilAborted } from '@cluster/runtime'
+import { Deadline, nextTurn, untilAborted } from '@cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import * as z from 'zod'
@@ -21,7 +21,12 @@ const PACK_BYTES = 64 * 1024
 /** Larger blocks are sent as they are. */
 const COPIED_BYTES = PACK_BYTES / 4
 /** How many bytes may wait in this process for the connection. */
-const WAITING_BYTES = 512 * 1024
+const WAITING_BYTES = 256 * 1024
+/**
+ * After so many bytes other work gets its turn. A socket takes 3 MB without a pause. In a virtual machine that can hold up
+ * the event loop for 15 ms.
+ */
+const TURN_BYTES = 256 * 1024
 const NEXT_PART = Buffer.from(`\r\n${PART_HEADER}`)
 const HOLD_MS = 10_000
 /** Kubo reads about as much as this in the time that two requests take. */
@@ -76,7 +81,7 @@ export async function blockPut(
       yield NEXT_PART
       yield carOf(roots)
     }
-    const body = bodyOf(first.value, packed(sections), hold(), (err) => ended.abort(err))
+    const body = bodyOf(first.value, inTurns(packed(sections)), hold(), (err) => ended.abort(err))
     const stored = await importCar(rpc, body, deadline)
     if (stored === counts.sent) return
     throw new ClusterError('IPFS_FAILED', { why: `IPFS stored ${stored} of ${counts.sent} blocks` })
@@ -204,4 +209,15 @@ async function* packed(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
     size += piece.length
   }
   if (size > 0) yield take()
+}
+
+async function* inTurns(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let bytes = 0
+  for await (const piece of pieces) {
+    yield piece
+    bytes += piece.length
+    if (bytes < TURN_BYTES) continue
+    bytes = 0
+    await nextTurn()
+  }
 }

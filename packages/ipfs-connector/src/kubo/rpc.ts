@@ -21,7 +21,7 @@ const PROBE_TIMEOUT_MS = 10_000
 /** The most bytes of an answer that is read as a whole. A list of 100,000 swarm peers is smaller, and so is any block. */
 const MAX_ANSWER = 64 * 1024 * 1024
 /** After so many bytes of a list, other work gets its turn. Node reads up to 2 MiB from a socket without a pause. */
-const TURN_BYTES = 32 * 1024
+const TURN_BYTES = 16 * 1024
 
 export interface KuboRpcOptions {
   endpoint: Endpoint
