@@ -52,7 +52,7 @@ export async function startOurs({ state }: ClusterOptions = {}, earlier?: Progra
 }
 
 /** One peer has the state, and the others join it: with what they import they would be clusters of their own. */
-async function startWith(file: string, [first, ...others]: readonly Peer[]): Promise<void> {
+export async function startWith(file: string, [first, ...others]: readonly Peer[]): Promise<void> {
   if (first === undefined) return
   const { code, stderr } = await first.service(['state', 'import', '-f', file])
   if (code !== 0) throw new Error(`state import: ${stderr}`)

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { FAKE_PEER_ID, Kubo } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
-import { atRest } from './clusters.ts'
+import { atRest, startWith } from './clusters.ts'
 import { startFakeKubos } from './fake-kubos.ts'
 import { list } from './http-load.ts'
 import { loopDelays, watched } from './loop-delays.ts'
@@ -14,7 +14,8 @@ import { writeState } from './state-file.ts'
 
 /**
  * How long the event loop of a peer, on which raft lives, is held while a large pinset is listed and a large file is added.
- * `node --conditions=@cluster/source tests/e2e/bench/loop.ts [--pins N] [--megabytes N] [--kubo]`. Needs a build.
+ * `node --conditions=@cluster/source tests/e2e/bench/loop.ts [--pins N] [--megabytes N] [--kubo | --peers N]`. Needs a build.
+ * With `--peers` the file and the lists cross the network, and the figures are the worst of all peers.
  * With `--kubo` a real Kubo holds the pins. Set `TMPDIR=/dev/shm` for it, since Kubo waits for the disk with each pin.
  */
 const { values } = parseArgs({
@@ -22,11 +23,14 @@ const { values } = parseArgs({
     pins: { type: 'string', default: '1000000' },
     megabytes: { type: 'string', default: '1024' },
     kubo: { type: 'boolean' },
+    peers: { type: 'string', default: '1' },
   },
   strict: false,
 })
 const PINS = Number(values.pins)
 const MEGABYTES = Number(values.megabytes)
+const PEERS = Number(values.peers)
+if (values.kubo === true && PEERS > 1) throw new Error('--kubo fills only one Kubo: leave out --kubo or --peers')
 
 const ADDED_AT_ONCE = 1_000
 
@@ -44,23 +48,25 @@ async function filledKubo(): Promise<Kubo> {
 }
 
 await using kubo = values.kubo === true ? await filledKubo() : undefined
-using fakes = kubo === undefined ? await startFakeKubos(1) : undefined
+using fakes = kubo === undefined ? await startFakeKubos(PEERS) : undefined
 await using cluster = await TestCluster.create()
-const peer = await cluster.addPeer({ ipfs: { kubo: kubo?.api ?? fakes?.apis[0] ?? '' }, env: watched })
-// Without a real Kubo the pins are those of a peer that is no member, and must not be taken over.
-await peer.configure({ 'cluster.disable_repinning': true })
+for (const api of kubo === undefined ? (fakes?.apis ?? []) : [kubo.api]) {
+  const added = await cluster.addPeer({ ipfs: { kubo: api }, env: watched })
+  // Without a real Kubo the pins are those of a peer that is no member, and must not be taken over.
+  await added.configure({ 'cluster.disable_repinning': true })
+}
+const { peers } = cluster
+const [peer] = peers
+if (peer === undefined) throw new Error(`--peers is ${values.peers}: it must be 1 or more`)
 const state = join(cluster.folder, 'state.jsonl')
 await writeState(state, PINS, kubo === undefined ? FAKE_PEER_ID : undefined)
-const { code, stderr } = await peer.service(['state', 'import', '-f', state])
-if (code !== 0) throw new Error(`state import: ${stderr}`)
 const file = join(cluster.folder, 'large')
 for (let at = 0; at < MEGABYTES; at += 16) {
   await writeFile(file, randomBytes(Math.min(16, MEGABYTES - at) * 2 ** 20), { flag: 'a' })
 }
-peer.start()
-await peer.ready(120_000)
+await startWith(state, peers)
 await atRest(cluster)
-await loopDelays([peer])
+await loopDelays(peers)
 
 const add = () => peer.ctlOk('add', '-Q', file)
 const lists = (...paths: readonly string[]) => Promise.all(paths.map((path) => list(`${peer.restUrl}${path}`)))
@@ -72,7 +78,7 @@ async function measure(): Promise<void> {
     ['all of it at once', () => Promise.all([lists('/allocations', '/pins'), add()])],
   ] as const) {
     const { ms } = await timed<unknown>(run)
-    console.log(`${what}, ${seconds(ms)}: ${await loopDelays([peer])}`)
+    console.log(`${what}, ${seconds(ms)}: ${await loopDelays(peers)}`)
   }
 }
 
@@ -84,5 +90,5 @@ for (const pid of [process.pid, (kubo ?? fakes)?.pid])
 console.log('Clients and IPFS have the lowest priority, so that the peer need not wait for a core:')
 await measure()
 await atRest(cluster)
-const { all, own } = memoryMb(peer)
-console.log(`at rest after all this: ${all} MB, ${own} MB without mapped files`)
+for (const { all, own } of peers.map(memoryMb))
+  console.log(`at rest after all this: ${all} MB, ${own} MB without mapped files`)
