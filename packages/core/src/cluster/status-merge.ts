@@ -21,8 +21,11 @@ export interface MergeOptions extends AbortOptions {
   onFailure: (peer: PeerId, err: unknown) => void
 }
 
-/** A peer may be so many statuses ahead of the slowest one. More are allowed if all would wait for each other otherwise. */
-const AHEAD = 4_096
+/**
+ * A peer may be so many statuses ahead of the slowest one. More are allowed if all would wait for each other otherwise.
+ * Each search for garbage copies the statuses that wait: with 4,096 for each of two peers, it takes 10 ms.
+ */
+const AHEAD = 512
 /** The reader gets so many CIDs at once. Peers have to wait while more than that are ready. */
 const READY = 256
 
