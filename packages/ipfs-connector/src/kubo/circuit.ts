@@ -39,12 +39,12 @@ export class Circuit {
     return this.#away === undefined
   }
 
-  /** Call this after each answer, also if it is an error. */
+  /**
+   * Call this after each answer, also if it is an error. A daemon may have sent an answer just before it died. So an answer
+   * after a failure only lets the next request send its probe without the pause.
+   */
   answered(): void {
-    if (this.#away === undefined) return
-    const awayMs = Math.round(this.#options.clock.monotonic() - this.#away.since)
-    this.#away = undefined
-    this.#options.log.info('IPFS answers again', { address: this.#options.address, awayMs })
+    if (this.#away !== undefined) this.#away.askedAt = Number.NEGATIVE_INFINITY
   }
 
   /** Call this if there was no answer, but not for requests that were cancelled. Gives the error to throw. */
@@ -71,7 +71,7 @@ export class Circuit {
   }
 
   async #probe(away: Away): Promise<void> {
-    const { clock, probe } = this.#options
+    const { clock, probe, log, address } = this.#options
     away.askedAt = clock.monotonic()
     try {
       await probe()
@@ -79,6 +79,7 @@ export class Circuit {
       away.failure = this.failed(err)
       throw away.failure
     }
-    this.answered()
+    this.#away = undefined
+    log.info('IPFS answers again', { address, awayMs: Math.round(clock.monotonic() - away.since) })
   }
 }
