@@ -78,7 +78,7 @@ describe('a private network', () => {
       })
       for (let n = 0; n < 12; n++) {
         b.push(new Uint8Array(2 ** 16))
-        // A new listener makes libp2p hand over what was pushed.
+        // libp2p delivers pushed bytes in a timer, which is the next turn. A new listener gets the bytes in this turn.
         b.addEventListener('message', () => {})
         await Promise.resolve()
       }

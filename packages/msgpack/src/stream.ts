@@ -72,7 +72,7 @@ export interface StreamReaderOptions {
 export class StreamReader {
   readonly #stream: Stream
   readonly #decoder: Decoder
-  /** What has arrived and is not in the decoder yet, the oldest first. */
+  /** Received bytes that wait for the decoder. The oldest piece comes first. */
   readonly #pieces: Bytes[] = []
   #failure: Error | undefined
   /** The other side has ended the stream properly. `remoteWriteStatus` is `closed` also if the connection was lost. */

@@ -4,7 +4,7 @@ import type { Pool } from './connections.ts'
 
 /** When so many bytes wait to be read, the daemon must wait. */
 const HIGH_WATER = 64 * 1024
-/** Kubo sends each line of a list as a chunk. Those that wait are joined to so many bytes, which take under 1 ms to read. */
+/** Kubo sends each line of a list as a chunk. Waiting chunks are joined up to this size, which takes under 1 ms to read. */
 const JOINED_BYTES = 16 * 1024
 
 export interface Request {
