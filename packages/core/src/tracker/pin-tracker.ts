@@ -13,6 +13,7 @@ import {
   type TrackerExplanation,
   TrackerStatus,
 } from '@cluster/interface'
+import { type Deviation, listDeviations } from './deviations.ts'
 import { explain } from './explain.ts'
 import { listStatuses, statusOfCid, statusOfPin } from './listing.ts'
 import { isWaitingPin } from './operation.ts'
@@ -37,6 +38,7 @@ export class StatePinTracker implements PinTracker, Startable {
   readonly #own: OwnPins
   #resync: AbortController | undefined
   #started = false
+  #hasCompared = false
 
   constructor(parts: TrackerParts) {
     this.#parts = parts
@@ -139,6 +141,22 @@ export class StatePinTracker implements PinTracker, Startable {
     return this.#operations.queue.pins
   }
 
+  /** The pins for which IPFS differs from the allocations. The list is complete only while `hasCompared` is true. */
+  deviations(): AsyncIterable<readonly (readonly [CidText, Deviation])[]> {
+    return listDeviations(this.#operations, this.#parts.ledger)
+  }
+
+  /** False after a start, a snapshot or an outage of IPFS, until the whole pinset was compared. */
+  get hasCompared(): boolean {
+    return this.#hasCompared
+  }
+
+  /** Compares the pinset with the pins of IPFS, and queues what is missing. Throws if IPFS does not list its pins. */
+  async verify(options: AbortOptions): Promise<void> {
+    await this.#takeUp({ verify: true }, options)
+    this.#hasCompared = true
+  }
+
   /** How much is left to do. */
   work(): Promise<PeerWork> {
     return countWork(this.#operations)
@@ -219,6 +237,7 @@ export class StatePinTracker implements PinTracker, Startable {
   /** Compares the whole pinset with the ledger, or with IPFS if `verify`, while other work goes on. */
   #compareAll({ verify }: { verify: boolean }): void {
     this.#resync?.abort()
+    this.#hasCompared = false
     const control = new AbortController()
     this.#resync = control
     void this.#compareUntil(control.signal, verify)
@@ -228,6 +247,7 @@ export class StatePinTracker implements PinTracker, Startable {
     const { logger } = this.#parts
     try {
       const found = await this.#takeUp({ verify }, { signal })
+      if (!signal.aborted) this.#hasCompared = true
       if (found > 0) logger.info('found pins to bring in line with the pinset', { found })
     } catch (err) {
       if (!signal.aborted) logger.error('cannot compare the pinset with IPFS; the next recover does', { err })
