@@ -34,6 +34,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   RPC_FAILED: 'another peer has answered a call with an error',
   IPFS_UNREACHABLE: 'the IPFS daemon does not answer',
   IPFS_FAILED: 'a request to IPFS has failed',
+  IPFS_NO_SPACE: 'the content does not fit into the IPFS repository of this peer',
   IPFS_NO_PROGRESS: 'no block of a pin has arrived in time',
   NO_IPFS_DAEMON: 'the proxy cannot pass the command on, since IPFS is embedded',
   SHARDS_UNKNOWN:

@@ -54,6 +54,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   IPFS_UNREACHABLE: EXIT.network,
   IPFS_FAILED: EXIT.network,
   IPFS_NO_PROGRESS: EXIT.network,
+  IPFS_NO_SPACE: EXIT.io,
   NO_IPFS_DAEMON: EXIT.refused,
   SHARDS_UNKNOWN: EXIT.network,
   CONTENT_NOT_HERE: EXIT.network,

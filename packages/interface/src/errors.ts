@@ -167,6 +167,10 @@ export const ERRORS: ErrorTable = {
     text: ({ cid, afterMs }) => `no block of ${cid} arrived for ${afterMs} ms: nobody seems to have the content`,
     fix: 'connect the IPFS daemon to a peer that has it (see --origins), or raise pin_timeout',
   },
+  IPFS_NO_SPACE: {
+    text: ({ cid, why }) => `no space left for ${cid}: ${why}`,
+    fix: 'the pin moves to a peer with room. If there is none, free disk space, raise the storage limit or add a peer',
+  },
   NO_IPFS_DAEMON: {
     text: () =>
       'no IPFS daemon is behind this proxy, since the IPFS of this peer is embedded: only pin/add, pin/rm, pin/ls, pin/update, add, repo/stat and repo/gc are answered',

@@ -64,6 +64,7 @@ export {
   type RepoGc,
   type RepoStat,
 } from './peer.ts'
+export type { PeerStatus, PinsetDifference, StateAge } from './peer-status.ts'
 export {
   type CidText,
   DEFAULT_SHARD_SIZE,
@@ -83,6 +84,7 @@ export {
   PinType,
   pinOf,
   pinTypeOf,
+  type SizedPin,
   type UnixNanos,
 } from './pin.ts'
 export { type PinTexts, pinReader } from './pin-reader.ts'
@@ -106,21 +108,30 @@ export type {
   ListOptions,
   Monitor,
   PeerAddresses,
-  PeerStatus,
   PinCallOptions,
+  PinListOptions,
   PinLocalOptions,
   PinOwner,
   PinProgress,
-  PinsetDifference,
   PinTracker,
   ReadBack,
   ReadBackOptions,
-  StateAge,
   StateChange,
   StateReader,
   UnpinOptions,
 } from './ports.ts'
 export { standingOf, successorOf, withSuccessor } from './replacement.ts'
+export {
+  type BlockedPins,
+  isUnderReplicated,
+  PEER_STATES,
+  type PeerCheck,
+  type PeerState,
+  type ReplicaApi,
+  type ReplicaCount,
+  type ReplicaHealth,
+  type Verdict,
+} from './replicas.ts'
 export type {
   AbortOptions,
   Asker,

@@ -1,5 +1,6 @@
+import type { PeerStatus } from './peer-status.ts'
 import type { PeerId, UnixNanos } from './pin.ts'
-import type { PeerStatus } from './ports.ts'
+import type { PeerState, ReplicaHealth } from './replicas.ts'
 
 /** How many copies a peer still has to make or to drop. */
 export interface PeerWork {
@@ -29,12 +30,16 @@ export interface PeerOverview {
   readonly freeBytes: bigint | undefined
   /** Where its web page is. Some of the addresses may count on its own machine only. */
   readonly dashboards: readonly string[]
+  /** Set in the overview of the cluster, also for peers that do not answer. */
+  readonly state?: PeerState
 }
 
 export interface ClusterOverview {
   /** How many pins the pinset has. */
   readonly pins: number
-  /** How many of them have fewer copies than their replication factor demands. */
+  /** Missing until the peer has counted for the first time. */
+  readonly replicas?: ReplicaHealth
+  /** @deprecated Use `replicas.underReplicated`. */
   readonly scarcePins: number
   readonly peers: readonly PeerOverview[]
 }

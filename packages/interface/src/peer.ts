@@ -1,4 +1,5 @@
 import type { CidText, MultiaddrText, PeerId, UnixNanos } from './pin.ts'
+import type { BlockedPins } from './replicas.ts'
 
 export interface IpfsId {
   id: PeerId | undefined
@@ -20,6 +21,12 @@ export interface PeerRemoval {
    */
   short: number
   why: string
+  /** Pending pins whose move cannot finish, for lack of space or of a source. The removal keeps waiting for them. */
+  stuck?: BlockedPins
+  /** What else the removal waits for, such as a quorum. */
+  waitingFor?: string
+  /** For a forced removal or an unreachable peer: pins that no other peer holds. Set from the first item on. */
+  lastReplicas?: BlockedPins
 }
 
 /** The progress of giving the pins of a peer to others. The peer stays a member. */
@@ -33,6 +40,8 @@ export interface PeerDrain {
   why: string
   /** How many pins are on all peers, and so stay on this one, too. */
   everywhere: number
+  /** Pending pins whose move cannot finish, for lack of space or of a source. The drain keeps waiting for them. */
+  stuck?: BlockedPins
 }
 
 /** Whether a peer is drained or in maintenance. */
@@ -40,6 +49,8 @@ export interface PeerUpkeep {
   peer: PeerId
   /** The peer gets no new pins. */
   isDrained: boolean
+  /** The peer is removed as soon as others hold its pins. It is drained, too. */
+  isLeaving?: boolean
   /** Until this time the peer may be away: its pins stay, and there is no alert. Unix milliseconds. */
   maintenanceUntil: number | undefined
 }
@@ -51,6 +62,8 @@ export interface Rebalance {
   /** How many are still to be. */
   left: number
   peers: readonly PeerShare[]
+  /** Moves that cannot finish, for lack of space or of a source. They count as `left`. */
+  stuck?: BlockedPins
 }
 
 export interface PeerShare {

@@ -60,6 +60,12 @@ export interface Pin extends PinOptions {
   timestamp: UnixNanos | undefined
 }
 
+/** A pin as the APIs show it. */
+export interface SizedPin extends Pin {
+  /** Bytes of the content, if they are known. Not part of the replicated state. */
+  size?: number
+}
+
 export const defaultPinOptions = (): PinOptions => ({
   replicationFactorMin: 0,
   replicationFactorMax: 0,

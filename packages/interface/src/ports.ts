@@ -11,11 +11,12 @@ import type {
   Metric,
   PeerInfo,
   PeerRemoval,
-  PeerRole,
   RepoGc,
   RepoStat,
 } from './peer.ts'
-import type { CidText, MultiaddrText, PeerId, Pin, PinOptions } from './pin.ts'
+import type { PeerStatus, StateAge } from './peer-status.ts'
+import type { CidText, MultiaddrText, PeerId, Pin, PinOptions, SizedPin } from './pin.ts'
+import type { ReplicaApi } from './replicas.ts'
 import type { AbortOptions, ChangeOptions, Startable } from './runtime.ts'
 import type { GlobalPinInfo, IpfsPinStatus, PinInfo, StatusFilter } from './status.ts'
 import type { UpkeepApi } from './upkeep.ts'
@@ -27,6 +28,15 @@ export interface ListOptions extends AbortOptions {
   readonly after?: CidText
   /** How many pins are skipped. They are not read, which is several times as fast. */
   readonly skip?: number
+}
+
+export interface PinListOptions extends ListOptions {
+  /** Only pins with fewer confirmed replicas than required. */
+  readonly isUnderReplicated?: boolean
+  /** Only pins without any confirmed replica. */
+  readonly isUnavailable?: boolean
+  /** @deprecated Use `isUnderReplicated`. */
+  readonly isScarce?: boolean
 }
 
 /** The shared pinset as this peer has applied it. Reads are local. */
@@ -280,41 +290,8 @@ export interface AddedOutput {
   allocations: readonly PeerId[] | undefined
 }
 
-/** A peer that has other pins than this one after the same log entry. */
-export interface PinsetDifference {
-  readonly peer: PeerId
-  readonly index: number
-}
-
-/** The state of a peer. A `ready` peer is a member, follows a leader, and has applied all commits from before its start. */
-export interface PeerStatus {
-  ready: boolean
-  role: PeerRole
-  leader: PeerId | undefined
-  appliedIndex: number
-  commitIndex: number
-  /** Milliseconds since the leader was last heard from; 0 on the leader. */
-  leaderContactMs: number | undefined
-  /** The identity of the cluster; undefined where Go peers have founded it. */
-  cluster: string | undefined
-  /** Peers whose pinset has another history. Missing if there are none. */
-  differsFrom?: readonly PinsetDifference[]
-  /** How many pins have fewer living peers than their replication factor wants. Missing if there are none. */
-  scarcePins?: number
-}
-
-/** Up to which log entry the pinset of this peer has all changes, and how old it is. */
-export interface StateAge {
-  appliedIndex: number
-  /**
-   * Milliseconds since this peer had everything that the leader has called committed. It is 0 on the leader. If another
-   * leader was just elected, this may be wrong for the time of an election. Undefined if the peer never had everything.
-   */
-  ageMs: number | undefined
-}
-
 /** Everything that the APIs offer to users: the use cases of a cluster peer. Only this port is known to `rest-api`. */
-export interface ClusterApi extends UpkeepApi, OperatorApi {
+export interface ClusterApi extends UpkeepApi, OperatorApi, ReplicaApi {
   id(options?: AbortOptions): Promise<PeerInfo>
   version(): string
   peerStatus(): PeerStatus
@@ -347,18 +324,15 @@ export interface ClusterApi extends UpkeepApi, OperatorApi {
   pinPathDryRun(path: string, pinOptions: PinOptions, options?: AbortOptions): Promise<Pin>
   unpin(cid: CidText, options?: ChangeOptions): Promise<Pin>
   unpinPath(path: string, options?: ChangeOptions): Promise<Pin>
-  /**
-   * `filter` is a sum of PinType bits. The pins come in the order of their keys. With `isScarce`, only pins with too few
-   * copies are given.
-   */
-  pins(filter: number, options?: { isScarce?: boolean } & ListOptions): AsyncIterable<readonly Pin[]>
+  /** `filter` is a sum of PinType bits. The pins come in the order of their keys. */
+  pins(filter: number, options?: PinListOptions): AsyncIterable<readonly SizedPin[]>
   /**
    * Yields changes of the pinset in the order of the log, without an end. `since` is the index of the last known
    * change; without it, only new changes come. `replaced` means that some changes are not known any more: read the
    * whole pinset again. Throws STOPPED.
    */
   changes(options?: { since?: number } & AbortOptions): AsyncIterable<readonly StateChange[]>
-  pinGet(cid: CidText, options?: AbortOptions): Promise<Pin>
+  pinGet(cid: CidText, options?: AbortOptions): Promise<SizedPin>
 
   status(cid: CidText, options?: { local?: boolean } & AbortOptions): Promise<GlobalPinInfo>
   statusAll(filter: StatusFilter, options?: { local?: boolean } & AbortOptions): AsyncIterable<readonly GlobalPinInfo[]>

@@ -1,4 +1,5 @@
 import type { CidText, MultiaddrText, PeerId, UnixNanos } from './pin.ts'
+import type { ReplicaCount } from './replicas.ts'
 
 /** The numbers that peers send each other (docs/go/rpc.md#types). They are bits: a filter is a sum, and 0 means all. */
 export const TrackerStatus = {
@@ -78,6 +79,10 @@ export interface GlobalPinInfo {
   created: UnixNanos | undefined
   metadata: Readonly<Record<string, string>>
   peerMap: ReadonlyMap<PeerId, PeerPinStatus>
+  /** Set in the cluster-wide status of one pin. In lists, only under-replicated pins have it. */
+  replicas?: ReplicaCount
+  /** Bytes of the content, if they are known. */
+  size?: number
 }
 
 /** How Kubo pins a CID. Peers send each other these numbers. */

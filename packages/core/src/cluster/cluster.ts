@@ -15,7 +15,6 @@ import type {
   ContentFile,
   DrainOptions,
   GlobalPinInfo,
-  ListOptions,
   Metric,
   MetricHistory,
   PeerDrain,
@@ -27,6 +26,7 @@ import type {
   PeerUpkeep,
   Pin,
   PinExplanation,
+  PinListOptions,
   PinOptions,
   PinsetCheck,
   Rebalance,
@@ -262,7 +262,7 @@ export class Cluster implements ClusterApi, Startable {
 
   async *pins(
     filter: number,
-    { isScarce: isScarceOnly = false, ...options }: { isScarce?: boolean } & ListOptions = {},
+    { isScarce: isScarceOnly = false, ...options }: PinListOptions = {},
   ): AsyncIterable<readonly Pin[]> {
     const live = new Set(expectedPeers(this.#parts))
     for await (const chunk of this.#parts.state.list(options)) {
