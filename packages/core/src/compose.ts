@@ -16,6 +16,7 @@ import { AddHolds } from './adder/add-holds.ts'
 import { BlockIntake } from './adder/block-intake.ts'
 import { BalancedAllocator } from './allocator/balanced.ts'
 import { InFlight } from './allocator/in-flight.ts'
+import { Capacity } from './capacity/capacity.ts'
 import { Cluster } from './cluster/cluster.ts'
 import type { ClusterSettings, LiveSettings } from './cluster/config.ts'
 import { copiesFrom } from './cluster/copies.ts'
@@ -244,6 +245,7 @@ export async function composePeer(
     monitor,
     allocator: new BalancedAllocator(settings.allocateBy, random),
     inFlight: new InFlight(clock),
+    capacity: new Capacity({ monitor }),
     askedInVain: new Map(),
     informers,
     remote: edges.remote,

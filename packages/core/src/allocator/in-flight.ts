@@ -24,7 +24,7 @@ export class InFlight {
     this.#clock = clock
   }
 
-  add(peers: readonly PeerId[]): void {
+  add(peers: readonly PeerId[], _size?: number): void {
     const at = this.#clock.monotonic()
     for (const peer of peers) this.#given.set(peer, { pins: this.#pinsOf(peer) + 1, at })
   }

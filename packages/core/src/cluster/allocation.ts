@@ -54,6 +54,38 @@ export function allocateNow(
   )
 }
 
+export interface CandidateRequest {
+  /** At least 1. */
+  readonly count: number
+  /** Peers that must not be chosen, with the reason. Holders of the pin are candidates unless they are listed here. */
+  readonly excluded: Excluded
+  /** Bytes. Undefined if unknown. */
+  readonly size: number | undefined
+}
+
+/**
+ * Returns up to `count` members that can take another replica of a pin, the best first. Changes nothing. Throws
+ * NOT_ENOUGH_PEERS, with a reason for each member, if there is none.
+ */
+export function candidatesFor(
+  parts: ClusterParts,
+  pin: Pin,
+  { count, excluded, size }: CandidateRequest,
+): readonly PeerId[] {
+  const refused = new Map([...withoutRoom(parts, size), ...excluded])
+  return allocateNow(parts, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], refused)
+}
+
+/** The members that have no room for `size` bytes, with the reason. */
+function withoutRoom({ consensus, capacity }: ClusterParts, size: number | undefined): Excluded {
+  const refused = new Map<PeerId, string>()
+  for (const peer of consensus.peers()) {
+    const room = capacity.roomOf(peer)
+    if (room !== undefined && room < (size ?? 1)) refused.set(peer, `it has room for only ${room} bytes`)
+  }
+  return refused
+}
+
 /**
  * Asks members without metrics to publish them. Resolves when all reachable members have done so, or the time is up.
  * Gives the unreachable members, with the reason.

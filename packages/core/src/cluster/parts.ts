@@ -22,6 +22,7 @@ import type {
 } from '@cluster/interface'
 import type { BlockIntake } from '../adder/block-intake.ts'
 import type { InFlight } from '../allocator/in-flight.ts'
+import type { Capacity } from '../capacity/capacity.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ChangeFeed } from '../state/change-feed.ts'
 import type { PinsetView } from '../state/pinset-view.ts'
@@ -69,6 +70,7 @@ export interface ClusterParts {
   monitor: Monitor
   allocator: Allocator
   inFlight: InFlight
+  capacity: Capacity
   /** When peers were last asked for metrics and gave none. Monotonic milliseconds. */
   askedInVain: Map<PeerId, number>
   informers: readonly Informer[]

@@ -4,6 +4,7 @@ import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testk
 import { BlockIntake } from '../../src/adder/block-intake.ts'
 import { BalancedAllocator } from '../../src/allocator/balanced.ts'
 import { InFlight } from '../../src/allocator/in-flight.ts'
+import { Capacity } from '../../src/capacity/capacity.ts'
 import { Cluster } from '../../src/cluster/cluster.ts'
 import type { ClusterSettings } from '../../src/cluster/config.ts'
 import { copiesFrom } from '../../src/cluster/copies.ts'
@@ -201,6 +202,7 @@ export class World {
       monitor,
       allocator: new BalancedAllocator(['freespace'], new SeededRandom(1)),
       inFlight: new InFlight(clock),
+      capacity: new Capacity({ monitor }),
       askedInVain: new Map(),
       informers: [
         new DiskInformer({ metric_ttl: 30_000, metric_type: 'freespace' }, { self: id, clock, ipfs, logger }),
