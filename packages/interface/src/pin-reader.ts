@@ -39,6 +39,8 @@ const KEYS: ReadonlySet<string> = new Set([
   ...['replication_factor_min', 'replication_factor_max', 'name', 'mode', 'shard_size', 'user_allocations'],
   ...['expire_at', 'metadata', 'pin_update', 'origins', 'cid', 'type', 'allocations', 'max_depth', 'reference'],
   'timestamp',
+  // The APIs add it to a pin. It is not part of the state, and is ignored.
+  'size',
 ])
 
 const SHORT_INTEGER = 2 ** 31

@@ -1,4 +1,11 @@
-import { type ClusterOverview, type PinsetCheck, pinOf, TrackerStatus } from '@cluster/interface'
+import {
+  type BlockedPins,
+  type ClusterOverview,
+  type PeerCheck,
+  type PinsetCheck,
+  pinOf,
+  TrackerStatus,
+} from '@cluster/interface'
 import { FAKE_PEER_ID, type FakeClusterApi, fakePeer, fakeStanding } from '@cluster/testkit'
 import type { Route } from '../src/contract/route.ts'
 import type { RawRequest } from './raw-request.ts'
@@ -36,8 +43,17 @@ export const CHECK: PinsetCheck = {
 
 const ENTRY = { name: 'ü "<a>".txt', cid: CID, size: 4n, isFolder: false }
 
+export const BLOCKED: BlockedPins = { count: 7, examples: [{ cid: CID, name: 'ü "<a>"', why: 'no peer has <room>' }] }
+
+export const PEER_CHECK: PeerCheck = {
+  peer: OTHER,
+  stop: { isSafe: true, reasons: [], pins: { count: 0, examples: [] } },
+  wipe: { isSafe: false, reasons: ['7 pins would be "under-replicated"'], pins: BLOCKED },
+}
+
 export const OVERVIEW: ClusterOverview = {
   pins: 2 ** 40,
+  replicas: { underReplicated: 3, unavailable: 1 },
   scarcePins: 3,
   peers: [
     {
@@ -48,7 +64,7 @@ export const OVERVIEW: ClusterOverview = {
     },
     {
       ...{ peer: OTHER, peername: '', version: '', error: 'no answer', status: undefined, ipfsError: '' },
-      ...{ work: undefined, usedBytes: undefined, freeBytes: undefined, dashboards: [] },
+      ...{ work: undefined, usedBytes: undefined, freeBytes: undefined, dashboards: [], state: 'maintenance' },
     },
   ],
 }
@@ -57,6 +73,10 @@ export const OVERVIEW: ClusterOverview = {
 export const busyCluster = async (): Promise<FakeClusterApi> => {
   const api = fakeApi({ others: [fakePeer(OTHER, 'two')] })
   await api.pin(pinOf(CID, { name: 'n', metadata: { k: 'v' }, expireAt: 2_051_319_845_000_000_001n }))
+  const pin = api.pinset.get(CID)
+  if (pin !== undefined) api.pinset.set(CID, { ...pin, size: 2 ** 50 })
+  api.replicas.set(CID, { confirmed: 1, required: 2 })
+  api.standing = { ...api.standing, replicas: { underReplicated: 3, unavailable: 1 }, scarcePins: 3 }
   const status = (await api.status(CID)).peerMap.get(OTHER)
   if (status !== undefined)
     api.statuses.set(CID, new Map([[OTHER, { ...status, status: TrackerStatus.pinError, error: 'e' }]]))
@@ -104,20 +124,32 @@ export const busyCluster = async (): Promise<FakeClusterApi> => {
       ]
     },
     async *peerRemoval() {
-      yield [{ isRemoved: false, moved: 3, pending: 2, short: 1, why: 'a <reason>' }]
-      yield [{ isRemoved: true, moved: 3, pending: 0, short: 1, why: '' }]
+      yield [
+        {
+          isRemoved: false,
+          moved: 3,
+          pending: 2,
+          short: 1,
+          why: 'a <reason>',
+          stuck: BLOCKED,
+          waitingFor: 'a <quorum>',
+        },
+      ]
+      yield [{ isRemoved: true, moved: 3, pending: 0, short: 1, why: '', lastReplicas: BLOCKED }]
     },
     async *peerDrain() {
-      yield [{ moved: 3, pending: 2, short: 1, why: 'a <reason>', everywhere: 5 }]
+      yield [{ moved: 3, pending: 2, short: 1, why: 'a <reason>', everywhere: 5, stuck: BLOCKED }]
     },
+    replicaHealth: async () => ({ underReplicated: 3, unavailable: 1 }),
+    peerCheck: async () => PEER_CHECK,
     async peerUndrain() {},
     async peerMaintenance() {},
     upkeep: () => [
-      { peer: OTHER, isDrained: true, maintenanceUntil: undefined },
+      { peer: OTHER, isDrained: true, isLeaving: true, maintenanceUntil: undefined },
       { peer: OTHER, isDrained: false, maintenanceUntil: 2_051_319_845_000 },
     ],
     async *rebalance() {
-      yield [{ moved: 1, left: 2, peers: [{ peer: OTHER, pins: 3, planned: 4 }] }]
+      yield [{ moved: 1, left: 2, peers: [{ peer: OTHER, pins: 3, planned: 4 }], stuck: BLOCKED }]
     },
   })
 }

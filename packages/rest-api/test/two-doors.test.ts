@@ -42,6 +42,7 @@ type Door = Omit<
   | ('peerLog' | 'peerConfig')
   | 'folder'
   | 'metricHistory'
+  | ('peerCheck' | 'replicaHealth')
   | ('logLevels' | 'setLogLevels')
   | ('peerDrain' | 'peerUndrain' | 'peerMaintenance' | 'endMaintenance' | 'upkeep' | 'rebalance')
 >

@@ -11,7 +11,6 @@ import {
   ClusterError,
   type ConnectGraph,
   type GlobalPinInfo,
-  type ListOptions,
   type Metric,
   matchesFilter,
   nanosOf,
@@ -21,10 +20,13 @@ import {
   type PeerStatus,
   type Pin,
   type PinExplanation,
+  type PinListOptions,
   type PinOptions,
   PinType,
   pinOf,
+  type ReplicaCount,
   type RepoGc,
+  type SizedPin,
   type StateAge,
   type StateChange,
   type StatusFilter,
@@ -42,6 +44,7 @@ import {
   fakeStanding,
   wholeSeconds,
 } from './fake-peer.ts'
+import { allocated, isSelected, updated } from './fake-pins.ts'
 
 export interface FakeClusterOptions {
   clock: Clock
@@ -59,7 +62,9 @@ export interface FakeClusterOptions {
 export class FakeClusterApi implements ClusterApi {
   readonly calls: string[] = []
   readonly adds: RecordedAdd[] = []
-  readonly pinset = new Map<CidText, Pin>()
+  readonly pinset = new Map<CidText, SizedPin>()
+  /** The replica counts that statuses show and lists select by. */
+  readonly replicas = new Map<CidText, ReplicaCount>()
   /** Statuses by CID and peer. All others are `pinned`. */
   readonly statuses = new Map<CidText, Map<PeerId, PeerPinStatus>>()
   /** Explanations of pins with problems. */
@@ -173,12 +178,8 @@ export class FakeClusterApi implements ClusterApi {
   }
 
   #planned(pin: Pin): Pin & { timestamp: bigint } {
-    const pinned = pin.pinUpdate !== undefined && pin.pinUpdate !== pin.cid ? this.#updated(pin, pin.pinUpdate) : pin
-    const factors = pinned.replicationFactorMin === 0 ? { replicationFactorMin: -1, replicationFactorMax: -1 } : {}
-    const result = { ...pinned, ...factors, timestamp: this.#now() }
-    result.allocations =
-      result.replicationFactorMin < 0 ? [] : this.members.slice(0, result.replicationFactorMax).map(({ id }) => id)
-    return result
+    const from = pin.pinUpdate === undefined || pin.pinUpdate === pin.cid ? undefined : this.#stored(pin.pinUpdate)
+    return { ...allocated(from === undefined ? pin : updated(pin, from), this.members), timestamp: this.#now() }
   }
 
   async pinDryRun(pin: Pin): Promise<Pin> {
@@ -189,18 +190,6 @@ export class FakeClusterApi implements ClusterApi {
   async pinPathDryRun(path: string, options: PinOptions): Promise<Pin> {
     this.#called('pinPathDryRun', path)
     return this.#planned(pinOf(this.#resolve(path), options))
-  }
-
-  #updated(pin: Pin, from: CidText): Pin {
-    const source = this.#stored(from)
-    if (source.type !== PinType.data) throw new ClusterError('PIN_INVALID', { why: 'this pin type cannot be updated' })
-    return {
-      ...source,
-      cid: pin.cid,
-      pinUpdate: from,
-      name: pin.name || source.name,
-      expireAt: pin.expireAt ?? source.expireAt,
-    }
   }
 
   async pinPath(path: string, options: PinOptions): Promise<Pin> {
@@ -250,10 +239,11 @@ export class FakeClusterApi implements ClusterApi {
     return this.unpin(this.#resolve(path))
   }
 
-  async *pins(filter: number, { after = '', skip = 0 }: ListOptions = {}): AsyncIterable<readonly Pin[]> {
+  async *pins(filter: number, options: PinListOptions = {}): AsyncIterable<readonly SizedPin[]> {
+    const { after = '', skip = 0 } = options
     const failure = this.#called('pins', filter, ...(after === '' ? [] : [after]))
     const wanted = [...this.pinset.values()]
-      .filter((pin) => (pin.type & filter) !== 0 && pin.cid > after)
+      .filter((pin) => (pin.type & filter) !== 0 && pin.cid > after && isSelected(this.replicas.get(pin.cid), options))
       .sort((a, b) => (a.cid < b.cid ? -1 : 1))
       .slice(skip)
     const chunks = Array.from({ length: Math.ceil(wanted.length / this.#chunkSize) }, (_, i) =>
@@ -296,7 +286,9 @@ export class FakeClusterApi implements ClusterApi {
     if (peers.length === 0) return undefined
     const { name = '', allocations = [], origins = [], metadata = {} } = pin ?? {}
     const created = pin === undefined ? this.#now() : pin.timestamp
-    return { cid, name, allocations, origins, created, metadata, peerMap: new Map(peers) }
+    const replicas = local ? undefined : this.replicas.get(cid)
+    const known = { ...(replicas && { replicas }), ...(pin?.size !== undefined && { size: pin.size }) }
+    return { cid, name, allocations, origins, created, metadata, peerMap: new Map(peers), ...known }
   }
 
   async status(cid: CidText, { local = false } = {}): Promise<GlobalPinInfo> {

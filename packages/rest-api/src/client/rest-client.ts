@@ -9,22 +9,18 @@ import type {
   ConfigValue,
   ConnectGraph,
   ContentEntry,
-  DrainOptions,
   GlobalPinInfo,
   Metric,
   MetricHistory,
-  PeerDrain,
   PeerId,
   PeerInfo,
-  PeerRemoval,
   PeerStatus,
-  PeerUpkeep,
   Pin,
   PinExplanation,
   PinOptions,
   PinsetCheck,
-  Rebalance,
   RepoGc,
+  SizedPin,
   StateChange,
   StatusFilter,
   UnixNanos,
@@ -41,6 +37,7 @@ import { multipartBody } from './multipart-body.ts'
 import { type OperatorCalls, operatorCalls } from './operator-calls.ts'
 import { addOptionEntries, type Entry, pinOptionEntries, queryText } from './to-query.ts'
 import type { Transport } from './transport.ts'
+import { type UpkeepCalls, upkeepCalls } from './upkeep-calls.ts'
 
 export type Credentials = { readonly user: string; readonly password: string } | { readonly token: string }
 
@@ -71,7 +68,11 @@ export interface LocalOptions extends CallOptions {
 export interface StatusOptions extends ReadOptions, LocalOptions {}
 
 export interface StatusSelection extends StatusOptions, SelectionOptions {
-  /** Only pins with fewer copies than their replication factor. */
+  /** Only pins with fewer confirmed replicas than required. */
+  readonly isUnderReplicated?: boolean
+  /** Only pins without any confirmed replica. A peer without `replicaHealth` lists the under-replicated ones instead. */
+  readonly isUnavailable?: boolean
+  /** @deprecated Use `isUnderReplicated`. */
   readonly isScarce?: boolean
 }
 
@@ -102,32 +103,11 @@ export interface PinSelection extends ReadOptions, SelectionOptions {
 }
 
 /** All routes of the REST API. Errors are RestError. The request for a list is sent when its iteration starts. */
-export interface RestClient extends OperatorCalls {
+export interface RestClient extends OperatorCalls, UpkeepCalls {
   id(options?: CallOptions): Promise<PeerInfo>
   version(options?: CallOptions): Promise<string>
   peers(options?: CallOptions): AsyncIterable<PeerInfo>
   peerAdd(peer: PeerId, options?: CallOptions): Promise<PeerInfo>
-  peerRemove(peer: PeerId, options?: CallOptions): Promise<void>
-  /**
-   * Removes a peer and reports the progress. If the peer can be reached, it is removed only when other peers hold its
-   * pins. If there are too few other peers, it is not removed, unless `isForced` is set. A Go peer answers 404 or 405.
-   */
-  peerRemoval(peer: PeerId, options?: { readonly isForced?: boolean } & CallOptions): AsyncIterable<PeerRemoval>
-  /**
-   * Gives the pins of a peer to others, and reports the progress. The peer stays a member and gets no new pins, until
-   * `peerUndrain`. A Go peer answers 404 or 405, here and to the next three.
-   */
-  peerDrain(peer: PeerId, options?: DrainOptions & CallOptions): AsyncIterable<PeerDrain>
-  peerUndrain(peer: PeerId, options?: CallOptions): Promise<void>
-  /** For `duration`, such as `2h`, the peer may be away. Its pins stay with it, and there are no alerts. */
-  peerMaintenance(peer: PeerId, duration: string, options?: CallOptions): Promise<void>
-  endMaintenance(peer: PeerId, options?: CallOptions): Promise<void>
-  /** The peers that are drained or in maintenance. */
-  upkeep(options?: CallOptions): AsyncIterable<PeerUpkeep>
-  /** Moves pins to peers that have few for their space, and reports the progress. The plan comes first. */
-  rebalance(
-    options?: { readonly isDryRun?: boolean; readonly perSecond?: number } & CallOptions,
-  ): AsyncIterable<Rebalance>
   add(
     sources: AsyncIterable<AddSource> | Iterable<AddSource>,
     add?: Partial<AddOptions>,
@@ -140,14 +120,14 @@ export interface RestClient extends OperatorCalls {
     options?: CallOptions & { readonly fileName?: string },
   ): AsyncIterable<AddedOutput>
   /** `filter` is a sum of PinType bits. */
-  allocations(filter: number, options?: PinSelection): AsyncIterable<Pin>
+  allocations(filter: number, options?: PinSelection): AsyncIterable<SizedPin>
   /**
    * Yields changes of the pinset as they happen, without an end. `since` is the index of the last known change; without
    * it, only new changes come. The change `replaced` means that the peer does not have all changes since then: read the
    * whole pinset again. If the connection breaks, continue with the last index, on any peer.
    */
   changes(options?: ReadOptions & { since?: number }): AsyncIterable<StateChange>
-  allocation(cid: CidText, options?: ReadOptions): Promise<Pin>
+  allocation(cid: CidText, options?: ReadOptions): Promise<SizedPin>
   statusAll(filter: StatusFilter, options?: StatusSelection): AsyncIterable<GlobalPinInfo>
   statusCids(cids: readonly CidText[], options?: StatusOptions): AsyncIterable<GlobalPinInfo>
   status(cid: CidText, options?: StatusOptions): Promise<GlobalPinInfo>
@@ -238,8 +218,15 @@ const selectionEntries = (o: SelectionOptions): readonly Entry[] => [
 ]
 const statusEntries = (o: StatusOptions): readonly Entry[] => [['local', o.local || undefined], ...readEntries(o)]
 
-const selectionCall = (o: SelectionOptions, entries: readonly Entry[], isScarce = false) => {
-  const selection: readonly Entry[] = [...selectionEntries(o), ['scarce', isScarce || undefined]]
+/** `scarce` is sent with both filters: an older peer ignores the new names, and would list every pin. */
+const replicaEntries = ({ isUnderReplicated, isUnavailable, isScarce }: StatusSelection): readonly Entry[] => [
+  ['under-replicated', isUnderReplicated || undefined],
+  ['unavailable', isUnavailable || undefined],
+  ['scarce', isUnderReplicated || isUnavailable || isScarce || undefined],
+]
+
+const selectionCall = (o: SelectionOptions, entries: readonly Entry[], filters: readonly Entry[] = []) => {
+  const selection = [...selectionEntries(o), ...filters]
   return {
     query: queryText([...entries, ...selection]),
     mustBeLines: selection.some(([, value]) => value !== undefined),
@@ -264,48 +251,16 @@ export const createRestClient = (options: ClientOptions): RestClient => {
   const { codec: peerInfo } = ROUTES.peers.answer
   const { codec: storedPin } = ROUTES.allocations.answer
   const { codec: stateChange } = ROUTES.changes.answer
-  const { codec: peerRemoval } = ROUTES.removal.answer
   const { codec: contentEntry } = ROUTES.folder.answer
-  const { codec: peerDrain } = ROUTES.drain.answer
-  const { codec: peerUpkeep } = ROUTES.upkeep.answer
-  const { codec: rebalanceProgress } = ROUTES.rebalance.answer
   const { codec: pinsetCheck } = ROUTES.verify.answer
   const { codec: globalPinInfo } = ROUTES.statusAll.answer
   return {
     ...operatorCalls(exchange),
+    ...upkeepCalls(exchange),
     id: (o) => exchange.one('id', o),
     version: (o) => exchange.one('version', o),
     peers: (o) => exchange.stream('peers', peerInfo, o),
     peerAdd: (peer, o) => exchange.one('peerAdd', { ...o, body: JSON.stringify({ peer_id: peer }) }),
-    peerRemove: (peer, o) => exchange.one('peerRemove', { ...o, params: { peer } }),
-    peerRemoval: (peer, { isForced, ...o } = {}) =>
-      exchange.stream('removal', peerRemoval, {
-        ...signalOf(o),
-        params: { peer },
-        query: queryText([['force', isForced || undefined]]),
-      }),
-    peerDrain: (peer, { isForced, isDryRun, ...o } = {}) =>
-      exchange.stream('drain', peerDrain, {
-        ...signalOf(o),
-        params: { peer },
-        query: queryText([
-          ['force', isForced || undefined],
-          ['dry-run', isDryRun || undefined],
-        ]),
-      }),
-    peerUndrain: (peer, o) => exchange.one('undrain', { ...o, params: { peer } }),
-    peerMaintenance: (peer, duration, o) =>
-      exchange.one('maintenance', { ...o, params: { peer }, query: queryText([['for', duration]]) }),
-    endMaintenance: (peer, o) => exchange.one('endMaintenance', { ...o, params: { peer } }),
-    upkeep: (o = {}) => exchange.stream('upkeep', peerUpkeep, signalOf(o)),
-    rebalance: ({ isDryRun, perSecond, ...o } = {}) =>
-      exchange.stream('rebalance', rebalanceProgress, {
-        ...signalOf(o),
-        query: queryText([
-          ['dry-run', isDryRun || undefined],
-          ['rate', perSecond],
-        ]),
-      }),
     add: (sources, add = {}, o) =>
       exchange.added(addedOutput, { ...o, query: queryText(addOptionEntries(add)), ...multipart(sources) }),
     addCar: (content, add = {}, { fileName = add.name || 'archive.car', ...o } = {}) =>
@@ -336,7 +291,7 @@ export const createRestClient = (options: ClientOptions): RestClient => {
     statusAll: (filter, o = {}) =>
       exchange.stream('statusAll', globalPinInfo, {
         ...callOf(o),
-        ...selectionCall(o, [...statusEntries(o), ['filter', formatStatusFilter(filter)]], o.isScarce),
+        ...selectionCall(o, [...statusEntries(o), ['filter', formatStatusFilter(filter)]], replicaEntries(o)),
       }),
     statusCids: (cids, o = {}) =>
       exchange.stream('statusAll', globalPinInfo, {

@@ -6,12 +6,24 @@ import {
   jsonString,
   jsonStrings,
   type MetricHistory,
+  PEER_STATES,
   type PeerOverview,
   type PeerWork,
 } from '@cluster/interface'
 import type { Codec } from './codec.ts'
-import { asBigInt, asList, asNumber, asObject, asString, asStrings, asTime, orNull } from './json-values.ts'
+import {
+  asBigInt,
+  asList,
+  asNumber,
+  asObject,
+  asString,
+  asStrings,
+  asTime,
+  optionalField,
+  orNull,
+} from './json-values.ts'
 import { peerStatus } from './peer-json.ts'
+import { replicaHealth } from './replica-json.ts'
 
 const unlessNull = <T>(json: unknown, decode: (json: unknown) => T): T | undefined =>
   json === null || json === undefined ? undefined : decode(json)
@@ -36,10 +48,11 @@ const encodePeer = (peer: PeerOverview): string =>
   `,"error":${jsonString(peer.error)},"status":${orNull(peer.status, peerStatus.encode)}` +
   `,"ipfs_error":${jsonString(peer.ipfsError)},"work":${orNull(peer.work, encodeWork)}` +
   `,"used_bytes":${orNull(peer.usedBytes, String)},"free_bytes":${orNull(peer.freeBytes, String)}` +
-  `,"dashboards":${jsonStrings(peer.dashboards)}}`
+  `,"dashboards":${jsonStrings(peer.dashboards)}${optionalField('state', peer.state, jsonString)}}`
 
 const decodePeer = (json: unknown): PeerOverview => {
   const o = asObject(json)
+  const state = PEER_STATES.find((known) => known === o.state)
   return {
     peer: asString(o.peer),
     peername: asString(o.peername),
@@ -51,17 +64,24 @@ const decodePeer = (json: unknown): PeerOverview => {
     usedBytes: unlessNull(o.used_bytes, asBigInt),
     freeBytes: unlessNull(o.free_bytes, asBigInt),
     dashboards: asStrings(o.dashboards),
+    ...(state !== undefined && { state }),
   }
 }
 
 /** How the cluster is, at a glance. */
 export const clusterOverview: Codec<ClusterOverview> = {
   name: 'Overview',
-  encode: ({ pins, scarcePins, peers }) =>
-    `{"pins":${pins},"scarce_pins":${scarcePins},"peers":${jsonList(peers, encodePeer)}}`,
+  encode: ({ pins, replicas, scarcePins, peers }) =>
+    `{"pins":${pins}${optionalField('replicas', replicas, replicaHealth.encode)}` +
+    `,"scarce_pins":${scarcePins},"peers":${jsonList(peers, encodePeer)}}`,
   decode: (json) => {
     const o = asObject(json)
-    return { pins: asNumber(o.pins), scarcePins: asNumber(o.scarce_pins), peers: asList(o.peers).map(decodePeer) }
+    return {
+      pins: asNumber(o.pins),
+      ...(o.replicas !== undefined && { replicas: replicaHealth.decode(o.replicas) }),
+      scarcePins: asNumber(o.scarce_pins),
+      peers: asList(o.peers).map(decodePeer),
+    }
   },
 }
 

@@ -9,7 +9,7 @@ const boolean = parameter('boolean')
 const list = parameter('list')
 
 export const LOCAL = boolean('local', 'only this peer')
-export const FORCE = boolean('force', 'also when too few peers are left, and without a wait for the copies')
+export const FORCE = boolean('force', 'even if too few peers are left; a removal then does not wait for replicas')
 export const WHOLE = boolean('whole', 'read every block of every pin back, rather than some by chance')
 export const FOR = string('for', 'how long, such as 1h30m; 2h if it is not said')
 export const LEVELS = string('set', 'levels to change, as `--loglevel` takes them: info,pintracker:debug')
@@ -22,7 +22,9 @@ export const PIN_TYPE_FILTER = list('filter', 'pin types: pin, meta-pin, cluster
 export const STATUS_FILTER = list('filter', 'statuses to list, also error and queued')
 export const CIDS = list('cids', 'only these CIDs; the filter is then ignored')
 
-export const SCARCE = boolean('scarce', 'only pins with fewer copies than their replication factor demands')
+export const UNDER_REPLICATED = boolean('under-replicated', 'only pins with fewer confirmed replicas than required')
+export const UNAVAILABLE = boolean('unavailable', 'only pins without any confirmed replica')
+export const SCARCE = boolean('scarce', 'deprecated: use under-replicated')
 
 export const SINCE = integer('since', 'go on behind this log index; without it from now on. `Last-Event-ID` wins')
 

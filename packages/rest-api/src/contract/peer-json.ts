@@ -28,7 +28,9 @@ import {
   asOptionalString,
   asString,
   asStrings,
+  optionalField,
 } from './json-values.ts'
+import { blockedPins, replicaHealth } from './replica-json.ts'
 
 const encodeIpfsId = (ipfs: IpfsId): string =>
   `{${ipfs.id === undefined ? '' : `"id":"${ipfs.id}",`}` +
@@ -167,7 +169,7 @@ export const peerStatus: Codec<PeerStatus> = {
     `,"leader_contact_ms":${s.leaderContactMs ?? 'null'}` +
     `,"cluster":${s.cluster === undefined ? 'null' : jsonString(s.cluster)}` +
     `${s.differsFrom === undefined ? '' : `,"differs_from":${jsonList(s.differsFrom, encodeDifference)}`}` +
-    `${s.scarcePins === undefined ? '' : `,"scarce_pins":${s.scarcePins}`}}`,
+    `${optionalField('replicas', s.replicas, replicaHealth.encode)}${optionalField('scarce_pins', s.scarcePins, String)}}`,
   decode: (json) => {
     const o = asObject(json)
     return {
@@ -179,6 +181,7 @@ export const peerStatus: Codec<PeerStatus> = {
       leaderContactMs: o.leader_contact_ms === null ? undefined : asNumber(o.leader_contact_ms),
       cluster: asOptionalString(o.cluster),
       ...(o.differs_from !== undefined && { differsFrom: asList(o.differs_from).map(decodeDifference) }),
+      ...(o.replicas !== undefined && { replicas: replicaHealth.decode(o.replicas) }),
       ...(o.scarce_pins !== undefined && { scarcePins: asNumber(o.scarce_pins) }),
     }
   },
@@ -186,8 +189,11 @@ export const peerStatus: Codec<PeerStatus> = {
 
 export const peerRemoval: Codec<PeerRemoval> = {
   name: 'PeerRemoval',
-  encode: ({ isRemoved, moved, pending, short, why }) =>
-    `{"removed":${isRemoved},"moved":${moved},"pending":${pending},"short":${short},"why":${jsonString(why)}}`,
+  encode: ({ isRemoved, moved, pending, short, why, stuck, waitingFor, lastReplicas }) =>
+    `{"removed":${isRemoved},"moved":${moved},"pending":${pending},"short":${short},"why":${jsonString(why)}` +
+    optionalField('stuck', stuck, blockedPins.encode) +
+    optionalField('waiting_for', waitingFor, jsonString) +
+    `${optionalField('last_replicas', lastReplicas, blockedPins.encode)}}`,
   decode: (json) => {
     const o = asObject(json)
     return {
@@ -196,6 +202,9 @@ export const peerRemoval: Codec<PeerRemoval> = {
       pending: asNumber(o.pending),
       short: asNumber(o.short),
       why: asString(o.why),
+      ...(o.stuck !== undefined && { stuck: blockedPins.decode(o.stuck) }),
+      ...(o.waiting_for !== undefined && { waitingFor: asString(o.waiting_for) }),
+      ...(o.last_replicas !== undefined && { lastReplicas: blockedPins.decode(o.last_replicas) }),
     }
   },
 }

@@ -4,6 +4,7 @@ import {
   type PinMode,
   PinType,
   pinTypeOf,
+  type SizedPin,
   storedPinJson,
   submittedPinJson,
 } from '@cluster/interface'
@@ -33,10 +34,10 @@ export const formatTypeFilter = (filter: number): string =>
  * refuses unknown keys, types and modes. A client must accept those from a newer peer, and needs no parsers of CIDs and
  * addresses.
  */
-const decodePin = (json: unknown): Pin => {
+const decodePin = (json: unknown): SizedPin => {
   const o = asObject(json)
   const mode: PinMode = o.mode === 'direct' ? 'direct' : 'recursive'
-  return {
+  const pin: SizedPin = {
     replicationFactorMin: asNumber(o.replication_factor_min),
     replicationFactorMax: asNumber(o.replication_factor_max),
     name: asString(o.name),
@@ -54,14 +55,20 @@ const decodePin = (json: unknown): Pin => {
     reference: asOptionalString(o.reference),
     timestamp: asTime(o.timestamp),
   }
+  if (o.size !== undefined) pin.size = asNumber(o.size)
+  return pin
 }
 
 /** Reads metadata. Both `null` and `{}` mean none. Names such as `__proto__` are safe. */
 export const decodeMetadata = (json: unknown): Readonly<Record<string, string>> =>
   Object.fromEntries(asEntries(json).map(([key, value]) => [key, asString(value)]))
 
+/** The size is appended here and not by `storedPinJson`, which also writes exports and the hash of the state. */
+const encodeSizedPin = (pin: SizedPin): string =>
+  pin.size === undefined ? storedPinJson(pin) : `${storedPinJson(pin).slice(0, -1)},"size":${pin.size}}`
+
 /** A pin from the state. */
-export const storedPin: Codec<Pin> = { name: 'Pin', encode: storedPinJson, decode: decodePin }
+export const storedPin: Codec<SizedPin> = { name: 'Pin', encode: encodeSizedPin, decode: decodePin }
 
 /** A new pin, in the answer to its request. */
 export const submittedPin: Codec<Pin> = {

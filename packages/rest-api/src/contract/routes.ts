@@ -26,10 +26,13 @@ import {
   SINCE,
   SKIP,
   STATUS_FILTER,
+  UNAVAILABLE,
+  UNDER_REPLICATED,
   WHOLE,
 } from './parameters.ts'
 import { bandwidthByProtocol, connectGraph, globalRepoGc, peerInfo, peerRemoval, peerStatus } from './peer-json.ts'
 import { storedPin, submittedPin } from './pin-json.ts'
+import { peerCheck, replicaHealth } from './replica-json.ts'
 import { restoredPin } from './restore-json.ts'
 import type { Answer, Route } from './route.ts'
 import { globalPinInfo } from './status-json.ts'
@@ -71,9 +74,13 @@ export const ROUTES = {
   version: route('GET /version', 'Version of this peer.', one(version)),
   peers: route('GET /peers', 'All peers; those that do not answer carry an error.', stream(peerInfo)),
   peerAdd: route('POST /peers', 'Add a peer to the cluster.', one(peerInfo), { body: 'json' }),
-  peerRemove: route('DELETE /peers/:peer', 'Remove a peer from the cluster.', nothing),
+  peerRemove: route('DELETE /peers/:peer', 'Remove a peer from the cluster, once other peers hold its pins.', nothing),
   // Go does not have these two routes. After Go's last DELETE route they would change the 405 answers for other paths.
-  undrain: route('DELETE /peers/:peer/drain', 'Let a drained peer get new pins again.', nothing),
+  undrain: route(
+    'DELETE /peers/:peer/drain',
+    'Let a drained peer get new pins again. Cancels a pending removal.',
+    nothing,
+  ),
   endMaintenance: route('DELETE /peers/:peer/maintenance', 'Say that a peer in maintenance is back.', nothing),
   add: route('POST /add', 'Add files or a CAR to IPFS and pin the root.', add, {
     query: [...ADD_OPTIONS, ...PIN_OPTIONS],
@@ -84,7 +91,7 @@ export const ROUTES = {
   }),
   allocation: route('GET /allocations/:hash', 'One pin of the pinset.', one(storedPin), consistentOptions),
   statusAll: route('GET /pins', 'Status of pins.', stream(globalPinInfo), {
-    query: [LOCAL, STATUS_FILTER, CIDS, SCARCE, ...SELECTION, CONSISTENT],
+    query: [LOCAL, STATUS_FILTER, CIDS, UNDER_REPLICATED, UNAVAILABLE, SCARCE, ...SELECTION, CONSISTENT],
   }),
   recover: route('POST /pins/:hash/recover', 'Try a failed pin again.', one(globalPinInfo), localAndOptions),
   recoverAll: route('POST /pins/recover', 'Try all failed pins again.', stream(globalPinInfo), local),
@@ -107,6 +114,16 @@ export const ROUTES = {
   // others.
   live: route('GET /health/live', 'Answers while the server runs.', nothing, { open: true }),
   ready: route('GET /health/ready', 'Whether this peer is a member and up to date.', READY, { open: true }),
+  replicaHealth: route(
+    'GET /health/replicas',
+    'Count the under-replicated and the unavailable pins. Asks all peers.',
+    one(replicaHealth),
+  ),
+  peerCheck: route(
+    'GET /peers/:peer/check',
+    'Whether a peer can be stopped now, and whether its disk can be wiped, with reasons. Changes nothing.',
+    one(peerCheck),
+  ),
   explain: route(
     'GET /pins/:hash/explain',
     'Why a pin is on each peer what it is there, and what to do about it.',
@@ -134,13 +151,13 @@ export const ROUTES = {
   verifyCid: route('POST /verify/:hash', 'The same for one pin, in full.', stream(pinsetCheck), local),
   removal: route(
     'POST /peers/:peer/remove',
-    'Remove a peer when others hold its pins; one that cannot be reached at once. Tells how far that is.',
+    'Remove a peer once others hold its pins, an unreachable one at once. Streams the progress; disconnecting does not cancel it.',
     stream(peerRemoval),
     { query: [FORCE] },
   ),
   drain: route(
     'POST /peers/:peer/drain',
-    'Give the pins of a peer to others. It stays a member, and gets no new ones. Tells how far that is.',
+    'Move the pins of a peer to others. It stays a member, and gets no new ones. Streams the progress; disconnecting does not cancel it.',
     stream(peerDrain),
     { query: [FORCE, DRY_RUN] },
   ),
@@ -150,10 +167,10 @@ export const ROUTES = {
     nothing,
     { query: [FOR] },
   ),
-  upkeep: route('GET /peers/upkeep', 'The peers that are drained or in maintenance.', stream(peerUpkeep)),
+  upkeep: route('GET /peers/upkeep', 'The peers that are drained, leaving or in maintenance.', stream(peerUpkeep)),
   rebalance: route(
     'POST /rebalance',
-    'Move pins to peers that have few for their space, such as new ones. Tells how far that is.',
+    'Move pins to peers that have few for their space, such as new ones. Streams the progress; disconnecting does not cancel it.',
     stream(rebalanceProgress),
     { query: [DRY_RUN, RATE] },
   ),

@@ -1,4 +1,4 @@
-import { PEER_ROLES, PIN_MODES, PIN_TYPE_NAMES, STATUS_NAMES } from '@cluster/interface'
+import { PEER_ROLES, PEER_STATES, PIN_MODES, PIN_TYPE_NAMES, STATUS_NAMES } from '@cluster/interface'
 import * as z from 'zod'
 
 /**
@@ -17,6 +17,33 @@ const mapOf = <T extends z.ZodType>(value: T) => z.record(z.string(), value)
 
 const words = (names: Readonly<Record<number, string>>) => z.enum(Object.values(names))
 
+const size = int64.optional().meta({ description: 'bytes of the content, if known' })
+
+const ReplicaCount = z.strictObject({
+  confirmed: count.meta({ description: 'members that answer and whose IPFS holds the pin' }),
+  required: count.meta({ description: 'the minimum replication factor; for -1, the number of members' }),
+})
+
+const ReplicaHealth = z.strictObject({
+  under_replicated: count.meta({
+    description: 'pins with fewer confirmed replicas than required; includes unavailable',
+  }),
+  unavailable: count.meta({ description: 'pins without any confirmed replica' }),
+})
+const latestCounts = ReplicaHealth.optional().meta({ description: 'missing until the peer has counted once' })
+
+const BlockedPins = z.strictObject({
+  count,
+  examples: z.array(z.strictObject({ cid, name: z.string(), why: z.string() })).meta({ description: 'the first few' }),
+})
+const stuck = BlockedPins.optional().meta({ description: 'pins that cannot move, for lack of space or of a source' })
+
+const Verdict = z.strictObject({
+  safe: z.boolean(),
+  reasons: z.array(z.string()).meta({ description: 'one sentence for each obstacle' }),
+  pins: BlockedPins,
+})
+
 const Pin = z.strictObject({
   replication_factor_min: count,
   replication_factor_max: count,
@@ -34,6 +61,7 @@ const Pin = z.strictObject({
   max_depth: count,
   reference: cid.nullable(),
   timestamp: time,
+  size,
 })
 
 const PinInfoShort = z.strictObject({
@@ -55,6 +83,8 @@ const GlobalPinInfo = z.strictObject({
   created: time,
   metadata: mapOf(z.string()).nullable(),
   peer_map: mapOf(PinInfoShort).nullable(),
+  replicas: ReplicaCount.optional().meta({ description: 'not with `local`; in lists only for under-replicated pins' }),
+  size,
 })
 
 const OperationExplanation = z.strictObject({
@@ -172,7 +202,8 @@ const PeerStatus = z.strictObject({
     .array(z.strictObject({ peer: peerId, index: count }))
     .optional()
     .meta({ description: 'peers that had other pins behind the same log entry: the cluster has two histories' }),
-  scarce_pins: count.optional().meta({ description: 'pins with fewer copies than their replication factor demands' }),
+  replicas: latestCounts,
+  scarce_pins: count.optional().meta({ deprecated: true, description: 'replicas.under_replicated; missing if 0' }),
 })
 
 const PeerOverview = z.strictObject({
@@ -195,6 +226,7 @@ const PeerOverview = z.strictObject({
   used_bytes: int64.nullable().meta({ description: 'by its IPFS; up to a minute old' }),
   free_bytes: int64.nullable(),
   dashboards: z.array(z.string()).meta({ description: 'where its web page is; some may count on its machine only' }),
+  state: z.enum(PEER_STATES).optional(),
 })
 const ConfigChange = z.strictObject({ key: z.string(), what: z.string() })
 
@@ -273,9 +305,19 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   Bandwidth,
   BandwidthByProtocol: mapOf(Bandwidth).nullable(),
   PeerStatus,
+  ReplicaCount,
+  ReplicaHealth,
+  BlockedPins,
+  Verdict,
+  PeerCheck: z.strictObject({
+    peer: peerId,
+    stop: Verdict.meta({ description: 'the cluster keeps its quorum, and every pin a replica, without the peer' }),
+    wipe: Verdict.meta({ description: 'the other peers also hold the minimum number of replicas of all its pins' }),
+  }),
   Overview: z.strictObject({
     pins: count.meta({ description: 'in the pinset' }),
-    scarce_pins: count.meta({ description: 'pins with fewer copies than their replication factor demands' }),
+    replicas: latestCounts,
+    scarce_pins: count.meta({ deprecated: true, description: 'replicas.under_replicated' }),
     peers: z.array(PeerOverview),
   }),
   PeerOverview,
@@ -290,22 +332,29 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   PeerRemoval: z.strictObject({
     removed: z.boolean(),
     moved: count.meta({ description: 'pins that were given to other peers' }),
-    pending: count.meta({ description: 'of these, how many the others do not hold yet' }),
+    pending: count.meta({ description: 'pins that the peer must still keep' }),
     short: count.meta({ description: 'pins with fewer copies than their minimum, for which no other peer is left' }),
     why: z.string(),
+    stuck,
+    waiting_for: z.string().optional().meta({ description: 'what else the removal waits for, such as a quorum' }),
+    last_replicas: BlockedPins.optional().meta({
+      description: 'for a forced removal or an unreachable peer: pins that no other peer holds',
+    }),
   }),
   LogLevels: z.strictObject({ levels: z.string() }),
   PeerDrain: z.strictObject({
     moved: count.meta({ description: 'pins that were given to other peers' }),
-    pending: count.meta({ description: 'of these, how many the others do not hold yet' }),
+    pending: count.meta({ description: 'pins that the peer must still keep; in a dry run, those that would move' }),
     short: count.meta({ description: 'pins that no other peer can take' }),
     why: z.string(),
     everywhere: count.meta({ description: 'pins that all peers hold, this one included' }),
+    stuck,
   }),
   PeerUpkeep: z.strictObject({
     peer: peerId,
     drained: z.boolean().meta({ description: 'it gets no new pins' }),
     maintenance_until: z.string().nullable().meta({ description: 'until then it may be away' }),
+    leaving: z.boolean().optional().meta({ description: 'it is removed as soon as others hold its pins' }),
   }),
   Rebalance: z.strictObject({
     moved: count.meta({ description: 'pins that have got another peer' }),
@@ -317,6 +366,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
         planned: count.meta({ description: 'how many it has when all is done' }),
       }),
     ),
+    stuck,
   }),
   OpenApi: z.looseObject({ openapi: z.string() }),
   ContentEntry: z.strictObject({

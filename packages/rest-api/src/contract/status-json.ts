@@ -21,8 +21,10 @@ import {
   asString,
   asStrings,
   asTime,
+  optionalField,
 } from './json-values.ts'
 import { decodeMetadata } from './pin-json.ts'
+import { replicaCount } from './replica-json.ts'
 
 const statusByName: ReadonlyMap<string, TrackerStatus> = new Map(
   Object.values(TrackerStatus).map((status) => [STATUS_NAMES[status], status]),
@@ -117,7 +119,8 @@ const encodeStatus = (info: GlobalPinInfo): string => {
     `,"origins":${info.origins.length === 0 ? emptyList : jsonStrings(info.origins)}` +
     `,"created":"${formatTime(info.created)}"` +
     `,"metadata":${metadata.length === 0 ? 'null' : jsonMap(metadata, jsonString)}` +
-    `,"peer_map":${info.peerMap.size === 0 ? 'null' : jsonMap(info.peerMap, encodePeerStatus)}}`
+    `,"peer_map":${info.peerMap.size === 0 ? 'null' : jsonMap(info.peerMap, encodePeerStatus)}` +
+    `${optionalField('replicas', info.replicas, replicaCount.encode)}${optionalField('size', info.size, String)}}`
   )
 }
 
@@ -127,7 +130,7 @@ export const globalPinInfo: Codec<GlobalPinInfo> = {
   encode: encodeStatus,
   decode: (json) => {
     const o = asObject(json)
-    return {
+    const info: GlobalPinInfo = {
       cid: asString(o.cid),
       name: asString(o.name),
       allocations: asStrings(o.allocations),
@@ -136,5 +139,8 @@ export const globalPinInfo: Codec<GlobalPinInfo> = {
       metadata: decodeMetadata(o.metadata),
       peerMap: new Map(asEntries(o.peer_map).map(([peer, status]) => [peer, decodePeerStatus(status)])),
     }
+    if (o.replicas !== undefined) info.replicas = replicaCount.decode(o.replicas)
+    if (o.size !== undefined) info.size = asNumber(o.size)
+    return info
   },
 }

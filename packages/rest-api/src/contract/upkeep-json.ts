@@ -1,12 +1,14 @@
 import type { PeerDrain, PeerShare, PeerUpkeep, Rebalance } from '@cluster/interface'
 import { jsonList, jsonString } from '@cluster/interface'
 import type { Codec } from './codec.ts'
-import { asBoolean, asList, asNumber, asObject, asString } from './json-values.ts'
+import { asBoolean, asList, asNumber, asObject, asString, optionalField } from './json-values.ts'
+import { blockedPins } from './replica-json.ts'
 
 export const peerDrain: Codec<PeerDrain> = {
   name: 'PeerDrain',
-  encode: ({ moved, pending, short, why, everywhere }) =>
-    `{"moved":${moved},"pending":${pending},"short":${short},"why":${jsonString(why)},"everywhere":${everywhere}}`,
+  encode: ({ moved, pending, short, why, everywhere, stuck }) =>
+    `{"moved":${moved},"pending":${pending},"short":${short},"why":${jsonString(why)},"everywhere":${everywhere}` +
+    `${optionalField('stuck', stuck, blockedPins.encode)}}`,
   decode: (json) => {
     const o = asObject(json)
     return {
@@ -15,15 +17,16 @@ export const peerDrain: Codec<PeerDrain> = {
       short: asNumber(o.short),
       why: asString(o.why),
       everywhere: asNumber(o.everywhere),
+      ...(o.stuck !== undefined && { stuck: blockedPins.decode(o.stuck) }),
     }
   },
 }
 
 export const peerUpkeep: Codec<PeerUpkeep> = {
   name: 'PeerUpkeep',
-  encode: ({ peer, isDrained, maintenanceUntil }) => {
+  encode: ({ peer, isDrained, isLeaving, maintenanceUntil }) => {
     const until = maintenanceUntil === undefined ? 'null' : `"${new Date(maintenanceUntil).toISOString()}"`
-    return `{"peer":"${peer}","drained":${isDrained},"maintenance_until":${until}}`
+    return `{"peer":"${peer}","drained":${isDrained},"maintenance_until":${until}${optionalField('leaving', isLeaving, String)}}`
   },
   decode: (json) => {
     const o = asObject(json)
@@ -31,6 +34,7 @@ export const peerUpkeep: Codec<PeerUpkeep> = {
     return {
       peer: asString(o.peer),
       isDrained: asBoolean(o.drained),
+      ...(o.leaving !== undefined && { isLeaving: asBoolean(o.leaving) }),
       maintenanceUntil: Number.isNaN(until) ? undefined : until,
     }
   },
@@ -45,9 +49,16 @@ const decodeShare = (json: unknown): PeerShare => {
 
 export const rebalanceProgress: Codec<Rebalance> = {
   name: 'Rebalance',
-  encode: ({ moved, left, peers }) => `{"moved":${moved},"left":${left},"peers":${jsonList(peers, encodeShare)}}`,
+  encode: ({ moved, left, peers, stuck }) =>
+    `{"moved":${moved},"left":${left},"peers":${jsonList(peers, encodeShare)}` +
+    `${optionalField('stuck', stuck, blockedPins.encode)}}`,
   decode: (json) => {
     const o = asObject(json)
-    return { moved: asNumber(o.moved), left: asNumber(o.left), peers: asList(o.peers).map(decodeShare) }
+    return {
+      moved: asNumber(o.moved),
+      left: asNumber(o.left),
+      peers: asList(o.peers).map(decodeShare),
+      ...(o.stuck !== undefined && { stuck: blockedPins.decode(o.stuck) }),
+    }
   },
 }

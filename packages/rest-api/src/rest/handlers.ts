@@ -19,7 +19,7 @@ import {
 import { parsePeerId } from '@cluster/interface/forms'
 import { oneByOne } from '@cluster/runtime'
 import type { Codec } from '../contract/codec.ts'
-import { DRY_RUN, FORCE, NEWEST, REMOVE, SCARCE, SINCE, WHOLE } from '../contract/parameters.ts'
+import { DRY_RUN, FORCE, NEWEST, REMOVE, SINCE, WHOLE } from '../contract/parameters.ts'
 import type { AnswerOf, RouteName } from '../contract/routes.ts'
 import { filterBitsOf, STATUS_FILTER_WORDS } from '../contract/status-json.ts'
 import type { Authentication } from '../http/authentication.ts'
@@ -30,7 +30,7 @@ import type { RestRequest } from '../http/rest-request.ts'
 import { newestFirst } from './newest.ts'
 import { parseSelection, selected, skipOf } from './selection.ts'
 import { createStateReads } from './state-reads.ts'
-import { STATUS_PARALLEL, selectablePin, selectedStatuses } from './status-pages.ts'
+import { replicaFilterOf, STATUS_PARALLEL, selectablePin, selectedStatuses } from './status-pages.ts'
 import { upkeepHandlers } from './upkeep.ts'
 import { writtenOptions } from './written-options.ts'
 
@@ -198,8 +198,8 @@ export const createHandlers = (
       const cids = query.get('cids')
       const options = { ...isLocal(request), signal }
       if (!cids) {
-        const isScarce = query.get(SCARCE.name) === 'true'
-        const wanted = { ...options, filter: statusFilter(query), selection: parseSelection(query), isScarce }
+        const replicas = replicaFilterOf(query)
+        const wanted = { ...options, filter: statusFilter(query), selection: parseSelection(query), replicas }
         return reads.list(request, () => selectedStatuses(api, wanted))
       }
       const parsedCids = cids.split(',').map((cid) => parsed('error decoding Cid', () => parseCidText(cid)))
@@ -259,6 +259,14 @@ export const createHandlers = (
     health: () => {},
     live: () => {},
     ready: () => api.peerStatus(),
+    replicaHealth: ({ signal }) => {
+      if (api.replicaHealth === undefined) throw badRequest('this peer does not count replicas')
+      return api.replicaHealth({ signal })
+    },
+    peerCheck: (request) => {
+      if (api.peerCheck === undefined) throw badRequest('this peer does not count replicas')
+      return api.peerCheck(peerOf(request), { signal: request.signal })
+    },
     explain: (request) => {
       const cid = cidOf(request)
       return reads.one(request, () => api.explain(cid, { signal: request.signal }))

@@ -7,18 +7,30 @@ import {
   isClusterError,
   matchesFilter,
   type Pin,
+  type PinListOptions,
   PinType,
   type StatusFilter,
   TrackerStatus,
 } from '@cluster/interface'
+import { SCARCE, UNAVAILABLE, UNDER_REPLICATED } from '../contract/parameters.ts'
+import type { Query } from '../http/query.ts'
 import { type Selection, selected } from './selection.ts'
+
+type ReplicaFilter = Pick<PinListOptions, 'isUnderReplicated' | 'isUnavailable' | 'isScarce'>
+
+/** Undefined if the query does not select pins by their replicas. */
+export function replicaFilterOf(query: Query): ReplicaFilter | undefined {
+  if (query.get(UNAVAILABLE.name) === 'true') return { isUnavailable: true }
+  const isWanted = [UNDER_REPLICATED, SCARCE].some(({ name }) => query.get(name) === 'true')
+  // Other implementations of the ClusterApi may know only the deprecated name.
+  return isWanted ? { isUnderReplicated: true, isScarce: true } : undefined
+}
 
 export interface StatusRequest extends AbortOptions {
   readonly local: boolean
   readonly filter: StatusFilter
   readonly selection: Selection
-  /** Only pins with too few copies. */
-  readonly isScarce: boolean
+  readonly replicas: ReplicaFilter | undefined
 }
 
 /** The most statuses of a page. It is limited because some have to be sorted in memory. */
@@ -39,19 +51,19 @@ const USUAL = TrackerStatus.pinned | TrackerStatus.remote
 /** Yields the statuses of the selected pins. With a limit or a cursor, they come in a fixed order. */
 export const selectedStatuses = (
   api: ClusterApi,
-  { filter, selection, isScarce, ...options }: StatusRequest,
+  { filter, selection, replicas, ...options }: StatusRequest,
 ): AsyncIterable<readonly GlobalPinInfo[]> => {
   const { limit, cursor, isNarrow } = selection
-  if (!isScarce && limit === Number.POSITIVE_INFINITY && cursor === undefined) {
+  if (!replicas && limit === Number.POSITIVE_INFINITY && cursor === undefined) {
     const all = api.statusAll(filter, options)
     return isNarrow ? selected(all, selection, (info) => info) : all
   }
   // A larger limit must be an error. If the page just had fewer items, the client would take it for the last one.
   if (limit > PAGE_MAX && limit !== Number.POSITIVE_INFINITY)
     throw new ClusterError('BAD_REQUEST', { why: `parameter limit invalid: a page has ${PAGE_MAX} statuses at most` })
-  const page = { ...selection, limit: isScarce ? limit : Math.min(limit, PAGE_MAX) }
-  if (!isScarce && filter !== 0 && (filter & USUAL) === 0) return smallest(api.statusAll(filter, options), page)
-  const infos = statusesOf(api, { ...options, filter, selection: page, isScarce })
+  const page = { ...selection, limit: replicas ? limit : Math.min(limit, PAGE_MAX) }
+  if (!replicas && filter !== 0 && (filter & USUAL) === 0) return smallest(api.statusAll(filter, options), page)
+  const infos = statusesOf(api, { ...options, filter, selection: page, replicas })
   return selected(infos, { ...page, isNarrow: false }, (info) => info)
 }
 
@@ -73,10 +85,10 @@ async function* smallest(
 /** Reads the pinset from the cursor on, and asks for the status of each pin, so that a page of a large pinset is fast. */
 async function* statusesOf(
   api: ClusterApi,
-  { filter, selection, isScarce, ...options }: StatusRequest,
+  { filter, selection, replicas, ...options }: StatusRequest,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
   const { cursor: after, limit } = selection
-  const view = { ...options, isScarce, ...(after === undefined ? {} : { after }) }
+  const view = { ...options, ...replicas, ...(after === undefined ? {} : { after }) }
   const every = { ...selection, limit: filter === 0 ? limit : Number.POSITIVE_INFINITY }
   for await (const pins of selected(api.pins(PinType.all, view), every, selectablePin)) {
     for (let start = 0; start < pins.length; start += STATUS_PARALLEL) {

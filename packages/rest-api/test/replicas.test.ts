@@ -1,0 +1,71 @@
+import { PinType, pinOf, pinReader } from '@cluster/interface'
+import { expect, test } from 'vitest'
+import { createClient, createRestClient } from '../src/client/index.ts'
+import { BLOCKED, busyCluster, CID, OTHER, OVERVIEW, PEER_CHECK } from './busy-cluster.ts'
+import { rawRequest } from './raw-request.ts'
+import { fakeApi, startServer } from './server-for-test.ts'
+
+const LOST = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
+const HEALTHY = 'bafkqabtimvwgy3yk'
+
+test('replica counts, sizes, peer states and peer checks reach the client', async () => {
+  const api = await busyCluster()
+  const client = createClient({ host: (await startServer(api)).url })
+  expect(await client.replicaHealth()).toEqual({ underReplicated: 3, unavailable: 1 })
+  expect(await client.peerCheck(OTHER)).toEqual(PEER_CHECK)
+  expect(await client.status(CID)).toMatchObject({ replicas: { confirmed: 1, required: 2 }, size: 2 ** 50 })
+  expect(await client.allocation(CID)).toMatchObject({ size: 2 ** 50 })
+  expect(await Array.fromAsync(client.allocations(PinType.all))).toEqual([...api.pinset.values()])
+  expect(await client.overview()).toEqual(OVERVIEW)
+  expect(await client.ready()).toEqual(api.standing)
+})
+
+test('what holds up a removal, a drain or a rebalance reaches the client', async () => {
+  const client = createClient({ host: (await startServer(await busyCluster())).url })
+  expect(await Array.fromAsync(client.peerRemoval(OTHER))).toMatchObject([
+    { stuck: BLOCKED, waitingFor: 'a <quorum>' },
+    { lastReplicas: BLOCKED },
+  ])
+  expect(await Array.fromAsync(client.peerDrain(OTHER))).toMatchObject([{ stuck: BLOCKED }])
+  expect(await Array.fromAsync(client.rebalance())).toMatchObject([{ stuck: BLOCKED }])
+  expect((await Array.fromAsync(client.upkeep())).map(({ isLeaving }) => isLeaving)).toEqual([true, undefined])
+})
+
+test('under-replicated pins do not make a peer unready', async () => {
+  const answer = await rawRequest((await startServer(await busyCluster())).port, { path: '/health/ready' })
+  expect(answer.status).toBe(200)
+  expect(JSON.parse(answer.body)).toMatchObject({ replicas: { under_replicated: 3, unavailable: 1 }, scarce_pins: 3 })
+})
+
+test.each([
+  ['under-replicated=true', [CID, LOST]],
+  ['scarce=true', [CID, LOST]],
+  ['unavailable=true', [LOST]],
+  ['unavailable=true&scarce=true', [LOST]],
+  [`under-replicated=true&limit=1&cursor=${CID}`, [LOST]],
+])('GET /pins?%s selects by replicas', async (query, cids) => {
+  const api = await busyCluster()
+  for (const cid of [LOST, HEALTHY]) await api.pin(pinOf(cid))
+  api.replicas.set(LOST, { confirmed: 0, required: 2 })
+  const { body } = await rawRequest((await startServer(api)).port, { path: `/pins?${query}` })
+  const lines = body.trim().split('\n')
+  expect(lines.map((line) => JSON.parse(line).cid)).toEqual(cids)
+})
+
+test.each(['isUnderReplicated', 'isUnavailable'])('%s is sent so that an older peer does not list all', async (key) => {
+  const client = createRestClient({ transport: ({ path }) => Promise.reject(new Error(path)) })
+  await expect(Array.fromAsync(client.statusAll(0, { [key]: true }))).rejects.toThrow('scarce=true')
+})
+
+test('a pin with its size can be sent back and imported', async () => {
+  const { body } = await rawRequest((await startServer(await busyCluster())).port, { path: `/allocations/${CID}` })
+  expect(JSON.parse(body).size).toBe(2 ** 50)
+  const other = fakeApi()
+  const answer = await rawRequest((await startServer(other)).port, { method: 'POST', path: `/pins/${CID}`, body })
+  expect(answer.status).toBe(200)
+  const imported = pinReader({ cid: String, peer: String, address: String })(JSON.parse(body))
+  for (const pin of [other.pinset.get(CID), imported]) {
+    expect(pin).toMatchObject({ name: 'n', metadata: { k: 'v' } })
+    expect(pin).not.toHaveProperty('size')
+  }
+})

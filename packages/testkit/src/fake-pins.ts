@@ -1,0 +1,35 @@
+import {
+  ClusterError,
+  isUnderReplicated,
+  type PeerInfo,
+  type Pin,
+  type PinListOptions,
+  PinType,
+  type ReplicaCount,
+} from '@cluster/interface'
+
+/** The result of `pin update`: the options of `source` for the CID of `pin`. */
+export function updated(pin: Pin, source: Pin): Pin {
+  if (source.type !== PinType.data) throw new ClusterError('PIN_INVALID', { why: 'this pin type cannot be updated' })
+  return {
+    ...source,
+    cid: pin.cid,
+    pinUpdate: source.cid,
+    name: pin.name || source.name,
+    expireAt: pin.expireAt ?? source.expireAt,
+  }
+}
+
+/** Allocates a pin to the first members. The default replication factor is -1. */
+export function allocated(pin: Pin, members: readonly PeerInfo[]): Pin {
+  const factors = pin.replicationFactorMin === 0 ? { replicationFactorMin: -1, replicationFactorMax: -1 } : {}
+  const result = { ...pin, ...factors }
+  const holders = result.replicationFactorMin < 0 ? [] : members.slice(0, result.replicationFactorMax)
+  return { ...result, allocations: holders.map(({ id }) => id) }
+}
+
+/** Whether a pin passes the replica filters of a list. A pin without a count is healthy. */
+export function isSelected(count: ReplicaCount | undefined, options: PinListOptions): boolean {
+  if (options.isUnavailable) return count?.confirmed === 0
+  return !options.isUnderReplicated || (count !== undefined && isUnderReplicated(count))
+}
