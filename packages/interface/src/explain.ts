@@ -11,6 +11,11 @@ export interface OperationExplanation {
   /** When the status last changed. */
   since: number
   queue: 'priority' | 'normal' | 'unpin' | undefined
+  /**
+   * The kind of slot that a pin runs in or waits for: for content that is `local`, that a `member` holds, or that needs a
+   * `search`. `check`: that is being found out. Missing for unpins, and from peers of earlier releases.
+   */
+  slot?: 'local' | 'check' | 'member' | 'search' | undefined
   /** How many operations are before it in the queue. */
   position: number | undefined
   startedAt: number | undefined

@@ -106,7 +106,7 @@ export interface PinCallOptions extends AbortOptions {
   readonly isOffline?: boolean
 }
 
-export interface PinLocalOptions extends AbortOptions {
+export interface PinLocalOptions extends Omit<PinCallOptions, 'isOffline'> {
   /**
    * When the pins were wanted, as monotonic milliseconds. Recursive pins that are older stay as they are. Without this,
    * those stay that exist when the request begins, which takes longer to find out.
@@ -202,6 +202,8 @@ export interface IpfsConnector extends Startable {
   readonly listsAtOnce?: boolean
   /** True if `unpin_disable` is set in the configuration. Then `unpin` always throws. */
   readonly keepsPins: boolean
+  /** Milliseconds without a new block after which a pin fails (`pin_timeout`). 0 or missing: no limit. */
+  readonly pinTimeoutMs?: number
   /** The CID that a path (`/ipfs/…`, `/ipns/…`, `/ipld/…`) points to. */
   resolve(path: string, options?: AbortOptions): Promise<CidText>
   /** Stores blocks as they come, with back-pressure. An empty stream is an error. */

@@ -67,6 +67,7 @@ export class EmbeddedConnector implements IpfsConnector {
   readonly pinsHoldUpGc = false
   readonly listsAtOnce = true
   readonly keepsPins: boolean
+  readonly pinTimeoutMs: number
   readonly #config: EmbeddedConfig
   readonly #clock: Clock
   readonly #logger: Logger
@@ -83,6 +84,7 @@ export class EmbeddedConnector implements IpfsConnector {
   constructor({ config, clock = systemClock, log = silentLogger, onManyChanges, onDoubt }: EmbeddedConnectorOptions) {
     this.#config = config
     this.keepsPins = config.unpin_disable
+    this.pinTimeoutMs = config.pin_timeout
     this.#clock = clock
     this.#logger = log
     this.#onManyChanges = onManyChanges ?? (() => {})

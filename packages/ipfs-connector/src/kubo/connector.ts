@@ -79,6 +79,7 @@ export class KuboConnector implements IpfsConnector {
   /** In Kubo, pinning and garbage collection share a lock. */
   readonly pinsHoldUpGc = true
   readonly keepsPins: boolean
+  readonly pinTimeoutMs: number
   readonly #config: IpfsHttpConfig
   readonly #clock: Clock
   readonly #log: Logger
@@ -98,6 +99,7 @@ export class KuboConnector implements IpfsConnector {
       throw new ClusterError('BAD_REQUEST', { why: `no address: ${config.node_multiaddress}` })
     this.#config = config
     this.keepsPins = config.unpin_disable
+    this.pinTimeoutMs = config.pin_timeout
     this.#clock = clock
     this.#log = log
     this.#onManyChanges = onManyChanges ?? (() => {})
