@@ -22,5 +22,5 @@ export class Ended extends Error {
   }
 }
 
-/** The exit codes (docs/go/cli.md#exit-codes-of-ipfs-cluster-ctl). */
-export const EXIT = { ok: 0, client: 1, api: 2, unknownCommand: 3, waitedTooLong: 62 } as const
+/** Go's exit codes (docs/go/cli.md#exit-codes-of-ipfs-cluster-ctl), and `unsafe`, the "no" of `peers check`. */
+export const EXIT = { ok: 0, client: 1, api: 2, unknownCommand: 3, unsafe: 4, waitedTooLong: 62 } as const

@@ -89,14 +89,6 @@ describe('pin add', () => {
     expect(Number(expireAt / 1_000_000n - before) / 3_600_000).toBeCloseTo(1, 2)
   })
 
-  it('says beside the statuses of all pins how many have too few copies', async () => {
-    const { api, host } = await startCluster()
-    const status = async () => (await runProgram(['-l', host, 'status'])).stderr
-    expect(await status()).toBe('')
-    api.standing = { ...api.standing, scarcePins: 2 }
-    expect(await status()).toContain('2 pins have too few copies')
-  })
-
   it('pins paths, and prints the status or the pin', async () => {
     const { api, host } = await startCluster()
     api.paths.set('/ipns/example.com/a', B)
@@ -539,6 +531,7 @@ it('commands lists them all', async () => {
       'id',
       'peers',
       'peers ls',
+      'peers check',
       'peers rm',
       'peers drain',
       'peers maintenance',

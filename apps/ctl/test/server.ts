@@ -12,5 +12,5 @@ export async function startCluster(section: Record<string, unknown> = {}) {
   const server = createRestServer({ api, clock, logger: new MemoryLogger() }, config)
   await server.start()
   onTestFinished(() => server.stop())
-  return { api, host: server.addresses[0] ?? '' }
+  return { api, clock, stop: () => server.stop(), host: server.addresses[0] ?? '' }
 }

@@ -60,6 +60,27 @@ it('rebalance prints the plan, and moves only without --dry-run', async () => {
   expect(await run('--rate', '-1')).toContain('no number from 1 to 1000')
 })
 
+it('peers upkeep shows a leaving peer', async () => {
+  const { api, host } = await startCluster()
+  Object.assign(api, { upkeep: () => [{ peer: OTHER, isDrained: true, isLeaving: true, maintenanceUntil: undefined }] })
+  expect((await runProgram(['-l', host, 'peers', 'upkeep'])).stdout).toBe(
+    `${OTHER} | leaving: it is removed when other peers hold its pins\n`,
+  )
+})
+
+it('peers drain --dry-run prints the plan', async () => {
+  const { api, host } = await startCluster()
+  Object.assign(api, {
+    async *peerDrain(_: string, { isDryRun }: { isDryRun: boolean }) {
+      if (isDryRun) yield [{ moved: 0, pending: 664, short: 509, why: 'too few peers', everywhere: 0 }]
+    },
+  })
+  expect(await runProgram(['-l', host, 'peers', 'drain', '--dry-run', OTHER])).toMatchObject({
+    code: 0,
+    stdout: 'would move to other peers: 664 pins\nstay, since no other peer can take them: 509 pins. too few peers\n',
+  })
+})
+
 it('log level prints the levels of the peer', async () => {
   const { host } = await startCluster()
   expect(await runProgram(['-l', host, 'log', 'level'])).toMatchObject({ code: 0, stdout: 'debug\n' })

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { PinType, pinOf, pinReader } from '@cluster/interface'
 import { expect, test } from 'vitest'
 import { createClient, createRestClient } from '../src/client/index.ts'
@@ -68,4 +69,19 @@ test('a pin with its size can be sent back and imported', async () => {
     expect(pin).toMatchObject({ name: 'n', metadata: { k: 'v' } })
     expect(pin).not.toHaveProperty('size')
   }
+})
+
+test('DELETE /peers/{peer} stops waiting when its client leaves', async () => {
+  const api = fakeApi()
+  const { url } = await startServer(api)
+  const client = new AbortController()
+  const left = Promise.withResolvers<unknown>()
+  Object.assign(api, {
+    peerRemove: async (_: string, { signal }: { signal: AbortSignal }) => {
+      client.abort()
+      left.resolve(await once(signal, 'abort'))
+    },
+  })
+  await expect(fetch(`${url}/peers/${OTHER}`, { method: 'DELETE', signal: client.signal })).rejects.toThrow()
+  await left.promise
 })

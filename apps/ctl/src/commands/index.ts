@@ -13,6 +13,7 @@ import { HealthMetrics } from './health/metrics.ts'
 import { Id } from './id.ts'
 import { IpfsGc } from './ipfs/gc.ts'
 import { LogLevel } from './log/level.ts'
+import { PeersCheck } from './peers/check.ts'
 import { PeersDrain } from './peers/drain.ts'
 import { PeersLs } from './peers/ls.ts'
 import { PeersMaintenance } from './peers/maintenance.ts'
@@ -35,6 +36,7 @@ import { Version } from './version.ts'
 export const COMMANDS = {
   id: Id,
   'peers:ls': PeersLs,
+  'peers:check': PeersCheck,
   'peers:rm': PeersRm,
   'peers:drain': PeersDrain,
   'peers:maintenance': PeersMaintenance,

@@ -1,11 +1,12 @@
 import { Flags } from '@cluster/cli'
-import type { GlobalPinInfo } from '@cluster/interface'
+import type { GlobalPinInfo, PeerStatus } from '@cluster/interface'
 import type { RestClient, StatusSelection } from '@cluster/rest-api/client'
 import { filterBitsOf, ROUTES } from '@cluster/rest-api/contract'
 import { cidArgument, selectionArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { consistentFlag, selectionFlags } from '../flags.ts'
 import { statusText } from '../format/text.ts'
+import { needingReplicaCounts } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Status extends BaseCommand {
@@ -17,7 +18,10 @@ will be only fetched for a single item. Metadata CIDs are included in the status
 response.
 
 The status of a CID may not be accurate. A manual sync can be triggered with
-"recover". With the --local flag only the peer that is contacted is asked.`
+"recover". With the --local flag only the peer that is contacted is asked.
+
+A last line shows the size of an item if it is known, and its confirmed replicas
+if there are fewer than required.`
   static override argsUsage = '[CID1] [CID2]...'
 
   static override flags = {
@@ -27,7 +31,9 @@ The status of a CID may not be accurate. A manual sync can be triggered with
       description:
         'Comma-separated list of filters: cluster_error, error, pin_error, pin_queued, pinned, pinning, queued, remote, sharded, unexpectedly_unpinned, unpin_error, unpin_queued, unpinned, unpinning',
     }),
-    scarce: Flags.boolean({ description: 'only items with fewer copies than their replication factor demands' }),
+    'under-replicated': Flags.boolean({ description: 'only items with fewer confirmed replicas than required' }),
+    unavailable: Flags.boolean({ description: 'only items without any confirmed replica' }),
+    scarce: Flags.boolean({ description: 'deprecated: use --under-replicated' }),
     ...selectionFlags,
     ...consistentFlag,
   }
@@ -36,23 +42,31 @@ The status of a CID may not be accurate. A manual sync can be triggered with
     const { argv, flags } = await this.parse(Status)
     const cids = argv.map((cid) => cidArgument(String(cid)))
     const filter = filterOf(flags.filter)
+    const needsCounts = flags['under-replicated'] || flags.unavailable
+    if (needsCounts && cids.length > 0)
+      throw new ClientError('', '--under-replicated and --unavailable select from all pins: leave out the CIDs')
     const { client, out } = await this.session(flags)
-    const { local, consistent, scarce: isScarce } = flags
-    const options = { local, consistent, isScarce, ...selectionArgument(flags) }
+    const { local, consistent, unavailable: isUnavailable } = flags
+    const isUnderReplicated = flags['under-replicated'] || flags.scarce
+    const options = { local, consistent, isUnderReplicated, isUnavailable, ...selectionArgument(flags) }
+    // A peer that does not count replicas would answer with another list, which may be empty and look healthy.
+    if (needsCounts) await needingReplicaCounts(client.replicaHealth())
     await out.stream(checked(statuses(client, cids, filter, options)), ROUTES.statusAll.answer.codec, statusText)
-    if (cids.length === 0 && !isScarce) await countScarce(client)
+    if (cids.length === 0 && !isUnderReplicated && !isUnavailable) await warnOfReplicas(client)
   }
 }
 
-/**
- * Says how many pins have too few copies, on stderr: programs that read the list from stdout get the list alone. Go peers do
- * not count such pins, and then nothing is said.
- */
-async function countScarce(client: RestClient): Promise<void> {
-  const { scarcePins = 0 } = await client.ready().catch((): { scarcePins?: number } => ({}))
-  if (scarcePins === 0) return
-  const pins = scarcePins === 1 ? '1 pin has' : `${scarcePins} pins have`
-  process.stderr.write(`${pins} too few copies: \`ipfs-cluster-ctl status --scarce\` lists them\n`)
+/** Writes to stderr, so that programs that read the list get the list alone. Go peers have no counts, and no such route. */
+async function warnOfReplicas(client: RestClient): Promise<void> {
+  const { replicas, scarcePins = 0 } = await client.ready().catch((): Partial<PeerStatus> => ({}))
+  const warn = (count: number, state: string, flag: string) => {
+    const pins = count === 1 ? '1 pin is' : `${count} pins are`
+    if (count > 0) process.stderr.write(`${pins} ${state}: see \`ipfs-cluster-ctl status --${flag}\`\n`)
+  }
+  // An older peer has only the deprecated count and filter.
+  if (replicas === undefined) return warn(scarcePins, 'under-replicated', 'scarce')
+  warn(replicas.underReplicated, 'under-replicated', 'under-replicated')
+  warn(replicas.unavailable, 'unavailable', 'unavailable')
 }
 
 async function* statuses(

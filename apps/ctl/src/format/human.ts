@@ -19,6 +19,8 @@ function halfToEven(tenths: number): number {
   return rest > 5 || (rest === 5 && whole % 2 === 1) ? whole + 1 : whole
 }
 
+export const countOf = (count: number, noun: string): string => `${count} ${count === 1 ? noun : `${noun}s`}`
+
 const MINUTE = 60
 const HOUR = 60 * MINUTE
 const DAY = 24 * HOUR

@@ -10,15 +10,16 @@ import {
   type PeerInfo,
   type PeerUpkeep,
   PIN_TYPE_NAMES,
-  type Pin,
   type Rebalance,
   type RepoGc,
+  type SizedPin,
 } from '@cluster/interface'
-import { humanBytes, relativeTime } from './human.ts'
+import { countOf, humanBytes, relativeTime } from './human.ts'
+import { sizeAndReplicasText, sizeText } from './replicas.ts'
 import { statusWord } from './status-word.ts'
 import { localTime, rfc3339 } from './time.ts'
 
-/** Texts for people. Apart from colours they are exactly those of Go. None has a line break at its end. */
+/** Texts for people. Apart from colours and appended fields they are those of Go. None has a line break at its end. */
 
 export function peerText(peer: PeerInfo): string {
   if (peer.error !== '') return `${peer.id} | ERROR: ${peer.error}`
@@ -32,7 +33,8 @@ export function peerText(peer: PeerInfo): string {
   return lines.join('\n')
 }
 
-export function statusText({ cid, name, peerMap }: GlobalPinInfo): string {
+export function statusText(info: GlobalPinInfo): string {
+  const { cid, name, peerMap } = info
   const lines = [`${cid}${name === '' ? '' : ` | ${name}`}:`]
   for (const [peer, status] of [...peerMap].sort(([a], [b]) => (a < b ? -1 : 1))) {
     const error = status.error === '' ? '' : `: ${status.error}`
@@ -41,6 +43,9 @@ export function statusText({ cid, name, peerMap }: GlobalPinInfo): string {
       `    > ${(status.peername || peer).padEnd(20)} : ${statusWord(status.status)}${error} | ${rfc3339(status.timestamp)} | ${attempts}`,
     )
   }
+  // A line of its own, so that scripts still match each line of Go's format.
+  const more = sizeAndReplicasText(info)
+  if (more !== '') lines.push(`    ${more}`)
   return lines.join('\n')
 }
 
@@ -49,7 +54,7 @@ const depthWord = (depth: number): string => {
   return depth < 0 ? 'Recursive' : `Recursive-${depth}`
 }
 
-export function pinText(pin: Pin): string {
+export function pinText(pin: SizedPin): string {
   const { replicationFactorMin: min, replicationFactorMax: max } = pin
   const everywhere = min === -1 && max === -1
   const factor = everywhere ? '-1' : `${min}--${max}`
@@ -60,7 +65,7 @@ export function pinText(pin: Pin): string {
   return (
     `${pin.cid} | ${pin.name} | ${type} | Repl. Factor: ${factor} | Allocations: ${allocations} | ` +
     `${depthWord(pin.maxDepth)} | Metadata: ${Object.keys(pin.metadata).length > 0 ? 'yes' : 'no'} | ` +
-    `Exp: ${expires} | Added: ${added}`
+    `Exp: ${expires} | Added: ${added}${pin.size === undefined ? '' : ` | ${sizeText(pin.size)}`}`
   )
 }
 
@@ -71,9 +76,13 @@ export function metricText({ peer, name, value, weight, expire }: Metric, nowMs:
   return `${peer} | ${name}: ${shown} | Expires in: ${relativeTime(millisOf(expire), nowMs)}`
 }
 
-export function alertText({ peer, name, expire, triggeredAt }: Alert, nowMs: number): string {
+/** The value of these alerts is a sentence. That of Go's alerts is the last value of a metric, and is not printed. */
+const EXPLAINED: ReadonlySet<string> = new Set(['too_few_copies', 'pins_unavailable', 'no_space'])
+
+export function alertText({ peer, name, value, expire, triggeredAt }: Alert, nowMs: number): string {
   const expired = relativeTime(millisOf(expire), nowMs)
-  return `${peer}: ${name}. Expired at: ${expired}. Triggered at: ${relativeTime(millisOf(triggeredAt), nowMs)}`
+  const triggered = relativeTime(millisOf(triggeredAt), nowMs)
+  return `${peer}: ${name}. Expired at: ${expired}. Triggered at: ${triggered}${EXPLAINED.has(name) ? `. ${value}` : ''}`
 }
 
 export function bandwidthText(protocols: ReadonlyMap<string, Bandwidth>): string {
@@ -86,12 +95,11 @@ export function bandwidthText(protocols: ReadonlyMap<string, Bandwidth>): string
     .join('\n')
 }
 
-export const countOf = (count: number, noun: string): string => `${count} ${count === 1 ? noun : `${noun}s`}`
-
-export const upkeepText = ({ peer, isDrained, maintenanceUntil }: PeerUpkeep): string =>
+export const upkeepText = ({ peer, isDrained, isLeaving, maintenanceUntil }: PeerUpkeep): string =>
   [
     peer,
-    ...(isDrained ? ['drained: it gets no new pins'] : []),
+    ...(isLeaving ? ['leaving: it is removed when other peers hold its pins'] : []),
+    ...(isDrained && !isLeaving ? ['drained: it gets no new pins'] : []),
     ...(maintenanceUntil === undefined ? [] : [`in maintenance until ${localTime(nanosOf(maintenanceUntil))}`]),
   ].join(' | ')
 

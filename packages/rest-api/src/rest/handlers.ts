@@ -178,7 +178,8 @@ export const createHandlers = (
     version: () => api.version(),
     peers: ({ signal }) => oneByOne(api.peers({ signal })),
     peerAdd: async (request) => api.peerAdd(await peerOfBody(request), { by: request }),
-    peerRemove: (request) => api.peerRemove(peerOf(request), { by: request }),
+    // It may wait for hours. The signal ends the waiting when the client leaves; the removal goes on.
+    peerRemove: (request) => api.peerRemove(peerOf(request), { by: request, signal: request.signal }),
     allocations: (request) => {
       const filter = pinTypeFilter(request.query)
       const selection = parseSelection(request.query)

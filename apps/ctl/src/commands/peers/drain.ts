@@ -1,45 +1,58 @@
 import { Args, Flags } from '@cluster/cli'
 import type { PeerDrain } from '@cluster/interface'
+import { ROUTES } from '@cluster/rest-api/contract'
 import { eachArgument, peerArgument } from '../../arguments.ts'
-import { countOf } from '../../format/text.ts'
-import { StatusLine } from '../../status-line.ts'
+import { ClientError } from '../../client-error.ts'
+import { countOf } from '../../format/human.ts'
+import { stuckText } from '../../format/replicas.ts'
+import { allVisible } from '../../format/visible.ts'
+import { type ProgressView, WATCH_HELP, watch } from '../../watch.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class PeersDrain extends BaseCommand {
-  static override summary = 'give the pins of a peer to others'
+  static override summary = 'move the pins of a peer to others'
   static override description = `
-This command gives the pins of a peer to others, and waits until they hold them. The
-peer stays in the cluster, and gets no new pins until this is taken back with --undo.
-Pins for all peers stay on it. If the command is interrupted, the next one goes on.`
+This command marks a peer as draining, and waits until other peers hold its pins. The
+peer stays in the cluster, and gets no new pins until --undo. Pins with replication
+factor -1 stay on it.
+
+${WATCH_HELP}`
   static override argsUsage = '<peer ID> [peer ID 2]...'
   static override args = { peer: Args.string() }
   static override flags = {
-    undo: Flags.boolean({ description: 'let the peer get new pins again' }),
-    force: Flags.boolean({ description: 'do it also when too few peers are left for some pins, which stay' }),
+    undo: Flags.boolean({ description: 'let the peer get new pins again; also cancels a pending "peers rm"' }),
+    force: Flags.boolean({ description: 'drain it even if too few peers are left for some pins, which then stay' }),
+    'dry-run': Flags.boolean({ description: 'only print how many pins would move' }),
   }
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(PeersDrain)
+    const { undo, force: isForced, 'dry-run': isDryRun } = flags
+    if (undo && isDryRun) throw new ClientError('', '--undo has no dry run')
     const peers = eachArgument(argv, peerArgument)
-    const { client } = await this.session(flags)
+    const { client, out } = await this.session(flags)
     await this.forEach(peers, async (peer) => {
-      if (flags.undo) return client.peerUndrain(peer)
-      const line = new StatusLine()
-      let last: PeerDrain | undefined
-      try {
-        for await (last of client.peerDrain(peer, { isForced: flags.force }))
-          line.show(`${countOf(last.moved, 'pin')} given to other peers, ${last.pending} still to be copied`)
-      } finally {
-        line.clear()
-      }
-      if (last !== undefined) process.stderr.write(`${summaryOf(last)}\n`)
+      if (undo) return client.peerUndrain(peer)
+      const progress = client.peerDrain(peer, { isForced, isDryRun })
+      if (isDryRun) return out.stream(progress, ROUTES.drain.answer.codec, planText)
+      process.stderr.write(`${summaryText(allVisible(await watch(progress, VIEW)))}\n`)
     })
   }
 }
 
-function summaryOf({ moved, short, why, everywhere }: PeerDrain): string {
-  const lines = [`given to other peers: ${countOf(moved, 'pin')}`]
-  if (everywhere > 0) lines.push(`stay, since all peers hold them: ${countOf(everywhere, 'pin')}`)
-  if (short > 0) lines.push(`stay, since no other peer can take them: ${countOf(short, 'pin')}. ${why}`)
-  return lines.join('\n')
+const VIEW: ProgressView<PeerDrain> = {
+  line: ({ moved, pending }) => `${countOf(moved, 'pin')} given to other peers, ${pending} still needed on this one`,
+  notices: ({ stuck }) => [stuckText(stuck)],
+  isFinal: ({ pending }) => pending === 0,
 }
+
+const stayingLines = ({ short, why, everywhere }: PeerDrain): readonly string[] => [
+  ...(everywhere > 0 ? [`stay, since all peers hold them: ${countOf(everywhere, 'pin')}`] : []),
+  ...(short > 0 ? [`stay, since no other peer can take them: ${countOf(short, 'pin')}. ${why}`.trimEnd()] : []),
+]
+
+const planText = (plan: PeerDrain): string =>
+  [`would move to other peers: ${countOf(plan.pending, 'pin')}`, ...stayingLines(plan)].join('\n')
+
+const summaryText = (last: PeerDrain): string =>
+  [`given to other peers: ${countOf(last.moved, 'pin')}`, ...stayingLines(last)].join('\n')

@@ -1,24 +1,29 @@
 import { Args, Flags } from '@cluster/cli'
 import type { PeerId, PeerRemoval } from '@cluster/interface'
-import { type RestClient, RestError } from '@cluster/rest-api/client'
+import type { RestClient } from '@cluster/rest-api/client'
 import { eachArgument, peerArgument } from '../../arguments.ts'
-import { countOf } from '../../format/text.ts'
-import { StatusLine } from '../../status-line.ts'
+import { countOf } from '../../format/human.ts'
+import { lastReplicasText, stuckText } from '../../format/replicas.ts'
+import { allVisible } from '../../format/visible.ts'
+import { isUnknownRoute } from '../../unknown-route.ts'
+import { type ProgressView, WATCH_HELP, watch } from '../../watch.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class PeersRm extends BaseCommand {
   static override summary = 'remove a peer from the Cluster'
   static override description = `
-This command gives the pins of a peer to others, waits until they hold them, and
-removes the peer from the cluster; it then shuts down by itself. A peer that cannot be
-reached is removed at once, and its pins are copied from the peers that are left.
+This command marks a peer as leaving. It gets no new pins, and is removed as soon as
+other peers hold its pins; it then shuts down by itself. Until then "peers drain --undo"
+cancels the removal. If too few peers are left for its pins, the removal is refused.
 
-Where too few peers are left for the replication factors of its pins, the peer stays.
-With --force it is removed all the same, and without a wait for the copies.`
+An unreachable peer, and with --force any peer, is removed at once. The command first
+prints how many pins may lose their last replica; "peers check" tells that beforehand.
+
+${WATCH_HELP}`
   static override argsUsage = '<peer ID> [peer ID 2]...'
   static override args = { peer: Args.string() }
   static override flags = {
-    force: Flags.boolean({ description: 'remove it also when pins lose copies, and at once' }),
+    force: Flags.boolean({ description: 'remove it at once, even if pins lose their last replica' }),
   }
 
   async run(): Promise<void> {
@@ -29,28 +34,29 @@ With --force it is removed all the same, and without a wait for the copies.`
   }
 }
 
-async function remove(client: RestClient, peer: PeerId, isForced: boolean): Promise<void> {
-  const line = new StatusLine()
-  let last: PeerRemoval | undefined
-  try {
-    for await (last of client.peerRemoval(peer, { isForced })) line.show(progressOf(last))
-  } catch (err) {
-    if (last !== undefined || !isUnknownRoute(err)) throw err
-    await client.peerRemove(peer)
-  } finally {
-    line.clear()
-  }
-  if (last !== undefined && last.moved + last.short > 0) process.stderr.write(`${summaryOf(last)}\n`)
+const VIEW: ProgressView<PeerRemoval> = {
+  line: ({ moved, pending }) => `${countOf(moved, 'pin')} given to other peers, ${pending} still needed on this one`,
+  notices: ({ lastReplicas, stuck, waitingFor }) => [
+    lastReplicasText(lastReplicas),
+    stuckText(stuck),
+    waitingFor ? `waiting for: ${waitingFor}` : '',
+  ],
+  isFinal: ({ isRemoved }) => isRemoved,
 }
 
-/** Go peers and those of earlier releases do not have this route. They remove a peer without reporting progress. */
-const isUnknownRoute = (err: unknown): boolean => err instanceof RestError && [404, 405].includes(err.status)
+async function remove(client: RestClient, peer: PeerId, isForced: boolean): Promise<void> {
+  try {
+    const last = await watch(client.peerRemoval(peer, { isForced }), VIEW)
+    if (last.moved + last.short > 0) process.stderr.write(`${summaryText(allVisible(last))}\n`)
+  } catch (err) {
+    if (!isUnknownRoute(err)) throw err
+    // A Go peer removes a peer without reporting progress.
+    await client.peerRemove(peer)
+  }
+}
 
-const progressOf = ({ moved, pending }: PeerRemoval): string =>
-  `${countOf(moved, 'pin')} given to other peers, ${pending} still to be copied`
-
-function summaryOf({ moved, pending, short, why }: PeerRemoval): string {
-  const copies = pending === 0 ? '' : `; to be copied: ${pending}, and \`status\` shows how far that is`
-  const given = `given to other peers: ${countOf(moved, 'pin')}${copies}`
-  return short === 0 ? given : `${given}\nwith too few copies now: ${countOf(short, 'pin')}. ${why}`
+function summaryText({ moved, pending, short, why }: PeerRemoval): string {
+  const copying = pending === 0 ? '' : `; still to be copied: ${pending}, see \`status --under-replicated\``
+  const given = `given to other peers: ${countOf(moved, 'pin')}${copying}`
+  return short === 0 ? given : `${given}\nunder-replicated now: ${countOf(short, 'pin')}. ${why}`.trimEnd()
 }

@@ -3,7 +3,7 @@ import { upkeepText } from '../../format/text.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class PeersUpkeep extends BaseCommand {
-  static override summary = 'list the peers that are drained or in maintenance'
+  static override summary = 'list the peers that are drained, leaving or in maintenance'
 
   async run(): Promise<void> {
     const { flags } = await this.parse(PeersUpkeep)

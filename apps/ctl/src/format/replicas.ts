@@ -1,0 +1,48 @@
+import {
+  type BlockedPins,
+  type GlobalPinInfo,
+  isUnderReplicated,
+  type PeerCheck,
+  type Verdict,
+} from '@cluster/interface'
+import { countOf, humanBytes } from './human.ts'
+
+export const sizeText = (size: number): string => `Size: ${humanBytes(BigInt(size))}`
+
+/** What a status has beyond Go's: the size, and the replicas if there are too few. Empty if it has neither. */
+export function sizeAndReplicasText({ size, replicas }: GlobalPinInfo): string {
+  const fields = size === undefined ? [] : [sizeText(size)]
+  if (replicas !== undefined && isUnderReplicated(replicas)) {
+    const word = replicas.confirmed === 0 ? 'UNAVAILABLE' : 'UNDER-REPLICATED'
+    fields.push(`Replicas: ${replicas.confirmed} of ${replicas.required} | ${word}`)
+  }
+  return fields.join(' | ')
+}
+
+function exampleLines({ count, examples }: BlockedPins): readonly string[] {
+  const lines = examples.map(
+    ({ cid, name, why }) => `    - ${cid}${name === '' ? '' : ` | ${name}`}${why === '' ? '' : `: ${why}`}`,
+  )
+  return count > lines.length && lines.length > 0 ? [...lines, `    - and ${count - lines.length} more`] : lines
+}
+
+export const stuckText = (stuck: BlockedPins | undefined): string =>
+  stuck === undefined || stuck.count === 0
+    ? ''
+    : [`still waiting: ${countOf(stuck.count, 'pin')} cannot move`, ...exampleLines(stuck)].join('\n')
+
+export function lastReplicasText(pins: BlockedPins | undefined): string {
+  if (pins === undefined) return ''
+  if (pins.count === 0) return 'no pin loses its last replica'
+  const loss = `${countOf(pins.count, 'pin')} may lose ${pins.count === 1 ? 'its' : 'their'} last replica`
+  return [`WARNING: ${loss}: no other peer has confirmed one`, ...exampleLines(pins)].join('\n')
+}
+
+const verdictLines = (question: string, { isSafe, reasons, pins }: Verdict): readonly string[] => [
+  `  > ${question}: ${isSafe ? 'yes' : 'NO'}`,
+  ...reasons.map((reason) => `    ${reason}`),
+  ...exampleLines(pins),
+]
+
+export const peerCheckText = ({ peer, stop, wipe }: PeerCheck): string =>
+  [`${peer}:`, ...verdictLines('Safe to stop', stop), ...verdictLines('Safe to wipe', wipe)].join('\n')

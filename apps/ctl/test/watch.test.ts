@@ -1,0 +1,84 @@
+import type { BlockedPins } from '@cluster/interface'
+import { eventually } from '@cluster/testkit'
+import { describe, expect, it, vi } from 'vitest'
+import { runProgram } from './run-program.ts'
+import { OTHER, startCluster } from './server.ts'
+
+const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
+const blocked = (why: string): BlockedPins => ({ count: 1, examples: [{ cid: CID, name: 'big', why }] })
+/** What the running command has written so far. */
+const stderrSoFar = () =>
+  vi
+    .mocked(process.stderr.write)
+    .mock.calls.map(([text]) => text)
+    .join('')
+
+const NOTHING = { moved: 0, pending: 0, short: 0, why: '', everywhere: 0, left: 0, peers: [] }
+/** Each has the fields of all three kinds of progress. */
+const WAITING = { ...NOTHING, isRemoved: false, pending: 1, left: 1 }
+const DONE = { ...NOTHING, isRemoved: true, moved: 1 }
+
+describe.each([
+  ['peerRemoval', ['peers', 'rm', OTHER]],
+  ['peerDrain', ['peers', 'drain', OTHER]],
+  ['rebalance', ['rebalance']],
+])('watching %s', (method, words) => {
+  type Cluster = Awaited<ReturnType<typeof startCluster>>
+  const watching = async (progress: (cluster: Cluster) => AsyncIterable<readonly object[]>) => {
+    const cluster = await startCluster()
+    Object.assign(cluster.api, { [method]: () => progress(cluster) })
+    return runProgram(['-l', cluster.host, ...words])
+  }
+
+  it('prints stuck pins at once and when they change, without a terminal, and waits for hours', async () => {
+    const { code, stderr } = await watching(async function* ({ clock }) {
+      yield [{ ...WAITING, stuck: blocked('no room') }]
+      await eventually(() => expect(stderrSoFar()).toContain(`1 pin cannot move\n    - ${CID} | big: no room\n`))
+      await clock.advance(48 * 3_600_000)
+      yield [{ ...WAITING, stuck: blocked('no room') }]
+      yield [{ ...WAITING, stuck: blocked('no source') }]
+      yield [DONE]
+    })
+    expect(code).toBe(0)
+    expect(stderr.match(/no room|no source/g)).toEqual(['no room', 'no source'])
+  })
+
+  it.each([[[]], [[WAITING]]])('fails if the stream ends before its final item (%#)', async (items) => {
+    const { code, stderr } = await watching(async function* () {
+      yield items
+    })
+    expect(code).toBe(1)
+    expect(stderr).toContain('run the command again')
+  })
+
+  it('fails if the connection is cut', async () => {
+    const { code, stdout } = await watching(async function* ({ clock, stop }) {
+      yield [{ ...WAITING, stuck: blocked('no room') }]
+      await eventually(() => expect(stderrSoFar()).toContain('no room'))
+      const stopped = stop()
+      await clock.advance(60_000)
+      await stopped
+    })
+    expect(code).toBe(1)
+    expect(stdout).toContain('run the command again')
+  })
+})
+
+it('peers rm warns of last replicas before the removal, and says what it waits for', async () => {
+  const { api, host } = await startCluster()
+  const lastReplicas = blocked('only this peer holds it')
+  Object.assign(api, {
+    async *peerRemoval() {
+      yield [{ ...WAITING, lastReplicas }]
+      await eventually(() => expect(stderrSoFar()).toContain('last replica'))
+      yield [{ ...WAITING, lastReplicas, waitingFor: 'a quorum' }]
+      yield [{ ...DONE, moved: 0, lastReplicas }]
+    },
+  })
+  expect(await runProgram(['-l', host, 'peers', 'rm', '--force', OTHER])).toMatchObject({
+    code: 0,
+    stderr:
+      'WARNING: 1 pin may lose its last replica: no other peer has confirmed one\n' +
+      `    - ${CID} | big: only this peer holds it\nwaiting for: a quorum\n`,
+  })
+})
