@@ -39,9 +39,12 @@ it('a status line begins with other histories, and where to read what to do', ()
   )
 })
 
-it('a status line counts the pins with too few copies', () => {
-  const line = statusLine({ ...facts, status: { ...facts.status, scarcePins: 3 } })
-  expect(line).toMatch(/^READY; 3 pins have too few copies; cluster abc;/)
+it.each([
+  [{ replicas: { underReplicated: 0, unavailable: 0 } }, 'READY; cluster abc;'],
+  [{ replicas: { underReplicated: 3, unavailable: 1 } }, 'READY; 3 pins under-replicated; 1 pin unavailable; cluster'],
+  [{ scarcePins: 3 }, 'READY; 3 pins under-replicated; cluster'],
+])('a status line with %j begins "%s"', (counts, start) => {
+  expect(statusLine({ ...facts, status: { ...facts.status, ...counts } }).slice(0, start.length)).toBe(start)
 })
 
 it('a status line names what is missing', () => {

@@ -14,12 +14,19 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} does not keep up with the pinset. Look at its disk."
+      # A new pin counts as unavailable, and then as under-replicated, until its replicas are complete.
+      - alert: ClusterPinsUnavailable
+        expr: max(ipfscluster_pins_unavailable) > 0
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} pins have no confirmed replica. `ipfs-cluster-ctl status --unavailable` lists them."
       - alert: ClusterPinsScarce
-        expr: max(ipfscluster_pins_scarce) > 0
+        expr: max(ipfscluster_pins_under_replicated) > 0
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: Some pins have too few copies. `ipfs-cluster-ctl status --scarce` lists them.
+          summary: "{{ $value }} pins have too few confirmed replicas. `ipfs-cluster-ctl status --under-replicated` lists them."
       - alert: ClusterPinsFail
         expr: ipfscluster_pins_pin_error > 0
         for: 1h

@@ -2,6 +2,7 @@ import { ClusterError, errorText, type PeerStatus } from '@cluster/interface'
 import type { ServiceConfig } from '../config/schema.ts'
 import { clientOf } from '../status/own-client.ts'
 import { type Finding, failed, pass, warn } from './finding.ts'
+import { replicaFindings } from './replicas.ts'
 
 /** For how long the running peer of this folder has heard of no leader. Undefined if it does not say. */
 export async function leaderlessMsOf(config: ServiceConfig): Promise<number | undefined> {
@@ -13,8 +14,8 @@ export async function leaderlessMsOf(config: ServiceConfig): Promise<number | un
   }
 }
 
-/** Asks the running peer of this folder whether the pinsets of other peers differ from its own. */
-export async function checkHistory(config: ServiceConfig, self = 'this peer'): Promise<readonly Finding[]> {
+/** Asks the running peer of this folder about the pinsets of other peers, and about replicas. */
+export async function checkRunningPeer(config: ServiceConfig, self = 'this peer'): Promise<readonly Finding[]> {
   if (config.api.restapi === undefined) return []
   let status: PeerStatus
   try {
@@ -22,7 +23,10 @@ export async function checkHistory(config: ServiceConfig, self = 'this peer'): P
   } catch (err) {
     return [warn('history', `the peer that runs here does not say: ${errorText(err)}`, 'see its log')]
   }
-  const { differsFrom = [] } = status
+  return [...historyFindings(status, self), ...replicaFindings(status)]
+}
+
+function historyFindings({ differsFrom = [] }: PeerStatus, self: string): readonly Finding[] {
   if (differsFrom.length === 0)
     return [pass('history', 'no peer is known that has other pins behind the same log entry')]
   return differsFrom.map(({ peer, index }) =>

@@ -1,15 +1,10 @@
 import type { ComposedPeer } from '@cluster/core'
 import type { Host } from '@cluster/host'
-import { type IpfsConnector, millisOf, PEER_ROLES, TrackerStatus } from '@cluster/interface'
+import { type IpfsConnector, PEER_ROLES } from '@cluster/interface'
 import type { Answered } from '@cluster/rest-api'
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
 import { countedIpfs, type IpfsCounts } from './counted-ipfs.ts'
-
-/**
- * Pins that are not complete yet, or have failed. Only these are counted, so that a scrape does not read the whole
- * pinset.
- */
-const OPEN = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerStatus.pinError
+import { registerPinGauges } from './pin-gauges.ts'
 
 /** The metrics of a peer for Prometheus: those of Go, with the same names, and some more. */
 export class PeerMetrics {
@@ -60,41 +55,12 @@ export class PeerMetrics {
       if (change.term > term) this.#elections++
       term = change.term
     })
-    this.#pins(peer)
+    registerPinGauges(this.#registry, peer)
     this.#ipfs(peer)
     this.#raft(peer)
     this.#gauge('network_connections', 'Connections to other peers', () => host.getConnections().length)
     this.#gauge('network_streams', 'Open streams of these connections', () =>
       host.getConnections().reduce((sum, { streams }) => sum + streams.length, 0),
-    )
-  }
-
-  #pins({ state, cluster }: ComposedPeer): void {
-    this.#gauge('pins', 'Total number of cluster pins', () => state.count)
-    this.#gauge(
-      'pins_scarce',
-      'Pins with fewer copies than they should have',
-      () => cluster.peerStatus().scarcePins ?? 0,
-    )
-    const byStatus = new Map<TrackerStatus, Gauge>([
-      [TrackerStatus.pinQueued, this.#plain('pins_pin_queued', 'Current number of pins queued for pinning')],
-      [TrackerStatus.pinning, this.#plain('pins_pinning', 'Current number of pins currently pinning')],
-      [TrackerStatus.pinError, this.#plain('pins_pin_error', 'Current number of pins in pin_error state')],
-    ])
-    this.#gauge(
-      'pins_oldest_wait_seconds',
-      'For how long the oldest pin waits that IPFS has not made yet',
-      async () => {
-        for (const gauge of byStatus.values()) gauge.set(0)
-        let oldest = Number.POSITIVE_INFINITY
-        for await (const infos of cluster.statusAll(OPEN, { local: true })) {
-          for (const { created, peerMap } of infos) {
-            for (const { status } of peerMap.values()) byStatus.get(status)?.inc()
-            if (created !== undefined) oldest = Math.min(oldest, millisOf(created))
-          }
-        }
-        return Math.max(0, (Date.now() - oldest) / 1000)
-      },
     )
   }
 
@@ -140,10 +106,6 @@ export class PeerMetrics {
         for (const role of PEER_ROLES) this.set({ role }, role === current ? 1 : 0)
       },
     })
-  }
-
-  #plain(name: string, help: string): Gauge {
-    return new Gauge({ name: `ipfscluster_${name}`, help, registers: [this.#registry] })
   }
 
   #gauge(name: string, help: string, value: () => number | Promise<number>): void {

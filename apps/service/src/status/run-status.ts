@@ -15,6 +15,7 @@ import { loadConfig } from '../config/load.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
 import { during } from '../failure.ts'
 import { clientOf } from './own-client.ts'
+import { replicaProblems } from './replica-problems.ts'
 
 const POLL_MS = 200
 
@@ -64,14 +65,14 @@ export interface StatusFacts {
 }
 
 export function statusLine({ status, self, peers }: StatusFacts): string {
-  const { ready, role, leader, appliedIndex, commitIndex, cluster, differsFrom = [], scarcePins = 0 } = status
+  const { ready, role, leader, appliedIndex, commitIndex, cluster, differsFrom = [] } = status
   const up = peers.filter(({ error }) => error === '').length
   const missing = peers.filter(({ error }) => error !== '').map(({ id }) => id)
   const behind = commitIndex - appliedIndex
   return [
     ready ? 'READY' : 'NOT READY',
     ...(differsFrom.length === 0 ? [] : [differenceText(differsFrom)]),
-    ...(scarcePins === 0 ? [] : [`${scarcePins} ${scarcePins === 1 ? 'pin has' : 'pins have'} too few copies`]),
+    ...replicaProblems(status).map(({ text }) => text),
     // A cluster that Go peers have founded has no id.
     ...(cluster === undefined ? [] : [`cluster ${cluster}`]),
     leader === undefined ? `${role}, no leader` : role === 'leader' ? role : `${role} of ${leader}`,

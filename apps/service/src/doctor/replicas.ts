@@ -1,0 +1,20 @@
+import type { PeerStatus } from '@cluster/interface'
+import { replicaProblems } from '../status/replica-problems.ts'
+import { type Finding, pass, warn } from './finding.ts'
+
+const FIXES = {
+  'under-replicated': 'start the peers that are down, or add one. While a replica is left, the cluster repairs them',
+  unavailable: 'start a peer that holds them, or add the content again',
+}
+
+/** These are warnings: a failure of `doctor` means that this peer cannot run. */
+export function replicaFindings(status: PeerStatus): readonly Finding[] {
+  const problems = replicaProblems(status)
+  if (problems.length > 0)
+    return problems.map(({ state, text }) =>
+      warn('replicas', `${text}, see \`ipfs-cluster-ctl status --${state}\``, FIXES[state]),
+    )
+  if (status.replicas === undefined)
+    return [warn('replicas', 'the running peer has not counted them yet', 'run doctor again when the peer is ready')]
+  return [pass('replicas', 'every pin has the required number of confirmed replicas')]
+}

@@ -1,0 +1,57 @@
+import { pinOf, TrackerStatus } from '@cluster/interface'
+import { FAKE_PEER_ID, FakeClusterApi, fakeStanding, VirtualClock } from '@cluster/testkit'
+import { Registry } from 'prom-client'
+import { expect, it } from 'vitest'
+import { findingLine } from '../src/doctor/finding.ts'
+import { replicaFindings } from '../src/doctor/replicas.ts'
+import { registerPinGauges } from '../src/metrics/pin-gauges.ts'
+
+const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
+
+function scraped() {
+  const cluster = new FakeClusterApi({ clock: new VirtualClock() })
+  const registry = new Registry()
+  registerPinGauges(registry, { cluster, state: { count: 9 } })
+  const samples = async (names: RegExp) =>
+    (await registry.metrics()).split('\n').filter((line) => !line.startsWith('#') && names.test(line))
+  return { cluster, samples }
+}
+
+it('the replica gauges have no sample before the first count, and then the counts as of the scrape', async () => {
+  const { cluster, samples } = scraped()
+  const names = /under_replicated|unavailable|scarce/
+  expect(await samples(names)).toEqual([])
+  for (const [underReplicated, unavailable] of [
+    [3, 1],
+    [0, 0],
+  ] as const) {
+    cluster.standing = { ...fakeStanding, replicas: { underReplicated, unavailable } }
+    expect(await samples(names)).toEqual([
+      `ipfscluster_pins_under_replicated ${underReplicated}`,
+      `ipfscluster_pins_unavailable ${unavailable}`,
+      `ipfscluster_pins_scarce ${underReplicated}`,
+    ])
+  }
+})
+
+it('the first scrape after a pin has failed counts it, in one pass over the statuses', async () => {
+  const { cluster, samples } = scraped()
+  await cluster.pin(pinOf(CID))
+  expect(await samples(/pin_error/)).toEqual(['ipfscluster_pins_pin_error 0'])
+  const [pinned] = (await cluster.status(CID)).peerMap.values()
+  if (pinned !== undefined)
+    cluster.statuses.set(CID, new Map([[FAKE_PEER_ID, { ...pinned, status: TrackerStatus.pinError }]]))
+  cluster.calls.length = 0
+  expect(await samples(/pin_error/)).toEqual(['ipfscluster_pins_pin_error 1'])
+  expect(cluster.calls).toHaveLength(1)
+})
+
+it.each([
+  [undefined, [/^WARN .* not counted/]],
+  [{ underReplicated: 0, unavailable: 0 }, [/^PASS /]],
+  [{ underReplicated: 2, unavailable: 0 }, [/^WARN .* 2 pins under-replicated, .* --under-replicated/]],
+  [{ underReplicated: 2, unavailable: 1 }, [/^WARN .* 2 pins under-/, /^WARN .* 1 pin unavailable, .* --unavailable/]],
+])('doctor reports the replica counts %j', (replicas, lines) => {
+  const findings = replicaFindings({ ...fakeStanding, ...(replicas && { replicas }) })
+  expect(findings.map(findingLine)).toEqual(lines.map((line) => expect.stringMatching(line)))
+})
