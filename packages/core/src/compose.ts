@@ -17,10 +17,12 @@ import { BlockIntake } from './adder/block-intake.ts'
 import { BalancedAllocator } from './allocator/balanced.ts'
 import { InFlight } from './allocator/in-flight.ts'
 import { Capacity } from './capacity/capacity.ts'
+import type { SizeStore } from './capacity/size-store.ts'
 import { Cluster } from './cluster/cluster.ts'
 import type { ClusterSettings, LiveSettings } from './cluster/config.ts'
 import { copiesFrom } from './cluster/copies.ts'
 import { gatedTracker } from './cluster/gated-tracker.ts'
+import { collectUnattended } from './cluster/gc.ts'
 import { handoverOf } from './cluster/handover.ts'
 import { OwnIdentity } from './cluster/identity.ts'
 import { localPeerOf } from './cluster/local-peer.ts'
@@ -84,6 +86,8 @@ export interface PeerEdges {
   onCommit?: ((ms: number) => void) | undefined
   /** Where it is kept which peers are drained or in maintenance. Without it, a restart forgets that. */
   upkeep?: UpkeepStore
+  /** Where the sizes of pins are cached. Without it, a restart forgets them. */
+  sizes?: SizeStore
   /** Bytes free on the disk of the IPFS repository, where that is known. */
   freeBytes?: DiskInformerParts['freeBytes']
 }
@@ -129,7 +133,6 @@ export async function composePeer(
 ): Promise<ComposedPeer> {
   const { self, clock, random, logger, tracing } = edges
   const traced = tracing && new TracedPins(tracing)
-  const ipfs = traced?.ipfs(edges.ipfs) ?? edges.ipfs
   const state = await PinState.open({ stores: edges.stateStores, clock, logger: logger.child('dsstate') })
   const isRestart = state.appliedIndex() > 0
   const watch = new CommitWatch(edges.raftTransport, edges.admits)
@@ -178,6 +181,16 @@ export async function composePeer(
     logger: logger.child('cluster'),
   })
   await upkeep.load()
+  const capacity: Capacity = new Capacity({
+    ...edges,
+    state,
+    config: settings.disk,
+    metrics: (name) => monitor.latest(name),
+    isBusy: (cid) => tracker.isBusy(cid),
+    collect: (options) => collectUnattended(parts, (to) => cluster.pins(0, { ...to, isUnavailable: true }), options),
+    logger: logger.child('diskinfo'),
+  })
+  const ipfs = traced?.ipfs(capacity.ipfs) ?? capacity.ipfs
   const identity = new OwnIdentity(settings.cluster.peername, ipfs, clock, logger.child('cluster'))
   const tracker = new StatePinTracker({
     self,
@@ -191,7 +204,10 @@ export async function composePeer(
     handover: handoverOf(edges.remote, clock),
     copiesOf: copiesFrom({ self, members: () => membership.peers(), remote: edges.remote, clock }),
     onHold: (...hold) => holds.begin(...hold),
-    onDone: (cid) => holds.done(cid),
+    onDone: (cid) => {
+      holds.done(cid)
+      capacity.sizes.completed(cid)
+    },
     onIpfsBack: () => links.connectNow(),
   })
   const holds = new AddHolds({
@@ -203,7 +219,7 @@ export async function composePeer(
     clock,
     logger: logger.child('pintracker'),
   })
-  const informers = informersOf(edges, settings, tracker)
+  const informers = informersOf(edges, settings, tracker, capacity)
   const monitor = new PubSubMonitor({
     self,
     members: () => membership.peers(),
@@ -245,7 +261,7 @@ export async function composePeer(
     monitor,
     allocator: new BalancedAllocator(settings.allocateBy, random),
     inFlight: new InFlight(clock),
-    capacity: new Capacity({ monitor }),
+    capacity,
     askedInVain: new Map(),
     informers,
     remote: edges.remote,
@@ -287,6 +303,7 @@ export async function composePeer(
   })
   const unsubscribe = state.onChange((changes: readonly StateChange[]) => {
     traced?.forgetFormer(changes)
+    capacity.apply(changes)
     return tracker.apply(changes)
   })
   const tasks: Startable[] = []
@@ -300,6 +317,7 @@ export async function composePeer(
     // The caller of `startTasks` gets its error.
     await starting.catch(() => undefined)
     for (const task of tasks.reverse()) await task.stop()
+    await capacity.stop()
     await monitor.stop()
     await upkeep.stop()
     await edges.ledger.stop()
@@ -342,10 +360,15 @@ export async function composePeer(
   }
 }
 
-function informersOf(edges: PeerEdges, { disk, tags, pinQueue }: PeerSettings, tracker: StatePinTracker): Informer[] {
+function informersOf(
+  edges: PeerEdges,
+  { disk, tags, pinQueue }: PeerSettings,
+  tracker: StatePinTracker,
+  capacity: Capacity,
+): Informer[] {
   const { self, clock, ipfs, logger, freeBytes } = edges
   const informers: Informer[] = []
-  const free = freeBytes ? { freeBytes } : {}
+  const free = { freeBytes, onSpace: capacity.measured.bind(capacity) }
   if (disk) informers.push(new DiskInformer(disk, { self, clock, ipfs, logger: logger.child('diskinfo'), ...free }))
   if (tags) informers.push(new TagsInformer(tags, { self, clock }))
   if (pinQueue) informers.push(new PinQueueInformer(pinQueue, { self, clock, tracker }))

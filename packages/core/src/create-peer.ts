@@ -4,6 +4,7 @@ import { FileStorage, MemoryNetwork, MemoryStorage } from '@cluster/raft'
 import { CLUSTER_RPC_PROTOCOL, metricCodec, RpcClient } from '@cluster/rpc'
 import { silentLogger, systemClock, systemRandom } from '@cluster/runtime'
 import type { Libp2p } from '@libp2p/interface'
+import { LevelSizeStore } from './capacity/level-size-store.ts'
 import type { ClusterSettings } from './cluster/config.ts'
 import { upkeepFile } from './cluster/upkeep-file.ts'
 import { type ComposedPeer, composePeer, type PeerEdges, type PeerSettings } from './compose.ts'
@@ -108,6 +109,7 @@ async function inFolder(path: string, { self, clock, logger }: Pick<PeerEdges, '
     raftStorage: new FileStorage({ folder: folder.path, nodeId: self, logger: logger.child('raft') }),
     stateStores: levelStores(folder.statePath),
     ledger: new LevelLedger(folder.ledgerPath, { clock, logger: logger.child('pintracker') }),
+    sizes: new LevelSizeStore(folder.sizesPath, { clock, logger: logger.child('diskinfo') }),
     upkeep: upkeepFile(folder.path),
   }
 }

@@ -18,6 +18,8 @@
  */
 
 export { allocatorSection } from './allocator/section.ts'
+export { LevelSizeStore } from './capacity/level-size-store.ts'
+export type { SizeStore, StoredSize } from './capacity/size-store.ts'
 export type { ClusterSettings } from './cluster/config.ts'
 export { checkClusterKeys, clusterKeys, clusterSettingsOf } from './cluster/section.ts'
 export { upkeepFile } from './cluster/upkeep-file.ts'

@@ -282,6 +282,8 @@ export interface AddOptions extends PinOptions {
   hashFunction: string
   cidVersion: 0 | 1
   noCopy: boolean
+  /** The approximate bytes of the upload. Peers with room for them are preferred. */
+  sizeHint?: number | undefined
 }
 
 export interface AddedOutput {

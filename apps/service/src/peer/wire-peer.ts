@@ -1,4 +1,4 @@
-import { type ComposedPeer, composePeer, LevelLedger, levelStores, upkeepFile } from '@cluster/core'
+import { type ComposedPeer, composePeer, LevelLedger, LevelSizeStore, levelStores, upkeepFile } from '@cluster/core'
 import { HostPubSub } from '@cluster/host'
 import { errorText } from '@cluster/interface'
 import type { Request } from '@cluster/raft'
@@ -49,6 +49,7 @@ export async function wirePeer(base: Base, { log, bootstrap, entrance }: Opening
     isConnected: (peer: string) => network.connections.isConnected(peer),
     clusterId: () => base.clusterId,
     freeBytes: ipfs.freeBytes,
+    sizes: new LevelSizeStore(folder.sizesPath, { clock, logger: logger.child('diskinfo') }),
     upkeep: upkeepFile(folder.path),
     tracing: base.tracing,
     onCommit: base.metrics?.committed,

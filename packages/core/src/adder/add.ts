@@ -26,8 +26,9 @@ const OUTPUTS_MAX = 16
 
 type Emit = (output: Omit<AddedOutput, 'allocations'>) => Promise<void>
 type Put = (cid: CID, block: Uint8Array) => Promise<void>
+type Root = { cid: string; size?: number }
 /** Reads the upload, and gives the roots to pin. */
-type Import = (put: Put, emit: Emit) => Promise<readonly string[]>
+type Import = (put: Put, emit: Emit) => Promise<readonly Root[]>
 
 const refuse = (why: string): never => {
   throw new ClusterError('BAD_REQUEST', { why })
@@ -50,7 +51,7 @@ export async function* add(
     const make = new NodeMaker(hasher, cidVersion, put)
     const roots = await importSources({ make, chunker, options: addOptions, emit }, sources)
     if (roots.length === 0) refuse('nothing to add: the upload is empty')
-    return roots.map(({ cid }) => cid.toString())
+    return roots.map(({ cid, size }) => ({ cid: cid.toString(), size: Number(size) }))
   })
 }
 
@@ -68,7 +69,7 @@ export async function* addCar(
     // the last one. For a shard that is so in any case.
     const output = await importCar(car, put, { isRootLast: !addOptions.shard })
     await emit(output)
-    return output.cid === undefined ? [] : [output.cid]
+    return output.cid === undefined ? [] : [{ cid: output.cid }]
   })
 }
 
@@ -129,7 +130,10 @@ async function storeWhole({ parts, addOptions, signal, by, importAll, emit }: Jo
     const roots = await importAll(put, (output) => emit({ ...output, allocations: told(output, allocations) }))
     await spread.finish()
     if (addOptions.noPin) return
-    for (const root of roots) await pinCid(parts, pinFor(root), { signal, ...(by && { by }) })
+    for (const { cid, size } of roots) {
+      const pin = await pinCid(parts, pinFor(cid), { signal, ...(by && { by }) })
+      if (size !== undefined) parts.capacity.sizes.known.record(pin, size)
+    }
   } catch (err) {
     spread.abandon(err)
     throw err
@@ -149,7 +153,8 @@ async function storeShards({ parts, addOptions, signal, by, importAll, emit }: J
     if (root === undefined || second !== undefined)
       refuse('sharded adding takes one entry: wrap several in a directory')
     else {
-      const pin = await sharder.finish(root)
+      const pin = await sharder.finish(root.cid)
+      if (root.size !== undefined) parts.capacity.sizes.known.record(pin, root.size)
       tellPin(parts, pin, by === undefined ? {} : { by })
     }
   } catch (err) {

@@ -23,12 +23,13 @@ export async function placementOf(
   const { self, inFlight } = parts
   const pin = withFactors(parts, pinOf('', pinOptionsOf(addOptions)))
   const everywhere = pin.replicationFactorMin < 0
-  const chosen = everywhere ? livePeers(parts) : await allocatePin(parts, pin, [], options)
+  const size = addOptions.sizeHint
+  const chosen = everywhere ? livePeers(parts) : await allocatePin(parts, pin, [], { ...options, size })
   const allocations =
     addOptions.local && !chosen.includes(self) && addOptions.userAllocations.length === 0
       ? [...chosen.slice(0, -1), self]
       : chosen
-  if (!everywhere) inFlight.add(allocations)
+  if (!everywhere) inFlight.add(allocations, size)
   return {
     destinations: addOptions.local ? [self] : allocations,
     allocations,

@@ -156,7 +156,9 @@ export class Sharder {
 
   async #open(): Promise<Shard> {
     const { parts, addOptions, send, signal } = this.#parts
-    const placement = await placementOf(parts, addOptions, { signal })
+    const left = (addOptions.sizeHint ?? 0) - Number(this.#total)
+    const sizeHint = left > 0 ? Math.min(left, Number(this.#limit)) : undefined
+    const placement = await placementOf(parts, { ...addOptions, sizeHint }, { signal })
     const spread = new BlockSpread(placement.destinations, { ...parts, send, signal })
     this.#current = { placement, spread, links: [], size: 0n }
     return this.#current

@@ -1,30 +1,97 @@
-import type { AbortOptions, Monitor, PeerId, Pin } from '@cluster/interface'
+import type {
+  AbortOptions,
+  IpfsConnector,
+  Monitor,
+  PeerId,
+  Pin,
+  Random,
+  Startable,
+  StateChange,
+} from '@cluster/interface'
+import type { DiskConfig } from '../informer/config.ts'
+import { MemberSpace } from './member-space.ts'
+import { OwnSpace } from './own-space.ts'
+import { Reclaimer, type ReclaimerDeps } from './reclaimer.ts'
+import { RoomGauge } from './room-gauge.ts'
+import { SizeService, type SizeServiceDeps } from './size-service.ts'
+import { MemorySizeStore, type SizeStore } from './size-store.ts'
+import type { Space, SpaceDeps } from './space.ts'
+import { SpaceGuard } from './space-guard.ts'
 
-export interface CapacityDeps {
-  monitor: Pick<Monitor, 'latest'>
+export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers'>, Pick<SpaceDeps, 'freeBytes'> {
+  ipfs: IpfsConnector
+  /** By default, sizes are kept in memory. */
+  sizes?: SizeStore | undefined
+  config: Pick<DiskConfig, 'reserve_bytes' | 'gc_when_full'> | undefined
+  metrics: Monitor['latest']
+  collect: ReclaimerDeps['collect']
+  random: Random
 }
 
-/** How large pins are, and how much room the members have for them. */
-export class Capacity {
-  readonly #deps: CapacityDeps
+/** How large pins are, and how much room the members have for them (docs/capacity.md). */
+export class Capacity implements Startable {
+  /** The connector, on which pins that do not fit fail with IPFS_NO_SPACE. */
+  readonly ipfs: IpfsConnector
+  readonly sizes: SizeService
+  readonly members: MemberSpace
+  readonly own: OwnSpace
+  readonly #gauge: RoomGauge
+  readonly #guard: SpaceGuard
+  readonly #reclaimer: Reclaimer
 
   constructor(deps: CapacityDeps) {
-    this.#deps = deps
+    const { ipfs, config, metrics, clock } = deps
+    const livePeers = () => metrics('ping').map(({ peer }) => peer)
+    this.sizes = new SizeService({ ...deps, store: deps.sizes ?? new MemorySizeStore(), livePeers })
+    this.members = new MemberSpace(metrics, clock)
+    this.own = new OwnSpace(deps)
+    this.#gauge = new RoomGauge({ ...deps, reserveBytes: config?.reserve_bytes })
+    const collect = (options: AbortOptions) => deps.collect(options).then(() => this.own.changed())
+    this.#reclaimer = new Reclaimer({ ...deps, collect })
+    this.#guard = new SpaceGuard({
+      ...deps,
+      gauge: this.#gauge,
+      sizes: this.sizes.known,
+      onNoSpace: (pin, why) => this.own.refused(pin, why),
+      onFilled: () => {
+        this.own.changed()
+        if (config?.gc_when_full !== false && !ipfs.keepsPins) this.#reclaimer.request()
+      },
+    })
+    this.ipfs = this.#guard.connector()
   }
 
-  /** The size of a pin in bytes, if it is known. */
-  async sizeOf(_pin: Pin, _options: AbortOptions = {}): Promise<number | undefined> {
-    return undefined
+  start(): Promise<void> {
+    return this.sizes.start()
   }
 
-  /** The bytes that a member can still take. Undefined if its metrics do not say. */
-  roomOf(peer: PeerId): number | undefined {
-    const metric = this.#deps.monitor.latest('freespace').find((one) => one.peer === peer)
-    return metric && Number(metric.weight)
+  async stop(): Promise<void> {
+    await this.#reclaimer.stop()
+    this.own.stop()
+    await this.sizes.stop()
   }
 
-  /** Whether a member has no room left. A peer that is drained or offline is not full for that reason. */
+  /** Takes changes of the pinset. */
+  apply(changes: readonly StateChange[]): void {
+    for (const change of changes) {
+      this.sizes.apply(change)
+      if (change.type === 'unpin') this.#guard.forget(change.cid)
+    }
+  }
+
+  /** Takes what the disk informer has measured. */
+  measured(space: Space): void {
+    this.#gauge.update(space)
+    this.own.measured(space)
+  }
+
+  /** The size of a pin in bytes, if this peer or the peers of the pin know it. Calls in the same tick share a request. */
+  sizeOf(pin: Pin, options: AbortOptions = {}): Promise<number | undefined> {
+    return this.sizes.sizeOf(pin, options)
+  }
+
+  /** Whether a member says that it has reached its reserve. A drained or offline peer is not full for that reason. */
   isFull(peer: PeerId): boolean {
-    return this.roomOf(peer) === 0
+    return this.members.isFull(peer)
   }
 }

@@ -1,5 +1,6 @@
 import { type AbortOptions, errorText, isClusterError, type Metric, type PeerId, type Pin } from '@cluster/interface'
 import { allocate } from '../allocator/allocate.ts'
+import { formatBytes } from '../capacity/space.ts'
 import type { ClusterParts } from './parts.ts'
 
 /** Milliseconds to wait for metrics of members that answer, before a pin is refused for lack of peers. */
@@ -10,36 +11,70 @@ const ASK_AGAIN_MS = 30_000
 type Excluded = ReadonlyMap<PeerId, string>
 
 /**
- * Chooses the peers of a pin. If there are too few, members without metrics are first asked for them: right after a
- * restart no peer has published any yet.
+ * Chooses the peers of a pin, preferably those with room for `size` bytes. If there are too few, members without metrics
+ * are first asked for them: right after a restart no peer has published any yet.
  */
 export async function allocatePin(
   parts: ClusterParts,
   pin: Pin,
   current: readonly PeerId[],
-  options: AbortOptions = {},
+  { size, ...options }: { size?: number | undefined } & AbortOptions = {},
 ): Promise<readonly PeerId[]> {
   try {
-    return allocateNow(parts, pin, current)
+    return allocateBySize(parts, pin, current, size, new Map())
   } catch (err) {
     if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
-    return allocateNow(parts, pin, current, await freshMetrics(parts, options))
+    return allocateBySize(parts, pin, current, size, await freshMetrics(parts, options))
   }
+}
+
+/**
+ * The size only steers: it may be too high, and part of the content may be stored already. If too few peers have room,
+ * pending bytes are ignored, and then the size. Current peers and those that the user named are not refused for it.
+ */
+function allocateBySize(
+  parts: ClusterParts,
+  pin: Pin,
+  current: readonly PeerId[],
+  size: number | undefined,
+  excluded: Excluded,
+): readonly PeerId[] {
+  if (size === undefined) return allocateNow(parts, pin, current, excluded)
+  const lacking = (isPendingCounted: boolean) =>
+    [...withoutRoom(parts, size, { isPendingCounted })].filter(
+      ([peer]) => !current.includes(peer) && !pin.userAllocations.includes(peer),
+    )
+  const tooSmall = new Map(lacking(false))
+  for (const refused of [lacking(true), tooSmall]) {
+    try {
+      return allocateNow(parts, pin, current, new Map([...refused, ...excluded]))
+    } catch (err) {
+      if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
+    }
+  }
+  const withRoom = parts.consensus.peers().filter((peer) => !tooSmall.has(peer))
+  return allocateNow(parts, { ...pin, userAllocations: withRoom }, current, excluded)
 }
 
 /** The same, only with metrics that are known already. `excluded` are peers that must not be chosen, with the reason. */
 export function allocateNow(
-  { allocator, monitor, consensus, inFlight, settings, upkeep }: ClusterParts,
+  { allocator, monitor, consensus, inFlight, capacity, settings, upkeep }: ClusterParts,
   pin: Pin,
   current: readonly PeerId[],
   excluded: Excluded = new Map(),
 ): readonly PeerId[] {
   const members = consensus.peers()
   const metrics = new Map(allocator.metricNames.map((name) => [name, inFlight.discount(monitor.latest(name))] as const))
+  // The last `freespace` of a peer that has filled up is valid for a while.
+  const full = members.filter((peer) => capacity.isFull(peer) && !current.includes(peer))
   // In raft every member is trusted.
   const refused = settings.pinOnlyOnUntrustedPeers
     ? new Map(members.map((peer) => [peer, 'it is trusted, and pin_only_on_untrusted_peers is set']))
-    : new Map([...upkeep.peers('drain').map((peer) => [peer, 'it is drained'] as const), ...excluded])
+    : new Map([
+        ...full.map((peer) => [peer, 'it is full'] as const),
+        ...upkeep.peers('drain').map((peer) => [peer, 'it is drained'] as const),
+        ...excluded,
+      ])
   return allocate(
     {
       replicationFactorMin: pin.replicationFactorMin,
@@ -72,16 +107,23 @@ export function candidatesFor(
   pin: Pin,
   { count, excluded, size }: CandidateRequest,
 ): readonly PeerId[] {
-  const refused = new Map([...withoutRoom(parts, size), ...excluded])
+  const refused = new Map([
+    ...(size === undefined ? [] : withoutRoom(parts, size, { isPendingCounted: true })),
+    ...excluded,
+  ])
   return allocateNow(parts, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], refused)
 }
 
 /** The members that have no room for `size` bytes, with the reason. */
-function withoutRoom({ consensus, capacity }: ClusterParts, size: number | undefined): Excluded {
+function withoutRoom(
+  { capacity, inFlight }: ClusterParts,
+  size: number,
+  { isPendingCounted }: { isPendingCounted: boolean },
+): Excluded {
   const refused = new Map<PeerId, string>()
-  for (const peer of consensus.peers()) {
-    const room = capacity.roomOf(peer)
-    if (room !== undefined && room < (size ?? 1)) refused.set(peer, `it has room for only ${room} bytes`)
+  for (const [peer, room] of capacity.members.rooms()) {
+    const left = room - (isPendingCounted ? inFlight.pendingBytes(peer, room) : 0)
+    if (left < size) refused.set(peer, `it has room for ${formatBytes(left)}, and the pin needs ${formatBytes(size)}`)
   }
   return refused
 }
@@ -95,11 +137,11 @@ export async function freshMetrics(
   { signal }: AbortOptions,
   excluded: Excluded = new Map(),
 ): Promise<Excluded> {
-  const { allocator, monitor, consensus, remote, self, askedInVain, clock, logger, upkeep } = parts
+  const { allocator, monitor, consensus, remote, self, askedInVain, clock, logger, upkeep, capacity } = parts
   const drained = upkeep.peers('drain')
   const lacking = () =>
     consensus.peers().filter((peer) => {
-      if (excluded.has(peer) || drained.includes(peer)) return false
+      if (excluded.has(peer) || drained.includes(peer) || capacity.isFull(peer)) return false
       const has = (metrics: readonly Metric[]) => metrics.some((metric) => metric.peer === peer)
       return !allocator.metricNames.every((name) => has(monitor.latest(name)))
     })

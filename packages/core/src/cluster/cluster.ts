@@ -34,6 +34,7 @@ import type {
   RepoStat,
   RestoredPin,
   RestoreOptions,
+  SizedPin,
   Startable,
   StateAge,
   StateChange,
@@ -111,6 +112,7 @@ export class Cluster implements ClusterApi, Startable {
     ]
     this.#loops = [
       this.#push,
+      parts.capacity,
       parts.comparison,
       ...this.#timed.map(({ task }) => task),
       loop('copies', settings.monitorPingIntervalMs, (signal) => scarce.run(signal)),
@@ -120,6 +122,7 @@ export class Cluster implements ClusterApi, Startable {
     this.#overview = new Overview(parts)
     monitor.onAlert((alert) => this.#alerts.add(alert))
     monitor.onMetric((metric) => this.#history.take(metric))
+    monitor.onMetric((metric) => parts.capacity.members.observe(metric))
     monitor.onMetric(({ name, peer, value }) => {
       if (name === 'ping' && peer !== self && parts.consensus.peers().includes(peer))
         upkeep.hear(decodePing(value).upkeep)
@@ -263,12 +266,12 @@ export class Cluster implements ClusterApi, Startable {
   async *pins(
     filter: number,
     { isScarce: isScarceOnly = false, ...options }: PinListOptions = {},
-  ): AsyncIterable<readonly Pin[]> {
+  ): AsyncIterable<readonly SizedPin[]> {
     const live = new Set(expectedPeers(this.#parts))
     for await (const chunk of this.#parts.state.list(options)) {
       const ofType = chunk.filter(({ type }) => filter === 0 || (type & filter) !== 0)
       const matching = isScarceOnly ? ofType.filter((pin) => isScarce(pin, live)) : ofType
-      if (matching.length > 0) yield matching
+      if (matching.length > 0) yield await this.#parts.capacity.sizes.ofPins(matching)
     }
   }
 
@@ -276,10 +279,10 @@ export class Cluster implements ClusterApi, Startable {
     return this.#parts.changes.read(options)
   }
 
-  async pinGet(cid: CidText, _options?: AbortOptions): Promise<Pin> {
+  async pinGet(cid: CidText, _options?: AbortOptions): Promise<SizedPin> {
     const pin = await this.#parts.state.get(cid)
     if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
-    return pin
+    return this.#parts.capacity.sizes.ofPin(pin)
   }
 
   backup(options?: AbortOptions): AsyncIterable<string> {
@@ -294,11 +297,11 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   status(cid: CidText, options?: LocalOption): Promise<GlobalPinInfo> {
-    return statusOfCid(this.#parts, cid, options)
+    return statusOfCid(this.#parts, cid, options).then((info) => this.#parts.capacity.sizes.ofStatus(info))
   }
 
   statusAll(filter: StatusFilter, options?: LocalOption): AsyncIterable<readonly GlobalPinInfo[]> {
-    return statusAll(this.#parts, filter, options)
+    return this.#parts.capacity.sizes.ofStatuses(statusAll(this.#parts, filter, options))
   }
 
   recover(cid: CidText, options?: LocalOption): Promise<GlobalPinInfo> {
@@ -375,7 +378,7 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   alerts(): readonly Alert[] {
-    const alerts = [...this.#parts.comparison.alerts, ...this.#scarce.alerts]
+    const alerts = [...this.#parts.comparison.alerts, ...this.#scarce.alerts, ...this.#parts.capacity.members.alerts]
     return alerts.length === 0 ? this.#alerts.latest : newestFirst([...alerts, ...this.#alerts.latest])
   }
 

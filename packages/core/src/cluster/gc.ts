@@ -1,4 +1,13 @@
-import { type AbortOptions, type CidText, ClusterError, errorText, type GcKey, type RepoGc } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type CidText,
+  ClusterError,
+  errorText,
+  type GcKey,
+  isClusterError,
+  type Pin,
+  type RepoGc,
+} from '@cluster/interface'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import { mayBeTopOnly, pinWhole } from './cluster-dag.ts'
 import { decodePing } from './identity.ts'
@@ -8,6 +17,11 @@ import type { LocalOption } from './status.ts'
 
 /** So many CIDs are named at most. A million in one answer would hold up both peers for seconds. */
 const KEYS_MAX = 50_000
+
+interface CollectOptions extends AbortOptions {
+  /** The last step before IPFS collects. If it throws, nothing is collected. */
+  readonly check?: () => Promise<void>
+}
 
 /** Collects garbage on all peers, one after the other. The entry of a peer has its error, if it has failed. */
 export async function collectGarbage(parts: ClusterParts, options: LocalOption = {}): Promise<readonly RepoGc[]> {
@@ -32,7 +46,7 @@ export async function collectGarbage(parts: ClusterParts, options: LocalOption =
  * running pins have ended; then pins that get no content are put back. If one of these steps is not possible, nothing
  * is collected.
  */
-export async function collectLocalGarbage(parts: ClusterParts, options: AbortOptions = {}): Promise<RepoGc> {
+export async function collectLocalGarbage(parts: ClusterParts, options: CollectOptions = {}): Promise<RepoGc> {
   const { self, identity, tracker, ipfs } = parts
   const resume = await tracker.pause({ untilIdle: ipfs.pinsHoldUpGc, ...options })
   const keys: GcKey[] = []
@@ -55,7 +69,38 @@ export async function collectLocalGarbage(parts: ClusterParts, options: AbortOpt
   return { peer: self, peername: identity.current.peername, keys, more, error }
 }
 
-async function* collected(parts: ClusterParts, options: AbortOptions): AsyncIterable<GcKey> {
+/**
+ * Collects garbage on this peer without an operator, after its disk has filled up. Content that was added here for other
+ * peers is unpinned until they have fetched it, so this refuses while it has all blocks of a pin without a replica.
+ * Throws GC_MUST_WAIT.
+ */
+export async function collectUnattended(
+  parts: ClusterParts,
+  unavailablePins: (options: AbortOptions) => AsyncIterable<readonly Pin[]>,
+  options: AbortOptions,
+): Promise<void> {
+  const check = async () => {
+    for await (const pins of unavailablePins(options))
+      for (const pin of pins)
+        if (!pinnedHere(pin, parts.self) && (await isStoredWhole(parts, pin, options)))
+          throw new Error(`this peer may have the only copy of ${pin.cid}, which its peers have not fetched yet`)
+  }
+  const { error } = await collectLocalGarbage(parts, { ...options, check })
+  if (error !== '') throw new ClusterError('GC_MUST_WAIT', { why: error })
+}
+
+async function isStoredWhole({ ipfs }: ClusterParts, pin: Pin, options: AbortOptions): Promise<boolean> {
+  try {
+    await ipfs.blockGet(pin.cid, { ...options, isOffline: true })
+  } catch (err) {
+    if (isClusterError(err, 'CONTENT_NOT_HERE')) return false
+    throw err
+  }
+  const read = await ipfs.readBack?.(pin, { ...options, isWhole: true })
+  return read === undefined || read.bad === 0
+}
+
+async function* collected(parts: ClusterParts, { check, ...options }: CollectOptions): AsyncIterable<GcKey> {
   const { self, state, consensus, intake, tracker, ipfs } = parts
   const isPinned = async (cid: CidText): Promise<boolean> => {
     const pin = await state.get(cid)
@@ -71,6 +116,7 @@ async function* collected(parts: ClusterParts, options: AbortOptions): AsyncIter
     await knowAllPins(parts, options)
     await pinClusterDags(parts, options)
     await tracker.pinWhatIsHere(options)
+    await check?.()
     yield* ipfs.repoGc(options)
   } finally {
     reopen()

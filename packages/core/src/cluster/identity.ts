@@ -9,6 +9,7 @@ import {
   type PingValue,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
+import type { SpaceReport } from '../capacity/space-report.ts'
 import { isIpfsAway } from '../ipfs-away.ts'
 import type { Identity } from '../tracker/listing.ts'
 
@@ -93,7 +94,7 @@ export const isPublicAddress = (address: MultiaddrText): boolean => {
 
 export const encodePing = (
   { peername, ipfsId, ipfsAddresses }: Identity,
-  { leavesToOthers, upkeep }: Pick<PingValue, 'leavesToOthers' | 'upkeep'>,
+  { leavesToOthers, upkeep, space }: Pick<PingValue, 'leavesToOthers' | 'upkeep'> & { space?: SpaceReport | undefined },
 ): string =>
   JSON.stringify({
     ...(peername !== '' && { peer_name: peername }),
@@ -101,6 +102,7 @@ export const encodePing = (
     ...(ipfsAddresses.length > 0 && { ipfs_addresses: ipfsAddresses }),
     ...(leavesToOthers.length > 0 && { leaves_to_others: leavesToOthers }),
     ...(upkeep.length > 0 && { upkeep }),
+    space,
   })
 
 /** Reads the ping of another peer. Fields that are wrong are empty. */

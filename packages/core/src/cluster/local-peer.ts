@@ -51,6 +51,7 @@ export const localPeerOf = (cluster: Cluster, parts: ClusterParts, asLeader: Lea
     },
     verifyLocal: (wanted, options) => verifyHere(parts, wanted, options),
     repoGcLocal: (options) => collectLocalGarbage(parts, options),
+    pinSizes: (cids) => parts.capacity.sizes.answer(cids),
     repoStat: (options) => ipfs.repoStat(options),
     swarmPeers: (options) => ipfs.swarmPeers(options),
     blockStream: (blocks, options) => intake.receive(blocks, options),

@@ -8,6 +8,7 @@ import {
   type PeerId,
   type Startable,
 } from '@cluster/interface'
+import type { Capacity } from '../capacity/capacity.ts'
 import { encodePing, type OwnIdentity } from './identity.ts'
 import { Loop } from './loop.ts'
 import type { Upkeep } from './upkeep.ts'
@@ -21,6 +22,7 @@ export interface MetricsPushParts {
   /** Work for the whole cluster in which this peer does not take part. */
   leavesToOthers: () => readonly string[]
   upkeep: Upkeep
+  capacity: Pick<Capacity, 'own'>
   clock: Clock
   logger: Logger
 }
@@ -57,6 +59,7 @@ export class MetricsPush implements Startable {
       loop(`metrics ${informer.names.join()}`, informer.ttlMs / 2, (signal) => inform(informer, parts, signal)),
     )
     this.#pushes = [ping, ...informing]
+    parts.capacity.own.onNews(() => this.again())
   }
 
   async start(): Promise<void> {
@@ -84,10 +87,22 @@ export class MetricsPush implements Startable {
 /** How long a ping counts. There are two pings in this time. */
 export const pingLifetimeMs = (intervalMs: number): number => 2 * intervalMs
 
-const pingMetric = ({ self, identity, leavesToOthers, upkeep, clock, pingIntervalMs }: MetricsPushParts): Metric => ({
+const pingMetric = ({
+  self,
+  identity,
+  leavesToOthers,
+  upkeep,
+  capacity,
+  clock,
+  pingIntervalMs,
+}: MetricsPushParts): Metric => ({
   name: 'ping',
   peer: self,
-  value: encodePing(identity.current, { leavesToOthers: leavesToOthers(), upkeep: upkeep.notes }),
+  value: encodePing(identity.current, {
+    leavesToOthers: leavesToOthers(),
+    upkeep: upkeep.notes,
+    space: capacity.own.report(),
+  }),
   expire: nanosOf(clock.now() + pingLifetimeMs(pingIntervalMs)),
   valid: true,
   weight: 0n,

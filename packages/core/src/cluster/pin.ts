@@ -28,10 +28,11 @@ export const refuseFollower = ({ settings }: ClusterParts): void => {
 
 /** Pins, or pins again with other options (docs/go/cluster.md#pinning). Gives the pin as it was submitted. */
 export async function pinCid(parts: ClusterParts, request: Pin, options: ChangeOptions = {}): Promise<Pin> {
-  const { consensus, inFlight } = parts
-  const { pin, gained } = await planPin(parts, request, options)
-  inFlight.add(gained)
+  const { consensus, inFlight, capacity } = parts
+  const { pin, gained, size } = await planPin(parts, request, options)
+  inFlight.add(gained, size)
   await consensus.logPin(pin, options)
+  if (size !== undefined) capacity.sizes.known.record(pin, size)
   tellPin(parts, pin, options)
   return pin
 }
@@ -45,7 +46,7 @@ export async function planPin(
   parts: ClusterParts,
   request: Pin,
   options: AbortOptions = {},
-): Promise<{ pin: Pin; gained: readonly PeerId[] }> {
+): Promise<{ pin: Pin; gained: readonly PeerId[]; size?: number | undefined }> {
   refuseFollower(parts)
   if (request.cid === '') throw refuse('bad pin object')
   const from = request.pinUpdate === request.cid ? undefined : request.pinUpdate
@@ -62,13 +63,14 @@ export async function planPin(
   const preset = pin.allocations.filter((peer) => members.has(peer))
   if (preset.length > 0 && preset.length === pin.allocations.length) return { pin: { ...pin, timestamp }, gained: [] }
   const before = preset.length > 0 ? preset : (existing?.allocations ?? [])
-  const allocations = await allocatePin(parts, pin, before, options).catch((err: unknown) => {
+  const size = await parts.capacity.sizes.peek(pin, options)
+  const allocations = await allocatePin(parts, pin, before, { ...options, size }).catch((err: unknown) => {
     // If there are too few peers for another copy, the upload must not fail: its content is stored already.
     if (preset.length > 0 && isClusterError(err, 'NOT_ENOUGH_PEERS')) return pin.allocations
     throw err
   })
   const gained = allocations.filter((peer) => !before.includes(peer))
-  return { pin: { ...pin, allocations, timestamp }, gained }
+  return { pin: { ...pin, allocations, timestamp }, gained, size }
 }
 
 /** Replaces a replication factor of 0 by the default of this cluster, and not by the factor that the pin had before. */

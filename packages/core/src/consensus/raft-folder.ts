@@ -53,6 +53,7 @@ export interface JoinIntent {
  * | `wal`, `snapshots` | the log of raft |
  * | `state` | the pinset |
  * | `pinned` | what the cluster has pinned in IPFS |
+ * | `sizes` | a cache of the sizes of pins |
  * | `cluster.json` | the identity of the cluster |
  * | `joined.json` | the addresses through which the peer has joined |
  *
@@ -68,6 +69,7 @@ export class RaftFolder {
   readonly path: string
   readonly statePath: string
   readonly ledgerPath: string
+  readonly sizesPath: string
   readonly #identityFile: string
   readonly #joinedFile: string
   readonly #intentFile: string
@@ -78,6 +80,7 @@ export class RaftFolder {
     this.path = path
     this.statePath = join(path, 'state')
     this.ledgerPath = join(path, 'pinned')
+    this.sizesPath = join(path, 'sizes')
     this.#identityFile = join(path, 'cluster.json')
     this.#joinedFile = join(path, 'joined.json')
     this.#intentFile = `${path}.join`

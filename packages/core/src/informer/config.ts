@@ -15,8 +15,23 @@ export const diskConfig = z
       .describe(
         'What is published: the space that is left, or that is used. If `allocate_by` names the other one, this peer gets no pins.',
       ),
+    reserve_bytes: z
+      .int()
+      .nonnegative()
+      .optional()
+      .describe(
+        'Space that is kept free. A peer with no more than this left is full: it gets no new pins and downloads nothing. ' +
+          'Default: 5% of what IPFS may use, at most 1 GB.',
+      ),
+    gc_when_full: z
+      .boolean()
+      .optional()
+      .describe(
+        'Collect garbage when a pin or an add has filled the disk and failed, to release its blocks. ' +
+          'Like `ipfs gc`, this also removes all other unpinned blocks. Default: true.',
+      ),
   })
-  .describe('Publishes how much space the IPFS of this peer has. A peer without any left gets no more pins.')
+  .describe('Publishes how much space the IPFS of this peer has. A full peer gets no more pins.')
 export type DiskConfig = z.output<typeof diskConfig>
 
 /** The section `informer.tags`. */

@@ -1,4 +1,5 @@
-import type { AbortOptions, Informer, IpfsConnector, Logger, Metric } from '@cluster/interface'
+import type { AbortOptions, Informer, Logger, Metric } from '@cluster/interface'
+import { isFull, measureSpace, type Space, type SpaceDeps } from '../capacity/space.ts'
 import { isIpfsAway } from '../ipfs-away.ts'
 import type { DiskConfig } from './config.ts'
 import { type InformerParts, metricOf } from './metric.ts'
@@ -6,24 +7,25 @@ import { type InformerParts, metricOf } from './metric.ts'
 /** A weight is a signed integer of 64 bits. The space of a repository without a limit would not fit into it. */
 const WEIGHT_MAX = 2n ** 63n - 1n
 
-export interface DiskInformerParts extends InformerParts {
-  ipfs: Pick<IpfsConnector, 'repoStat'>
-  /** Bytes free on the disk of the repository, where that is known. */
-  freeBytes?: (options: AbortOptions) => Promise<bigint | undefined>
+export interface DiskInformerParts extends InformerParts, SpaceDeps {
+  /** Called with each measurement of the free space. */
+  onSpace?: (space: Space) => void
   logger: Logger
 }
 
-/** How much space IPFS has left (or uses). A full peer publishes nothing valid, and so gets no more pins. */
+/** How much space IPFS has left (or uses). A peer inside its reserve publishes nothing valid, and so gets no more pins. */
 export class DiskInformer implements Informer {
   readonly names: readonly string[]
   readonly ttlMs: number
   readonly #parts: DiskInformerParts
+  readonly #reserveBytes: number | undefined
   #failed = false
   #full = false
 
   constructor(config: DiskConfig, parts: DiskInformerParts) {
     this.names = [config.metric_type]
     this.ttlMs = config.metric_ttl
+    this.#reserveBytes = config.reserve_bytes
     this.#parts = parts
   }
 
@@ -34,19 +36,25 @@ export class DiskInformer implements Informer {
   }
 
   async #measure(name: string, options: AbortOptions): Promise<{ value: string; weight: bigint } | undefined> {
-    const { ipfs, freeBytes, logger } = this.#parts
+    const { ipfs, onSpace, logger } = this.#parts
     try {
-      const { repoSize, storageMax } = await ipfs.repoStat(options)
+      if (name === 'reposize') {
+        const { repoSize } = await ipfs.repoStat(options)
+        this.#failed = false
+        return { value: String(repoSize), weight: -repoSize }
+      }
+      const space = await measureSpace(this.#parts, this.#reserveBytes, options)
+      const { free } = space
       this.#failed = false
-      if (name === 'reposize') return { value: String(repoSize), weight: -repoSize }
-      const allowed = storageMax - repoSize
-      const onDisk = await freeBytes?.(options)
-      const free = onDisk !== undefined && onDisk < allowed ? onDisk : allowed
+      onSpace?.(space)
       const wasFull = this.#full
-      this.#full = free <= 0n
+      this.#full = isFull(space)
       if (!this.#full) return { value: String(free), weight: free < WEIGHT_MAX ? free : WEIGHT_MAX }
       if (!wasFull)
-        logger.warn('reported freespace is 0: this peer gets no more pins', { repoSize, storageMax, onDisk })
+        logger.warn(
+          'reported freespace is 0: this peer is full and gets no more pins. Free disk space, or raise the storage limit of IPFS',
+          { ...space },
+        )
     } catch (err) {
       if (this.#failed || options.signal?.aborted || isIpfsAway(err)) return undefined
       this.#failed = true

@@ -1,5 +1,5 @@
 import type { VerifyOptions } from '@cluster/interface'
-import { bytes, type Codec, empty, field, int, mapped, own, struct, text, uint } from '@cluster/msgpack'
+import { array, bytes, type Codec, empty, field, int, mapped, own, struct, text, uint } from '@cluster/msgpack'
 import { clusterMethods, defineMethods, pinCodec, pinInfoListCodec, requiredCid, streaming, unary } from '@cluster/rpc'
 import * as z from 'zod'
 import { decodePeerOverview, encodePeerOverview } from './peer-overview.ts'
@@ -42,6 +42,13 @@ const LIST_BYTES_MAX = 256 << 20
 const BLOCK_BYTES_MAX = clusterMethods['IPFSConnector.BlockStream'].argBytesMax
 /** A thousand faults, each with the name of its pin. */
 const CHECK_BYTES_MAX = 16 << 20
+/** So many CIDs are in one question about sizes. */
+export const SIZES_PER_CALL = 200
+const SIZES_BYTES_MAX = 256 << 10
+const pinSizes = z
+  .array(z.object({ depth: z.int(), bytes: z.int().nonnegative() }).nullable())
+  .max(SIZES_PER_CALL)
+  .readonly()
 const lines = z.array(z.string()).readonly()
 /** Some hundred lines, which may have long fields. */
 const LOG_BYTES_MAX = 8 << 20
@@ -111,6 +118,15 @@ export const peerMethods = defineMethods({
     reply: bytes(),
     access: 'trusted',
     replyBytesMax: BLOCK_BYTES_MAX,
+  }),
+  /** The sizes that this peer knows, in the order of the CIDs; null for the others. */
+  'Cluster.PinSizes': unary({
+    as: 'pinSizes',
+    arg: array(requiredCid(), { maxLength: SIZES_PER_CALL }),
+    reply: json((text) => pinSizes.parse(JSON.parse(text)), JSON.stringify),
+    access: 'trusted',
+    argBytesMax: SIZES_BYTES_MAX,
+    replyBytesMax: SIZES_BYTES_MAX,
   }),
   /** Compares the pins that are allocated there with what its IPFS holds. */
   'PinTracker.Verify': unary({

@@ -158,6 +158,10 @@ class RecordingPeer implements LocalPeer {
     // An add can store it: a CAR may have larger blocks than files are cut into.
     return new Uint8Array(7 << 20).fill(7)
   }
+  async pinSizes(cids: readonly string[]) {
+    this.#take('pinSizes', cids)
+    return [{ depth: -1, bytes: 2 ** 40 }, null]
+  }
   async verifyLocal(wanted: VerifyOptions) {
     this.#take('verifyLocal', wanted)
     const faults = [{ cid: cidOf(1), name: 'name ☃', why: 'why' }]
@@ -337,6 +341,11 @@ describe('what one peer asks of another', () => {
     expect(await remote.config(to)).toEqual(await local.config())
     expect(await remote.overview(to)).toEqual(OVERVIEW)
     expect(local.calls).toEqual([['explain', cidOf(1)], ['overview']])
+  })
+
+  test('a peer tells the sizes that it knows', async () => {
+    expect(await remote.pinSizes(to, [cidOf(1), cidOf(2)])).toEqual([{ depth: -1, bytes: 2 ** 40 }, null])
+    expect(local.calls.at(-1)).toEqual(['pinSizes', [cidOf(1), cidOf(2)]])
   })
 
   test('a peer gives a block, and says what it found wrong with its pins', async () => {

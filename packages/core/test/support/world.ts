@@ -8,6 +8,7 @@ import { Capacity } from '../../src/capacity/capacity.ts'
 import { Cluster } from '../../src/cluster/cluster.ts'
 import type { ClusterSettings } from '../../src/cluster/config.ts'
 import { copiesFrom } from '../../src/cluster/copies.ts'
+import { collectUnattended } from '../../src/cluster/gc.ts'
 import { handoverOf } from '../../src/cluster/handover.ts'
 import { OwnIdentity } from '../../src/cluster/identity.ts'
 import { localPeerOf } from '../../src/cluster/local-peer.ts'
@@ -166,6 +167,20 @@ export class World {
     const full = { ...testSettings, peername: `peer${PEERS.indexOf(id as (typeof PEERS)[number])}`, ...settings }
     const identity = new OwnIdentity(full.peername, ipfs, clock, logger)
     const remote = this.#remote(id)
+    const capacity: Capacity = new Capacity({
+      self: id,
+      ipfs,
+      state,
+      remote,
+      config: undefined,
+      metrics: (name) => monitor.latest(name),
+      isBusy: (cid) => tracker.isBusy(cid),
+      collect: (options) => collectUnattended(parts, (to) => cluster.pins(0, { ...to, isUnavailable: true }), options),
+      clock,
+      random: new SeededRandom(1),
+      logger,
+    })
+    state.onChange((changes) => capacity.apply(changes))
     const tracker = new StatePinTracker({
       self: id,
       identity: () => identity.current,
@@ -178,6 +193,7 @@ export class World {
       handover: handoverOf(remote, clock),
       copiesOf: copiesFrom({ self: id, members, remote, clock }),
       onHold: async () => {},
+      onDone: (cid) => capacity.sizes.completed(cid),
       onIpfsBack: () => {},
     })
     state.onChange((changes) => tracker.apply(changes))
@@ -202,10 +218,13 @@ export class World {
       monitor,
       allocator: new BalancedAllocator(['freespace'], new SeededRandom(1)),
       inFlight: new InFlight(clock),
-      capacity: new Capacity({ monitor }),
+      capacity,
       askedInVain: new Map(),
       informers: [
-        new DiskInformer({ metric_ttl: 30_000, metric_type: 'freespace' }, { self: id, clock, ipfs, logger }),
+        new DiskInformer(
+          { metric_ttl: 30_000, metric_type: 'freespace' },
+          { self: id, clock, ipfs, logger, onSpace: (space) => capacity.measured(space) },
+        ),
       ],
       remote,
       addresses: {

@@ -1,0 +1,51 @@
+import type { Alert, Clock, Metric, Monitor, PeerId } from '@cluster/interface'
+import { AlertLog, alertOf } from '../cluster/alerts.ts'
+import { type SpaceReport, spaceReportOf } from './space-report.ts'
+
+/** The space of all members, from their metrics. */
+export class MemberSpace {
+  readonly #latest: Monitor['latest']
+  readonly #clock: Clock
+  readonly #reports = new Map<PeerId, SpaceReport>()
+  readonly #alerts = new AlertLog()
+
+  constructor(latest: Monitor['latest'], clock: Clock) {
+    this.#latest = latest
+    this.#clock = clock
+  }
+
+  observe(metric: Metric): void {
+    const { name, peer } = metric
+    // `latest` has only members: anybody with the secret can publish.
+    if (name !== 'ping' || !this.#isLive(peer)) return
+    const report = spaceReportOf(metric)
+    const seen = this.#reports.get(peer)?.no_space ?? []
+    this.#reports.set(peer, report)
+    for (const { at, text } of report.no_space ?? []) {
+      if (seen.some((old) => old.at === at && old.text === text)) continue
+      this.#alerts.add(alertOf({ name: 'no_space', peer, value: text }, this.#clock))
+    }
+  }
+
+  get alerts(): readonly Alert[] {
+    return this.#alerts.latest
+  }
+
+  isFull(peer: PeerId): boolean {
+    return this.#reports.get(peer)?.is_full === true && this.#isLive(peer)
+  }
+
+  #isLive(peer: PeerId): boolean {
+    return this.#latest('ping').some((ping) => ping.peer === peer)
+  }
+
+  /** The bytes that each member can take before it reaches its reserve. Members without `freespace` are left out. */
+  rooms(): ReadonlyMap<PeerId, number> {
+    return new Map(
+      this.#latest('freespace').map(({ peer, weight }) => [
+        peer,
+        Math.max(Number(weight) - (this.#reports.get(peer)?.reserve ?? 0), 0),
+      ]),
+    )
+  }
+}

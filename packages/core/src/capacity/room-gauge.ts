@@ -1,0 +1,63 @@
+import type { AbortOptions, Clock, IpfsConnector, Logger } from '@cluster/interface'
+import { within } from '@cluster/runtime'
+import { measureSpace, type Space, type SpaceDeps } from './space.ts'
+
+/** A measurement is used until a download at this rate (1 GB/s) could have consumed the room. */
+const BYTES_PER_MS = 1_000_000
+const MIN_AGE_MS = 250
+const MAX_AGE_MS = 30_000
+/** Measuring a large repository can take seconds. Pins do not wait longer than this. */
+const WAIT_MS = 1_000
+const LIMIT_MS = 60_000
+
+export interface RoomGaugeDeps extends SpaceDeps {
+  ipfs: Pick<IpfsConnector, 'repoStat' | 'ownerOf'>
+  reserveBytes: number | undefined
+  clock: Clock
+  logger: Logger
+}
+
+/** Tracks how many bytes IPFS can still store before it reaches the reserve. */
+export class RoomGauge {
+  readonly #deps: RoomGaugeDeps
+  #room = Number.POSITIVE_INFINITY
+  #freshUntil = Number.NEGATIVE_INFINITY
+  #measuring: Promise<void> | undefined
+
+  constructor(deps: RoomGaugeDeps) {
+    this.#deps = deps
+  }
+
+  /** Takes a measurement that was made elsewhere. */
+  update({ free, freeOnDisk, reserve }: Space): void {
+    const { ipfs, clock } = this.#deps
+    // A daemon (only that has other owners of pins) does not enforce StorageMax, and many run far beyond it.
+    const limit = ipfs.ownerOf === undefined ? free : freeOnDisk
+    this.#room = limit === undefined ? Number.POSITIVE_INFINITY : Number(limit - reserve)
+    this.#freshUntil = clock.monotonic() + Math.min(Math.max(this.#room / BYTES_PER_MS, MIN_AGE_MS), MAX_AGE_MS)
+  }
+
+  /** The room in bytes, recently measured. Zero or less if there is none, infinite if it is unknown. */
+  async recent(options: AbortOptions): Promise<number> {
+    return this.#deps.clock.monotonic() < this.#freshUntil ? this.#room : this.now(options)
+  }
+
+  /** Measures again. If IPFS is slow or fails, returns the last known room. */
+  async now(options: AbortOptions): Promise<number> {
+    this.#measuring ??= this.#measure()
+    const measuring = this.#measuring
+    await within(this.#deps.clock, WAIT_MS, options, () => measuring).catch(() => options.signal?.throwIfAborted())
+    return this.#room
+  }
+
+  async #measure(): Promise<void> {
+    const { clock, reserveBytes, logger } = this.#deps
+    try {
+      this.update(await within(clock, LIMIT_MS, {}, (options) => measureSpace(this.#deps, reserveBytes, options)))
+    } catch (err) {
+      this.#freshUntil = clock.monotonic() + WAIT_MS
+      logger.debug('cannot measure the space of IPFS', { err })
+    }
+    this.#measuring = undefined
+  }
+}

@@ -1,0 +1,32 @@
+import type { CidText } from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
+import * as dagPb from '@ipld/dag-pb'
+import * as raw from 'multiformats/codecs/raw'
+
+export const isDagPb = (cid: CidText): boolean => parseCid(cid).code === dagPb.code
+
+/** Undefined if the block is not valid dag-pb. Reporting that is left to IPFS. */
+export function decodeDagPb(block: Uint8Array): dagPb.PBNode | undefined {
+  try {
+    return dagPb.decode(block)
+  } catch {
+    return undefined
+  }
+}
+
+/** Whether the root block alone can tell the size of a pin with this depth. */
+export function isSizedByRoot(cid: CidText, depth: number): boolean {
+  const { code } = parseCid(cid)
+  return depth === 0 || code === raw.code || (code === dagPb.code && depth < 0)
+}
+
+/**
+ * The size of a pin according to its root block: the block plus the sizes that its links declare, as in `ipfs files stat`.
+ * Blocks that are linked several times count several times. Undefined if the root does not tell.
+ */
+export function sizeFromRoot(cid: CidText, depth: number, block: Uint8Array): number | undefined {
+  if (!isSizedByRoot(cid, depth)) return undefined
+  if (depth === 0 || !isDagPb(cid)) return block.length
+  const size = decodeDagPb(block)?.Links.reduce((sum, { Tsize }) => sum + (Tsize ?? Number.NaN), block.length)
+  return Number.isSafeInteger(size) ? size : undefined
+}

@@ -1,0 +1,100 @@
+import {
+  type AbortOptions,
+  type CidText,
+  type Clock,
+  type IpfsConnector,
+  isClusterError,
+  isOneOf,
+  type Logger,
+  type PeerId,
+  type Pin,
+} from '@cluster/interface'
+import { parseCid } from '@cluster/interface/forms'
+import { Batches, within } from '@cluster/runtime'
+import { SIZES_PER_CALL } from '../rpc/methods.ts'
+import type { RemotePeers } from '../rpc/remote-peers.ts'
+import { sizeFromRoot } from './root-size.ts'
+import type { StoredSize } from './size-store.ts'
+
+const ASK_LIMIT_MS = 2_000
+const SKIP_UNREACHABLE_MS = 15_000
+/** Go peers and earlier releases do not have the call. They may be upgraded. */
+const SKIP_REFUSING_MS = 600_000
+const ROOT_LIMIT_MS = 500
+/** dag-pb, dag-cbor, dag-json and json. With other codecs, a walk would miss the links. */
+const WALKABLE = new Set([0x70, 0x71, 0x0129, 0x0200])
+
+export interface SizeSourcesDeps {
+  ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
+  remote: Pick<RemotePeers, 'pinSizes'>
+  clock: Clock
+  logger: Logger
+}
+
+/** The ways to find a size. Each returns undefined if it fails, and throws only when it is aborted. */
+export class SizeSources {
+  readonly #deps: SizeSourcesDeps
+  readonly #batches = new Map<PeerId, Batches<CidText, StoredSize | undefined>>()
+  readonly #skippedUntil = new Map<PeerId, number>()
+
+  constructor(deps: SizeSourcesDeps) {
+    this.#deps = deps
+  }
+
+  /** Reads the root block, if it is stored here. */
+  async fromRoot(cid: CidText, depth: number, options: AbortOptions): Promise<number | undefined> {
+    const { ipfs, clock } = this.#deps
+    try {
+      const root = await within(clock, ROOT_LIMIT_MS, options, (to) => ipfs.blockGet(cid, { ...to, isOffline: true }))
+      return sizeFromRoot(cid, depth, root)
+    } catch (err) {
+      return this.#failed(err, cid, options)
+    }
+  }
+
+  /** Reads all blocks of a replica. */
+  async fromReplica(pin: Pin, options: AbortOptions): Promise<number | undefined> {
+    if (!WALKABLE.has(parseCid(pin.cid).code)) return undefined
+    try {
+      const read = await this.#deps.ipfs.readBack?.(pin, { ...options, isWhole: true })
+      return read?.bad === 0 ? read.bytes : undefined
+    } catch (err) {
+      return this.#failed(err, pin.cid, options)
+    }
+  }
+
+  /** False for a while after a call to the peer has failed. */
+  mayAsk(peer: PeerId): boolean {
+    return (this.#skippedUntil.get(peer) ?? Number.NEGATIVE_INFINITY) <= this.#deps.clock.monotonic()
+  }
+
+  /** Calls in the same turn of the event loop share a request. */
+  async fromPeer(peer: PeerId, cid: CidText, depth: number, options: AbortOptions): Promise<number | undefined> {
+    const batches = this.#batches.get(peer) ?? this.#batchesFor(peer)
+    const size = await batches.call(cid, options)
+    return size?.depth === depth ? size.bytes : undefined
+  }
+
+  #batchesFor(peer: PeerId): Batches<CidText, StoredSize | undefined> {
+    const { remote, clock, logger } = this.#deps
+    const batches = new Batches<CidText, StoredSize | undefined>(SIZES_PER_CALL, async (calls, options) => {
+      const cids = calls.map(({ arg }) => arg)
+      const sizes = await within(clock, ASK_LIMIT_MS, options, (to) => remote.pinSizes(peer, cids, to)).catch(
+        (err: unknown) => {
+          options.signal.throwIfAborted()
+          const isRefused = isOneOf(err, ['RPC_FAILED', 'RPC_NOT_AUTHORIZED'])
+          this.#skippedUntil.set(peer, clock.monotonic() + (isRefused ? SKIP_REFUSING_MS : SKIP_UNREACHABLE_MS))
+          logger.debug('a peer does not tell the sizes of pins', { peer, err })
+        },
+      )
+      for (const [i, call] of calls.entries()) call.resolve(sizes?.[i] ?? undefined)
+    })
+    this.#batches.set(peer, batches)
+    return batches
+  }
+
+  #failed(err: unknown, cid: CidText, { signal }: AbortOptions): undefined {
+    signal?.throwIfAborted()
+    if (!isClusterError(err, 'CONTENT_NOT_HERE')) this.#deps.logger.debug('cannot read the size of a pin', { cid, err })
+  }
+}

@@ -1,0 +1,241 @@
+import {
+  type AbortOptions,
+  type CidText,
+  ClusterError,
+  errorText,
+  type IpfsConnector,
+  isClusterError,
+  isOneOf,
+  type Pin,
+  type PinCallOptions,
+} from '@cluster/interface'
+import { within } from '@cluster/runtime'
+import { withMethods } from '../with-methods.ts'
+import { estimateMissingBytes, type SamplerDeps } from './missing-bytes.ts'
+import type { PinSizes } from './pin-sizes.ts'
+import type { RoomGauge } from './room-gauge.ts'
+import { isDagPb, sizeFromRoot } from './root-size.ts'
+import { formatBytes } from './space.ts'
+
+/** With more room than this, the size is first checked while the pin runs. That saves small pins a request. */
+const AMPLE_ROOM = 1_000_000_000
+/** A root that takes longer is left to the pin itself, which has `pin_timeout` and connects to the origins. */
+const ROOT_WAIT_MS = 1_000
+const CHECK_INTERVAL_MS = 250
+/** A pin that has filled the disk is tried again when there is this many times as much room. */
+const MORE_ROOM = 1.1
+/** The disk may have been filled by something else, so a pin eventually gets another try. */
+const REMEMBER_MS = 6 * 3_600_000
+const REMEMBERED_MAX = 10_000
+/** Kubo passes on the text of the operating system. The last one is the embedded node's. */
+const NO_SPACE_TEXTS = /no space left|ENOSPC|quota exceeded|not enough space|the disk is full|repository is full/i
+
+export interface SpaceGuardDeps extends SamplerDeps {
+  ipfs: IpfsConnector
+  gauge: Pick<RoomGauge, 'recent' | 'now'>
+  sizes: Pick<PinSizes, 'cached' | 'record'>
+  /** Called once for a pin that does not fit, not for each retry. */
+  onNoSpace: (pin: Pin, why: string) => void
+  /** Called when a pin or an add has used up the room, and left blocks behind. */
+  onFilled: () => void
+}
+
+interface Refusal {
+  /** The room that the pin needs before it is tried again. */
+  readonly needs: number
+  readonly hasFilledDisk: boolean
+  readonly at: number
+}
+
+/** One download. */
+interface Fetch {
+  readonly pin: Pin
+  readonly roomAtStart: number
+  /** The pin has filled the disk before. */
+  readonly isRetry: boolean
+  size: number | undefined
+  hasProgress: boolean
+  /** Other pins ran at the same time, and may have taken the room. */
+  isShared: boolean
+}
+
+/** Keeps pins from filling the disk: they fail with IPFS_NO_SPACE before or while they download. */
+export class SpaceGuard {
+  readonly #deps: SpaceGuardDeps
+  readonly #refusals = new Map<CidText, Refusal>()
+  readonly #running = new Set<Fetch>()
+  #isRetrying = false
+
+  constructor(deps: SpaceGuardDeps) {
+    this.#deps = deps
+  }
+
+  /** The same connector, guarded. */
+  connector(): IpfsConnector {
+    const { ipfs, onFilled } = this.#deps
+    return withMethods(ipfs, {
+      pin: (pin, options = {}) => (options.isOffline ? ipfs.pin(pin, options) : this.#pin(pin, options)),
+      blockPut: (blocks, options) =>
+        ipfs.blockPut(blocks, options).catch((err: unknown) => {
+          if (saysNoSpace(err)) onFilled()
+          throw err
+        }),
+    })
+  }
+
+  /** For a CID that was unpinned. */
+  forget(cid: CidText): void {
+    this.#refusals.delete(cid)
+  }
+
+  async #pin(pin: Pin, options: PinCallOptions): Promise<void> {
+    const { gauge } = this.#deps
+    const refusal = this.#refusalOf(pin.cid)
+    const needs = refusal?.needs ?? 1
+    let room = await gauge.recent(options)
+    if (room < needs) room = await gauge.now(options)
+    if (room < needs) return this.#refuse(pin, { needs, hasFilledDisk: false }, shortage(needs, room), options)
+
+    const isRetry = refusal?.hasFilledDisk === true
+    // Pins that have filled the disk together take turns, so that those which fit alone succeed.
+    if (isRetry && this.#isRetrying)
+      return this.#refuse(pin, refusal, 'another pin that ran out of space is tried first', options)
+    if (isRetry) this.#isRetrying = true
+    const fetch: Fetch = { pin, roomAtStart: room, isRetry, size: undefined, hasProgress: false, isShared: false }
+    this.#running.add(fetch)
+    if (this.#running.size > 1) for (const each of this.#running) each.isShared = true
+    try {
+      await this.#fetch(fetch, options)
+      this.#refusals.delete(pin.cid)
+    } finally {
+      this.#running.delete(fetch)
+      if (isRetry) this.#isRetrying = false
+    }
+  }
+
+  async #fetch(fetch: Fetch, options: PinCallOptions): Promise<void> {
+    const { gauge, onFilled } = this.#deps
+    const { pin } = fetch
+    let stop: Stop | undefined
+    try {
+      if (fetch.roomAtStart < AMPLE_ROOM) stop = await this.#checkSize(fetch, options)
+      stop ??= await this.#download(fetch, options)
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      // Kubo does not always name the cause when it cannot store a block.
+      const mayBeFull = isOneOf(err, ['IPFS_FAILED', 'IPFS_NO_PROGRESS', 'DISK_FAILED']) && fetch.hasProgress
+      if (!saysNoSpace(err) && !(mayBeFull && (await gauge.now(options)) <= 0)) throw err
+      stop = { needs: needsAfterFilling(fetch), hasFilledDisk: true, why: errorText(err) }
+    }
+    if (stop === undefined) return
+    try {
+      await this.#refuse(pin, stop, stop.why, options)
+    } catch (err) {
+      if (stop.hasFilledDisk) onFilled()
+      throw err
+    }
+  }
+
+  /** Runs the pin, and checks its size and the room as it progresses. Returns why it was stopped, if it was. */
+  async #download(fetch: Fetch, options: PinCallOptions): Promise<Stop | undefined> {
+    const { ipfs, clock } = this.#deps
+    const control = new AbortController()
+    const signal = options.signal === undefined ? control.signal : AbortSignal.any([options.signal, control.signal])
+    let stop: Stop | undefined
+    let checkAt = clock.monotonic() + CHECK_INTERVAL_MS
+    const check = async () => {
+      checkAt = Number.POSITIVE_INFINITY
+      // A check that fails decides nothing: the pin itself reports what is wrong with IPFS.
+      stop = await this.#checkRunning(fetch, { signal }).catch(() => undefined)
+      if (stop !== undefined) control.abort()
+      else checkAt = clock.monotonic() + CHECK_INTERVAL_MS
+    }
+    const onProgress: PinCallOptions['onProgress'] = (progress) => {
+      options.onProgress?.(progress)
+      fetch.hasProgress = true
+      if (clock.monotonic() >= checkAt) void check()
+    }
+    try {
+      await ipfs.pin(fetch.pin, { ...options, signal, onProgress })
+      return undefined
+    } catch (err) {
+      if (stop === undefined) throw err
+      return stop
+    }
+  }
+
+  async #checkRunning(fetch: Fetch, options: AbortOptions): Promise<Stop | undefined> {
+    if ((await this.#deps.gauge.recent(options)) <= 0)
+      return { needs: needsAfterFilling(fetch), hasFilledDisk: true, why: 'the peer reached its reserve' }
+    return fetch.size === undefined ? this.#checkSize(fetch, options) : undefined
+  }
+
+  /** Only dag-pb declares its size, and allows to find out cheaply how much of it is stored already. */
+  async #checkSize(fetch: Fetch, options: AbortOptions): Promise<Stop | undefined> {
+    const { gauge } = this.#deps
+    const { cid, maxDepth } = fetch.pin
+    if (maxDepth >= 0 || !isDagPb(cid)) return undefined
+    const size = await this.#sizeOf(fetch.pin, options)
+    fetch.size = size
+    if (size === undefined || size <= (await gauge.recent(options))) return undefined
+    const room = await gauge.now(options)
+    if (size <= room) return undefined
+    const needs = await estimateMissingBytes(this.#deps, { cid, size, fetchBytesMax: room / 4 }, options)
+    return needs > room ? { needs, hasFilledDisk: false, why: shortage(needs, room) } : undefined
+  }
+
+  async #sizeOf(pin: Pin, options: AbortOptions): Promise<number | undefined> {
+    const { ipfs, sizes, clock } = this.#deps
+    const [known] = await sizes.cached([pin])
+    if (known !== undefined) return known
+    const root = await within(clock, ROOT_WAIT_MS, options, (to) => ipfs.blockGet(pin.cid, to)).catch(() =>
+      options.signal?.throwIfAborted(),
+    )
+    const size = root ? sizeFromRoot(pin.cid, pin.maxDepth, root) : undefined
+    if (size !== undefined) sizes.record(pin, size)
+    return size
+  }
+
+  /** Throws IPFS_NO_SPACE, unless all of the content is here: then it is pinned, which needs no room. */
+  async #refuse(pin: Pin, refusal: Omit<Refusal, 'at'>, why: string, options: PinCallOptions): Promise<void> {
+    const { ipfs, clock, onNoSpace } = this.#deps
+    const { cid } = pin
+    try {
+      await ipfs.pin(pin, { ...options, isOffline: true })
+      this.#refusals.delete(cid)
+      return
+    } catch (err) {
+      if (!isClusterError(err, 'CONTENT_NOT_HERE') && !saysNoSpace(err)) throw err
+    }
+    const before = this.#refusalOf(cid)
+    if (before === undefined) onNoSpace(pin, why)
+    if (before === undefined || refusal.needs !== before.needs || refusal.hasFilledDisk) {
+      const [oldest] = this.#refusals.size < REMEMBERED_MAX ? [] : this.#refusals.keys()
+      if (oldest !== undefined) this.#refusals.delete(oldest)
+      this.#refusals.set(cid, { needs: refusal.needs, hasFilledDisk: refusal.hasFilledDisk, at: clock.monotonic() })
+    }
+    throw new ClusterError('IPFS_NO_SPACE', { cid, why })
+  }
+
+  #refusalOf(cid: CidText): Refusal | undefined {
+    const refusal = this.#refusals.get(cid)
+    return refusal && this.#deps.clock.monotonic() - refusal.at < REMEMBER_MS ? refusal : undefined
+  }
+}
+
+type Stop = Omit<Refusal, 'at'> & { readonly why: string }
+
+/** The first time, other downloads or other programs may be to blame: a pin that might fit alone gets one more try. */
+function needsAfterFilling({ roomAtStart, isRetry, isShared, size }: Fetch): number {
+  const mayFit = !isRetry && (size === undefined ? isShared : size <= roomAtStart)
+  if (mayFit || !Number.isFinite(roomAtStart)) return size ?? 1
+  return Math.ceil(roomAtStart * MORE_ROOM)
+}
+
+const saysNoSpace = (err: unknown): boolean =>
+  isClusterError(err, 'IPFS_NO_SPACE') || NO_SPACE_TEXTS.test(errorText(err))
+
+const shortage = (needs: number, room: number): string =>
+  room <= 0
+    ? 'the peer is full'
+    : `it needs about ${formatBytes(needs)}, and the peer has room for ${formatBytes(room)}`

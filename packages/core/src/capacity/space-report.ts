@@ -1,0 +1,29 @@
+import type { Metric } from '@cluster/interface'
+import * as z from 'zod'
+
+/** A ping has so many of the latest pins that did not fit. */
+export const NO_SPACE_MAX = 5
+
+const reportSchema = z.object({
+  /** Bytes of the published free space that are not given to pins. */
+  reserve: z.number().nonnegative().optional(),
+  is_full: z.boolean().optional(),
+  /** `at` is in Unix milliseconds. */
+  no_space: z
+    .array(z.object({ at: z.number(), text: z.string().max(1_000) }))
+    .max(NO_SPACE_MAX)
+    .optional(),
+})
+const pingSchema = z.object({ space: reportSchema })
+
+/** What a peer says about its space in the field `space` of its ping. Go peers neither send nor read it. */
+export type SpaceReport = z.output<typeof reportSchema>
+
+/** Empty if the ping has no valid report. */
+export function spaceReportOf({ value }: Metric): SpaceReport {
+  try {
+    return pingSchema.safeParse(JSON.parse(value)).data?.space ?? {}
+  } catch {
+    return {}
+  }
+}

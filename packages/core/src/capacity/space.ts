@@ -1,0 +1,46 @@
+import type { AbortOptions, IpfsConnector } from '@cluster/interface'
+
+const DEFAULT_RESERVE_DIVISOR = 20n
+const DEFAULT_RESERVE_MAX = 1_000_000_000n
+
+export interface SpaceDeps {
+  ipfs: Pick<IpfsConnector, 'repoStat'>
+  /** Bytes free on the disk of the repository, where that is known. */
+  freeBytes?: ((options: AbortOptions) => Promise<bigint | undefined>) | undefined
+}
+
+/** The space of the IPFS repository of this peer, in bytes. */
+export interface Space {
+  readonly used: bigint
+  /** What the storage limit and the disk both allow. Negative beyond the limit. */
+  readonly free: bigint
+  readonly freeOnDisk: bigint | undefined
+  /** The part of `free` that is not given to pins. */
+  readonly reserve: bigint
+}
+
+/** Without `reserveBytes`, the reserve is 5% of the capacity, and at most 1 GB. */
+export async function measureSpace(
+  { ipfs, freeBytes }: SpaceDeps,
+  reserveBytes: number | undefined,
+  options: AbortOptions,
+): Promise<Space> {
+  const { repoSize: used, storageMax } = await ipfs.repoStat(options)
+  const freeOnDisk = await freeBytes?.(options)
+  const allowed = storageMax - used
+  const free = min(freeOnDisk ?? allowed, allowed)
+  const byDefault = min((used + free) / DEFAULT_RESERVE_DIVISOR, DEFAULT_RESERVE_MAX)
+  return { used, free, freeOnDisk, reserve: reserveBytes === undefined ? byDefault : BigInt(reserveBytes) }
+}
+
+const min = (a: bigint, b: bigint): bigint => (a < b ? a : b)
+
+export const isFull = ({ free, reserve }: Space): boolean => free <= reserve
+
+const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'] as const
+
+/** A size for messages, such as `22.8 MB`. */
+export function formatBytes(bytes: number): string {
+  const exponent = Math.min(Math.floor(Math.log10(Math.max(bytes, 1)) / 3), UNITS.length - 1)
+  return `${Number((Math.max(bytes, 0) / 1000 ** exponent).toFixed(1))} ${UNITS[exponent]}`
+}
