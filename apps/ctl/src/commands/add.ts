@@ -11,6 +11,7 @@ import type { Output } from '../output.ts'
 import { checkSources, contentOf, isUrl, nameOf, sourcesOf } from '../sources.ts'
 import { StatusLine } from '../status-line.ts'
 import { UploadProgress } from '../upload-progress.ts'
+import { sizeHintOf } from '../upload-size.ts'
 import { pinnedLimit } from '../wait.ts'
 import { BaseCommand } from './base-command.ts'
 import { waitVisibly } from './pin/status-after.ts'
@@ -87,12 +88,13 @@ content.`
     if (flags.nocopy) throw noCopyError(paths)
     const ignores = ignoresOf(flags['ignore-rules-path'], flags.ignore)
     await checkSources(paths, flags)
+    const hinted = { ...options, sizeHint: await sizeHintOf(paths, { ...flags, ignores }) }
     const line = new StatusLine()
     const progress = new UploadProgress(line)
     const added =
       options.format === 'car'
-        ? client.addCar(progress.content(contentOf(first), first), options, { fileName: nameOf(first) })
-        : client.add(progress.sources(sourcesOf(paths, { ...flags, ignores })), options)
+        ? client.addCar(progress.content(contentOf(first), first), hinted, { fileName: nameOf(first) })
+        : client.add(progress.sources(sourcesOf(paths, { ...flags, ignores })), hinted)
     try {
       const last = await printAdded(added, out, line, flags)
       if (flags.wait && !flags['no-pin'] && last?.cid !== undefined) await this.#wait(client, last.cid, flags)

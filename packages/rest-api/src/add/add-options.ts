@@ -30,6 +30,10 @@ const versionOf = (query: Query): number => {
   return Number(text)
 }
 
+/** Undefined for anything but a number of bytes: a hint never makes an add fail. */
+export const sizeHintOf = (text: string | undefined): number | undefined =>
+  /^\d{1,15}$/.test(text ?? '') ? Number(text) : undefined
+
 export interface ParsedAdd {
   readonly options: AddOptions
   /** An error that Go finds only while adding. Without streaming, the answer to all such errors is 500. */
@@ -76,6 +80,7 @@ export const parseAddOptions = (query: Query, clock: Clock): ParsedAdd => {
     hashFunction: (query.get('hash') || 'sha2-256').toLowerCase(),
     cidVersion: version === 1 ? 1 : 0,
     noCopy: is('nocopy'),
+    sizeHint: sizeHintOf(query.get('size-hint')),
   }
   return { options, lateError: lateErrorOf(version, options) }
 }

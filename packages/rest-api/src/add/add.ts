@@ -7,7 +7,7 @@ import { ADD_NAMES, withPlainNames } from '../http/parameter-names.ts'
 import { errorBody, JSON_TYPE, takeOver, writeError, writeJson } from '../http/raw-answer.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { LineWriter } from '../http/stream.ts'
-import { type ParsedAdd, parseAddOptions } from './add-options.ts'
+import { type ParsedAdd, parseAddOptions, sizeHintOf } from './add-options.ts'
 import { addSources, boundaryOf, carOf } from './add-sources.ts'
 import { withoutKuboNames } from './kubo-names.ts'
 
@@ -94,7 +94,11 @@ interface AnswerParts {
 
 export const answerAdd = async (parts: AnswerParts, upload: Upload): Promise<void> => {
   const { request, boundary, parsed } = upload
-  const { options, lateError } = parsed
+  const { lateError } = parsed
+  const options = {
+    ...parsed.options,
+    sizeHint: parsed.options.sizeHint ?? sizeHintOf(request.header('content-length')),
+  }
   const run = async function* (): AsyncIterable<AddedOutput> {
     if (lateError !== undefined) throw lateError
     yield* outputs(parts.api, request, boundary, options)

@@ -43,4 +43,5 @@ export const addOptionEntries = (options: Partial<AddOptions>): readonly Entry[]
   ['shard', options.shard],
   ['recursive', options.recursive],
   ['hidden', options.hidden],
+  ['size-hint', options.sizeHint],
 ]

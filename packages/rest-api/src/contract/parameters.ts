@@ -76,6 +76,7 @@ export const ADD_OPTIONS: readonly Parameter[] = [
   boolean('no-pin', 'store the blocks, pin nothing'),
   boolean('nocopy', 'reference the files instead of copying them'),
   boolean('shard', 'spread the blocks over several pins'),
+  integer('size-hint', 'approximate bytes of the upload, to choose peers with room; default: Content-Length'),
   boolean('recursive', 'accepted for the sake of clients'),
   boolean('hidden', 'accepted for the sake of clients'),
 ]

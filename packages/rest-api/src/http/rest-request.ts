@@ -72,7 +72,7 @@ export class RestRequest {
     return this.#signal
   }
 
-  header(name: 'content-type' | 'last-event-id'): string {
+  header(name: 'content-type' | 'content-length' | 'last-event-id'): string {
     const value = this.#raw.headers[name]
     return Array.isArray(value) ? (value[0] ?? '') : (value ?? '')
   }
