@@ -50,6 +50,9 @@ const build = async (): Promise<string> => {
   return program
 }
 
+const flipMiddleBit = (bytes: Buffer): Uint8Array =>
+  bytes.map((byte, at) => (at === bytes.length >> 1 ? byte ^ 1 : byte))
+
 export interface KuboOptions {
   /**
    * Put before each command, so that it runs on another host. There, Kubo has its usual addresses and ports. By default
@@ -58,6 +61,8 @@ export interface KuboOptions {
   enter?: readonly string[]
   /** The address to announce, if other hosts use another one. */
   announce?: string | undefined
+  /** Keys to set in sections of Kubo's configuration, such as `{ Datastore: { HashOnRead: true } }`. */
+  config?: Readonly<Record<string, object>>
 }
 
 /** A Kubo daemon without bootstrap peers, routing and mDNS. It only connects to addresses that a test names. */
@@ -82,6 +87,10 @@ export class Kubo {
     const kubo = new Kubo(program, await mkdtemp(join(tmpdir(), 'kubo-')), options)
     await kubo.ipfs('init', ...(kubo.#hasHost ? [] : ['--profile=test']))
     await kubo.#isolate()
+    await kubo.#configure((config) => {
+      for (const [name, keys] of Object.entries(options.config ?? {}))
+        config[name] = { ...Object(config[name]), ...keys }
+    })
     await kubo.restart()
     return kubo
   }
@@ -113,12 +122,16 @@ export class Kubo {
     return JSON.parse(await this.ipfs('id')).Addresses ?? []
   }
 
-  /** Changes a bit of a block on the disk. */
-  async damage(cid: string): Promise<void> {
+  /** The file of a block. */
+  fileOf(cid: string): string {
     const name = base32upper.baseEncode(CID.parse(cid).multihash.bytes)
-    const file = join(this.folder, 'blocks', name.slice(-3, -1), `${name}.data`)
-    const bytes = await readFile(file)
-    bytes[bytes.length >> 1] = (bytes[bytes.length >> 1] ?? 0) ^ 1
+    return join(this.folder, 'blocks', name.slice(-3, -1), `${name}.data`)
+  }
+
+  /** Changes the bytes of a block on the disk; by default one bit in the middle. */
+  async damage(cid: string, change: (bytes: Buffer) => Uint8Array = flipMiddleBit): Promise<void> {
+    const file = this.fileOf(cid)
+    const bytes = change(await readFile(file))
     // Kubo's files are read-only.
     await chmod(file, 0o644)
     await writeFile(file, bytes)
