@@ -466,9 +466,6 @@ importers:
       '@ipld/dag-cbor':
         specifier: ^10.0.2
         version: 10.0.2
-      '@ipld/dag-json':
-        specifier: ^11.0.1
-        version: 11.0.1
       '@ipld/dag-pb':
         specifier: ^4.2.0
         version: 4.2.0
@@ -524,6 +521,9 @@ importers:
       '@helia/bitswap':
         specifier: 4.0.19
         version: 4.0.19
+      '@ipld/dag-json':
+        specifier: ^11.0.1
+        version: 11.0.1
 
   packages/msgpack:
     dependencies:

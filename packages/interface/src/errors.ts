@@ -187,7 +187,7 @@ export const ERRORS: ErrorTable = {
   },
   CONTENT_DAMAGED: {
     text: ({ cid, blocks, why }) =>
-      `IPFS of this peer has lost ${blocks} ${blocks === 1 ? 'block' : 'blocks'} of ${cid}, and nobody gives them: ${why}`,
+      `IPFS of this peer has lost ${blocks} ${blocks === 1 ? 'block' : 'blocks'} of ${cid}: ${why}`,
     fix: 'check its disk. The blocks are fetched as soon as another peer has them: bring back one that has, or add the content again',
   },
   PINNED_BY_USER: {

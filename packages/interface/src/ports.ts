@@ -137,6 +137,8 @@ export interface ReadBack {
   /** Blocks that are still missing or damaged. `why` is about the first one. */
   bad: number
   why: string
+  /** Why a block could not be compared with its hash, or its links not be followed. Missing if all could. */
+  notChecked?: string
 }
 
 /** Who has made a pin in IPFS. `unnamed` can be a user, a Go peer, or an earlier release, whose pins had no name. */

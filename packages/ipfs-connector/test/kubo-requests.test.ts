@@ -302,7 +302,7 @@ it('has IPFS hold a block while its pin becomes a direct one', async () => {
   await kubo.pin(pinOf(cid))
   fake.calls.length = 0
   await kubo.unpin(cid, { onHold, keepsBlock: true })
-  expect(fake.calls.map((call) => call.split('?')[0])).toEqual(['dag/import', 'pin/rm'])
+  expect(fake.calls.map((call) => call.split('?')[0])).toEqual(['refs', 'dag/import', 'pin/rm'])
   expect([...fake.repo.pins.keys()]).toEqual(held)
 })
 

@@ -21,7 +21,9 @@ if (missing !== undefined) {
   describe('Kubo connector with a real Kubo', () => {
     connectorSuite(
       async ({ pinTimeoutMs }) => {
-        const daemons = await Promise.all([Kubo.start(), Kubo.start()])
+        // With Kubo's default size of that cache, each repair takes seconds.
+        const options = { config: { Datastore: { BlockKeyCacheSize: 1_024 } } }
+        const daemons = await Promise.all([Kubo.start(options), Kubo.start(options)])
         const connect = (kubo: Kubo) => {
           const config = { ...ipfsHttpConfig.parse({ node_multiaddress: kubo.api }), pin_timeout: pinTimeoutMs }
           return new KuboConnector({ config, clock: systemClock, log: new MemoryLogger() })

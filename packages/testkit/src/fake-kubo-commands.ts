@@ -68,7 +68,7 @@ export class FakeKuboCommands {
           return this.#pinLocal(args.getAll('arg'))
         return this.#pinAdd(arg, args.get('recursive') !== 'false', response)
       case 'refs':
-        return this.#refs(arg)
+        return args.get('max-depth') === '0' && repo.local(parse(arg)) !== undefined ? [] : this.#refs(arg)
       case 'pin/update':
         return this.#pinUpdate(args.getAll('arg'), response)
       case 'pin/rm':
@@ -77,8 +77,6 @@ export class FakeKuboCommands {
         return this.#dagImport(request)
       case 'block/get':
         return args.get('offline') === 'true' ? this.#blockHere(arg) : this.#blockGet(arg, response)
-      case 'block/rm':
-        return this.#blockRm(arg)
       default:
         return undefined
     }
@@ -243,15 +241,6 @@ export class FakeKuboCommands {
     const data = repo.local(parse(arg))
     if (data === undefined) throw new Error(`block was not found locally (offline): ipld: could not find ${arg}`)
     yield data
-  }
-
-  /** Pins hold their blocks by CID, of which this knows those at the top. */
-  *#blockRm(arg: string): Generator<unknown> {
-    const { repo } = this.#kubo
-    const type = repo.pins.get(arg)
-    if (type !== undefined) yield { Hash: arg, Error: `pinned: ${type}` }
-    else if (repo.remove(parse(arg))) yield { Hash: arg }
-    else yield { Hash: arg, Error: `ipld: could not find ${arg}` }
   }
 
   async *#blockGet(arg: string, response: ServerResponse): AsyncGenerator<unknown> {

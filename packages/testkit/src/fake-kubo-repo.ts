@@ -45,11 +45,11 @@ export class FakeRepo {
     return this.#blocks.size
   }
 
+  /** Overwrites a damaged block, as Kubo does if the key is not in its cache. */
   put(cid: CID, data: Uint8Array): void {
     const key = keyOf(cid)
-    if (this.#blocks.has(key)) return
+    this.size += BigInt(data.length - (this.#blocks.get(key)?.data.length ?? 0))
     this.#blocks.set(key, { cid, data })
-    this.size += BigInt(data.length)
   }
 
   /** True if the block existed. */

@@ -26,13 +26,15 @@ it('verify finds blocks that a disk has damaged, and has them fetched from the o
   expect(await first.ctlOk('verify', cid)).toMatch(/1 pin, 5 blocks read back \(1\.0 MB\): all well/)
 
   const leaves = (await kubos[1].ipfs('refs', cid)).split('\n')
-  for (const leaf of leaves.slice(0, 2)) await kubos[1].damage(leaf)
+  await kubos[1].damage(leaves[0] ?? '')
+  // Kubo cannot decode this one.
+  await kubos[1].damage(leaves[1] ?? '', (bytes) => Buffer.alloc(bytes.length))
   const { code, stdout } = await first.ctl('verify', cid)
   expect(code).toBe(1)
   expect(stdout).toContain('1 fault, being mended')
   // Blocks are read side by side: either of the two may be found first.
   expect(stdout).toMatch(new RegExp(`${cid}: block (${leaves[0]}|${leaves[1]}) has other bytes than were stored`))
-  await within(20_000, [first, second], async () => expect(await first.ctlOk('verify', cid)).not.toContain('fault'))
+  await within(60_000, [first, second], async () => expect(await first.ctlOk('verify', cid)).not.toContain('fault'))
   expect(await kubos[1].ipfs('repo', 'verify')).toContain('all blocks validated')
 
   // Now nobody has it whole.
@@ -41,5 +43,6 @@ it('verify finds blocks that a disk has damaged, and has them fetched from the o
   await within(20_000, [first, second], async () => {
     const status = await first.ctlOk('status', cid)
     expect(status.match(/PIN_ERROR: IPFS of this peer has lost 1 block/g)).toHaveLength(2)
+    expect(status).toContain('no peer has an intact copy. Bring back a peer that has one')
   })
 })

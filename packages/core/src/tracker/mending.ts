@@ -9,7 +9,7 @@ export interface MendingParts {
   logger: Logger
 }
 
-/** Reads all blocks of a pin, and stores again what IPFS has lost. Throws CONTENT_DAMAGED if no peer has them. */
+/** Reads all blocks of a pin, and stores again what IPFS has lost. Throws CONTENT_DAMAGED, with the remedy, if that fails. */
 export async function mend(
   { ipfs, copiesOf, clock, logger }: MendingParts,
   pin: Pin,

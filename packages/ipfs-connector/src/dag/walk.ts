@@ -15,10 +15,12 @@ export interface Walk {
    * `isLeaf`, the data is not needed. `signal` also fires if another visit has failed.
    */
   visit: (cid: CID, key: BlockKey, isLeaf: boolean, signal: AbortSignal) => Promise<Uint8Array | undefined>
+  /** The links to follow from a block. Default: all, and a block that cannot be decoded ends the walk with an error. */
+  links?: (cid: CID, data: Uint8Array) => readonly CID[]
 }
 
 /** Visits the blocks of a DAG, many at a time. If a visit throws, the others are ended, and its error is thrown. */
-export async function walkDag({ root, depth, visit, ...walk }: Walk): Promise<void> {
+export async function walkDag({ root, depth, visit, links = linksOf, ...walk }: Walk): Promise<void> {
   const failed = new AbortController()
   const signal = AbortSignal.any([walk.signal, failed.signal])
   const waiting = [{ cid: root, left: depth < 0 ? Number.POSITIVE_INFINITY : depth }]
@@ -38,7 +40,7 @@ export async function walkDag({ root, depth, visit, ...walk }: Walk): Promise<vo
     const leaf = left === 0 || isLeaf(cid)
     const data = await visit(cid, key, leaf, signal)
     if (leaf || data === undefined) return
-    for (const link of linksOf(cid, data)) waiting.push({ cid: link, left: left - 1 })
+    for (const link of links(cid, data)) waiting.push({ cid: link, left: left - 1 })
   }
 
   try {

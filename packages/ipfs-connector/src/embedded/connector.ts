@@ -24,10 +24,11 @@ import type { CID } from 'multiformats/cid'
 import { configValue } from '../config-value.ts'
 import { cidOfKey, keyOf } from '../dag/block-key.ts'
 import { isDataOf } from '../dag/hashes.ts'
-import { type BlockDisk, readBack } from '../dag/read-back.ts'
+import { readBack } from '../dag/read-back.ts'
 import { type Walk, walkDag } from '../dag/walk.ts'
 import { plainPath } from '../path.ts'
 import { bytesOf, type EmbeddedConfig } from './config.ts'
+import { diskOf } from './disk.ts'
 import { Exchange } from './exchange.ts'
 import { Keeper } from './keeper.ts'
 import { loadKey } from './key.ts'
@@ -289,13 +290,7 @@ export class EmbeddedConnector implements IpfsConnector {
   async readBack(pin: Pick<Pin, 'cid' | 'maxDepth'>, options: ReadBackOptions = {}): Promise<ReadBack> {
     const { repo, exchange } = this.#running
     using deadline = this.#deadline(0, () => new Error('no limit'), options)
-    const disk: BlockDisk = {
-      clock: this.#clock,
-      read: (cid) => repo.get(keyOf(cid)),
-      replace: (cid, data) => repo.put([{ key: keyOf(cid), data }]),
-      fetch: (cid, signal) => exchange.fetch(cid, signal),
-    }
-    return await readBack(disk, pin, { ...options, signal: deadline.signal })
+    return await readBack(diskOf(repo, exchange, this.#clock), pin, { ...options, signal: deadline.signal })
   }
 
   /** Damage in one place means that more may be missing. So all pins are in doubt until their blocks were checked. */

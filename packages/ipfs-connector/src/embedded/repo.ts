@@ -254,7 +254,7 @@ export class Repo {
     let size = this.#size
     for (const write of writes) {
       const added = write.puts.filter(({ key }) => !known.has(key))
-      const bytes = added.reduce((sum, { data }) => sum + data.length, 0)
+      const bytes = added.reduce((sum, { key, data }) => sum + (this.#damaged.has(key) ? 0 : data.length), 0)
       // Writes that add no bytes are always accepted. The repository may be larger than the limit if that was lowered.
       if (bytes > 0 && size + bytes > this.#maxSize) {
         const why = `the embedded IPFS repository is full: ${size} of ${this.#maxSize} bytes (storage_max) are in use`

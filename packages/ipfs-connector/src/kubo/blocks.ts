@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import { type Block, type BlockPutOptions, type CidText, ClusterError } from '@cluster/interface'
-import { cidToBytes, isIdentity, parseCid } from '@cluster/interface/forms'
+import { canonicalCid, cidToBytes, isIdentity, parseCid } from '@cluster/interface/forms'
 import { Deadline, nextTurn, untilAborted } from '@cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
@@ -9,7 +9,8 @@ import { carOf, type Holder, holderOf, holdersOf, sectionStart, Tops } from './h
 import type { KuboRpc } from './rpc.ts'
 
 const PATH = 'dag/import?allow-big-block=true&fast-provide-root=false&stats=true'
-const PIN_PATH = 'block/put?cid-codec=dag-cbor&pin=true'
+/** Without `mhtype`, Kubo takes the hash function from its setting `Import.HashFunction`. */
+const PIN_PATH = 'block/put?cid-codec=dag-cbor&mhtype=sha2-256&pin=true'
 const BOUNDARY = 'cluster-block-boundary'
 /** A CAR of version 1 begins with DAG-CBOR behind its length: `{ roots: [], version: 1 }`. */
 const CAR_HEADER = Buffer.from('11a265726f6f7473806776657273696f6e01', 'hex')
@@ -118,17 +119,25 @@ export async function holdBlock(rpc: KuboRpc, text: CidText, { signal, onHold }:
   }
 }
 
-/** Pins nodes without reading what they link to. False if Kubo does not do so at once. */
+/** The body of a request that sends one file. */
+export const fileBody = (data: Uint8Array): { type: string; stream: Readable } => ({
+  type: `multipart/form-data; boundary=${BOUNDARY}`,
+  stream: Readable.from([Buffer.concat([Buffer.from(PART_HEADER), data, FOOT])]),
+})
+
+/** Pins nodes without reading what they link to. False if Kubo does not do so at once, or under other CIDs. */
 async function pinUnread(rpc: KuboRpc, holders: readonly Holder[], signal: AbortSignal): Promise<boolean> {
   using deadline = new Deadline(rpc.clock, PIN_MS, { signal })
-  const pin = ({ data }: Holder) => {
-    const stream = Readable.from([Buffer.concat([Buffer.from(PART_HEADER), data, FOOT])])
-    const body = { type: `multipart/form-data; boundary=${BOUNDARY}`, stream }
-    return rpc.json(put, { path: PIN_PATH, deadline, kind: 'short', body })
+  const pin = async ({ cid, data }: Holder): Promise<boolean> => {
+    const { Key } = await rpc.json(put, { path: PIN_PATH, deadline, kind: 'short', body: fileBody(data) })
+    if (canonicalCid(Key) === cid) return true
+    // The ledger does not know this CID, so nothing else would ever remove its pin.
+    using removal = rpc.deadline('pin/rm', HOLD_MS)
+    await rpc.bytes({ path: `pin/rm?arg=${canonicalCid(Key)}`, deadline: removal, kind: 'short' })
+    return false
   }
   try {
-    await Promise.all(holders.map(pin))
-    return true
+    return (await Promise.all(holders.map(pin))).every(Boolean)
   } catch {
     signal.throwIfAborted()
     return false

@@ -29,10 +29,11 @@ import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
 import type { IpfsHttpConfig } from '../config.ts'
 import { configValue } from '../config-value.ts'
-import { isWholeBlock, readBack } from '../dag/read-back.ts'
+import { type BlockDisk, isIntact } from '../dag/block-disk.ts'
+import { readBack } from '../dag/read-back.ts'
 import { plainPath, rootOf } from '../path.ts'
 import { blockPut, holdBlock } from './blocks.ts'
-import { blockGet, diskOf, readBlock } from './disk.ts'
+import { blockGet, diskOf, expectPinnableRoot, readBlock } from './disk.ts'
 import { endpointOf } from './endpoint.ts'
 import { NAME, nameOver } from './names.ts'
 import { expectHere, pinAdd, pinUpdate } from './pin.ts'
@@ -87,6 +88,7 @@ export class KuboConnector implements IpfsConnector {
   readonly #onManyChanges: () => void
   #changes = 0
   readonly #release: Release
+  readonly #disk: BlockDisk
   readonly #names: PinNames
   readonly #recursive: PinList
   readonly #direct: PinList
@@ -107,6 +109,7 @@ export class KuboConnector implements IpfsConnector {
     this.#rpc = new KuboRpc({ endpoint, address, authorization, clock, log })
     const asking = { rpc: this.#rpc, clock, timeoutMs: config.ipfs_request_timeout }
     this.#release = new Release(asking)
+    this.#disk = diskOf(this.#rpc, this.#release, asking.timeoutMs)
     this.#names = new PinNames({ ...asking, release: this.#release })
     this.#recursive = new PinList(asking, 'recursive')
     this.#direct = new PinList(asking, 'direct')
@@ -172,8 +175,11 @@ export class KuboConnector implements IpfsConnector {
       throw new ClusterError('IPFS_FAILED', { why: 'ipfs unpinning is disallowed by configuration on this peer' })
     }
     const name = this.#names.toRestore(canonicalCid(cid))
-    // Kubo may collect garbage before the next pin is made.
-    if (name !== undefined || options.keepsBlock) await holdBlock(this.#rpc, cid, options)
+    if (name !== undefined || options.keepsBlock) {
+      await expectPinnableRoot(this.#rpc, cid, this.#config.ipfs_request_timeout, options.signal)
+      // Kubo may collect garbage before the next pin is made.
+      await holdBlock(this.#rpc, cid, options)
+    }
     const path = `pin/rm?arg=${canonicalCid(cid)}`
     using deadline = this.#rpc.deadline(path, this.#config.unpin_timeout, options.signal)
     const isAnswer = (message: string) => message.endsWith('not pinned or pinned indirectly')
@@ -299,13 +305,13 @@ export class KuboConnector implements IpfsConnector {
     const { isOffline = false, signal } = options
     const timeoutMs = this.#config.ipfs_request_timeout
     const data = await (isOffline ? readBlock : blockGet)(this.#rpc, parseCid(cid), timeoutMs, signal)
-    if (data === undefined || (isOffline && !isWholeBlock(parseCid(cid), data)))
+    if (typeof data === 'string' || (isOffline && !isIntact(parseCid(cid), data)))
       throw new ClusterError('CONTENT_NOT_HERE', { cid })
     return data
   }
 
   readBack(pin: Pick<Pin, 'cid' | 'maxDepth'>, options: ReadBackOptions = {}): Promise<ReadBack> {
-    return readBack(diskOf(this.#rpc, this.#config.ipfs_request_timeout), pin, options)
+    return readBack(this.#disk, pin, options)
   }
 
   async #json<S extends z.ZodType>(path: string, schema: S, options: AbortOptions): Promise<z.output<S>> {

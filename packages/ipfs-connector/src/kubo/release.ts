@@ -14,13 +14,15 @@ export interface Abilities {
   readonly names: NamesTold
   /** Whether Kubo announces content to the network that was pinned with `offline=true`. */
   readonly announcesOffline: boolean
+  /** Whether Kubo by default writes a block without first asking the disk whether it is there. */
+  readonly writesThrough: boolean
 }
 
 export const abilitiesOf = (version: string): Abilities => {
   const [major = 0, written = 0] = version.split('.').map(Number)
   const minor = major > 0 ? Number.POSITIVE_INFINITY : written
   const names = minor >= 38 ? 'of each' : minor >= 26 ? 'in lists' : 'never'
-  return { names, announcesOffline: minor >= 37 }
+  return { names, announcesOffline: minor >= 37, writesThrough: minor >= 33 }
 }
 
 export interface ReleaseParts {

@@ -1,5 +1,6 @@
 import { CID } from 'multiformats/cid'
 import { reader, writer } from 'protons-runtime'
+import type { CidBlock } from '../../dag/block-disk.ts'
 import { multihashOf } from '../../dag/hashes.ts'
 
 /** A request for a block, the question whether a node has it, or the end of either. */
@@ -8,11 +9,6 @@ export interface Want {
   readonly kind: 'block' | 'have' | 'cancel'
   /** Whether a node that lacks the block is to say so. */
   readonly sendDontHave: boolean
-}
-
-export interface CidBlock {
-  readonly cid: CID
-  readonly data: Uint8Array
 }
 
 export interface Presence {

@@ -1,0 +1,17 @@
+import type { Clock } from '@cluster/interface'
+import type { BlockDisk } from '../dag/block-disk.ts'
+import { keyOf } from '../dag/block-key.ts'
+import type { Exchange } from './exchange.ts'
+import type { Repo } from './repo.ts'
+
+/** The repository treats a damaged block as missing, so any write or fetch replaces it. */
+export const diskOf = (repo: Repo, exchange: Exchange, clock: Clock): BlockDisk => ({
+  clock,
+  read: async (cid) => (await repo.get(keyOf(cid))) ?? 'missing',
+  async replace(blocks) {
+    await repo.put(blocks.map(({ cid, data }) => ({ key: keyOf(cid), data })))
+    await repo.sync()
+    return undefined
+  },
+  fetch: (cid, signal) => exchange.fetch(cid, signal),
+})

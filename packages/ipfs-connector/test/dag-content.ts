@@ -1,0 +1,27 @@
+import { hash } from 'node:crypto'
+import type { Block, CopiesOf } from '@cluster/interface'
+import * as dagCbor from '@ipld/dag-cbor'
+import { CID } from 'multiformats/cid'
+import * as Digest from 'multiformats/hashes/digest'
+
+export const CODECS = { raw: 0x55, cbor: 0x51, gitRaw: 0x78, dagJose: 0x85, dagJson: 0x0129 }
+
+export const blockOf = (codec: number, data: Uint8Array): Block => ({
+  cid: CID.createV1(codec, Digest.create(0x12, hash('sha256', data, 'buffer'))).toString(),
+  data,
+})
+
+/** A signature whose payload is the CID of `below`. */
+export const joseOver = (below: Block): Block =>
+  blockOf(
+    CODECS.dagJose,
+    dagCbor.encode({
+      payload: CID.parse(below.cid).bytes,
+      signatures: [{ protected: Buffer.from('{"alg":"EdDSA"}'), signature: new Uint8Array(64) }],
+    }),
+  )
+
+export const copiesFrom = (blocks: readonly Block[]): CopiesOf =>
+  async function* (cid) {
+    for (const block of blocks) if (block.cid === cid) yield block.data
+  }
