@@ -1,5 +1,5 @@
-import type { PinsetCheck } from '@cluster/interface'
-import { expect, it } from 'vitest'
+import { type PinsetCheck, pinOf } from '@cluster/interface'
+import { describe, expect, it } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
 
@@ -26,10 +26,86 @@ it('verify says per peer what is wrong, and ends with an error then', async () =
   const { code, stdout } = await runProgram(['-l', host, 'verify', '--full'])
   expect(code).toBe(1)
   expect(stdout.split('\n').slice(1)).toEqual([
-    'one: 1,200 pins (3 still being pinned), 1 block read back (262 kB): 6 faults, being mended',
+    'one: 1,200 pins (3 still being pinned), 1 block read back (262 kB): 6 faults, being mended; 3 pins not checked',
     `  > ${A} | a: a block is missing`,
     '  > and 5 more',
     'two: 1,200 pins, 1 block read back (262 kB): ERROR: no',
     '',
   ])
+})
+
+const WELL: PinsetCheck = {
+  ...{ peer: OTHER, peername: 'two', pins: 20, pending: 0, blocks: 1, bytes: 5 },
+  ...{ faults: [], more: 0, error: '' },
+}
+const ALL_WELL = 'two: 20 pins, 1 block read back (5 B): all well\n'
+
+async function clusterThatFinds(check: PinsetCheck) {
+  const { api, host } = await startCluster()
+  Object.assign(api, {
+    async *verify() {
+      yield [check]
+    },
+  })
+  return { api, ctl: (...args: string[]) => runProgram(['-l', host, ...args]) }
+}
+
+describe('verify does not say "all well"', () => {
+  it('while a pin is still being pinned', async () => {
+    const { ctl } = await clusterThatFinds({ ...WELL, pending: 1 })
+    expect(await ctl('verify')).toMatchObject({
+      code: 1,
+      stdout: 'two: 20 pins (1 still being pinned), 1 block read back (5 B): no fault found; 1 pin not checked\n',
+    })
+  })
+
+  it('of pins that it could not check, and names some', async () => {
+    const examples = [{ cid: A, name: 'git', why: 'codec 0x78 is not supported' }]
+    const { ctl } = await clusterThatFinds({ ...WELL, notChecked: { count: 12, examples } })
+    const { code, stdout } = await ctl('verify')
+    expect(code).toBe(1)
+    expect(stdout.split('\n')).toEqual([
+      'two: 20 pins, 1 block read back (5 B): no fault found; 12 pins not checked',
+      `  ? ${A} | git: codec 0x78 is not supported`,
+      '  ? and 11 more',
+      '',
+    ])
+    expect(JSON.parse((await ctl('--enc', 'json', 'verify')).stdout).not_checked).toEqual({ count: 12, examples })
+  })
+})
+
+describe('verify reads the replica counts of the cluster', () => {
+  it.each([
+    [{ confirmed: 0, required: 1 }, 1, 'is unavailable: 0 of 1 required replica confirmed'],
+    [{ confirmed: 1, required: 2 }, 1, 'is under-replicated: 1 of 2 required replicas confirmed'],
+    [{ confirmed: 2, required: 2 }, 0, undefined],
+    [undefined, 0, undefined],
+  ])('for a CID with %j', async (replicas, code, text) => {
+    const { api, ctl } = await clusterThatFinds(WELL)
+    await api.pin(pinOf(A))
+    const { replicas: _, ...status } = await api.status(A)
+    Object.assign(api, { status: async () => ({ ...status, ...(replicas && { replicas }) }) })
+    const stdout = ALL_WELL + (text === undefined ? '' : `${A} ${text}. See "pin explain ${A}"\n`)
+    expect(await ctl('verify', A)).toMatchObject({ code, stdout })
+    expect(await ctl('verify', '--local', A)).toMatchObject({ code: 0, stdout: ALL_WELL })
+  })
+
+  it('for all pins', async () => {
+    const { api, ctl } = await clusterThatFinds(WELL)
+    Object.assign(api, { replicaHealth: async () => ({ underReplicated: 3, unavailable: 1 }) })
+    const text = '3 pins under-replicated, 1 of them unavailable. See "status --under-replicated"\n'
+    expect(await ctl('verify')).toMatchObject({ code: 1, stdout: ALL_WELL + text })
+    const json = await ctl('--enc', 'json', 'verify')
+    expect(json).toMatchObject({ code: 1, stderr: text })
+    expect(JSON.parse(json.stdout)).toMatchObject({ peername: 'two' })
+    expect(await ctl('verify', '--local')).toMatchObject({ code: 0, stdout: ALL_WELL })
+  })
+
+  it('unless the peer has none, but fails if it cannot count them', async () => {
+    const { api, ctl } = await clusterThatFinds(WELL)
+    Object.assign(api, { replicaHealth: undefined })
+    expect(await ctl('verify')).toMatchObject({ code: 0, stdout: ALL_WELL })
+    Object.assign(api, { replicaHealth: () => Promise.reject(new Error('no survey')) })
+    expect(await ctl('verify')).toMatchObject({ code: 2 })
+  })
 })

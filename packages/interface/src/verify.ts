@@ -22,6 +22,11 @@ export interface PinsetCheck {
   faults: readonly PinFault[]
   /** How many more faults there are than in `faults`. */
   more: number
+  /**
+   * Pins without a fault of which some blocks could not be checked, and the first few with the reason. Missing if there
+   * are none, or if the peer is of a release that does not report them.
+   */
+  notChecked?: { readonly count: number; readonly examples: readonly PinFault[] }
   /** Why not everything could be checked. Empty if it was. */
   error: string
 }

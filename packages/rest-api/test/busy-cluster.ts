@@ -39,6 +39,7 @@ export const headersOf = ({ body }: Route, accept: string): [string, string][] =
 export const CHECK: PinsetCheck = {
   ...{ peer: OTHER, peername: 'a "name" <&>', pins: 2 ** 30, pending: 3, blocks: 2 ** 40, bytes: 2 ** 50 },
   ...{ faults: [{ cid: CID, name: 'ü', why: 'a block is missing' }], more: 7, error: 'an <error>' },
+  notChecked: { count: 12, examples: [{ cid: CID, name: '"git"', why: 'codec 0x78 is not supported' }] },
 }
 
 const ENTRY = { name: 'ü "<a>".txt', cid: CID, size: 4n, isFolder: false }

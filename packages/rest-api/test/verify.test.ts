@@ -7,7 +7,8 @@ import { fakeApi, startServer } from './server-for-test.ts'
 
 test('each peer tells what it found, down to the last value', async () => {
   const asked: VerifyOptions[] = []
-  const well = { ...CHECK, faults: [], error: '' }
+  const { notChecked: _, ...checked } = CHECK
+  const well = { ...checked, faults: [], error: '' }
   const api = Object.assign(fakeApi(), {
     async *verify({ signal: _, ...wanted }: VerifyOptions & AbortOptions = {}) {
       asked.push(wanted)

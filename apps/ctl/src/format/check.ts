@@ -1,18 +1,57 @@
-import type { PinsetCheck } from '@cluster/interface'
+import {
+  isUnderReplicated,
+  type PinFault,
+  type PinsetCheck,
+  type ReplicaCount,
+  type ReplicaHealth,
+} from '@cluster/interface'
 import { humanBytes } from './human.ts'
 
 const count = (n: number, one: string): string => `${n.toLocaleString('en')} ${one}${n === 1 ? '' : 's'}`
 
+/** Whether the peer has checked all that it was asked to, and found nothing wrong. */
+export const isAllWell = ({ error, faults, pending, notChecked }: PinsetCheck): boolean =>
+  error === '' && faults.length === 0 && pending === 0 && notChecked === undefined
+
 /** The result of one peer that has compared its pins with those in its IPFS daemon. */
-export function checkText({ peer, peername, pins, pending, blocks, bytes, faults, more, error }: PinsetCheck): string {
-  const found = faults.length + more
-  const outcome =
-    error === '' ? (found === 0 ? 'all well' : `${count(found, 'fault')}, being mended`) : `ERROR: ${error}`
+export function checkText(check: PinsetCheck): string {
+  const { peer, peername, pins, pending, blocks, bytes, faults, more, notChecked } = check
   const waiting = pending === 0 ? '' : ` (${pending.toLocaleString('en')} still being pinned)`
   const read = `${count(blocks, 'block')} read back (${humanBytes(BigInt(bytes))})`
   return [
-    `${peername || peer}: ${count(pins, 'pin')}${waiting}, ${read}: ${outcome}`,
-    ...faults.map(({ cid, name, why }) => `  > ${cid}${name === '' ? '' : ` | ${name}`}: ${why}`),
-    ...(more === 0 ? [] : [`  > and ${more.toLocaleString('en')} more`]),
+    `${peername || peer}: ${count(pins, 'pin')}${waiting}, ${read}: ${outcomeOf(check)}`,
+    ...pinLines('>', faults, more),
+    ...(notChecked === undefined
+      ? []
+      : pinLines('?', notChecked.examples, notChecked.count - notChecked.examples.length)),
   ].join('\n')
+}
+
+function outcomeOf(check: PinsetCheck): string {
+  if (check.error !== '') return `ERROR: ${check.error}`
+  if (isAllWell(check)) return 'all well'
+  const found = check.faults.length + check.more
+  const open = check.pending + (check.notChecked?.count ?? 0)
+  const faults = found === 0 ? 'no fault found' : `${count(found, 'fault')}, being mended`
+  return open === 0 ? faults : `${faults}; ${count(open, 'pin')} not checked`
+}
+
+const pinLines = (mark: string, pins: readonly PinFault[], more: number): string[] => [
+  ...pins.map(({ cid, name, why }) => `  ${mark} ${cid}${name === '' ? '' : ` | ${name}`}: ${why}`),
+  ...(more === 0 ? [] : [`  ${mark} and ${more.toLocaleString('en')} more`]),
+]
+
+/** Undefined if the pin has enough replicas. */
+export function replicaShortage(cid: string, replicas: ReplicaCount): string | undefined {
+  const { confirmed, required } = replicas
+  if (confirmed > 0 && !isUnderReplicated(replicas)) return undefined
+  const state = confirmed === 0 ? 'unavailable' : 'under-replicated'
+  return `${cid} is ${state}: ${confirmed} of ${count(required, 'required replica')} confirmed. See "pin explain ${cid}"`
+}
+
+/** Undefined if all pins have enough replicas. */
+export function replicaShortages({ underReplicated, unavailable }: ReplicaHealth): string | undefined {
+  if (underReplicated === 0) return undefined
+  const lost = unavailable === 0 ? '' : `, ${unavailable.toLocaleString('en')} of them unavailable`
+  return `${count(underReplicated, 'pin')} under-replicated${lost}. See "status --under-replicated"`
 }

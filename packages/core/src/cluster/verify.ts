@@ -24,6 +24,8 @@ const SAMPLES = 1_000
 const PARALLEL = 8
 /** So many faults are named; the others are counted. */
 const FAULTS_MAX = 1_000
+/** How many of the pins that could not be checked are named. */
+const NOT_CHECKED_EXAMPLES = 10
 /** Time for one peer. To read all of its blocks can take days. */
 const LIMIT_MS = 7 * 24 * 60 * 60 * 1_000
 
@@ -76,15 +78,24 @@ export async function verifyHere(
   const { self, identity, state, tracker, random } = parts
   const check = nothingYet(self, identity.current.peername)
   const faults: PinFault[] = []
+  const notChecked = { count: 0, examples: [] as PinFault[] }
   const isRead = (): boolean => isWhole || cid !== undefined || random.next() * state.count < SAMPLES
   const look = async (info: PinInfo): Promise<void> => {
     if (info.status === TrackerStatus.clusterError) throw new ClusterError('IPFS_FAILED', { why: info.error })
     if (!WANTED.has(info.status)) return
     check.pins++
     if (PENDING.has(info.status)) check.pending++
-    const why = await faultOf(parts, info, { isRead: isRead(), isWhole: isWhole || cid !== undefined, check, options })
-    if (why === undefined) return
-    if (faults.length < FAULTS_MAX) faults.push({ cid: info.cid, name: info.name, why })
+    const finding = await findingOf(parts, info, {
+      isRead: isRead(),
+      isWhole: isWhole || cid !== undefined,
+      check,
+      options,
+    })
+    if (finding === undefined) return
+    const entry = { cid: info.cid, name: info.name, why: finding.why }
+    if (finding.type === 'not checked') {
+      if (notChecked.count++ < NOT_CHECKED_EXAMPLES) notChecked.examples.push(entry)
+    } else if (faults.length < FAULTS_MAX) faults.push(entry)
     else check.more++
   }
   try {
@@ -94,7 +105,7 @@ export async function verifyHere(
     options.signal?.throwIfAborted()
     check.error = errorText(err)
   }
-  return { ...check, faults }
+  return { ...check, faults, ...(notChecked.count > 0 && { notChecked }) }
 }
 
 const PENDING = new Set<TrackerStatus>([TrackerStatus.pinning, TrackerStatus.pinQueued])
@@ -124,15 +135,20 @@ interface Look {
   options: AbortOptions
 }
 
-/** What is wrong with a pin; undefined if nothing was found. */
-async function faultOf(
+interface Finding {
+  readonly type: 'fault' | 'not checked'
+  readonly why: string
+}
+
+/** What is wrong with a pin, or why that is not known; undefined if nothing was found. */
+async function findingOf(
   { tracker, state, ipfs }: ClusterParts,
   { cid, status, error }: PinInfo,
   { isRead, isWhole, check, options }: Look,
-): Promise<string | undefined> {
+): Promise<Finding | undefined> {
   if (status === TrackerStatus.unexpectedlyUnpinned || status === TrackerStatus.pinError) {
     await tracker.recover(cid, options)
-    return error
+    return { type: 'fault', why: error }
   }
   const pin = await state.get(cid)
   if (status !== TrackerStatus.pinned || !isRead || pin === undefined) return undefined
@@ -141,13 +157,14 @@ async function faultOf(
     if (found === undefined) return undefined
     check.blocks += found.blocks
     check.bytes += found.bytes
-    if (found.bad === 0) return undefined
+    if (found.bad === 0)
+      return found.notChecked === undefined ? undefined : { type: 'not checked', why: found.notChecked }
     await tracker.mend(cid)
-    return found.why
+    return { type: 'fault', why: found.why }
   } catch (err) {
     options.signal?.throwIfAborted()
     if (isIpfsAway(err)) throw err
-    return `it cannot be read: ${errorText(err)}`
+    return { type: 'not checked', why: `it cannot be read: ${errorText(err)}` }
   }
 }
 

@@ -1,6 +1,7 @@
 import type { PinsetCheck, VerifyOptions } from '@cluster/interface'
 import * as z from 'zod'
 
+const faults = z.array(z.object({ cid: z.string(), name: z.string(), why: z.string() }))
 const check = z.object({
   peer: z.string(),
   peername: z.string(),
@@ -8,8 +9,9 @@ const check = z.object({
   pending: z.number(),
   blocks: z.number(),
   bytes: z.number(),
-  faults: z.array(z.object({ cid: z.string(), name: z.string(), why: z.string() })),
+  faults,
   more: z.number(),
+  notChecked: z.object({ count: z.number(), examples: faults }).exactOptional(),
   error: z.string(),
 })
 const wanted = z.object({ cid: z.string().nullable(), isWhole: z.boolean() })

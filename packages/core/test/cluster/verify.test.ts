@@ -1,6 +1,7 @@
 import { type PinsetCheck, PinType, pinOf, TrackerStatus } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
+import { decodePinsetCheck, encodePinsetCheck } from '../../src/rpc/pinset-check.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
@@ -67,6 +68,31 @@ describe('comparing the pinset with what IPFS holds', () => {
     await world.clock.advance(600_000)
     await settle()
     expect(await statusOn(1)).toBe(TrackerStatus.pinned)
+  })
+
+  it('reports what IPFS could not check or read as not checked, and not as a fault', async () => {
+    await pinned(2)
+    const notChecked = 'codec 0x78 is not supported'
+    world.peer(1).ipfs.readBack = async ({ cid }) => {
+      if (cid === b) throw new Error('too many open files')
+      return { blocks: 1, bytes: 10, mended: 0, bad: 0, why: '', notChecked }
+    }
+    const [first, second] = await verified()
+    expect(first).not.toHaveProperty('notChecked')
+    expect(second).toMatchObject({ faults: [], error: '', notChecked: { count: 2 } })
+    expect(second?.notChecked?.examples).toContainEqual({ cid: a, name: `name of ${a}`, why: notChecked })
+    expect(second?.notChecked?.examples.find(({ cid }) => cid === b)?.why).toContain('too many open files')
+    await settle()
+    expect(await statusOn(1)).toBe(TrackerStatus.pinned)
+  })
+
+  it('sends what was not checked to other peers, and reads results that lack the field', async () => {
+    await pinned(1)
+    const [check] = await verified()
+    const notChecked = { count: 3, examples: [{ cid: a, name: '', why: 'unknown codec' }] }
+    for (const sent of check === undefined ? [] : [check, { ...check, notChecked }])
+      expect(decodePinsetCheck(encodePinsetCheck(sent))).toStrictEqual(sent)
+    expect.assertions(2)
   })
 
   it('tells why a peer did not look', async () => {

@@ -148,6 +148,10 @@ const PinsetCheck = z.strictObject({
     .array(z.strictObject({ cid, name: z.string(), why: z.string() }))
     .meta({ description: 'what is wrong; the peer is at work on it' }),
   more: count.meta({ description: 'faults beyond those of `faults`, which has 1,000 at most' }),
+  not_checked: z
+    .strictObject({ count, examples: z.array(z.strictObject({ cid, name: z.string(), why: z.string() })) })
+    .optional()
+    .meta({ description: 'pins of which some blocks could not be checked, as with an unknown codec; missing if none' }),
   error: z.string().meta({ description: 'why it could not look at everything' }),
 })
 

@@ -10,12 +10,20 @@ const decodeFault = (json: unknown): PinFault => {
   return { cid: asString(cid), name: asString(name), why: asString(why) }
 }
 
+const decodeNotChecked = (json: unknown): NonNullable<PinsetCheck['notChecked']> => {
+  const { count, examples } = asObject(json)
+  return { count: asNumber(count), examples: asList(examples).map(decodeFault) }
+}
+
 /** The result of comparing the pinset with the pins in the IPFS daemon of one peer. */
 export const pinsetCheck: Codec<PinsetCheck> = {
   name: 'PinsetCheck',
-  encode: ({ peer, peername, pins, pending, blocks, bytes, faults, more, error }) =>
+  encode: ({ peer, peername, pins, pending, blocks, bytes, faults, more, notChecked, error }) =>
     `{"peer":"${peer}","peername":${jsonString(peername)},"pins":${pins},"pending":${pending}` +
     `,"blocks":${blocks},"bytes":${bytes},"faults":${jsonList(faults, encodeFault)},"more":${more}` +
+    (notChecked === undefined
+      ? ''
+      : `,"not_checked":{"count":${notChecked.count},"examples":${jsonList(notChecked.examples, encodeFault)}}`) +
     `,"error":${jsonString(error)}}`,
   decode: (json) => {
     const o = asObject(json)
@@ -28,6 +36,7 @@ export const pinsetCheck: Codec<PinsetCheck> = {
       bytes: asNumber(o.bytes),
       faults: asList(o.faults).map(decodeFault),
       more: asNumber(o.more),
+      ...(o.not_checked != null && { notChecked: decodeNotChecked(o.not_checked) }),
       error: asString(o.error),
     }
   },
