@@ -17,7 +17,8 @@ const PAGE_BYTES = 4096
  * bits. Two lists of a million CIDs have a common fingerprint by chance in one of ten million cases.
  */
 export class CidSet {
-  readonly #parts = Array.from({ length: PARTS }, () => new Part())
+  /** Created on first use: each survey of replicas makes several sets, which mostly stay empty. */
+  readonly #parts: (Part | undefined)[] = []
   #size = 0
 
   get size(): number {
@@ -26,27 +27,25 @@ export class CidSet {
 
   add(cid: CidText): void {
     const print = printOf(cid)
-    if (this.#partOf(print).add(print)) this.#size++
+    const index = indexOf(print)
+    this.#parts[index] ??= new Part()
+    if (this.#parts[index].add(print)) this.#size++
   }
 
   has(cid: CidText): boolean {
     const print = printOf(cid)
-    return this.#partOf(print).has(print)
+    return this.#parts[indexOf(print)]?.has(print) ?? false
   }
 
   /** Empties the set, and gives its memory back. In a peer at rest V8 may not search for garbage at all. */
   clear(): void {
     if (this.#size === 0) return
-    void freeInTurns(this.#parts.map((part) => part.clear()))
+    void freeInTurns(this.#parts.splice(0).flatMap((part) => (part === undefined ? [] : [part.slots])))
     this.#size = 0
   }
-
-  #partOf(print: Uint32Array): Part {
-    const part = this.#parts[((print[1] ?? 0) >>> 8) % PARTS]
-    if (part === undefined) throw new RangeError('no such part')
-    return part
-  }
 }
+
+const indexOf = (print: Uint32Array): number => ((print[1] ?? 0) >>> 8) % PARTS
 
 class Part {
   #slots = newSlots(FIRST_SLOTS)
@@ -68,13 +67,8 @@ class Part {
     }
   }
 
-  /** Gives the slots that it had. */
-  clear(): Uint32Array<ArrayBuffer> {
-    const old = this.#slots
-    this.#slots = newSlots(FIRST_SLOTS)
-    this.#mask = FIRST_SLOTS - 1
-    this.#size = 0
-    return old
+  get slots(): Uint32Array<ArrayBuffer> {
+    return this.#slots
   }
 
   /** Inserts the fingerprint that begins at `at`. */
