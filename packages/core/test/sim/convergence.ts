@@ -1,0 +1,69 @@
+import { type ClusterApi, isAllocatedTo, isEverywhere, type Pin } from '@cluster/interface'
+import { listPins } from './health.ts'
+import type { Host } from './host.ts'
+import { MINUTE, SECOND, type World } from './world.ts'
+
+/** Several times the longest pause between two attempts. */
+const LIMIT_MS = 90 * MINUTE
+const STILL_MS = 4 * MINUTE
+/** A disk has room for a pin if this share of it stays free, which is more than the allocator's reserve. */
+const MARGIN = 0.15
+
+/** Waits until the cluster is as it should be, and then has written nothing for a while. */
+export async function converge(world: World): Promise<void> {
+  let obstacle: string | undefined
+  let stillSince = world.now
+  let index = 0
+  for (const until = world.now + LIMIT_MS; world.now < until; await world.sleep(20 * SECOND)) {
+    const api = world.ready.find((host) => host.api?.peerStatus().role === 'leader')?.api
+    const pins = api === undefined ? [] : await listPins(api)
+    obstacle = api === undefined ? 'there is no leader' : obstaclesOf(world, api, pins).next().value
+    const { commitIndex = 0 } = api?.peerStatus() ?? {}
+    if (obstacle !== undefined || commitIndex !== index) stillSince = world.now
+    index = commitIndex
+    if (world.now - stillSince < STILL_MS) continue
+    for (const _ of pins) world.count('convergedPins')
+    return world.trace('the cluster has converged')
+  }
+  world.violate('convergence', obstacle ?? 'the cluster keeps writing')
+}
+
+function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Generator<string, undefined> {
+  const { members, oracle } = world
+  const upkeep = api.upkeep?.() ?? []
+  const noteOf = ({ id }: Host) => upkeep.find(({ peer }) => peer === id)
+  const running = members.filter(({ isDead }) => !isDead)
+  const active = running.filter((host) => !noteOf(host)?.isDrained)
+  const byCid = new Map(pins.map((pin) => [pin.cid, pin]))
+  const names = (hosts: readonly Host[]) => `[${hosts.map(({ name }) => name)}]`
+  /** The pins that lack a source or room. Peers may keep these, and stay for them. */
+  const blocked = new Set<string>()
+
+  for (const { api, name } of running) if (api === undefined) yield `${name} is not ready`
+  for (const { dag } of oracle.pinned) if (!byCid.has(dag.cid)) yield `${dag.cid} has vanished from the pinset`
+  for (const pin of pins) {
+    const dag = world.dagOf(pin.cid)
+    const holds = ({ ipfs }: Host) => ipfs.holds(dag)
+    const hasRoom = ({ ipfs }: Host) => ipfs.freeBytes >= dag.size + MARGIN * ipfs.spec.capacity
+    const hasSource = dag.blocks.every(({ cid }) => running.some(({ ipfs }) => ipfs.isIntact(cid)))
+    const holders = active.filter(holds)
+    const possible = hasSource ? active.filter((host) => holds(host) || hasRoom(host)).length : 0
+    const min = isEverywhere(pin) ? Math.max(1, possible) : pin.replicationFactorMin
+    const state = `${pin.cid} (${pin.replicationFactorMin}..${pin.replicationFactorMax}, allocated to [${pin.allocations}])`
+    if (holders.length < min) {
+      blocked.add(pin.cid)
+      if (possible >= min) yield `${state} is only on ${names(holders)}, although it has a source and fits`
+      continue
+    }
+    if (isEverywhere(pin)) continue
+    const pinning = running.filter(({ ipfs }) => ipfs.pins.has(pin.cid))
+    const isSurplus = (host: Host) => !active.includes(host) || !isAllocatedTo(pin, host.id)
+    if (pinning.length > pin.replicationFactorMax || pinning.some(isSurplus))
+      yield `${state} stays on ${names(pinning)}`
+  }
+  for (const host of running) {
+    const { pins: held, blocks } = host.ipfs
+    for (const cid of held.keys()) if (!byCid.has(cid)) yield `${host.name} keeps ${cid}, which was unpinned`
+    if (noteOf(host)?.isLeaving && ![...blocked].some((cid) => blocks.has(cid))) yield `${host.name} does not leave`
+  }
+}

@@ -1,0 +1,39 @@
+import { hash } from 'node:crypto'
+import type { Block, CidText } from '@cluster/interface'
+import * as dagPb from '@ipld/dag-pb'
+import { UnixFS } from 'ipfs-unixfs'
+import { CID } from 'multiformats/cid'
+import * as raw from 'multiformats/codecs/raw'
+import { create } from 'multiformats/hashes/digest'
+
+export const CHUNK_BYTES = 1_024
+
+/** A UnixFS file: raw leaves below one dag-pb root, or a single raw block. */
+export interface Dag {
+  readonly cid: CidText
+  readonly bytes: Buffer
+  /** The root comes first. */
+  readonly blocks: readonly Block[]
+  /** Bytes of all blocks. */
+  readonly size: number
+}
+
+const blockOf = (codec: number, data: Uint8Array): Block => ({
+  cid: CID.createV1(codec, create(0x12, hash('sha256', data, 'buffer'))).toString(),
+  data,
+})
+
+/** The DAG that an add with CIDv1, raw leaves and chunks of `CHUNK_BYTES` makes. Files with other names share no block. */
+export function dagOf(name: string, chunks: number): Dag {
+  const pieces = Array.from({ length: chunks }, (_, i) => Buffer.alloc(CHUNK_BYTES, `${name}/${i} `))
+  const leaves = pieces.map((piece) => blockOf(raw.code, piece))
+  const blocks = chunks === 1 ? leaves : [rootOf(leaves), ...leaves]
+  const size = blocks.reduce((sum, { data }) => sum + data.length, 0)
+  return { cid: blocks[0]?.cid ?? '', bytes: Buffer.concat(pieces), blocks, size }
+}
+
+function rootOf(leaves: readonly Block[]): Block {
+  const file = new UnixFS({ type: 'file', blockSizes: leaves.map(({ data }) => BigInt(data.length)) })
+  const Links = leaves.map(({ cid, data }) => ({ Name: '', Hash: CID.parse(cid), Tsize: data.length }))
+  return blockOf(dagPb.code, dagPb.encode({ Data: file.marshal(), Links }))
+}

@@ -1,0 +1,85 @@
+import {
+  type ClusterApi,
+  isAllocatedTo,
+  isEverywhere,
+  isUnderReplicated,
+  type Pin,
+  type PinListOptions,
+  PinType,
+  type ReplicaCount,
+} from '@cluster/interface'
+import { request } from './command.ts'
+import type { Host } from './host.ts'
+import { MINUTE, SECOND, type World } from './world.ts'
+
+/** The counts that a peer keeps, and its alerts, may be this old. */
+const QUIET_MS = 75 * SECOND
+const WAIT_MAX_MS = 6 * MINUTE
+
+export const listPins = async (api: ClusterApi, options?: PinListOptions): Promise<readonly Pin[]> =>
+  (await Array.fromAsync(api.pins(PinType.all, options))).flat()
+
+/** Waits for a quiet period, and compares what each peer reports with the real disks. */
+export async function auditHealth(world: World): Promise<void> {
+  for (const until = world.now + WAIT_MAX_MS; world.now < until; await world.sleep(5 * SECOND)) {
+    const startedAt = world.now
+    if (startedAt - world.changedAt < QUIET_MS) continue
+    // Without a quorum, pinsets may differ and peers that restart do not answer.
+    if (!world.ready.some(({ api }) => api?.peerStatus().role === 'leader')) return
+    const audits = world.ready.map((host) => request(world, host, 'audit', (api) => mismatchesOf(world, host, api)))
+    const answers = await Promise.all(audits)
+    if (world.changedAt >= startedAt - QUIET_MS) continue
+    for (const answer of answers)
+      for (const mismatch of answer?.value ?? ['a peer cannot report its health']) world.violate('health', mismatch)
+    return world.count('audits', 'health was audited')
+  }
+}
+
+async function mismatchesOf(world: World, host: Host, api: ClusterApi): Promise<readonly string[]> {
+  const upkeep = api.upkeep?.() ?? []
+  // The end of a maintenance changes what is required.
+  const excused = world.members.filter(({ id }) =>
+    upkeep.some((u) => u.peer === id && u.maintenanceUntil !== undefined),
+  )
+  const pins = await listPins(api)
+  const real = new Map(pins.map((pin) => [pin.cid, realCount(world, pin, excused)]))
+  const cidsWhere = (test: (count: ReplicaCount) => boolean) => [...real].filter(([, c]) => test(c)).map(([cid]) => cid)
+  const underReplicated = cidsWhere(isUnderReplicated)
+  const unavailable = cidsWhere(({ confirmed }) => confirmed === 0)
+  if (underReplicated.length > unavailable.length) world.count('auditedUnderReplicated')
+  if (unavailable.length > 0) world.count('auditedUnavailable')
+
+  const mismatches: string[] = []
+  const compare = (what: string, reported: unknown, expected: unknown) => {
+    const [a, b] = [JSON.stringify(reported), JSON.stringify(expected)]
+    if (a !== b) mismatches.push(`${what} of ${host.name} is ${a}, but the disks say ${b}`)
+  }
+  const listed = async (options: PinListOptions) => (await listPins(api, options)).map(({ cid }) => cid)
+  const counts = [underReplicated.length, unavailable.length]
+  if (api.replicaHealth === undefined) {
+    compare('scarcePins', api.peerStatus().scarcePins ?? 0, counts[0])
+    return mismatches
+  }
+  const kept = api.peerStatus().replicas
+  compare('peerStatus().replicas', [kept?.underReplicated, kept?.unavailable], counts)
+  const hasAlert = api.alerts().some(({ name }) => name === 'too_few_copies')
+  compare('the alert', hasAlert, underReplicated.length > 0)
+  const fresh = await api.replicaHealth?.()
+  compare('replicaHealth()', [fresh?.underReplicated, fresh?.unavailable], counts)
+  compare('the list of under-replicated pins', await listed({ isUnderReplicated: true }), underReplicated)
+  compare('the list of unavailable pins', await listed({ isUnavailable: true }), unavailable)
+  for (const [cid, { confirmed, required }] of real) {
+    const { replicas } = await api.status(cid)
+    compare(`status(${cid})`, [replicas?.confirmed, replicas?.required], [confirmed, required])
+  }
+  return mismatches
+}
+
+/** The definitions of `ReplicaCount`, applied to the real disks. */
+function realCount({ members }: World, pin: Pin, inMaintenance: readonly Host[]): ReplicaCount {
+  const answers = ({ api, ipfs }: Host) => api !== undefined && ipfs.isUp
+  const holds = ({ ipfs }: Host) => ipfs.pins.has(pin.cid) && !ipfs.detectedAt.has(pin.cid)
+  const excused = inMaintenance.filter((host) => !answers(host) && isAllocatedTo(pin, host.id))
+  const wanted = isEverywhere(pin) ? members.length : pin.replicationFactorMin
+  return { confirmed: members.filter(answers).filter(holds).length, required: Math.max(1, wanted - excused.length) }
+}

@@ -1,0 +1,197 @@
+import { type ClusterApi, ClusterError, errorText, type PeerId } from '@cluster/interface'
+import { peerFromBytes } from '@cluster/interface/forms'
+import { MemoryDisk, MemoryStorage } from '@cluster/raft'
+import { metricCodec } from '@cluster/rpc'
+import { pause, within } from '@cluster/runtime'
+import { SeededRandom } from '@cluster/testkit'
+import { MemorySizeStore } from '../../src/capacity/size-store.ts'
+import type { UpkeepNote } from '../../src/cluster/upkeep.ts'
+import { type ComposedPeer, composePeer, type PeerEdges } from '../../src/compose.ts'
+import { rpcHandlers } from '../../src/rpc/rpc-handlers.ts'
+import { createRemotePeers } from '../../src/rpc/rpc-remote-peers.ts'
+import { memoryStores } from '../../src/state/memory-stores.ts'
+import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
+import { Connector } from './connector.ts'
+import { IpfsNode, type IpfsSpec } from './ipfs-node.ts'
+import type { Endpoint } from './network.ts'
+import { rpcClient } from './rpc.ts'
+import { ProcessClock } from './scheduler.ts'
+import type { World } from './world.ts'
+
+/** The multihash of an Ed25519 key, without the key. */
+const ID_PREFIX = [0, 36, 8, 1, 18, 32]
+/** A peer needs this long to record damage that it has read. If it is interrupted before, it never knew. */
+const RECORDING_MS = 1_000
+
+/** One run of the daemon. */
+export interface Process {
+  readonly endpoint: Endpoint
+  readonly ended: PromiseWithResolvers<void>
+  peer?: ComposedPeer
+  phase: 'starting' | 'ready' | 'stopping'
+}
+
+/** A machine with a cluster peer and an IPFS node, and the disks of both. */
+export class Host {
+  readonly id: PeerId
+  readonly name: string
+  readonly ipfs: IpfsNode
+  process: Process | undefined
+  /** It was a ready voter at some time. */
+  hasJoined = false
+  /** It never starts again. */
+  isDead = false
+  /** The operator has asked for its removal, with whatever outcome. */
+  isCondemned = false
+  /** Until when it was last not running or not ready. */
+  #downUntil = 0
+  #endedAt = Number.NEGATIVE_INFINITY
+  readonly #world: World
+  readonly #founders: () => readonly Host[]
+  readonly #raftDisk = new MemoryDisk()
+  readonly #stores: Pick<PeerEdges, 'stateStores' | 'ledger' | 'sizes' | 'upkeep'>
+
+  /** Without founders, the peer joins the cluster. */
+  constructor(world: World, spec: IpfsSpec, founders: () => readonly Host[] = () => []) {
+    this.#world = world
+    this.#founders = founders
+    this.id = peerFromBytes(Uint8Array.of(...ID_PREFIX, ...world.random.bytes(32)))
+    this.name = `peer${world.hosts.length}`
+    this.ipfs = new IpfsNode(spec)
+    let notes: readonly UpkeepNote[] = []
+    const write = async (next: readonly UpkeepNote[]) => {
+      notes = structuredClone(next)
+    }
+    this.#stores = {
+      stateStores: memoryStores(),
+      ledger: new MemoryLedger(),
+      sizes: new MemorySizeStore(),
+      upkeep: { read: async () => notes, write },
+    }
+  }
+
+  /** Undefined unless the peer is ready. */
+  get api(): ClusterApi | undefined {
+    return this.process?.phase === 'ready' ? this.process.peer?.cluster : undefined
+  }
+
+  wasDownSince(time: number): boolean {
+    return this.api === undefined || this.#downUntil >= time
+  }
+
+  wasUpSince(time: number): boolean {
+    return this.process !== undefined || this.#endedAt >= time
+  }
+
+  start(): void {
+    if (this.process !== undefined || this.isDead) return
+    const world = this.#world
+    const served = () => {
+      if (process.peer === undefined) throw new ClusterError('STARTING', {})
+      return process.peer
+    }
+    const endpoint: Endpoint = {
+      id: this.id,
+      clock: new ProcessClock(world.scheduler, world.random.int(-500, 500)),
+      latencyMs: world.random.pick([1, 2, 10, 40, 120]),
+      handlers: rpcHandlers(() => served().local),
+      isTrusted: (peer) => served().membership.isMember(peer),
+    }
+    const process: Process = { endpoint, ended: Promise.withResolvers(), phase: 'starting' }
+    this.process = process
+    world.note('starts', `${this.name} starts`)
+    this.#run(process).catch((err: unknown) => {
+      if (process.phase !== 'stopping') world.violate('failure', `${this.name} cannot start: ${errorText(err)}`)
+    })
+  }
+
+  /** Ends the process at once. The disks stay as they are. */
+  kill(): void {
+    const { process } = this
+    if (process === undefined) return
+    this.process = undefined
+    this.#endedAt = this.#world.now
+    process.endpoint.clock.kill()
+    this.#world.network.detach(process.endpoint)
+    this.#forgetUnrecordedDamage()
+    this.#world.note(undefined, `${this.name} ends`)
+    process.ended.resolve()
+  }
+
+  /** Shuts the peer down as the daemon does. */
+  async stop(): Promise<void> {
+    const { process } = this
+    if (process === undefined) return
+    process.phase = 'stopping'
+    await Promise.race([process.peer?.stop(), process.ended.promise])
+    if (this.process === process) this.kill()
+  }
+
+  setIpfsUp(isUp: boolean): void {
+    if (isUp === this.ipfs.isUp || (isUp && this.isDead)) return
+    this.ipfs.isUp = isUp
+    if (!isUp) this.ipfs.outages++
+    if (!isUp) this.#forgetUnrecordedDamage()
+    this.#world.note(undefined, `the IPFS of ${this.name} is ${isUp ? 'up' : 'down'}`)
+  }
+
+  #forgetUnrecordedDamage(): void {
+    const { detectedAt } = this.ipfs
+    for (const [cid, at] of detectedAt) if (at > this.#world.now - RECORDING_MS) detectedAt.delete(cid)
+  }
+
+  /** The steps of docs/architecture.md#the-way-of-a-start. */
+  async #run(process: Process): Promise<void> {
+    const world = this.#world
+    const edges = this.#edgesOf(process.endpoint)
+    const servers = this.#founders().map(({ id }) => ({ id, suffrage: 'voter' as const }))
+    const settings = { ...world.settings, cluster: { ...world.settings.cluster, peername: this.name } }
+    const peer = await composePeer(edges, settings, servers.length > 0 ? { servers } : undefined)
+    await peer.start()
+    process.peer = peer
+    peer.raft.onFatal((err) => world.violate('failure', `raft of ${this.name} has failed: ${errorText(err)}`))
+    peer.raft.onChange(() => world.refreshMembers())
+    peer.membership.onRemoved(() => void edges.clock.schedule(0, () => void this.stop()))
+    while (servers.length === 0 && !world.isMember(this) && !this.hasJoined) await this.#askToJoin(edges)
+    await peer.membership.whenReady()
+    await peer.startTasks()
+    if (process.phase === 'stopping') return
+    process.phase = 'ready'
+    this.hasJoined = true
+    this.#downUntil = world.now
+    world.note(undefined, `${this.name} is ready`)
+  }
+
+  async #askToJoin({ remote, clock }: PeerEdges): Promise<void> {
+    const world = this.#world
+    const member = world.random.pick(world.members)
+    await within(clock, 30_000, {}, (options) => remote.peerAdd(member.id, this.id, options)).catch((err: unknown) =>
+      world.trace(`${this.name} cannot join through ${member.name}: ${errorText(err)}`),
+    )
+    await pause(clock, 3_000)
+  }
+
+  #edgesOf(endpoint: Endpoint): PeerEdges {
+    const world = this.#world
+    const { network } = world
+    const ipfs = new Connector(world, this, endpoint.clock)
+    return {
+      self: this.id,
+      version: '1.1.6',
+      clock: endpoint.clock,
+      random: new SeededRandom(world.random.int(0, 2 ** 31)),
+      logger: world.loggerOf(this),
+      raftStorage: new MemoryStorage(this.#raftDisk),
+      ...this.#stores,
+      ...network.attach(endpoint),
+      ipfs,
+      freeBytes: () => ipfs.freeBytes(),
+      metricCodec: { encode: (metric) => metricCodec.encode(metric), decode: (data) => metricCodec.decode(data) },
+      remote: createRemotePeers(rpcClient(network, endpoint)),
+      addresses: { addressesOf: () => [], learn: async () => {}, forget: async () => {} },
+      host: { addresses: () => [], bandwidth: () => new Map() },
+      isConnected: (peer) => network.reach(this.id, peer) !== undefined,
+      clusterId: () => undefined,
+    }
+  }
+}

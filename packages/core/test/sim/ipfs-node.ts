@@ -1,0 +1,67 @@
+import type { Block, CidText } from '@cluster/interface'
+import type { Dag } from './dag.ts'
+
+export interface IpfsSpec {
+  readonly capacity: number
+  readonly msPerBlock: number
+  /** Whether the peer can see the disk. If not, it only knows a storage limit that is larger than the disk. */
+  readonly isDiskVisible: boolean
+  readonly pinsHoldUpGc: boolean
+}
+
+/** The repository of an IPFS daemon. It outlives the processes of the cluster peer. */
+export class IpfsNode {
+  readonly spec: IpfsSpec
+  readonly blocks = new Map<CidText, Uint8Array>()
+  readonly corrupt = new Set<CidText>()
+  /** The pins, each with the time at which it was made. */
+  readonly pins = new Map<CidText, number>()
+  /** When a read first showed the peer that a pin is damaged. */
+  readonly detectedAt = new Map<CidText, number>()
+  /** When a pin was lost with its disk. */
+  readonly lostAt = new Map<CidText, number>()
+  /** Bytes that other programs use on the same disk. */
+  foreignBytes = 0
+  usedBytes = 0
+  isUp = true
+  /** Counts the outages, so that a request notices one that began and ended while it waited. */
+  outages = 0
+
+  constructor(spec: IpfsSpec) {
+    this.spec = spec
+  }
+
+  get freeBytes(): number {
+    return Math.max(0, this.spec.capacity - this.usedBytes - this.foreignBytes)
+  }
+
+  isIntact(cid: CidText): boolean {
+    return this.blocks.has(cid) && !this.corrupt.has(cid)
+  }
+
+  /** Whether it has a complete, intact and pinned copy. */
+  holds({ cid, blocks }: Dag): boolean {
+    return this.pins.has(cid) && blocks.every((block) => this.isIntact(block.cid))
+  }
+
+  /** Returns false if the disk is full. Like Kubo, it keeps a block that it has, even a corrupt one. */
+  store({ cid, data }: Block): boolean {
+    if (this.blocks.has(cid)) return true
+    if (data.length > this.freeBytes) return false
+    this.blocks.set(cid, data)
+    this.usedBytes += data.length
+    return true
+  }
+
+  remove(cid: CidText): void {
+    this.usedBytes -= this.blocks.get(cid)?.length ?? 0
+    this.blocks.delete(cid)
+    this.corrupt.delete(cid)
+  }
+
+  wipe(now: number): void {
+    for (const cid of this.pins.keys()) this.lostAt.set(cid, now)
+    for (const map of [this.blocks, this.corrupt, this.pins, this.detectedAt]) map.clear()
+    this.usedBytes = 0
+  }
+}

@@ -1,0 +1,67 @@
+import './scheduler.ts'
+import { parseArgs } from 'node:util'
+import { COUNTERS, type Counts } from './counters.ts'
+import { MUTANTS, plant } from './mutants.ts'
+
+const usage = `Simulates whole clusters with an operator and faults, each drawn from a seed.
+  --seeds N      how many clusters (100)
+  --from S       the first seed (1; with --minutes: taken from the time)
+  --minutes M    runs for this long instead
+  --trace        prints every event; one seed unless --seeds is given
+  --mutant NAME  first puts a bug into the sources: ${Object.keys(MUTANTS).join(', ')}
+  SEED...        runs these seeds, too`
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    seeds: { type: 'string' },
+    from: { type: 'string' },
+    minutes: { type: 'string' },
+    mutant: { type: 'string' },
+    trace: { type: 'boolean', default: false },
+    help: { type: 'boolean', default: false },
+  },
+})
+
+function numberOf(text: string): number {
+  const value = Number(text)
+  if (!Number.isFinite(value) || value < 0) throw new RangeError(`not a number: ${text}\n${usage}`)
+  return value
+}
+
+function* seeds(): Generator<number> {
+  yield* positionals.map(numberOf)
+  const isTimed = values.minutes !== undefined
+  const until = isTimed ? Date.now() + numberOf(values.minutes ?? '') * 60_000 : Infinity
+  const from = numberOf(values.from ?? String(isTimed ? Date.now() % 2 ** 31 : 1))
+  const defaultCount = positionals.length > 0 ? 0 : values.trace ? 1 : 100
+  const count = values.seeds !== undefined ? numberOf(values.seeds) : isTimed ? Infinity : defaultCount
+  for (let seed = from; seed < from + count && Date.now() < until; seed++) yield seed
+}
+
+async function main(): Promise<void> {
+  const { mutant, trace } = values
+  if (mutant !== undefined) plant(mutant)
+  // The product is loaded only now, so that the mutation applies.
+  const { simulate } = await import('./run.ts')
+  const startedAt = performance.now()
+  const totals: Counts = new Map()
+  let [runs, failed, virtualMs] = [0, 0, 0]
+  for (const seed of seeds()) {
+    const outcome = await simulate(seed, trace ? console.log : undefined)
+    runs++
+    virtualMs += outcome.virtualMs
+    for (const [counter, count] of outcome.counts) totals.set(counter, (totals.get(counter) ?? 0) + count)
+    if (outcome.violations.size === 0) continue
+    failed++
+    for (const [invariant, text] of outcome.violations) console.log(`seed ${seed} violates ${invariant} at ${text}`)
+    console.log(`  replay: pnpm sim:cluster --from ${seed} --trace${mutant === undefined ? '' : ` --mutant ${mutant}`}`)
+  }
+  console.log(COUNTERS.map((counter) => `${counter}=${totals.get(counter) ?? 0}`).join(' '))
+  const seconds = ((performance.now() - startedAt) / 1_000).toFixed(1)
+  console.error(`${runs} seeds, ${(virtualMs / 3_600_000).toFixed(1)} virtual hours in ${seconds} s, ${failed} failed`)
+  if (failed > 0) process.exitCode = 1
+}
+
+if (values.help) console.log(usage)
+else await main()

@@ -1,0 +1,101 @@
+import type { PeerId } from '@cluster/interface'
+import { MemoryNetwork, type RaftTransport } from '@cluster/raft'
+import type { Handlers } from '@cluster/rpc'
+import type { PubSub } from '../../src/monitor/pubsub.ts'
+import type { PeerMethods } from '../../src/rpc/methods.ts'
+import type { ProcessClock } from './scheduler.ts'
+
+/** A process on the network. */
+export interface Endpoint {
+  readonly id: PeerId
+  readonly clock: ProcessClock
+  /** The delay of everything that it sends. It is constant, so that messages keep their order. */
+  readonly latencyMs: number
+  readonly handlers: Handlers<PeerMethods>
+  /** Throws while the peer is starting. */
+  readonly isTrusted: (peer: PeerId) => boolean
+}
+
+export interface Connection {
+  readonly ends: readonly [Endpoint, Endpoint]
+  close(): void
+}
+
+type Subscriber = (data: Uint8Array, from: PeerId) => void
+
+/** The links between machines. Raft, RPC, gossip and IPFS all use the same ones. */
+export class Network {
+  /** Open RPC calls. They are closed when a link is cut or a process ends. */
+  readonly connections = new Set<Connection>()
+  readonly #raft = new MemoryNetwork()
+  readonly #endpoints = new Map<PeerId, Endpoint>()
+  readonly #subscribers = new Map<Endpoint, Map<string, Subscriber>>()
+  readonly #transports = new Map<Endpoint, RaftTransport>()
+  readonly #cuts = new Set<string>()
+
+  get isPartitioned(): boolean {
+    return this.#cuts.size > 0
+  }
+
+  isLinked(a: PeerId, b: PeerId): boolean {
+    return this.#cuts.size === 0 || !this.#cuts.has(a + b)
+  }
+
+  reach(from: PeerId, to: PeerId): Endpoint | undefined {
+    return this.isLinked(from, to) ? this.#endpoints.get(to) : undefined
+  }
+
+  cut(a: PeerId, b: PeerId): void {
+    this.#cuts.add(a + b).add(b + a)
+    this.#raft.cut(a, b)
+    this.#raft.cut(b, a)
+    for (const { ends, close } of this.connections) if (!this.isLinked(ends[0].id, ends[1].id)) close()
+  }
+
+  heal(): void {
+    this.#cuts.clear()
+    this.#raft.heal()
+  }
+
+  attach(endpoint: Endpoint): { raftTransport: RaftTransport; pubsub: PubSub } {
+    const topics = new Map<string, Subscriber>()
+    const raftTransport = delayed(this.#raft.transport(endpoint.id), endpoint)
+    this.#endpoints.set(endpoint.id, endpoint)
+    this.#subscribers.set(endpoint, topics)
+    this.#transports.set(endpoint, raftTransport)
+    const pubsub: PubSub = {
+      subscribe: (topic, handler) => void topics.set(topic, handler),
+      publish: async (topic, data) => this.#gossip(endpoint, topic, data),
+    }
+    return { raftTransport, pubsub }
+  }
+
+  detach(endpoint: Endpoint): void {
+    void this.#transports.get(endpoint)?.stop()
+    this.#transports.delete(endpoint)
+    this.#endpoints.delete(endpoint.id)
+    this.#subscribers.delete(endpoint)
+    for (const { ends, close } of this.connections) if (ends.includes(endpoint)) close()
+  }
+
+  /** Other peers relay gossip, so it gets around a single cut link. */
+  #gossip(from: Endpoint, topic: string, data: Uint8Array): void {
+    const reached = new Set([from])
+    for (const relay of reached)
+      for (const next of this.#endpoints.values()) if (this.isLinked(relay.id, next.id)) reached.add(next)
+    reached.delete(from)
+    for (const to of reached)
+      to.clock.schedule(from.latencyMs, () => this.#subscribers.get(to)?.get(topic)?.(data, from.id))
+  }
+}
+
+const delayed = (inner: RaftTransport, { clock, latencyMs }: Endpoint): RaftTransport => ({
+  onRequest: (handler) => inner.onRequest(handler),
+  onResponse: (listener) => inner.onResponse(listener),
+  onUnreachable: (listener) => inner.onUnreachable(listener),
+  onDisconnected: (listener) => inner.onDisconnected(listener),
+  start: () => inner.start(),
+  send: (request) => void clock.schedule(latencyMs, () => inner.send(request)),
+  sendSnapshot: (...args) => void clock.schedule(latencyMs, () => inner.sendSnapshot(...args)),
+  stop: () => inner.stop(),
+})

@@ -1,0 +1,275 @@
+import { type BlockedPins, type PinOptions, pinOf } from '@cluster/interface'
+import { addOptions, collect, file, upload } from '../support/uploads.ts'
+import { follow, request, type Work } from './command.ts'
+import type { Counter } from './counters.ts'
+import { CHUNK_BYTES } from './dag.ts'
+import type { Faults } from './faults.ts'
+import type { Host } from './host.ts'
+import type { Content } from './oracle.ts'
+import { MINUTE, SECOND, type World } from './world.ts'
+
+type Factors = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax'>
+export type Action = readonly [weight: number, act: () => unknown]
+
+const FACTORS = [
+  [1, 1],
+  [1, 1],
+  [1, 2],
+  [2, 2],
+  [2, 2],
+  [2, 3],
+  [3, 3],
+  [-1, -1],
+  [-1, -1],
+] as const
+const MEMBERS_MAX = 6
+/** A peer that was unreachable this recently may still count as dead. */
+const SUSPECT_MS = MINUTE
+
+/** Gives commands through any peer, interrupts and repeats them, and believes their answers. */
+export class Operator {
+  readonly #world: World
+  readonly #faults: Faults
+  readonly #forced = new Set<Host>()
+  readonly #factors: readonly (typeof FACTORS)[number][]
+
+  constructor(world: World, faults: Faults) {
+    this.#world = world
+    this.#faults = faults
+    // With every factor in every run, some pin would always forbid a drain or a removal.
+    this.#factors = Array.from({ length: world.random.int(1, 5) }, () => world.random.pick(FACTORS))
+  }
+
+  get actions(): readonly Action[] {
+    const { random } = this.#world
+    const member = () => random.pick(this.#world.members)
+    return [
+      [8, () => this.add()],
+      [2, () => this.#pinLocal(member())],
+      [1, () => this.#pin('pinUnretrievable', this.#newContent())],
+      [2, () => this.#withContent((content) => this.#unpin(content))],
+      [4, () => this.#withContent((content) => this.#pin('setFactors', content))],
+      [3, () => this.#drain(member(), random.chance(0.2))],
+      [2, () => this.#undrain()],
+      [1, () => this.#maintain(member())],
+      [3, () => this.remove(this.#world.members.find(({ isDead }) => isDead) ?? member())],
+      [1, () => this.#removeTwo()],
+      [2, () => this.#join()],
+      [1, () => this.#migrate(member())],
+      [1, () => this.#removeWhileAdding(member())],
+      [2, () => this.#command('rebalance', '', (api, options) => follow(api.rebalance?.(options)))],
+      [1, () => this.#command('recover', '', (api, options) => follow(api.recoverAll(options)))],
+      [2, () => this.#command('gc', '', (api, options) => api.repoGc(options))],
+      [2, () => this.verify()],
+      [3, () => this.#check(member())],
+    ]
+  }
+
+  async add(): Promise<void> {
+    const content = this.#newContent()
+    const { cid, bytes } = content.dag
+    const format = { cidVersion: 1, rawLeaves: true, chunker: `size-${CHUNK_BYTES}` } as const
+    const isAdded = await this.#write('add', content, async (api, options, factors) => {
+      const outputs = await collect(
+        api.add(upload(file('file', bytes)), addOptions({ ...format, ...factors }), options),
+      )
+      if (outputs.at(-1)?.cid !== cid) throw new RangeError(`the add of ${cid} returned ${outputs.at(-1)?.cid}`)
+    })
+    if (isAdded) this.#world.oracle.afterAdd(content)
+  }
+
+  async remove(host: Host): Promise<void> {
+    const world = this.#world
+    if (!this.#faults.canLose(host)) return
+    host.isCondemned = true
+    const kind = world.random.pick(['remove', 'remove', 'remove', 'forceRemove', 'peerRemove'] as const)
+    if (kind === 'forceRemove') this.#forced.add(host)
+    const since = world.now
+    const mayLose = () => this.#forced.has(host) || world.wasUnreachableSince(host, since - SUSPECT_MS)
+    const announce = (pins: BlockedPins | undefined) => pins && mayLose() && world.oracle.announce(host, since, pins)
+    const isRemoved = await this.#command(kind, host.name, async (api, options) => {
+      if (kind === 'peerRemove') {
+        // Go's call has no answer in which it could warn of what is lost with an unreachable peer.
+        return api.peerRemove(host.id, options).finally(() => announce({ count: Infinity, examples: [] }))
+      }
+      const progress = api.peerRemoval?.(host.id, { ...options, isForced: kind === 'forceRemove' })
+      await this.#watch(progress, ({ lastReplicas }) => announce(lastReplicas))
+    })
+    if (!isRemoved) return
+    world.refreshMembers()
+    if (host.isDead) world.count('deadRemovals')
+    if (world.isMember(host)) world.violate('removal', `the removal of ${host.name} succeeded, but it is a member`)
+    else if (!mayLose()) world.oracle.afterHandover('removal', host, since)
+  }
+
+  async verify(): Promise<void> {
+    // An interrupted check may have read damage without recording it, which the oracle could not know.
+    const work: Work<unknown> = (api, options) => follow(api.verify?.({ ...options, isWhole: true }))
+    await this.#attempt('verify', '', work)
+  }
+
+  #join(): Host | undefined {
+    const world = this.#world
+    if (world.hosts.filter(({ isDead }) => !isDead).length >= MEMBERS_MAX) return undefined
+    world.count('joins')
+    const host = world.addHost()
+    host.start()
+    return host
+  }
+
+  /** Replaces a machine: the old peer is removed as soon as the new one is ready. */
+  async #migrate(old: Host): Promise<void> {
+    const host = this.#join()
+    while (host?.hasJoined === false && !this.#faults.isCalm) await this.#world.sleep(SECOND)
+    await this.remove(old)
+  }
+
+  async #removeWhileAdding(host: Host): Promise<void> {
+    const world = this.#world
+    void this.remove(host)
+    for (let adds = 0; adds < 6; adds++) {
+      await world.sleep(world.random.pick([10, 200, 3 * SECOND]))
+      void this.add()
+    }
+  }
+
+  #removeTwo(): void {
+    const { random, members } = this.#world
+    const pair = [random.pick(members), random.pick(members)]
+    const wereFree = new Set(pair.filter(({ isCondemned }) => !isCondemned))
+    for (const host of pair) void this.remove(host)
+    if (wereFree.size === 2 && pair.every(({ isCondemned }) => isCondemned)) this.#world.count('doubleRemovals')
+  }
+
+  async #drain(host: Host, isForced: boolean): Promise<void> {
+    await this.#command('drain', `${host.name}${isForced ? ' --force' : ''}`, async (api, options) => {
+      const since = this.#world.now
+      const last = await this.#watch(api.peerDrain?.(host.id, { ...options, isForced }))
+      this.#world.oracle.afterHandover('drain', host, since, isForced ? last?.short : 0)
+    })
+  }
+
+  async #undrain(): Promise<void> {
+    const drained = this.#world.ready[0]?.api?.upkeep?.().filter(({ isDrained }) => isDrained) ?? []
+    if (drained.length === 0) return
+    const { peer } = this.#world.random.pick(drained)
+    await this.#command('undrain', peer, async (api, options) => api.peerUndrain?.(peer, options))
+  }
+
+  async #maintain(host: Host): Promise<void> {
+    const { random } = this.#world
+    const forMs = random.pick([0, 2, 5, 15]) * MINUTE
+    const work: Work<void> = async (api, options) => api.peerMaintenance?.(host.id, forMs, options)
+    const isSet = await this.#command('maintenance', `${host.name} ${forMs / MINUTE}m`, work)
+    if (isSet && forMs > 0) await this.#faults.restart(host)
+  }
+
+  async #check(host: Host): Promise<void> {
+    const world = this.#world
+    const since = world.now
+    const answer = await this.#attempt('check', host.name, async (api, options) => api.peerCheck?.(host.id, options))
+    if (answer?.value === undefined) return
+    const { stop, wipe } = answer.value
+    world.trace(
+      `${host.name}: stop ${stop.isSafe}, wipe ${wipe.isSafe} ${[...stop.reasons, ...wipe.reasons].join('; ')}`,
+    )
+    world.oracle.afterCheck(host, since, answer.value)
+    if (wipe.isSafe && world.random.chance(0.5)) await this.#faults.replaceDisk(host, 'checkedWipes')
+    else if (stop.isSafe) await this.#faults.restart(host, 'checkedStops')
+    else world.count('unsafeChecks')
+  }
+
+  /** Pins what somebody has put into the IPFS of a member, without a pin. */
+  async #pinLocal({ ipfs, name }: Host): Promise<void> {
+    const content = this.#newContent()
+    if (!ipfs.isUp || ipfs.freeBytes < content.dag.size) return
+    for (const block of content.dag.blocks) ipfs.store(block)
+    this.#world.note(undefined, `the IPFS of ${name} gets ${content.dag.cid}`)
+    await this.#pin('pinLocal', content)
+  }
+
+  async #pin(counter: Counter, content: Content): Promise<void> {
+    await this.#write(counter, content, (api, options, factors) => api.pin(pinOf(content.dag.cid, factors), options))
+  }
+
+  async #unpin(content: Content): Promise<void> {
+    content.pinnedAt = undefined
+    await this.#command('unpin', content.dag.cid, (api, options) => api.unpin(content.dag.cid, options))
+  }
+
+  /** Writes a pin with new factors. A write that fails may still take effect, at any later time. */
+  async #write(
+    counter: Counter,
+    content: Content,
+    work: (...args: [...Parameters<Work<unknown>>, factors: Factors]) => Promise<unknown>,
+  ): Promise<boolean> {
+    const world = this.#world
+    const [min, max] = world.random.pick(this.#factors)
+    const factors = { replicationFactorMin: min, replicationFactorMax: max }
+    const earlier = [...content.minimums]
+    content.minimums.push({ min: Math.max(1, min), until: Infinity })
+    const label = `${content.dag.cid} (${content.dag.size} bytes) ${min}..${max}`
+    if (!(await this.#command(counter, label, (api, options) => work(api, options, factors)))) return false
+    for (const minimum of earlier) minimum.until = Math.min(minimum.until, world.now)
+    content.pinnedAt ??= world.now
+    return true
+  }
+
+  #newContent(): Content {
+    const dag = this.#world.newDag()
+    const content = { dag, pinnedAt: undefined, minimums: [], isOnlyUploaded: false, hitAt: -Infinity, isBusy: false }
+    this.#world.oracle.contents.set(dag.cid, content)
+    return content
+  }
+
+  async #withContent(change: (content: Content) => Promise<void>): Promise<void> {
+    const idle = this.#world.oracle.pinned.filter(({ isBusy }) => !isBusy)
+    if (idle.length === 0) return
+    const content = this.#world.random.pick(idle)
+    content.isBusy = true
+    await change(content)
+    content.isBusy = false
+  }
+
+  #watch<T extends { stuck?: BlockedPins }>(
+    progress: AsyncIterable<readonly T[]> | undefined,
+    onItem?: (item: T) => void,
+  ): Promise<T | undefined> {
+    let shown = ''
+    return follow(progress, (item) => {
+      onItem?.(item)
+      const text = JSON.stringify(item)
+      if (text === shown) return
+      shown = text
+      this.#world.trace(`  progress ${text}`)
+      if (item.stuck?.count) this.#world.count('stuckMoves')
+    })
+  }
+
+  /** Runs a command that may be interrupted. After a failure it may be repeated through another peer. */
+  async #command(counter: Counter, args: string, work: Work<unknown>): Promise<boolean> {
+    const world = this.#world
+    const { random } = world
+    for (let repeats = 0; ; repeats++) {
+      const limitMs = random.chance(0.3) ? random.pick([5, 100, SECOND, 3 * SECOND, 20 * SECOND]) : undefined
+      if (await this.#attempt(counter, args, work, limitMs)) return true
+      if (repeats === 2 || random.chance(0.3)) return false
+      await world.sleep(random.int(0, 5 * SECOND))
+      world.count('repeats')
+    }
+  }
+
+  async #attempt<T>(counter: Counter, args: string, work: Work<T>, limitMs?: number) {
+    const world = this.#world
+    if (world.ready.length === 0 || (this.#faults.isCalm && !CALM_COMMANDS.has(counter))) return undefined
+    const via = world.random.pick(world.ready)
+    const label = `${counter} ${args}`.trimEnd()
+    world.note(undefined, `> ${label} through ${via.name}`)
+    const outcome = await request(world, via, label, work, limitMs)
+    if (outcome !== undefined) world.note(counter, `< ${label} succeeds`)
+    return outcome
+  }
+}
+
+/** The commands with which the operator cleans up after the faults. Others are not repeated by then. */
+const CALM_COMMANDS: ReadonlySet<Counter> = new Set(['verify', 'remove', 'forceRemove', 'peerRemove'])

@@ -1,0 +1,191 @@
+import type { BlockedPins, CidText, PeerCheck } from '@cluster/interface'
+import type { Dag } from './dag.ts'
+import type { Host } from './host.ts'
+import type { World } from './world.ts'
+
+/**
+ * Any answer is out of date when it is used. So a decision may rely on a replica that a fault has taken this recently,
+ * and need not know of a pin that is this new.
+ */
+const RACE_MS = 15_000
+
+/** What the operator knows of a pin. */
+export interface Content {
+  readonly dag: Dag
+  /** When its first pin was acknowledged. Undefined before, and once the operator has asked to unpin it. */
+  pinnedAt: number | undefined
+  /** Each minimum that it may have had, with the time at which it was certainly replaced. Factor -1 counts as 1. */
+  readonly minimums: { readonly min: number; until: number }[]
+  /** An add was acknowledged, and no IPFS has pinned the blocks yet. */
+  isOnlyUploaded: boolean
+  /** When a fault last hit one of its copies. */
+  hitAt: number
+  /** A command for it is running. */
+  isBusy: boolean
+}
+
+/** The losses that removals of a peer have announced. */
+interface Announcement {
+  readonly since: number
+  readonly named: Set<CidText>
+  unnamed: number
+}
+
+/** Compares what the cluster does and claims with the real disks. */
+export class Oracle {
+  readonly contents = new Map<CidText, Content>()
+  readonly #world: World
+  readonly #announcements = new Map<Host, Announcement>()
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  /** The pins that the cluster has to keep. */
+  get pinned(): readonly Content[] {
+    return [...this.contents.values()].filter(({ pinnedAt }) => pinnedAt !== undefined)
+  }
+
+  /** No peer drops a replica until enough others have theirs, and none drops the last damaged one. */
+  beforeUnpin(host: Host, cid: CidText): void {
+    const world = this.#world
+    const content = this.contents.get(cid)
+    if (content?.pinnedAt === undefined || !world.isMember(host)) return
+    world.count('checkedDrops')
+    const others = world.hosts.filter((other) => other !== host)
+    if (host.ipfs.holds(content.dag)) {
+      // A peer that lags behind may go by any earlier minimum.
+      const [held, needed] = [this.#replicas(cid, others), minimumSince(content, 0)]
+      if (held < needed) world.violate('durability', `${host.name} drops ${cid}, but others hold ${held} of ${needed}`)
+    } else if (content.hitAt < world.now - RACE_MS && !others.some(({ ipfs }) => ipfs.pins.has(cid)))
+      world.violate('durability', `${host.name} drops what is left of ${cid}, which nobody else holds`)
+  }
+
+  afterPin(host: Host, cid: CidText): void {
+    const content = this.contents.get(cid)
+    if (content !== undefined && this.#world.isMember(host)) content.isOnlyUploaded = false
+  }
+
+  afterAdd(content: Content): void {
+    const { dag } = content
+    if (content.hitAt >= 0 || this.#world.members.some(({ ipfs }) => ipfs.holds(dag))) return
+    if (this.hasSource(dag)) content.isOnlyUploaded = true
+    else this.#world.violate('add', `the add of ${dag.cid} was acknowledged, but the members lack blocks of it`)
+  }
+
+  afterCollection(host: Host): void {
+    for (const content of this.#lostUploads())
+      this.#world.violate(
+        'add',
+        `${host.name} has collected the only blocks of the acknowledged add ${content.dag.cid}`,
+      )
+  }
+
+  /** Whether each block is intact on some member. */
+  hasSource({ blocks }: Dag): boolean {
+    return blocks.every(({ cid }) => this.#world.members.some(({ ipfs }) => ipfs.isIntact(cid)))
+  }
+
+  hit(cid: CidText): void {
+    const content = this.contents.get(cid)
+    if (content === undefined) return
+    content.hitAt = this.#world.now
+    content.isOnlyUploaded = false
+  }
+
+  destroyDisk({ ipfs }: Host): void {
+    for (const { dag } of this.contents.values())
+      if (dag.blocks.some(({ cid }) => ipfs.blocks.has(cid))) this.hit(dag.cid)
+    ipfs.wipe(this.#world.now)
+  }
+
+  /** A removal that began at `since` says that these pins lose their last replica. */
+  announce(host: Host, since: number, { count, examples }: BlockedPins): void {
+    const announcement = this.#announcements.get(host) ?? { since, named: new Set(), unnamed: 0 }
+    for (const { cid } of examples) announcement.named.add(cid)
+    announcement.unnamed = Math.max(announcement.unnamed, count - examples.length)
+    this.#announcements.set(host, announcement)
+  }
+
+  /** Nothing is lost with a removed peer, unless its removal has said so. */
+  wipeRemoved(host: Host, removedAt: number): void {
+    const world = this.#world
+    const announcement = this.#announcements.get(host)
+    const decidedAt = Math.min(removedAt, announcement?.since ?? removedAt)
+    const lastReplicas = this.pinned.filter(
+      ({ dag, hitAt }) =>
+        host.ipfs.holds(dag) && hitAt < decidedAt - RACE_MS && this.#replicas(dag.cid, world.members) === 0,
+    )
+    const uploads = this.#lostUploads((dag) => dag.blocks.some(({ cid }) => host.ipfs.blocks.has(cid)))
+    // Blocks that a member has, and is about to pin, are not lost.
+    for (const { dag } of [...lastReplicas.filter(({ dag }) => !this.hasSource(dag)), ...uploads]) {
+      if (announcement !== undefined && (announcement.named.has(dag.cid) || announcement.unnamed-- > 0))
+        world.count('announcedLosses')
+      else world.violate('durability', `${host.name} was removed with the last copy of ${dag.cid}, without a warning`)
+    }
+    this.destroyDisk(host)
+  }
+
+  /** A drain or a removal that began at `since` has ended: the others hold the minimum of all but `short` pins. */
+  afterHandover(kind: 'drain' | 'removal', host: Host, since: number, short = 0): void {
+    const lacking = this.#lacking(host, (content) => minimumSince(content, since), this.#others(host))
+    if (host.ipfs.pins.size > 0) this.#world.count('checkedHandovers')
+    if (lacking.length > short) this.#world.violate(kind, `the ${kind} of ${host.name} succeeded, but ${lacking[0]}`)
+  }
+
+  afterCheck(host: Host, since: number, { stop, wipe }: PeerCheck): void {
+    const world = this.#world
+    const others = this.#others(host)
+    const mayRun = others.filter((other) => other.wasUpSince(since - RACE_MS))
+    const voters = world.members.filter(({ hasJoined }) => hasJoined)
+    const obstacles = [
+      ...(stop.isSafe && mayRun.length <= voters.length / 2 ? ['the others are no quorum'] : []),
+      ...(stop.isSafe ? this.#lacking(host, () => 1, mayRun) : []),
+      ...(wipe.isSafe ? this.#lacking(host, (content) => minimumSince(content, since), others) : []),
+    ]
+    if (obstacles.length > 0) world.violate('check', `the check of ${host.name} says safe, but ${obstacles[0]}`)
+    for (const { isSafe, reasons } of [stop, wipe])
+      if (isSafe !== (reasons.length === 0)) world.violate('check', `safe is ${isSafe} with the reasons [${reasons}]`)
+  }
+
+  #others(host: Host): readonly Host[] {
+    return this.#world.members.filter((other) => other !== host)
+  }
+
+  /** Describes each replica of `host` of which `others` hold too few. */
+  #lacking(host: Host, minimumOf: (content: Content) => number, others: readonly Host[]): readonly string[] {
+    const settledAt = this.#world.now - RACE_MS
+    return this.pinned.flatMap((content) => {
+      const { dag, pinnedAt = 0 } = content
+      if (!host.ipfs.holds(dag) || pinnedAt > settledAt) return []
+      const [held, needed] = [this.#replicas(dag.cid, others), minimumOf(content)]
+      return held < needed ? [`the others hold ${held} of ${needed} replicas of ${dag.cid}`] : []
+    })
+  }
+
+  /** The replicas on these hosts that a peer may believe in: damage that nobody has read yet is not its fault. */
+  #replicas(cid: CidText, hosts: readonly Host[]): number {
+    const recent = this.#world.now - RACE_MS
+    const isCredible = ({ ipfs }: Host) =>
+      ipfs.pins.has(cid)
+        ? (ipfs.detectedAt.get(cid) ?? recent) >= recent
+        : (ipfs.lostAt.get(cid) ?? -Infinity) >= recent
+    return hosts.filter(isCredible).length
+  }
+
+  #lostUploads(isAffected: (dag: Dag) => boolean = (dag) => !this.#isOnRemovedHost(dag)): readonly Content[] {
+    const lost = this.pinned.filter(
+      ({ dag, isOnlyUploaded }) => isOnlyUploaded && !this.hasSource(dag) && isAffected(dag),
+    )
+    for (const content of lost) content.isOnlyUploaded = false
+    return lost
+  }
+
+  /** Such content is judged when that host is wiped. */
+  #isOnRemovedHost({ cid }: Dag): boolean {
+    return this.#world.hosts.some((host) => !this.#world.isMember(host) && host.ipfs.blocks.has(cid))
+  }
+}
+
+const minimumSince = ({ minimums }: Content, time: number): number =>
+  Math.min(...minimums.filter(({ until }) => until >= time - RACE_MS).map(({ min }) => min))

@@ -1,0 +1,162 @@
+import { ClusterError, type PeerId } from '@cluster/interface'
+import type { Codec } from '@cluster/msgpack'
+import type { CallContext, CallOptions, Method } from '@cluster/rpc'
+import { pause } from '@cluster/runtime'
+import { failureOf, remoteError } from '../../../rpc/src/remote-error.ts'
+import { peerMethods } from '../../src/rpc/methods.ts'
+import type { PeerClient } from '../../src/rpc/rpc-remote-peers.ts'
+import type { Connection, Endpoint, Network } from './network.ts'
+
+/** A process that has ended refuses a connection at once. Behind a cut link, the dial times out. */
+const DIAL_TIMEOUT_MS = 5_000
+
+type Name = keyof typeof peerMethods
+type Items = AsyncIterable<unknown> | Iterable<unknown>
+type Handler<A, R> = (arg: A, context: CallContext) => R
+
+/** The RPC client of a process. Calls pass the real codecs, access rules, handlers and error mapping, but no libp2p. */
+export function rpcClient(network: Network, caller: Endpoint): PeerClient {
+  async function call(peer: PeerId, name: Name, arg: unknown, options: CallOptions = {}): Promise<unknown> {
+    using call = await Call.open(network, caller, peer, name, options)
+    const handler = call.handler as Handler<unknown, Promise<unknown>>
+    const sent = copy(call.method.arg, arg)
+    return copy(call.method.reply, await call.atCallee(() => handler(sent, call.context)))
+  }
+
+  async function* stream(peer: PeerId, name: Name, args: Items, options: CallOptions = {}): AsyncGenerator<unknown> {
+    using call = await Call.open(network, caller, peer, name, options)
+    const handler = call.handler as Handler<Items, AsyncIterable<unknown>>
+    const replies = handler(call.received(args), call.context)[Symbol.asyncIterator]()
+    call.onClose = () => replies.return?.()
+    for (;;) {
+      const next = await call.atCallee(() => replies.next())
+      if (next.done) return
+      yield copy(call.method.reply, next.value)
+    }
+  }
+
+  // The table of methods ties names to types, which TypeScript cannot follow through a lookup.
+  return { call, stream, isOurs: () => true } as PeerClient
+}
+
+const copy = (codec: Codec<unknown>, value: unknown): unknown => codec.decode(codec.encode(value))
+
+/** One call. Each side is only woken through its own clock, so that a crashed process stays frozen. */
+class Call implements Connection, Disposable {
+  readonly ends: readonly [caller: Endpoint, callee: Endpoint]
+  readonly method: Exclude<Method, { kind: 'closed' }>
+  readonly handler: unknown
+  readonly context: CallContext
+  /** Runs at the callee when the call has ended. */
+  onClose: (() => Promise<unknown> | undefined) | undefined
+  readonly #network: Network
+  readonly #name: Name
+  readonly #options: CallOptions
+  readonly #gone = new AbortController()
+  #failure: { readonly err: unknown } | undefined
+  #failCaller: ((err: unknown) => void) | undefined
+  #failCallee: ((err: unknown) => void) | undefined
+  #isPending = false
+
+  static async open(network: Network, from: Endpoint, peer: PeerId, name: Name, options: CallOptions): Promise<Call> {
+    options.signal?.throwIfAborted()
+    const callee = network.reach(from.id, peer)
+    if (callee !== undefined) return new Call(network, [from, callee], name, options)
+    await pause(from.clock, network.isLinked(from.id, peer) ? from.latencyMs : DIAL_TIMEOUT_MS, options.signal)
+    throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
+  }
+
+  constructor(network: Network, ends: Call['ends'], name: Name, options: CallOptions) {
+    const method: Method = peerMethods[name]
+    if (method.kind === 'closed') throw new ClusterError('RPC_NOT_AUTHORIZED', { method: name })
+    this.ends = ends
+    this.method = method
+    this.handler = Reflect.get(ends[1].handlers, name)
+    this.context = { from: ends[0].id, signal: this.#gone.signal }
+    this.#network = network
+    this.#name = name
+    this.#options = options
+    network.connections.add(this)
+    options.signal?.addEventListener('abort', this.#onAbort)
+    if (options.signal?.aborted) this.#onAbort()
+  }
+
+  /** Runs `work` at the callee, and returns its outcome to the caller. Each way takes time. */
+  atCallee<T>(work: () => Promise<T>): Promise<T> {
+    const [caller, callee] = this.ends
+    const { timeoutMs } = this.#options
+    return new Promise((resolve, reject) => {
+      if (this.#failure !== undefined) return reject(this.#failure.err)
+      this.#failCaller = reject
+      this.#isPending = true
+      const limit = timeoutMs === undefined ? undefined : caller.clock.schedule(timeoutMs, this.close)
+      const reply = (settle: () => void) => {
+        this.#isPending = false
+        limit?.cancel()
+        if (this.#network.connections.has(this)) caller.clock.schedule(callee.latencyMs, settle)
+      }
+      const serve = async () => {
+        if (this.method.access !== 'open' && !callee.isTrusted(caller.id))
+          throw new ClusterError('RPC_NOT_AUTHORIZED', { method: this.#name })
+        return work()
+      }
+      callee.clock.schedule(caller.latencyMs, () =>
+        serve().then(
+          (value) => reply(() => resolve(value)),
+          (err: unknown) => reply(() => reject(remoteError(this.#name, failureOf(err)))),
+        ),
+      )
+    })
+  }
+
+  /** The arguments of a streaming call, as the callee reads them. */
+  async *received(args: Items): AsyncGenerator<unknown> {
+    const [caller, callee] = this.ends
+    const source = Symbol.asyncIterator in args ? args[Symbol.asyncIterator]() : args[Symbol.iterator]()
+    for (;;) {
+      this.#gone.signal.throwIfAborted()
+      const next = await new Promise<IteratorResult<unknown>>((resolve, reject) => {
+        this.#failCallee = reject
+        const send = (item: IteratorResult<unknown>) => {
+          if (this.#network.connections.has(this)) callee.clock.schedule(caller.latencyMs, () => resolve(item))
+        }
+        caller.clock.schedule(0, () => Promise.resolve(source.next()).then(send, (err: unknown) => this.#fail(err)))
+      })
+      if (next.done) return
+      yield copy(this.method.arg, next.value)
+    }
+  }
+
+  readonly close = (): void => {
+    const [caller, callee] = this.ends
+    const lost = new ClusterError('RPC_LOST', { peer: callee.id, method: this.#name, why: 'the connection closed' })
+    this.#hangUp()
+    caller.clock.schedule(0, () => this.#fail(lost))
+  };
+
+  [Symbol.dispose](): void {
+    this.#options.signal?.removeEventListener('abort', this.#onAbort)
+    this.#hangUp()
+  }
+
+  readonly #onAbort = (): void => this.#fail(this.#options.signal?.reason)
+
+  #fail(err: unknown): void {
+    this.#failure ??= { err }
+    this.#failCaller?.(err)
+    this.#hangUp()
+  }
+
+  #hangUp(): void {
+    const [caller, callee] = this.ends
+    if (!this.#network.connections.delete(this) || (!this.#isPending && this.onClose === undefined)) return
+    callee.clock.schedule(caller.latencyMs, () => {
+      this.#gone.abort(CALLER_GONE)
+      this.#failCallee?.(CALLER_GONE)
+      // As in the real server, an error of the handler has nobody to go to any more.
+      this.onClose?.()?.catch(() => undefined)
+    })
+  }
+}
+
+const CALLER_GONE = new Error('the caller is gone')

@@ -1,0 +1,64 @@
+import { converge } from './convergence.ts'
+import type { Counts } from './counters.ts'
+import { Faults } from './faults.ts'
+import { auditHealth } from './health.ts'
+import { type Action, Operator } from './operator.ts'
+import { type Invariant, MINUTE, SECOND, World } from './world.ts'
+
+export interface Outcome {
+  readonly violations: ReadonlyMap<Invariant, string>
+  readonly counts: Counts
+  readonly virtualMs: number
+}
+
+/** Simulates the cluster of one seed: rounds of commands and faults, each followed by an audit, then the recovery. */
+export async function simulate(seed: number, onLine?: (line: string) => void): Promise<Outcome> {
+  const world = new World(seed, onLine)
+  const fail = (err: unknown) => world.violate('failure', err instanceof Error ? `${err.stack}` : String(err))
+  process.on('unhandledRejection', fail)
+  await world.scheduler.run(() => play(world)).catch(fail)
+  process.off('unhandledRejection', fail)
+  return { violations: world.violations, counts: world.counts, virtualMs: world.now }
+}
+
+async function play(world: World): Promise<void> {
+  const { random } = world
+  const faults = new Faults(world)
+  const operator = new Operator(world, faults)
+  // Each run leaves some actions out and stresses others, which reaches states that an even mix rarely does.
+  const mix = (actions: readonly Action[], scale: number) =>
+    actions.flatMap(([weight, act]) => Array.from({ length: weight * scale * random.pick([0, 1, 1, 3]) }, () => act))
+  const actions = [() => operator.add(), ...mix(operator.actions, 2), ...mix(faults.actions, random.pick([0, 1, 2, 4]))]
+
+  world.found(random.pick([1, 2, 3, 3, 3, 4, 4, 5]))
+  void watchMembers(world)
+  await world.sleep(20 * SECOND)
+  for (let adds = random.int(2, 8); adds > 0; adds--) await operator.add()
+  for (let rounds = random.int(1, 3); rounds > 0; rounds--) {
+    faults.isCalm = false
+    const pauseMaxMs = random.pick([2, 8, 20]) * SECOND
+    for (let steps = random.int(8, 30); steps > 0; steps--) {
+      void random.pick(actions)()
+      await world.sleep(random.chance(0.2) ? random.int(0, 200) : random.int(0, pauseMaxMs))
+    }
+    faults.isCalm = true
+    await world.sleep(random.int(0, 2 * MINUTE))
+    faults.healNetwork()
+    await auditHealth(world)
+  }
+
+  world.trace('the faults end')
+  faults.endAll()
+  await world.sleep(90 * SECOND)
+  for (const host of world.members) if (host.isDead && random.chance(0.7)) await operator.remove(host)
+  await operator.verify()
+  await converge(world)
+  await auditHealth(world)
+}
+
+async function watchMembers(world: World): Promise<never> {
+  for (;;) {
+    await world.sleep(2 * SECOND)
+    world.refreshMembers()
+  }
+}

@@ -1,0 +1,146 @@
+import type { Clock, Timer } from '@cluster/interface'
+
+const START_MS = Date.UTC(2026, 0, 1)
+/** More tasks than this at one instant are a busy loop, which would stop virtual time. */
+const TASKS_PER_INSTANT_MAX = 200_000
+
+class Task implements Timer {
+  readonly at: number
+  readonly order: number
+  readonly owner: ProcessClock
+  run: (() => void) | undefined
+
+  constructor(at: number, order: number, owner: ProcessClock, run: () => void) {
+    this.at = at
+    this.order = order
+    this.owner = owner
+    this.run = run
+  }
+
+  cancel(): void {
+    this.run = undefined
+  }
+
+  isBefore(other: Task): boolean {
+    return this.at < other.at || (this.at === other.at && this.order < other.order)
+  }
+}
+
+/** The clock of one process. Everything that wakes a process goes through it, so `kill` freezes the process. */
+export class ProcessClock implements Clock {
+  readonly #scheduler: Scheduler
+  readonly #skewMs: number
+  isAlive = true
+
+  constructor(scheduler: Scheduler, skewMs = 0) {
+    this.#scheduler = scheduler
+    this.#skewMs = skewMs
+  }
+
+  now(): number {
+    return START_MS + this.#scheduler.now + this.#skewMs
+  }
+
+  monotonic(): number {
+    return this.#scheduler.now
+  }
+
+  schedule(delayMs: number, run: () => void): Timer {
+    return this.#scheduler.add(delayMs, this, run)
+  }
+
+  kill(): void {
+    this.isAlive = false
+  }
+}
+
+const realSetImmediate = globalThis.setImmediate
+let immediates: (() => void)[] | undefined
+// The product and memory-level yield with setImmediate, whose order relative to virtual timers must not depend on the
+// real event loop. memory-level keeps the function that it finds at load time, so this module is loaded first.
+Object.assign(globalThis, {
+  setImmediate: (run: () => void) => (immediates === undefined ? realSetImmediate(run) : immediates.push(run)),
+})
+
+/** Runs the timers of all processes in virtual time, each after all promises of the previous one have settled. */
+export class Scheduler {
+  /** Milliseconds since the start. */
+  now = 0
+  readonly #heap: Task[] = []
+  #order = 0
+
+  add(delayMs: number, owner: ProcessClock, run: () => void): Timer {
+    const heap = this.#heap
+    const task = new Task(this.now + Math.max(0, delayMs), this.#order++, owner, run)
+    let at = heap.length
+    for (
+      let parent = heap[(at - 1) >> 1];
+      parent !== undefined && task.isBefore(parent);
+      parent = heap[(at - 1) >> 1]
+    ) {
+      heap[at] = parent
+      at = (at - 1) >> 1
+    }
+    heap[at] = task
+    return task
+  }
+
+  /** Advances time until `main` has settled. Only one scheduler of a thread may run at a time. */
+  async run(main: () => Promise<void>): Promise<void> {
+    const queue: (() => void)[] = []
+    immediates = queue
+    let isDone = false
+    const outcome = main()
+    const end = () => {
+      isDone = true
+    }
+    outcome.then(end, end)
+    try {
+      for (let instant = 0, tasks = 0; ; ) {
+        // A tick that is queued from a microtask runs when no microtask is left, without the cost of a loop iteration.
+        await new Promise((resolve) => process.nextTick(resolve))
+        if (isDone) return await outcome
+        const run = queue.shift() ?? this.#next()
+        tasks = instant === this.now ? tasks + 1 : 0
+        instant = this.now
+        if (tasks > TASKS_PER_INSTANT_MAX) throw new Error(`a busy loop stops the time at ${this.now} ms: ${run}`)
+        run()
+      }
+    } finally {
+      // Node reports unhandled rejections only between iterations of the real loop.
+      await new Promise((resolve) => realSetImmediate(resolve))
+      immediates = undefined
+    }
+  }
+
+  #next(): () => void {
+    for (;;) {
+      const task = this.#pop()
+      if (task.run === undefined || !task.owner.isAlive) continue
+      this.now = task.at
+      return task.run
+    }
+  }
+
+  #pop(): Task {
+    const heap = this.#heap
+    const [first] = heap
+    const last = heap.pop()
+    if (first === undefined || last === undefined) throw new Error('deadlock: no timer is left')
+    if (first === last) return first
+    let at = 0
+    for (;;) {
+      let index = 2 * at + 1
+      const left = heap[index]
+      if (left === undefined) break
+      const right = heap[index + 1]
+      const child = right?.isBefore(left) ? right : left
+      if (child === right) index++
+      if (!child.isBefore(last)) break
+      heap[at] = child
+      at = index
+    }
+    heap[at] = last
+    return first
+  }
+}

@@ -1,0 +1,212 @@
+import { type Block, type CidText, errorText, type LogFields, type Logger } from '@cluster/interface'
+import type { RaftStatus } from '@cluster/raft'
+import { pause } from '@cluster/runtime'
+import { SeededRandom } from '@cluster/testkit'
+import { allocatorSection } from '../../src/allocator/section.ts'
+import type { PeerSettings } from '../../src/compose.ts'
+import { defaultSettings } from '../../src/default-settings.ts'
+import type { Counter, Counts } from './counters.ts'
+import { CHUNK_BYTES, type Dag, dagOf } from './dag.ts'
+import { Host } from './host.ts'
+import type { IpfsSpec } from './ipfs-node.ts'
+import { Network } from './network.ts'
+import { Oracle } from './oracle.ts'
+import { ProcessClock, Scheduler } from './scheduler.ts'
+
+export const SECOND = 1_000
+export const MINUTE = 60 * SECOND
+
+/** The invariants, as docs/testing.md#the-simulation-of-a-cluster lists them. */
+export type Invariant = 'durability' | 'drain' | 'removal' | 'add' | 'check' | 'health' | 'convergence' | 'failure'
+
+/** The machines of one run, their network and their time. Everything random comes from the seed. */
+export class World {
+  readonly random: SeededRandom
+  readonly scheduler = new Scheduler()
+  /** The clock of the operator and of the faults. */
+  readonly clock = new ProcessClock(this.scheduler)
+  readonly network = new Network()
+  readonly oracle = new Oracle(this)
+  readonly settings: PeerSettings
+  readonly hosts: Host[] = []
+  /** The committed peerset. */
+  members: readonly Host[] = []
+  readonly counts: Counts = new Map()
+  /** The first violation of each invariant. */
+  readonly violations = new Map<Invariant, string>()
+  /** When a disk, a process, the network or the pinset last changed. */
+  changedAt = 0
+  /** When the last partition ended. */
+  healedAt = Number.NEGATIVE_INFINITY
+  readonly #onLine: ((line: string) => void) | undefined
+  readonly #dags = new Map<CidText, Dag>()
+  readonly #blocks = new Map<CidText, Block>()
+  readonly #names = new Map<string, string>()
+  #membersIndex = 0
+
+  constructor(seed: number, onLine?: (line: string) => void) {
+    this.random = new SeededRandom(seed)
+    this.#onLine = onLine
+    this.settings = settingsOf(this.random)
+  }
+
+  get now(): number {
+    return this.scheduler.now
+  }
+
+  sleep(ms: number): Promise<void> {
+    return pause(this.clock, ms)
+  }
+
+  found(count: number): void {
+    const founders: Host[] = []
+    while (founders.length < count) founders.push(this.addHost(() => founders))
+    this.members = founders
+    for (const host of founders) host.start()
+  }
+
+  addHost(founders?: () => readonly Host[]): Host {
+    const spec = specOf(this.random)
+    const host = new Host(this, spec, founders)
+    this.hosts.push(host)
+    this.#names.set(host.id, host.name)
+    this.trace(`${host.name} has ${JSON.stringify(spec)}`)
+    return host
+  }
+
+  isMember(host: Host): boolean {
+    return this.members.includes(host)
+  }
+
+  /** The members that answer requests. */
+  get ready(): readonly Host[] {
+    return this.members.filter(({ api }) => api !== undefined)
+  }
+
+  /** Whether the others may have taken a peer for unreachable at some time since then. */
+  wasUnreachableSince(host: Host, time: number): boolean {
+    return host.wasDownSince(time) || this.network.isPartitioned || this.healedAt >= time
+  }
+
+  #learnMembers({ configuration, configurationIndex, commit }: RaftStatus): void {
+    if (configurationIndex > commit || configurationIndex <= this.#membersIndex) return
+    this.#membersIndex = configurationIndex
+    const before = this.members
+    this.members = this.hosts.filter((host) => configuration.servers.some(({ id }) => id === host.id))
+    this.note(undefined, `the members are ${this.members.map(({ name }) => name).join(', ')}`)
+    for (const host of before) if (!this.isMember(host)) void this.#decommission(host)
+  }
+
+  /** Takes over the latest peerset that any peer knows to be committed. */
+  refreshMembers(): void {
+    for (const { process } of this.hosts)
+      if (process?.peer && process.phase !== 'stopping') this.#learnMembers(process.peer.raft.status())
+  }
+
+  /** The operator wipes every machine that has left, which turns a false success into a loss. */
+  async #decommission(host: Host): Promise<void> {
+    const removedAt = this.now
+    this.count('removedPeers')
+    await this.sleep(this.random.int(2, 15) * SECOND)
+    host.isDead = true
+    host.kill()
+    host.setIpfsUp(false)
+    this.note(undefined, `${host.name} is wiped`)
+    this.oracle.wipeRemoved(host, removedAt)
+  }
+
+  newDag(): Dag {
+    const name = `file${this.#dags.size}`
+    const dag = dagOf(name, this.random.pick([1, 2, 3, 5, 8, 20]))
+    this.#dags.set(dag.cid, dag)
+    for (const block of dag.blocks) {
+      this.#blocks.set(block.cid, block)
+      this.#names.set(block.cid, block.cid === dag.cid ? name : `a leaf of ${name}`)
+    }
+    return dag
+  }
+
+  dagOf(cid: CidText): Dag {
+    return this.#dags.get(cid) ?? unknown(cid)
+  }
+
+  blockOf(cid: CidText): Block {
+    return this.#blocks.get(cid) ?? unknown(cid)
+  }
+
+  count(counter: Counter, line?: string): void {
+    this.counts.set(counter, (this.counts.get(counter) ?? 0) + 1)
+    if (line !== undefined) this.trace(line)
+  }
+
+  /** Records a change, which ends a quiet period. */
+  note(counter: Counter | undefined, line?: string): void {
+    this.changedAt = this.now
+    if (counter !== undefined) this.count(counter)
+    if (line !== undefined) this.trace(line)
+  }
+
+  violate(invariant: Invariant, text: string): void {
+    this.trace(`VIOLATION of ${invariant}: ${text}`)
+    if (!this.violations.has(invariant)) this.violations.set(invariant, this.#line(text).trimStart())
+  }
+
+  trace(text: string): void {
+    this.#onLine?.(this.#line(text))
+  }
+
+  loggerOf(host: Host): Logger {
+    const write =
+      (level: string) =>
+      (text: string, fields: LogFields = {}) => {
+        if (isBug(fields.err)) this.violate('failure', `${host.name} logs ${fields.err.stack}`)
+        if (this.#onLine) this.trace(`  ${host.name} ${level}: ${text} ${JSON.stringify(fields, printable)}`)
+      }
+    const logger: Logger = {
+      child: () => logger,
+      debugEnabled: () => false,
+      debug: (text, fields) => isBug(fields?.err) && write('debug')(text, fields),
+      info: write('info'),
+      warn: write('warn'),
+      error: write('error'),
+    }
+    return logger
+  }
+
+  #line(text: string): string {
+    const named = text.replace(/\b(12D3Koo|baf)\w{40,}/g, (id) => this.#names.get(id) ?? id)
+    return `${(this.now / SECOND).toFixed(3).padStart(9)} ${named}`
+  }
+}
+
+/** An error that no fault explains. */
+export const isBug = (err: unknown): err is Error =>
+  err instanceof TypeError || err instanceof RangeError || err instanceof ReferenceError
+
+const printable = (_: string, value: unknown): unknown =>
+  value instanceof Error ? errorText(value) : typeof value === 'bigint' ? String(value) : value
+
+function unknown(cid: CidText): never {
+  throw new RangeError(`IPFS was asked for ${cid}, which nobody has added or pinned`)
+}
+
+/** The defaults of the service, except for slower heartbeats, which would be most of the work, and a shorter grace. */
+function settingsOf(random: SeededRandom): PeerSettings {
+  const snapshots = random.chance(0.3) && { snapshotThreshold: 8, trailingEntries: 2, snapshotIntervalMs: 10 * SECOND }
+  return {
+    ...defaultSettings,
+    cluster: { ...defaultSettings.cluster, repinGraceMs: random.pick([1, 1, 2, 10]) * MINUTE },
+    raft: { tickMs: 500, heartbeatIntervalMs: 2_000, leaderLeaseMs: 4_500, electionTimeoutMs: 4_500, ...snapshots },
+    allocateBy: allocatorSection.parse({}).allocate_by,
+    disk: { metric_ttl: 30 * SECOND, metric_type: 'freespace' },
+    tags: { metric_ttl: 30 * SECOND, tags: { group: 'default' } },
+    pinQueue: { metric_ttl: 30 * SECOND, weight_bucket_size: 100_000 },
+  }
+}
+
+const specOf = (random: SeededRandom): IpfsSpec => ({
+  capacity: random.pick([24, 60, 200, 200, 400, 400]) * CHUNK_BYTES,
+  msPerBlock: random.pick([20, 300, 2_000, 8_000]),
+  isDiskVisible: random.chance(0.6),
+  pinsHoldUpGc: random.chance(0.5),
+})
