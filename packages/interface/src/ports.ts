@@ -188,6 +188,8 @@ export interface IpfsConnector extends Startable {
    * is no pin. Not implemented by nodes in which only the cluster pins.
    */
   ownerOf?(cid: CidText, options?: AbortOptions): Promise<PinOwner | undefined>
+  /** The pins that have the cluster's name. None if IPFS stores no names. Only for nodes that have `ownerOf`. */
+  namedPins?(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }>
   /** Direct and recursive pins (not indirect ones). */
   pinLs(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }>
   /** Logs failures, and does not throw them. */

@@ -500,3 +500,19 @@ it('skips addresses of the daemon that are none, and says so', async () => {
   expect((await kubo.id()).addresses).toEqual([fake.swarmAddress])
   expect(log.lines.filter(({ level }) => level === 'warn').length).toBe(2)
 })
+
+it.each([
+  ['0.43.1', [cid]],
+  ['0.30.0', [cid]],
+  // Without names, a pin of the cluster cannot be told from a user's.
+  ['0.25.0', []],
+])('lists only the pins that have the name of the cluster, in Kubo %s', async (version, listed) => {
+  const { fake, kubo } = await open()
+  fake.version = version
+  await kubo.pin(pinOf(cid))
+  fake.repo.pins.set(other, 'recursive').set(rawBlock('c').cid, 'direct')
+  fake.repo.pinNames.set(other, 'notes')
+  expect(await Array.fromAsync(kubo.namedPins())).toEqual(
+    listed.map((cid) => ({ cid, status: IpfsPinStatus.recursive })),
+  )
+})

@@ -200,6 +200,10 @@ export class KuboConnector implements IpfsConnector {
     return this.#names.ownerOf(canonicalCid(cid), options)
   }
 
+  namedPins(options: AbortOptions = {}): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }> {
+    return this.#names.named(options)
+  }
+
   pinLs(options: AbortOptions = {}): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }> {
     return pinLs(this.#rpc, this.#config.ipfs_request_timeout, options.signal)
   }

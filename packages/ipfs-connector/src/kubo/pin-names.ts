@@ -1,4 +1,5 @@
 import { type AbortOptions, type CidText, IpfsPinStatus, type PinOwner } from '@cluster/interface'
+import { canonicalCid } from '@cluster/interface/forms'
 import { unlessAborted } from '@cluster/runtime'
 import * as z from 'zod'
 import { directBelow, isNotPinned, NAME, ownerNamed } from './names.ts'
@@ -49,6 +50,21 @@ export class PinNames {
     }
     // If the pin is gone but the user's direct pin must still be restored, the cluster is still at work on this CID.
     return told === 'of each' && !this.#toRestore.has(cid) ? undefined : 'cluster'
+  }
+
+  /** Lists the pins that have the cluster's name. Unlike `ownerOf`, it never assumes that a pin is the cluster's. */
+  async *named(options: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }> {
+    const { rpc, timeoutMs, release } = this.#parts
+    if ((await release.abilities(options)).names === 'never') return
+    for (const kind of ['recursive', 'direct'] as const) {
+      const path = `pin/ls?stream=true&names=true&type=${kind}`
+      using deadline = rpc.deadline(path, timeoutMs, options.signal)
+      for await (const answers of rpc.objects(named, { path, deadline, kind: 'short' })) {
+        for (const { Cid, Name } of answers)
+          if (ownerNamed(Name ?? '') === 'cluster') yield { cid: canonicalCid(Cid), status: IpfsPinStatus[kind] }
+        deadline.restart()
+      }
+    }
   }
 
   /** The name of the user's direct pin to restore after unpinning. Call `ownerOf` first. */
