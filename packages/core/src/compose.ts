@@ -14,6 +14,8 @@ import {
 import { type Configuration, RaftNode, type RaftStorage, type RaftTransport, type Request } from '@cluster/raft'
 import { AddHolds } from './adder/add-holds.ts'
 import { BlockIntake } from './adder/block-intake.ts'
+import { adoptionTasks } from './adoption/adoption.ts'
+import type { AdoptionStore } from './adoption/store.ts'
 import { BalancedAllocator } from './allocator/balanced.ts'
 import { InFlight } from './allocator/in-flight.ts'
 import { Capacity } from './capacity/capacity.ts'
@@ -88,6 +90,8 @@ export interface PeerEdges {
   upkeep?: UpkeepStore
   /** Where the sizes of pins are cached. Without it, a restart forgets them. */
   sizes?: SizeStore
+  /** Without it, pins that the cluster has made in IPFS before this ledger began stay there. */
+  adoption?: AdoptionStore
   /** Bytes free on the disk of the IPFS repository, where that is known. */
   freeBytes?: DiskInformerParts['freeBytes']
 }
@@ -219,6 +223,7 @@ export async function composePeer(
     clock,
     logger: logger.child('pintracker'),
   })
+  const adoption = adoptionTasks(edges, { state, tracker, members: () => membership.peers() })
   const informers = informersOf(edges, settings, tracker, capacity)
   const monitor = new PubSubMonitor({
     self,
@@ -326,7 +331,7 @@ export async function composePeer(
   let stopping: Promise<void> | undefined
   let starting = Promise.resolve()
   const startTasks = async () => {
-    for (const task of [tracker, holds, links, cluster]) {
+    for (const task of [...adoption, tracker, holds, links, cluster]) {
       // The stop would miss what is started now, and close its storage.
       if (stopping !== undefined) throw new ClusterError('STOPPED', {})
       await task.start()

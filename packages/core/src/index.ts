@@ -17,6 +17,7 @@
  * ```
  */
 
+export { adoptionStore } from './adoption/folder-store.ts'
 export { allocatorSection } from './allocator/section.ts'
 export { LevelSizeStore } from './capacity/level-size-store.ts'
 export type { SizeStore, StoredSize } from './capacity/size-store.ts'

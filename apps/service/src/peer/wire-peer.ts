@@ -1,4 +1,12 @@
-import { type ComposedPeer, composePeer, LevelLedger, LevelSizeStore, levelStores, upkeepFile } from '@cluster/core'
+import {
+  adoptionStore,
+  type ComposedPeer,
+  composePeer,
+  LevelLedger,
+  LevelSizeStore,
+  levelStores,
+  upkeepFile,
+} from '@cluster/core'
 import { HostPubSub } from '@cluster/host'
 import { errorText } from '@cluster/interface'
 import type { Request } from '@cluster/raft'
@@ -50,6 +58,7 @@ export async function wirePeer(base: Base, { log, bootstrap, entrance }: Opening
     clusterId: () => base.clusterId,
     freeBytes: ipfs.freeBytes,
     sizes: new LevelSizeStore(folder.sizesPath, { clock, logger: logger.child('diskinfo') }),
+    adoption: adoptionStore(folder, { clock, logger: logger.child('pintracker') }),
     upkeep: upkeepFile(folder.path),
     tracing: base.tracing,
     onCommit: base.metrics?.committed,

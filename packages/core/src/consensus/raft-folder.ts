@@ -54,6 +54,7 @@ export interface JoinIntent {
  * | `state` | the pinset |
  * | `pinned` | what the cluster has pinned in IPFS |
  * | `sizes` | a cache of the sizes of pins |
+ * | `orphans.txt` | pins of a cluster that IPFS holds and the pinset lacks |
  * | `cluster.json` | the identity of the cluster |
  * | `joined.json` | the addresses through which the peer has joined |
  *
@@ -235,6 +236,13 @@ export class RaftFolder {
       await syncPath(dirname(this.path))
     })
     return backup(0)
+  }
+
+  /** The folders that `replace` has kept, the newest first. */
+  backups(): readonly RaftFolder[] {
+    const found: RaftFolder[] = []
+    for (let n = 0; existsSync(`${this.path}.old.${n}`); n++) found.push(new RaftFolder(`${this.path}.old.${n}`))
+    return found
   }
 
   /**

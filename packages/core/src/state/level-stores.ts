@@ -149,21 +149,29 @@ export const levelStores = (folder: string): StateStores => {
  * pin.
  */
 export const lastApplied = async (folder: string): Promise<Index> => {
+  const level = await openIfIntact(folder)
+  try {
+    return level === undefined ? 0 : (await readMeta(level)).applied
+  } catch {
+    return 0
+  } finally {
+    await level?.close()
+  }
+}
+
+/** Opens the store in a folder for reading. Unlike `open` it deletes nothing. Undefined if it cannot be read. */
+export const openIfIntact = async (folder: string): Promise<Level | undefined> => {
   const name = await readPointer(folder, () => undefined).catch(() => undefined)
   // Not if it is damaged: LevelDB would repair it, and nobody could see that something is missing.
-  if (name === undefined || (await damageIn(join(folder, name)).catch(errorText)) !== undefined) return 0
+  if (name === undefined || (await damageIn(join(folder, name)).catch(errorText)) !== undefined) return undefined
   const level = new ClassicLevel<Uint8Array, Uint8Array>(join(folder, name), {
     keyEncoding: 'view',
     valueEncoding: 'view',
   })
-  try {
-    await level.open({ createIfMissing: false })
-    return (await readMeta(level)).applied
-  } catch {
-    return 0
-  } finally {
-    await level.close()
-  }
+  return level.open({ createIfMissing: false }).then(
+    () => level,
+    () => undefined,
+  )
 }
 
 /**

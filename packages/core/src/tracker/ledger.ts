@@ -27,3 +27,9 @@ export interface PinLedger {
   /** Chunks, in the order of the CIDs' bytes, as those of the pinset. */
   list(options?: AbortOptions): AsyncIterable<readonly (readonly [CidText, LedgerMark])[]>
 }
+
+/** Whether the ledger has an entry for a pin of the pinset. */
+export async function hasEntries(ledger: PinLedger): Promise<boolean> {
+  for await (const entries of ledger.list()) if (entries.some(([, mark]) => mark !== 'adding')) return true
+  return false
+}

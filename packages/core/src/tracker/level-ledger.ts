@@ -1,4 +1,4 @@
-import { access } from 'node:fs/promises'
+import { access, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { AbortOptions, CidText, Clock, Logger, Startable } from '@cluster/interface'
 import { ClusterError, errorText } from '@cluster/interface'
@@ -24,10 +24,12 @@ const MARKS: readonly LedgerMark[] = ['started', 'adopted', 'held', 'claimed', '
 const NO_CID = Uint8Array.of(0)
 /** This file says that entries were lost. It is in the folder of LevelDB, which uses no such name. */
 const LOST = 'LOST'
+/** This file, in the same folder, says how far earlier pins are entered (`adoption/store.ts`). It goes with the entries. */
+export const ADOPTION_FILE = 'ADOPTION'
 
 /**
- * The ledger, in a LevelDB in the folder of the pinset that it belongs to. With another pinset a new ledger begins, and
- * pins of the old one stay in IPFS. Only `started` entries are written at once. Others wait and are written together:
+ * The ledger, in a LevelDB in the folder of the pinset that it belongs to. With another pinset a new ledger begins, which
+ * `adoption/adoption.ts` fills. Only `started` entries are written at once. Others wait and are written together:
  * if a crash takes some of them away, these pins are checked again.
  */
 export class LevelLedger implements PinLedger, Startable {
@@ -75,6 +77,7 @@ export class LevelLedger implements PinLedger, Startable {
           'the ledger of the pins that the cluster made is damaged, and built anew from what IPFS holds. Pins of IPFS that the pinset did not want any more stay there',
           { why: damage },
         )
+        await rm(join(this.#folder, ADOPTION_FILE), { force: true })
         await writeDurably(lost, `${damage}\n`)
         await ClassicLevel.destroy(this.#folder)
       }

@@ -27,16 +27,19 @@ export class OwnPins {
 
   /** Notes that IPFS holds the pin. `mark` is its entry, if that is known. */
   async held(cid: CidText, mark?: LedgerMark): Promise<void> {
-    await this.#ledger.set(cid, heldMark(mark ?? (await this.#ledger.get(cid))))
+    // A claim may have been withdrawn meanwhile (`adoption/claims.ts`).
+    await this.#ledger.set(cid, heldMark(mark === undefined || isUnnamed(mark) ? await this.#ledger.get(cid) : mark))
   }
 
   /** `started`, then `pin`, then `held`, for many CIDs. They share the writes of the ledger. */
   async whilePinning(cids: readonly CidText[], pin: () => Promise<void> | undefined): Promise<void> {
-    const before = await Promise.all(cids.map((cid) => this.#ledger.get(cid)))
+    const read = () => Promise.all(cids.map((cid) => this.#ledger.get(cid)))
+    let before = await read()
     const note = (markOf: (before: LedgerMark | undefined) => LedgerMark) =>
       Promise.all(new Set(cids.map((cid, i) => this.#ledger.set(cid, markOf(before[i])))))
     await note(startedMark)
     await pin()
+    if (before.some(isUnnamed)) before = await read()
     await note(heldMark)
   }
 

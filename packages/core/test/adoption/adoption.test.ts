@@ -1,0 +1,360 @@
+import { existsSync } from 'node:fs'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import {
+  type CidText,
+  ClusterError,
+  IpfsPinStatus,
+  type PeerInfo,
+  type Pin,
+  type PinCallOptions,
+  type PinOwner,
+  PinType,
+  pinOf,
+} from '@cluster/interface'
+import { eventually, MemoryLogger, VirtualClock } from '@cluster/testkit'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { Adoption, type AdoptionDeps } from '../../src/adoption/adoption.ts'
+import { adoptionStore } from '../../src/adoption/folder-store.ts'
+import type { AdoptionStore } from '../../src/adoption/store.ts'
+import { RaftFolder } from '../../src/consensus/raft-folder.ts'
+import { levelStores } from '../../src/state/level-stores.ts'
+import { PinState } from '../../src/state/pin-state.ts'
+import { defaultTrackerConfig } from '../../src/tracker/config.ts'
+import { LevelLedger } from '../../src/tracker/level-ledger.ts'
+import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
+import { cidOf, PEERS, pinEntry, unpinEntry } from '../state/commands.ts'
+import { FakeIpfs } from '../support/fake-ipfs.ts'
+
+const [SELF, OTHER] = PEERS
+const [a, b, c] = [cidOf(1), cidOf(2), cidOf(4)]
+const elsewhere = (cid: CidText): Pin => ({ ...pinOf(cid), allocations: [OTHER] })
+
+/** An entry of the log: a pin, or the CID to unpin. */
+type Log = readonly (Pin | CidText)[]
+const entriesOf = (log: Log, first = 1) =>
+  log.map((item, i) => (typeof item === 'string' ? unpinEntry(first + i, item) : pinEntry(first + i, item)))
+
+class NamingIpfs extends FakeIpfs {
+  readonly owners = new Map<CidText, PinOwner>()
+  /** As Kubo before 0.26. */
+  isNameless = false
+  lists = 0
+
+  put(cid: CidText, owner: PinOwner): void {
+    this.pinned.set(cid, IpfsPinStatus.recursive)
+    this.owners.set(cid, owner)
+  }
+
+  override async pin(pin: Pin, options?: PinCallOptions): Promise<void> {
+    if (!this.pinned.has(pin.cid)) this.owners.set(pin.cid, 'cluster')
+    await super.pin(pin, options)
+  }
+
+  async ownerOf(cid: CidText): Promise<PinOwner | undefined> {
+    if (this.isNameless) return 'cluster'
+    return this.pinned.has(cid) ? this.owners.get(cid) : undefined
+  }
+
+  async *namedPins(): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }> {
+    this.lists++
+    for await (const pin of this.pinLs()) if (!this.isNameless && this.owners.get(pin.cid) === 'cluster') yield pin
+  }
+}
+
+interface Start {
+  readonly clusterId?: string | undefined
+  /** The peer gets a snapshot, and remembers no earlier digests. */
+  readonly bySnapshot?: boolean
+  readonly store?: Partial<AdoptionStore>
+  readonly remote?: Partial<AdoptionDeps['remote']>
+}
+
+/** A folder and an IPFS node, which outlive the runs of their peer. */
+async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
+  const root = await mkdtemp(join(tmpdir(), 'adoption-'))
+  const folder = new RaftFolder(join(root, 'raft'))
+  const edges = { clock: new VirtualClock(), logger: new MemoryLogger() }
+  const store = adoptionStore(folder, edges)
+  const others = { confirmed: 1, ipfsId: 'another' }
+  let stop = async () => {}
+  let commit = async (_: Log) => {}
+  let isIdle = () => true
+  onTestFinished(async () => {
+    await stop()
+    await rm(root, { recursive: true, force: true })
+  })
+  const until = (check: () => unknown) =>
+    eventually(async () => {
+      await edges.clock.advance(1_000)
+      return check()
+    })
+
+  async function start(log: Log, options: Start = {}): Promise<void> {
+    await stop()
+    const { clusterId } = { clusterId: 'ours', ...options }
+    await (clusterId === undefined ? folder.create() : folder.keepName(clusterId))
+    const state = await PinState.open({ stores: levelStores(folder.statePath), ...edges })
+    await state.apply(entriesOf(log))
+    if (options.bySnapshot) await state.replaceWith(log.length, state.records())
+    const ledger = new LevelLedger(folder.ledgerPath, edges)
+    await ledger.start()
+    const tracker = new StatePinTracker({
+      ...{ self: SELF, state, ipfs, ledger, config: defaultTrackerConfig, ...edges },
+      identity: () => ({ peername: 'one', ipfsId: 'ipfs', ipfsAddresses: [] }),
+      copiesOf: () => async function* () {},
+      handover: async () => ({ held: others.confirmed, needed: 1 }),
+      onHold: async () => {},
+      onIpfsBack: () => {},
+    })
+    state.onChange((changes) => tracker.apply(changes))
+    const adoption = new Adoption({
+      ...{ self: SELF, state, ipfs, ledger, tracker, ...edges },
+      store: { ...store, ...options.store },
+      others: () => [OTHER],
+      clusterId: () => clusterId,
+      remote: {
+        id: async () => ({ ipfs: { id: others.ipfsId } }) as PeerInfo, // No other field is read.
+        comparePinset: async () => ({ index: 0, digest: '' }),
+        ...options.remote,
+      },
+    })
+    await adoption.start()
+    await tracker.start()
+    commit = async (more) => void (await state.apply(entriesOf(more, state.appliedIndex() + 1)))
+    isIdle = () => tracker.hasCompared && [a, b, c].every((cid) => !tracker.isBusy(cid))
+    stop = async () => {
+      stop = async () => {}
+      await Promise.all([adoption.stop(), tracker.stop()])
+      await Promise.all([ledger.stop(), state.close()])
+    }
+  }
+
+  const held = () => [a, b, c].filter((cid) => ipfs.pinned.has(cid))
+  const passed = () => until(async () => (await store.stage()) !== 'former')
+  const settled = async () => {
+    await passed()
+    await until(isIdle)
+    return held()
+  }
+  return {
+    ...{ ipfs, folder, store, others, start, held, passed, settled, until },
+    commit: (log: Log) => commit(log),
+    stop: () => stop(),
+    said: () => edges.logger.lines.map(({ text }) => text).join('\n'),
+    orphans: async () => (await readFile(join(folder.path, 'orphans.txt'), 'utf8')).split('\n').filter(Boolean).sort(),
+    /** Runs as a member, and is then removed or cleaned. */
+    async leaveAfter(log: Log, options?: Start): Promise<void> {
+      await start(log, options)
+      await settled()
+      await stop()
+      await folder.replace(6)
+    },
+  }
+}
+
+const BEFORE: Log = [pinOf(a), pinOf(b), pinOf(c)]
+
+describe.each([
+  ['Kubo', () => new NamingIpfs()],
+  ['a Kubo without names', () => Object.assign(new NamingIpfs(), { isNameless: true })],
+  ['an embedded node', () => new FakeIpfs()],
+])('a peer with %s that returns', (_, newIpfs) => {
+  it.each(['ours', undefined])('releases what its cluster (%s) has unpinned or moved meanwhile', async (clusterId) => {
+    const peer = await machine(newIpfs())
+    await peer.leaveAfter(BEFORE, { clusterId })
+    await peer.start([...BEFORE, a, elsewhere(b)], { clusterId })
+    expect(await peer.settled()).toEqual([c])
+    expect(await peer.store.stage()).toBe('done')
+    expect(existsSync(join(peer.folder.path, 'orphans.txt'))).toBe(false)
+  })
+
+  it('keeps a replica until other peers confirm theirs, also over a restart', async () => {
+    const peer = await machine(newIpfs())
+    await peer.leaveAfter(BEFORE)
+    peer.others.confirmed = 0
+    await peer.start([...BEFORE, a, elsewhere(b)])
+    await peer.passed()
+    await peer.until(() => expect(peer.held()).toEqual([b, c]))
+    await peer.start([])
+    peer.others.confirmed = 1
+    expect(await peer.settled()).toEqual([c])
+  })
+
+  it.each<[string, Log, Start]>([
+    ['a new, empty cluster', [], { clusterId: 'new' }],
+    ['a cluster that was recovered, even from the same pinset', [...BEFORE, a, b, c], { clusterId: 'recovered' }],
+    ['its cluster, which is back at an earlier log entry', [], {}],
+    ['its cluster, which has another history', [pinOf(cidOf(7)), pinOf(cidOf(8)), cidOf(7), cidOf(8)], {}],
+    ['its cluster, when nobody remembers the former pinset', [...BEFORE, a, b, c], { bySnapshot: true }],
+  ])('keeps and lists the pins that are missing in %s', async (_, log, options) => {
+    const peer = await machine(newIpfs())
+    await peer.leaveAfter(BEFORE)
+    await peer.start(log, options)
+    expect(await peer.settled()).toEqual([a, b, c])
+    expect(await peer.orphans()).toEqual([a, b, c].sort())
+    expect(peer.said()).toMatch(/not in the pinset: 3\. They stay.*pin import .*orphans\.txt/)
+  })
+})
+
+describe('a peer that has got the pinset as a snapshot', () => {
+  const returning = async (comparePinset: AdoptionDeps['remote']['comparePinset']) => {
+    const peer = await machine(new NamingIpfs())
+    await peer.leaveAfter(BEFORE)
+    await peer.start([...BEFORE, a], { bySnapshot: true, remote: { comparePinset } })
+    return peer
+  }
+
+  it('asks the members for the former digest until one answers', async () => {
+    let calls = 0
+    const peer = await returning(async (_, point) => {
+      if (++calls < 3) throw new Error('no route')
+      return point
+    })
+    expect(await peer.settled()).toEqual([b, c])
+  })
+
+  it('keeps its pins if a member has another digest', async () => {
+    const peer = await returning(async (_, { index }) => ({ index, digest: '0123456789abcdef' }))
+    expect(await peer.settled()).toEqual([a, b, c])
+  })
+})
+
+describe("a user's pins", () => {
+  it.each(['user', 'unnamed'] as const)('stay if the user has pinned the same CID since (%s)', async (owner) => {
+    const peer = await machine(new NamingIpfs())
+    await peer.leaveAfter(BEFORE)
+    for (const cid of [a, b]) peer.ipfs.put(cid, owner)
+    await peer.start([...BEFORE, a, elsewhere(b), c])
+    await peer.until(() => expect(peer.held()).toEqual([a, b]))
+    expect(await peer.settled()).toEqual([a, b])
+  })
+
+  it('stay if they replace pins that the peer has made after it joined', async () => {
+    const peer = await machine(new NamingIpfs())
+    peer.ipfs.stuck.add(b)
+    await peer.start(BEFORE)
+    await peer.passed()
+    peer.ipfs.release(b)
+    expect(await peer.settled()).toEqual([a, b, c])
+    for (const cid of [a, b]) peer.ipfs.put(cid, 'unnamed')
+    await peer.commit([a, b, c])
+    expect(await peer.settled()).toEqual([a, b])
+  })
+
+  it('stay in a Kubo without names, if the former ledger lacks them', async () => {
+    const peer = await machine(Object.assign(new NamingIpfs(), { isNameless: true }))
+    const before = [elsewhere(a), elsewhere(b), pinOf(c)]
+    for (const cid of [a, b]) peer.ipfs.put(cid, 'unnamed')
+    await peer.leaveAfter(before)
+    await peer.start([...before, a, c])
+    expect(await peer.settled()).toEqual([a, b])
+  })
+
+  it('stay if they were made after the release of a pin that a Go peer had made', async () => {
+    const peer = await machine(new NamingIpfs())
+    for (const cid of [a, b]) peer.ipfs.put(cid, 'unnamed')
+    await peer.leaveAfter(BEFORE)
+    const log = [...BEFORE, a, elsewhere(b)]
+    await peer.start(log)
+    expect(await peer.settled()).toEqual([c])
+
+    await peer.stop()
+    for (const cid of [a, b]) peer.ipfs.put(cid, 'unnamed')
+    await rm(peer.folder.path, { recursive: true })
+    await peer.start(log)
+    expect(await peer.settled()).toEqual([a, b, c])
+  })
+})
+
+describe('without a former ledger', () => {
+  it.each([
+    ['its folder is deleted', ({ path }: RaftFolder) => rm(path, { recursive: true })],
+    ['its ledger is deleted', ({ ledgerPath }: RaftFolder) => rm(ledgerPath, { recursive: true })],
+    ['its ledger is damaged', ({ ledgerPath }: RaftFolder) => writeFile(join(ledgerPath, 'CURRENT'), 'rubbish')],
+  ])('a peer releases what has moved, and keeps what is not in the pinset, when %s', async (_, lose) => {
+    const peer = await machine(new NamingIpfs())
+    await peer.start(BEFORE)
+    await peer.settled()
+    await peer.stop()
+    await lose(peer.folder)
+    await peer.start([...BEFORE, a, elsewhere(b)])
+    await peer.until(async () => expect(await peer.orphans()).toEqual([a]))
+    expect(await peer.settled()).toEqual([a, c])
+  })
+
+  it('a peer keeps content of which others confirm only the root block, or nothing', async () => {
+    const peer = await machine(new NamingIpfs())
+    for (const cid of [a, b]) peer.ipfs.put(cid, 'cluster')
+    await peer.start([
+      { ...elsewhere(a), maxDepth: 0 },
+      { ...pinOf(b), type: PinType.meta },
+    ])
+    expect(await peer.settled()).toEqual([a, b])
+  })
+
+  it('a peer leaves the pins of a member that uses the same IPFS', async () => {
+    const peer = await machine(new NamingIpfs())
+    peer.others.ipfsId = peer.ipfs.peerId
+    peer.ipfs.put(a, 'cluster')
+    await peer.start([elsewhere(a)])
+    expect(await peer.settled()).toEqual([a])
+  })
+})
+
+it.each([false, true])('orphans are adopted when they are pinned again (after a restart: %s)', async (isRestarted) => {
+  const peer = await machine(new NamingIpfs())
+  await peer.leaveAfter(BEFORE)
+  await peer.start([], { clusterId: 'other' })
+  await peer.settled()
+  if (isRestarted) await peer.start([], { clusterId: 'other' })
+  await peer.commit([elsewhere(a), pinOf(b)])
+  await peer.until(async () => expect(await peer.orphans()).toEqual([c]))
+  expect(await peer.settled()).toEqual([b, c])
+})
+
+it('the former state still counts after a start in an empty cluster by mistake', async () => {
+  const peer = await machine(new NamingIpfs())
+  await peer.leaveAfter(BEFORE)
+  await peer.leaveAfter([], { clusterId: 'new' })
+  await peer.start([...BEFORE, a])
+  expect(await peer.settled()).toEqual([b, c])
+})
+
+it('a former state does not count when another cluster has pinned here since', async () => {
+  const peer = await machine(new NamingIpfs())
+  await peer.leaveAfter(BEFORE)
+  await peer.leaveAfter([pinOf(a)], { clusterId: 'other' })
+  await peer.start([...BEFORE, a])
+  expect(await peer.settled()).toEqual([a, b, c])
+})
+
+it('a start that ends before the pass does is continued by the next, and later ones list nothing', async () => {
+  const peer = await machine(new NamingIpfs())
+  await peer.leaveAfter(BEFORE)
+  const saveOrphans = () => Promise.reject(new ClusterError('DISK_FAILED', { file: 'orphans.txt', why: 'full' }))
+  await peer.start([...BEFORE, a], { store: { saveOrphans } })
+  await peer.until(() => peer.said().includes('cannot look for earlier pins'))
+  expect(peer.held()).toEqual([a, b, c])
+
+  await peer.start([])
+  expect(await peer.settled()).toEqual([b, c])
+  const { lists } = peer.ipfs
+  await peer.start([])
+  await peer.commit([b])
+  await peer.until(() => expect(peer.held()).toEqual([c]))
+  expect(peer.ipfs.lists).toBe(lists)
+})
+
+it('a peer waits for IPFS', async () => {
+  const peer = await machine(new NamingIpfs())
+  await peer.leaveAfter(BEFORE)
+  peer.ipfs.away = true
+  await peer.start([...BEFORE, a])
+  let seconds = 0
+  await peer.until(() => ++seconds > 15)
+  expect(await peer.store.stage()).toBe('former')
+  peer.ipfs.heal()
+  expect(await peer.settled()).toEqual([b, c])
+})

@@ -1,0 +1,72 @@
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { Kubo } from '@cluster/testkit'
+import { expect, it } from 'vitest'
+import { within } from '../src/checks.ts'
+import { TestCluster } from '../src/cluster.ts'
+import { addText, pinnedEverywhere, unpin } from '../src/pins.ts'
+
+it('a peer that returns releases the pins that it no longer needs, and nothing else', async () => {
+  await using kubo = await Kubo.start()
+  const listPins = async () => (await kubo.ipfs('pin', 'ls', '--type=recursive', '--quiet')).split('\n')
+  const initial = await listPins()
+  await using cluster = await TestCluster.create()
+  const [first, second] = await cluster.addPeers(2)
+  if (!first || !second) throw new RangeError('two peers')
+  const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
+  await cluster.startFixed()
+  const { peers } = cluster
+  const add = async (text: string) => {
+    const cid = await addText(first, 'file', text)
+    await pinnedEverywhere(first, cid, peers)
+    return cid
+  }
+  const pinsOfKubo = async () => (await listPins()).filter((cid) => !initial.includes(cid)).sort()
+  const expectPins = (...cids: string[]) =>
+    within(20_000, peers, async () => expect(await pinsOfKubo()).toEqual(cids.sort()))
+  const rejoin = async () => {
+    peer.start({ args: ['--bootstrap', first.address] })
+    await peer.ready()
+  }
+  const cleanUp = async () => {
+    await peer.stop()
+    expect(await peer.service(['state', 'cleanup', '--force'])).toMatchObject({ code: 0 })
+  }
+  const [needed, users, moved, unpinned] = await Promise.all([
+    add('needed'),
+    add('users'),
+    add('moved'),
+    add('unpinned'),
+  ])
+
+  // Removed while it runs.
+  await first.ctlOk('peers', 'rm', peer.id)
+  await peer.exited()
+  await kubo.ipfs('pin', 'add', users)
+  for (const cid of [users, unpinned]) await unpin(first, cid)
+  await first.ctlOk('pin', 'add', '--replication', '1', '--allocations', first.id, moved)
+  expect(await pinsOfKubo()).toEqual([needed, users, moved, unpinned].sort())
+  await rejoin()
+  await expectPins(needed, users)
+
+  // Removed while it is off, and cleaned while it is a member.
+  const remove = () => peer.stop().then(() => first.ctlOk('peers', 'rm', peer.id))
+  for (const leave of [remove, cleanUp]) {
+    const cid = await add(`unpinned after ${leave.name}`)
+    await leave()
+    await unpin(first, cid)
+    await rejoin()
+    await expectPins(needed, users)
+  }
+
+  // In a new cluster, nothing is released, and the list brings the pin back.
+  await cleanUp()
+  await peer.configure({ 'consensus.raft.init_peerset': [] })
+  peer.start()
+  await within(20_000, peers, async () => expect(peer.log).toContain('that are not in the pinset: 1. They stay'))
+  const list = join(peer.setup.folder, 'raft', 'orphans.txt')
+  expect(await readFile(list, 'utf8')).toBe(`${needed}\n`)
+  expect(await pinsOfKubo()).toEqual([needed, users].sort())
+  await peer.ctlOk('pin', 'import', list)
+  await pinnedEverywhere(peer, needed, [peer])
+})
