@@ -75,6 +75,16 @@ describe('an upload', () => {
     ])
   })
 
+  test('has a size hint: the one that the client sends, or else its length', async () => {
+    const api = fakeApi()
+    const { url } = await startServer(api)
+    await Array.fromAsync(createClient({ host: url }).add([file('a', 'a')], { sizeHint: 20_000_000 }))
+    const body = `${filePart('a', 'a')}--b--\r\n`
+    for (const query of ['', '?size-hint=large'])
+      await (await fetch(`${url}/add${query}`, { method: 'POST', headers: HEADERS, body })).text()
+    expect(api.adds.map(({ options }) => options.sizeHint)).toEqual([20_000_000, body.length, body.length])
+  })
+
   test('answers each line at once, while more is still being uploaded', async () => {
     const api = fakeApi()
     api.add = async function* (sources) {

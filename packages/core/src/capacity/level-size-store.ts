@@ -1,11 +1,15 @@
 import type { CidText, Clock, Logger } from '@cluster/interface'
 import { ClassicLevel } from 'classic-level'
+import { CidSet } from '../cid-set.ts'
 import { damageIn } from '../level/damage.ts'
 import { WriteBuffer } from '../write-buffer.ts'
 import type { SizeStore, StoredSize } from './size-store.ts'
 
 const WAIT_MS = 250
 const WAITING_MAX = 500
+/** For fewer keys, a trip to LevelDB's threads costs more than reading synchronously. */
+const ASYNC_FROM = 16
+const INDEX_CHUNK = 1_000
 
 type Level = ClassicLevel<string, string>
 
@@ -17,6 +21,9 @@ export class LevelSizeStore implements SizeStore {
   readonly #buffer: WriteBuffer<StoredSize | undefined>
   /** Resolves to undefined if it cannot be opened, or is closed. */
   #level: Promise<Level | undefined> | undefined
+  /** All CIDs that have, or had, an entry. It spares lists a lookup for each pin without a size. */
+  readonly #index = new CidSet()
+  #isIndexed = false
   #hasWarned = false
 
   constructor(folder: string, { clock, logger }: { clock: Clock; logger: Logger }) {
@@ -28,21 +35,33 @@ export class LevelSizeStore implements SizeStore {
 
   async getMany(cids: readonly CidText[]): Promise<readonly (StoredSize | undefined)[]> {
     const buffer = this.#buffer
-    // Read first: the buffer may be written while LevelDB is read.
-    const buffered = buffer.isEmpty ? [] : cids.map((cid) => buffer.has(cid) && { size: buffer.get(cid) })
-    const values = await this.#use((level) => level.getMany([...cids]))
-    return cids.map((_, i) => {
-      const entry = buffered[i]
-      return entry ? entry.size : decode(values?.[i])
-    })
+    const sizes = cids.map((): StoredSize | undefined => undefined)
+    const keys: CidText[] = []
+    const places: number[] = []
+    for (const [i, cid] of cids.entries()) {
+      if (this.#isIndexed && !this.#index.has(cid)) continue
+      if (buffer.has(cid)) sizes[i] = buffer.get(cid)
+      else {
+        keys.push(cid)
+        places.push(i)
+      }
+    }
+    if (keys.length === 0) return sizes
+    const values = await this.#use(async (level) =>
+      keys.length < ASYNC_FROM ? keys.map((key) => level.getSync(key)) : level.getMany(keys),
+    )
+    for (const [i, place] of places.entries()) sizes[place] = decode(values?.[i])
+    return sizes
   }
 
   set(cid: CidText, size: StoredSize): void {
+    this.#index.add(cid)
     this.#buffer.put(cid, size)
     void this.#buffer.room()
   }
 
   delete(cid: CidText): void {
+    if (this.#isIndexed && !this.#index.has(cid)) return
     this.#buffer.put(cid, undefined)
     void this.#buffer.room()
   }
@@ -84,6 +103,7 @@ export class LevelSizeStore implements SizeStore {
     const open = async () => {
       const level: Level = new ClassicLevel(this.#folder)
       await level.open()
+      this.#buildIndex(level).catch((err: unknown) => level.status === 'open' && this.#warn(err))
       return level
     }
     const damage = await damageIn(this.#folder)
@@ -92,6 +112,14 @@ export class LevelSizeStore implements SizeStore {
     this.#logger.info('the cache of pin sizes is unreadable and starts empty', { folder: this.#folder, why: damage })
     await ClassicLevel.destroy(this.#folder)
     return open()
+  }
+
+  /** Runs in the background. Closing the database ends it with an error. */
+  async #buildIndex(level: Level): Promise<void> {
+    await using iterator = level.keys()
+    for (let keys = await iterator.nextv(INDEX_CHUNK); keys.length > 0; keys = await iterator.nextv(INDEX_CHUNK))
+      for (const key of keys) this.#index.add(key)
+    this.#isIndexed = true
   }
 
   #warn(err: unknown): undefined {

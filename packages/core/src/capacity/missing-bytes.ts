@@ -64,8 +64,9 @@ export async function estimateMissingBytes(
       const offset = ((phase + samples * GOLDEN_RATIO) % 1) * size
       if (await sampler.isMissing({ cid, start: 0, size, isLeaf: false }, offset)) missing++
     }
-  } catch (err) {
-    if (!deadline.hasPassed) throw err
+  } catch {
+    // A block that is late or unreadable ends the sampling. The pin itself reports what is wrong.
+    signal?.throwIfAborted()
   }
   if (samples < SAMPLES_MIN) return 0
   return missing === samples ? size : Math.round(size * Math.max(missing / samples - MARGIN, 0))

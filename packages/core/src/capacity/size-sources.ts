@@ -9,7 +9,6 @@ import {
   type PeerId,
   type Pin,
 } from '@cluster/interface'
-import { parseCid } from '@cluster/interface/forms'
 import { Batches, within } from '@cluster/runtime'
 import { SIZES_PER_CALL } from '../rpc/methods.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
@@ -21,8 +20,6 @@ const SKIP_UNREACHABLE_MS = 15_000
 /** Go peers and earlier releases do not have the call. They may be upgraded. */
 const SKIP_REFUSING_MS = 600_000
 const ROOT_LIMIT_MS = 500
-/** dag-pb, dag-cbor, dag-json and json. With other codecs, a walk would miss the links. */
-const WALKABLE = new Set([0x70, 0x71, 0x0129, 0x0200])
 
 export interface SizeSourcesDeps {
   ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
@@ -54,10 +51,9 @@ export class SizeSources {
 
   /** Reads all blocks of a replica. */
   async fromReplica(pin: Pin, options: AbortOptions): Promise<number | undefined> {
-    if (!WALKABLE.has(parseCid(pin.cid).code)) return undefined
     try {
       const read = await this.#deps.ipfs.readBack?.(pin, { ...options, isWhole: true })
-      return read?.bad === 0 ? read.bytes : undefined
+      return read?.bad === 0 && read.notChecked === undefined ? read.bytes : undefined
     } catch (err) {
       return this.#failed(err, pin.cid, options)
     }

@@ -1,0 +1,33 @@
+import { createCipheriv, createHash } from 'node:crypto'
+import type { AddSource, CidText } from '@cluster/interface'
+import { parseChunker } from '../../src/adder/chunkers.ts'
+import { hasherNamed } from '../../src/adder/hashers.ts'
+import { importSources } from '../../src/adder/import.ts'
+import { NodeMaker } from '../../src/adder/nodes.ts'
+import { addOptions, upload } from '../support/uploads.ts'
+
+/** Bytes without repeated blocks, the same for the same seed. */
+export const noise = (seed: string, bytes: number): Buffer =>
+  createCipheriv('aes-256-ctr', createHash('sha256').update(seed).digest(), Buffer.alloc(16)).update(
+    Buffer.alloc(bytes),
+  )
+
+export interface Dag {
+  readonly cid: CidText
+  readonly size: number
+  /** Parents come before their children. */
+  readonly blocks: ReadonlyMap<CidText, Uint8Array>
+}
+
+/** A UnixFS DAG with CIDs of version 0 and chunks of 1 kB. Several sources are wrapped in a directory. */
+export async function dagOf(...sources: readonly AddSource[]): Promise<Dag> {
+  const blocks: [CidText, Uint8Array][] = []
+  const make = new NodeMaker(hasherNamed('sha2-256'), 0, async (cid, data) => void blocks.push([cid.toString(), data]))
+  const options = addOptions({ wrap: sources.length > 1 })
+  const [root] = await importSources(
+    { make, chunker: parseChunker('size-1000'), options, emit: async () => {} },
+    upload(...sources),
+  )
+  if (root === undefined) throw new RangeError('no source')
+  return { cid: root.cid.toString(), size: Number(root.size), blocks: new Map(blocks.reverse()) }
+}

@@ -1,0 +1,279 @@
+import {
+  type AbortOptions,
+  type CidText,
+  ClusterError,
+  type IpfsConnector,
+  IpfsPinStatus,
+  type Pin,
+  type PinCallOptions,
+  pinOf,
+} from '@cluster/interface'
+import { pause } from '@cluster/runtime'
+import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
+import { describe, expect, it } from 'vitest'
+import { Capacity, type CapacityDeps } from '../../src/capacity/capacity.ts'
+import { withMethods } from '../../src/with-methods.ts'
+import { cidOf } from '../support/cids.ts'
+import { FakeIpfs } from '../support/fake-ipfs.ts'
+import { file, pieces } from '../support/uploads.ts'
+import { type Dag, dagOf, noise } from './dags.ts'
+
+const DISK = 240_000
+const NO_SPACE = { code: 'IPFS_NO_SPACE' }
+
+/** A node with a finite disk, which downloads a block each `blockMs`. */
+class SmallIpfs extends FakeIpfs {
+  readonly clock = new VirtualClock()
+  readonly network = new Map<CidText, Dag>()
+  limit = DISK
+  blockMs = 1
+  downloaded = 0
+  fullText = 'pin: write /ipfs/blocks/temp-1: no space left on device'
+
+  get used(): number {
+    return [...this.blocks.values()].reduce((sum, { length }) => sum + length, 0)
+  }
+
+  offer(dag: Dag): Pin {
+    this.network.set(dag.cid, dag)
+    return pinOf(dag.cid)
+  }
+
+  store({ blocks }: Dag): void {
+    for (const [cid, data] of blocks) this.blocks.set(cid, data)
+  }
+
+  collect(): void {
+    const kept = [...this.pinned.keys()].map((cid) => this.network.get(cid)?.blocks)
+    for (const cid of this.blocks.keys()) if (!kept.some((blocks) => blocks?.has(cid))) this.blocks.delete(cid)
+  }
+
+  override async repoStat() {
+    return { repoSize: BigInt(this.used), storageMax: BigInt(this.limit) }
+  }
+
+  override async pin({ cid }: Pin, { signal, isOffline, onProgress }: PinCallOptions = {}): Promise<void> {
+    const dag = this.network.get(cid)
+    if (dag === undefined) {
+      await pause(this.clock, 120_000, signal)
+      throw new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: 120_000 })
+    }
+    let blocks = 0
+    for (const [key, data] of dag.blocks) {
+      if (!this.blocks.has(key)) {
+        if (isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid })
+        await this.#download(key, data, signal)
+      }
+      onProgress?.({ blocks: ++blocks, bytes: undefined })
+    }
+    this.pinned.set(cid, IpfsPinStatus.recursive)
+  }
+
+  override async blockGet(cid: CidText, options: { isOffline?: boolean } & AbortOptions = {}): Promise<Uint8Array> {
+    if (options.isOffline || this.blocks.has(cid)) return super.blockGet(cid, options)
+    const data = [...this.network.values()].find(({ blocks }) => blocks.has(cid))?.blocks.get(cid)
+    if (data === undefined) await pause(this.clock, 300_000, options.signal)
+    else await this.#download(cid, data, options.signal)
+    return super.blockGet(cid, options)
+  }
+
+  async #download(cid: CidText, data: Uint8Array, signal: AbortSignal | undefined): Promise<void> {
+    await pause(this.clock, this.blockMs, signal)
+    if (this.used + data.length > this.limit) throw new ClusterError('IPFS_FAILED', { why: this.fullText })
+    this.blocks.set(cid, data)
+    this.downloaded += data.length
+  }
+}
+
+function setup(change: (ipfs: SmallIpfs) => Partial<CapacityDeps> = () => ({})) {
+  const ipfs = new SmallIpfs()
+  const { clock } = ipfs
+  const collections: number[] = []
+  const capacity = new Capacity({
+    self: 'self',
+    ipfs,
+    state: { get: async () => undefined },
+    remote: { pinSizes: async () => [] },
+    config: undefined,
+    metrics: () => [],
+    isBusy: () => false,
+    collect: async () => {
+      collections.push(clock.monotonic())
+      ipfs.collect()
+    },
+    clock,
+    random: new SeededRandom(1),
+    logger: new MemoryLogger(),
+    ...change(ipfs),
+  })
+  /** Resolves to the error, or to undefined if it is pinned. */
+  const attempt = (pin: Pin, options?: PinCallOptions) =>
+    capacity.ipfs.pin(pin, options).then(
+      () => undefined,
+      (err: unknown) => err,
+    )
+  const run = async <T>(work: Promise<T>, ms = 10_000): Promise<T> => {
+    await settle()
+    await clock.advance(ms)
+    return work
+  }
+  return { ipfs, clock, capacity, collections, attempt, run, pin: (pin: Pin) => run(attempt(pin)) }
+}
+
+const fileDag = (seed: string, bytes: number) => dagOf(file(seed, noise(seed, bytes)))
+/** The same blocks below a root that does not tell their size. */
+const unsized = (dag: Dag): Dag => ({ ...dag, cid: cidOf(dag.cid) })
+const asDaemon = (ipfs: IpfsConnector) => withMethods(ipfs, { ownerOf: async () => undefined })
+
+describe('a pin whose root declares more than there is room for', () => {
+  it.each([
+    ['a file', () => fileDag('a', 300_000)],
+    ['small files', () => dagOf(...Array.from({ length: 600 }, (_, i) => file(`${i}`, noise(`${i}`, 500))))],
+  ])('is refused before it fills the disk, also on retries: %s', async (_, make) => {
+    const { ipfs, capacity, collections, pin } = setup()
+    const large = ipfs.offer(await make())
+    expect(await pin(large)).toMatchObject({
+      ...NO_SPACE,
+      message: expect.stringMatching(/it needs about 3\d\d\.?\d? kB, and the peer has room for \d+/),
+    })
+    const { downloaded } = ipfs
+    expect(downloaded).toBeLessThan(DISK / 4)
+    expect(await pin(large)).toMatchObject(NO_SPACE)
+    expect([ipfs.downloaded, collections]).toEqual([downloaded, []])
+    expect(capacity.own.report()?.no_space).toEqual([
+      { at: expect.any(Number), text: expect.stringContaining(large.cid) },
+    ])
+  })
+
+  it('is pinned when there is room', async () => {
+    const { ipfs, pin } = setup()
+    const large = ipfs.offer(await fileDag('a', 300_000))
+    expect(await pin(large)).toMatchObject(NO_SPACE)
+    ipfs.limit = 400_000
+    expect(await pin(large)).toBeUndefined()
+  })
+
+  it('is refused if it only fits into the reserve', async () => {
+    const { ipfs, pin } = setup(() => ({ config: { reserve_bytes: 100_000 } }))
+    expect(await pin(ipfs.offer(await fileDag('a', 180_000)))).toMatchObject(NO_SPACE)
+    expect(await pin(ipfs.offer(await fileDag('b', 100_000)))).toBeUndefined()
+  })
+
+  it.each([150_000, 220_000])('is pinned if its %i bytes are stored already, even on a full peer', async (bytes) => {
+    const { ipfs, pin } = setup()
+    const dag = await fileDag('a', bytes)
+    ipfs.store(dag)
+    expect(await pin(ipfs.offer(dag))).toBeUndefined()
+  })
+
+  it.each([1, 2, 3, 4, 5])('is pinned if it is a new version of stored content: seed %i', async (seed) => {
+    const { ipfs, pin } = setup(() => ({ random: new SeededRandom(seed) }))
+    const content = noise('a', 600_000)
+    ipfs.store(await dagOf(file('a', content)))
+    ipfs.limit = ipfs.used + 120_000
+    // Every inner node changes.
+    const changed = content.map((byte, i) => (i % 20_000 === 0 ? byte ^ 1 : byte))
+    expect(await pin(ipfs.offer(await dagOf(file('a', changed))))).toBeUndefined()
+  })
+
+  it.each([
+    ['zeros', () => [file('zeros', new Uint8Array(1_000_000))]],
+    ['copies of a file', () => ['a', 'b', 'c', 'd'].map((name) => file(`${name}/${name}`, noise('same', 100_000)))],
+  ])('is pinned if its blocks repeat: %s', async (_, sources) => {
+    const { ipfs, pin } = setup()
+    expect(await pin(ipfs.offer(await dagOf(...sources())))).toBeUndefined()
+  })
+
+  it('is stopped while it runs if its root comes late', async () => {
+    const { ipfs, attempt, run, collections } = setup()
+    const dag = await fileDag('a', 300_000)
+    ipfs.blockMs = 1_500
+    const result = attempt(ipfs.offer(dag))
+    await settle()
+    ipfs.blockMs = 10
+    expect(await run(result)).toMatchObject(NO_SPACE)
+    expect(ipfs.downloaded).toBeLessThan(DISK / 3)
+    expect(collections).toEqual([])
+  })
+
+  it('is pinned by a daemon, which does not enforce StorageMax, unless its disk is too small', async () => {
+    let onDisk = 10_000_000n
+    const { ipfs, pin } = setup((ipfs) => ({
+      ipfs: withMethods(asDaemon(ipfs), { repoStat: async () => ({ repoSize: 2_000n, storageMax: 1_000n }) }),
+      freeBytes: async () => onDisk,
+    }))
+    expect(await pin(ipfs.offer(await fileDag('a', 50_000)))).toBeUndefined()
+    onDisk = 20_000n
+    expect(await pin(ipfs.offer(await fileDag('b', 50_000)))).toMatchObject(NO_SPACE)
+  })
+})
+
+describe('a pin of unknown size that fills the disk', () => {
+  it.each([
+    'pin: write /ipfs/blocks/temp-1: no space left on device',
+    'the embedded IPFS repository is full: 239000 of 240000 bytes (storage_max) are in use',
+    'pin: failed to fetch all nodes',
+  ])('fails for lack of space, has its blocks released, and is not downloaded again: %s', async (text) => {
+    const { ipfs, pin, collections } = setup()
+    ipfs.fullText = text
+    const large = ipfs.offer(unsized(await fileDag('a', 300_000)))
+    expect(await pin(large)).toMatchObject({ ...NO_SPACE, message: expect.stringContaining(text) })
+    const { downloaded } = ipfs
+    expect([collections.length, ipfs.used]).toEqual([1, 0])
+    expect(await pin(large)).toMatchObject(NO_SPACE)
+    expect(ipfs.downloaded).toBe(downloaded)
+    expect(await pin(ipfs.offer(await fileDag('later', 5_000)))).toBeUndefined()
+  })
+
+  it('is stopped at the reserve', async () => {
+    const { ipfs, pin } = setup(() => ({ config: { reserve_bytes: 100_000, gc_when_full: false } }))
+    ipfs.blockMs = 20
+    expect(await pin(ipfs.offer(unsized(await fileDag('a', 300_000))))).toMatchObject(NO_SPACE)
+    expect(ipfs.used).toBeGreaterThan(140_000)
+    expect(ipfs.used).toBeLessThan(170_000)
+  })
+
+  it('together with another one leaves the room to one of them', async () => {
+    const { ipfs, attempt, run } = setup()
+    const pins = [await fileDag('a', 150_000), await fileDag('b', 150_000)].map((dag) => ipfs.offer(unsized(dag)))
+    const both = () => run(Promise.all(pins.map((pin) => attempt(pin))))
+    expect(await both()).toMatchObject([NO_SPACE, NO_SPACE])
+    expect(await both()).toMatchObject([undefined, NO_SPACE])
+  })
+
+  it('leaves the blocks if unpin_disable is set', async () => {
+    const { ipfs, pin, collections } = setup()
+    ipfs.keepsPins = true
+    expect(await pin(ipfs.offer(unsized(await fileDag('a', 300_000))))).toMatchObject(NO_SPACE)
+    expect(collections).toEqual([])
+  })
+})
+
+describe('the guard', () => {
+  it('passes on progress, other errors and pin_timeout', async () => {
+    const { ipfs, attempt, run } = setup()
+    const dag = await fileDag('a', 5_000)
+    const blocks: (number | undefined)[] = []
+    await run(attempt(ipfs.offer(dag), { onProgress: (progress) => blocks.push(progress.blocks) }))
+    expect(blocks).toEqual([1, 2, 3, 4, 5, 6])
+    const nowhere = pinOf((await fileDag('nowhere', 5_000)).cid)
+    expect(await run(attempt(nowhere), 121_500)).toMatchObject({ code: 'IPFS_NO_PROGRESS' })
+  })
+
+  it('releases the blocks of an add that has filled the disk, and retries a collection that has to wait', async () => {
+    const full = new ClusterError('IPFS_FAILED', { why: 'no space left on device' })
+    let tries = 0
+    const { capacity, clock } = setup((ipfs) => ({
+      ipfs: withMethods<IpfsConnector>(ipfs, { blockPut: () => Promise.reject(full) }),
+      collect: async () => {
+        if (++tries === 1) throw new ClusterError('GC_MUST_WAIT', { why: 'files are being added on this peer' })
+      },
+    }))
+    async function* blocks() {
+      for await (const data of pieces(noise('a', 10))) yield { cid: cidOf('a'), data }
+    }
+    await expect(capacity.ipfs.blockPut(blocks())).rejects.toBe(full)
+    await clock.advance(600_000)
+    expect(tries).toBe(2)
+  })
+})
