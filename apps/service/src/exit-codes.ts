@@ -60,6 +60,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   CONTENT_NOT_HERE: EXIT.network,
   CONTENT_DAMAGED: EXIT.data,
   PEER_NEEDED: EXIT.refused,
+  CANCELLED: EXIT.refused,
   FOREIGN_PAGE: EXIT.refused,
   PINNED_BY_USER: EXIT.refused,
   GC_MUST_WAIT: EXIT.network,

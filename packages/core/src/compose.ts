@@ -25,7 +25,6 @@ import type { ClusterSettings, LiveSettings } from './cluster/config.ts'
 import { copiesFrom } from './cluster/copies.ts'
 import { gatedTracker } from './cluster/gated-tracker.ts'
 import { collectUnattended } from './cluster/gc.ts'
-import { handoverOf } from './cluster/handover.ts'
 import { OwnIdentity } from './cluster/identity.ts'
 import { localPeerOf } from './cluster/local-peer.ts'
 import { pingLifetimeMs } from './cluster/metrics-push.ts'
@@ -48,6 +47,8 @@ import { PinQueueInformer } from './informer/pin-queue.ts'
 import { TagsInformer } from './informer/tags.ts'
 import { type MetricCodec, PubSubMonitor } from './monitor/monitor.ts'
 import type { PubSub } from './monitor/pubsub.ts'
+import { roleOf } from './reconciler/reconciler.ts'
+import { ReplicaObserver } from './replicas/observer.ts'
 import type { LocalPeer, RemotePeers } from './rpc/remote-peers.ts'
 import { ChangeFeed } from './state/change-feed.ts'
 import { PinState } from './state/pin-state.ts'
@@ -205,7 +206,7 @@ export async function composePeer(
     clock,
     logger: logger.child('pintracker'),
     config: settings.tracker,
-    handover: handoverOf(edges.remote, clock),
+    handover: (pin, options) => replicas.guard.confirm(pin, options),
     copiesOf: copiesFrom({ self, members: () => membership.peers(), remote: edges.remote, clock }),
     onHold: (...hold) => holds.begin(...hold),
     onDone: (cid) => {
@@ -247,13 +248,24 @@ export async function composePeer(
     logger: logger.child('cluster'),
   })
   const gate = new ReadGate({ membership, clock, waitMs: READ_WAIT_MS })
+  const gatedState = new GatedState(state, gate)
+  const replicas: ReplicaObserver = new ReplicaObserver({
+    ...edges,
+    members: () => membership.peers(),
+    state: gatedState,
+    log: state,
+    tracker,
+    upkeep,
+    role: () => roleOf(parts.settings),
+  })
+  const isLeaving = () => upkeep.has('leave', self) || !membership.isMember(self)
   const parts: ClusterParts = {
     self,
     version: edges.version,
     // A copy, since `configure` changes it.
     settings: { ...settings.cluster },
     identity,
-    state: new GatedState(state, gate),
+    state: gatedState,
     changes,
     view: async (options) => {
       await gate.pass(options)
@@ -262,7 +274,7 @@ export async function composePeer(
     consensus,
     tracker: gatedTracker(tracker, gate),
     ipfs,
-    intake: new BlockIntake(ipfs, clock, { isRestart, onHold: holds.begin }),
+    intake: new BlockIntake(ipfs, clock, { isRestart, onHold: holds.begin, isLeaving }),
     monitor,
     allocator: new BalancedAllocator(settings.allocateBy, random),
     inFlight: new InFlight(clock),
@@ -284,6 +296,7 @@ export async function composePeer(
     logger: logger.child('cluster'),
     troubles: new Troubles(logger.child('cluster')),
     upkeep,
+    replicas,
   }
   const cluster = new Cluster(parts)
   const local = localPeerOf(cluster, parts, consensus.asLeader)

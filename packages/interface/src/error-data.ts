@@ -18,6 +18,7 @@ export const ERROR_DATA = {
   MEMBERSHIP_CHANGE_PENDING: none,
   LAST_PEER: none,
   PEER_NEEDED: z.object({ peer: z.string(), pins: z.number(), cid: z.string(), why: z.string() }),
+  CANCELLED: z.object({ what: z.string() }),
   STARTING: none,
   STOPPED: none,
   PIN_NOT_FOUND: z.object({ cid: z.string() }),

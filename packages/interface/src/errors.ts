@@ -57,6 +57,10 @@ export const ERRORS: ErrorTable = {
       `${peer} is needed: without it, ${pins} ${pins === 1 ? 'pin' : 'pins'} would have fewer copies than their minimum. ${cid}: ${why}`,
     fix: 'add a peer or lower the replication of these pins; `--force` of the command does it all the same',
   },
+  CANCELLED: {
+    text: ({ what }) => `${what} was cancelled by another command`,
+    fix: 'run the command again if it is still wanted',
+  },
   STARTING: {
     text: () => 'it is still starting, or waits to join a cluster itself',
     fix: 'wait, or ask a member',

@@ -116,6 +116,8 @@ export interface PingValue {
   leavesToOthers: readonly string[]
   /** The notes about drained peers and maintenance that this peer has. Go peers do not send this. */
   upkeep: readonly unknown[]
+  /** The IPFS of this peer holds exactly the pins that are allocated to it. Go peers do not send this. */
+  isInSync?: boolean
 }
 
 export interface ConnectGraph {

@@ -26,4 +26,6 @@ export interface UpkeepApi {
    * item. After an interruption the next call goes on.
    */
   rebalance?(options?: { isDryRun?: boolean; perSecond?: number } & ChangeOptions): AsyncIterable<readonly Rebalance[]>
+  /** No further pins are moved. Moves that have begun are completed. */
+  rebalanceStop?(options?: ChangeOptions): Promise<void>
 }

@@ -290,12 +290,12 @@ class Running implements RunningPeer {
     logger.info('attempting to leave the cluster. This may take some seconds')
     const signal = AbortSignal.timeout(LEAVE_MS)
     try {
-      await this.#opened?.peer.consensus.rmPeer(options.identity.id, { signal })
+      await this.#opened?.peer.cluster.leave({ signal })
       return true
     } catch (err) {
       const why = isClusterError(err, 'LAST_PEER')
         ? 'it is the last peer, and keeps its state'
-        : signal.aborted
+        : signal.aborted && !isClusterError(err, 'BAD_REQUEST')
           ? `no majority has agreed within ${LEAVE_MS / 1000} s; it may still do so when there is one again`
           : errorText(err)
       logger.error(`this peer has not left the cluster: ${why}`)

@@ -17,6 +17,14 @@ const WAIT_MS = 60_000
  */
 const PIN_FOLLOWS_MS = 60_000
 
+export interface IntakeOptions {
+  readonly isRestart?: boolean
+  /** That of the connector, for all blocks of adds. */
+  readonly onHold?: BlockPutOptions['onHold']
+  /** A peer that is leaving or has left stores no new content, which could be the only copy. */
+  readonly isLeaving?: () => boolean
+}
+
 /**
  * Takes the blocks of adds, and stores them in IPFS. Until they are pinned, garbage collection could delete them. So it
  * waits for adds, and adds wait for it (docs/content.md).
@@ -34,16 +42,17 @@ export class BlockIntake {
   /** Blocks may have come before this peer was restarted. Until this time their pin may still follow. */
   readonly #forgotUntil: number
   readonly #onHold: BlockPutOptions['onHold']
+  readonly #isLeaving: () => boolean
   #onIdle: (() => void) | undefined
   /** Resolves when the garbage collection has ended. */
   #closed: Promise<void> | undefined
 
-  /** `onHold`: that of the connector, for all blocks of adds. */
   constructor(
     ipfs: IpfsConnector,
     clock: Clock,
-    { isRestart = false, onHold }: { isRestart?: boolean; onHold?: BlockPutOptions['onHold'] } = {},
+    { isRestart = false, onHold, isLeaving = () => false }: IntakeOptions = {},
   ) {
+    this.#isLeaving = isLeaving
     this.#onHold = onHold
     this.#ipfs = ipfs
     this.#clock = clock
@@ -61,7 +70,9 @@ export class BlockIntake {
   }
 
   /** Stores blocks of an add that has called `hold`. */
-  put(blocks: AsyncIterable<Block>, options: AbortOptions = {}): Promise<void> {
+  async put(blocks: AsyncIterable<Block>, options: AbortOptions = {}): Promise<void> {
+    if (this.#isLeaving())
+      throw new ClusterError('BAD_REQUEST', { why: 'the peer is leaving the cluster, and stores no new content' })
     return this.#ipfs.blockPut(blocks, { ...options, ...(this.#onHold && { onHold: this.#onHold }) })
   }
 

@@ -17,6 +17,7 @@ import type {
   GlobalPinInfo,
   Metric,
   MetricHistory,
+  PeerCheck,
   PeerDrain,
   PeerId,
   PeerInfo,
@@ -30,6 +31,7 @@ import type {
   PinOptions,
   PinsetCheck,
   Rebalance,
+  ReplicaHealth,
   RepoGc,
   RepoStat,
   RestoredPin,
@@ -44,34 +46,29 @@ import type {
 import { ClusterError, pinOf } from '@cluster/interface'
 import { add, addCar } from '../adder/add.ts'
 import { MetricHistories } from '../monitor/history.ts'
+import { withReplicas, withReplicasIfUnder } from '../replicas/pin-count.ts'
 import { AlertLog, newestFirst } from './alerts.ts'
-import { AUDIT_INTERVAL_MS, Auditor } from './auditor.ts'
-import { type IntervalKey, LIVE_SETTINGS, type LiveSettings } from './config.ts'
+import type { LiveSettings } from './config.ts'
 import { drainPeer, mustBeMember } from './drain.ts'
-import { unpinExpired } from './expiry.ts'
 import { explainPin } from './explain.ts'
 import { collectGarbage } from './gc.ts'
 import { connectGraph } from './graph.ts'
-import { decodePing } from './identity.ts'
-import { expectedPeers, tasksLeft } from './liveness.ts'
 import { tellPeerRequest, tellUpkeep } from './log-lines.ts'
-import { Loop } from './loop.ts'
-import { MetricsPush } from './metrics-push.ts'
 import { Overview } from './overview.ts'
 import type { ClusterParts } from './parts.ts'
+import { checkPeer } from './peer-check.ts'
 import { addPeer, allPeers, ownInfo } from './peers.ts'
 import { pinCid, pinPath, planPin, refuseFollower } from './pin.ts'
 import { rebalance } from './rebalance.ts'
-import { removalOf, removePeer } from './removal.ts'
-import { Repinner } from './repinning.ts'
+import { evictLostPeers } from './recover.ts'
+import { leaveOrStay, removalOf, removePeer } from './removal.ts'
 import { replacePin } from './replacement.ts'
 import { totalRepoStat } from './repo-stat.ts'
 import { backupOf, restorePins } from './restore.ts'
-import { isScarce, ScarcePins } from './scarce-pins.ts'
 import { type LocalOption, recoverAll, recoverCid, statusAll, statusOfCid } from './status.ts'
-import { SteadyClock } from './steady-clock.ts'
+import { Tasks } from './tasks.ts'
 import { unpinCid, unpinPath } from './unpin.ts'
-import type { UpkeepKind } from './upkeep.ts'
+import { WHOLE_CLUSTER } from './upkeep.ts'
 import { verifyAll } from './verify.ts'
 
 /** The API of a cluster peer. Each use case is in a file of its own. */
@@ -80,81 +77,33 @@ export class Cluster implements ClusterApi, Startable {
   readonly #alerts = new AlertLog()
   readonly #history = new MetricHistories()
   readonly #overview: Overview
-  readonly #push: MetricsPush
-  readonly #scarce: ScarcePins
-  readonly #loops: readonly Startable[]
-  /** The tasks whose interval may change. */
-  readonly #timed: readonly { readonly key: IntervalKey; readonly task: Loop }[]
-  #isStarted = false
+  readonly #tasks: Tasks
 
   constructor(parts: ClusterParts) {
     this.#parts = parts
-    const { self, settings, monitor, clock, logger, tracker, upkeep } = parts
-    this.#push = new MetricsPush({
-      ...parts,
-      pingIntervalMs: settings.monitorPingIntervalMs,
-      leavesToOthers: () => tasksLeft(settings),
-    })
-    const loop = (name: string, intervalMs: number | (() => number), run: (signal: AbortSignal) => Promise<void>) =>
-      new Loop({ name, intervalMs, clock, logger, run: async (signal) => void (await run(signal)) })
-    const auditor = new Auditor(parts)
-    const scarce = new ScarcePins(parts)
-    const steady = new SteadyClock(clock, logger)
-    this.#scarce = scarce
-    const repinner = new Repinner(parts)
-    const timed = (name: string, key: IntervalKey, run: (signal: AbortSignal) => Promise<void>) => ({
-      key,
-      task: loop(name, () => settings[key], run),
-    })
-    this.#timed = [
-      timed('recover', 'pinRecoverIntervalMs', (signal) => drain(tracker.recoverAll({ signal }))),
-      timed('expiry', 'stateSyncIntervalMs', (signal) => unpinExpired(parts, signal, steady)),
-    ]
-    this.#loops = [
-      this.#push,
-      parts.capacity,
-      parts.comparison,
-      ...this.#timed.map(({ task }) => task),
-      loop('copies', settings.monitorPingIntervalMs, (signal) => scarce.run(signal)),
-      loop('verify', AUDIT_INTERVAL_MS, (signal) => auditor.run(signal)),
-      loop('repinning', settings.monitorPingIntervalMs, (signal) => repinner.run(signal)),
-    ]
+    this.#tasks = new Tasks(parts)
     this.#overview = new Overview(parts)
-    monitor.onAlert((alert) => this.#alerts.add(alert))
-    monitor.onMetric((metric) => this.#history.take(metric))
-    monitor.onMetric((metric) => parts.capacity.members.observe(metric))
-    monitor.onMetric(({ name, peer, value }) => {
-      if (name === 'ping' && peer !== self && parts.consensus.peers().includes(peer))
-        upkeep.hear(decodePing(value).upkeep)
-    })
-    // The others hear of it at once, and of the metrics of a peer that is not drained any more.
-    upkeep.onNews(() => this.#push.again())
+    parts.monitor.onAlert((alert) => this.#alerts.add(alert))
+    parts.monitor.onMetric((metric) => this.#history.take(metric))
   }
 
-  /** Starts the tasks that a peer does by itself, again and again. It does not fail if one of them does. */
-  async start(): Promise<void> {
-    this.#isStarted = true
-    for (const loop of this.#loops) await loop.start()
+  /** Starts the background work. It does not fail if one of the tasks does. */
+  start(): Promise<void> {
+    return this.#tasks.start()
   }
 
-  async stop(): Promise<void> {
-    await Promise.all(this.#loops.map((loop) => loop.stop()))
+  stop(): Promise<void> {
+    return this.#tasks.stop()
   }
 
-  /** Goes on with other settings. A task whose interval has changed runs now. */
+  /** Goes on with other settings. */
   configure(next: LiveSettings): void {
-    const { settings } = this.#parts
-    const due = this.#timed.filter(({ key }) => next[key] !== settings[key])
-    for (const key of LIVE_SETTINGS) Object.assign(settings, { [key]: next[key] })
-    if (!this.#isStarted) return
-    for (const { task } of due) task.trigger()
-    // The others may have to know that this peer repins, or where it belongs.
-    this.#push.now()
+    this.#tasks.configure(next)
   }
 
   /** Publishes the metrics of this peer now, for a peer that lacks them. */
   publishMetrics(): void {
-    this.#push.now()
+    this.#tasks.push.now()
   }
 
   id(options?: AbortOptions): Promise<PeerInfo> {
@@ -166,8 +115,17 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   peerStatus(): PeerStatus {
-    const { count } = this.#scarce
-    return { ...this.#parts.peerStatus(), ...(count > 0 && { scarcePins: count }) }
+    const replicas = this.#tasks.health.counts
+    const deprecated = replicas?.underReplicated ? { scarcePins: replicas.underReplicated } : {}
+    return { ...this.#parts.peerStatus(), ...(replicas && { replicas }), ...deprecated }
+  }
+
+  replicaHealth(options?: AbortOptions): Promise<ReplicaHealth> {
+    return this.#tasks.health.refresh(options)
+  }
+
+  peerCheck(peer: PeerId, options?: AbortOptions): Promise<PeerCheck> {
+    return checkPeer(this.#parts, peer, options)
   }
 
   stateAge(): StateAge {
@@ -190,8 +148,18 @@ export class Cluster implements ClusterApi, Startable {
 
   async peerRemove(peer: PeerId, options?: ChangeOptions): Promise<void> {
     refuseFollower(this.#parts)
-    tellPeerRequest(this.#parts, 'remove', peer, options ?? {})
-    return removePeer(this.#parts, peer, options)
+    return this.removeFor(peer, options ?? {})
+  }
+
+  /** The same for another member, which this peer serves even in follower mode. */
+  removeFor(peer: PeerId, options: ChangeOptions): Promise<void> {
+    tellPeerRequest(this.#parts, 'remove', peer, options)
+    return removePeer(this.#parts, this.#tasks.reconciler, peer, options)
+  }
+
+  /** Leaves the cluster as soon as the others hold this peer's pins. If the signal fires first, the peer stays. */
+  leave(options: AbortOptions): Promise<void> {
+    return leaveOrStay(this.#parts, this.#tasks.reconciler, options)
   }
 
   async *peerRemoval(
@@ -200,7 +168,7 @@ export class Cluster implements ClusterApi, Startable {
   ): AsyncIterable<readonly PeerRemoval[]> {
     refuseFollower(this.#parts)
     tellPeerRequest(this.#parts, 'remove', peer, options ?? {})
-    yield* removalOf(this.#parts, peer, options)
+    yield* removalOf(this.#parts, this.#tasks.reconciler, peer, options)
   }
 
   async *peerDrain(peer: PeerId, options?: DrainOptions & ChangeOptions): AsyncIterable<readonly PeerDrain[]> {
@@ -217,10 +185,12 @@ export class Cluster implements ClusterApi, Startable {
     return this.#say('maintenance', peer, forMs > 0 ? this.#parts.clock.now() + forMs : 0, options)
   }
 
-  async #say(what: UpkeepKind, peer: PeerId, until: number, options: ChangeOptions = {}): Promise<void> {
+  async #say(what: 'drain' | 'maintenance', peer: PeerId, until: number, options: ChangeOptions = {}): Promise<void> {
     refuseFollower(this.#parts)
     mustBeMember(this.#parts, peer)
     tellUpkeep(this.#parts, what, { peer, until }, options)
+    // A removal builds on the drain, and ends with it.
+    if (what === 'drain' && this.#parts.upkeep.has('leave', peer)) await this.#parts.upkeep.say('leave', peer, 0)
     await this.#parts.upkeep.say(what, peer, until)
   }
 
@@ -233,6 +203,11 @@ export class Cluster implements ClusterApi, Startable {
   ): AsyncIterable<readonly Rebalance[]> {
     refuseFollower(this.#parts)
     yield* rebalance(this.#parts, options)
+  }
+
+  async rebalanceStop(): Promise<void> {
+    refuseFollower(this.#parts)
+    await this.#parts.upkeep.say('rebalance', WHOLE_CLUSTER, 0)
   }
 
   pin(pin: Pin, options?: ChangeOptions): Promise<Pin> {
@@ -263,14 +238,10 @@ export class Cluster implements ClusterApi, Startable {
     return unpinPath(this.#parts, path, options)
   }
 
-  async *pins(
-    filter: number,
-    { isScarce: isScarceOnly = false, ...options }: PinListOptions = {},
-  ): AsyncIterable<readonly SizedPin[]> {
-    const live = new Set(expectedPeers(this.#parts))
-    for await (const chunk of this.#parts.state.list(options)) {
-      const ofType = chunk.filter(({ type }) => filter === 0 || (type & filter) !== 0)
-      const matching = isScarceOnly ? ofType.filter((pin) => isScarce(pin, live)) : ofType
+  async *pins(filter: number, options: PinListOptions = {}): AsyncIterable<readonly SizedPin[]> {
+    const isUnhealthyOnly = options.isUnderReplicated || options.isUnavailable || options.isScarce
+    for await (const chunk of isUnhealthyOnly ? this.#tasks.health.list(options) : this.#parts.state.list(options)) {
+      const matching = chunk.filter(({ type }) => filter === 0 || (type & filter) !== 0)
       if (matching.length > 0) yield await this.#parts.capacity.sizes.ofPins(matching)
     }
   }
@@ -296,20 +267,24 @@ export class Cluster implements ClusterApi, Startable {
     return restorePins(this.#parts, backup, options)
   }
 
-  status(cid: CidText, options?: LocalOption): Promise<GlobalPinInfo> {
-    return statusOfCid(this.#parts, cid, options).then((info) => this.#parts.capacity.sizes.ofStatus(info))
+  async status(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
+    const info = await this.#parts.capacity.sizes.ofStatus(await statusOfCid(this.#parts, cid, options))
+    return options.local ? info : withReplicas(this.#parts, this.#tasks.health, info, options)
   }
 
-  statusAll(filter: StatusFilter, options?: LocalOption): AsyncIterable<readonly GlobalPinInfo[]> {
-    return this.#parts.capacity.sizes.ofStatuses(statusAll(this.#parts, filter, options))
+  statusAll(filter: StatusFilter, options: LocalOption = {}): AsyncIterable<readonly GlobalPinInfo[]> {
+    const lists = this.#parts.capacity.sizes.ofStatuses(statusAll(this.#parts, filter, options))
+    return options.local ? lists : withReplicasIfUnder(this.#parts, this.#tasks.health, lists)
   }
 
-  recover(cid: CidText, options?: LocalOption): Promise<GlobalPinInfo> {
+  async recover(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
+    if (!options.local && !this.#parts.settings.followerMode) await this.#tasks.reconciler.repair(cid, options)
     return recoverCid(this.#parts, cid, options)
   }
 
-  recoverAll(options?: LocalOption): AsyncIterable<readonly GlobalPinInfo[]> {
-    return recoverAll(this.#parts, options)
+  async *recoverAll(options: LocalOption = {}): AsyncIterable<readonly GlobalPinInfo[]> {
+    if (!options.local && !this.#parts.settings.followerMode) await evictLostPeers(this.#parts, options)
+    yield* recoverAll(this.#parts, options)
   }
 
   explain(cid: CidText, options?: AbortOptions): Promise<PinExplanation> {
@@ -378,7 +353,11 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   alerts(): readonly Alert[] {
-    const alerts = [...this.#parts.comparison.alerts, ...this.#scarce.alerts, ...this.#parts.capacity.members.alerts]
+    const alerts = [
+      ...this.#parts.comparison.alerts,
+      ...this.#tasks.health.alerts,
+      ...this.#parts.capacity.members.alerts,
+    ]
     return alerts.length === 0 ? this.#alerts.latest : newestFirst([...alerts, ...this.#alerts.latest])
   }
 
@@ -392,11 +371,5 @@ export class Cluster implements ClusterApi, Startable {
 
   metricNames(): readonly string[] {
     return this.#parts.monitor.names()
-  }
-}
-
-async function drain(items: AsyncIterable<unknown>): Promise<void> {
-  for await (const _ of items) {
-    // The tracker logs what it has queued again.
   }
 }

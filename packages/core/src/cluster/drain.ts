@@ -1,48 +1,91 @@
+import { type AbortOptions, ClusterError, type DrainOptions, type PeerDrain, type PeerId } from '@cluster/interface'
 import {
-  type AbortOptions,
-  ClusterError,
-  type DrainOptions,
-  isEverywhere,
-  type PeerDrain,
-  type PeerId,
-  type Pin,
-  PinType,
-} from '@cluster/interface'
-import { givePinsAway } from './giving-away.ts'
+  assessDeparture,
+  type Departure,
+  type DepartureOptions,
+  settles,
+  verifiedSurvey,
+} from '../reconciler/departure.ts'
+import type { Survey } from '../replicas/survey.ts'
 import type { ClusterParts } from './parts.ts'
-import { needsOfPins } from './repinning.ts'
+import { catchUp } from './pin.ts'
 import { FOR_GOOD } from './upkeep.ts'
+import { looks } from './watch.ts'
 
 /**
- * Moves the pins of a peer to other peers. The peer stays a member, and gets no new pins from now on. If this is
- * interrupted, the next call moves the remaining pins. With `isDryRun` nothing changes, and the answer is the number of
- * pins that others would get. Throws NOT_A_MEMBER, PEER_NEEDED, DISK_FAILED.
+ * Marks a peer as draining, and watches until other peers hold everything that it holds. The reconciler goes on if this
+ * is interrupted. With `isDryRun` nothing changes. Throws NOT_A_MEMBER, PEER_NEEDED, CANCELLED, DISK_FAILED.
  */
 export async function* drainPeer(
   parts: ClusterParts,
   peer: PeerId,
   { isForced = false, isDryRun = false, ...options }: DrainOptions & AbortOptions = {},
 ): AsyncIterable<readonly PeerDrain[]> {
+  const { upkeep, replicas } = parts
   mustBeMember(parts, peer)
-  const lack = await needsOfPins(parts, peer, options)
-  if (lack.pins > 0 && !isForced && !isDryRun) throw new ClusterError('PEER_NEEDED', { peer, ...lack })
-  if (!isDryRun) await parts.upkeep.say('drain', peer, FOR_GOOD)
-  let everywhere = 0
-  for await (const pins of parts.state.list(options)) everywhere += pins.filter(isOnAll).length
+  const assess = async (surveying: Promise<Survey>, how: DepartureOptions) => {
+    using survey = await surveying
+    return await assessDeparture(parts, survey, peer, { ...options, ...how, skipsShort: isForced })
+  }
+  const first = await assess(replicas.survey(options), { readsAll: true })
+  const { everywhere } = first
   if (isDryRun) {
-    yield [{ moved: 0, pending: lack.held - lack.pins, short: lack.pins, why: lack.why, everywhere }]
+    yield [{ moved: 0, pending: Math.max(0, first.allocated - first.short.count), ...shortageOf(first), everywhere }]
     return
   }
-  let progress: PeerDrain = { moved: 0, pending: 0, short: 0, why: lack.why, everywhere }
-  yield [progress]
-  for await (const given of givePinsAway(parts, peer, { waits: true, ...options })) {
-    progress = { ...progress, ...given }
-    yield [progress]
+  if (!isForced && !upkeep.has('drain', peer)) mustNotBeNeeded(peer, first)
+  await upkeep.say('drain', peer, FOR_GOOD)
+
+  const progress = new DepartureProgress(first)
+  for await (const _ of looks(parts, options)) {
+    mustBeMember(parts, peer)
+    if (!upkeep.has('drain', peer)) throw new ClusterError('CANCELLED', { what: `the drain of ${peer}` })
+    const isDone = async (departure: Departure) =>
+      departure.movable === 0 && (await settles(parts, peer, departure, options))
+    let departure = await assess(replicas.survey(options), {})
+    // Without a leader no move is written, and this would wait in silence.
+    if (departure.movable > 0) await catchUp(parts, options)
+    yield [{ ...progress.of(departure), everywhere }]
+    if (!(await isDone(departure))) continue
+    departure = await assess(verifiedSurvey(parts, options), { readsAll: true })
+    if (!(await isDone(departure)) || !upkeep.has('drain', peer)) continue
+    yield [{ ...progress.of(departure), pending: 0, everywhere }]
+    return
   }
 }
 
-/** Meta pins have no allocations either, but no peer pins them. */
-const isOnAll = (pin: Pin): boolean => isEverywhere(pin) && pin.type !== PinType.meta
+/** The counts that a drain and a removal report. */
+export class DepartureProgress {
+  #allocated: number
+
+  constructor({ allocated }: Departure) {
+    this.#allocated = allocated
+  }
+
+  /** The most pins that were seen allocated to the peer. */
+  get allocated(): number {
+    return this.#allocated
+  }
+
+  of(departure: Departure): Omit<PeerDrain, 'everywhere'> {
+    const { allocated, unplaced, movable, uncovered, stuck } = departure
+    this.#allocated = Math.max(this.#allocated, allocated)
+    return {
+      moved: this.#allocated - unplaced,
+      pending: Math.max(uncovered.count, movable),
+      ...shortageOf(departure),
+      ...(stuck.count > 0 && { stuck }),
+    }
+  }
+}
+
+const shortageOf = ({ short }: Departure) => ({ short: short.count, why: short.examples[0]?.why ?? '' })
+
+export function mustNotBeNeeded(peer: PeerId, { short }: Departure): void {
+  const [first] = short.examples
+  if (first !== undefined)
+    throw new ClusterError('PEER_NEEDED', { peer, pins: short.count, cid: first.cid, why: first.why })
+}
 
 export function mustBeMember({ consensus }: ClusterParts, peer: PeerId): void {
   if (!consensus.peers().includes(peer)) throw new ClusterError('NOT_A_MEMBER', { peer })

@@ -94,7 +94,12 @@ export const isPublicAddress = (address: MultiaddrText): boolean => {
 
 export const encodePing = (
   { peername, ipfsId, ipfsAddresses }: Identity,
-  { leavesToOthers, upkeep, space }: Pick<PingValue, 'leavesToOthers' | 'upkeep'> & { space?: SpaceReport | undefined },
+  {
+    leavesToOthers,
+    upkeep,
+    isInSync,
+    space,
+  }: Pick<PingValue, 'leavesToOthers' | 'upkeep' | 'isInSync'> & { space?: SpaceReport | undefined },
 ): string =>
   JSON.stringify({
     ...(peername !== '' && { peer_name: peername }),
@@ -102,6 +107,7 @@ export const encodePing = (
     ...(ipfsAddresses.length > 0 && { ipfs_addresses: ipfsAddresses }),
     ...(leavesToOthers.length > 0 && { leaves_to_others: leavesToOthers }),
     ...(upkeep.length > 0 && { upkeep }),
+    ...(isInSync && { in_sync: true }),
     space,
   })
 
@@ -120,6 +126,7 @@ export const decodePing = (value: string | undefined): PingValue => {
     ipfsAddresses: textsOf(addresses),
     leavesToOthers: textsOf(left),
     upkeep: Array.isArray(upkeep) ? upkeep : [],
+    ...(fields.in_sync === true && { isInSync: true }),
   }
 }
 

@@ -7,7 +7,6 @@ import { collectLocalGarbage } from './gc.ts'
 import { tellPeerRequest } from './log-lines.ts'
 import type { ClusterParts } from './parts.ts'
 import { addPeer } from './peers.ts'
-import { removePeer } from './removal.ts'
 import { verifyHere } from './verify.ts'
 
 /** What this peer does when others call it. `asLeader` does what only a leader can. */
@@ -27,10 +26,9 @@ export const localPeerOf = (cluster: Cluster, parts: ClusterParts, asLeader: Lea
       if (from !== added) tellPeerRequest(parts, 'add', added, { by: { user: undefined, address: from } })
       return addPeer(parts, added, options)
     },
-    peerRemove: (removed, { from, ...options }) => {
-      tellPeerRequest(parts, 'remove', removed, { by: { user: undefined, address: from } })
-      return removePeer(parts, removed, options)
-    },
+    peerRemove: (removed, { from, ...options }) =>
+      cluster.removeFor(removed, { ...options, by: { user: undefined, address: from } }),
+    replicaReport: (request, options) => parts.replicas.reporter.report(request, options),
     version: async () => ({ version: cluster.version() }),
     clusterId: async () => cluster.peerStatus().cluster,
     status: (cid, options) => tracker.status(cid, options),

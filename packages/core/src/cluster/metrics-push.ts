@@ -21,6 +21,8 @@ export interface MetricsPushParts {
   pingIntervalMs: number
   /** Work for the whole cluster in which this peer does not take part. */
   leavesToOthers: () => readonly string[]
+  /** Whether the last replica report of this peer was empty. */
+  isInSync: () => boolean
   upkeep: Upkeep
   capacity: Pick<Capacity, 'own'>
   clock: Clock
@@ -38,6 +40,8 @@ export class MetricsPush implements Startable {
   readonly #clock: Clock
   readonly #refresh: Loop
   readonly #pushes: readonly Loop[]
+  readonly #ping: Loop
+  #toldInSync = false
   #requestedAt = Number.NEGATIVE_INFINITY
 
   constructor(parts: MetricsPushParts) {
@@ -46,6 +50,7 @@ export class MetricsPush implements Startable {
     const loop = (name: string, intervalMs: number, run: (signal: AbortSignal) => Promise<number | undefined>) =>
       new Loop({ name, intervalMs, clock, logger, run })
     const ping = loop('ping', pingIntervalMs, async () => {
+      this.#toldInSync = parts.isInSync()
       await monitor.publish(pingMetric(parts))
       return undefined
     })
@@ -58,6 +63,7 @@ export class MetricsPush implements Startable {
     const informing = informers.map((informer) =>
       loop(`metrics ${informer.names.join()}`, informer.ttlMs / 2, (signal) => inform(informer, parts, signal)),
     )
+    this.#ping = ping
     this.#pushes = [ping, ...informing]
     parts.capacity.own.onNews(() => this.again())
   }
@@ -78,6 +84,11 @@ export class MetricsPush implements Startable {
     this.again()
   }
 
+  /** Pings now if the last ping said that this peer is in sync, since the others rely on that. */
+  retractInSync(): void {
+    if (this.#toldInSync) this.#ping.trigger()
+  }
+
   /** Publishes all metrics again, because their values have changed. */
   again(): void {
     for (const loop of this.#pushes) loop.trigger()
@@ -91,6 +102,7 @@ const pingMetric = ({
   self,
   identity,
   leavesToOthers,
+  isInSync,
   upkeep,
   capacity,
   clock,
@@ -101,6 +113,7 @@ const pingMetric = ({
   value: encodePing(identity.current, {
     leavesToOthers: leavesToOthers(),
     upkeep: upkeep.notes,
+    isInSync: isInSync(),
     space: capacity.own.report(),
   }),
   expire: nanosOf(clock.now() + pingLifetimeMs(pingIntervalMs)),

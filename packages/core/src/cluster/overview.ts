@@ -9,6 +9,7 @@ import {
   type RepoStat,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
+import { peerStateOf } from '../reconciler/planner.ts'
 import { askAll } from './fan-out.ts'
 import { decodePing } from './identity.ts'
 import type { ClusterParts } from './parts.ts'
@@ -77,9 +78,13 @@ export class Overview {
     const members = [...consensus.peers()].sort()
     for await (const answer of askAll(members, ask, { clock, limitMs: PEER_MS, ...options }))
       found.set(answer.peer, 'value' in answer ? answer.value : this.#silent(answer.peer, errorText(answer.error)))
-    const peers = members.map((peer) => found.get(peer) ?? this.#silent(peer, 'it does not answer this peer'))
+    const peers = members.map((peer) => ({
+      ...(found.get(peer) ?? this.#silent(peer, 'it does not answer this peer')),
+      state: peerStateOf(this.#parts, peer),
+    }))
     return {
       pins: state.count,
+      ...(status?.replicas && { replicas: status.replicas }),
       scarcePins: status?.scarcePins ?? 0,
       peers: peers.sort((a, b) => a.peername.localeCompare(b.peername, 'en', { numeric: true })),
     }

@@ -23,6 +23,7 @@ import type {
 import type { BlockIntake } from '../adder/block-intake.ts'
 import type { InFlight } from '../allocator/in-flight.ts'
 import type { Capacity } from '../capacity/capacity.ts'
+import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ChangeFeed } from '../state/change-feed.ts'
 import type { PinsetView } from '../state/pinset-view.ts'
@@ -85,4 +86,5 @@ export interface ClusterParts {
   logger: Logger
   troubles: Troubles
   upkeep: Upkeep
+  replicas: ReplicaObserver
 }

@@ -1,79 +1,142 @@
-import { type AbortOptions, ClusterError, errorText, type PeerId, type PeerRemoval } from '@cluster/interface'
-import { within } from '@cluster/runtime'
-import { givePinsAway } from './giving-away.ts'
+import { type AbortOptions, ClusterError, type PeerId, type PeerRemoval } from '@cluster/interface'
+import { assessDeparture, type Departure, type DepartureOptions } from '../reconciler/departure.ts'
+import { expel } from '../reconciler/leave.ts'
+import { quorumObstacle } from '../reconciler/obstacles.ts'
+import type { Reconciler } from '../reconciler/reconciler.ts'
+import { DepartureProgress, mustBeMember, mustNotBeNeeded } from './drain.ts'
 import type { ClusterParts } from './parts.ts'
-import { needsOfPins, vacate } from './repinning.ts'
+import { catchUp } from './pin.ts'
+import { FOR_GOOD } from './upkeep.ts'
+import { looks } from './watch.ts'
 
-const ANSWER_LIMIT_MS = 10_000
+/** A forced removal waits no longer for the next pin to get its new peer. The reconciler goes on afterwards. */
+const NO_PROGRESS_MS = 30_000
 
-/** Gives the pins of a peer to others, and removes it without waiting for the copies. Go clients expect it so. */
-export async function removePeer(parts: ClusterParts, peer: PeerId, options: AbortOptions = {}): Promise<void> {
-  mustNotBeLast(parts, peer)
-  if (parts.consensus.peers().includes(peer)) await drained(vacate(parts, peer, options))
-  await takeOut(parts, peer, options)
+export interface RemovalOptions extends AbortOptions {
+  /** Removes the peer without waiting for replicas. */
+  readonly isForced?: boolean
+  /** Accepts that fewer peers remain than a pin's minimum, as Go does. All that remain must hold the pin. */
+  readonly isLenient?: boolean
+}
+
+/** For the calls of Go, which report no progress, and succeed if the peer is no member. */
+export async function removePeer(
+  parts: ClusterParts,
+  reconciler: Reconciler,
+  peer: PeerId,
+  options: AbortOptions = {},
+): Promise<void> {
+  if (!parts.consensus.peers().includes(peer)) return expel(parts, peer, options)
+  for await (const [progress] of removalOf(parts, reconciler, peer, { ...options, isLenient: true })) {
+    const last = progress?.lastReplicas
+    if (last?.count && !progress?.isRemoved)
+      parts.logger.warn('the peer that is removed may have the last replica of pins', { peer, ...last })
+  }
 }
 
 /**
- * Removes a peer without losing copies. A peer that can be reached stays until others hold its pins. An unreachable
- * peer is removed at once, and its pins are copied from the peers that are left.
+ * Marks a peer as leaving, and watches until the reconciler has removed it, which it does even if this is interrupted. An
+ * unreachable peer is removed at once. Throws LAST_PEER, NOT_A_MEMBER, PEER_NEEDED, CANCELLED.
  */
 export async function* removalOf(
   parts: ClusterParts,
+  reconciler: Reconciler,
   peer: PeerId,
-  { isForced = false, ...options }: { isForced?: boolean } & AbortOptions = {},
+  { isForced = false, isLenient = false, ...options }: RemovalOptions = {},
 ): AsyncIterable<readonly PeerRemoval[]> {
-  const { consensus } = parts
-  mustNotBeLast(parts, peer)
-  if (!consensus.peers().includes(peer)) throw new ClusterError('NOT_A_MEMBER', { peer })
-  const isThere = await canBeReached(parts, peer, options)
-  const lack = await needsOfPins(parts, peer, options)
-  if (lack.pins > 0 && isThere && !isForced) throw new ClusterError('PEER_NEEDED', { peer, ...lack })
-  const progress: PeerRemoval = { isRemoved: false, moved: 0, pending: 0, short: 0, why: lack.why }
-  if (!isThere) {
-    await takeOut(parts, peer, options)
-    progress.isRemoved = true
+  const { consensus, upkeep, self } = parts
+  if (consensus.peers().length === 1 && consensus.peers()[0] === peer) throw new ClusterError('LAST_PEER', {})
+  mustBeMember(parts, peer)
+  const how = { ...options, isLenient }
+  await catchUp(parts, options)
+  const first = await look(parts, peer, { ...how, readsAll: true })
+  const isAbrupt = isForced || !first.isReachable
+  if (!isAbrupt && !isLenient && !upkeep.has('leave', peer)) mustNotBeNeeded(peer, first.departure)
+  const { left } = reconciler
+  const progress = new DepartureProgress(first.departure)
+  const warning = isAbrupt ? { lastReplicas: first.departure.lastReplicas } : {}
+  if (isAbrupt) yield [{ ...progress.of(first.departure), moved: 0, isRemoved: false, ...warning }]
+
+  // `evict` outlives the membership, so that the remaining pins are moved even with `disable_repinning`.
+  for (const what of ['drain', 'leave', 'evict'] as const) await upkeep.say(what, peer, FOR_GOOD, { isLenient })
+  if (!first.isReachable) await expel(parts, peer, options)
+  const steps = isAbrupt ? abruptly(parts, peer, how) : gracefully(parts, peer, how)
+  for await (const { departure, waitingFor } of peer === self ? until(left, steps) : steps) {
+    const isRemoved = !first.isReachable
+    yield [{ ...progress.of(departure), isRemoved, ...warning, ...(waitingFor !== undefined && { waitingFor }) }]
   }
-  const waits = isThere && !isForced
-  for await (const given of givePinsAway(parts, peer, { waits, ...options })) {
-    Object.assign(progress, given)
-    yield [{ ...progress }]
-  }
-  if (isThere) await takeOut(parts, peer, options)
-  yield [{ ...progress, isRemoved: true }]
+  const { short, why } = progress.of(first.departure)
+  const moved = Math.max(0, progress.allocated - short)
+  yield [{ isRemoved: true, moved, pending: isAbrupt ? moved : 0, short, why, ...warning }]
 }
 
-function mustNotBeLast({ consensus }: ClusterParts, peer: PeerId): void {
-  const members = consensus.peers()
-  if (members.length === 1 && members[0] === peer) throw new ClusterError('LAST_PEER', {})
-}
-
-async function takeOut(
-  { consensus, addresses, logger }: ClusterParts,
-  peer: PeerId,
-  options: AbortOptions,
-): Promise<void> {
-  await consensus.rmPeer(peer, options)
-  // If this fails, the peer is removed all the same.
-  await addresses.forget(peer).catch((err: unknown) => logger.error(errorText(err)))
-}
-
-async function canBeReached(
-  { self, remote, clock }: ClusterParts,
-  peer: PeerId,
-  options: AbortOptions,
-): Promise<boolean> {
-  if (peer === self) return true
+/** For a peer that leaves when it is stopped. If it cannot leave in time, it remains a member as it was. */
+export async function leaveOrStay(parts: ClusterParts, reconciler: Reconciler, options: AbortOptions): Promise<void> {
+  const { self, upkeep } = parts
+  const unsaid = (['leave', 'drain'] as const).filter((what) => !upkeep.has(what, self))
+  let last: PeerRemoval | undefined
   try {
-    await within(clock, ANSWER_LIMIT_MS, options, (to) => remote.id(peer, to))
-    return true
-  } catch {
-    options.signal?.throwIfAborted()
-    return false
+    for await ([last] of removalOf(parts, reconciler, self, { ...options, isLenient: true }));
+  } catch (err) {
+    for (const what of unsaid) if (upkeep.has(what, self)) await upkeep.say(what, self, 0)
+    if (last === undefined || !options.signal?.aborted) throw err
+    const why = last.waitingFor ?? `the others have not confirmed ${last.pending} of its pins in time`
+    throw new ClusterError(
+      'BAD_REQUEST',
+      { why: `${why}. Start it again and run \`ipfs-cluster-ctl peers rm\`` },
+      { cause: err },
+    )
   }
 }
 
-async function drained(items: AsyncIterable<unknown>): Promise<void> {
-  for await (const _ of items) {
-    // Only the end matters here.
+interface Look {
+  readonly departure: Departure
+  readonly isReachable: boolean
+  readonly waitingFor: string | undefined
+}
+
+async function look(parts: ClusterParts, peer: PeerId, options: DepartureOptions): Promise<Look> {
+  using survey = await parts.replicas.survey(options)
+  const departure = await assessDeparture(parts, survey, peer, options)
+  const report = survey.reports.get(peer)
+  const silence = report?.confirms === false ? `${peer} confirms no replicas: ${report.error}` : undefined
+  const waitingFor = quorumObstacle(survey, peer, { isRemoved: true }) ?? silence
+  return { departure, isReachable: report?.isReachable === true, waitingFor }
+}
+
+async function* gracefully(parts: ClusterParts, peer: PeerId, options: DepartureOptions): AsyncIterable<Look> {
+  const { consensus, upkeep } = parts
+  for await (const _ of looks(parts, options)) {
+    if (consensus.peers().includes(peer)) yield await look(parts, peer, options)
+    // This peer stops when it has left, so it learns of its own removal from the reconciler.
+    if (peer === parts.self && !consensus.peers().includes(peer)) continue
+    // The peerset may have changed in an entry that is not committed yet.
+    await catchUp(parts, options)
+    if (!consensus.peers().includes(peer)) return await expel(parts, peer, options)
+    if (!upkeep.has('leave', peer)) throw new ClusterError('CANCELLED', { what: `the removal of ${peer}` })
+  }
+}
+
+/** Waits only until the pins have their new peers, as far as there are any. */
+async function* abruptly(parts: ClusterParts, peer: PeerId, options: DepartureOptions): AsyncIterable<Look> {
+  let fewest = { movable: Number.POSITIVE_INFINITY, at: 0 }
+  for await (const _ of looks(parts, options)) {
+    const { departure, isReachable } = await look(parts, peer, options)
+    yield { departure, isReachable, waitingFor: undefined }
+    const now = parts.clock.monotonic()
+    if (departure.movable < fewest.movable) fewest = { movable: departure.movable, at: now }
+    if (departure.movable === 0 || now - fewest.at >= NO_PROGRESS_MS) return await expel(parts, peer, options)
+    await catchUp(parts, options)
+  }
+}
+
+/** Ends the iteration as soon as `done` resolves, even in the middle of a step. */
+async function* until<T>(done: Promise<void>, steps: AsyncIterable<T>): AsyncIterable<T> {
+  const iterator = steps[Symbol.asyncIterator]()
+  const ended = done.then((): IteratorResult<T> => ({ done: true, value: undefined }))
+  for (;;) {
+    const step = await Promise.race([ended, iterator.next()])
+    if (step.done) return
+    yield step.value
   }
 }

@@ -17,7 +17,6 @@ import { partsOf } from './cluster-dag.ts'
 import { askAll } from './fan-out.ts'
 import { decodePing } from './identity.ts'
 import type { ClusterParts } from './parts.ts'
-import { makeGood } from './repinning.ts'
 import { mergeStatuses, type StatusStream } from './status-merge.ts'
 import { now } from './time.ts'
 
@@ -62,14 +61,10 @@ const askStatus =
   (peer, to) =>
     peer === self ? tracker.status(cid, to) : remote.status(peer, cid, to)
 
-/**
- * Lets peers try again what has failed or is missing, and finds new peers for lost copies. Gives the statuses after
- * that.
- */
+/** Lets peers try again what has failed or is missing. Returns the statuses after that. */
 export async function recoverCid(parts: ClusterParts, cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
   const { tracker, remote, self } = parts
   if (options.local) return globalOf([await recoverLocal(parts, cid, options)])
-  await makeGood(parts, cid, options)
   // If the CID is not in the pinset, an unpin may have failed. Only the peers know that, so all are asked.
   const asked: Asked = (pin, members) => (pin === undefined ? members : allocatedTo(pin, members))
   const ask = (peer: PeerId, to: AbortOptions) =>
@@ -131,7 +126,6 @@ export async function* recoverAll(
   options: LocalOption = {},
 ): AsyncIterable<readonly GlobalPinInfo[]> {
   const { remote, tracker, self } = parts
-  if (!options.local) await makeGood(parts, undefined, options)
   yield* gatherAll(parts, { ...options, filter: 0, idleMs: RECOVER_IDLE_MS }, (peer, to) =>
     peer === self ? tracker.recoverAll(to) : remote.recoverAllLocal(peer, to),
   )

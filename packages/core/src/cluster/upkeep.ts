@@ -1,12 +1,24 @@
 import { type Clock, errorText, type Logger, type PeerId, type PeerUpkeep } from '@cluster/interface'
 import * as z from 'zod'
 
-/** A member gets no new pins, or may be silent for a while. */
-const WHATS = ['drain', 'maintenance'] as const
+/**
+ * - `drain`: a member gets no new pins, and its pins move to others.
+ * - `maintenance`: a member may be offline, and keeps its pins.
+ * - `leave`: a drained member is removed when others hold its pins.
+ * - `evict`: a peer that is offline or removed is replaced without a grace period.
+ * - `rebalance`: pins move to members that have few. It is about `WHOLE_CLUSTER`.
+ *
+ * Earlier releases know the first two, and ignore the others in a ping.
+ */
+const WHATS = ['drain', 'maintenance', 'leave', 'evict', 'rebalance'] as const
 export type UpkeepKind = (typeof WHATS)[number]
 
 /** The `until` of a note that never expires. */
 export const FOR_GOOD = Number.MAX_SAFE_INTEGER
+/** In place of a peer ID. */
+export const WHOLE_CLUSTER = 'cluster'
+/** Notes about a former member are kept this long, to outvote peers that were offline when it was removed. */
+const FORMER_MEMBER_MS = 7 * 24 * 3_600_000
 /** All notes have to fit into a ping. The newest ones go first. */
 const TOLD_MAX = 400
 
@@ -18,8 +30,12 @@ export const upkeepNote = z.object({
   until: time,
   /** When the note was made, in unix milliseconds. Of two notes the later one counts. */
   saidAt: time,
+  /** For `leave`: fewer peers may remain than the minimum of a pin. */
+  isLenient: z.boolean().optional(),
+  /** For `rebalance`. */
+  perSecond: z.number().positive().optional(),
 })
-/** A note that a peer is drained or in maintenance. */
+/** A part of the desired state that is not in the pinset. */
 export type UpkeepNote = z.infer<typeof upkeepNote>
 
 /** Keeps the notes over restarts. */
@@ -38,7 +54,7 @@ export interface UpkeepParts {
 }
 
 /**
- * The notes about drained peers and peers in maintenance. Each peer keeps all notes on its disk, and sends them in its
+ * The desired state of the peers, as notes. Each peer keeps all notes on its disk, and sends them in its
  * pings. So the notes survive restarts and changes of the leader. They need no log entries, which Go peers could not
  * read.
  */
@@ -62,12 +78,22 @@ export class Upkeep {
     }
   }
 
-  /** The notes about members, to be sent in pings. */
+  /** The notes to be sent to other peers. */
   get notes(): readonly UpkeepNote[] {
     if (this.#notes.size === 0) return []
     const members = new Set(this.#parts.members())
-    const notes = [...this.#notes.values()].filter(({ peer }) => members.has(peer))
+    const notes = [...this.#notes.values()].filter((note) => this.#isShared(note, members))
     return notes.sort((a, b) => b.saidAt - a.saidAt).slice(0, TOLD_MAX)
+  }
+
+  /** The note, if it is in force. */
+  get(what: UpkeepKind, peer: PeerId): UpkeepNote | undefined {
+    const note = this.#notes.size === 0 ? undefined : this.#notes.get(keyOf({ what, peer }))
+    return note !== undefined && note.until > this.#parts.clock.now() ? note : undefined
+  }
+
+  has(what: UpkeepKind, peer: PeerId): boolean {
+    return this.get(what, peer) !== undefined
   }
 
   /** The peers of which this counts now. */
@@ -92,6 +118,7 @@ export class Upkeep {
       .map((peer) => ({
         peer,
         isDrained: drained.has(peer),
+        ...(this.has('leave', peer) && { isLeaving: true }),
         maintenanceUntil: maintained.has(peer)
           ? this.#notes.get(keyOf({ peer, what: 'maintenance' }))?.until
           : undefined,
@@ -99,11 +126,16 @@ export class Upkeep {
   }
 
   /** Makes a note, and resolves when the note is on disk. Throws DISK_FAILED. */
-  async say(what: UpkeepKind, peer: PeerId, until: number): Promise<void> {
+  async say(
+    what: UpkeepKind,
+    peer: PeerId,
+    until: number,
+    details: Pick<UpkeepNote, 'isLenient' | 'perSecond'> = {},
+  ): Promise<void> {
     const before = this.#notes.get(keyOf({ peer, what }))
     // The clock of the peer that made the previous note may be ahead of this peer's clock.
     const saidAt = Math.max(this.#parts.clock.now(), (before?.saidAt ?? 0) + 1)
-    this.#take({ peer, what, until, saidAt })
+    this.#take({ peer, what, until, saidAt, ...details })
     await this.#write()
   }
 
@@ -112,12 +144,21 @@ export class Upkeep {
     const members = new Set(this.#parts.members())
     const news = told.flatMap((item) => {
       const { success, data } = upkeepNote.safeParse(item)
-      if (!success || !members.has(data.peer)) return []
+      if (!success || !this.#isShared(data, members)) return []
       return data.saidAt > (this.#notes.get(keyOf(data))?.saidAt ?? -1) ? [data] : []
     })
-    if (news.length === 0) return
-    for (const note of news) this.#take(note)
-    this.#write().catch((err: unknown) => this.#parts.logger.error(errorText(err)))
+    this.#takeAll(news)
+  }
+
+  /**
+   * Revokes the notes about former members, so that each is active if it joins again. Every peer derives the same
+   * revocation, which any later note of an operator outvotes.
+   */
+  closeNotesOf(isGone: (peer: PeerId) => boolean): void {
+    const open = [...this.#notes.values()].filter(
+      ({ what, peer, until }) => until > 0 && what !== 'evict' && what !== 'rebalance' && isGone(peer),
+    )
+    this.#takeAll(open.map(({ peer, what, saidAt }) => ({ peer, what, until: 0, saidAt: saidAt + 1 })))
   }
 
   onNews(listener: (note: UpkeepNote) => void): void {
@@ -130,13 +171,29 @@ export class Upkeep {
     await this.#writing.catch(() => undefined)
   }
 
-  #take(note: UpkeepNote): void {
-    this.#notes.set(keyOf(note), note)
-    for (const listener of this.#listeners) listener(note)
+  #isShared(note: UpkeepNote, members: ReadonlySet<PeerId>): boolean {
+    return members.has(note.peer) || ((note.what === 'evict' || note.what === 'rebalance') && !this.#isStale(note))
+  }
+
+  #isStale({ saidAt }: UpkeepNote): boolean {
+    return saidAt + FORMER_MEMBER_MS < this.#parts.clock.now()
+  }
+
+  #takeAll(notes: readonly UpkeepNote[]): void {
+    if (notes.length === 0) return
+    this.#take(...notes)
+    this.#write().catch((err: unknown) => this.#parts.logger.error(errorText(err)))
+  }
+
+  #take(...notes: readonly UpkeepNote[]): void {
+    for (const note of notes) this.#notes.set(keyOf(note), note)
+    for (const note of notes) for (const listener of this.#listeners) listener(note)
   }
 
   #write(): Promise<void> {
-    const write = async () => this.#parts.store?.write(this.notes)
+    const members = new Set(this.#parts.members())
+    for (const [key, note] of this.#notes) if (!members.has(note.peer) && this.#isStale(note)) this.#notes.delete(key)
+    const write = async () => this.#parts.store?.write([...this.#notes.values()])
     this.#writing = this.#writing.then(write, write)
     return this.#writing
   }

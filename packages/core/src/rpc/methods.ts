@@ -5,6 +5,7 @@ import * as z from 'zod'
 import { decodePeerOverview, encodePeerOverview } from './peer-overview.ts'
 import { decodeLocalExplanation, encodeLocalExplanation } from './pin-explanation.ts'
 import { decodePinsetCheck, decodeVerifyOptions, encodePinsetCheck, encodeVerifyOptions } from './pinset-check.ts'
+import { decodeReportChunk, decodeReportRequest } from './replica-report.ts'
 
 /** JSON in a text. That is enough for methods that only our peers have, and that are not called often. */
 const json = <T>(decode: (text: string) => T, encode: (value: T) => string): Codec<T> => mapped(text(), decode, encode)
@@ -73,6 +74,12 @@ export const peerMethods = defineMethods({
     reply: pinInfoListCodec,
     access: 'trusted',
     replyBytesMax: LIST_BYTES_MAX,
+  }),
+  /** How the IPFS of that peer deviates from its allocations. */
+  'PinTracker.ReplicaReport': streaming({
+    arg: json(decodeReportRequest, JSON.stringify),
+    reply: json(decodeReportChunk, JSON.stringify),
+    access: 'trusted',
   }),
   /** How that peer is, at a glance. */
   'Cluster.Overview': unary({

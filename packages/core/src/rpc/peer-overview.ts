@@ -24,9 +24,11 @@ const status = z
     cluster: orNone(z.string()),
     differsFrom: z.array(z.object({ peer: z.string(), index: count })).optional(),
     scarcePins: count.optional(),
+    replicas: z.object({ underReplicated: count, unavailable: count }).optional(),
   })
-  .transform(({ differsFrom, scarcePins, ...rest }) => ({
+  .transform(({ differsFrom, scarcePins, replicas, ...rest }) => ({
     ...rest,
+    ...(replicas !== undefined && { replicas }),
     ...(differsFrom !== undefined && { differsFrom }),
     ...(scarcePins !== undefined && { scarcePins }),
   }))

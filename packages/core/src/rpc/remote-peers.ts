@@ -1,6 +1,7 @@
 import type { AbortOptions, Block, PeerId, PeerInfo, Pin, PinInfo, StatusFilter } from '@cluster/interface'
 import type { Answers, CallerOptions, Callers } from '@cluster/rpc'
 import type { PeerMethods } from './methods.ts'
+import type { ReportChunk, ReportRequest } from './replica-report.ts'
 
 /**
  * What one peer asks of another: a function for each method of `peerMethods` that has a name, and those below. Each call
@@ -11,6 +12,7 @@ export interface RemotePeers extends Callers<PeerMethods> {
   peers(peer: PeerId, options?: AbortOptions): AsyncIterable<PeerInfo>
   statusAll(peer: PeerId, filter: StatusFilter, options?: AbortOptions): AsyncIterable<readonly PinInfo[]>
   recoverAllLocal(peer: PeerId, options?: AbortOptions): AsyncIterable<readonly PinInfo[]>
+  replicaReport(peer: PeerId, request: ReportRequest, options?: AbortOptions): AsyncIterable<ReportChunk>
   /** Sends blocks as fast as the remote peer takes them. Resolves when its IPFS has stored all of them. */
   blockStream(peer: PeerId, blocks: AsyncIterable<Block>, options?: AbortOptions): Promise<void>
   logPin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
@@ -32,6 +34,7 @@ export interface LocalPeer extends Answers<PeerMethods> {
   peers(options: CallerOptions): AsyncIterable<PeerInfo>
   statusAll(filter: StatusFilter, options: CallerOptions): AsyncIterable<readonly PinInfo[]>
   recoverAllLocal(options: CallerOptions): AsyncIterable<readonly PinInfo[]>
+  replicaReport(request: ReportRequest, options: CallerOptions): AsyncIterable<ReportChunk>
   blockStream(blocks: AsyncIterable<Block>, options: CallerOptions): Promise<void>
   logPin(pin: Pin, options: CallerOptions & LogOptions): Promise<void>
   logUnpin(pin: Pin, options: CallerOptions & LogOptions): Promise<void>

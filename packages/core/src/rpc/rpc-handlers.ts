@@ -31,6 +31,9 @@ export function rpcHandlers(
     'PinTracker.StatusLists': async function* (filters, context) {
       yield* local().statusAll(await firstOr(filters, 0), context)
     },
+    'PinTracker.ReplicaReport': async function* (requests, context) {
+      yield* local().replicaReport(await firstOr(requests, { index: 0, isVerified: false, notes: [] }), context)
+    },
     // biome-ignore lint/correctness/useYield: a stream without replies: its end is the answer.
     'IPFSConnector.BlockStream': async function* (blocks, context) {
       await local().blockStream(blocks, context)

@@ -16,6 +16,7 @@ export function createRemotePeers(client: PeerClient): RemotePeers {
         ? client.stream(peer, 'PinTracker.StatusLists', [filter], options)
         : oneByOne(client.stream(peer, 'PinTracker.StatusAll', [filter], options)),
     recoverAllLocal: (peer, options) => oneByOne(client.stream(peer, 'Cluster.RecoverAllLocal', [], options)),
+    replicaReport: (peer, request, options) => client.stream(peer, 'PinTracker.ReplicaReport', [request], options),
     blockStream: (peer, blocks, options) => sendBlocks(client, peer, blocks, options),
     logPin: (peer, pin, options) => log(client, peer, 'pin', pin, options),
     logUnpin: (peer, pin, options) => log(client, peer, 'unpin', pin, options),

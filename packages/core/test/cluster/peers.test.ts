@@ -48,7 +48,7 @@ describe('peers', () => {
   it('lets whoever is no member ask for itself only, and members for others', async () => {
     world = await World.start(3)
     const [self, member, stranger, invented] = PEERS
-    await world.first.cluster.peerRemove(stranger)
+    await world.run(world.first.cluster.peerRemove(stranger))
     await expect(world.first.local.peerAdd(invented, { from: stranger })).rejects.toMatchObject({
       code: 'RPC_NOT_AUTHORIZED',
     })

@@ -86,7 +86,7 @@ describe('pin', () => {
   it('replaces a peer that was removed between the choice of peers and the pin, as during a long upload', async () => {
     world = await World.start(4)
     const { cluster, state } = world.first
-    await cluster.peerRemove(PEERS[3])
+    await world.run(cluster.peerRemove(PEERS[3]))
     await cluster.pin({ ...pinOf(a, factors(2)), allocations: [PEERS[0], PEERS[3]] })
     const allocations = state.pins.get(a)?.allocations ?? []
     expect(allocations).toHaveLength(2)
@@ -97,7 +97,7 @@ describe('pin', () => {
   it('keeps what was uploaded when nobody can take the place of a peer that was removed meanwhile', async () => {
     world = await World.start(2)
     const { cluster, state } = world.first
-    await cluster.peerRemove(PEERS[1])
+    await world.run(cluster.peerRemove(PEERS[1]))
     await cluster.pin({ ...pinOf(a, factors(2)), allocations: [PEERS[0], PEERS[1]] })
     expect(state.pins.get(a)?.allocations).toEqual([PEERS[0], PEERS[1]])
   })
@@ -204,7 +204,7 @@ describe('pin', () => {
     world = await World.start(3, (i) => ({ followerMode: i === 0 }))
     const { cluster, local } = world.first
     const refusal = { code: 'FOLLOWER_MODE' }
-    await expect(cluster.peerRemove(PEERS[2])).rejects.toMatchObject(refusal)
+    await world.run(expect(cluster.peerRemove(PEERS[2])).rejects.toMatchObject(refusal))
     await expect(Array.fromAsync(cluster.peerRemoval(PEERS[2]))).rejects.toMatchObject(refusal)
     await expect(cluster.peerAdd(PEERS[3])).rejects.toMatchObject(refusal)
     await expect(cluster.repoGc()).rejects.toMatchObject(refusal)

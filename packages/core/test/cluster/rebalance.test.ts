@@ -1,5 +1,4 @@
 import { pinOf, type Rebalance } from '@cluster/interface'
-import { settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
@@ -69,7 +68,7 @@ describe('rebalancing', () => {
 
   it('gives nothing to a drained peer', async () => {
     await withNewPeer()
-    for await (const _ of world.first.cluster.peerDrain(PEERS[3])) await settle()
+    await world.run(Array.fromAsync(world.first.cluster.peerDrain(PEERS[3])))
     expect((await run({ isDryRun: true })).seen[0]).toMatchObject({ left: 0 })
   })
 })

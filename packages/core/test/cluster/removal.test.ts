@@ -15,7 +15,7 @@ describe('removing a peer', () => {
     world = await World.start(4)
     for (let i = 0; i < 100; i++) await world.first.cluster.pin(pinOf(cidOf(`pin ${i}`), factors(2)))
     await settle()
-    await world.first.cluster.peerRemove(PEERS[3])
+    await world.run(world.first.cluster.peerRemove(PEERS[3]))
     for (const { allocations } of world.first.state.pins.values()) {
       expect(allocations).not.toContain(PEERS[3])
       expect(allocations).toHaveLength(2)
@@ -65,7 +65,7 @@ describe('removing a peer', () => {
     world.lagging.set(world.first.id, [])
     await world.peer(1).cluster.pin(pinOf(changed, { ...factors(1), name: 'new' }))
     await world.peer(1).cluster.unpin(unpinned)
-    await world.first.cluster.peerRemove(PEERS[2])
+    await world.run(world.first.cluster.peerRemove(PEERS[2]))
     expect([...world.peer(1).state.pins.values()]).toMatchObject([{ cid: changed, name: 'new' }])
   })
 
@@ -73,21 +73,21 @@ describe('removing a peer', () => {
     world = await World.start(3)
     await world.first.cluster.pin(pinOf(a, { ...factors(1), userAllocations: [PEERS[2]] }))
     world.beforeRetry = () => world.peer(1).cluster.unpin(a)
-    await world.first.cluster.peerRemove(PEERS[2])
+    await world.run(world.first.cluster.peerRemove(PEERS[2]))
     expect(world.first.state.count).toBe(0)
   })
 
   it('is done when the peerset is without it, whatever becomes of the peerstore file', async () => {
     world = await World.start(2)
     world.hasFullDisk = true
-    await world.first.cluster.peerRemove(PEERS[1])
+    await world.run(world.first.cluster.peerRemove(PEERS[1]))
     expect(world.members).not.toContain(PEERS[1])
   })
 
   it('gives its pins to others also with disable_repinning, which is about failures', async () => {
     world = await World.start(3, { disableRepinning: true })
     await world.first.cluster.pin(pinOf(a, { ...factors(1), userAllocations: [PEERS[2]] }))
-    await world.first.cluster.peerRemove(PEERS[2])
+    await world.run(world.first.cluster.peerRemove(PEERS[2]))
     expect(world.first.state.pins.get(a)?.allocations).not.toContain(PEERS[2])
   })
 
@@ -108,7 +108,7 @@ describe('removing a peer', () => {
 
 describe('removing a peer without losing a copy', () => {
   const removal = (peer: string, options = {}) => Array.fromAsync(world.first.cluster.peerRemoval(peer, options))
-  const steps = async (peer: string, options = {}) => (await removal(peer, options)).flat()
+  const steps = async (peer: string, options = {}) => (await world.run(removal(peer, options))).flat()
 
   it('keeps as many copies as there were, not the fewest that are allowed', async () => {
     world = await World.start(3)
@@ -189,10 +189,7 @@ describe('removing a peer without losing a copy', () => {
     await world.first.cluster.pin(pinOf(a, { ...factors(2), userAllocations: [PEERS[0], PEERS[3]] }))
     await settle()
     world.crash(3)
-    const removing = steps(PEERS[3])
-    await settle()
-    await world.clock.advance(20_000)
-    expect((await removing)[0]).toMatchObject({ isRemoved: true, moved: 1 })
+    expect((await steps(PEERS[3])).at(-1)).toMatchObject({ isRemoved: true, moved: 1 })
     const allocations = world.first.state.pins.get(a)?.allocations ?? []
     expect(allocations).toHaveLength(2)
     expect(allocations).not.toContain(PEERS[3])
@@ -203,10 +200,7 @@ describe('removing a peer without losing a copy', () => {
     await world.first.cluster.pin(pinOf(a, factors(3)))
     await settle()
     world.crash(2)
-    const removing = steps(PEERS[2])
-    await settle()
-    await world.clock.advance(20_000)
-    expect((await removing).at(-1)).toMatchObject({ isRemoved: true, short: 1 })
+    expect((await steps(PEERS[2])).at(-1)).toMatchObject({ isRemoved: true, short: 1 })
     expect(world.members).not.toContain(PEERS[2])
   })
 
@@ -227,7 +221,7 @@ describe('recover', () => {
     expect(repaired).toMatchObject({ name: 'name', metadata: { a: 'b' }, replicationFactorMin: 2 })
     expect(repaired?.allocations).not.toContain(PEERS[3])
     expect(world.first.state.pins.get(cidOf('b'))?.allocations).toContain(PEERS[3])
-    await Array.fromAsync(world.first.cluster.recoverAll())
+    await world.run(Array.fromAsync(world.first.cluster.recoverAll()))
     expect(world.first.state.pins.get(cidOf('b'))?.allocations).not.toContain(PEERS[3])
   })
   it('also finds others for the copies of a member that has failed, however its own settings are', async () => {

@@ -75,9 +75,9 @@ it('a pin that fails says why once, and when it is pinned after all', async () =
 
 it('who asks for another peer to be added or removed is told, whichever way it comes', async () => {
   world = await World.start(3)
-  await world.first.cluster.peerRemove(PEERS[2], alice)
+  await world.run(world.first.cluster.peerRemove(PEERS[2], alice))
   await world.first.local.peerAdd(PEERS[2], { from: PEERS[1] })
-  await world.first.local.peerRemove(PEERS[2], { from: PEERS[1] })
+  await world.run(world.first.local.peerRemove(PEERS[2], { from: PEERS[1] }))
   const change = (text: string, from: PeerId) => ({ text: `peerset: asked to ${text} a peer`, peer: PEERS[2], from })
   expect(told(0, 'peerset')).toEqual([
     { ...change('remove', '10.0.0.7'), user: 'alice' },

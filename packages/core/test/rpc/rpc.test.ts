@@ -22,6 +22,7 @@ import { type PinsetPoint, peerMethods } from '../../src/rpc/methods.ts'
 import type { ToldOverview } from '../../src/rpc/peer-overview.ts'
 import type { LocalExplanation } from '../../src/rpc/pin-explanation.ts'
 import type { LocalPeer, LogOptions, RemotePeers } from '../../src/rpc/remote-peers.ts'
+import type { ReportChunk, ReportRequest } from '../../src/rpc/replica-report.ts'
 import { rpcHandlers } from '../../src/rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../../src/rpc/rpc-remote-peers.ts'
 import { type AskStanding, askStanding, type TellStanding } from '../../src/rpc/standing.ts'
@@ -128,6 +129,12 @@ class RecordingPeer implements LocalPeer {
     this.#take('statusAll', filter)
     yield []
     for (let n = 0; n < 300; n += 100) yield Array.from({ length: 100 }, (_, i) => status(n + i))
+  }
+  async *replicaReport(request: ReportRequest): AsyncIterable<ReportChunk> {
+    this.#take('replicaReport', request)
+    yield { type: 'head', role: 'all', notes: request.notes }
+    yield { type: 'deviations', pins: [[cidOf(1), 'retained']] }
+    yield { type: 'end', error: '', isBehind: false }
   }
   async recover(cid: string) {
     this.#take('recover', cid)
@@ -368,6 +375,10 @@ describe('what one peer asks of another', () => {
       const statuses = (await Array.fromAsync(way.statusAll(to, TrackerStatus.pinned))).flat()
       expect(statuses).toEqual(Array.from({ length: 300 }, (_, n) => status(n)))
     }
+    const request = { index: 7, isVerified: true, notes: [{ what: 'drain' }] }
+    expect(await Array.fromAsync(remote.replicaReport(to, request))).toEqual(
+      await Array.fromAsync(local.replicaReport(request)),
+    )
     expect(await remote.repoGcLocal(to)).toEqual(await local.repoGcLocal())
     expect(await remote.repoStat(to)).toEqual(await local.repoStat())
     expect(await remote.swarmPeers(to)).toEqual([PEERS[1], PEERS[2]])

@@ -9,7 +9,6 @@ import { Cluster } from '../../src/cluster/cluster.ts'
 import type { ClusterSettings } from '../../src/cluster/config.ts'
 import { copiesFrom } from '../../src/cluster/copies.ts'
 import { collectUnattended } from '../../src/cluster/gc.ts'
-import { handoverOf } from '../../src/cluster/handover.ts'
 import { OwnIdentity } from '../../src/cluster/identity.ts'
 import { localPeerOf } from '../../src/cluster/local-peer.ts'
 import type { ClusterParts } from '../../src/cluster/parts.ts'
@@ -19,6 +18,8 @@ import { Upkeep } from '../../src/cluster/upkeep.ts'
 import { DiskInformer } from '../../src/informer/disk.ts'
 import { type MetricCodec, PubSubMonitor } from '../../src/monitor/monitor.ts'
 import type { PubSub } from '../../src/monitor/pubsub.ts'
+import { roleOf } from '../../src/reconciler/reconciler.ts'
+import { ReplicaObserver } from '../../src/replicas/observer.ts'
 import type { LocalPeer, RemotePeers } from '../../src/rpc/remote-peers.ts'
 import { rpcHandlers } from '../../src/rpc/rpc-handlers.ts'
 import { createRemotePeers, type PeerClient } from '../../src/rpc/rpc-remote-peers.ts'
@@ -132,6 +133,19 @@ export class World {
     this.down.delete(this.peer(index).id)
   }
 
+  /** Moves the clock on until the work has ended, and returns its result. */
+  async run<T>(work: Promise<T>, limitMs = 120_000): Promise<T> {
+    let isOver = false
+    const end = () => {
+      isOver = true
+    }
+    work.then(end, end)
+    await settle()
+    for (let ms = 0; ms < limitMs && !isOver; ms += 250) await this.clock.advance(250)
+    if (!isOver) throw new Error(`not done after ${limitMs} ms`)
+    return work
+  }
+
   async stop(): Promise<void> {
     for (const { cluster, tracker, monitor } of this.peers.values()) {
       await cluster.stop()
@@ -190,13 +204,26 @@ export class World {
       clock,
       logger,
       config: defaultTrackerConfig,
-      handover: handoverOf(remote, clock),
+      handover: (pin, options) => replicas.guard.confirm(pin, options),
       copiesOf: copiesFrom({ self: id, members, remote, clock }),
       onHold: async () => {},
       onDone: (cid) => capacity.sizes.completed(cid),
       onIpfsBack: () => {},
     })
     state.onChange((changes) => tracker.apply(changes))
+    const replicas: ReplicaObserver = new ReplicaObserver({
+      self: id,
+      members,
+      state,
+      log: state,
+      tracker,
+      remote,
+      ipfs,
+      upkeep,
+      role: () => roleOf(full),
+      isConnected: (peer) => !this.down.has(peer) && !this.down.has(id),
+      clock,
+    })
     const parts: ClusterParts = {
       self: id,
       version: '1.1.6',
@@ -214,7 +241,7 @@ export class World {
       consensus: this.#consensus(id),
       tracker,
       ipfs,
-      intake: new BlockIntake(ipfs, clock),
+      intake: new BlockIntake(ipfs, clock, { isLeaving: () => upkeep.has('leave', id) }),
       monitor,
       allocator: new BalancedAllocator(['freespace'], new SeededRandom(1)),
       inFlight: new InFlight(clock),
@@ -258,6 +285,7 @@ export class World {
       logger,
       troubles: new Troubles(logger),
       upkeep,
+      replicas,
     }
     const cluster = new Cluster(parts)
     const local = localPeerOf(cluster, parts, {

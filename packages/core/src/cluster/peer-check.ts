@@ -1,0 +1,25 @@
+import type { AbortOptions, BlockedPins, PeerCheck, PeerId, Verdict } from '@cluster/interface'
+import { assessDeparture } from '../reconciler/departure.ts'
+import { quorumObstacle } from '../reconciler/obstacles.ts'
+import { mustBeMember } from './drain.ts'
+import type { ClusterParts } from './parts.ts'
+import { catchUp } from './pin.ts'
+
+/** Whether a peer can be stopped now, and whether its disk can be wiped. Changes nothing. Throws NOT_A_MEMBER. */
+export async function checkPeer(parts: ClusterParts, peer: PeerId, options: AbortOptions = {}): Promise<PeerCheck> {
+  mustBeMember(parts, peer)
+  await catchUp(parts, options)
+  using survey = await parts.replicas.survey({ ...options, isVerified: true })
+  const { lastReplicas, uncovered } = await assessDeparture(parts, survey, peer, { ...options, readsAll: true })
+  const quorum = quorumObstacle(survey, peer, { isRemoved: false })
+  const verdict = (pins: BlockedPins, what: string): Verdict => {
+    const counted = pins.count === 0 ? undefined : `${pins.count} ${pins.count === 1 ? 'pin' : 'pins'} ${what}`
+    const reasons = [quorum, counted].filter((reason) => reason !== undefined)
+    return { isSafe: reasons.length === 0, reasons, pins }
+  }
+  return {
+    peer,
+    stop: verdict(lastReplicas, 'would be unavailable: no other peer has a confirmed replica'),
+    wipe: verdict(uncovered, 'would be left with fewer confirmed replicas than the minimum: drain the peer first'),
+  }
+}

@@ -1,0 +1,19 @@
+import type { BlockedPins, Pin, PinFault } from '@cluster/interface'
+
+const EXAMPLES_MAX = 10
+/** Names can have any length. */
+const NAME_MAX = 200
+
+/** Counts pins, and keeps the first few with their reasons. */
+export class PinTally {
+  #count = 0
+  readonly #examples: PinFault[] = []
+
+  add({ cid, name }: Pin, why: string): void {
+    if (this.#count++ < EXAMPLES_MAX) this.#examples.push({ cid, name: name.slice(0, NAME_MAX), why })
+  }
+
+  get result(): BlockedPins {
+    return { count: this.#count, examples: [...this.#examples] }
+  }
+}

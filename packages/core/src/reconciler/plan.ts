@@ -1,0 +1,101 @@
+import { isEverywhere, type PeerId, type PeerState, type Pin } from '@cluster/interface'
+import { confirmedOf, isConfirmed, mayHold, type ObservedPin } from '../replicas/observed.ts'
+
+/** `failed`: it has confirmed nothing for the grace period. `removed`: it is no member any more. */
+export type Disposition = PeerState | 'failed' | 'removed'
+
+/** The desired state, apart from the pinset. */
+export interface Desired {
+  readonly dispositionOf: (peer: PeerId) => Disposition
+  /** Up to `count` peers that can take a replica, the best first, or the reason why there is none. */
+  readonly choose: (pin: Pin, count: number, excluded: readonly PeerId[]) => readonly PeerId[] | { why: string }
+  /** The safety invariant: whether enough of these allocations have confirmed their replicas. */
+  readonly isCovered: (observed: ObservedPin) => boolean
+}
+
+/** New allocations for one pin. */
+export interface Move {
+  readonly observed: ObservedPin
+  readonly allocations: readonly PeerId[]
+  readonly added: readonly PeerId[]
+  readonly removed: readonly PeerId[]
+}
+
+export interface Plan {
+  /** Undefined if the allocations stay as they are. */
+  readonly move: Move | undefined
+  /** Set if, even after the move, fewer peers than the minimum are there to hold the pin. */
+  readonly shortage: string | undefined
+}
+
+const NOTHING: Plan = { move: undefined, shortage: undefined }
+
+/**
+ * Decides the next step for one pin, from the desired and the observed state alone (docs/replication.md#moves).
+ *
+ * A move adds the new peer first, and removes the old one in a later step, when the pin is covered without it. The
+ * allocations may exceed the maximum meanwhile. So they are the only record of a move, and any peer can continue it.
+ */
+export function plan(observed: ObservedPin, desired: Desired): Plan {
+  const { pin } = observed
+  if (isEverywhere(pin)) return NOTHING
+  const { min, max } = factorsOf(pin)
+  const reasons = new Map(pin.allocations.map((peer) => [peer, reasonToReplace(observed, peer, desired)]))
+  const usable = pin.allocations.filter((peer) => reasons.get(peer) === undefined)
+  // A failure is repaired only below the minimum, since the peer may return. Otherwise the pin keeps its replicas.
+  const wantsMore = usable.length < min || [...reasons.values()].some((why) => why !== undefined && why !== 'failed')
+  const { added, why } = targetsOf(observed, wantsMore ? max - usable.length : 0, desired)
+  const staying = [...usable, ...added]
+  const wanted = staying.slice(0, max)
+  const isCovered = desired.isCovered({ ...observed, pin: { ...pin, allocations: wanted } }) && wanted.length > 0
+
+  const mayGo = (peer: PeerId): boolean => {
+    const reason = reasons.get(peer)
+    if (reason === 'removed') return staying.length > 0
+    if (reason === 'departing') return isCovered || (staying.length >= min && !mayHold(observed.replicas.get(peer)))
+    // These keep their place while nobody else takes it. It also keeps a peer without space from being chosen again.
+    if (reason !== undefined) return isCovered && staying.length >= max
+    return !wanted.includes(peer) && wanted.every((other) => observed.replicas.get(other) === 'pinned')
+  }
+  const removed = pin.allocations.filter(mayGo)
+  const allocations = [...new Set([...staying, ...pin.allocations])].filter((peer) => !removed.includes(peer))
+  return {
+    move: added.length + removed.length === 0 ? undefined : { observed, allocations, added, removed },
+    shortage: staying.length >= min ? undefined : why || `only ${staying.length} of ${min} peers can hold it`,
+  }
+}
+
+/** Moves that add a replica go first, those of the pins with the fewest replicas first of all. */
+export const urgencyOf = ({ observed, added }: Move): number =>
+  added.length === 0 ? Number.MAX_SAFE_INTEGER : confirmedOf(observed)
+
+/** Imported pins can have allocations without positive factors. */
+export function factorsOf({ replicationFactorMin, replicationFactorMax, allocations }: Pin): {
+  min: number
+  max: number
+} {
+  const min = Math.max(1, replicationFactorMin)
+  return { min, max: Math.max(min, replicationFactorMax > 0 ? replicationFactorMax : allocations.length) }
+}
+
+function reasonToReplace({ replicas }: ObservedPin, peer: PeerId, { dispositionOf }: Desired) {
+  const disposition = dispositionOf(peer)
+  if (disposition === 'removed' || disposition === 'failed') return disposition
+  if (disposition === 'draining' || disposition === 'leaving') return 'departing'
+  const state = replicas.get(peer)
+  return state === 'no-space' || state === 'damaged' ? state : undefined
+}
+
+/** Peers that still hold the pin come first: they need neither space nor a source. */
+function targetsOf({ pin, replicas }: ObservedPin, count: number, { dispositionOf, choose }: Desired) {
+  if (count <= 0) return { added: [], why: '' }
+  const isStaying = (peer: PeerId) => ['active', 'full', 'maintenance'].includes(dispositionOf(peer))
+  const holders = [...replicas]
+    .flatMap(([peer, state]) =>
+      isConfirmed(state) && !pin.allocations.includes(peer) && isStaying(peer) ? [peer] : [],
+    )
+    .slice(0, count)
+  if (holders.length === count) return { added: holders, why: '' }
+  const chosen = choose(pin, count - holders.length, [...pin.allocations, ...holders])
+  return 'why' in chosen ? { added: holders, why: chosen.why } : { added: [...holders, ...chosen], why: '' }
+}

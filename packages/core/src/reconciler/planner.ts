@@ -1,0 +1,93 @@
+import { type AbortOptions, errorText, isClusterError, type PeerId, type PeerState } from '@cluster/interface'
+import { candidatesFor } from '../cluster/allocation.ts'
+import type { ClusterParts } from '../cluster/parts.ts'
+import { isCovered } from '../replicas/guard.ts'
+import type { ObservedPin } from '../replicas/observed.ts'
+import type { Survey } from '../replicas/survey.ts'
+import { type Desired, type Disposition, type Plan, plan } from './plan.ts'
+
+export function peerStateOf({ upkeep, capacity }: ClusterParts, peer: PeerId): PeerState {
+  if (upkeep.has('leave', peer)) return 'leaving'
+  if (upkeep.has('drain', peer)) return 'draining'
+  if (upkeep.has('maintenance', peer)) return 'maintenance'
+  return capacity.isFull(peer) ? 'full' : 'active'
+}
+
+/** Supplies `plan` with the desired state at the time of one survey. */
+export class Planner {
+  readonly #parts: ClusterParts
+  readonly #survey: Survey
+  readonly #evictsAll: boolean
+  readonly #dispositions = new Map<PeerId, Disposition>()
+  readonly #chosen = new Map<string, ReturnType<Desired['choose']>>()
+
+  /** With `evictsAll`, every unreachable or removed peer is replaced, whatever the grace period and the settings. */
+  constructor(parts: ClusterParts, survey: Survey, { evictsAll = false } = {}) {
+    this.#parts = parts
+    this.#survey = survey
+    this.#evictsAll = evictsAll
+  }
+
+  /** Whether a pin needs a move. It is cheap, but disregards the size of the pin, so its targets are provisional. */
+  draft(observed: ObservedPin): Plan {
+    return this.#plan(observed, (pin, count, excluded) => {
+      const key = `${count} ${excluded.toSorted()}`
+      const chosen = this.#chosen.get(key) ?? this.#choose(undefined)(pin, count, excluded)
+      this.#chosen.set(key, chosen)
+      return chosen
+    })
+  }
+
+  /** `use` runs right after the choice, so that the choices for other pins see the space that this one takes. */
+  async final(observed: ObservedPin, options: AbortOptions, use?: (plan: Plan, size?: number) => void): Promise<Plan> {
+    const draft = this.draft(observed)
+    if (!draft.move?.added.length) return draft
+    const size = await this.#parts.capacity.sizeOf(observed.pin, options)
+    const sized = this.#plan(observed, this.#choose(size))
+    use?.(sized, size)
+    return sized
+  }
+
+  #plan(observed: ObservedPin, choose: Desired['choose']): Plan {
+    const { guard } = this.#parts.replicas
+    return plan(observed, {
+      dispositionOf: (peer) => this.#dispositionOf(peer),
+      choose,
+      isCovered: (next) => isCovered(guard.observed(next)),
+    })
+  }
+
+  #choose(size: number | undefined): Desired['choose'] {
+    return (pin, count, taken) => {
+      const excluded = new Map(taken.map((peer) => [peer, 'the pin is allocated to it already']))
+      for (const { peer, confirms, error } of this.#survey.reports.values()) if (!confirms) excluded.set(peer, error)
+      try {
+        return candidatesFor(this.#parts, pin, { count, excluded, size })
+      } catch (err) {
+        if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
+        return { why: errorText(err) }
+      }
+    }
+  }
+
+  #dispositionOf(peer: PeerId): Disposition {
+    const disposition = this.#dispositions.get(peer) ?? this.#decide(peer)
+    this.#dispositions.set(peer, disposition)
+    return disposition
+  }
+
+  #decide(peer: PeerId): Disposition {
+    const { settings, upkeep, replicas, consensus } = this.#parts
+    const isEvicted = upkeep.has('evict', peer)
+    const report = this.#survey.reports.get(peer)
+    if (report === undefined) {
+      const isReplaced = isEvicted || this.#evictsAll || !settings.disableRepinning
+      // It may have joined since the survey.
+      return isReplaced && !consensus.peers().includes(peer) ? 'removed' : 'active'
+    }
+    const state = peerStateOf(this.#parts, peer)
+    if (report.confirms || (state !== 'active' && state !== 'full')) return state
+    if (isEvicted || (this.#evictsAll && !report.isReachable)) return 'failed'
+    return !settings.disableRepinning && (replicas.silenceOf(peer) ?? 0) >= settings.repinGraceMs ? 'failed' : state
+  }
+}

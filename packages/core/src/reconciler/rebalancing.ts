@@ -1,0 +1,113 @@
+import { type AbortOptions, isClusterError, type PeerId, type PeerShare, type Pin } from '@cluster/interface'
+import { Balance, type BalanceFacts, withOther } from '../allocator/balance.ts'
+import { candidatesFor, freshMetrics } from '../cluster/allocation.ts'
+import { askAll } from '../cluster/fan-out.ts'
+import type { ClusterParts } from '../cluster/parts.ts'
+import type { Survey } from '../replicas/survey.ts'
+import { factorsOf } from './plan.ts'
+import { writeAllocations } from './runner.ts'
+
+/** Moves that are kept in memory. The rest is planned again when these are done. */
+const PLANNED_MAX = 20_000
+
+export interface Transfer {
+  readonly pin: Pin
+  readonly from: PeerId
+  readonly to: PeerId
+}
+
+export interface RebalancePlan {
+  /** The number of moves, of which `transfers` are the first. */
+  readonly count: number
+  readonly transfers: readonly Transfer[]
+  readonly peers: readonly PeerShare[]
+}
+
+/** Plans moves to the peers that have few pins for their space. Only pins with all their replicas are moved. */
+export async function planRebalance(
+  parts: ClusterParts,
+  survey: Survey,
+  options: AbortOptions,
+): Promise<RebalancePlan> {
+  const balance = new Balance(await factsOf(parts, survey, options))
+  const transfers: Transfer[] = []
+  let count = 0
+  for await (const chunk of survey.all()) {
+    for (const { pin, replicas } of chunk) {
+      const { allocations } = pin
+      if (allocations.length > factorsOf(pin).max || allocations.some((peer) => replicas.get(peer) !== 'pinned'))
+        continue
+      const move = balance.move(allocations)
+      if (move !== undefined && count++ < PLANNED_MAX) transfers.push({ pin, ...move })
+    }
+  }
+  return { count, transfers, peers: balance.shares }
+}
+
+/** Returns false if the move is no longer possible. The pin keeps its timestamp, so that new pins are fetched first. */
+export async function transfer(
+  parts: ClusterParts,
+  { pin, from, to }: Transfer,
+  options: AbortOptions,
+): Promise<boolean> {
+  const { capacity, replicas, inFlight } = parts
+  const size = await capacity.sizeOf(pin, options)
+  const { confirms } = replicas.reports.get(to) ?? {}
+  if (!confirms || !canTake(parts, pin, to, size)) return false
+  inFlight.add([to], size)
+  const swapped = withOther(pin.allocations, from, to)
+  // Our peers retain a replica until it is covered. A Go peer would unpin at once, so it stays until `plan` removes it.
+  const allocations = replicas.reports.get(from)?.kind === 'go' ? [...swapped, from] : swapped
+  return writeAllocations(parts, pin, { allocations }, options)
+}
+
+function canTake(parts: ClusterParts, pin: Pin, peer: PeerId, size: number | undefined): boolean {
+  const others = parts.consensus.peers().filter((other) => other !== peer)
+  try {
+    candidatesFor(parts, pin, { count: 1, excluded: new Map(others.map((other) => [other, 'not the target'])), size })
+    return true
+  } catch (err) {
+    if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
+    return false
+  }
+}
+
+/** The number of pins that are allocated to each of these peers. Peers that a pin is moving away from do not count. */
+export async function pinsPerPeer(
+  { state }: ClusterParts,
+  peers: readonly PeerId[],
+  options: AbortOptions,
+): Promise<ReadonlyMap<PeerId, number>> {
+  const pins = new Map(peers.map((peer) => [peer, 0]))
+  for await (const chunk of state.list(options)) {
+    for (const pin of chunk)
+      for (const peer of pin.allocations.slice(0, factorsOf(pin).max))
+        if (pins.has(peer)) pins.set(peer, (pins.get(peer) ?? 0) + 1)
+  }
+  return pins
+}
+
+/** The peers that may get pins now, with their pins and their space. If a space is unknown, all count as equal. */
+async function factsOf(parts: ClusterParts, survey: Survey, options: AbortOptions): Promise<BalanceFacts> {
+  const { self, monitor, allocator, replicas, upkeep, remote, ipfs, clock } = parts
+  await freshMetrics(parts, options)
+  const levels = allocator.metricNames.map(
+    (name) => new Map(monitor.latest(name).map((metric) => [metric.peer, metric])),
+  )
+  const peers = replicas.guard
+    .staying()
+    .filter((peer) => survey.reports.get(peer)?.confirms && !upkeep.has('maintenance', peer))
+    .filter((peer) => levels.every((level) => level.has(peer)))
+  const pins = await pinsPerPeer(parts, peers, options)
+  const free = new Map(monitor.latest('freespace').map(({ peer, weight }) => [peer, Number(weight)]))
+  const space = new Map<PeerId, number>()
+  const ask = (peer: PeerId, to: AbortOptions) => (peer === self ? ipfs.repoStat(to) : remote.repoStat(peer, to))
+  for await (const answer of askAll(peers, ask, { clock, ...options })) {
+    const left = free.get(answer.peer)
+    if ('value' in answer && left !== undefined) space.set(answer.peer, Number(answer.value.repoSize) + left)
+  }
+  const groups = levels
+    .map((level) => new Map([...level].flatMap(([peer, m]) => (m.partitionable ? [[peer, m.value] as const] : []))))
+    .filter((level) => level.size > 0)
+  return { pins, space: space.size === peers.length ? space : new Map(peers.map((peer) => [peer, 1])), groups }
+}

@@ -1,0 +1,227 @@
+import type { AbortOptions, CidText, PeerId, Startable } from '@cluster/interface'
+import { pause } from '@cluster/runtime'
+import { freshMetrics } from '../cluster/allocation.ts'
+import type { ClusterSettings } from '../cluster/config.ts'
+import { Loop } from '../cluster/loop.ts'
+import type { ClusterParts } from '../cluster/parts.ts'
+import { WHOLE_CLUSTER } from '../cluster/upkeep.ts'
+import type { Report } from '../replicas/report.ts'
+import type { Survey } from '../replicas/survey.ts'
+import { RECONCILER_ROLES, type ReconcilerRole } from '../rpc/replica-report.ts'
+import { PinTally } from './blocked-pins.ts'
+import { tryLeave } from './leave.ts'
+import { type Move, urgencyOf } from './plan.ts'
+import { Planner } from './planner.ts'
+import { planRebalance, type Transfer, transfer } from './rebalancing.ts'
+import { reconcilePin } from './runner.ts'
+
+/** The writes of a batch share a commit. */
+const BATCH_SIZE = 32
+const MOVES_PER_SECOND = 500
+/** A pass makes at most this many moves, so that its survey does not grow old. */
+const MOVES_PER_PASS = 5_000
+export const REBALANCE_PER_SECOND = 32
+/** The shortest pause between two passes while a drain, a removal or a rebalance is under way. */
+const BUSY_INTERVAL_MS = 1_000
+/** Reading pins takes at most this share of the time. */
+const DUTY_CYCLE = 1 / 10
+/** A pass makes the rebalancing moves of at most this long, so that repairs never wait behind them. */
+const REBALANCE_SLICE_MS = 3_000
+
+interface RebalanceRound {
+  /** That of the note which asked for it. */
+  readonly saidAt: number
+  readonly queue: Transfer[]
+  /** The queue had room for all moves. */
+  readonly isLast: boolean
+  moved: number
+  /** Monotonic milliseconds up to which the rate has been used. */
+  usedUntil: number
+}
+
+export const roleOf = ({ followerMode, disableRepinning }: ClusterSettings): ReconcilerRole =>
+  followerMode ? 'none' : disableRepinning ? 'planned' : 'all'
+
+/**
+ * The peer that writes the moves: the most willing of the reachable members, and of these the first by ID. Peers that
+ * briefly disagree do no harm, since each write is conditional on the allocations that it was planned for.
+ */
+export function coordinatorOf(reports: ReadonlyMap<PeerId, Report>): PeerId | undefined {
+  const rank = ({ role, peer }: Report) => `${RECONCILER_ROLES.indexOf(role)} ${peer}`
+  const willing = [...reports.values()].filter(({ isReachable, role }) => isReachable && role !== 'none')
+  return willing.sort((a, b) => (rank(a) < rank(b) ? -1 : 1))[0]?.peer
+}
+
+/**
+ * Drives the allocations and the peerset towards the desired state (docs/replication.md#the-reconciler). It is
+ * level-triggered: each pass starts from a new survey, so it may stop anywhere, and any peer can take over.
+ */
+export class Reconciler implements Startable {
+  readonly #parts: ClusterParts
+  readonly #moves: Loop
+  readonly #leaves: Loop
+  #left = Promise.withResolvers<void>()
+  /** The last survey found exceptions, or the desired state has changed since the last pass. */
+  #hasWork = false
+  #rebalance: RebalanceRound | undefined
+  /** Monotonic milliseconds before which `wake` does nothing. */
+  #restsUntil = 0
+  #shortage = ''
+
+  constructor(parts: ClusterParts) {
+    this.#parts = parts
+    const { clock, logger, settings } = parts
+    const common = { intervalMs: settings.monitorPingIntervalMs, clock, logger }
+    this.#moves = new Loop({ ...common, name: 'reconciling allocations', run: (signal) => this.#pass({ signal }) })
+    // Apart from the moves, since a leave waits for uploads and for IPFS.
+    this.#leaves = new Loop({ ...common, name: 'removing leaving peers', run: (signal) => this.#leave({ signal }) })
+  }
+
+  async start(): Promise<void> {
+    await this.#moves.start()
+    await this.#leaves.start()
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.#moves.stop(), this.#leaves.stop()])
+  }
+
+  /** Resolves when this peer has left the cluster. */
+  get left(): Promise<void> {
+    return this.#left.promise
+  }
+
+  /** Call it when the desired state has changed, or a survey has found exceptions. */
+  wake({ isUrgent }: { isUrgent: boolean }): void {
+    this.#hasWork = true
+    if (isUrgent) this.#leaves.trigger()
+    if (isUrgent || this.#parts.clock.monotonic() >= this.#restsUntil) this.#moves.trigger()
+  }
+
+  /** Takes the next step for one pin now, without a grace period for its unreachable peers. */
+  async repair(cid: CidText, options: AbortOptions): Promise<void> {
+    const parts = this.#parts
+    using survey = await parts.replicas.survey(options)
+    const pin = await parts.state.get(cid)
+    const planner = new Planner(parts, survey, { evictsAll: true })
+    for (const observed of await survey.observe(pin === undefined ? [] : [pin])) {
+      if (planner.draft(observed).shortage !== undefined) await freshMetrics(parts, options)
+      await reconcilePin(parts, new Planner(parts, survey, { evictsAll: true }), observed, options)
+    }
+  }
+
+  /** Returns the pause until the next pass, if there is more to do. */
+  async #pass(options: AbortOptions): Promise<number | undefined> {
+    const parts = this.#parts
+    const { self, replicas, upkeep, clock } = parts
+    if (!this.#hasWork || coordinatorOf(replicas.reports) !== self) return undefined
+    this.#hasWork = false
+    using survey = await replicas.survey(options)
+    if (coordinatorOf(survey.reports) !== self) return undefined
+    await this.#endEvictions(survey)
+    const planner = new Planner(parts, survey)
+    const startedAt = clock.monotonic()
+    const moves = await this.#plan(survey, planner, options)
+    const restMs = (clock.monotonic() - startedAt) / DUTY_CYCLE
+    const reconcile = ({ observed }: Move) => reconcilePin(parts, planner, observed, options)
+    const written = await this.#run(moves, MOVES_PER_SECOND, reconcile, options)
+    if (written > 0) parts.logger.info('reallocated pins', { pins: written })
+    await this.#rebalanceStep(survey, options)
+    this.#hasWork ||= written > 0 || upkeep.has('rebalance', WHOLE_CLUSTER)
+    const pauseMs = moves.length === MOVES_PER_PASS && written > 0 ? 0 : Math.max(BUSY_INTERVAL_MS, restMs)
+    this.#restsUntil = clock.monotonic() + restMs
+    if (written > 0) this.#leaves.trigger()
+    return this.#hasWork ? pauseMs : undefined
+  }
+
+  /** The most urgent moves. */
+  async #plan(survey: Survey, planner: Planner, options: AbortOptions): Promise<readonly Move[]> {
+    const mostUrgent = (moves: Move[]) => moves.sort((a, b) => urgencyOf(a) - urgencyOf(b)).slice(0, MOVES_PER_PASS)
+    const short = new PinTally()
+    let moves: Move[] = []
+    for await (const chunk of survey.exceptions()) {
+      for (const observed of chunk) {
+        const { move, shortage } = planner.draft(observed)
+        if (move !== undefined) moves.push(move)
+        if (shortage !== undefined) short.add(observed.pin, shortage)
+      }
+      if (moves.length >= 2 * MOVES_PER_PASS) moves = mostUrgent(moves)
+    }
+    const { count, examples } = short.result
+    const shortage = count === 0 ? '' : `${count}`
+    if (count > 0 && shortage !== this.#shortage) {
+      this.#parts.logger.error('no peer can take a replica of some pins', { pins: count, ...examples[0] })
+      // Right after a start, members have published no metrics yet.
+      const silent = [...survey.reports.values()].filter(({ confirms }) => !confirms)
+      await freshMetrics(this.#parts, options, new Map(silent.map(({ peer, error }) => [peer, error])))
+    }
+    this.#shortage = shortage
+    return mostUrgent(moves)
+  }
+
+  /** Executes moves at a limited rate, and returns how many were written. */
+  async #run<T>(
+    moves: readonly T[],
+    perSecond: number,
+    execute: (move: T) => Promise<boolean>,
+    { signal }: AbortOptions,
+  ): Promise<number> {
+    let written = 0
+    for (let at = 0; at < moves.length; at += BATCH_SIZE) {
+      if (at > 0) await pause(this.#parts.clock, (BATCH_SIZE / perSecond) * 1_000, signal)
+      written += (await Promise.all(moves.slice(at, at + BATCH_SIZE).map(execute))).filter(Boolean).length
+    }
+    return written
+  }
+
+  async #rebalanceStep(survey: Survey, options: AbortOptions): Promise<void> {
+    const parts = this.#parts
+    const { upkeep, logger, clock } = parts
+    const note = upkeep.get('rebalance', WHOLE_CLUSTER)
+    if (note?.saidAt !== this.#rebalance?.saidAt) this.#rebalance = undefined
+    if (note === undefined) return
+    if (this.#rebalance === undefined) {
+      const { transfers, count } = await planRebalance(parts, survey, options)
+      const isLast = count === transfers.length
+      this.#rebalance = { saidAt: note.saidAt, queue: [...transfers], isLast, moved: 0, usedUntil: clock.monotonic() }
+    }
+    const round = this.#rebalance
+    const perSecond = note.perSecond ?? REBALANCE_PER_SECOND
+    const now = clock.monotonic()
+    const from = Math.max(round.usedUntil, now - REBALANCE_SLICE_MS)
+    const due = round.queue.slice(0, Math.floor(((now - from) / 1_000) * perSecond))
+    round.usedUntil = from + (due.length / perSecond) * 1_000
+    const execute = (next: Transfer) => transfer(parts, next, options)
+    round.moved += await this.#run(due, Math.max(perSecond, MOVES_PER_SECOND), execute, options)
+    round.queue.splice(0, due.length)
+    if (round.queue.length > 0) return
+    this.#rebalance = undefined
+    if ((!round.isLast && round.moved > 0) || upkeep.get('rebalance', WHOLE_CLUSTER) !== note) return
+    logger.info('the rebalance has made all its moves')
+    await upkeep.say('rebalance', WHOLE_CLUSTER, 0)
+  }
+
+  /** An eviction is for one outage. The next one gets its grace period again. */
+  async #endEvictions({ reports }: Survey): Promise<void> {
+    const { upkeep } = this.#parts
+    for (const peer of upkeep.peers('evict'))
+      if (reports.get(peer)?.confirms && !upkeep.has('leave', peer)) await upkeep.say('evict', peer, 0)
+  }
+
+  async #leave(options: AbortOptions): Promise<number | undefined> {
+    const { self, upkeep, replicas, consensus, clock } = this.#parts
+    upkeep.closeNotesOf((peer) => !consensus.peers().includes(peer))
+    const startedAt = clock.monotonic()
+    const leaving = upkeep.peers('leave')
+    const leavesByItself = (report?: Report) =>
+      report === undefined || (report.isReachable && report.kind === 'current')
+    const isCoordinator = coordinatorOf(replicas.reports) === self
+    for (const peer of leaving) {
+      if (peer !== self && (!isCoordinator || leavesByItself(replicas.reports.get(peer)))) continue
+      if (!(await tryLeave(this.#parts, peer, options)) || peer !== self) continue
+      this.#left.resolve()
+      this.#left = Promise.withResolvers()
+    }
+    return leaving.length === 0 ? undefined : Math.max(BUSY_INTERVAL_MS, clock.monotonic() - startedAt)
+  }
+}

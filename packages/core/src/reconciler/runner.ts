@@ -1,0 +1,61 @@
+import { type AbortOptions, isClusterError, type Pin } from '@cluster/interface'
+import type { ClusterParts } from '../cluster/parts.ts'
+import { catchUp } from '../cluster/pin.ts'
+import { now } from '../cluster/time.ts'
+import { inPlaceOf } from '../part-needs.ts'
+import { isCovered } from '../replicas/guard.ts'
+import { mayHold, type ObservedPin } from '../replicas/observed.ts'
+import type { Move } from './plan.ts'
+import type { Planner } from './planner.ts'
+
+/** Plans the next step for a pin with its size, and executes it. Returns whether the pin was written. */
+export async function reconcilePin(
+  parts: ClusterParts,
+  planner: Planner,
+  observed: ObservedPin,
+  options: AbortOptions,
+): Promise<boolean> {
+  const { move } = await planner.final(observed, options, (plan, size) =>
+    parts.inFlight.add(plan.move?.added ?? [], size),
+  )
+  if (move === undefined) return false
+  const { pin } = observed
+  // A Go peer unpins as soon as it loses its allocation, so a survey is not enough: the replicas are confirmed again.
+  const dropsReplica = move.removed.some((peer) => mayHold(observed.replicas.get(peer)))
+  const next = { ...pin, allocations: move.allocations }
+  const mayRemove = !dropsReplica || isCovered(await parts.replicas.guard.confirm(next, options))
+  if (!mayRemove && move.added.length === 0) return false
+  const allocations = mayRemove ? move.allocations : [...move.allocations, ...move.removed]
+  // The trackers fetch young pins first, and a repair is urgent.
+  const timestamp = move.added.length > 0 ? now(parts.clock) : pin.timestamp
+  return writeAllocations(parts, pin, { allocations, timestamp }, options)
+}
+
+/** Writes the pin as it is now with other allocations, unless its placement has changed since `seen` was read. */
+export async function writeAllocations(
+  parts: ClusterParts,
+  seen: Pin,
+  changes: Pick<Move, 'allocations'> & Partial<Pick<Pin, 'timestamp'>>,
+  options: AbortOptions,
+): Promise<boolean> {
+  let isWritten = false
+  // The whole pin is written, so it has to be the latest version: otherwise a user's change would be undone.
+  const decide = async (attempt: AbortOptions): Promise<Pin | undefined> => {
+    await catchUp(parts, attempt)
+    const pin = await parts.state.get(seen.cid)
+    isWritten = pin !== undefined && placementOf(pin) === placementOf(seen)
+    return pin && isWritten ? inPlaceOf(pin, { ...pin, ...changes }) : undefined
+  }
+  try {
+    await parts.consensus.logPin(decide, options)
+    return isWritten
+  } catch (err) {
+    // Any other error, such as a lost leader, ends the pass. Otherwise each pin would wait for it in turn.
+    if (!isClusterError(err, 'PIN_INVALID')) throw err
+    parts.logger.error('cannot reallocate a pin', { cid: seen.cid, err })
+    return false
+  }
+}
+
+const placementOf = ({ allocations, replicationFactorMin, replicationFactorMax }: Pin): string =>
+  `${replicationFactorMin} ${replicationFactorMax} ${allocations}`

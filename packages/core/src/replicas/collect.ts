@@ -1,0 +1,97 @@
+import { type AbortOptions, type Clock, errorText, isClusterError, isOneOf, TrackerStatus } from '@cluster/interface'
+import { Deadline, noAnswerWithin, unlessAborted, untilAborted } from '@cluster/runtime'
+import { CidSet } from '../cid-set.ts'
+import type { Upkeep } from '../cluster/upkeep.ts'
+import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { ReportRequest } from '../rpc/replica-report.ts'
+import { type Report, stateOfStatus } from './report.ts'
+
+const IDLE_TIMEOUT_MS = 10_000
+/** A peer that was unreachable last time must not delay each survey for long. */
+const UNREACHABLE_TIMEOUT_MS = 2_000
+/** IPFS takes minutes to list millions of pins. */
+const VERIFY_TIMEOUT_MS = 600_000
+
+const IN_PROGRESS = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerStatus.pinError
+
+export interface CollectDeps {
+  /** Also answers for this peer. */
+  readonly replicaReport: RemotePeers['replicaReport']
+  readonly remote: Pick<RemotePeers, 'statusAll' | 'id'>
+  readonly upkeep: Pick<Upkeep, 'hear'>
+  readonly clock: Clock
+}
+
+export interface CollectOptions extends AbortOptions {
+  readonly request: ReportRequest
+  readonly wasUnreachable: boolean
+}
+
+/** Fills in the report of a member. A failure becomes the report's `error`. */
+export async function collect(deps: CollectDeps, report: Report, options: CollectOptions): Promise<void> {
+  try {
+    await readReport(deps, report, options).catch((err: unknown) => {
+      const isGo = isClusterError(err, 'RPC_NOT_AUTHORIZED')
+      if (report.isReachable || !(isGo || isClusterError(err, 'RPC_FAILED'))) throw err
+      report.isReachable = true
+      report.kind = isGo ? 'go' : 'earlier'
+      return readStatuses(deps, report, options)
+    })
+  } catch (err) {
+    options.signal?.throwIfAborted()
+    report.isReachable ||= isOneOf(err, ['STARTING', 'CATCHING_UP'])
+    report.error = errorText(err)
+  }
+}
+
+async function readReport({ replicaReport, upkeep, clock }: CollectDeps, report: Report, options: CollectOptions) {
+  const { request, wasUnreachable } = options
+  using idle = idleTimeout(clock, options)
+  using first = timeout(clock, wasUnreachable ? UNREACHABLE_TIMEOUT_MS : IDLE_TIMEOUT_MS, idle)
+  const { signal } = first
+  const stop = AbortSignal.any([signal, idle.signal])
+  for await (const chunk of untilAborted(replicaReport(report.peer, request, { signal: stop }), stop)) {
+    first.end()
+    idle.restart()
+    report.isReachable = true
+    if (chunk.type === 'head') {
+      report.role = chunk.role
+      upkeep.hear(chunk.notes)
+    } else if (chunk.type === 'deviations') {
+      for (const [cid, deviation] of chunk.pins) report.add(cid, deviation)
+    } else {
+      report.error = chunk.error
+      report.isBehind = chunk.isBehind
+    }
+  }
+}
+
+/**
+ * For peers without the report call. They answer a filter for operations from memory. They do not say how far they
+ * have applied the log, so a verified survey counts only the pins that they confirm by name.
+ */
+async function readStatuses({ remote, clock }: CollectDeps, report: Report, options: CollectOptions) {
+  const { peer } = report
+  const { isVerified } = options.request
+  using idle = idleTimeout(clock, options)
+  using first = timeout(clock, IDLE_TIMEOUT_MS, idle)
+  const { ipfs } = await unlessAborted(remote.id(peer, { signal: first.signal }), first.signal)
+  if (ipfs.error !== '') throw new Error(`its IPFS does not answer: ${ipfs.error}`)
+  const filter = isVerified ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS
+  if (isVerified) report.pinned = new CidSet()
+  for await (const infos of untilAborted(remote.statusAll(peer, filter, { signal: idle.signal }), idle.signal)) {
+    idle.restart()
+    for (const info of infos) {
+      const state = stateOfStatus(info)
+      if (state === 'pinned') report.pinned?.add(info.cid)
+      else report.add(info.cid, state === 'failed' || state === 'no-space' ? state : 'unchecked')
+    }
+  }
+  report.error = ''
+}
+
+const timeout = (clock: Clock, ms: number, { signal }: AbortOptions): Deadline =>
+  new Deadline(clock, ms, { signal, expired: () => noAnswerWithin(ms) })
+
+const idleTimeout = (clock: Clock, options: CollectOptions): Deadline =>
+  timeout(clock, options.request.isVerified ? VERIFY_TIMEOUT_MS : IDLE_TIMEOUT_MS, options)

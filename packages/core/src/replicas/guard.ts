@@ -1,0 +1,80 @@
+import { type AbortOptions, type Clock, isEverywhere, type PeerId, type Pin, TrackerStatus } from '@cluster/interface'
+import { askAll } from '../cluster/fan-out.ts'
+import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { ObservedPin } from './observed.ts'
+
+export interface GuardDeps {
+  readonly members: () => readonly PeerId[]
+  /** Members that are draining or leaving. */
+  readonly departing: () => readonly PeerId[]
+  /** Also answers for this peer. */
+  readonly status: RemotePeers['status']
+  readonly clock: Clock
+}
+
+/** A replica may be given up when `held >= needed`. */
+export interface Cover {
+  readonly held: number
+  readonly needed: number
+}
+
+export interface CoverOptions {
+  /** The peer that gives up its replica, if the pin is still allocated to it. */
+  readonly without?: PeerId
+  /** Lowers the minimum to the number of peers that stay, but not below one. */
+  readonly isLenient?: boolean
+}
+
+export const isCovered = ({ held, needed }: Cover): boolean => held >= needed
+
+/**
+ * The safety invariant: no peer drops a replica, and no reachable peer leaves, until enough other peers have confirmed
+ * theirs. The tracker, the reconciler and the peer check all ask here.
+ *
+ * Only replicas that are meant to stay count: those of members that the pin is allocated to and that are not departing.
+ * Otherwise two peers could each give up a replica on the strength of the other's.
+ */
+export class ReplicaGuard {
+  readonly #deps: GuardDeps
+
+  constructor(deps: GuardDeps) {
+    this.#deps = deps
+  }
+
+  /** The members that can take over from a peer. */
+  staying(without?: PeerId): readonly PeerId[] {
+    const departing = this.#deps.departing()
+    return this.#deps.members().filter((peer) => peer !== without && !departing.includes(peer))
+  }
+
+  /** The members whose replicas count for a pin. */
+  guarantors(pin: Pin, without?: PeerId): readonly PeerId[] {
+    const staying = this.staying(without)
+    return isEverywhere(pin) ? staying : staying.filter((peer) => pin.allocations.includes(peer))
+  }
+
+  /** By the result of a survey. */
+  observed({ pin, replicas }: ObservedPin, options: CoverOptions = {}): Cover {
+    const held = this.guarantors(pin, options.without).filter((peer) => replicas.get(peer) === 'pinned').length
+    return { held, needed: this.#needed(pin, options) }
+  }
+
+  /** Asks the peers now, and each of them asks its IPFS. */
+  async confirm(pin: Pin, options: CoverOptions & AbortOptions = {}): Promise<Cover> {
+    const { status, clock } = this.#deps
+    const { signal, without } = options
+    const needed = this.#needed(pin, options)
+    const ask = (peer: PeerId, to: AbortOptions) => status(peer, pin.cid, to)
+    let held = 0
+    for await (const answer of askAll(this.guarantors(pin, without), ask, { clock, ...(signal && { signal }) })) {
+      if ('value' in answer && answer.value.status === TrackerStatus.pinned) held++
+      // The remaining peers may be down, and would delay the answer.
+      if (held >= needed) break
+    }
+    return { held, needed }
+  }
+
+  #needed({ replicationFactorMin: min }: Pin, { without, isLenient = false }: CoverOptions): number {
+    return Math.max(1, isLenient ? Math.min(min, this.staying(without).length) : min)
+  }
+}

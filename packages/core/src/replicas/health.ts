@@ -1,0 +1,202 @@
+import {
+  type AbortOptions,
+  type Alert,
+  type CidText,
+  type GlobalPinInfo,
+  isUnderReplicated,
+  type Pin,
+  type PinListOptions,
+  type ReplicaCount,
+  type ReplicaHealth,
+  type Startable,
+  type Timer,
+} from '@cluster/interface'
+import { cidToBytes } from '@cluster/interface/forms'
+import { CidSet } from '../cid-set.ts'
+import { alertOf } from '../cluster/alerts.ts'
+import { decodePing } from '../cluster/identity.ts'
+import { Loop } from '../cluster/loop.ts'
+import { pingLifetimeMs } from '../cluster/metrics-push.ts'
+import type { ClusterParts } from '../cluster/parts.ts'
+import { WHOLE_CLUSTER } from '../cluster/upkeep.ts'
+import { countOf } from './observed.ts'
+import type { SurveyOptions } from './observer.ts'
+
+/** Counting takes at most this share of the time. */
+const DUTY_CYCLE = 1 / 20
+/** The shortest pause between two surveys. It grows with the cluster, since each peer asks every other. */
+const INTERVAL_MIN_MS = 1_000
+const INTERVAL_PER_MEMBER_MS = 150
+/** New pins are under-replicated until they are fetched. The log warns only when the count stays above zero. */
+const WARN_AFTER_MS = 60_000
+
+interface Tally extends ReplicaHealth {
+  readonly cids: CidSet
+  readonly example: { underReplicated?: CidText; unavailable?: CidText }
+}
+
+/** Counts under-replicated and unavailable pins. Status, alerts, metrics and the dashboard all read these counts. */
+export class HealthMonitor implements Startable {
+  readonly #parts: ClusterParts
+  readonly #loop: Loop
+  readonly #onExceptions: () => void
+  #latest: Tally | undefined
+  #alerts: readonly Alert[] = []
+  #startedAt: number | undefined
+  #intervalMs = 0
+  /** Monotonic milliseconds. */
+  #restsUntil = 0
+  #soon: Timer | undefined
+  #unhealthy: { since: number; hasWarned: boolean } | undefined
+
+  /** `onExceptions` is called after each survey that has found something for the reconciler to look at. */
+  constructor(parts: ClusterParts, onExceptions: () => void) {
+    const { clock, logger, settings, replicas } = parts
+    this.#parts = parts
+    this.#onExceptions = onExceptions
+    const run = (signal: AbortSignal) => this.#run(signal)
+    this.#loop = new Loop({ name: 'counting replicas', intervalMs: settings.monitorPingIntervalMs, clock, logger, run })
+    replicas.onChange(() => this.soon())
+  }
+
+  start(): Promise<void> {
+    this.#startedAt = this.#parts.clock.monotonic()
+    return this.#loop.start()
+  }
+
+  stop(): Promise<void> {
+    this.#soon?.cancel()
+    this.#startedAt = undefined
+    return this.#loop.stop()
+  }
+
+  /** Undefined until the first count. */
+  get counts(): ReplicaHealth | undefined {
+    return this.#latest && { underReplicated: this.#latest.underReplicated, unavailable: this.#latest.unavailable }
+  }
+
+  get alerts(): readonly Alert[] {
+    return this.#alerts
+  }
+
+  /** Counts again as soon as the duty cycle allows. */
+  soon(): void {
+    const { clock } = this.#parts
+    if (this.#soon !== undefined || this.#startedAt === undefined) return
+    this.#intervalMs = 0
+    // The delay lets a new pin arrive before it is counted.
+    this.#soon = clock.schedule(Math.max(this.#shortestMs, this.#restsUntil - clock.monotonic()), () => {
+      this.#soon = undefined
+      this.#loop.trigger()
+    })
+  }
+
+  /** Asks all members now. */
+  async refresh(options: AbortOptions = {}): Promise<ReplicaHealth> {
+    const { underReplicated, unavailable } = await this.#count(options)
+    if (underReplicated > 0) this.soon()
+    return { underReplicated, unavailable }
+  }
+
+  /** The under-replicated pins, or only the unavailable ones, in key order. */
+  async *list({ isUnavailable = false, after, skip = 0, ...options }: PinListOptions): AsyncIterable<readonly Pin[]> {
+    const { replicas, upkeep } = this.#parts
+    using survey = await replicas.survey(options.signal ? { signal: options.signal } : {})
+    const inMaintenance = upkeep.peers('maintenance')
+    const isWanted = (count: ReplicaCount) => (isUnavailable ? count.confirmed === 0 : isUnderReplicated(count))
+    const start = after === undefined ? undefined : cidToBytes(after)
+    let skipped = 0
+    let total = 0
+    for await (const chunk of survey.exceptions({ inKeyOrder: true })) {
+      const wanted = chunk.filter((observed) => isWanted(countOf(observed, inMaintenance)))
+      total += wanted.length
+      yield wanted
+        .map(({ pin }) => pin)
+        .filter(({ cid }) => start === undefined || Buffer.compare(cidToBytes(cid), start) > 0)
+        .filter(() => skipped++ >= skip)
+    }
+    if (total !== (isUnavailable ? this.#latest?.unavailable : this.#latest?.underReplicated))
+      await this.refresh(options)
+  }
+
+  /** Whether the last count found the pin under-replicated. */
+  wasUnderReplicated({ cid }: Pick<GlobalPinInfo, 'cid'>): boolean {
+    return this.#latest !== undefined && this.#latest.underReplicated > 0 && this.#latest.cids.has(cid)
+  }
+
+  get #shortestMs(): number {
+    return Math.max(INTERVAL_MIN_MS, INTERVAL_PER_MEMBER_MS * this.#parts.consensus.peers().length)
+  }
+
+  /** Returns the pause until the next survey: the ping interval if all is well, and less while the counts change. */
+  async #run(signal: AbortSignal): Promise<number> {
+    const { monitor, settings, clock } = this.#parts
+    const before = this.#latest?.underReplicated
+    const pings = monitor
+      .latest('ping')
+      .filter(({ peer, value }) => peer !== this.#parts.self && decodePing(value).isInSync)
+    const { underReplicated, isSettled } = await this.#count({ signal, inSync: new Set(pings.map(({ peer }) => peer)) })
+    const backedOff = underReplicated === before ? 2 * this.#intervalMs : 0
+    const wantedMs = isSettled ? Number.POSITIVE_INFINITY : Math.max(this.#shortestMs, backedOff)
+    this.#intervalMs = Math.min(settings.monitorPingIntervalMs, wantedMs)
+    return Math.max(this.#intervalMs, this.#restsUntil - clock.monotonic())
+  }
+
+  async #count(options: SurveyOptions): Promise<ReplicaHealth & { isSettled: boolean }> {
+    const { replicas, upkeep, clock, settings } = this.#parts
+    using survey = await replicas.survey(options)
+    const startedAt = clock.monotonic()
+    const inMaintenance = upkeep.peers('maintenance')
+    const tally = { underReplicated: 0, unavailable: 0, cids: new CidSet(), example: {} as Tally['example'] }
+    let exceptions = 0
+    for await (const chunk of survey.exceptions()) {
+      exceptions += chunk.length
+      for (const observed of chunk) {
+        const { cid } = observed.pin
+        const count = countOf(observed, inMaintenance)
+        if (!isUnderReplicated(count)) continue
+        tally.cids.add(cid)
+        if (tally.underReplicated++ === 0) tally.example.underReplicated = cid
+        if (count.confirmed === 0 && tally.unavailable++ === 0) tally.example.unavailable = cid
+      }
+    }
+    const now = clock.monotonic()
+    this.#restsUntil = now + (now - startedAt) / DUTY_CYCLE
+    const reports = [...survey.reports.values()]
+    // Right after a start the connections are still being made, and members that are up would seem to be down.
+    const isStarting = now - (this.#startedAt ?? now) < pingLifetimeMs(settings.monitorPingIntervalMs)
+    const isEarly = this.#latest === undefined && isStarting && tally.underReplicated > 0
+    if (!isEarly || reports.every(({ confirms }) => confirms)) this.#publish(tally)
+    const hasNotes = upkeep.has('rebalance', WHOLE_CLUSTER) || reports.some(({ peer }) => upkeep.has('evict', peer))
+    if (exceptions > 0 || hasNotes) this.#onExceptions()
+    return { ...tally, isSettled: exceptions === 0 && !reports.some(({ isBehind }) => isBehind) }
+  }
+
+  #publish(tally: Tally): void {
+    const { self, clock, logger } = this.#parts
+    const { underReplicated, unavailable, example } = tally
+    this.#latest?.cids.clear()
+    this.#latest = tally
+    const alertsOf = (name: string, count: number, what: string, cid: CidText | undefined): Alert[] => {
+      if (count === 0) return []
+      const value = `${count} ${count === 1 ? 'pin is' : 'pins are'} ${what}, for example ${cid}`
+      const alert = alertOf({ name, peer: self, value }, clock)
+      return [
+        { ...alert, triggeredAt: this.#alerts.find((old) => old.name === name)?.triggeredAt ?? alert.triggeredAt },
+      ]
+    }
+    this.#alerts = [
+      ...alertsOf('pins_unavailable', unavailable, 'unavailable', example.unavailable),
+      ...alertsOf('too_few_copies', underReplicated, 'under-replicated', example.underReplicated),
+    ]
+    if (underReplicated === 0) {
+      if (this.#unhealthy?.hasWarned) logger.info('no pin is under-replicated any more')
+      this.#unhealthy = undefined
+      return
+    }
+    this.#unhealthy ??= { since: clock.monotonic(), hasWarned: false }
+    if (this.#unhealthy.hasWarned || clock.monotonic() - this.#unhealthy.since < WARN_AFTER_MS) return
+    this.#unhealthy.hasWarned = true
+    logger.warn('pins are under-replicated', { pins: underReplicated, unavailable, example: example.underReplicated })
+  }
+}

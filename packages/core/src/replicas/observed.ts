@@ -1,0 +1,36 @@
+import { isAllocatedTo, isEverywhere, type PeerId, type Pin, type ReplicaCount } from '@cluster/interface'
+import type { Deviation } from '../tracker/deviations.ts'
+
+/**
+ * The replica of a pin on one member. `absent`: not allocated and not held. `unknown`: the member or its IPFS does not
+ * answer, or cannot tell.
+ */
+export type ReplicaState = 'pinned' | 'absent' | 'unknown' | Deviation
+
+/** A pin and what the members reported about it. */
+export interface ObservedPin {
+  readonly pin: Pin
+  readonly replicas: ReadonlyMap<PeerId, ReplicaState>
+}
+
+/** Whether IPFS has confirmed a complete replica. */
+export const isConfirmed = (state: ReplicaState | undefined): boolean => state === 'pinned' || state === 'retained'
+
+/** States in which a peer certainly has nothing that another peer could need. */
+const EMPTY: ReadonlySet<ReplicaState> = new Set(['absent', 'fetching', 'failed', 'no-space'])
+
+export const mayHold = (state: ReplicaState | undefined): boolean => state !== undefined && !EMPTY.has(state)
+
+export function confirmedOf({ replicas }: Pick<ObservedPin, 'replicas'>): number {
+  let confirmed = 0
+  for (const state of replicas.values()) if (isConfirmed(state)) confirmed++
+  return confirmed
+}
+
+/** The definition of under-replicated and unavailable. `inMaintenance` are expected back with their replicas. */
+export function countOf(observed: ObservedPin, inMaintenance: readonly PeerId[]): ReplicaCount {
+  const { pin, replicas } = observed
+  const minimum = pin.replicationFactorMin <= 0 && isEverywhere(pin) ? replicas.size : pin.replicationFactorMin
+  const excused = inMaintenance.filter((peer) => isAllocatedTo(pin, peer) && replicas.get(peer) === 'unknown')
+  return { confirmed: confirmedOf(observed), required: Math.max(1, minimum - excused.length) }
+}

@@ -1,0 +1,133 @@
+import type { AbortOptions, Clock, PeerId, PinTracker, StateChange, StateReader } from '@cluster/interface'
+import { CidSet } from '../cid-set.ts'
+import type { Upkeep } from '../cluster/upkeep.ts'
+import type { RemotePeers } from '../rpc/remote-peers.ts'
+import type { ReconcilerRole } from '../rpc/replica-report.ts'
+import { type CollectDeps, collect } from './collect.ts'
+import { ReplicaGuard } from './guard.ts'
+import { Report } from './report.ts'
+import { Reporter, type ReporterDeps } from './reporter.ts'
+import { Survey, type SurveyDeps } from './survey.ts'
+import { listedMaxOf, Suspects } from './suspects.ts'
+
+export interface ObserverDeps {
+  readonly self: PeerId
+  readonly members: () => readonly PeerId[]
+  readonly state: StateReader
+  readonly log: {
+    appliedIndex(): number
+    onChange(listener: (changes: readonly StateChange[]) => void): () => void
+  }
+  readonly tracker: ReporterDeps['tracker'] & Pick<PinTracker, 'status'>
+  readonly remote: Pick<RemotePeers, 'replicaReport' | 'statusAll' | 'status' | 'id'>
+  readonly ipfs: ReporterDeps['ipfs']
+  readonly upkeep: Upkeep
+  readonly role: () => ReconcilerRole
+  readonly isConnected: (peer: PeerId) => boolean
+  readonly clock: Clock
+}
+type Status = RemotePeers['status']
+
+export interface SurveyOptions extends AbortOptions {
+  /** Each member first compares the whole pinset with the pins of its IPFS. */
+  readonly isVerified?: boolean
+  /** Members whose pings say that they are in sync. They are not asked again while the pinset stays the same. */
+  readonly inSync?: ReadonlySet<PeerId>
+}
+
+/** The observed state: the one source for which peers hold a pin, confirmed by IPFS (docs/replication.md). */
+export class ReplicaObserver {
+  readonly reporter: Reporter
+  readonly guard: ReplicaGuard
+  readonly #deps: ObserverDeps
+  readonly #surveyDeps: SurveyDeps
+  readonly #collectDeps: CollectDeps
+  readonly #written = new Set<CidSet>()
+  readonly #listeners = new Set<() => void>()
+  #latest: { index: number; reports: ReadonlyMap<PeerId, Report> } = { index: -1, reports: new Map() }
+  /** When each member that confirms nothing was first seen so. Monotonic milliseconds. */
+  readonly #silentSince = new Map<PeerId, number>()
+
+  constructor(deps: ObserverDeps) {
+    const { self, members, state, log, tracker, remote, upkeep, clock } = deps
+    const status: Status = (peer, cid, to) => (peer === self ? tracker.status(cid, to) : remote.status(peer, cid, to))
+    const replicaReport: RemotePeers['replicaReport'] = (peer, request, to) =>
+      peer === self ? this.reporter.report(request, to) : remote.replicaReport(peer, request, to)
+    this.#deps = deps
+    this.reporter = new Reporter({ ...deps, appliedIndex: () => log.appliedIndex() })
+    this.guard = new ReplicaGuard({ members, departing: () => upkeep.peers('drain'), status, clock })
+    this.#surveyDeps = { state, suspects: new Suspects(state), status, clock }
+    this.#collectDeps = { remote, replicaReport, upkeep, clock }
+    log.onChange((changes) => this.#apply(changes))
+  }
+
+  /** The reports of the last survey. */
+  get reports(): ReadonlyMap<PeerId, Report> {
+    return this.#latest.reports
+  }
+
+  /** For how many milliseconds a member has confirmed nothing; undefined if it did in the last survey. */
+  silenceOf(peer: PeerId): number | undefined {
+    const since = this.#silentSince.get(peer)
+    return since === undefined ? undefined : this.#deps.clock.monotonic() - since
+  }
+
+  /** Calls the listener when the pinset has changed. */
+  onChange(listener: () => void): void {
+    this.#listeners.add(listener)
+  }
+
+  /** Asks all members for their reports. A member that does not answer confirms nothing. Dispose of the result. */
+  async survey(options: SurveyOptions = {}): Promise<Survey> {
+    const { members, log, upkeep } = this.#deps
+    const written = new CidSet()
+    this.#written.add(written)
+    const release = () => {
+      this.#written.delete(written)
+      written.clear()
+    }
+    try {
+      const index = log.appliedIndex()
+      const all = await Promise.all(members().map((peer) => this.#reportOf(peer, index, options)))
+      const reports = new Map(all.map((report) => [report.peer, report]))
+      this.#remember(index, reports)
+      const departing = upkeep.peers('drain')
+      const peers = new Set(all.flatMap(({ peer, confirms }) => (confirms && !departing.includes(peer) ? [peer] : [])))
+      const sound = { peers, doAllConfirm: all.every(({ confirms }) => confirms) }
+      return new Survey(this.#surveyDeps, { reports, sound, written, release }, options)
+    } catch (err) {
+      release()
+      throw err
+    }
+  }
+
+  async #reportOf(peer: PeerId, index: number, options: SurveyOptions): Promise<Report> {
+    const { state, upkeep, isConnected } = this.#deps
+    const { isVerified = false, inSync, signal } = options
+    const last = this.#latest.reports.get(peer)
+    if (last?.isInSync && index === this.#latest.index && inSync?.has(peer) && isConnected(peer)) return last
+    const report = new Report(peer, listedMaxOf(state))
+    await collect(this.#collectDeps, report, {
+      request: { index, isVerified, notes: upkeep.notes },
+      wasUnreachable: !isVerified && last?.isReachable === false,
+      ...(signal && { signal }),
+    })
+    return report
+  }
+
+  #remember(index: number, reports: ReadonlyMap<PeerId, Report>): void {
+    this.#latest = { index, reports }
+    const now = this.#deps.clock.monotonic()
+    for (const peer of this.#silentSince.keys())
+      if (reports.get(peer)?.confirms !== false) this.#silentSince.delete(peer)
+    for (const [peer, { confirms }] of reports)
+      if (!confirms && !this.#silentSince.has(peer)) this.#silentSince.set(peer, now)
+  }
+
+  #apply(changes: readonly StateChange[]): void {
+    this.#surveyDeps.suspects.apply(changes)
+    for (const written of this.#written)
+      for (const change of changes) if (change.type === 'pin') written.add(change.pin.cid)
+    for (const listener of this.#listeners) listener()
+  }
+}

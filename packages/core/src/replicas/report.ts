@@ -1,0 +1,80 @@
+import { type CidText, isAllocatedTo, type PeerId, type Pin, type PinInfo, TrackerStatus } from '@cluster/interface'
+import { CidSet } from '../cid-set.ts'
+import type { ReconcilerRole } from '../rpc/replica-report.ts'
+import type { Deviation } from '../tracker/deviations.ts'
+import type { ReplicaState } from './observed.ts'
+
+/** What one member said about its replicas. */
+export class Report {
+  readonly peer: PeerId
+  isReachable = false
+  /** Why it confirms no replica. Empty if it does. */
+  error = 'it has not answered'
+  /** It had not applied all changes that it was asked about. */
+  isBehind = false
+  /** Peers of Go and of earlier releases have no reconciler. Only the latter retain replicas, without reporting them. */
+  kind: 'current' | 'earlier' | 'go' = 'current'
+  role: ReconcilerRole = 'none'
+  /** For peers without reports of their own, in a verified survey: the pins that they confirmed one by one. */
+  pinned: CidSet | undefined
+  readonly #listedMax: number
+  readonly #listed = new Map<CidText, Deviation>()
+  /** The deviations beyond `listedMax`, which take a tenth of the memory but cannot be enumerated. */
+  readonly #overflow = new Map<Deviation, CidSet>()
+
+  constructor(peer: PeerId, listedMax: number) {
+    this.peer = peer
+    this.#listedMax = listedMax
+  }
+
+  get confirms(): boolean {
+    return this.error === ''
+  }
+
+  get isInSync(): boolean {
+    return this.confirms && !this.isBehind && this.#listed.size === 0
+  }
+
+  /** The pins that deviate; undefined if there are too many to enumerate. */
+  get deviating(): Iterable<CidText> | undefined {
+    return this.#overflow.size === 0 ? this.#listed.keys() : undefined
+  }
+
+  add(cid: CidText, deviation: Deviation): void {
+    if (this.#listed.size < this.#listedMax) this.#listed.set(cid, deviation)
+    else {
+      const cids = this.#overflow.get(deviation) ?? new CidSet()
+      this.#overflow.set(deviation, cids)
+      cids.add(cid)
+    }
+  }
+
+  deviationOf(cid: CidText): Deviation | undefined {
+    for (const [deviation, cids] of this.#overflow) if (cids.has(cid)) return deviation
+    return this.#listed.get(cid)
+  }
+
+  stateOf(pin: Pin): ReplicaState {
+    if (!this.confirms) return 'unknown'
+    const deviation = this.deviationOf(pin.cid)
+    if (deviation !== undefined) return deviation
+    if (!isAllocatedTo(pin, this.peer)) return this.kind === 'earlier' ? 'unknown' : 'absent'
+    return this.pinned === undefined || this.pinned.has(pin.cid) ? 'pinned' : 'unchecked'
+  }
+}
+
+/** The state of an allocated replica, by the status that all releases and Go report. */
+export function stateOfStatus({ status, error }: Pick<PinInfo, 'status' | 'error'>): ReplicaState {
+  switch (status) {
+    case TrackerStatus.pinned:
+      return 'pinned'
+    case TrackerStatus.clusterError:
+      return 'unknown'
+    case TrackerStatus.pinError:
+      return /no space left/i.test(error) ? 'no-space' : 'failed'
+    case TrackerStatus.unexpectedlyUnpinned:
+      return 'failed'
+    default:
+      return 'unchecked'
+  }
+}

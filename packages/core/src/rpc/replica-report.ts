@@ -1,0 +1,33 @@
+import * as z from 'zod'
+import { DEVIATIONS } from '../tracker/deviations.ts'
+
+/** The notes of `cluster/upkeep.ts`, which checks each of them. */
+const notes = z.array(z.unknown()).readonly()
+
+const request = z.object({
+  /** The report should cover the pinset up to this log entry. */
+  index: z.int().nonnegative(),
+  /** The peer first compares the whole pinset with the pins of its IPFS. */
+  isVerified: z.boolean(),
+  notes,
+})
+export type ReportRequest = z.infer<typeof request>
+
+/** What a peer is willing to reconcile: everything, everything but failed peers, or nothing. Most willing first. */
+export const RECONCILER_ROLES = ['all', 'planned', 'none'] as const
+export type ReconcilerRole = (typeof RECONCILER_ROLES)[number]
+
+/** A report is a `head`, any number of `deviations`, and an `end`, which proves that the stream is complete. */
+const chunk = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('head'), role: z.enum(RECONCILER_ROLES), notes }),
+  z.object({
+    type: z.literal('deviations'),
+    // A later release may add kinds. `unchecked` is the safe reading: it neither counts as a replica nor rules one out.
+    pins: z.array(z.tuple([z.string(), z.enum(DEVIATIONS).catch('unchecked')]).readonly()).readonly(),
+  }),
+  z.object({ type: z.literal('end'), error: z.string(), isBehind: z.boolean() }),
+])
+export type ReportChunk = z.infer<typeof chunk>
+
+export const decodeReportRequest = (json: string): ReportRequest => request.parse(JSON.parse(json))
+export const decodeReportChunk = (json: string): ReportChunk => chunk.parse(JSON.parse(json))
