@@ -15,7 +15,12 @@ const peer = (name: string, changes: Partial<PeerOverview> = {}): PeerOverview =
   dashboards: [],
   ...changes,
 })
-const cluster = (...peers: PeerOverview[]): ClusterOverview => ({ pins: 5, scarcePins: 0, peers })
+const cluster = (...peers: PeerOverview[]): ClusterOverview => ({
+  pins: 5,
+  replicas: { underReplicated: 0, unavailable: 0 },
+  scarcePins: 0,
+  peers,
+})
 const titles = (overview: ClusterOverview) => findingsOf(overview, NOW).map(({ title }) => title)
 const silent = { error: 'refused', status: undefined, work: undefined, usedBytes: undefined, freeBytes: undefined }
 
@@ -39,7 +44,9 @@ test.each<[string, ClusterOverview]>([
   ['b does not answer', cluster(peer('a'), peer('b', silent))],
   ['IPFS of b does not answer', cluster(peer('a'), peer('b', { ipfsError: 'refused' }))],
   ['b has only 4 B left', cluster(peer('a'), peer('b', { usedBytes: 96n, freeBytes: 4n }))],
-  ['1 pin has too few copies', { ...cluster(peer('a')), scarcePins: 1 }],
+  ['b is full', cluster(peer('a'), peer('b', { state: 'full', usedBytes: 96n, freeBytes: 4n }))],
+  ['2 pins are under-replicated', { ...cluster(peer('a')), replicas: { underReplicated: 2, unavailable: 0 } }],
+  ['3 pins are unavailable', { ...cluster(peer('a')), replicas: { underReplicated: 3, unavailable: 3 } }],
   [
     '2 copies could not be made',
     cluster(peer('a', { work: { queued: 0, pinning: 0, failed: 2, unpinning: 0, oldest: undefined } })),
@@ -51,6 +58,18 @@ test.each<[string, ClusterOverview]>([
     ),
   ],
 ])('%s', (title, overview) => expect(titles(overview)).toEqual([title]))
+
+test('unavailable pins are red, under-replicated ones amber, and each links to its filter', () => {
+  const found = findingsOf({ ...cluster(peer('a')), replicas: { underReplicated: 5, unavailable: 1 } }, NOW)
+  expect(found.map(({ level, query }) => [level, query?.state])).toEqual([
+    ['bad', 'unavailable'],
+    ['warn', 'under-replicated'],
+  ])
+})
+
+test.each([silent, { ipfsError: 'refused' }])('a peer in maintenance is no finding, also with %j', (down) => {
+  expect(titles(cluster(peer('a'), peer('b', { ...down, state: 'maintenance' })))).toEqual([])
+})
 
 test('a Go peer, which tells nothing of itself, is no finding', () => {
   expect(titles(cluster(peer('a'), peer('go', { ...silent, error: '' })))).toEqual([])

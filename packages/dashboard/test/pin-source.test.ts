@@ -99,3 +99,15 @@ test('how pins are is asked of those that are shown; of those that are done, onc
   await source.look(true)
   expect(api.calls).toContain(`status ${done} false`)
 })
+
+test.each([
+  ['under-replicated', ['pin 3', 'pin 5']],
+  ['unavailable', ['pin 5']],
+] as const)('the filter %s follows the replica counts', async (state, names) => {
+  const { api, source } = await open({ ...ALL, state })
+  api.replicas.set(cids[3] ?? '', { confirmed: 1, required: 2 })
+  api.replicas.set(cids[5] ?? '', { confirmed: 0, required: 2 })
+  source.start()
+  await eventually(() => expect(source.hasMore).toBe(false))
+  expect(source.loaded.map(({ name }) => name)).toEqual(names)
+})

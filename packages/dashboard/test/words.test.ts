@@ -2,18 +2,62 @@ import { TrackerStatus } from '@cluster/interface'
 import { describe, expect, test } from 'vitest'
 import { copiesOf } from '../src/page/copies.ts'
 import { dashboardsOf } from '../src/page/dashboards.ts'
+import { drainText, planText, removalText } from '../src/page/departure-text.ts'
 import { ago, bytes, short, span } from '../src/page/format.ts'
 import { linksOf } from '../src/page/links.ts'
 
-const { pinned, remote, pinning, pinError, unpinned } = TrackerStatus
+const { pinned, remote, pinning, pinError, unpinned, clusterError, sharded, unexpectedlyUnpinned } = TrackerStatus
+const peerMapOf = (statuses: readonly TrackerStatus[]) => new Map(statuses.map((status, i) => [String(i), { status }]))
+
 test.each([
-  [[pinned, pinned, remote], 'ok', '2 copies'],
-  [[pinned, pinning], 'busy', '1 of 2 copies'],
-  [[pinned, pinError, pinning], 'bad', '1 of 3 failed'],
-  [[unpinned], 'none', 'no copies'],
-])('a pin that is %j is %s: %s', (statuses, level, text) => {
-  const peerMap = new Map(statuses.map((status, i) => [String(i), { status }]))
-  expect(copiesOf({ peerMap })).toMatchObject({ level, text })
+  [[pinned, pinned, remote], [2, 2], 'ok', '2 replicas', true],
+  [[pinned, pinning], [1, 1], 'busy', '1 of 2 pinned, 1 in progress', true],
+  [[pinned, pinning], [1, 2], 'warn', '1 of 2 pinned, 1 in progress', true],
+  [[pinned, pinned, clusterError], [2, 3], 'warn', '2 of 3 pinned, 1 peer unreachable', true],
+  [[pinned, pinned, clusterError], [2, 2], 'ok', '2 of 3 pinned, 1 peer unreachable', true],
+  [[pinned, unexpectedlyUnpinned], [1, 2], 'warn', '1 of 2 pinned, 1 missing', true],
+  [[pinned, remote], [1, 2], 'warn', '1 of 2 pinned', true],
+  [[pinned, pinError, pinning], [1, 1], 'bad', '1 of 3 pinned, 1 failed, 1 in progress', true],
+  [[clusterError, remote], [0, 1], 'bad', '0 of 1 pinned, 1 peer unreachable', false],
+  // During a retry no peer reports an error.
+  [[pinning, pinning], [0, 2], 'bad', '0 of 2 pinned, 2 in progress', false],
+  [[sharded, clusterError], undefined, 'none', 'in shards', true],
+  [[unpinned], undefined, 'none', 'no replicas', false],
+] as const)('a pin that is %j with replicas %j is %s: %s', (statuses, counts, level, words, isAvailable) => {
+  const replicas = counts && { replicas: { confirmed: counts[0], required: counts[1] } }
+  const copies = copiesOf({ allocations: [], peerMap: peerMapOf(statuses), ...replicas })
+  expect(copies).toMatchObject({ level, isAvailable })
+  expect([copies.text, copies.detail].filter(Boolean).join(', ')).toBe(words)
+})
+
+test('an unreachable peer does not count for a pin that is not allocated to it', () => {
+  const status = { allocations: ['0'], peerMap: peerMapOf([pinned, clusterError]) }
+  const copies = copiesOf({ ...status, replicas: { confirmed: 1, required: 1 } })
+  expect(copies).toMatchObject({ level: 'ok', text: '1 replica', detail: '', isSettled: true })
+})
+
+describe('the texts of a drain and a removal', () => {
+  const nothing = { moved: 0, pending: 0, short: 0, why: '', everywhere: 0 }
+  const short = { short: 509, why: 'only 2 peers are left' }
+
+  test('name the same counts before and afterwards, with the reason', () => {
+    const stay = 'No other peer can take 509 pins. Only 2 peers are left.'
+    expect(planText({ ...nothing, ...short, pending: 664 })).toBe(`664 pins move to other peers. ${stay}`)
+    expect(drainText('b', { ...nothing, ...short, moved: 664 }, true)).toBe(
+      `b is drained. 664 pins were given to other peers. ${stay}`,
+    )
+  })
+
+  test('are whole sentences without a reason, too', () => {
+    expect(planText(nothing)).toBe('No pin has to move.')
+    expect(planText({ ...nothing, short: 1 })).toBe('No other peer can take 1 pin.')
+  })
+
+  test('say what is waited for', () => {
+    expect(removalText('b', { ...nothing, isRemoved: false, moved: 1, pending: 2, waitingFor: 'a quorum' })).toBe(
+      '1 pin was given to other peers. It must still keep 2 pins, until other peers have confirmed theirs. Waiting for: a quorum.',
+    )
+  })
 })
 
 test('a link counts in each direction', () => {

@@ -14,7 +14,11 @@ export function alertText({ name, peer, value }: Alert, { peers }: ClusterOvervi
   const who = peerName(peer, now?.peername ?? '')
   if (name === 'two_histories') return { what: t.twoHistories(who), fix: texts.finding.historiesFix }
   // After the comma the value has a CID, which is too long to show.
-  if (name === 'too_few_copies') return { what: value.split(',')[0] ?? '', fix: texts.finding.scarceFix }
+  if (name === 'too_few_copies') return { what: value.split(',')[0] ?? '', fix: texts.finding.underReplicatedFix }
+  if (name === 'pins_unavailable') return { what: value.split(',')[0] ?? '', fix: texts.finding.unavailableFix }
+  if (name === 'no_space') return { what: t.noSpace(who, value), fix: texts.finding.spaceFix }
+  if (now?.state === 'maintenance')
+    return { what: name === 'ping' ? t.silent(who) : t.metric(who, name), fix: t.inMaintenance }
   const fix = now === undefined ? t.removed : now.error === '' ? t.isBack : texts.finding.peerAwayFix
   if (name === 'ping') return { what: t.silent(who), fix }
   return { what: t.metric(who, name), fix: now?.ipfsError ? texts.finding.ipfsFix : fix }

@@ -1,8 +1,9 @@
 import { type ContentEntry, errorText } from '@cluster/interface'
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { bytes } from './format.ts'
+import { useOnce } from './once.ts'
 import { Empty, Icon, Panel } from './parts.tsx'
-import { API, needsLogin, server } from './server.ts'
+import { API, server } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.content
@@ -13,41 +14,21 @@ const SHOWN = 500
 export const fileUrl = (path: readonly string[]): string =>
   new URL(`content/ipfs/${path.map(encodeURIComponent).join('/')}`, API).href
 
-interface Listing {
-  readonly entries: readonly ContentEntry[]
-  readonly hasMore: boolean
-  readonly error?: unknown
-}
-
-/** The entries of a folder, or the file itself. Undefined while they are read. */
-function useEntries(path: readonly string[]): Listing | undefined {
-  const key = path.join('/')
-  const [listing, setListing] = useState<Listing | undefined>(undefined)
-  const isOut = needsLogin.value
-  useEffect(() => {
-    if (isOut) return
-    const control = new AbortController()
-    setListing(undefined)
-    const read = async () => {
-      const entries: ContentEntry[] = []
-      for await (const entry of server.folder(`/ipfs/${key}`, { signal: control.signal })) {
-        if (entries.length === SHOWN) return { entries, hasMore: true }
-        entries.push(entry)
-      }
-      return { entries, hasMore: false }
-    }
-    read().then(setListing, (error: unknown) => {
-      if (!control.signal.aborted) setListing({ entries: [], hasMore: false, error })
-    })
-    return () => control.abort()
-  }, [key, isOut])
-  return listing
+/** The entries of a folder, or the file itself. */
+async function listingOf(path: string, signal: AbortSignal) {
+  const entries: ContentEntry[] = []
+  for await (const entry of server.folder(path, { signal })) {
+    if (entries.length === SHOWN) return { entries, hasMore: true }
+    entries.push(entry)
+  }
+  return { entries, hasMore: false }
 }
 
 /** The content of a pin: folders to look into, and files to save. */
 export const Content = ({ cid, name }: { cid: string; name: string }) => {
   const [path, setPath] = useState<readonly string[]>([cid])
-  const listing = useEntries(path)
+  const key = `/ipfs/${path.join('/')}`
+  const { value: listing, error } = useOnce((signal) => listingOf(key, signal), key)
   const isFile = listing?.entries.length === 1 && listing.entries[0]?.cid === cid
   return (
     <Panel
@@ -62,9 +43,7 @@ export const Content = ({ cid, name }: { cid: string; name: string }) => {
       }
     >
       {listing === undefined ? (
-        <Empty>{texts.loading}</Empty>
-      ) : listing.error !== undefined ? (
-        <Empty>{t.failed(errorText(listing.error))}</Empty>
+        <Empty>{error === undefined ? texts.loading : t.failed(errorText(error))}</Empty>
       ) : (
         <ul class="feed files">
           {listing.entries.map((entry) => {

@@ -1,8 +1,11 @@
-import { errorText, type PeerDrain, type PeerRemoval } from '@cluster/interface'
+import { type BlockedPins, errorText, type PeerDrain, type PeerRemoval } from '@cluster/interface'
 import { useEffect, useState } from 'preact/hooks'
 import { ActionButton, Dialog } from './controls.tsx'
+import { drainText, planText, removalText } from './departure-text.ts'
 import { notify } from './notices.tsx'
-import { needsLogin, server } from './server.ts'
+import { useOnce } from './once.ts'
+import { PinExamples } from './replicas.tsx'
+import { patientServer } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.departure
@@ -13,47 +16,59 @@ interface Asked {
   readonly onClose: () => void
 }
 
-/** A request that is aborted when its dialog is closed. The abort is not shown as an error. */
-function useWork(onClose: () => void) {
+/** Follows a stream of progress until its dialog is closed, which ends the watching but not the work. */
+function useProgress<T>(open: (signal: AbortSignal) => AsyncIterable<T>, isFinal: (item: T) => boolean, done: string) {
   const [control] = useState(() => new AbortController())
-  const { signal } = control
-  return {
-    signal,
-    close: () => {
-      control.abort()
-      onClose()
-    },
-    run: (work: () => Promise<void>) => () =>
-      work().catch((err: unknown) => {
-        if (!signal.aborted) throw err
-      }),
+  const [progress, setProgress] = useState<T | undefined>(undefined)
+  const [phase, setPhase] = useState<'idle' | 'watching' | 'done'>('idle')
+  useEffect(() => () => control.abort(), [control])
+  const start = async () => {
+    setPhase('watching')
+    let last: T | undefined
+    try {
+      for await (last of open(control.signal)) setProgress(last)
+      if (last === undefined || !isFinal(last)) throw new Error(t.cut)
+      setPhase('done')
+      notify({ text: done })
+    } catch (err) {
+      setPhase('idle')
+      if (!control.signal.aborted) throw err
+    }
   }
+  return { progress, phase, start }
 }
 
 /** Says what happens to the pins of a peer, before anything is done. */
 const Plan = ({ peer }: { peer: string }) => {
-  const [plan, setPlan] = useState<PeerDrain | string>(t.planPending)
-  const isOut = needsLogin.value
-  useEffect(() => {
-    if (isOut) return
-    const control = new AbortController()
-    const ask = async () => {
-      for await (const told of server.peerDrain(peer, { isDryRun: true, signal: control.signal })) setPlan(told)
-    }
-    ask().catch((err: unknown) => control.signal.aborted || setPlan(errorText(err)))
-    return () => control.abort()
-  }, [peer, isOut])
+  const ask = (signal: AbortSignal) => Array.fromAsync(patientServer.peerDrain(peer, { isDryRun: true, signal }))
+  const { value, error } = useOnce(ask, peer)
+  const plan = value?.at(-1)
   return (
     <p class="plan" role="status">
-      {typeof plan === 'string' ? plan : planText(plan)}
+      {plan !== undefined ? planText(plan) : error === undefined ? t.planPending : errorText(error)}
     </p>
   )
 }
 
-const planText = ({ pending, short, why, everywhere }: PeerDrain): string =>
-  [t.plan(pending), everywhere > 0 && t.everywhere(everywhere), short > 0 && t.short(short, why)]
-    .filter(Boolean)
-    .join(' ')
+const Blocked = ({ pins, title }: { pins: BlockedPins | undefined; title: (n: number) => string }) =>
+  pins === undefined || pins.count === 0 ? null : (
+    <div class="plan bad" role="status">
+      <b>{title(pins.count)}</b>
+      <PinExamples {...pins} />
+    </div>
+  )
+
+/** Warns before a removal that does not wait for replicas. */
+const LastReplicas = ({ peer }: { peer: string }) => {
+  const { value, error } = useOnce((signal) => patientServer.peerCheck(peer, { signal }), peer)
+  if (value !== undefined && value.stop.pins.count > 0) return <Blocked pins={value.stop.pins} title={t.lastReplicas} />
+  const unknown = error === undefined ? texts.check.running : texts.check.failed(errorText(error))
+  return (
+    <p class="plan" role="status">
+      {value === undefined ? unknown : t.noLastReplicas}
+    </p>
+  )
+}
 
 const Force = ({ text, isForced, onChange }: { text: string; isForced: boolean; onChange: (is: boolean) => void }) => (
   <label class="tick">
@@ -62,37 +77,32 @@ const Force = ({ text, isForced, onChange }: { text: string; isForced: boolean; 
   </label>
 )
 
-const progressText = ({ moved, pending, short, why }: Omit<PeerDrain, 'everywhere'>): string =>
-  `${t.moving(moved, pending)}${short > 0 ? ` ${t.short(short, why)}` : ''}`
-
-/** Gives the pins of a peer to others, and shows how far that is. The peer stays a member. */
+/** Moves the pins of a peer to others, and shows the progress. The peer stays a member. */
 export const Drain = ({ peer, name, onClose }: Asked) => {
-  const [progress, setProgress] = useState<PeerDrain | undefined>(undefined)
   const [isForced, setForced] = useState(false)
-  const [isDone, setDone] = useState(false)
-  const { signal, close, run } = useWork(onClose)
-  const drain = run(async () => {
-    for await (const told of server.peerDrain(peer, { isForced, signal })) setProgress(told)
-    setDone(true)
-    notify({ text: t.drained(name) })
-  })
+  const { progress, phase, start } = useProgress<PeerDrain>(
+    (signal) => patientServer.peerDrain(peer, { isForced, signal }),
+    ({ pending }) => pending === 0,
+    t.drained(name),
+  )
   return (
-    <Dialog title={t.drainTitle(name)} onClose={close}>
+    <Dialog title={t.drainTitle(name)} onClose={onClose}>
       <p>{t.drainText}</p>
       {progress === undefined ? (
         <Plan peer={peer} />
       ) : (
         <p class="plan" role="status">
-          {isDone && t.drained(name)} {progressText(progress)}
+          {drainText(name, progress, phase === 'done')}
         </p>
       )}
-      {!isDone && <Force text={t.forceDrain} isForced={isForced} onChange={setForced} />}
+      <Blocked pins={progress?.stuck} title={t.stuck} />
+      {phase === 'idle' && <Force text={t.forceDrain} isForced={isForced} onChange={setForced} />}
       <footer>
-        <button type="button" class="button" onClick={close}>
-          {isDone ? texts.close : texts.cancel}
+        <button type="button" class="button" onClick={onClose}>
+          {phase === 'idle' && progress === undefined ? texts.cancel : texts.close}
         </button>
-        {!isDone && (
-          <ActionButton kind="main" run={drain}>
+        {phase !== 'done' && (
+          <ActionButton kind="main" run={start}>
             {t.drain}
           </ActionButton>
         )}
@@ -101,34 +111,37 @@ export const Drain = ({ peer, name, onClose }: Asked) => {
   )
 }
 
-/** Removes a peer, and shows how its pins move to others. Closing the window ends the request, and so the removal. */
+/** Removes a peer, and shows how its pins move to others. */
 export const Removal = ({ peer, name, isAway, onClose }: Asked & { isAway: boolean }) => {
-  const [progress, setProgress] = useState<PeerRemoval | undefined>(undefined)
   const [isForced, setForced] = useState(false)
-  const { signal, close, run } = useWork(onClose)
-  const remove = run(async () => {
-    for await (const told of server.peerRemoval(peer, { isForced, signal })) {
-      setProgress(told)
-      if (told.isRemoved) notify({ text: t.removed(name) })
-    }
-  })
+  const { progress, phase, start } = useProgress<PeerRemoval>(
+    (signal) => patientServer.peerRemoval(peer, { isForced, signal }),
+    ({ isRemoved }) => isRemoved,
+    t.removed(name),
+  )
   return (
-    <Dialog title={t.removeTitle(name)} onClose={close}>
-      <p>{isAway ? t.removeAway : t.removeText}</p>
+    <Dialog title={t.removeTitle(name)} onClose={onClose}>
+      {phase !== 'done' && <p>{isAway ? t.removeAway : t.removeText}</p>}
       {progress === undefined ? (
         <Plan peer={peer} />
       ) : (
         <p class="plan" role="status">
-          {progress.isRemoved && t.removed(name)} {progressText(progress)}
+          {removalText(name, progress)}
         </p>
       )}
-      {!progress?.isRemoved && <Force text={t.force} isForced={isForced} onChange={setForced} />}
+      {phase === 'idle' && (isAway || isForced) ? (
+        <LastReplicas peer={peer} />
+      ) : (
+        <Blocked pins={progress?.lastReplicas} title={t.lastReplicas} />
+      )}
+      <Blocked pins={progress?.stuck} title={t.stuck} />
+      {phase === 'idle' && <Force text={t.force} isForced={isForced} onChange={setForced} />}
       <footer>
-        <button type="button" class="button" onClick={close}>
-          {progress?.isRemoved ? texts.close : texts.cancel}
+        <button type="button" class="button" onClick={onClose}>
+          {phase === 'idle' && progress === undefined ? texts.cancel : texts.close}
         </button>
-        {!progress?.isRemoved && (
-          <ActionButton kind="danger" run={remove}>
+        {phase !== 'done' && (
+          <ActionButton kind="danger" run={start}>
             {t.remove}
           </ActionButton>
         )}

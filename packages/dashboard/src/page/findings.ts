@@ -32,17 +32,24 @@ export const workOf = ({ peers }: ClusterOverview) => {
 
 /** The problems of the cluster, the worst first. */
 export function findingsOf(overview: ClusterOverview, now: number): readonly Finding[] {
-  const { peers, scarcePins } = overview
+  const { peers, replicas } = overview
   const found: Finding[] = []
   const answering = peers.filter(({ status }) => status !== undefined)
   const isLeaderless = answering.length > 0 && answering.every(({ status }) => status?.leader === undefined)
   if (isLeaderless)
     found.push({ level: 'bad', title: t.noLeader, fix: t.noLeaderFix(Math.floor(peers.length / 2) + 1, peers.length) })
   for (const peer of peers) found.push(...ofPeer(peer, peers, isLeaderless))
-  if (scarcePins > 0)
+  const { underReplicated = 0, unavailable = 0 } = replicas ?? {}
+  if (unavailable > 0)
     found.push({
-      ...{ level: 'bad', title: t.scarce(scarcePins), fix: t.scarceFix },
-      ...{ path: ['pins'], query: { state: 'scarce' } },
+      ...{ level: 'bad', title: t.unavailable(unavailable), fix: t.unavailableFix },
+      ...{ path: ['pins'], query: { state: 'unavailable' } },
+    })
+  // The unavailable pins are among the under-replicated ones.
+  if (underReplicated > unavailable)
+    found.push({
+      ...{ level: 'warn', title: t.underReplicated(underReplicated), fix: t.underReplicatedFix },
+      ...{ path: ['pins'], query: { state: 'under-replicated' } },
     })
   const { failed, oldest } = workOf(overview)
   if (failed > 0)
@@ -62,7 +69,8 @@ function ofPeer(peer: PeerOverview, all: readonly PeerOverview[], isLeaderless: 
   const { status, error, ipfsError, usedBytes, freeBytes } = peer
   const name = peerName(peer.peer, peer.peername)
   const path = ['peers', peer.peer]
-  if (error !== '') return [{ level: 'bad', title: t.peerAway(name), fix: t.peerAwayFix, path }]
+  const mayBeDown = peer.state === 'maintenance'
+  if (error !== '') return mayBeDown ? [] : [{ level: 'bad', title: t.peerAway(name), fix: t.peerAwayFix, path }]
   const found: Finding[] = []
   // With two histories, each side reports the other. One report is enough.
   for (const { peer: other } of all[0] === peer ? (status?.differsFrom ?? []) : []) {
@@ -70,13 +78,18 @@ function ofPeer(peer: PeerOverview, all: readonly PeerOverview[], isLeaderless: 
     found.push({ level: 'bad', title: t.histories(peerName(other, peername)), fix: t.historiesFix })
   }
   // Without a leader no peer is ready, and the missing leader is a finding already.
-  if (status !== undefined && !status.ready && !isLeaderless)
+  if (status !== undefined && !status.ready && !isLeaderless && !mayBeDown)
     found.push({ level: 'warn', title: t.notReady(name), fix: t.notReadyFix, path })
-  if (ipfsError !== '') found.push({ level: 'bad', title: t.ipfs(name), fix: t.ipfsFix, path })
-  if (usedBytes !== undefined && freeBytes !== undefined && isNearlyFull(usedBytes, freeBytes))
+  if (ipfsError !== '' && !mayBeDown) found.push({ level: 'bad', title: t.ipfs(name), fix: t.ipfsFix, path })
+  if (peer.state === 'full') found.push({ level: 'warn', title: t.full(name), fix: t.spaceFix, path })
+  else if (usedBytes !== undefined && freeBytes !== undefined && isNearlyFull(usedBytes, freeBytes))
     found.push({ level: 'warn', title: t.space(name, bytes(freeBytes)), fix: t.spaceFix, path })
   return found
 }
 
 export const isNearlyFull = (used: bigint, free: bigint): boolean =>
   Number(free) < NEARLY_FULL * (Number(used) + Number(free))
+
+/** A peer that does not answer, as the operator has announced. That is no alarm. */
+export const isOfflineForMaintenance = ({ state, error }: PeerOverview): boolean =>
+  state === 'maintenance' && error !== ''

@@ -8,6 +8,7 @@ import { fullIn } from './forecast.ts'
 import { ago, bytes, number, peerName, short, span } from './format.ts'
 import { Badge, Empty, Icon, Panel } from './parts.tsx'
 import { PeerTable } from './peer-table.tsx'
+import type { PinState } from './pin-source.ts'
 import { usePolled } from './poll.ts'
 import { to } from './route.ts'
 import { server } from './server.ts'
@@ -17,16 +18,34 @@ const t = texts.overview
 const YEAR_MS = 31_536_000_000
 const SHOWN_CHANGES = 10
 
+function wellText(overview: ClusterOverview): string {
+  const { making } = workOf(overview)
+  const answering = overview.peers.filter(({ error }) => error === '').length
+  const inMaintenance = overview.peers.filter(({ state }) => state === 'maintenance').length
+  const text = making > 0 ? t.busy(making) : t.wellMore(answering)
+  return inMaintenance === 0 ? text : `${text} ${t.inMaintenance(inMaintenance)}`
+}
+
 const Health = ({ overview }: { overview: ClusterOverview }) => {
   const findings = findingsOf(overview, Date.now())
-  const { making } = workOf(overview)
+  // Without a count, the absence of findings says nothing about the pins.
+  if (findings.length === 0 && overview.replicas === undefined)
+    return (
+      <section class="health unknown">
+        <Icon name="overview" />
+        <div>
+          <h2>{t.counting}</h2>
+          <p>{t.countingMore}</p>
+        </div>
+      </section>
+    )
   if (findings.length === 0)
     return (
       <section class="health ok">
         <Icon name="check" />
         <div>
           <h2>{t.well}</h2>
-          <p>{making > 0 ? t.busy(making) : t.wellMore(overview.peers.length)}</p>
+          <p>{wellText(overview)}</p>
         </div>
       </section>
     )
@@ -79,9 +98,29 @@ const Figure = ({
   </div>
 )
 
+const ReplicaFigure = ({
+  words,
+  count,
+  level,
+  state,
+}: {
+  words: { name: string; none: string; some: string }
+  count: number | undefined
+  level: string
+  state: PinState
+}) => (
+  <Figure
+    name={words.name}
+    value={count === undefined ? '–' : number(count)}
+    more={count === undefined ? t.notCounted : count === 0 ? words.none : words.some}
+    level={count ? level : ''}
+    href={to(['pins'], { state })}
+  />
+)
+
 const Figures = ({ overview }: { overview: ClusterOverview }) => {
   const { making, failed, oldest } = workOf(overview)
-  const { pins, scarcePins, peers } = overview
+  const { pins, replicas, peers } = overview
   const sum = (values: readonly (bigint | undefined)[]) =>
     values.reduce<bigint>((total, each) => total + (each ?? 0n), 0n)
   const used = peers.some(({ usedBytes }) => usedBytes !== undefined)
@@ -101,13 +140,13 @@ const Figures = ({ overview }: { overview: ClusterOverview }) => {
         level={failed > 0 ? 'warn' : ''}
         href={to(['pins'], { state: 'error' })}
       />
-      <Figure
-        name={t.scarce}
-        value={number(scarcePins)}
-        more={scarcePins === 0 ? t.scarceNone : t.scarceMore}
-        level={scarcePins > 0 ? 'bad' : ''}
-        href={to(['pins'], { state: 'scarce' })}
+      <ReplicaFigure
+        words={t.underReplicated}
+        count={replicas?.underReplicated}
+        level="warn"
+        state="under-replicated"
       />
+      <ReplicaFigure words={t.unavailable} count={replicas?.unavailable} level="bad" state="unavailable" />
       <Figure
         name={t.storage}
         value={used ? bytes(sum(peers.map(({ usedBytes }) => usedBytes))) : '–'}

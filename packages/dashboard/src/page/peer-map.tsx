@@ -1,4 +1,5 @@
 import type { ClusterOverview, ConnectGraph } from '@cluster/interface'
+import { isOfflineForMaintenance } from './findings.ts'
 import { peerName } from './format.ts'
 import { type Link, linksOf } from './links.ts'
 import { Badge } from './parts.tsx'
@@ -18,7 +19,9 @@ const stateOf = ({ isSeen, isSeenBack }: Link): 'good' | 'half' | 'broken' =>
 
 /** The connections between the peers, as a picture and in words. */
 export const PeerMap = ({ graph, overview }: { graph: ConnectGraph; overview: ClusterOverview }) => {
-  const links = linksOf(graph)
+  const resting = new Set(overview.peers.filter(isOfflineForMaintenance).map(({ peer }) => peer))
+  const links = linksOf(graph).filter((link) => !resting.has(link.from) && !resting.has(link.to))
+  const good = resting.size === 0 ? t.good : t.goodButMaintenance
   const peers = overview.peers.map(({ peer }) => peer)
   const nameOf = (peer: string) => peerName(peer, overview.peers.find((each) => each.peer === peer)?.peername ?? '')
   const placeOf = (peer: string) => {
@@ -34,7 +37,7 @@ export const PeerMap = ({ graph, overview }: { graph: ConnectGraph; overview: Cl
         <svg
           viewBox={`0 ${top} ${WIDTH} ${bottom - top}`}
           role="img"
-          aria-label={bad.length === 0 ? t.good : t.bad(bad.length)}
+          aria-label={bad.length === 0 ? good : t.bad(bad.length)}
         >
           {links.map((link) => {
             const [a, b] = [placeOf(link.from), placeOf(link.to)]
@@ -50,7 +53,13 @@ export const PeerMap = ({ graph, overview }: { graph: ConnectGraph; overview: Cl
           })}
           {overview.peers.map(({ peer, error, status }) => {
             const { x, y } = placeOf(peer)
-            const kind = error !== '' ? 'bad' : status?.role === 'leader' ? 'leader' : ''
+            const kind = resting.has(peer)
+              ? 'resting'
+              : error !== ''
+                ? 'bad'
+                : status?.role === 'leader'
+                  ? 'leader'
+                  : ''
             return (
               // The table below has the same as links, for the keyboard.
               // biome-ignore lint/a11y/noStaticElementInteractions: see above
@@ -66,7 +75,7 @@ export const PeerMap = ({ graph, overview }: { graph: ConnectGraph; overview: Cl
       )}
       <div>
         {bad.length === 0 ? (
-          <p>{t.good}</p>
+          <p>{good}</p>
         ) : (
           <ul class="plain-list">
             {bad.map(({ from, to: other, isSeen, isSeenBack }) => (

@@ -1,5 +1,5 @@
 import type { ClusterOverview, PeerOverview } from '@cluster/interface'
-import { isNearlyFull } from './findings.ts'
+import { isNearlyFull, isOfflineForMaintenance } from './findings.ts'
 import { bytes, peerName } from './format.ts'
 import { Badge } from './parts.tsx'
 import { to } from './route.ts'
@@ -20,7 +20,14 @@ export const SpaceBar = ({ used, free }: { used: bigint; free: bigint }) => {
   )
 }
 
-export const RoleBadge = ({ error, status }: PeerOverview) => {
+const StateBadge = ({ state }: PeerOverview) =>
+  state === undefined || state === 'active' ? null : (
+    <Badge level={state === 'full' ? 'warn' : 'busy'}>{t.states[state]}</Badge>
+  )
+
+export const RoleBadge = (peer: PeerOverview) => {
+  const { error, status } = peer
+  if (isOfflineForMaintenance(peer)) return <Badge level="none">{t.offline}</Badge>
   if (error !== '') return <Badge level="bad">{t.away}</Badge>
   if (status === undefined) return <Badge level="none">{t.noDetails}</Badge>
   const { role, ready } = status
@@ -60,11 +67,16 @@ export const PeerTable = ({ peers }: ClusterOverview) => {
                 <a href={to(['peers', peer.peer])}>{peerName(peer.peer, peer.peername)}</a>
               </th>
               <td data-label={t.role}>
-                <RoleBadge {...peer} />
+                <RoleBadge {...peer} /> <StateBadge {...peer} />
                 {lag !== undefined && lag > 0 && <small>{t.behind(lag)}</small>}
               </td>
               <td data-label={t.ipfs}>
-                {peer.error === '' && (peer.ipfsError === '' ? t.ipfsWell : <Badge level="bad">{t.ipfsAway}</Badge>)}
+                {peer.error === '' &&
+                  (peer.ipfsError === '' ? (
+                    t.ipfsWell
+                  ) : (
+                    <Badge level={peer.state === 'maintenance' ? 'none' : 'bad'}>{t.ipfsAway}</Badge>
+                  ))}
               </td>
               <td data-label={t.space}>
                 {peer.usedBytes !== undefined && peer.freeBytes !== undefined && (

@@ -3,8 +3,9 @@ import { useState } from 'preact/hooks'
 import { Chart } from './chart.tsx'
 import { ActionButton, CopyButton } from './controls.tsx'
 import { Drain, Removal } from './departure.tsx'
-import { ago, number, peerName } from './format.ts'
+import { ago, dateTime, number, peerName } from './format.ts'
 import { Badge, Empty, Icon, Panel } from './parts.tsx'
+import { PeerCheckPanel } from './peer-check.tsx'
 import { PeerSettings } from './peer-settings.tsx'
 import { RoleBadge, SpaceBar } from './peer-table.tsx'
 import { usePolled } from './poll.ts'
@@ -119,7 +120,7 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
   const found = overview.peers.find((each) => each.peer === peer)
   const [open, setOpen] = useState<'drain' | 'removal' | undefined>(undefined)
   const { value: upkeep, refresh } = usePolled((signal) => Array.fromAsync(server.upkeep({ signal })), 10_000)
-  const isDrained = upkeep?.some((each) => each.peer === peer && each.isDrained) ?? false
+  const { isDrained = false, isLeaving = false, maintenanceUntil } = upkeep?.find((each) => each.peer === peer) ?? {}
   const { value: histories = [] } = usePolled((signal) => server.metricHistory('freespace', { signal }), 30_000)
   const own = histories.filter((history) => history.peer === peer && history.points.length > 1)
   const back = (
@@ -149,9 +150,12 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
             <a class="button" href={to(['pins'], { peer })}>
               {t.pins}
             </a>
-            {isDrained ? (
-              <ActionButton run={() => server.peerUndrain(peer).then(refresh)}>{t.undrain}</ActionButton>
-            ) : (
+            {isDrained && (
+              <ActionButton run={() => server.peerUndrain(peer).then(refresh)}>
+                {isLeaving ? t.stay : t.undrain}
+              </ActionButton>
+            )}
+            {!isLeaving && (
               <button type="button" class="button" onClick={() => setOpen('drain')}>
                 {t.drain}
               </button>
@@ -166,8 +170,10 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
         <p class="banner">{t.noMember}</p>
       ) : (
         <>
-          {isDrained && <p class="banner">{t.isDrained}</p>}
-          {isAway && (
+          {isDrained && <p class="banner">{isLeaving ? t.isLeaving : t.isDrained}</p>}
+          {maintenanceUntil !== undefined && <p class="banner calm">{t.inMaintenance(dateTime(maintenanceUntil))}</p>}
+          {found.state === 'full' && <p class="banner">{t.isFull}</p>}
+          {isAway && found.state !== 'maintenance' && (
             <p class="banner">
               {t.away(found.error)}. {texts.finding.peerAwayFix}
             </p>
@@ -183,6 +189,7 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
               )}
             </Panel>
           </div>
+          <PeerCheckPanel peer={peer} overview={overview} />
           {isAway || <Details peer={peer} />}
           <Panel title={t.metrics}>
             <Metrics peer={peer} />

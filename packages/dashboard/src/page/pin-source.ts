@@ -1,9 +1,9 @@
-import { type GlobalPinInfo, nanosOf, type Pin, PinType, TrackerStatus } from '@cluster/interface'
+import { type GlobalPinInfo, nanosOf, PinType, type SizedPin, TrackerStatus } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import { signal } from '@preact/signals'
-import { copiesOf } from './copies.ts'
+import { copiesOf, FAILED } from './copies.ts'
 
-export const PIN_STATES = ['', 'waiting', 'error', 'scarce', 'expiring'] as const
+export const PIN_STATES = ['', 'waiting', 'error', 'under-replicated', 'unavailable', 'expiring'] as const
 export type PinState = (typeof PIN_STATES)[number]
 
 export interface PinFilter {
@@ -19,6 +19,7 @@ export interface PinRow {
   readonly name: string
   readonly created: bigint | undefined
   readonly expireAt: bigint | undefined
+  readonly size: number | undefined
 }
 
 type PinLists = Pick<RestClient, 'allocations' | 'statusAll' | 'statusCids'>
@@ -33,8 +34,6 @@ const SOON_MS = 200
 const PAGES_KEPT = 200
 const EXPIRING_MS = 7 * 86_400_000
 const WAITING = TrackerStatus.pinning | TrackerStatus.pinQueued
-/** The failures that a peer knows without IPFS. For the other failures it would have to ask its IPFS for all pins. */
-const FAILED = TrackerStatus.pinError | TrackerStatus.unpinError
 
 /**
  * The pins that match a filter. Only the visible pages are read. Without a filter the list can begin anywhere. With a
@@ -66,6 +65,11 @@ export class PinSource {
   get isWhole(): boolean {
     const { search, holder, state } = this.#filter
     return search === '' && holder === '' && state === ''
+  }
+
+  /** Whether the rows can change while the pinset stays the same. */
+  get isByStatus(): boolean {
+    return this.#filter.state !== '' && this.#filter.state !== 'expiring'
   }
 
   /** How many rows there are, as far as that is known. `inPinset` is the number of all pins. */
@@ -199,7 +203,7 @@ export class PinSource {
       ...(search !== '' && { search }),
       ...(holder !== '' && { holder }),
     }
-    if (state === '' || state === 'expiring') {
+    if (!this.isByStatus) {
       const skip = cursor === undefined ? page * PAGE : 0
       const isNewestFirst = this.#filter.isNewestFirst
       const before = isNewestFirst && last !== undefined ? { before: last.created ?? 0n } : {}
@@ -214,12 +218,12 @@ export class PinSource {
       for await (const pin of this.#server.allocations(PinType.all, selection)) yield rowOf(pin)
       return
     }
-    const isScarce = state === 'scarce'
-    const filter = isScarce ? 0 : state === 'error' ? FAILED : WAITING
-    for await (const info of this.#server.statusAll(filter, { ...options, isScarce })) {
+    const replicas = { isUnderReplicated: state === 'under-replicated', isUnavailable: state === 'unavailable' }
+    const filter = state === 'error' ? FAILED : state === 'waiting' ? WAITING : 0
+    for await (const info of this.#server.statusAll(filter, { ...options, ...replicas })) {
       // Of a filtered list this has only the peers that match.
-      if (isScarce) this.statuses.set(info.cid, info)
-      yield { cid: info.cid, name: info.name, created: info.created, expireAt: undefined }
+      if (filter === 0) this.statuses.set(info.cid, info)
+      yield { cid: info.cid, name: info.name, created: info.created, expireAt: undefined, size: info.size }
     }
   }
 
@@ -251,4 +255,10 @@ export class PinSource {
   }
 }
 
-const rowOf = ({ cid, name, timestamp: created, expireAt }: Pin): PinRow => ({ cid, name, created, expireAt })
+const rowOf = ({ cid, name, timestamp: created, expireAt, size }: SizedPin): PinRow => ({
+  cid,
+  name,
+  created,
+  expireAt,
+  size,
+})

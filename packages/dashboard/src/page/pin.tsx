@@ -16,6 +16,7 @@ import { Badge, Empty, Icon, Panel } from './parts.tsx'
 import { recover, unpin } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
 import { usePolled } from './poll.ts'
+import { CopiesBadge } from './replicas.tsx'
 import { to } from './route.ts'
 import { server } from './server.ts'
 import { texts } from './texts.ts'
@@ -50,8 +51,10 @@ const byName = (peers: readonly PeerExplanation[]): readonly PeerExplanation[] =
 const copiesText = ({ replicationFactorMin: min, replicationFactorMax: max }: Pin): string =>
   min < 0 ? t.everywhere : min === max ? texts.counts.copies(min) : t.between(min, max)
 
-const Options = ({ pin }: { pin: Pin }) => (
+const Options = ({ pin, size }: { pin: Pin; size: number | undefined }) => (
   <dl class="facts">
+    <dt>{t.size}</dt>
+    <dd>{size === undefined ? t.sizeUnknown : bytes(size)}</dd>
     <dt>{t.copies}</dt>
     <dd>{copiesText(pin)}</dd>
     <dt>{t.mode}</dt>
@@ -114,7 +117,8 @@ const History = ({ cid, pin }: { cid: string; pin: Pin | undefined }) => {
 }
 
 export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverview }) => {
-  const { value, error, refresh } = usePolled((signal) => server.explain(cid, { signal }), EXPLAIN_MS, cid)
+  const ask = (signal: AbortSignal) => Promise.all([server.explain(cid, { signal }), server.status(cid, { signal })])
+  const { value, error, refresh } = usePolled(ask, EXPLAIN_MS, cid)
   const [dialog, setDialog] = useState<'change' | 'version' | 'unpin' | undefined>(undefined)
   useEffect(() => onChange(refresh), [refresh])
   const back = (
@@ -130,8 +134,8 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
         <p class={error === undefined ? 'empty' : 'banner'}>{error === undefined ? texts.loading : errorText(error)}</p>
       </>
     )
-  const { pin, peers } = value
-  const copies = copiesOf({ peerMap: new Map(peers.map((peer) => [peer.peer, peer])) })
+  const [{ pin, peers }, status] = value
+  const copies = copiesOf(status)
   const name = pin?.name || short(cid, 14, 8)
   return (
     <>
@@ -161,18 +165,18 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
         </div>
       </div>
       {pin === undefined && <p class="banner">{t.notPinned}</p>}
-      <Panel title={t.where} more={pin && <Badge level={copies.level}>{copies.text}</Badge>}>
+      <Panel title={t.where} more={pin && <CopiesBadge {...copies} />}>
         <ul class="holders">
           {byName(peers).map((peer) => (
             <PeerRow key={peer.peer} {...peer} />
           ))}
         </ul>
       </Panel>
-      {copies.isSettled && pin && <Content key={cid} cid={cid} name={pin.name} />}
+      {copies.isAvailable && pin && <Content key={cid} cid={cid} name={pin.name} />}
       <div class="columns">
         {pin && (
           <Panel title={t.options}>
-            <Options pin={pin} />
+            <Options pin={pin} size={status.size} />
           </Panel>
         )}
         <History cid={cid} pin={pin} />

@@ -1,14 +1,16 @@
 import { type ClusterOverview, errorText, millisOf } from '@cluster/interface'
 import { useSignal } from '@preact/signals'
-import { useCallback, useEffect, useMemo, useState } from 'preact/hooks'
+import { useCallback, useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { onChange } from './changes.ts'
 import { ActionButton, Dialog } from './controls.tsx'
 import { copiesOf } from './copies.ts'
-import { ago, peerName, short } from './format.ts'
-import { Badge, Icon } from './parts.tsx'
+import { workOf } from './findings.ts'
+import { ago, bytes, peerName, short } from './format.ts'
+import { Icon } from './parts.tsx'
 import { recover, unpin } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
 import { PIN_STATES, type PinFilter, type PinRow, PinSource, SORTED_MAX } from './pin-source.ts'
+import { CopiesBadge } from './replicas.tsx'
 import { go, place, to } from './route.ts'
 import { isAway, needsLogin, server } from './server.ts'
 import { texts } from './texts.ts'
@@ -30,7 +32,8 @@ const filterIn = (query: URLSearchParams, pins: number): PinFilter => ({
   isNewestFirst: (query.get('order') ?? (pins > SORTED_MAX ? 'cid' : 'newest')) === 'newest',
   search: query.get('search') ?? '',
   holder: query.get('peer') ?? '',
-  state: PIN_STATES.find((state) => state === query.get('state')) ?? '',
+  // Bookmarks may have the former name.
+  state: PIN_STATES.find((state) => state === query.get('state')?.replace('scarce', 'under-replicated')) ?? '',
 })
 
 const Toolbar = ({ filter, overview, onPin }: { filter: PinFilter; overview: ClusterOverview; onPin: () => void }) => {
@@ -101,6 +104,7 @@ const Cells = ({
 }) => {
   const info = source.statuses.get(row.cid)
   const copies = info && copiesOf(info)
+  const size = info?.size ?? row.size
   const name = row.name || short(row.cid, 14, 8)
   return (
     <>
@@ -111,7 +115,10 @@ const Cells = ({
         <a href={to(['pins', row.cid])}>{name}</a>
         {row.name !== '' && <small class="mono">{short(row.cid, 14, 8)}</small>}
       </span>
-      <span role="cell">{copies ? <Badge level={copies.level}>{copies.text}</Badge> : <small>…</small>}</span>
+      <span role="cell">{copies ? <CopiesBadge {...copies} /> : <small>…</small>}</span>
+      <span role="cell" class="wide">
+        <small>{size === undefined ? '–' : bytes(size)}</small>
+      </span>
       <span role="cell" class="wide">
         <small>{row.created === undefined ? '' : ago(millisOf(row.created))}</small>
       </span>
@@ -122,19 +129,27 @@ const Cells = ({
   )
 }
 
-/** Asks again and again how the shown pins are, and reads the list again when the pinset changes. */
-const useLiveRows = (source: PinSource): void => {
+/**
+ * Asks again and again how the shown pins are, and reads the list again when the pinset changes. When the counts of the
+ * overview change, it does both, so that rows and counts agree.
+ */
+const useLiveRows = (source: PinSource, overview: ClusterOverview): void => {
+  const counts = useRef('')
+  counts.current = JSON.stringify([overview.replicas, workOf(overview).failed])
   useEffect(() => {
     source.start()
+    let seenCounts = counts.current
     let round = 0
     let isLooking = false
     const look = async () => {
       if (document.hidden || needsLogin.value || isLooking) return
       isLooking = true
-      // The peer may answer again.
-      if (source.error !== undefined) await source.reload()
+      const isChanged = seenCounts !== counts.current
+      seenCounts = counts.current
+      // After an error, the peer may answer again.
+      if (source.error !== undefined || (isChanged && source.isByStatus)) await source.reload()
       // The error is ignored: the banner already shows that the peer is away.
-      await source.look(round++ % LOOK_AT_ALL === 0).catch(() => undefined)
+      await source.look(round++ % LOOK_AT_ALL === 0 || isChanged).catch(() => undefined)
       isLooking = false
     }
     let reloading: ReturnType<typeof setTimeout> | undefined
@@ -161,7 +176,7 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
   const source = useMemo(() => new PinSource(server, filter), [key])
   const chosen = useSignal<ReadonlyMap<string, string>>(new Map())
   const [dialog, setDialog] = useState<'pin' | 'unpin' | undefined>(undefined)
-  useLiveRows(source)
+  useLiveRows(source, overview)
   const onRange = useCallback(
     (first: number, last: number) => {
       source.show(first, last)
@@ -182,7 +197,7 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
     chosen.value = new Map(isAllChosen ? [] : [...chosen.value, ...loaded.map(({ cid, name }) => [cid, name] as const)])
   }
   // Lists of statuses always are in the order of the CIDs.
-  const canSort = filter.state === '' || filter.state === 'expiring'
+  const canSort = !source.isByStatus
   const sort = () => {
     const { search, holder: peer, state, isNewestFirst } = filter
     go(to(['pins'], { search, peer, state, order: isNewestFirst ? 'cid' : 'newest' }), { replace: true })
@@ -235,6 +250,9 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
             </span>
             <span role="columnheader">{t.name}</span>
             <span role="columnheader">{t.copies}</span>
+            <span role="columnheader" class="wide">
+              {t.size}
+            </span>
             <span role="columnheader" class="wide" aria-sort={canSort && filter.isNewestFirst ? 'descending' : 'none'}>
               {canSort ? (
                 <button type="button" class="sort" onClick={sort}>

@@ -46,3 +46,6 @@ const transport: Transport = async (request) => {
 }
 
 export const server = createClient({ host: API.href, transport, timeoutMs: LIMIT_MS })
+
+/** For requests that have no time limit: a drain or a removal may take hours, a peer check minutes. */
+export const patientServer = createClient({ host: API.href, transport })

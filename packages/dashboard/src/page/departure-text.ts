@@ -1,0 +1,31 @@
+import type { PeerDrain, PeerRemoval } from '@cluster/interface'
+import { texts } from './texts.ts'
+
+const t = texts.departure
+
+const sentences = (...all: readonly (string | false | undefined)[]): string => all.filter(Boolean).join(' ')
+
+/** The result of a drain's dry run. Each pin of the peer is in one of the three counts. */
+export const planText = ({ pending, short, why, everywhere }: PeerDrain): string =>
+  sentences(
+    pending > 0 ? t.plan(pending) : short === 0 && t.planNone,
+    everywhere > 0 && t.everywhere(everywhere),
+    short > 0 && t.short(short, why),
+  )
+
+export const drainText = (name: string, { moved, pending, short, why }: PeerDrain, isDone: boolean): string =>
+  sentences(
+    isDone && t.drained(name),
+    t.moved(moved),
+    pending > 0 && t.pending(pending),
+    short > 0 && t.short(short, why),
+  )
+
+export const removalText = (name: string, { isRemoved, moved, pending, short, why, waitingFor }: PeerRemoval): string =>
+  sentences(
+    isRemoved && t.removed(name),
+    t.moved(moved),
+    pending > 0 && (isRemoved ? t.copying(pending) : t.pending(pending)),
+    short > 0 && t.short(short, why),
+    waitingFor && t.waitingFor(waitingFor),
+  )

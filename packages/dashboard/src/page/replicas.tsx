@@ -1,0 +1,27 @@
+import type { BlockedPins } from '@cluster/interface'
+import type { Copies } from './copies.ts'
+import { short } from './format.ts'
+import { Badge } from './parts.tsx'
+import { to } from './route.ts'
+import { texts } from './texts.ts'
+
+export const CopiesBadge = ({ level, text, detail }: Copies) => (
+  <Badge level={level}>
+    {text}
+    {detail !== '' && <span class="detail">, {detail}</span>}
+  </Badge>
+)
+
+/** The first few pins that hold up an operation, each with its reason. */
+export const PinExamples = ({ count, examples }: BlockedPins) =>
+  examples.length === 0 ? null : (
+    <ul class="plain-list">
+      {examples.map(({ cid, name, why }) => (
+        <li key={cid}>
+          <a href={to(['pins', cid])}>{name || short(cid, 14, 8)}</a>
+          {why !== '' && `: ${why}`}
+        </li>
+      ))}
+      {count > examples.length && <li>{texts.pins.andMore(count - examples.length)}</li>}
+    </ul>
+  )
