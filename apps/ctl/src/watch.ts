@@ -10,6 +10,10 @@ is 0 only when the work is complete.`
 
 const RESUME = 'the cluster may still be at work: run the command again to watch it'
 
+/** These failures end the watching, and not the work. */
+const isInterruption = (err: unknown): err is RestError =>
+  err instanceof RestError && (err.status === 0 || err.code === 'STOPPED' || err.code === 'NO_LEADER')
+
 export interface ProgressView<T> {
   /** One line, which is updated in place on a terminal. */
   line(progress: T): string
@@ -34,8 +38,9 @@ export async function watch<T>(stream: AsyncIterable<T>, view: ProgressView<T>):
       line.show(view.line(last))
     }
   } catch (err) {
-    const isCut = last !== undefined && err instanceof RestError && err.status === 0
-    throw isCut ? new RestError(0, `${err.message}; ${RESUME}`, err.code, { cause: err }) : err
+    throw last !== undefined && isInterruption(err)
+      ? new RestError(err.status, `${err.message}; ${RESUME}`, err.code, { cause: err })
+      : err
   } finally {
     line.clear()
   }

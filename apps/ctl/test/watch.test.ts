@@ -1,4 +1,4 @@
-import type { BlockedPins } from '@cluster/interface'
+import { type BlockedPins, ClusterError } from '@cluster/interface'
 import { eventually } from '@cluster/testkit'
 import { describe, expect, it, vi } from 'vitest'
 import { runProgram } from './run-program.ts'
@@ -49,6 +49,15 @@ describe.each([
     })
     expect(code).toBe(1)
     expect(stderr).toContain('run the command again')
+  })
+
+  it('fails if the peer stops, and says that the work goes on', async () => {
+    const { code, stdout } = await watching(async function* () {
+      yield [WAITING]
+      throw new ClusterError('STOPPED', {})
+    })
+    expect(code).toBe(2)
+    expect(stdout).toContain('run the command again')
   })
 
   it('fails if the connection is cut', async () => {
