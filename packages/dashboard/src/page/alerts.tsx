@@ -16,7 +16,7 @@ export function alertText({ name, peer, value }: Alert, { peers }: ClusterOvervi
   // After the comma the value has a CID, which is too long to show.
   if (name === 'too_few_copies') return { what: value.split(',')[0] ?? '', fix: texts.finding.underReplicatedFix }
   if (name === 'pins_unavailable') return { what: value.split(',')[0] ?? '', fix: texts.finding.unavailableFix }
-  if (name === 'no_space') return { what: t.noSpace(who, value), fix: texts.finding.spaceFix }
+  if (name === 'no_space') return { what: t.noSpace(who), fix: value }
   if (now?.state === 'maintenance')
     return { what: name === 'ping' ? t.silent(who) : t.metric(who, name), fix: t.inMaintenance }
   const fix = now === undefined ? t.removed : now.error === '' ? t.isBack : texts.finding.peerAwayFix

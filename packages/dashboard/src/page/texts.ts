@@ -350,7 +350,7 @@ export const texts = {
     silent: (name: string) => `${name} fell silent`,
     metric: (name: string, metric: string) => `${name} stopped telling its ${metric}`,
     twoHistories: (name: string) => `${name} had other pins than this peer`,
-    noSpace: (name: string, why: string) => `${name} ran out of space: ${why}`,
+    noSpace: (name: string) => `${name} had no space for a pin`,
     inMaintenance: 'It is in maintenance. Nothing has to be done.',
     isBack: 'It answers again. Nothing has to be done.',
     removed: 'It is no member any more. Nothing has to be done.',
