@@ -31,6 +31,7 @@ import { pingLifetimeMs } from './cluster/metrics-push.ts'
 import type { ClusterParts, HostInfo } from './cluster/parts.ts'
 import { PinsetComparison } from './cluster/pinset-comparison.ts'
 import { RemovalWatch } from './cluster/removal-watch.ts'
+import { sourcesOf } from './cluster/sources.ts'
 import { SwarmLinks } from './cluster/swarms.ts'
 import { Troubles } from './cluster/troubles.ts'
 import { Upkeep, type UpkeepStore } from './cluster/upkeep.ts'
@@ -207,6 +208,7 @@ export async function composePeer(
     logger: logger.child('pintracker'),
     config: settings.tracker,
     handover: (pin, options) => replicas.guard.confirm(pin, options),
+    sources: sourcesOf({ self, members: () => membership.peers(), remote: edges.remote, clock }),
     copiesOf: copiesFrom({ self, members: () => membership.peers(), remote: edges.remote, clock }),
     onHold: (...hold) => holds.begin(...hold),
     onDone: (cid) => {

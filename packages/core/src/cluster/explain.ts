@@ -183,10 +183,24 @@ function waitingFor(
   return byPhase(operation)
 }
 
-function byPhase({ position, attempts, lastErrorCode, lastError, status }: OperationExplanation): Cause | undefined {
+const WAITS_FOR = {
+  local: 'a slot for local content',
+  check: 'a check whether its content is local',
+  member: 'a slot for content that a member holds',
+  search: 'a search slot, since no member is known to hold its content',
+} as const
+
+function byPhase({
+  slot,
+  position,
+  attempts,
+  lastErrorCode,
+  lastError,
+  status,
+}: OperationExplanation): Cause | undefined {
   if (position !== undefined) {
-    const place =
-      position === 0 ? 'it is the next one, when one of those at work ends' : `it waits behind ${position} others`
+    const kind = slot === undefined ? '' : ` for ${WAITS_FOR[slot]}`
+    const place = position === 0 ? `it is the next one${kind}` : `it waits behind ${position} others${kind}`
     const before = attempts > 0 && lastError !== '' ? `, after it failed with: ${lastError}` : ''
     return {
       cause: `${place}${before}`,

@@ -23,6 +23,7 @@ export const gatedTracker = (tracker: ControlledTracker, gate: ReadGate): Contro
     yield* tracker.recoverAll(options)
   },
   mend: (cid) => tracker.mend(cid),
+  holding: (cid, options) => tracker.holding(cid, options),
   pinQueueSize: () => tracker.pinQueueSize(),
   work: () => tracker.work(),
   explain: (cid) => tracker.explain(cid),

@@ -7,6 +7,7 @@ import { collectLocalGarbage } from './gc.ts'
 import { tellPeerRequest } from './log-lines.ts'
 import type { ClusterParts } from './parts.ts'
 import { addPeer } from './peers.ts'
+import { answerHoldings } from './sources.ts'
 import { verifyHere } from './verify.ts'
 
 /** What this peer does when others call it. `asLeader` does what only a leader can. */
@@ -47,6 +48,7 @@ export const localPeerOf = (cluster: Cluster, parts: ClusterParts, asLeader: Lea
         throw err
       }
     },
+    holdings: (cids, options) => answerHoldings((cid) => tracker.holding(cid, options), cids),
     verifyLocal: (wanted, options) => verifyHere(parts, wanted, options),
     repoGcLocal: (options) => collectLocalGarbage(parts, options),
     pinSizes: (cids) => parts.capacity.sizes.answer(cids),

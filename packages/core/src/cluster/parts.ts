@@ -27,6 +27,7 @@ import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ChangeFeed } from '../state/change-feed.ts'
 import type { PinsetView } from '../state/pinset-view.ts'
+import type { Holding } from '../tracker/holders.ts'
 import type { ClusterSettings } from './config.ts'
 import type { OwnIdentity } from './identity.ts'
 import type { PinsetComparison } from './pinset-comparison.ts'
@@ -50,6 +51,7 @@ export interface ControlledTracker extends PinTracker {
   work(): Promise<PeerWork>
   explain(cid: string): Promise<TrackerExplanation>
   mend(cid: string): Promise<void>
+  holding(cid: string, options: AbortOptions): Promise<Holding>
   pause(options: { untilIdle: boolean } & AbortOptions): Promise<() => void>
   pinWhatIsHere(options: AbortOptions): Promise<void>
 }

@@ -2,6 +2,7 @@ import type { VerifyOptions } from '@cluster/interface'
 import { array, bytes, type Codec, empty, field, int, mapped, own, struct, text, uint } from '@cluster/msgpack'
 import { clusterMethods, defineMethods, pinCodec, pinInfoListCodec, requiredCid, streaming, unary } from '@cluster/rpc'
 import * as z from 'zod'
+import { HOLDINGS_MAX } from '../tracker/holders.ts'
 import { decodePeerOverview, encodePeerOverview } from './peer-overview.ts'
 import { decodeLocalExplanation, encodeLocalExplanation } from './pin-explanation.ts'
 import { decodePinsetCheck, decodeVerifyOptions, encodePinsetCheck, encodeVerifyOptions } from './pinset-check.ts'
@@ -134,6 +135,15 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     argBytesMax: SIZES_BYTES_MAX,
     replyBytesMax: SIZES_BYTES_MAX,
+  }),
+  /** What that peer holds of the content of each CID, without a search: one byte for each. */
+  'PinTracker.Holdings': unary({
+    as: 'holdings',
+    arg: array(requiredCid(), { maxLength: HOLDINGS_MAX }),
+    reply: bytes(),
+    access: 'trusted',
+    argBytesMax: 64 << 10,
+    replyBytesMax: 1_024,
   }),
   /** Compares the pins that are allocated there with what its IPFS holds. */
   'PinTracker.Verify': unary({

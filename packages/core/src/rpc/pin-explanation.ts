@@ -21,6 +21,7 @@ const operation = z.object({
   attempts: z.number(),
   since: time,
   queue: orNone(z.enum(['priority', 'normal', 'unpin'])),
+  slot: orNone(z.enum(['local', 'check', 'member', 'search'])).optional(),
   position: orNone(z.number()),
   startedAt: orNone(time),
   blocks: orNone(z.number()),

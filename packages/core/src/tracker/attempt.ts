@@ -1,11 +1,21 @@
-import { type CidText, ClusterError, IpfsPinStatus, type Pin, type PinProgress, PinType } from '@cluster/interface'
-import { isHeldMark } from './ledger.ts'
+import {
+  type CidText,
+  ClusterError,
+  IpfsPinStatus,
+  isClusterError,
+  type Pin,
+  type PinProgress,
+  PinType,
+} from '@cluster/interface'
+import { isIpfsAway } from '../ipfs-away.ts'
+import { isDamagedMark, isHeldMark } from './ledger.ts'
 import { mend } from './mending.ts'
-import { MOVED_SHAPE, type Operation, type Run } from './operation.ts'
+import { isUpdate, MOVED_SHAPE, type Operation, type Run } from './operation.ts'
 import type { OwnPins } from './own-pins.ts'
 import type { TrackerParts } from './parts.ts'
 import { pinnedHere } from './pinned-here.ts'
 import type { IpfsRequest } from './request.ts'
+import { hasRoot } from './root-checks.ts'
 import { noteProgress, type Outcome, type Running, unlessNotHere } from './run.ts'
 
 /** Limit for a shared request, since a large pin in it must not hold up the others. */
@@ -15,22 +25,43 @@ export interface AttemptParts extends TrackerParts {
   own: OwnPins
 }
 
-/** Does in IPFS what the pinset wants of one CID now. Never throws. */
-export async function attempt(parts: AttemptParts, { operation, run }: Running, signal: AbortSignal): Promise<Outcome> {
-  const { state, self } = parts
+/**
+ * Does in IPFS what the pinset wants of one CID now. Never throws. `isForGc`: the run is out of turn, only to protect what
+ * is here from garbage collection, so a failure is not the pin's.
+ */
+export async function attempt(
+  parts: AttemptParts,
+  { operation, run }: Running,
+  { signal, isForGc }: { signal: AbortSignal; isForGc: boolean },
+): Promise<Outcome> {
+  const { state, self, own } = parts
   try {
     const pin = await state.get(operation.cid)
     const isWanted = pin !== undefined && pinnedHere(pin, self)
     const hasMoved = pin !== undefined && !isWanted && operation.shape === MOVED_SHAPE
     if (hasMoved) await unlessNotHere(makePin(parts, pin, { ...run, isOffline: true }, signal))
     if (isWanted !== (operation.kind === 'pin')) return { type: 'outdated', pin }
-    if (isWanted && operation.isDamaged) await mend(parts, pin, run, signal)
-    if (isWanted) await makePin(parts, pin, run, signal)
-    else await removePin(parts, operation, run, pin, signal)
-    return { type: 'done' }
+    if (!isWanted) {
+      await removePin(parts, operation, run, pin, signal)
+      return { type: 'done' }
+    }
+    if (operation.isDamaged) {
+      await mend(parts, pin, run, signal)
+      await own.repaired(pin.cid)
+    } else if (await own.isDamaged(pin.cid)) return { type: 'damaged' }
+    if (run.isOffline && !isForGc && isUpdate(operation) && !(await isHeld(parts, pin, signal)))
+      return { type: (await hasRoot(parts.ipfs, pin.cid, { signal })) ? 'update' : 'missing' }
+    await makePin(parts, pin, run, signal)
+    // Damage may have been reported again since the repair.
+    return { type: operation.isDamaged && (await own.isDamaged(pin.cid)) ? 'damaged' : 'done' }
   } catch (err) {
+    if (run.hasTimedOut) {
+      const data = { cid: operation.cid, afterMs: parts.ipfs.pinTimeoutMs ?? 0 }
+      return { type: 'failed', err: new ClusterError('IPFS_NO_PROGRESS', data) }
+    }
     if (run.request.isAborted) return { type: 'aborted' }
-    return run.isOffline ? { type: 'aborted', why: err } : { type: 'failed', err }
+    if (isForGc) return { type: 'aborted', why: err }
+    return run.isOffline && isClusterError(err, 'CONTENT_NOT_HERE') ? { type: 'missing' } : { type: 'failed', err }
   }
 }
 
@@ -47,7 +78,9 @@ export async function attemptTogether(
   const { state, self, own, ipfs, clock } = parts
   const wanted: CidText[] = []
   const outcomes: Outcome[] = []
-  const limit = clock.schedule(SHARED_MAX_MS, () => request.end())
+  const alone = runs.length === 1 ? runs[0]?.run : undefined
+  const limit = alone ? undefined : clock.schedule(SHARED_MAX_MS, () => request.end())
+  const progress = alone && { onProgress: (progress: PinProgress) => noteProgress(alone, progress, clock) }
   try {
     for (const { operation } of runs) {
       const pin = await state.get(operation.cid)
@@ -56,14 +89,16 @@ export async function attemptTogether(
       if (isWanted) wanted.push(pin.cid)
     }
     const wantedAt = Math.max(...runs.map(({ operation }) => operation.queuedAt))
-    const pinAll = () => ipfs.pinLocal?.(wanted, { signal: request.signal, wantedAt, waiting: waiting() })
-    if (wanted.length > 0) await own.whilePinning(wanted, pinAll)
+    const pinAll = () => ipfs.pinLocal?.(wanted, { signal: request.signal, wantedAt, waiting: waiting(), ...progress })
+    const damaged = wanted.length > 0 ? await own.whilePinning(wanted, pinAll) : []
+    for (const cid of damaged) outcomes[runs.findIndex(({ operation }) => operation.cid === cid)] = { type: 'damaged' }
     return outcomes
-  } catch {
-    // IPFS does not say which pin is wrong. So each gets a request of its own.
+  } catch (err) {
+    if (alone && !alone.request.isAborted && isIpfsAway(err)) return [{ type: 'failed', err }]
+    // IPFS does not say which pin is wrong. So each is checked by itself.
     return runs.map(({ run }) => ({ type: run.request.isAborted ? 'aborted' : 'single' }))
   } finally {
-    limit.cancel()
+    limit?.cancel()
   }
 }
 
@@ -101,7 +136,9 @@ async function removePin(
   if (mark === undefined || ipfs.keepsPins) return
   // If there is no pin of the cluster, IPFS is not asked to unpin: a user may just be pinning the same.
   if (!(await own.has(cid, { signal }))) return operation.mayReappear ? undefined : own.forget(cid)
-  if (pin !== undefined && pin.type !== PinType.meta && (isHeldMark(mark) || (await isHeld(parts, pin, signal)))) {
+  const isKnown = isHeldMark(mark) || isDamagedMark(mark)
+  if (pin !== undefined && pin.type !== PinType.meta && (isKnown || (await isHeld(parts, pin, signal)))) {
+    if (!isKnown) await own.held(cid, mark)
     const { held, needed } = await handover(pin, { signal })
     if (held < needed) throw new ClusterError('COPIES_PENDING', { cid, held, needed })
   }

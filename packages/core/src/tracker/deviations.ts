@@ -1,17 +1,22 @@
 import type { CidText } from '@cluster/interface'
 import { nextTurn } from '@cluster/runtime'
-import { isHeldMark, type PinLedger } from './ledger.ts'
-import { MOVED_SHAPE, type Operation, type OperationsReader } from './operation.ts'
+import { isDamagedMark, isHeldMark, type PinLedger } from './ledger.ts'
+import { MOVED_SHAPE, type Operation } from './operation.ts'
+import type { Operations } from './operations.ts'
+import type { TrackerParts } from './parts.ts'
+import { pinnedHere } from './pinned-here.ts'
 
 /**
  * How the IPFS of a peer differs from its allocations.
  * - `unchecked`: not pinned yet, but the content may be here, and may be the only copy.
  * - `fetching`: the content is not here, and is queued or being fetched.
- * - `failed`: the content is not here, and the last attempt failed.
- * - `no-space`: the last attempt failed because the content does not fit.
+ * - `failed`: the content is not here, and an attempt has failed; or IPFS has lost the pin.
+ * - `no-space`: an attempt has failed because the content does not fit.
  * - `repairing`: pinned, but blocks are missing or corrupt, and the first repair has not ended.
  * - `damaged`: the same, and a repair has failed.
  * - `retained`: pinned although it is allocated to other peers, until they confirm their replicas.
+ *
+ * `failed`, `no-space` and `damaged` stay during retries.
  */
 export const DEVIATIONS = ['unchecked', 'fetching', 'failed', 'no-space', 'repairing', 'damaged', 'retained'] as const
 export type Deviation = (typeof DEVIATIONS)[number]
@@ -20,34 +25,48 @@ const CHUNK = 1_000
 
 /** Lists the pins that deviate, in chunks. The cost depends on the operations, not on the pinset. */
 export async function* listDeviations(
-  operations: OperationsReader,
-  ledger: PinLedger,
+  operations: Pick<Operations, 'values' | 'lost'>,
+  { ledger, state, self }: Pick<TrackerParts, 'ledger' | 'state' | 'self'>,
 ): AsyncIterable<readonly (readonly [CidText, Deviation])[]> {
   let chunk: [CidText, Deviation][] = []
   let seen = 0
+  // A copy, so that a pin which is recovered meanwhile is listed once.
+  const lost = new Set(operations.lost)
   for (const operation of operations.values()) {
-    const deviation = operation.kind === 'remote' ? await ofRemote(operation, ledger) : ofOther(operation)
+    const isLost = lost.delete(operation.cid)
+    const isAllocatedElsewhere = operation.kind === 'remote' || operation.shape === MOVED_SHAPE
+    const deviation = isAllocatedElsewhere ? await ofRemote(operation, ledger, isLost) : ofOther(operation)
     if (deviation !== undefined) chunk.push([operation.cid, deviation])
     if (++seen % CHUNK !== 0) continue
     if (chunk.length > 0) yield chunk
     chunk = []
     await nextTurn()
   }
+  for (const cid of lost) {
+    // A listing reads an older view of the pinset, so it may have missed a pin that is not wanted any more.
+    const pin = await state.get(cid)
+    if (pin === undefined || !pinnedHere(pin, self)) operations.lost.delete(cid)
+    else if (operations.lost.has(cid)) chunk.push([cid, 'failed'])
+    if (chunk.length < CHUNK) continue
+    yield chunk
+    chunk = []
+    await nextTurn()
+  }
   if (chunk.length > 0) yield chunk
 }
 
-async function ofRemote({ cid, isDamaged }: Operation, ledger: PinLedger): Promise<Deviation | undefined> {
+async function ofRemote({ cid, kind }: Operation, ledger: PinLedger, isLost: boolean): Promise<Deviation | undefined> {
   const mark = await ledger.get(cid)
+  if (isDamagedMark(mark)) return 'damaged'
+  if (kind === 'pin') return 'unchecked'
   if (mark === undefined) return undefined
-  if (isDamaged) return 'damaged'
-  return isHeldMark(mark) ? 'retained' : 'unchecked'
+  return isHeldMark(mark) && !isLost ? 'retained' : 'unchecked'
 }
 
-function ofOther({ kind, shape, attempts, phase, errorCode, isDamaged }: Operation): Deviation | undefined {
+function ofOther({ kind, fault, isMissing, isDamaged }: Operation): Deviation | undefined {
   if (kind !== 'pin') return undefined
-  if (isDamaged) return errorCode === undefined ? 'repairing' : 'damaged'
-  if (shape === MOVED_SHAPE || errorCode === 'IPFS_UNREACHABLE') return 'unchecked'
-  if (errorCode === 'IPFS_NO_SPACE') return 'no-space'
-  if (phase === 'error') return 'failed'
-  return attempts > 1 ? 'fetching' : 'unchecked'
+  if (isDamaged) return fault === undefined ? 'repairing' : 'damaged'
+  if (fault === 'no-space') return 'no-space'
+  if (!isMissing) return 'unchecked'
+  return fault ?? 'fetching'
 }

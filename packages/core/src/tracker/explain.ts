@@ -1,5 +1,5 @@
 import type { CidText, Clock, OperationExplanation, TrackerExplanation } from '@cluster/interface'
-import { isHeldMark, type PinLedger } from './ledger.ts'
+import { isDamagedMark, isHeldMark, type PinLedger } from './ledger.ts'
 import { type Operation, type Progress, statusOf } from './operation.ts'
 import type { QueueName } from './queue.ts'
 
@@ -19,7 +19,7 @@ export async function explain(
 ): Promise<TrackerExplanation> {
   const described = operation === undefined ? undefined : describe(operation, queued, clock)
   const mark = await ledger.get(cid)
-  const known = mark && (isHeldMark(mark) ? 'held' : 'started')
+  const known = mark && (isHeldMark(mark) || isDamagedMark(mark) ? 'held' : 'started')
   return { cid, ledger: known, ipfsAway: away, paused, operation: described }
 }
 
@@ -32,13 +32,14 @@ const describe = (operation: Operation, queued: ExplainContext['queued'], clock:
     attempts: operation.attempts,
     since: operation.changedAt,
     queue: queued?.queue,
+    slot: operation.kind === 'pin' ? operation.route : undefined,
     position: queued?.position,
     startedAt: run?.startedAt,
     blocks: progress?.blocks,
     bytes: progress?.bytes,
     blockRate: progress && rateOf(progress, run === undefined ? progress.lastProgressAt : clock.now()),
     lastProgressAt: progress?.blocks === undefined ? undefined : progress.lastProgressAt,
-    stalled: run?.stalled ?? false,
+    stalled: run?.stalled === true && !run.isOffline,
     lastError: operation.error,
     lastErrorCode: operation.errorCode,
     nextTryAt: operation.nextTryAt,

@@ -38,16 +38,6 @@ export class Fifo<K, V> {
     return this.#next()?.[1]
   }
 
-  /** The number of members before this one, or -1. It takes O(n), and is only for `pin explain`. */
-  positionOf(key: K): number {
-    let position = 0
-    for (const member of this.#members.keys()) {
-      if (member === key) return position
-      position++
-    }
-    return -1
-  }
-
   #next(): [K, V] | undefined {
     if (this.#oldest !== undefined || this.#members.size === 0) return this.#oldest
     this.#cursor ??= this.#members.entries()

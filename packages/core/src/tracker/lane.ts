@@ -1,18 +1,18 @@
 import type { CidText } from '@cluster/interface'
 import { Backlog } from './backlog.ts'
-import { Fifo } from './fifo.ts'
 import type { Operation } from './operation.ts'
+import { type End, Ranked } from './ranked.ts'
 
 /** When so many operations wait in a lane, new ones go into its backlog. */
 export const FRONT_MAX = 10_000
 
 /**
- * Operations that wait one behind the other. Those at the front are objects, and the rest is in a backlog. For each one
+ * Operations that wait in the order of their rank. Those at the front are objects, and the rest is in a backlog. For each one
  * that leaves the front, one of the backlog moves up. So the front is empty only if the backlog is.
  */
 export class Lane {
   readonly backlog = new Backlog()
-  readonly #front = new Fifo<CidText, Operation>()
+  readonly #front = new Ranked<CidText, Operation>()
   readonly #onMovedUp: (operation: Operation) => void
 
   constructor(onMovedUp: (operation: Operation) => void) {
@@ -27,16 +27,17 @@ export class Lane {
   push(operation: Operation, { isNew }: { isNew: boolean }): 'front' | 'backlog' {
     const isLong = this.backlog.size > 0 || this.#front.size >= FRONT_MAX
     if (isNew && isLong && this.backlog.push(operation)) return 'backlog'
-    this.#front.push(operation.cid, operation)
+    this.#front.push(operation.cid, operation, operation.rank)
     return 'front'
   }
 
-  peek(): Operation | undefined {
-    return this.#front.peek()
+  peek(end: End): Operation | undefined {
+    return this.#front.peek(end)
   }
 
-  shift(): Operation | undefined {
-    const operation = this.#front.shift()
+  /** The newest end is that of the front. */
+  take(end: End): Operation | undefined {
+    const operation = this.#front.take(end)
     this.moveUp()
     return operation
   }
@@ -47,12 +48,12 @@ export class Lane {
     return true
   }
 
-  /** The first operation of the backlog becomes the last of the front. */
+  /** The first operation of the backlog becomes the last of the front. `onMovedUp` sets its rank. */
   moveUp(): void {
     const operation = this.backlog.shift()
     if (operation === undefined) return
-    this.#front.push(operation.cid, operation)
     this.#onMovedUp(operation)
+    this.#front.push(operation.cid, operation, operation.rank)
   }
 
   /** The number of operations before this one; undefined if it is not here. */

@@ -4,12 +4,13 @@ import type { AbortOptions, CidText } from '@cluster/interface'
  * `started`: a pin or an unpin was asked of IPFS and its outcome is not known. `held`: IPFS said that it holds the pin.
  * `claimed` and `adopted` are the same for pins that were made without the name that the cluster gives its pins: by an
  * earlier release, or by the Go peer whose place this one took. `adding`: no pin of the pinset, but one that holds an add until
- * its pins are made (`adder/add-holds.ts`). Without an entry the cluster never pinned the CID here, and
+ * its pins are made (`adder/add-holds.ts`). `damaged`, `adopted-damaged`: IPFS has lost blocks of the pin. Without an entry the cluster never pinned the CID here, and
  * leaves it alone.
  */
-export type LedgerMark = 'started' | 'held' | 'claimed' | 'adopted' | 'adding'
+export type LedgerMark = 'started' | 'held' | 'claimed' | 'adopted' | 'adding' | 'damaged' | 'adopted-damaged'
 
 export const isHeldMark = (mark: LedgerMark | undefined): boolean => mark === 'held' || mark === 'adopted'
+export const isDamagedMark = (mark: LedgerMark | undefined): boolean => mark === 'damaged' || mark === 'adopted-damaged'
 
 /**
  * Which pins of the IPFS daemon are the cluster's own work. It is what makes a sweep safe: pins that people made with
@@ -20,7 +21,7 @@ export interface PinLedger {
   /** Entries were lost to a damaged disk. What has none may be a user's pin, unless it has the name of the cluster's. */
   readonly hasLost?: boolean
   get(cid: CidText): Promise<LedgerMark | undefined>
-  /** `started`, `claimed` and `adding` are on disk when it resolves; the others may be later, and are read in any case. */
+  /** `held` and `adopted` may reach the disk after it resolves, and are read in any case. All others are on disk by then. */
   set(cid: CidText, mark: LedgerMark): Promise<void>
   /** May be on disk later, too. */
   delete(cid: CidText): Promise<void>

@@ -18,8 +18,9 @@ import {
 } from '@cluster/interface'
 import { asError, nextTurn } from '@cluster/runtime'
 import { CidSet } from '../cid-set.ts'
-import type { PinLedger } from './ledger.ts'
-import { OPERATION_STATUSES, type Operation, type OperationsReader, statusOf } from './operation.ts'
+import { isDamagedMark, type PinLedger } from './ledger.ts'
+import { OPERATION_STATUSES, type Operation, statusOf } from './operation.ts'
+import type { Operations } from './operations.ts'
 import { pinnedHere } from './pinned-here.ts'
 
 /**
@@ -44,7 +45,9 @@ export interface ListingParts {
   ipfs: IpfsConnector
   ledger: PinLedger
   clock: Clock
-  operations: OperationsReader
+  operations: Pick<Operations, 'get' | 'has' | 'values' | 'lost' | 'noteLost'>
+  /** False until the ledger was read after the start. Until then a damaged pin may have no operation. */
+  knowsDamage: () => boolean
   /** Functions that are called with each pin that succeeds, since a list that IPFS is just giving may not have it. */
   finished: Set<(cid: CidText) => void>
 }
@@ -100,6 +103,7 @@ export async function* listStatuses(
       let infos: PinInfo[] = []
       for (const pin of chunk) {
         let info = ofPin(parts, pin, list)
+        if (info?.status === TrackerStatus.pinned && !parts.knowsDamage()) info = (await ofDamaged(parts, pin)) ?? info
         if (info === undefined && needsIpfs) {
           // The caller gets what is known before IPFS is asked.
           if (infos.length > 0) yield infos
@@ -180,11 +184,24 @@ const ofPin = (parts: ListingParts, pin: Pin, list: HeldList | undefined): PinIn
   if (elsewhere !== undefined || held === undefined) return elsewhere
   if (held.failure !== undefined)
     return pinInfo(parts, pin.cid, pin, { status: TrackerStatus.clusterError, error: held.failure.message })
-  return held.has(pin) ? pinInfo(parts, pin.cid, pin, { status: TrackerStatus.pinned }) : missing(parts, pin)
+  return held.has(pin) ? pinned(parts, pin) : missing(parts, pin)
 }
 
-const missing = (parts: ListingParts, pin: Pin): PinInfo =>
-  pinInfo(parts, pin.cid, pin, { status: TrackerStatus.unexpectedlyUnpinned, error: SHOULD_BE_PINNED })
+/** The status of a pin that the ledger knows as damaged, and whose repair is about to be queued. */
+const ofDamaged = async (parts: ListingParts, pin: Pin): Promise<PinInfo | undefined> =>
+  isDamagedMark(await parts.ledger.get(pin.cid))
+    ? pinInfo(parts, pin.cid, pin, { status: TrackerStatus.pinQueued })
+    : undefined
+
+const pinned = (parts: ListingParts, pin: Pin): PinInfo => {
+  parts.operations.lost.delete(pin.cid)
+  return pinInfo(parts, pin.cid, pin, { status: TrackerStatus.pinned })
+}
+
+const missing = (parts: ListingParts, pin: Pin): PinInfo => {
+  parts.operations.noteLost(pin)
+  return pinInfo(parts, pin.cid, pin, { status: TrackerStatus.unexpectedlyUnpinned, error: SHOULD_BE_PINNED })
+}
 
 const withoutIpfs = (parts: ListingParts, pin: Pin): PinInfo | undefined => {
   if (pin.type === PinType.meta) return pinInfo(parts, pin.cid, pin, { status: TrackerStatus.sharded })
@@ -195,8 +212,9 @@ const withoutIpfs = (parts: ListingParts, pin: Pin): PinInfo | undefined => {
 async function byAskingIpfs(parts: ListingParts, pin: Pin, options: AbortOptions): Promise<PinInfo> {
   try {
     const held = await parts.ipfs.pinLsCid(pin, options)
-    if (held === IpfsPinStatus.recursive || held === IpfsPinStatus.direct)
-      return pinInfo(parts, pin.cid, pin, { status: TrackerStatus.pinned })
+    const damaged = parts.knowsDamage() ? undefined : await ofDamaged(parts, pin)
+    if (damaged !== undefined) return damaged
+    if (held === IpfsPinStatus.recursive || held === IpfsPinStatus.direct) return pinned(parts, pin)
     // While IPFS was asked, an operation may have begun.
     const operation = parts.operations.get(pin.cid)
     if (operation !== undefined) return ofOperation(parts, operation, pin)

@@ -1,4 +1,11 @@
-import { type CidText, type ErrorCode, type Pin, type StatusFilter, TrackerStatus } from '@cluster/interface'
+import {
+  type CidText,
+  type ErrorCode,
+  type PeerId,
+  type Pin,
+  type StatusFilter,
+  TrackerStatus,
+} from '@cluster/interface'
 import type { RequestShare } from './request.ts'
 
 /**
@@ -7,6 +14,14 @@ import type { RequestShare } from './request.ts'
  */
 export type OperationKind = 'pin' | 'unpin' | 'remote'
 export type OperationPhase = 'queued' | 'running' | 'error'
+
+/**
+ * What a pin runs with. `local`: an offline request, for content that may be here. `member`: a member holds the content.
+ * `search`: IPFS has to find it.
+ */
+export type Slot = 'local' | 'member' | 'search'
+/** The slot that a pin waits for, or the `check` of its root block that decides on one. */
+export type Route = Slot | 'check'
 
 /** One try of an operation. If it is `superseded`, something else has to be done by now, and its outcome does not count. */
 export interface Run {
@@ -23,8 +38,9 @@ export interface Run {
   stalled: boolean
   /** IPFS is unpinning. The next run has to wait for the end, since an abort might not stop it. */
   isUnpinning: boolean
-  /** Whether it counts as a running pin. Of those that share a request, only one does. */
-  readonly isCounted: boolean
+  /** It was aborted because the pin has made no progress for `pin_timeout` in total. */
+  hasTimedOut: boolean
+  readonly isDeferred: boolean
   /** Only content that is here already may be pinned. */
   readonly isOffline: boolean
 }
@@ -56,7 +72,23 @@ export interface Operation {
   readonly reached: Progress | undefined
   /** It needs a request of its own: content is missing, or IPFS has to know more than the CID. */
   readonly isSingle: boolean
-  /** IPFS has the pin, but has lost some of its blocks. */
+  readonly route: Route
+  /** Counts arrivals. A pin keeps its rank from one route to the next, and gets a new one when it is tried again. */
+  readonly rank: number
+  /** It goes after first attempts: it is a retry, or a member has only been seen with its root block. */
+  readonly isDeferred: boolean
+  /** It has stalled in a `member` slot. A root block on a member is not enough to give it another one. */
+  readonly hasStalledAtMember: boolean
+  /** IPFS was seen to lack some of the content, since the pinset last asked for it. */
+  readonly isMissing: boolean
+  /** An attempt has failed. Unlike the phase, this stays during retries. */
+  readonly fault: 'failed' | 'no-space' | undefined
+  /** Milliseconds that earlier runs have waited without progress, and the most blocks that one of them had. */
+  readonly stalledMs: number
+  readonly mostBlocks: number
+  /** Undefined if the operation has been in a backlog. */
+  readonly allocations: readonly PeerId[] | undefined
+  /** IPFS has the pin, but has lost some of its blocks. The ledger keeps this across restarts. */
   readonly isDamaged: boolean
   /** A pin was aborted. IPFS may finish it all the same, even after the unpin that follows. */
   readonly mayReappear: boolean
@@ -104,6 +136,9 @@ export const PLAIN_SHAPE = '-1  '
  */
 export const MOVED_SHAPE = 'moved'
 
+/** Whether it updates another pin, which IPFS does without reading all of the content. */
+export const isUpdate = ({ shape }: Pick<Operation, 'shape'>): boolean => Boolean(shape.split(' ')[1])
+
 /** Whether it is a pin that waits in the queue, or for its next try. */
 export const isWaitingPin = ({ kind, phase, run }: Operation): boolean =>
   kind === 'pin' && phase !== 'running' && run === undefined
@@ -130,6 +165,15 @@ export const newOperation = (
   run: undefined,
   reached: undefined,
   isSingle: shape !== PLAIN_SHAPE,
+  route: 'local',
+  rank: 0,
+  isDeferred: false,
+  hasStalledAtMember: false,
+  isMissing: false,
+  fault: undefined,
+  stalledMs: 0,
+  mostBlocks: 0,
+  allocations: undefined,
   isDamaged: false,
   mayReappear: false,
 })

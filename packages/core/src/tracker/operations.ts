@@ -1,12 +1,15 @@
 import type { CidText, Pin } from '@cluster/interface'
 import { CidSet } from '../cid-set.ts'
+import { Holders } from './holders.ts'
 import { tellDone, tellFailure } from './log-lines.ts'
 import { newOperation, type Operation, type OperationsReader, type Run, shapeOf } from './operation.ts'
 import type { TrackerParts } from './parts.ts'
 import { hasPriority, OperationQueue } from './queue.ts'
 import { Retries } from './retries.ts'
-import { type Outcome, reachedBy } from './run.ts'
-import { step, type Target, type TrackerEvent, targetOf } from './step.ts'
+import { type Outcome, reachedBy, stalledMsOf } from './run.ts'
+import { needsHolder, step, type Target, type TrackerEvent, targetOf } from './step.ts'
+
+const LOST_MAX = 10_000
 
 /**
  * Owns the operations: what is still to be done in IPFS, one operation for each CID. `step` decides what happens to an
@@ -24,17 +27,42 @@ export class Operations implements OperationsReader {
    * meanwhile (`IpfsWatch`).
    */
   readonly #awaitingIpfs = new Set<Operation>()
+  readonly #holders: Holders | undefined
+  /** Pins without an operation that IPFS was seen not to hold. They count as failed until they are recovered. */
+  readonly lost = new Set<CidText>()
   readonly #onPinned: (cid: CidText) => void
   readonly #wake: () => void
   #stopped = false
+  #arrivals = 0
 
   /** `wake`: something may have come into the queue. `onPinned`: IPFS has made a pin. */
   constructor(parts: TrackerParts, { wake, onPinned }: { wake: () => void; onPinned: (cid: CidText) => void }) {
     this.#parts = parts
     this.#wake = wake
     this.#onPinned = onPinned
-    this.queue = new OperationQueue(parts.config, (operation) => this.#objects.set(operation.cid, operation))
-    this.#retries = new Retries(parts.clock, (operation) => this.retry(operation))
+    this.queue = new OperationQueue(parts.config, (operation) => {
+      change(operation, { rank: ++this.#arrivals })
+      this.#objects.set(operation.cid, operation)
+    })
+    this.#retries = new Retries(parts.clock, (operation) => {
+      // If garbage collection has borrowed it, it is queued when that run ends.
+      if (operation.phase === 'error') this.retry(operation)
+    })
+    const { sources, clock, logger } = parts
+    const isOpen = (operation: Operation) =>
+      !this.#stopped && this.#objects.get(operation.cid) === operation && needsHolder(operation)
+    this.#holders =
+      sources &&
+      new Holders({
+        sources,
+        clock,
+        logger,
+        isOpen,
+        onFound: (operation, holding) => {
+          if (isOpen(operation)) this.#happen(operation, { type: 'found', holding })
+          wake()
+        },
+      })
   }
 
   get(cid: CidText): Operation | undefined {
@@ -83,23 +111,47 @@ export class Operations implements OperationsReader {
   stop(): void {
     this.#stopped = true
     this.#retries.stop()
+    this.#holders?.stop()
   }
 
   /** Takes what the pinset wants of a CID now. The caller wakes the workers. */
   want(cid: CidText, pin: Pin | undefined, target = this.#targetOf(cid, pin)): void {
     if (this.#stopped) return
     const operation = this.get(cid)
-    if (operation === undefined)
-      this.#add(newOperation(target.kind, cid, target.shape, target.createdAt, this.#parts.clock.now()))
-    else if (this.#objects.has(cid)) this.#happen(operation, { type: 'wanted', target })
+    if (operation === undefined) {
+      const added = newOperation(target.kind, cid, target.shape, target.createdAt, this.#parts.clock.now())
+      change(added, { allocations: target.allocations })
+      this.#add(added)
+    } else if (this.#objects.has(cid)) this.#happen(operation, { type: 'wanted', target })
     else this.#wantInBacklog(operation, target)
   }
 
-  /** Fetches what a pin has lost. Does nothing if there is an operation: the next check finds what that has left. */
-  mend(pin: Pin): void {
-    if (this.#stopped || this.has(pin.cid)) return
+  /** Fetches what a pin has lost. `isKnown`: the damage is from before the start, so a repair has failed or was cut off. */
+  mend(pin: Pin, { isKnown }: { isKnown: boolean }): void {
+    if (this.#stopped) return
+    const operation = this.#objects.get(pin.cid)
+    if (operation !== undefined) {
+      this.#happen(operation, { type: 'damaged' })
+      return
+    }
+    const copy = this.get(pin.cid)
+    if (copy !== undefined) this.queue.delete(copy)
     const now = this.#parts.clock.now()
-    this.#add({ ...newOperation('pin', pin.cid, shapeOf(pin), now, now), isDamaged: true, isSingle: true })
+    const added = newOperation('pin', pin.cid, shapeOf(pin), now, now)
+    this.#add({ ...added, ...step(added, { type: 'damaged' }).changes, fault: isKnown ? 'failed' : undefined })
+  }
+
+  /** Notes that IPFS does not hold a pin. If there are many, they are queued, which takes less memory. */
+  noteLost(pin: Pin): void {
+    if (this.lost.size < LOST_MAX) this.lost.add(pin.cid)
+    else if (!this.lost.has(pin.cid)) {
+      this.want(pin.cid, pin)
+      this.#wake()
+    }
+  }
+
+  checked(operation: Operation, mayBeHere: boolean): void {
+    if (!this.#stopped) this.#happen(operation, { type: 'checked', mayBeHere })
   }
 
   retry(operation: Operation): void {
@@ -112,13 +164,10 @@ export class Operations implements OperationsReader {
     for (const operation of this.#awaitingIpfs) this.retry(operation)
   }
 
-  /** Takes an operation out of the queue, for a worker that begins it at once. */
+  /** Takes an operation out of the queue, for a worker that begins it at once. One that has failed keeps its backoff. */
   take(operation: Operation): void {
     if (operation.phase === 'queued') this.queue.delete(operation)
-    if (operation.phase !== 'error') return
-    this.#retries.delete(operation)
     this.#awaitingIpfs.delete(operation)
-    change(operation, { nextTryAt: undefined })
   }
 
   /** A worker has begun a run of the operation. */
@@ -129,7 +178,15 @@ export class Operations implements OperationsReader {
   ended(operation: Operation, run: Run, outcome: Outcome): void {
     change(operation, { run: undefined, reached: reachedBy(run) })
     if (this.#stopped) return
+    if (!run.isOffline) {
+      const stalledMs = stalledMsOf(operation, run, this.#parts.clock)
+      change(operation, { stalledMs, mostBlocks: Math.max(operation.mostBlocks, run.blocks ?? 0) })
+    }
+    const isBorrowed = operation.nextTryAt !== undefined && outcome.type === 'aborted' && outcome.why !== undefined
     if (run.superseded) this.#happen(operation, { type: 'retried' })
+    // Otherwise each garbage collection would let a pin that does not fit fill the disk again.
+    else if (isBorrowed && this.#retries.has(operation))
+      change(operation, { phase: 'error', attempts: operation.attempts - 1 })
     else if (outcome.type !== 'outdated') this.#happen(operation, { type: 'ended', run, outcome }, run)
     else this.want(operation.cid, outcome.pin, this.#targetOf(operation.cid, outcome.pin, true))
   }
@@ -158,13 +215,17 @@ export class Operations implements OperationsReader {
   #happen(operation: Operation, event: TrackerEvent, run = operation.run): void {
     const { changes, move } = step(operation, event)
     const before = operation.error
-    if (move === 'queue') this.take(operation)
+    if (move !== 'nothing' && move !== 'renew' && move !== 'supersede') this.#release(operation)
     change(operation, changes)
     switch (move) {
       case 'nothing':
         break
       case 'queue':
         this.#enqueue(operation, { isNew: false })
+        break
+      case 'reroute':
+        this.#enqueue(operation, { isNew: false }, operation.rank)
+        if (operation.route === 'search') this.#holders?.find(operation)
         break
       case 'renew':
         run?.request.abort()
@@ -174,6 +235,7 @@ export class Operations implements OperationsReader {
         break
       case 'forget':
         this.#objects.delete(operation.cid)
+        this.lost.delete(operation.cid)
         if (run !== undefined) tellDone(this.#parts, operation, run)
         if (operation.kind === 'pin') this.#onPinned(operation.cid)
         this.#parts.onDone?.(operation.cid)
@@ -189,11 +251,19 @@ export class Operations implements OperationsReader {
     }
   }
 
-  #enqueue(operation: Operation, options: { isNew: boolean }) {
+  /** Takes an operation out of wherever it waits. */
+  #release(operation: Operation): void {
+    this.take(operation)
+    if (operation.nextTryAt === undefined) return
+    this.#retries.delete(operation)
+    change(operation, { nextTryAt: undefined })
+  }
+
+  #enqueue(operation: Operation, options: { isNew: boolean }, rank = ++this.#arrivals) {
     const { clock, config } = this.#parts
     const now = clock.now()
     const priority = operation.kind === 'pin' ? hasPriority(operation, config, now) : operation.priority
-    change(operation, { phase: 'queued', changedAt: now, queuedAt: clock.monotonic(), priority })
+    change(operation, { phase: 'queued', changedAt: now, queuedAt: clock.monotonic(), priority, rank })
     const place = this.queue.push(operation, options)
     if (place === 'full') this.#happen(operation, { type: 'refused' })
     return place

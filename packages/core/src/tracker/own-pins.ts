@@ -1,5 +1,5 @@
 import type { AbortOptions, CidText, IpfsConnector } from '@cluster/interface'
-import type { LedgerMark, PinLedger } from './ledger.ts'
+import { isDamagedMark, type LedgerMark, type PinLedger } from './ledger.ts'
 
 /**
  * Which pins in IPFS were made by the cluster, so that it may remove them
@@ -9,6 +9,8 @@ import type { LedgerMark, PinLedger } from './ledger.ts'
 export class OwnPins {
   readonly #ledger: PinLedger
   readonly #ipfs: Pick<IpfsConnector, 'ownerOf'>
+  /** Damage that was found since the start. A pin that was running then must not overwrite its entry. */
+  readonly #damaged = new Set<CidText>()
 
   constructor({ ledger, ipfs }: { ledger: PinLedger; ipfs: Pick<IpfsConnector, 'ownerOf'> }) {
     this.#ledger = ledger
@@ -17,30 +19,48 @@ export class OwnPins {
 
   /**
    * Notes that IPFS is about to pin or unpin. To be awaited before, since after a crash nobody knows whether IPFS has
-   * done it. Gives the new entry, for `held`.
+   * done it. Returns the previous entry, for `held`.
    */
-  async started(cid: CidText): Promise<LedgerMark> {
-    const mark = startedMark(await this.#ledger.get(cid))
-    await this.#ledger.set(cid, mark)
+  async started(cid: CidText): Promise<LedgerMark | undefined> {
+    const mark = await this.#ledger.get(cid)
+    await this.#note(cid, mark, startedMark)
     return mark
   }
 
   /** Notes that IPFS holds the pin. `mark` is its entry, if that is known. */
   async held(cid: CidText, mark?: LedgerMark): Promise<void> {
     // A claim may have been withdrawn meanwhile (`adoption/claims.ts`).
-    await this.#ledger.set(cid, heldMark(mark === undefined || isUnnamed(mark) ? await this.#ledger.get(cid) : mark))
+    await this.#note(cid, mark === undefined || isUnnamed(mark) ? await this.#ledger.get(cid) : mark, heldMark)
   }
 
-  /** `started`, then `pin`, then `held`, for many CIDs. They share the writes of the ledger. */
-  async whilePinning(cids: readonly CidText[], pin: () => Promise<void> | undefined): Promise<void> {
+  /** Notes that IPFS has lost blocks of the pin. Only `repaired` and `forget` undo it. */
+  async damaged(cid: CidText): Promise<void> {
+    this.#damaged.add(cid)
+    await this.#ledger.set(cid, damagedMark(await this.#ledger.get(cid)))
+  }
+
+  async isDamaged(cid: CidText): Promise<boolean> {
+    return this.#damaged.has(cid) || isDamagedMark(await this.#ledger.get(cid))
+  }
+
+  /** Notes that all blocks of the pin were read back without a fault. */
+  async repaired(cid: CidText): Promise<void> {
+    const mark = startedMark(await this.#ledger.get(cid))
+    this.#damaged.delete(cid)
+    await this.#ledger.set(cid, mark)
+  }
+
+  /** `started`, then `pin`, then `held`, for many CIDs. They share the writes of the ledger. Returns those that are damaged. */
+  async whilePinning(cids: readonly CidText[], pin: () => Promise<void> | undefined): Promise<readonly CidText[]> {
     const read = () => Promise.all(cids.map((cid) => this.#ledger.get(cid)))
     let before = await read()
     const note = (markOf: (before: LedgerMark | undefined) => LedgerMark) =>
-      Promise.all(new Set(cids.map((cid, i) => this.#ledger.set(cid, markOf(before[i])))))
+      Promise.all(new Set(cids.map((cid, i) => this.#note(cid, before[i], markOf))))
     await note(startedMark)
     await pin()
     if (before.some(isUnnamed)) before = await read()
     await note(heldMark)
+    return cids.filter((cid, i) => isDamagedMark(before[i]) || this.#damaged.has(cid))
   }
 
   /**
@@ -52,6 +72,7 @@ export class OwnPins {
   }
 
   forget(cid: CidText): Promise<void> {
+    this.#damaged.delete(cid)
     return this.#ledger.delete(cid)
   }
 
@@ -62,8 +83,14 @@ export class OwnPins {
     const owner = this.#ipfs.ownerOf === undefined ? 'cluster' : await this.#ipfs.ownerOf(cid, options)
     return owner === 'cluster' || (owner === 'unnamed' && isUnnamed(mark))
   }
+
+  #note(cid: CidText, before: LedgerMark | undefined, markOf: typeof heldMark): Promise<void> {
+    return this.#ledger.set(cid, isDamagedMark(before) || this.#damaged.has(cid) ? damagedMark(before) : markOf(before))
+  }
 }
 
-const isUnnamed = (mark: LedgerMark | undefined): boolean => mark === 'claimed' || mark === 'adopted'
+const isUnnamed = (mark: LedgerMark | undefined): boolean =>
+  mark === 'claimed' || mark === 'adopted' || mark === 'adopted-damaged'
+const damagedMark = (before: LedgerMark | undefined): LedgerMark => (isUnnamed(before) ? 'adopted-damaged' : 'damaged')
 const startedMark = (before: LedgerMark | undefined): LedgerMark => (isUnnamed(before) ? 'claimed' : 'started')
 const heldMark = (before: LedgerMark | undefined): LedgerMark => (isUnnamed(before) ? 'adopted' : 'held')

@@ -11,6 +11,7 @@ import type {
   StateReader,
 } from '@cluster/interface'
 import type { TrackerConfig } from './config.ts'
+import type { Sources } from './holders.ts'
 import type { PinLedger } from './ledger.ts'
 import type { Identity } from './listing.ts'
 
@@ -27,6 +28,8 @@ export interface TrackerParts {
   config: TrackerConfig
   /** How many other peers hold a pin that was taken from this peer. This peer drops it only when there are enough. */
   handover: (pin: Pin, options: AbortOptions) => Promise<{ held: number; needed: number }>
+  /** Without it, all content that is not here is searched for. */
+  sources?: Sources
   /** Gets blocks of a pin from other peers. */
   copiesOf: (pin: Pin) => CopiesOf
   /** Called with nodes that hold blocks in IPFS until their real pin is made. */

@@ -3,6 +3,7 @@ import {
   type CidText,
   ClusterError,
   errorText,
+  IpfsPinStatus,
   isClusterError,
   type PeerWork,
   type PinInfo,
@@ -15,15 +16,21 @@ import {
 } from '@cluster/interface'
 import { type Deviation, listDeviations } from './deviations.ts'
 import { explain } from './explain.ts'
+import type { Holding } from './holders.ts'
+import { isHeldMark } from './ledger.ts'
 import { listStatuses, statusOfCid, statusOfPin } from './listing.ts'
 import { isWaitingPin } from './operation.ts'
 import { Operations } from './operations.ts'
 import { OwnPins } from './own-pins.ts'
 import type { TrackerParts } from './parts.ts'
 import { pinnedHere } from './pinned-here.ts'
-import { compare } from './sweep.ts'
+import { hasRoot } from './root-checks.ts'
+import { compare, type Difference } from './sweep.ts'
 import { countWork } from './work.ts'
 import { Workers } from './workers.ts'
+
+/** For so many milliseconds, other members are told that content is missing without asking IPFS again. */
+const MISSING_FOR_MS = 10_000
 
 /**
  * Makes IPFS hold what the pinset wants of this peer. An event only says which CID to look at: what to do is read from
@@ -38,7 +45,9 @@ export class StatePinTracker implements PinTracker, Startable {
   readonly #own: OwnPins
   #resync: AbortController | undefined
   #started = false
-  #hasCompared = false
+  /** What has to be compared with the pinset before the operations are complete. */
+  #toCompare: 'ledger' | 'ipfs' | undefined = 'ledger'
+  #knowsDamage = false
 
   constructor(parts: TrackerParts) {
     this.#parts = parts
@@ -107,12 +116,8 @@ export class StatePinTracker implements PinTracker, Startable {
       await this.#recover(cid, options)
       yield [await this.status(cid, options)]
     }
-    for await (const { cid, pin } of compare({ ...this.#listing(), verify: true }, options)) {
-      if (this.#operations.has(cid)) continue
-      this.#operations.want(cid, pin)
-      this.#workers.wake()
+    for await (const { cid, pin } of this.#queueDifferences({ verify: true }, options))
       yield [await statusOfPin(this.#listing(), cid, pin, options)]
-    }
   }
 
   /** For a pin that has lost blocks. It does not count as pinned until they were fetched from other peers. */
@@ -120,8 +125,24 @@ export class StatePinTracker implements PinTracker, Startable {
     const { state, self } = this.#parts
     const pin = await state.get(cid)
     if (pin === undefined || !pinnedHere(pin, self)) return
-    this.#operations.mend(pin)
-    this.#workers.wake()
+    // The operation comes first, so that the pin does not count as pinned even if the ledger cannot be written.
+    this.#operations.mend(pin, { isKnown: false })
+    try {
+      await this.#own.damaged(cid)
+    } finally {
+      this.#workers.wake()
+    }
+  }
+
+  /** What this peer has of some content, for a member that needs it. IPFS does not search for it. */
+  async holding(cid: CidText, options: AbortOptions): Promise<Holding> {
+    const { ipfs, ledger, clock } = this.#parts
+    const operation = this.#operations.get(cid)
+    if (operation?.isMissing && clock.now() - operation.changedAt < MISSING_FOR_MS) return 'none'
+    if (isHeldMark(await ledger.get(cid)) && !this.#operations.lost.has(cid)) return 'pin'
+    if (!(await hasRoot(ipfs, cid, options))) return 'none'
+    if ((await ipfs.pinLsCid({ cid, maxDepth: -1 }, options)) === IpfsPinStatus.recursive) return 'pin'
+    return operation?.isMissing ? 'none' : 'root'
   }
 
   /**
@@ -143,18 +164,17 @@ export class StatePinTracker implements PinTracker, Startable {
 
   /** The pins for which IPFS differs from the allocations. The list is complete only while `hasCompared` is true. */
   deviations(): AsyncIterable<readonly (readonly [CidText, Deviation])[]> {
-    return listDeviations(this.#operations, this.#parts.ledger)
+    return listDeviations(this.#operations, this.#parts)
   }
 
   /** False after a start, a snapshot or an outage of IPFS, until the whole pinset was compared. */
   get hasCompared(): boolean {
-    return this.#hasCompared
+    return this.#toCompare === undefined && this.#workers.watch.away === undefined
   }
 
   /** Compares the pinset with the pins of IPFS, and queues what is missing. Throws if IPFS does not list its pins. */
   async verify(options: AbortOptions): Promise<void> {
     await this.#takeUp({ verify: true }, options)
-    this.#hasCompared = true
   }
 
   /** How much is left to do. */
@@ -166,8 +186,9 @@ export class StatePinTracker implements PinTracker, Startable {
   async explain(cid: CidText): Promise<TrackerExplanation> {
     const { away } = this.#workers.watch
     const { ledger, clock } = this.#parts
-    const queued = this.#operations.queue.whereIs(cid)
-    return explain(this.#operations.get(cid), { queued, away, paused: this.#workers.paused, ledger, clock, cid })
+    const operation = this.#operations.get(cid)
+    const queued = operation && this.#operations.queue.whereIs(operation)
+    return explain(operation, { queued, away, paused: this.#workers.paused, ledger, clock, cid })
   }
 
   /**
@@ -237,17 +258,17 @@ export class StatePinTracker implements PinTracker, Startable {
   /** Compares the whole pinset with the ledger, or with IPFS if `verify`, while other work goes on. */
   #compareAll({ verify }: { verify: boolean }): void {
     this.#resync?.abort()
-    this.#hasCompared = false
+    // A comparison with IPFS that was cut off is still due.
+    if (verify || this.#toCompare !== 'ipfs') this.#toCompare = verify ? 'ipfs' : 'ledger'
     const control = new AbortController()
     this.#resync = control
-    void this.#compareUntil(control.signal, verify)
+    void this.#compareUntil(control.signal, this.#toCompare === 'ipfs')
   }
 
   async #compareUntil(signal: AbortSignal, verify: boolean): Promise<void> {
     const { logger } = this.#parts
     try {
       const found = await this.#takeUp({ verify }, { signal })
-      if (!signal.aborted) this.#hasCompared = true
       if (found > 0) logger.info('found pins to bring in line with the pinset', { found })
     } catch (err) {
       if (!signal.aborted) logger.error('cannot compare the pinset with IPFS; the next recover does', { err })
@@ -257,18 +278,35 @@ export class StatePinTracker implements PinTracker, Startable {
   /** Queues what is left to do. Gives how many operations that are. */
   async #takeUp({ verify }: { verify: boolean }, options: AbortOptions): Promise<number> {
     let found = 0
-    for await (const { cid, pin } of compare({ ...this.#listing(), verify }, options)) {
-      // Operations that run already, or wait for their next try, do not count.
-      if (verify && this.#operations.has(cid)) continue
-      found++
-      this.#operations.want(cid, pin)
-      this.#workers.wake()
-    }
+    for await (const _ of this.#queueDifferences({ verify }, options)) found++
     return found
   }
 
+  async *#queueDifferences({ verify }: { verify: boolean }, options: AbortOptions): AsyncIterable<Difference> {
+    const resync = this.#resync
+    for await (const difference of compare({ ...this.#listing(), verify }, options)) {
+      const { cid, pin, isDamaged } = difference
+      // Operations that run already, or wait for their next try, do not count.
+      if ((verify || isDamaged) && this.#operations.has(cid)) continue
+      if (isDamaged && pin !== undefined) this.#operations.mend(pin, { isKnown: true })
+      else this.#operations.want(cid, pin)
+      this.#workers.wake()
+      yield difference
+    }
+    options.signal?.throwIfAborted()
+    this.#knowsDamage = true
+    // A snapshot or an outage of IPFS meanwhile has made this comparison out of date.
+    if (resync === this.#resync) this.#toCompare = undefined
+  }
+
   #listing() {
-    return { ...this.#parts, operations: this.#operations, finished: this.#finished, own: this.#own }
+    return {
+      ...this.#parts,
+      operations: this.#operations,
+      finished: this.#finished,
+      own: this.#own,
+      knowsDamage: () => this.#knowsDamage,
+    }
   }
 }
 

@@ -4,6 +4,8 @@ import type { Operation } from './operation.ts'
 
 /** Milliseconds until an operation that failed n times is tried again. */
 const DELAYS_MS = [10_000, 30_000, 60_000, 120_000, 300_000, 600_000] as const
+/** A retained replica is dropped soon after others confirm theirs. With more than so many waiting, it backs off as usual. */
+const RETAINED = { step: 2, max: 3_000 }
 /** So many operations are queued again in one turn of the event loop. */
 const BATCH = 500
 
@@ -26,12 +28,18 @@ export class Retries {
 
   /** Gives the time of the wall clock at which it is due. */
   add(operation: Operation): number | undefined {
-    const list = this.#lists[Math.min(Math.max(operation.attempts, 1), DELAYS_MS.length) - 1]
+    const isPrompt =
+      operation.errorCode === 'COPIES_PENDING' && (this.#lists[RETAINED.step - 1]?.waiting.size ?? 0) < RETAINED.max
+    const list = this.#lists[Math.min(Math.max(operation.attempts, 1), isPrompt ? RETAINED.step : DELAYS_MS.length) - 1]
     if (list === undefined) return undefined
     const { delayMs } = list
     list.waiting.push(operation.cid, { operation, due: this.#clock.monotonic() + delayMs })
     this.#arm()
     return this.#clock.now() + delayMs
+  }
+
+  has({ cid }: Operation): boolean {
+    return this.#lists.some(({ waiting }) => waiting.has(cid))
   }
 
   delete(operation: Operation): void {

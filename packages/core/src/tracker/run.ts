@@ -18,12 +18,18 @@ export type Outcome =
   /** It goes back into the queue. `why` is the reason if only content that is here was to be pinned. */
   | { type: 'aborted'; why?: unknown }
   | { type: 'failed'; err: unknown }
-  /** It has shared a request with others, and needs one of its own. */
+  /** A request that it could share with others has failed, and IPFS does not say for which pin. */
   | { type: 'single' }
+  /** An offline request has shown that IPFS lacks some of the content. */
+  | { type: 'missing' }
+  /** The ledger says that IPFS has lost blocks of the pin, which the operation did not know. */
+  | { type: 'damaged' }
+  /** It is an update whose root is here. An offline request would read all of its content. */
+  | { type: 'update' }
   /** Nothing was done, since the pinset has changed. It has `pin` now, or no pin of this CID. */
   | { type: 'outdated'; pin: Pin | undefined }
 
-export const newRun = (request: RequestShare, kind: Pick<Run, 'isCounted' | 'isOffline'>, clock: Clock): Run => ({
+export const newRun = (request: RequestShare, kind: Pick<Run, 'isDeferred' | 'isOffline'>, clock: Clock): Run => ({
   request,
   startedAt: clock.now(),
   superseded: false,
@@ -33,7 +39,8 @@ export const newRun = (request: RequestShare, kind: Pick<Run, 'isCounted' | 'isO
   lastProgressAt: clock.now(),
   stalled: false,
   isUnpinning: false,
-  isCounted: kind.isCounted,
+  hasTimedOut: false,
+  isDeferred: kind.isDeferred,
   isOffline: kind.isOffline,
 })
 
@@ -55,6 +62,15 @@ export const isSearching = ({ blocks, stalled }: Pick<Run, 'blocks' | 'stalled'>
 export const checkForStall = (run: Run, clock: Clock): void => {
   const limit = run.blocks === undefined ? SILENT_STALL_AFTER_MS : STALL_AFTER_MS
   if (clock.monotonic() - run.lastProgress >= limit) run.stalled = true
+}
+
+/**
+ * For how many milliseconds a pin has made no progress, over all of its runs. Each run counts the blocks that are here
+ * anew, so only more blocks than ever are progress.
+ */
+export const stalledMsOf = ({ stalledMs, mostBlocks }: Operation, run: Run, clock: Clock): number => {
+  if (run.isOffline || run.blocks === undefined) return stalledMs
+  return clock.monotonic() - run.lastProgress + (run.blocks > mostBlocks ? 0 : stalledMs)
 }
 
 /** The progress of a run that has ended; undefined if no block came, or something else has to be done by now. */

@@ -15,7 +15,7 @@ export const trackerSection = about(
       orDefault(defaults.concurrentPins)
         .refine((n) => n > 0, { error: 'must be larger than 0' })
         .prefault(defaults.concurrentPins),
-      'How many pins get content at the same time.',
+      'How many pins make progress at the same time, counted apart for content that is local, that a member holds, and that must be searched for.',
       'More: many small pins are done sooner, with more load on IPFS. Fewer: slow ones hold up the others. 0: the default.',
     ),
     priority_pin_max_age: about(

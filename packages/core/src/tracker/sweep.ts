@@ -1,6 +1,6 @@
 import type { AbortOptions, CidText, Pin } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import { isHeldMark, type LedgerMark, type PinLedger } from './ledger.ts'
+import { isDamagedMark, isHeldMark, type LedgerMark, type PinLedger } from './ledger.ts'
 import { type Held, heldByIpfs, type ListingParts } from './listing.ts'
 import type { OwnPins } from './own-pins.ts'
 import { pinnedHere } from './pinned-here.ts'
@@ -8,6 +8,8 @@ import { pinnedHere } from './pinned-here.ts'
 export interface Difference {
   cid: CidText
   pin: Pin | undefined
+  /** It is allocated here, and the ledger knows that IPFS has lost blocks of it. */
+  isDamaged?: boolean
 }
 
 export interface CompareParts extends ListingParts {
@@ -67,8 +69,12 @@ async function* differences(
       if (mark !== undefined) marks.take()
       if (!pinnedHere(pin, self)) {
         if (mark !== undefined) yield* leftOver(parts, cid)
-      } else if (held === undefined ? !isHeldMark(mark) : !held.has(pin)) yield { cid, pin }
-      else if (!isHeldMark(mark) && !operations.has(cid)) await own.held(cid)
+      } else if (isDamagedMark(mark) && (await own.isDamaged(cid))) yield { cid, pin, isDamaged: true }
+      else if (held === undefined ? !isHeldMark(mark) : !held.has(pin)) yield { cid, pin }
+      else if (!operations.has(cid)) {
+        if (held !== undefined) operations.lost.delete(cid)
+        if (!isHeldMark(mark)) await own.held(cid)
+      }
     }
   }
   while (marks.next !== undefined || (await marks.more())) yield* leftOver(parts, marks.take())

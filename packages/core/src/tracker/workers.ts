@@ -2,11 +2,13 @@ import { type AbortOptions, isClusterError, type Timer } from '@cluster/interfac
 import { nextTurn } from '@cluster/runtime'
 import { type AttemptParts, attempt, attemptTogether } from './attempt.ts'
 import { IpfsWatch } from './ipfs-watch.ts'
-import type { Operation } from './operation.ts'
+import type { Operation, Slot } from './operation.ts'
 import type { Operations } from './operations.ts'
 import { isShareable } from './queue.ts'
 import { IpfsRequest } from './request.ts'
-import { checkForStall, isSearching, newRun, type Outcome, type Running } from './run.ts'
+import { RootChecks } from './root-checks.ts'
+import { checkForStall, isSearching, newRun, type Outcome, type Running, stalledMsOf } from './run.ts'
+import { Slots } from './slots.ts'
 
 /** So many unpins run at a time, and as many drops of pins that others hold: one that hangs must not stop the rest. */
 const UNPIN_WORKERS = 4
@@ -30,23 +32,24 @@ const GATHER_MANY_MS = 100
 const SHARED_AT_ONCE = 4
 /** So many waiting pins end the pause. Requests that leave together share what the connector asks IPFS before them. */
 const ENOUGH_GATHERED = SHARED_MAX * SHARED_AT_ONCE
-/** So many times `concurrentPins` may wait for content beside the others. */
-const STALLED_FACTOR = 4
 
 export interface WorkerParts extends AttemptParts {
-  operations: Pick<Operations, 'queue' | 'begun' | 'ended'>
+  operations: Pick<Operations, 'queue' | 'begun' | 'ended' | 'checked'>
 }
 
-/** Takes operations from the queue, and lets IPFS do them, as many at a time as are allowed. */
+/** Takes operations from the queue, and lets IPFS do them, as many at a time as are allowed. Each kind of content has its own slots. */
 export class Workers {
   readonly #parts: WorkerParts
   readonly #pins = new Set<Operation>()
   readonly #unpins = new Set<Operation>()
   readonly #remotes = new Set<Operation>()
   readonly #ended = new Set<() => void>()
+  readonly #slots: Readonly<Record<Slot, Slots>>
+  readonly #checks: RootChecks
   readonly watch: IpfsWatch
   #running = false
   #startsLeft = STARTS_PER_TURN
+  #turns = 0
   #pauses = 0
   /** How many callers wait until no pin runs. */
   #ending = 0
@@ -60,6 +63,9 @@ export class Workers {
       onIpfsBack()
       this.wake()
     })
+    const slots = () => new Slots(parts.config.concurrentPins)
+    this.#slots = { local: slots(), member: slots(), search: slots() }
+    this.#checks = new RootChecks({ ...parts, watch: this.watch, wake: () => this.wake() })
   }
 
   start(): void {
@@ -71,6 +77,7 @@ export class Workers {
   async stop(): Promise<void> {
     this.#running = false
     this.watch.stop()
+    this.#checks.stop()
     this.#stallTimer?.cancel()
     this.#gatherTimer?.cancel()
     for (const operation of [...this.#pins, ...this.#unpins, ...this.#remotes]) operation.run?.request.abort()
@@ -109,7 +116,7 @@ export class Workers {
 
   /** Pins that wait for content go back into the queue, and IPFS is asked anew. */
   searchAgain(): void {
-    for (const { run } of this.#pins) if (run !== undefined && isSearching(run)) run.request.abort()
+    for (const { run } of this.#pins) if (run !== undefined && !run.isOffline && isSearching(run)) run.request.abort()
   }
 
   #endStalled(): void {
@@ -126,29 +133,68 @@ export class Workers {
     this.#startUnpins(this.#unpins, () => queue.nextUnpin())
     this.#startUnpins(this.#remotes, () => queue.nextRemote())
     if (this.#pauses === 0) this.#startPins()
+    while (this.#checks.hasRoom && queue.waitingFor('check') > 0 && this.#startsLeft > 0) {
+      const operation = queue.nextCheck()
+      if (operation === undefined) return
+      this.#countStart()
+      void this.#checks.run(operation)
+    }
   }
 
   #startUnpins(among: Set<Operation>, next: () => Operation | undefined): void {
     while (this.#startsLeft > 0 && among.size < UNPIN_WORKERS) {
       const operation = next()
       if (operation === undefined) return
-      this.#start([operation], among)
+      this.#start([operation], among, undefined)
     }
   }
 
   #startPins(): void {
+    // They take turns to go first, since the starts of one turn of the event loop are limited.
+    if (this.#turns % 2 === 0) this.#startLocal()
+    this.#promote()
+    this.#startFetches('member')
+    this.#startFetches('search')
+    this.#startLocal()
+  }
+
+  #startLocal(): void {
     const { queue } = this.#parts.operations
     const mayShare = this.#parts.ipfs.pinLocal !== undefined
     const isDue = this.#gatherTimer === undefined || queue.sharing >= ENOUGH_GATHERED
-    while (this.#startsLeft > 0 && this.#mayPin()) {
+    while (this.#startsLeft > 0 && queue.waitingFor('local') > 0 && this.#slots.local.hasRoom) {
       // The first request begins a new pause. Only full requests leave with it.
       const mayLeave = isDue && (this.#gatherTimer === undefined || queue.sharing >= SHARED_MAX)
       const isGathering = !mayLeave || this.#sharedRequests >= SHARED_AT_ONCE
-      const operations = isGathering ? queue.nextSingle() : queue.nextPins(mayShare ? SHARED_MAX : 1)
+      const operations = isGathering ? queue.nextSingle() : queue.nextLocal(mayShare ? SHARED_MAX : 1)
       const [first] = operations
       if (first === undefined) return
       if (mayShare && isShareable(first)) this.#gather(operations.length === 1 ? GATHER_MS : GATHER_MANY_MS)
-      this.#start(operations, this.#pins)
+      this.#start(operations, this.#pins, 'local')
+    }
+  }
+
+  #startFetches(slot: 'member' | 'search'): void {
+    const { queue } = this.#parts.operations
+    const slots = this.#slots[slot]
+    while (this.#startsLeft > 0 && queue.waitingFor(slot) > 0) {
+      if (!slots.hasRoom) {
+        slots.giveWay()
+        return
+      }
+      const operation = queue.nextFetch(slot, { mayBeDeferred: slot === 'search' || slots.hasRoomForDeferred })
+      if (operation === undefined) return
+      this.#start([operation], this.#pins, slot)
+    }
+  }
+
+  /** A running search for content that a member has turned out to hold leaves its slot to the next search. */
+  #promote(): void {
+    const { member, search } = this.#slots
+    for (const [run, operation] of search.runs) {
+      if (operation.route !== 'member' || operation.isDeferred || !member.hasRoom) continue
+      search.runs.delete(run)
+      member.runs.set(run, operation)
     }
   }
 
@@ -160,36 +206,18 @@ export class Workers {
     })
   }
 
-  #start(operations: readonly Operation[], among: Set<Operation>): void {
-    if (this.#startsLeft === STARTS_PER_TURN) {
-      setImmediate(() => {
-        this.#startsLeft = STARTS_PER_TURN
-        this.wake()
-      })
-    }
-    this.#startsLeft--
-    void this.#run(operations, among)
+  #start(operations: readonly Operation[], among: Set<Operation>, slot: Slot | undefined): void {
+    this.#countStart()
+    void this.#run(operations, among, { slot, isForGc: false })
   }
 
-  #mayPin(): boolean {
-    const { concurrentPins } = this.#parts.config
-    if (this.#pins.size < concurrentPins) return true
-    const requests = [...this.#pins].filter(({ run }) => run?.isCounted)
-    if (requests.length >= concurrentPins * (1 + STALLED_FACTOR)) {
-      this.#giveWay(requests)
-      return false
-    }
-    return requests.filter(({ run }) => !run?.stalled).length < concurrentPins
-  }
-
-  /** Too many pins wait for content. If others are queued, the one that has waited longest goes back into the queue. */
-  #giveWay(requests: readonly Operation[]): void {
-    if (this.#parts.operations.queue.pins === 0) return
-    const runs = requests.flatMap(({ run }) => (run === undefined ? [] : [run]))
-    // One is being put back already.
-    if (runs.some(({ request }) => request.isAborted)) return
-    const [longest] = runs.filter(({ stalled }) => stalled).sort((a, b) => a.lastProgress - b.lastProgress)
-    longest?.request.abort()
+  #countStart(): void {
+    if (this.#startsLeft-- < STARTS_PER_TURN) return
+    setImmediate(() => {
+      this.#startsLeft = STARTS_PER_TURN
+      this.#turns++
+      this.wake()
+    })
   }
 
   /**
@@ -197,7 +225,7 @@ export class Workers {
    * as an attempt. Gives the error, if there was one.
    */
   async pinIfHere(operation: Operation): Promise<unknown> {
-    const [outcome] = await this.#run([operation], this.#pins, { isOffline: true })
+    const [outcome] = await this.#run([operation], this.#pins, { slot: 'local', isForGc: true })
     return outcome?.type === 'aborted' ? outcome.why : undefined
   }
 
@@ -205,23 +233,32 @@ export class Workers {
   async #run(
     operations: readonly Operation[],
     among: Set<Operation>,
-    { isOffline = false } = {},
+    { slot, isForGc }: { slot: Slot | undefined; isForGc: boolean },
   ): Promise<readonly Outcome[]> {
+    const { clock, ipfs } = this.#parts
     const request = new IpfsRequest()
-    const runs = operations.map((operation, i) => ({
+    const runs = operations.map((operation) => ({
       operation,
-      run: newRun(request.share(), { isCounted: i === 0, isOffline }, this.#parts.clock),
+      run: newRun(request.share(), { isDeferred: operation.isDeferred, isOffline: slot === 'local' }, clock),
     }))
+    const [first] = runs
+    if (first === undefined) return []
+    const isShared = slot === 'local' && !isForGc && ipfs.pinLocal !== undefined && isShareable(first.operation)
+    // Of those that share a request, only one takes a slot.
+    if (slot !== undefined) this.#slots[slot].runs.set(first.run, first.operation)
     for (const { operation, run } of runs) {
       among.add(operation)
       this.#parts.operations.begun(operation, run)
     }
     this.#watchForStalls()
-    const [first] = runs
-    const outcomes =
-      first !== undefined && runs.length === 1
-        ? [await attempt(this.#parts, first, request.signal)]
-        : await this.#share(runs, request)
+    const outcomes = isShared
+      ? await this.#share(runs, request)
+      : [await attempt(this.#parts, first, { signal: request.signal, isForGc })]
+    for (const slots of Object.values(this.#slots)) slots.runs.delete(first.run)
+    if (slot === 'local')
+      this.#parts.operations.queue.isMissingContent = outcomes.some(
+        ({ type }) => type === 'single' || type === 'missing',
+      )
     for (const [i, { operation, run }] of runs.entries()) {
       among.delete(operation)
       const outcome = outcomes[i] ?? { type: 'single' }
@@ -234,9 +271,12 @@ export class Workers {
   }
 
   async #share(runs: readonly Running[], request: IpfsRequest): Promise<readonly Outcome[]> {
+    const pinAll = () => attemptTogether(this.#parts, runs, request, () => this.#parts.operations.queue.sharing)
+    // A pin that is alone has no time limit, so it must not keep others from sharing.
+    if (runs.length === 1) return pinAll()
     // Each request reads its pins from the disk in a turn of its own. Four hundred pins would hold the event loop for 10 ms.
     for (let before = this.#sharedRequests++; before > 0; before--) await nextTurn()
-    const outcomes = await attemptTogether(this.#parts, runs, request, () => this.#parts.operations.queue.sharing)
+    const outcomes = await pinAll()
     this.#sharedRequests--
     return outcomes
   }
@@ -245,11 +285,23 @@ export class Workers {
     if (this.#stallTimer !== undefined) return
     this.#stallTimer = this.#parts.clock.schedule(STALL_CHECK_MS, () => {
       this.#stallTimer = undefined
-      for (const { run } of this.#pins) if (run !== undefined) checkForStall(run, this.#parts.clock)
+      for (const operation of this.#pins) this.#checkProgress(operation)
       if (this.#ending > 0) this.#endStalled()
       if (this.#pins.size > 0) this.#watchForStalls()
       this.wake()
     })
+  }
+
+  /** The connector only limits one run, and a run that gives way to others never gets that far. */
+  #checkProgress(operation: Operation): void {
+    const { clock, ipfs } = this.#parts
+    const { run } = operation
+    if (run === undefined) return
+    checkForStall(run, clock)
+    if (!ipfs.pinTimeoutMs || run.isOffline || operation.isDamaged) return
+    if (stalledMsOf(operation, run, clock) < ipfs.pinTimeoutMs) return
+    run.hasTimedOut = true
+    run.request.abort()
   }
 
   #idle(isIdle: () => boolean, { signal }: AbortOptions = {}): Promise<void> {

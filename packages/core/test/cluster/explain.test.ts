@@ -163,13 +163,16 @@ describe('explaining a pin', () => {
   it('says how many go first', async () => {
     world = await World.start(1)
     const others = Array.from({ length: 15 }, (_, i) => cidOf(`other ${i}`))
-    for (const cid of others) world.first.ipfs.stuck.add(cid)
-    for (const cid of [...others, a]) await world.first.cluster.pin(pinOf(cid))
-    await settle()
-    expect((await explained()).cause).toBe('it waits behind 5 others')
+    for (const cid of [...others, a]) world.first.ipfs.stuck.add(cid)
+    for (const cid of [...others, a]) {
+      await world.first.cluster.pin(pinOf(cid))
+      await settle()
+    }
+    const slot = 'for a search slot, since no member is known to hold its content'
+    expect((await explained()).cause).toBe(`it waits behind 5 others ${slot}`)
     for (const cid of others.slice(10)) await world.first.cluster.unpin(cid)
     await settle()
-    expect((await explained()).cause).toBe('it is the next one, when one of those at work ends')
+    expect((await explained()).cause).toBe(`it is the next one ${slot}`)
   })
 
   it('gives the word of the other peers, as far as they can be asked', async () => {

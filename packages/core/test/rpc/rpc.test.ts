@@ -169,6 +169,9 @@ class RecordingPeer implements LocalPeer {
     this.#take('pinSizes', cids)
     return [{ depth: -1, bytes: 2 ** 40 }, null]
   }
+  async holdings(cids: readonly string[]) {
+    return Uint8Array.from(cids, (cid) => (cid === cidOf(1) ? 2 : 0))
+  }
   async verifyLocal(wanted: VerifyOptions) {
     this.#take('verifyLocal', wanted)
     const faults = [{ cid: cidOf(1), name: 'name ☃', why: 'why' }]
@@ -353,6 +356,11 @@ describe('what one peer asks of another', () => {
   test('a peer tells the sizes that it knows', async () => {
     expect(await remote.pinSizes(to, [cidOf(1), cidOf(2)])).toEqual([{ depth: -1, bytes: 2 ** 40 }, null])
     expect(local.calls.at(-1)).toEqual(['pinSizes', [cidOf(1), cidOf(2)]])
+  })
+
+  test('a peer says what it holds of a bounded list of CIDs', async () => {
+    expect([...(await remote.holdings(to, [cidOf(2), cidOf(1)]))]).toEqual([0, 2])
+    await expect(remote.holdings(to, Array(33).fill(cidOf(1)))).rejects.toThrow()
   })
 
   test('a peer gives a block, and says what it found wrong with its pins', async () => {

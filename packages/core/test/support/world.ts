@@ -13,6 +13,7 @@ import { OwnIdentity } from '../../src/cluster/identity.ts'
 import { localPeerOf } from '../../src/cluster/local-peer.ts'
 import type { ClusterParts } from '../../src/cluster/parts.ts'
 import { PinsetComparison } from '../../src/cluster/pinset-comparison.ts'
+import { sourcesOf } from '../../src/cluster/sources.ts'
 import { Troubles } from '../../src/cluster/troubles.ts'
 import { Upkeep } from '../../src/cluster/upkeep.ts'
 import { DiskInformer } from '../../src/informer/disk.ts'
@@ -205,6 +206,7 @@ export class World {
       logger,
       config: defaultTrackerConfig,
       handover: (pin, options) => replicas.guard.confirm(pin, options),
+      sources: sourcesOf({ self: id, members, remote, clock }),
       copiesOf: copiesFrom({ self: id, members, remote, clock }),
       onHold: async () => {},
       onDone: (cid) => capacity.sizes.completed(cid),

@@ -7,7 +7,6 @@ describe('a queue by key', () => {
     for (const [i, key] of [...'abcde'].entries()) fifo.push(key, i)
     expect(fifo.shift()).toBe(0)
     fifo.delete('c')
-    expect(fifo.positionOf('d')).toBe(1)
     expect(fifo.shift()).toBe(1)
     fifo.push('a', 9)
     expect([...fifo]).toEqual([3, 4, 9])

@@ -79,6 +79,12 @@ describe('the ledger on LevelDB', () => {
     expect(await afterKill()).toEqual({ [A]: 'held', [B]: 'started' })
   })
 
+  it('has damage on disk at once', async () => {
+    await ledger.set(A, 'damaged')
+    await ledger.set(B, 'adopted-damaged')
+    expect(await afterKill()).toEqual({ [A]: 'damaged', [B]: 'adopted-damaged' })
+  })
+
   it('writes what is held by itself after a while', async () => {
     await ledger.set(A, 'held')
     expect(await afterKill()).toEqual({})

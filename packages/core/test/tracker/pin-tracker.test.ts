@@ -49,6 +49,13 @@ const start = async (config: Partial<TrackerConfig> = {}): Promise<void> => {
 
 const collect = async (lists: AsyncIterable<readonly PinInfo[]>) => (await Array.fromAsync(lists)).flat()
 const statusOf = async (cid: string) => (await tracker.status(cid)).status
+/** Pins content that nobody has. The journal begins with the search, after the offline attempt. */
+const search = async (cid: string) => {
+  ipfs.stuck.add(cid)
+  state.pin(pinOf(cid))
+  await settle()
+  expect(ipfs.journal.splice(0, 2)).toEqual([`pin ${cid}`, `pin ended ${cid}`])
+}
 const failure = (why: string) => new ClusterError('IPFS_FAILED', { why })
 
 beforeEach(() => {
@@ -223,9 +230,7 @@ describe('operations of one CID', () => {
   })
 
   it('aborts a running pin on unpin, and starts the unpin only after it ended', async () => {
-    ipfs.stuck.add(a)
-    state.pin(pinOf(a))
-    await settle()
+    await search(a)
     expect(await statusOf(a)).toBe(TrackerStatus.pinning)
     state.unpin(a)
     await settle()
@@ -248,9 +253,7 @@ describe('operations of one CID', () => {
   it('does not ask for the unpin of what IPFS has not pinned: a user may do so at that moment', async () => {
     ipfs = Object.assign(new FakeIpfs(), { ownerOf: async () => undefined })
     await start()
-    ipfs.stuck.add(a)
-    state.pin(pinOf(a))
-    await settle()
+    await search(a)
     state.unpin(a)
     await settle()
     expect(ipfs.journal).toEqual([`pin ${a}`, `pin ended ${a}`])
@@ -274,9 +277,7 @@ describe('operations of one CID', () => {
   })
 
   it('does not start a running pin again for a new name', async () => {
-    ipfs.stuck.add(a)
-    state.pin(pinOf(a))
-    await settle()
+    await search(a)
     ipfs.progress.get(a)?.({ blocks: 1, bytes: 10 })
     state.pin(pinOf(a, { name: 'new' }))
     await settle()
@@ -285,18 +286,14 @@ describe('operations of one CID', () => {
   })
 
   it('asks anew for a pin without a block when it is pinned again: its content may have been added', async () => {
-    ipfs.stuck.add(a)
-    state.pin(pinOf(a))
-    await settle()
+    await search(a)
     state.pin(pinOf(a))
     await settle()
     expect(ipfs.journal).toEqual([`pin ${a}`, `pin ended ${a}`, `pin ${a}`])
   })
 
   it('asks anew for a pin without a block when IPFS has found another member', async () => {
-    ipfs.stuck.add(a)
-    state.pin(pinOf(a))
-    await settle()
+    await search(a)
     tracker.searchAgain()
     await settle()
     expect(ipfs.journal).toEqual([`pin ${a}`, `pin ended ${a}`, `pin ${a}`])
@@ -451,7 +448,7 @@ describe('failures', () => {
     state.pin(...cids.map((cid) => pinOf(cid)))
     await Promise.resolve()
     expect(tracker.pinQueueSize()).toBe(84)
-    for (let turn = 0; turn < 8; turn++) await settle()
+    for (let turn = 0; turn < 14; turn++) await settle()
     expect(ipfs.running).toBe(100)
   })
 
@@ -571,9 +568,14 @@ describe('pins that share a request', () => {
 
   it('get requests of their own when one of them takes long', async () => {
     ipfs.hung = true
+    for (const cid of [a, b]) ipfs.blocks.set(cid, Uint8Array.of(1))
     state.pin(pinOf(a), pinOf(b))
+    await settle()
+    // The request that hangs goes on hanging.
+    ipfs.hung = false
     await clock.advance(11_000)
-    expect(ipfs.journal).toEqual([`pin ${a} ${b}`, `pin ended ${a} ${b}`, `pin ${a}`, `pin ${b}`])
+    expect(ipfs.journal.slice(0, 4)).toEqual([`pin ${a} ${b}`, `pin ended ${a} ${b}`, `pin ${a}`, `pin ${b}`])
+    expect(ipfs.pinned.size).toBe(2)
   })
 
   it('end at once when none of them is wanted any more', async () => {
@@ -611,9 +613,10 @@ describe('concurrency', () => {
     const cids = Array.from({ length: 20 }, (_, i) => cidOf(`pin ${i}`))
     for (const cid of cids) ipfs.stuck.add(cid)
     state.pin(...cids.map((cid) => pinOf(cid)))
-    await settle()
+    await clock.advance(1_000)
     expect(ipfs.running).toBe(3)
     expect(tracker.pinQueueSize()).toBe(17)
+    ipfs.mostRunning = 0
     for (const cid of cids) ipfs.release(cid)
     await settle()
     await settle()
@@ -625,7 +628,12 @@ describe('concurrency', () => {
     await start({ concurrentPins: 2 })
     const stuck = ['s1', 's2'].map(cidOf)
     for (const cid of stuck) ipfs.stuck.add(cid)
-    state.pin(...stuck.map((cid) => pinOf(cid)), pinOf(a))
+    state.pin(...stuck.map((cid) => pinOf(cid)))
+    await settle()
+    ipfs.stuck.add(a)
+    state.pin(pinOf(a))
+    await settle()
+    ipfs.release(a)
     await settle()
     expect(ipfs.pinned.has(a)).toBe(false)
     await clock.advance(20_000)
@@ -639,7 +647,10 @@ describe('concurrency', () => {
     state.pin(pinOf(a, { pinUpdate: b }))
     await settle()
     ipfs.progress.get(a)?.({ blocks: undefined, bytes: undefined })
+    ipfs.stuck.add(b)
     state.pin(pinOf(b))
+    await settle()
+    ipfs.release(b)
     await clock.advance(100_000)
     expect(ipfs.pinned.has(b)).toBe(false)
     expect((await tracker.explain(a)).operation).toMatchObject({ stalled: false, blocks: undefined })
@@ -679,14 +690,14 @@ describe('concurrency', () => {
 
   it('takes young pins before old ones', async () => {
     await start({ concurrentPins: 1, priorityPinMaxAgeMs: 1000 })
-    ipfs.stuck.add(a)
+    ipfs.hung = true
     state.pin(pinOf(a))
     await settle()
     const at = BigInt(clock.now()) * 1_000_000n
     const [old, young] = ['old', 'young'].map(cidOf) as [string, string]
     state.pin({ ...pinOf(old), timestamp: at - 5_000_000_000n }, { ...pinOf(young), timestamp: at })
     expect((await tracker.explain(old)).operation).toMatchObject({ queue: 'normal', position: 1 })
-    ipfs.release(a)
+    ipfs.heal()
     await settle()
     expect(ipfs.journal.filter((call) => call.startsWith('pin b')).map((call) => call.slice(4))).toEqual([
       a,
@@ -861,7 +872,7 @@ describe('restart', () => {
     state.pin(pinOf(a))
     await settle()
     ipfs.failingUnpins.set(a, failure('busy'))
-    ipfs.stuck.add(cids[3] ?? '')
+    for (const cid of cids.slice(3)) ipfs.stuck.add(cid)
     state.unpin(a)
     state.pin(...cids.map((cid) => pinOf(cid)))
     await settle()

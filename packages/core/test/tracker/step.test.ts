@@ -24,7 +24,8 @@ const run = (changes: Partial<Run> = {}): Run => ({
   lastProgressAt: 1,
   stalled: false,
   isUnpinning: false,
-  isCounted: true,
+  hasTimedOut: false,
+  isDeferred: false,
   isOffline: false,
   ...changes,
 })
@@ -70,7 +71,7 @@ describe('the end of a run', () => {
   const cases: readonly [string, Partial<Operation>, Outcome, Move, Partial<Operation>][] = [
     ['done: nothing is left to do', {}, { type: 'done' }, 'forget', {}],
     ['given up for others: no attempt', {}, { type: 'aborted' }, 'queue', { attempts: 0 }],
-    ['refused among others: it is tried alone', {}, { type: 'single' }, 'queue', { attempts: 0, isSingle: true }],
+    ['refused among others: its root is checked', {}, { type: 'single' }, 'reroute', { attempts: 0, route: 'check' }],
     ['IPFS is away: it waits for IPFS', {}, { type: 'failed', err: away }, 'await IPFS', {}],
     [
       'IPFS goes away again and again: it waits longer',
@@ -89,7 +90,8 @@ describe('the end of a run', () => {
 
   it('one that has waited for content in vain counts as an attempt', () => {
     const event = { type: 'ended', run: run({ stalled: true }), outcome: { type: 'aborted' } } as const
-    expect(step(operation(), event).changes).toMatchObject({ attempts: 1 })
+    const before = operation({ route: 'search' })
+    expect({ ...before, ...step(before, event).changes }).toMatchObject({ attempts: 1, isDeferred: true })
   })
 })
 

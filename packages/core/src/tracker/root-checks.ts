@@ -1,0 +1,64 @@
+import { type AbortOptions, type CidText, type IpfsConnector, isClusterError } from '@cluster/interface'
+import { isIpfsAway } from '../ipfs-away.ts'
+import type { IpfsWatch } from './ipfs-watch.ts'
+import type { Operation } from './operation.ts'
+import type { Operations } from './operations.ts'
+
+const AT_ONCE = 8
+
+/** Whether IPFS stores the root block. It does not search for it. */
+export async function hasRoot(ipfs: Pick<IpfsConnector, 'blockGet'>, cid: CidText, options: AbortOptions) {
+  try {
+    await ipfs.blockGet(cid, { ...options, isOffline: true })
+    return true
+  } catch (err) {
+    if (isClusterError(err, 'CONTENT_NOT_HERE')) return false
+    throw err
+  }
+}
+
+export interface RootChecksDeps {
+  ipfs: Pick<IpfsConnector, 'blockGet'>
+  operations: Pick<Operations, 'queue' | 'checked'>
+  watch: Pick<IpfsWatch, 'report'>
+  wake: () => void
+}
+
+/**
+ * Sorts out pins whose content is not here, with one cheap request each. A check is no attempt: the pin counts as queued
+ * meanwhile, and takes no slot.
+ */
+export class RootChecks {
+  readonly #deps: RootChecksDeps
+  /** One for each check, since more than ten listeners on one signal cause a warning. */
+  readonly #running = new Set<AbortController>()
+
+  constructor(deps: RootChecksDeps) {
+    this.#deps = deps
+  }
+
+  get hasRoom(): boolean {
+    return this.#running.size < AT_ONCE
+  }
+
+  stop(): void {
+    for (const control of this.#running) control.abort()
+  }
+
+  /** Never throws. */
+  async run(operation: Operation): Promise<void> {
+    const { ipfs, operations, watch, wake } = this.#deps
+    const { cid, rank } = operation
+    const control = new AbortController()
+    this.#running.add(control)
+    const mayBeHere = await hasRoot(ipfs, cid, { signal: control.signal }).catch((err: unknown) => {
+      if (isIpfsAway(err)) watch.report(err)
+      // The offline pin that follows reports the error, if it lasts.
+      return true
+    })
+    this.#running.delete(control)
+    // The answer is out of date if the pin was queued anew meanwhile: an add may have stored the content.
+    if (operations.queue.isBeingChecked(operation) && operation.rank === rank) operations.checked(operation, mayBeHere)
+    wake()
+  }
+}

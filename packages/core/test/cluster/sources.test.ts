@@ -1,0 +1,53 @@
+import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
+import { settle } from '@cluster/testkit'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { type SourcesDeps, sourcesOf } from '../../src/cluster/sources.ts'
+import { cidOf } from '../support/cids.ts'
+import { World } from '../support/world.ts'
+
+const [pinned, stored, absent] = [cidOf('pinned'), cidOf('stored'), cidOf('absent')]
+const { signal } = new AbortController()
+let world: World
+let refusals: number
+
+beforeEach(async () => {
+  world = await World.start(2)
+  refusals = 0
+  for (const cid of [pinned, stored]) world.peer(1).ipfs.blocks.set(cid, Uint8Array.of(1))
+  await world.first.cluster.pin(pinOf(pinned))
+  await settle()
+  expect((await world.peer(1).tracker.status(pinned)).status).toBe(TrackerStatus.pinned)
+})
+afterEach(() => world.stop())
+
+const asking = (changes: Partial<SourcesDeps['remote']>) => {
+  const { id: self, parts } = world.first
+  const remote = { ...parts.remote, ...changes }
+  const sources = sourcesOf({ self, members: () => world.members, remote, clock: world.clock })
+  return () => sources.holdings(world.peer(1).id, [pinned, stored, absent], { signal })
+}
+const refuse = async (): Promise<never> => {
+  refusals++
+  throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'unknown' })
+}
+
+it('a member says what it holds', async () => {
+  expect(await asking({ blockGet: refuse, status: refuse })()).toEqual(['pin', 'root', 'none'])
+})
+
+it('a peer of an earlier release is asked for the root blocks', async () => {
+  expect(await asking({ holdings: refuse })()).toEqual(['pin', 'root', 'none'])
+})
+
+it('a Go peer is asked for statuses, and not again for what it has refused', async () => {
+  const ask = asking({ holdings: refuse, blockGet: refuse })
+  expect(await ask()).toEqual(['pin', 'none', 'none'])
+  refusals = 0
+  expect(await ask()).toEqual(['pin', 'none', 'none'])
+  expect(refusals).toBe(0)
+})
+
+it('a member that is down gives no answer, so that it is asked again', async () => {
+  world.crash(1)
+  await expect(asking({})()).rejects.toMatchObject({ code: 'PEER_UNREACHABLE' })
+})

@@ -1,0 +1,243 @@
+import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { PIN_TIMEOUT_MS, Site } from './site.ts'
+
+let site: Site
+/** Content that is pinned. */
+let cid: string
+beforeEach(async () => {
+  site = await Site.start()
+  cid = site.local('pinned')
+  site.pin(cid)
+  await site.pass(1_000)
+})
+afterEach(() => site.tracker.stop())
+
+const statusOf = async (of: string) => (await site.tracker.status(of)).status
+
+describe('known damage', () => {
+  beforeEach(async () => {
+    site.ipfs.lost.add(cid)
+    await site.tracker.mend(cid)
+    await site.pass(0)
+  })
+
+  const changes: Record<string, () => unknown> = {
+    'a restart': () => site.restart(),
+    'a restart and a recover': async () => {
+      await site.restart()
+      await Array.fromAsync(site.tracker.recoverAll())
+    },
+    'a restart during which it is pinned again with others': async () => {
+      await site.restart()
+      site.pin(cid, site.local('other'))
+    },
+    'a move away, a restart and a move back': async () => {
+      site.confirmed = 0
+      site.allocate(cid, 'member')
+      await site.pass(1_000)
+      await site.restart()
+      await site.pass(1_000)
+      site.allocate(cid, 'self')
+    },
+  }
+  it.each(Object.entries(changes))('survives %s', async (_, change) => {
+    await change()
+    await site.pass(1_000)
+    expect(await site.tracker.status(cid)).toMatchObject({
+      status: TrackerStatus.pinError,
+      error: expect.stringContaining('lost 1 block'),
+    })
+    expect(await site.deviationOf(cid)).toBe('damaged')
+  })
+
+  it('is never reported as pinned while the ledger is still being read', async () => {
+    const list = site.ledger.list.bind(site.ledger)
+    const read = Promise.withResolvers<void>()
+    site.ledger.list = async function* () {
+      await read.promise
+      yield* list()
+    }
+    await site.restart()
+    expect(await statusOf(cid)).toBe(TrackerStatus.pinQueued)
+    expect(await Array.fromAsync(site.tracker.statusAll(TrackerStatus.pinned))).toEqual([])
+    read.resolve()
+  })
+
+  it('stays during a retry, and ends with a read-back without faults', async () => {
+    site.ipfs.hung = true
+    await site.pass(11_000)
+    expect([await statusOf(cid), await site.deviationOf(cid)]).toEqual([TrackerStatus.pinning, 'damaged'])
+    site.hasCopies = true
+    site.ipfs.heal()
+    await site.pass(0)
+    expect(await site.ledger.get(cid)).toBe('held')
+    expect(await site.deviations()).toEqual(new Map())
+  })
+
+  it('never counts as retained', async () => {
+    site.confirmed = 0
+    site.allocate(cid, 'member')
+    await site.pass(1_000)
+    expect(await site.deviationOf(cid)).toBe('damaged')
+    await site.restart()
+    await site.pass(1_000)
+    expect([site.ipfs.pinned.has(cid), await site.deviationOf(cid)]).toEqual([true, 'damaged'])
+  })
+
+  it('ends with an unpin', async () => {
+    site.state.unpin(cid)
+    await site.pass(0)
+    expect([site.ipfs.pinned.size, site.ledger.marks.size]).toEqual([0, 0])
+  })
+})
+
+it('damage that is found while the pin is being confirmed is kept', async () => {
+  site.ipfs.hung = true
+  site.pin(cid, site.local('other'))
+  await site.pass(0)
+  site.ipfs.lost.add(cid)
+  await site.tracker.mend(cid)
+  expect(await site.deviationOf(cid)).toBe('repairing')
+  site.ipfs.heal()
+  await site.pass(1_000)
+  expect([await site.ledger.get(cid), await site.deviationOf(cid)]).toEqual(['damaged', 'damaged'])
+})
+
+describe('content that may be here without a pin', () => {
+  it('is unchecked, also if pinning it fails', async () => {
+    const added = site.local('added')
+    site.ipfs.failingPins.set(added, new ClusterError('IPFS_FAILED', { why: 'too busy' }))
+    site.pin(added)
+    await site.pass(60_000)
+    expect([await statusOf(added), await site.deviationOf(added)]).toEqual([TrackerStatus.pinError, 'unchecked'])
+  })
+
+  it('is unchecked again when it is added after it was missing', async () => {
+    const late = site.nowhere('late')
+    site.pin(late)
+    await site.pass(PIN_TIMEOUT_MS + 2_000)
+    expect(await site.deviationOf(late)).toBe('failed')
+    await site.tracker.pause({ untilIdle: true })
+    site.pin(site.local('late'))
+    await site.pass(1_000)
+    expect(await site.deviationOf(late)).toBe('unchecked')
+  })
+
+  it('is fetching once blocks below its root are found missing', async () => {
+    const part = site.local('part')
+    site.ipfs.stuck.add(part)
+    site.pin(part)
+    await site.pass(0)
+    expect(await site.deviationOf(part)).toBe('fetching')
+  })
+})
+
+describe('a pin that does not fit', () => {
+  let large: string
+  const full = () => new ClusterError('IPFS_NO_SPACE', { cid: large, why: 'the disk is full' })
+  const nextTry = async () => (await site.tracker.explain(large)).operation?.nextTryAt
+  beforeEach(async () => {
+    large = site.nowhere('large')
+    site.ipfs.failingPins.set(large, full())
+    site.allocate(large, 'self')
+    await site.pass(1_000)
+    site.ipfs.failingPins.clear()
+    site.ipfs.fetches.length = 0
+  })
+
+  it('stays so during retries, and after other failures, until it succeeds', async () => {
+    await site.pass(11_000)
+    expect([await statusOf(large), await site.deviationOf(large)]).toEqual([TrackerStatus.pinning, 'no-space'])
+    await site.pass(PIN_TIMEOUT_MS + 1_000)
+    expect([await statusOf(large), await site.deviationOf(large)]).toEqual([TrackerStatus.pinError, 'no-space'])
+    site.ipfs.release(large)
+    await site.pass(31_000)
+    expect(await site.deviationOf(large)).toBeUndefined()
+  })
+
+  it('keeps its backoff when its allocations change, and through garbage collection', async () => {
+    const due = await nextTry()
+    site.allocate(large, 'self', 'member')
+    const resume = await site.tracker.pause({ untilIdle: true })
+    await site.tracker.pinWhatIsHere({})
+    resume()
+    await site.pass(1_000)
+    expect([await nextTry(), await site.deviationOf(large), site.ipfs.fetches]).toEqual([due, 'no-space', []])
+    await site.pass(10_000)
+    expect(site.ipfs.fetches).toEqual([large])
+  })
+
+  it('is tried at once when it is pinned again as it is', async () => {
+    site.allocate(large, 'self')
+    await site.pass(0)
+    expect([site.ipfs.fetches, await site.deviationOf(large)]).toEqual([[large], 'no-space'])
+  })
+})
+
+describe('a pin that IPFS has lost', () => {
+  const looks = {
+    status: () => site.tracker.status(cid),
+    statusAll: () => Array.fromAsync(site.tracker.statusAll(0)),
+  }
+  it.each(Object.entries(looks))('counts as failed from when %s has seen it until it is recovered', async (_, look) => {
+    site.ipfs.pinned.delete(cid)
+    await look()
+    expect(await site.deviationOf(cid)).toBe('failed')
+    expect(await site.tracker.holding(cid, {})).toBe('root')
+    await site.tracker.verify({})
+    await site.pass(1_000)
+    expect([await statusOf(cid), await site.deviationOf(cid)]).toEqual([TrackerStatus.pinned, undefined])
+  })
+})
+
+it('a renamed pin is confirmed at once, however many searches wait', async () => {
+  site.pin(...site.unretrievable(200))
+  await site.pass(10_000)
+  site.state.pin(pinOf(cid, { name: 'new' }), pinOf(site.nowhere('one more')))
+  await site.pass(200, 100)
+  expect(await site.deviationOf(cid)).toBeUndefined()
+})
+
+it('a retained replica is dropped within 30 s of the confirmation of the others, however late that comes', async () => {
+  site.confirmed = 0
+  site.allocate(cid, 'member')
+  await site.pass(3_600_000, 30_000)
+  expect(await site.deviationOf(cid)).toBe('retained')
+  expect(site.handovers).toBeLessThanOrEqual(122)
+  site.confirmed = 1
+  await site.pass(30_000)
+  expect(site.ipfs.pinned.size).toBe(0)
+})
+
+describe('the deviations are not complete', () => {
+  it('while IPFS is away, and until a comparison after that has succeeded', async () => {
+    expect(site.tracker.hasCompared).toBe(true)
+    site.ipfs.away = true
+    site.pin(site.local('other'))
+    await site.pass(0)
+    expect(site.tracker.hasCompared).toBe(false)
+    site.ipfs.failingList = new Error('no list')
+    site.ipfs.away = false
+    await site.pass(2_000)
+    // A snapshot alone would only have the ledger compared.
+    site.state.replace([pinOf(cid)])
+    await site.pass(0)
+    expect(site.tracker.hasCompared).toBe(false)
+    site.ipfs.failingList = undefined
+    await Array.fromAsync(site.tracker.recoverAll())
+    expect(site.tracker.hasCompared).toBe(true)
+  })
+})
+
+it('tells a member what it holds', async () => {
+  const byHand = site.local('added with ipfs add')
+  await site.ipfs.pin(pinOf(byHand))
+  const part = site.local('part')
+  site.ipfs.stuck.add(part)
+  site.pin(part)
+  await site.pass(20_000)
+  const cids = [cid, byHand, site.local('unpinned'), part, site.nowhere('absent')]
+  const holdings = await Promise.all(cids.map((each) => site.tracker.holding(each, {})))
+  expect(holdings).toEqual(['pin', 'pin', 'root', 'none', 'none'])
+})

@@ -1,0 +1,149 @@
+import { type CidText, ClusterError, type Pin, type PinCallOptions, pinOf } from '@cluster/interface'
+import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
+import { defaultTrackerConfig } from '../../src/tracker/config.ts'
+import type { Holding, Sources } from '../../src/tracker/holders.ts'
+import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
+import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
+import { cidOf } from '../support/cids.ts'
+import { DistantIpfs } from '../support/fake-ipfs.ts'
+import { MemoryState } from '../support/memory-state.ts'
+
+export const PIN_TIMEOUT_MS = 120_000
+
+/** An IPFS that can fetch some of the content that it does not store, and whose block lookups take time. */
+class FetchingIpfs extends DistantIpfs {
+  readonly pinTimeoutMs = PIN_TIMEOUT_MS
+  readonly fetchable = new Set<CidText>()
+  /** The CIDs of all requests that were allowed to fetch. */
+  readonly fetches: CidText[] = []
+  lookup = async (): Promise<void> => {}
+
+  override pin(pin: Pin, options: PinCallOptions = {}): Promise<void> {
+    if (!options.isOffline) {
+      this.fetches.push(pin.cid)
+      if (this.fetchable.has(pin.cid)) this.stuck.delete(pin.cid)
+      // Like Kubo, it counts the blocks that it has in each run.
+      else if (this.blocks.has(pin.cid)) options.onProgress?.({ blocks: 1, bytes: 1 })
+    }
+    return super.pin(pin, options)
+  }
+
+  override async blockGet(...args: Parameters<DistantIpfs['blockGet']>): Promise<Uint8Array> {
+    await this.lookup()
+    return super.blockGet(...args)
+  }
+}
+
+/** A tracker with its IPFS and one other member, in virtual time. */
+export class Site {
+  readonly clock = new VirtualClock()
+  readonly state = new MemoryState()
+  readonly ipfs = new FetchingIpfs()
+  readonly ledger = new MemoryLedger()
+  readonly logger = new MemoryLogger()
+  /** What the member holds. */
+  readonly held = new Map<CidText, Holding>()
+  members = ['member']
+  isMemberDown = false
+  /** Whether the member has intact copies of lost blocks. */
+  hasCopies = false
+  handovers = 0
+  confirmed = 1
+  tracker = this.#newTracker()
+
+  static async start(): Promise<Site> {
+    const site = new Site()
+    site.state.onChange((changes) => site.tracker.apply(changes))
+    await site.tracker.start()
+    await site.pass(0)
+    return site
+  }
+
+  async restart(): Promise<void> {
+    await this.tracker.stop()
+    this.tracker = this.#newTracker()
+    await this.tracker.start()
+  }
+
+  /** Content that an add has stored here. */
+  local(name: string): CidText {
+    const cid = cidOf(name)
+    this.ipfs.blocks.set(cid, Uint8Array.of(1))
+    this.ipfs.stuck.delete(cid)
+    return cid
+  }
+
+  onMember(name: string, holding: Holding = 'pin'): CidText {
+    const cid = this.nowhere(name)
+    this.ipfs.fetchable.add(cid)
+    this.held.set(cid, holding)
+    return cid
+  }
+
+  nowhere(name: string): CidText {
+    const cid = cidOf(name)
+    this.ipfs.stuck.add(cid)
+    return cid
+  }
+
+  unretrievable(count: number, prefix = 'unretrievable'): CidText[] {
+    return Array.from({ length: count }, (_, i) => this.nowhere(`${prefix} ${i}`))
+  }
+
+  pin(...cids: readonly CidText[]): void {
+    this.state.pin(...cids.map((cid) => pinOf(cid)))
+  }
+
+  allocate(cid: CidText, ...allocations: readonly string[]): void {
+    this.state.pin({ ...pinOf(cid), allocations })
+  }
+
+  /** Lets time pass in steps, with turns of the event loop for what each step has started. */
+  async pass(ms: number, stepMs = 1_000): Promise<void> {
+    for (let at = 0; at === 0 || at < ms; at += stepMs) {
+      await this.clock.advance(Math.min(stepMs, ms - at))
+      for (let turn = 0; turn < 8; turn++) await settle()
+    }
+  }
+
+  async deviations(): Promise<Map<CidText, string>> {
+    return new Map((await Array.fromAsync(this.tracker.deviations())).flat())
+  }
+
+  async deviationOf(cid: CidText): Promise<string | undefined> {
+    return (await this.deviations()).get(cid)
+  }
+
+  #newTracker(): StatePinTracker {
+    const sources: Sources = {
+      members: () => this.members,
+      holdings: async (peer, cids) => {
+        if (peer === 'hung') await new Promise(() => {})
+        if (this.isMemberDown) throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
+        return cids.map((cid) => this.held.get(cid) ?? 'none')
+      },
+    }
+    const copies = () => (this.hasCopies ? [Uint8Array.of(1)] : [])
+    return new StatePinTracker({
+      self: 'self',
+      identity: () => ({ peername: '', ipfsId: undefined, ipfsAddresses: [] }),
+      state: this.state,
+      ipfs: this.ipfs,
+      ledger: this.ledger,
+      clock: this.clock,
+      logger: this.logger,
+      config: defaultTrackerConfig,
+      sources,
+      copiesOf: () =>
+        async function* () {
+          yield* copies()
+        },
+      handover: async () => {
+        this.handovers++
+        return { held: this.confirmed, needed: 1 }
+      },
+      onHold: async () => {},
+      onIpfsBack: () => {},
+    })
+  }
+}
