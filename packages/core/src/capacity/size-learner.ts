@@ -15,10 +15,13 @@ import { isSizedByRoot } from './root-size.ts'
 import type { SizeSources } from './size-sources.ts'
 
 const QUEUE_MAX = 2_000
-/** These three bound the cost during bulk pinning: at most 1,000 lookups and 50 requests to IPFS per second. */
+/** These three bound the cost: at most 1,000 lookups and 50 requests to IPFS per second. */
 const ROUND_MS = 100
 const PINS_PER_ROUND = 100
 const READS_PER_ROUND = 5
+/** More changes than this between two rounds mean bulk pinning. It goes first, so the next round comes later. */
+const BULK_CHANGES = 20
+const BULK_ROUND_MS = 1_000
 /** The pauses between the tries for one pin. After the last one, it is tried again when somebody looks at it. */
 const RETRY_MS = [200, 500, 1_000, 2_000, 5_000, 15_000, 60_000] as const
 
@@ -52,6 +55,8 @@ export class SizeLearner implements Startable {
   /** A whole replica is being read. That can take hours, so it runs beside the rounds, one at a time. */
   #isWalking = false
   #isStarted = false
+  #changes = 0
+  #roundMs = ROUND_MS
 
   constructor(deps: SizeLearnerDeps) {
     this.#deps = deps
@@ -70,6 +75,7 @@ export class SizeLearner implements Startable {
 
   /** For a pin that has just been written or completed. If the queue is full, it replaces the oldest entry. */
   prioritize(cid: CidText): void {
+    this.#changes++
     this.#wanted.delete(cid)
     if (this.#wanted.size >= QUEUE_MAX) {
       // In bulk, because finding the first entry of a Map gets slow with many deletions.
@@ -95,16 +101,19 @@ export class SizeLearner implements Startable {
     if (!this.#isStarted || this.#control.signal.aborted || this.#round !== undefined || this.#wanted.size === 0) return
     const { clock, logger } = this.#deps
     const now = clock.monotonic()
-    const at = Math.max(dueAt, now + ROUND_MS)
+    const at = Math.max(dueAt, now + this.#roundMs)
     if (at >= this.#timerDueAt) return
     this.#timer?.cancel()
     this.#timerDueAt = at
     this.#timer = clock.schedule(at - now, () => {
       this.#timerDueAt = Number.POSITIVE_INFINITY
+      this.#roundMs = this.#changes > BULK_CHANGES ? BULK_ROUND_MS : ROUND_MS
+      this.#changes = 0
       this.#round = this.#runRound()
         .catch((err: unknown) => logger.debug('cannot learn the sizes of pins', { err }))
         .finally(() => {
           this.#round = undefined
+          if (this.#wanted.size === 0) this.#roundMs = ROUND_MS
           this.#schedule(Math.min(...[...this.#wanted.values()].map((wanted) => wanted.dueAt)))
         })
     })

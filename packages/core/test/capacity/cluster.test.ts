@@ -109,7 +109,7 @@ describe('the size of a pin', () => {
     for (let i = 0; i < 300; i++) await world.first.cluster.pin(pinOf(cidOf(`${i}`)))
     await world.clock.advance(1_000)
     expect(reads.mock.calls.length).toBeGreaterThan(0)
-    expect(reads.mock.calls.length).toBeLessThanOrEqual(50)
+    expect(reads.mock.calls.length).toBeLessThanOrEqual(10)
   })
 })
 
