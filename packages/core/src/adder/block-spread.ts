@@ -1,4 +1,12 @@
-import { type Block, type Clock, ClusterError, errorText, type PeerId, type Timer } from '@cluster/interface'
+import {
+  type Block,
+  type Clock,
+  ClusterError,
+  type Consensus,
+  errorText,
+  type PeerId,
+  type Timer,
+} from '@cluster/interface'
 import { nextTurn } from '@cluster/runtime'
 import type { Troubles } from '../cluster/troubles.ts'
 import { Channel } from './channel.ts'
@@ -36,6 +44,7 @@ export interface SpreadParts {
   signal: AbortSignal
   clock: Clock
   troubles: Troubles
+  consensus: Pick<Consensus, 'peers'>
 }
 
 /**
@@ -46,13 +55,15 @@ export class BlockSpread {
   readonly #destinations: readonly Destination[]
   readonly #recent: string[] = []
   readonly #clock: Clock
+  readonly #consensus: SpreadParts['consensus']
   /** The destinations for which the upload waits. */
   readonly #awaited = new Set<Destination>()
   #timer: Timer
   #count = 0
   #turnAt: number
 
-  constructor(peers: readonly PeerId[], { send, signal, clock, troubles }: SpreadParts) {
+  constructor(peers: readonly PeerId[], { send, signal, clock, troubles, consensus }: SpreadParts) {
+    this.#consensus = consensus
     this.#clock = clock
     this.#turnAt = clock.monotonic()
     this.#timer = this.#watch()
@@ -94,6 +105,10 @@ export class BlockSpread {
     for (const { channel } of this.#destinations) channel.close()
     await this.#all(({ sent }) => sent)
     this.#timer.cancel()
+    const members = this.#consensus.peers()
+    for (const destination of this.#destinations)
+      if (!members.includes(destination.peer))
+        destination.failure ??= new Error(`${destination.peer} has left the cluster`)
     if (this.#count > 0) this.#checkAlive()
   }
 

@@ -24,7 +24,7 @@ export async function placementOf(
   const pin = withFactors(parts, pinOf('', pinOptionsOf(addOptions)))
   const everywhere = pin.replicationFactorMin < 0
   const size = addOptions.sizeHint
-  const chosen = everywhere ? livePeers(parts) : await allocatePin(parts, pin, [], { ...options, size })
+  const chosen = everywhere ? takersOf(parts) : await allocatePin(parts, pin, [], { ...options, size })
   const allocations =
     addOptions.local && !chosen.includes(self) && addOptions.userAllocations.length === 0
       ? [...chosen.slice(0, -1), self]
@@ -36,6 +36,10 @@ export async function placementOf(
     pinFor: (root) => ({ ...pin, cid: root, allocations: everywhere ? [] : allocations }),
   }
 }
+
+/** A leaving peer stores no uploads. */
+const takersOf = (parts: ClusterParts): readonly PeerId[] =>
+  livePeers(parts).filter((peer) => !parts.upkeep.has('leave', peer))
 
 /** The options of the pin of an add. It is always recursive, and never an update. */
 export const pinOptionsOf = (options: AddOptions): PinOptions => ({

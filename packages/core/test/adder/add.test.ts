@@ -194,6 +194,26 @@ describe('what goes wrong', () => {
     expect(world.first.state.count).toBe(0)
   })
 
+  it('a leaving peer stays while it takes an upload; if it is forced out, the add fails', async () => {
+    const options = { ...factors(1), userAllocations: [PEERS[2]] }
+    const { promise: rest, resolve: goOn } = Promise.withResolvers<void>()
+    async function* slow() {
+      yield new Uint8Array(300_000).fill(1)
+      await rest
+    }
+    const adding = add(options, { type: 'file', path: 'slow', content: slow() })
+    const outcome = adding.then(() => 'added', String)
+    await world.clock.advance(1_000)
+    const waiting = world.first.cluster.peerRemoval(PEERS[2])[Symbol.asyncIterator]()
+    await world.run(waiting.next())
+    await world.clock.advance(30_000)
+    expect(world.members).toContain(PEERS[2])
+    await world.run(Array.fromAsync(world.first.cluster.peerRemoval(PEERS[2], { isForced: true })))
+    goOn()
+    expect(await outcome).toContain('has left the cluster')
+    expect(world.first.state.count).toBe(0)
+  })
+
   it('a pin that fails is an error after the lines', async () => {
     world.hasLeader = false
     const lines: string[] = []

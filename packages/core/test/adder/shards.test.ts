@@ -197,7 +197,8 @@ describe('pinsets of others', () => {
   it('have shards of adds whose peer was removed: those go with their root', async () => {
     const root = rootOf(await sharded(9))
     await halfway(9, 4, world.peer(1))
-    await world.first.cluster.peerRemove(world.peer(1).id)
+    world.crash(1)
+    await world.run(world.first.cluster.peerRemove(world.peer(1).id))
     await world.first.cluster.unpin(root)
     expect(world.first.state.count).toBe(0)
   })
