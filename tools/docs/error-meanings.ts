@@ -12,7 +12,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   MEMBERSHIP_CHANGE_PENDING: 'another change of the peerset is under way',
   LAST_PEER: 'the only peer of a cluster cannot be removed',
   PEER_NEEDED: 'without the peer, some pins would have fewer copies than their minimum',
-  CANCELLED: 'a drain or removal was undone while a command was waiting for it',
+  CANCELLED: 'a drain, removal or rebalance was undone while a command was waiting for it',
   STARTING: 'the peer is still starting or joining',
   STOPPED: 'the peer is shutting down',
   PIN_NOT_FOUND: 'the CID is not in the pinset',

@@ -60,6 +60,14 @@ it('rebalance prints the plan, and moves only without --dry-run', async () => {
   expect(await run('--rate', '-1')).toContain('no number from 1 to 1000')
 })
 
+it('rebalance --stop ends a rebalance', async () => {
+  const { api, host } = await startCluster()
+  let stops = 0
+  Object.assign(api, { rebalanceStop: async () => void stops++ })
+  expect(await runProgram(['-l', host, 'rebalance', '--stop'])).toMatchObject({ code: 0, stdout: '' })
+  expect(stops).toBe(1)
+})
+
 it('peers upkeep shows a leaving peer', async () => {
   const { api, host } = await startCluster()
   Object.assign(api, { upkeep: () => [{ peer: OTHER, isDrained: true, isLeaving: true, maintenanceUntil: undefined }] })

@@ -149,6 +149,7 @@ export const busyCluster = async (): Promise<FakeClusterApi> => {
       { peer: OTHER, isDrained: true, isLeaving: true, maintenanceUntil: undefined },
       { peer: OTHER, isDrained: false, maintenanceUntil: 2_051_319_845_000 },
     ],
+    async rebalanceStop() {},
     async *rebalance() {
       yield [{ moved: 1, left: 2, peers: [{ peer: OTHER, pins: 3, planned: 4 }], stuck: BLOCKED }]
     },

@@ -44,7 +44,7 @@ type Door = Omit<
   | 'metricHistory'
   | ('peerCheck' | 'replicaHealth')
   | ('logLevels' | 'setLogLevels')
-  | ('peerDrain' | 'peerUndrain' | 'peerMaintenance' | 'endMaintenance' | 'upkeep' | 'rebalance')
+  | ('peerDrain' | 'peerUndrain' | 'peerMaintenance' | 'endMaintenance' | 'upkeep' | 'rebalance' | 'rebalanceStop')
 >
 
 async function* flat<T>(lists: AsyncIterable<readonly T[]>): AsyncIterable<T> {

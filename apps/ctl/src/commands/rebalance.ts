@@ -18,11 +18,13 @@ ${WATCH_HELP}`
   static override flags = {
     'dry-run': Flags.boolean({ description: 'only print how many pins each peer has, and would have' }),
     rate: Flags.integer({ default: 32, description: 'pins that get another peer in a second, at most' }),
+    stop: Flags.boolean({ description: 'end a running rebalance; moves that have begun are completed' }),
   }
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Rebalance)
     const { client, out } = await this.session(flags)
+    if (flags.stop && !flags['dry-run']) return client.rebalanceStop()
     const isDryRun = flags['dry-run']
     const last = await watch<Progress>(client.rebalance({ isDryRun, perSecond: flags.rate }), {
       line: ({ moved, left }) => `${countOf(moved, 'pin')} moved, ${left} to go`,

@@ -207,7 +207,7 @@ export class Cluster implements ClusterApi, Startable {
 
   async rebalanceStop(): Promise<void> {
     refuseFollower(this.#parts)
-    await this.#parts.upkeep.say('rebalance', WHOLE_CLUSTER, 0)
+    await this.#parts.upkeep.say('rebalance', WHOLE_CLUSTER, 0, { isCancelled: true })
   }
 
   pin(pin: Pin, options?: ChangeOptions): Promise<Pin> {

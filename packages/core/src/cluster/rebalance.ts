@@ -1,4 +1,4 @@
-import { type AbortOptions, isEverywhere, type Rebalance, type UnixNanos } from '@cluster/interface'
+import { type AbortOptions, ClusterError, isEverywhere, type Rebalance, type UnixNanos } from '@cluster/interface'
 import { PinTally } from '../reconciler/blocked-pins.ts'
 import { obstacleOf } from '../reconciler/obstacles.ts'
 import { factorsOf } from '../reconciler/plan.ts'
@@ -40,6 +40,8 @@ export async function* rebalance(
   const gainers = peers.filter(({ pins, planned }) => planned > pins)
   for await (const _ of looks(parts, options)) {
     const isMoving = upkeep.has('rebalance', WHOLE_CLUSTER)
+    const isCancelled = upkeep.notes.some((note) => note.what === 'rebalance' && note.isCancelled)
+    if (count > 0 && isCancelled) throw new ClusterError('CANCELLED', { what: 'the rebalance' })
     await catchUp(parts, options)
     const pinsNow = await pinsPerPeer(
       parts,
@@ -66,8 +68,11 @@ async function transfersOf(parts: ClusterParts, before: UnixNanos, options: Abor
       if (isEverywhere(pin) || (pin.timestamp ?? 0n) > before || confirmedOf(observed) === 0) continue
       const targets = pin.allocations.slice(0, factorsOf(pin).max)
       const isRetained = [...replicas.values()].includes('retained')
-      const isOpen = (peer: string) =>
-        ![...(isRetained ? [] : ['unknown']), 'pinned'].includes(replicas.get(peer) ?? 'unknown')
+      const isOpen = (peer: string) => {
+        const state = replicas.get(peer) ?? 'unknown'
+        // A peer that is down is the target of a move only if another one still retains the pin for it.
+        return state === 'unknown' ? isRetained : state !== 'pinned'
+      }
       if (!targets.some(isOpen)) continue
       copying++
       const obstacle = obstacleOf(survey, observed, targets, targets.length)

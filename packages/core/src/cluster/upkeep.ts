@@ -34,6 +34,8 @@ export const upkeepNote = z.object({
   isLenient: z.boolean().optional(),
   /** For `rebalance`. */
   perSecond: z.number().positive().optional(),
+  /** For a revoked `rebalance`: an operator has stopped it before its end. */
+  isCancelled: z.boolean().optional(),
 })
 /** A part of the desired state that is not in the pinset. */
 export type UpkeepNote = z.infer<typeof upkeepNote>
@@ -130,7 +132,7 @@ export class Upkeep {
     what: UpkeepKind,
     peer: PeerId,
     until: number,
-    details: Pick<UpkeepNote, 'isLenient' | 'perSecond'> = {},
+    details: Pick<UpkeepNote, 'isLenient' | 'perSecond' | 'isCancelled'> = {},
   ): Promise<void> {
     const before = this.#notes.get(keyOf({ peer, what }))
     // The clock of the peer that made the previous note may be ahead of this peer's clock.

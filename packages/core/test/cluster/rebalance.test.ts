@@ -56,14 +56,42 @@ describe('rebalancing', () => {
     expect(world.first.state.pins.get(cidOf('pin 1'))?.timestamp).toBe(before?.timestamp)
   })
 
-  it('goes on where it was interrupted', async () => {
+  it('goes on after it was interrupted, and after the peer that made the moves has failed', async () => {
     await withNewPeer()
-    const first = await run({ perSecond: 10 }, 3)
+    const { seen } = await run({ perSecond: 5 }, 8)
     const done = pinsOf(3)
     expect(done).toBeGreaterThan(0)
-    const { seen } = await run({})
-    expect(seen[0]?.left).toBeLessThanOrEqual((first.seen[0]?.left ?? 0) - done)
-    expect((await run({ isDryRun: true })).seen[0]?.left).toBe(0)
+    expect(done).toBeLessThan(30)
+    await world.clock.advance(2_000)
+    expect(pinsOf(3)).toBeGreaterThan(done)
+    world.crash(0)
+    await world.clock.advance(60_000)
+    expect(pinsOf(3)).toBeGreaterThan((seen[0]?.left ?? 0) * 0.6)
+    expect(world.peer(1).parts.upkeep.peers('rebalance')).toEqual([])
+  })
+
+  it('makes no further moves when it is stopped', async () => {
+    await withNewPeer()
+    await run({ perSecond: 5 }, 8)
+    await world.peer(1).cluster.rebalanceStop()
+    await world.clock.advance(1_000)
+    const done = pinsOf(3)
+    await world.clock.advance(60_000)
+    expect(pinsOf(3)).toBe(done)
+    expect((await run({ isDryRun: true })).seen[0]?.left).toBeGreaterThan(0)
+  })
+
+  it('ends only when the new peer holds the pins, which stay where they are until then', async () => {
+    await withNewPeer()
+    const { ipfs } = world.peer(3)
+    for (const cid of world.first.state.pins.keys()) ipfs.stuck.add(cid)
+    const { seen } = await run({}, 20)
+    expect(seen.at(-1)?.left).toBe(seen[0]?.left)
+    const replicas = [0, 1, 2].reduce((sum, index) => sum + world.peer(index).ipfs.pinned.size, 0)
+    expect(replicas).toBe(240)
+    ipfs.heal()
+    expect((await run({})).seen.at(-1)?.left).toBe(0)
+    expect(ipfs.pinned.size).toBe(seen[0]?.left)
   })
 
   it('gives nothing to a drained peer', async () => {

@@ -40,6 +40,8 @@ export interface UpkeepCalls {
   rebalance(
     options?: { readonly isDryRun?: boolean; readonly perSecond?: number } & CallOptions,
   ): AsyncIterable<Rebalance>
+  /** Ends a running rebalance. Moves that have begun are completed. */
+  rebalanceStop(options?: CallOptions): Promise<void>
   /** Whether a peer can be stopped now, and whether its disk can be wiped. */
   peerCheck(peer: PeerId, options?: CallOptions): Promise<PeerCheck>
   /** Counts the under-replicated and the unavailable pins anew. `ready` has the latest counts, and asks nobody. */
@@ -68,6 +70,7 @@ export const upkeepCalls = (exchange: Exchange): UpkeepCalls => ({
     exchange.one('maintenance', { ...o, params: { peer }, query: queryText([['for', duration]]) }),
   endMaintenance: (peer, o) => exchange.one('endMaintenance', { ...o, params: { peer } }),
   upkeep: ({ signal } = {}) => exchange.stream('upkeep', ROUTES.upkeep.answer.codec, { signal }),
+  rebalanceStop: (o) => exchange.one('stopRebalance', { ...o }),
   rebalance: ({ isDryRun, perSecond, signal } = {}) =>
     exchange.stream('rebalance', ROUTES.rebalance.answer.codec, {
       signal,

@@ -75,13 +75,14 @@ export const ROUTES = {
   peers: route('GET /peers', 'All peers; those that do not answer carry an error.', stream(peerInfo)),
   peerAdd: route('POST /peers', 'Add a peer to the cluster.', one(peerInfo), { body: 'json' }),
   peerRemove: route('DELETE /peers/:peer', 'Remove a peer from the cluster, once other peers hold its pins.', nothing),
-  // Go does not have these two routes. After Go's last DELETE route they would change the 405 answers for other paths.
+  // Go does not have these three routes. After Go's last DELETE route they would change the 405 answers for other paths.
   undrain: route(
     'DELETE /peers/:peer/drain',
     'Let a drained peer get new pins again. Cancels a pending removal.',
     nothing,
   ),
   endMaintenance: route('DELETE /peers/:peer/maintenance', 'Say that a peer in maintenance is back.', nothing),
+  stopRebalance: route('DELETE /rebalance', 'End a running rebalance. Moves that have begun are completed.', nothing),
   add: route('POST /add', 'Add files or a CAR to IPFS and pin the root.', add, {
     query: [...ADD_OPTIONS, ...PIN_OPTIONS],
     body: 'multipart',

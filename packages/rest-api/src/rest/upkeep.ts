@@ -9,7 +9,10 @@ const MAINTENANCE_MS = 2 * HOUR_MS
 const MAINTENANCE_MAX_MS = 30 * 24 * HOUR_MS
 const RATE_MAX = 1_000
 
-type Upkeep = Pick<Handlers, 'drain' | 'undrain' | 'maintenance' | 'endMaintenance' | 'upkeep' | 'rebalance'>
+type Upkeep = Pick<
+  Handlers,
+  'drain' | 'undrain' | 'maintenance' | 'endMaintenance' | 'upkeep' | 'rebalance' | 'stopRebalance'
+>
 
 const refuse = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
@@ -49,6 +52,7 @@ export const upkeepHandlers = (api: ClusterApi, peerOf: (request: RestRequest) =
     async *upkeep() {
       yield supported(api.upkeep?.bind(api))()
     },
+    stopRebalance: (request) => supported(api.rebalanceStop?.bind(api))({ by: request }),
     rebalance: (request) => {
       const { query, signal } = request
       const isDryRun = query.get(DRY_RUN.name) === 'true'
