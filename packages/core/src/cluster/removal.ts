@@ -11,6 +11,8 @@ import { looks } from './watch.ts'
 
 /** A forced removal waits no longer for the next pin to get its new peer. The reconciler goes on afterwards. */
 const NO_PROGRESS_MS = 30_000
+const LAST_STEP = 'uploads that the peer takes part in have to end, and then all members verify their replicas'
+const LAST_STEP_NOTICE_MS = 5_000
 
 export interface RemovalOptions extends AbortOptions {
   /** Removes the peer without waiting for replicas. */
@@ -105,9 +107,15 @@ async function look(parts: ClusterParts, peer: PeerId, options: DepartureOptions
 }
 
 async function* gracefully(parts: ClusterParts, peer: PeerId, options: DepartureOptions): AsyncIterable<Look> {
-  const { consensus, upkeep } = parts
+  const { consensus, upkeep, clock } = parts
+  let busyAt = clock.monotonic()
   for await (const _ of looks(parts, options)) {
-    if (consensus.peers().includes(peer)) yield await look(parts, peer, options)
+    if (consensus.peers().includes(peer)) {
+      const seen = await look(parts, peer, options)
+      if (seen.departure.uncovered.count + seen.departure.movable > 0) busyAt = clock.monotonic()
+      const lastStep = clock.monotonic() - busyAt >= LAST_STEP_NOTICE_MS ? LAST_STEP : undefined
+      yield { ...seen, waitingFor: seen.waitingFor ?? lastStep }
+    }
     // This peer stops when it has left, so it learns of its own removal from the reconciler.
     if (peer === parts.self && !consensus.peers().includes(peer)) continue
     // The peerset may have changed in an entry that is not committed yet.

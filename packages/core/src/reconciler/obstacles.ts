@@ -4,6 +4,7 @@ import type { Survey } from '../replicas/survey.ts'
 
 const OBSTACLES: Partial<Record<ReplicaState, string>> = {
   'no-space': 'has no space for it',
+  stalled: 'finds no source for it',
   failed: 'has failed to pin it',
   damaged: 'has a damaged replica',
 }

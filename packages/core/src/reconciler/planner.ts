@@ -28,6 +28,18 @@ export class Planner {
     this.#evictsAll = evictsAll
   }
 
+  /** Equal for two planners that plan the same, provided that no pin lacks a target. */
+  get fingerprint(): string {
+    const { upkeep, settings } = this.#parts
+    const dispositions = [...this.#survey.reports.keys()].map((peer) => this.#dispositionOf(peer))
+    return [this.#survey.fingerprint, dispositions, upkeep.peers('evict'), settings.disableRepinning].join(' ')
+  }
+
+  /** Whether any pin has been refused a target, which may change with the metrics of the peers. */
+  get hasRefused(): boolean {
+    return [...this.#chosen.values()].some((chosen) => 'why' in chosen)
+  }
+
   /** Whether a pin needs a move. It is cheap, but disregards the size of the pin, so its targets are provisional. */
   draft(observed: ObservedPin): Plan {
     return this.#plan(observed, (pin, count, excluded) => {

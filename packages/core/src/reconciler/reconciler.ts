@@ -24,7 +24,7 @@ export const REBALANCE_PER_SECOND = 32
 /** The shortest pause between two passes while a drain, a removal or a rebalance is under way. */
 const BUSY_INTERVAL_MS = 1_000
 /** Reading pins takes at most this share of the time. */
-const DUTY_CYCLE = 1 / 10
+const DUTY_CYCLE = 1 / 20
 /** A pass makes the rebalancing moves of at most this long, so that repairs never wait behind them. */
 const REBALANCE_SLICE_MS = 3_000
 
@@ -67,6 +67,8 @@ export class Reconciler implements Startable {
   /** Monotonic milliseconds before which `wake` does nothing. */
   #restsUntil = 0
   #shortage = ''
+  /** The fingerprint of the last plan, if that left nothing to do. */
+  #settled: string | undefined
 
   constructor(parts: ClusterParts) {
     this.#parts = parts
@@ -121,7 +123,9 @@ export class Reconciler implements Startable {
     await this.#endEvictions(survey)
     const planner = new Planner(parts, survey)
     const startedAt = clock.monotonic()
-    const moves = await this.#plan(survey, planner, options)
+    const { fingerprint } = planner
+    const moves = fingerprint === this.#settled ? [] : await this.#plan(survey, planner, options)
+    this.#settled = moves.length === 0 && !planner.hasRefused ? fingerprint : undefined
     const restMs = (clock.monotonic() - startedAt) / DUTY_CYCLE
     const reconcile = ({ observed }: Move) => reconcilePin(parts, planner, observed, options)
     const written = await this.#run(moves, MOVES_PER_SECOND, reconcile, options)

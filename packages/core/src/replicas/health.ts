@@ -12,7 +12,6 @@ import {
   type Timer,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import { CidSet } from '../cid-set.ts'
 import { alertOf } from '../cluster/alerts.ts'
 import { decodePing } from '../cluster/identity.ts'
 import { Loop } from '../cluster/loop.ts'
@@ -21,6 +20,7 @@ import type { ClusterParts } from '../cluster/parts.ts'
 import { WHOLE_CLUSTER } from '../cluster/upkeep.ts'
 import { countOf } from './observed.ts'
 import type { SurveyOptions } from './observer.ts'
+import { type Tally, tallyOf } from './tally.ts'
 
 /** Counting takes at most this share of the time. */
 const DUTY_CYCLE = 1 / 20
@@ -29,11 +29,6 @@ const INTERVAL_MIN_MS = 1_000
 const INTERVAL_PER_MEMBER_MS = 150
 /** New pins are under-replicated until they are fetched. The log warns only when the count stays above zero. */
 const WARN_AFTER_MS = 60_000
-
-interface Tally extends ReplicaHealth {
-  readonly cids: CidSet
-  readonly example: { underReplicated?: CidText; unavailable?: CidText }
-}
 
 /** Counts under-replicated and unavailable pins. Status, alerts, metrics and the dashboard all read these counts. */
 export class HealthMonitor implements Startable {
@@ -146,20 +141,8 @@ export class HealthMonitor implements Startable {
     const { replicas, upkeep, clock, settings } = this.#parts
     using survey = await replicas.survey(options)
     const startedAt = clock.monotonic()
-    const inMaintenance = upkeep.peers('maintenance')
-    const tally = { underReplicated: 0, unavailable: 0, cids: new CidSet(), example: {} as Tally['example'] }
-    let exceptions = 0
-    for await (const chunk of survey.exceptions()) {
-      exceptions += chunk.length
-      for (const observed of chunk) {
-        const { cid } = observed.pin
-        const count = countOf(observed, inMaintenance)
-        if (!isUnderReplicated(count)) continue
-        tally.cids.add(cid)
-        if (tally.underReplicated++ === 0) tally.example.underReplicated = cid
-        if (count.confirmed === 0 && tally.unavailable++ === 0) tally.example.unavailable = cid
-      }
-    }
+    const tally = await tallyOf(survey, upkeep.peers('maintenance'), this.#latest)
+    const { exceptions } = tally
     const now = clock.monotonic()
     this.#restsUntil = now + (now - startedAt) / DUTY_CYCLE
     const reports = [...survey.reports.values()]
@@ -175,7 +158,7 @@ export class HealthMonitor implements Startable {
   #publish(tally: Tally): void {
     const { self, clock, logger } = this.#parts
     const { underReplicated, unavailable, example } = tally
-    this.#latest?.cids.clear()
+    if (this.#latest !== tally) this.#latest?.cids.clear()
     this.#latest = tally
     const alertsOf = (name: string, count: number, what: string, cid: CidText | undefined): Alert[] => {
       if (count === 0) return []

@@ -17,7 +17,7 @@ export interface ObservedPin {
 export const isConfirmed = (state: ReplicaState | undefined): boolean => state === 'pinned' || state === 'retained'
 
 /** States in which a peer certainly has nothing that another peer could need. */
-const EMPTY: ReadonlySet<ReplicaState> = new Set(['absent', 'fetching', 'failed', 'no-space'])
+const EMPTY: ReadonlySet<ReplicaState> = new Set(['absent', 'fetching', 'stalled', 'failed', 'no-space'])
 
 export const mayHold = (state: ReplicaState | undefined): boolean => state !== undefined && !EMPTY.has(state)
 

@@ -44,6 +44,7 @@ export class ReplicaObserver {
   readonly #collectDeps: CollectDeps
   readonly #written = new Set<CidSet>()
   readonly #listeners = new Set<() => void>()
+  #revision = 0
   #latest: { index: number; reports: ReadonlyMap<PeerId, Report> } = { index: -1, reports: new Map() }
   /** When each member that confirms nothing was first seen so. Monotonic milliseconds. */
   readonly #silentSince = new Map<PeerId, number>()
@@ -88,13 +89,14 @@ export class ReplicaObserver {
     }
     try {
       const index = log.appliedIndex()
+      const revision = this.#revision
       const all = await Promise.all(members().map((peer) => this.#reportOf(peer, index, options)))
       const reports = new Map(all.map((report) => [report.peer, report]))
       this.#remember(index, reports)
       const departing = upkeep.peers('drain')
       const peers = new Set(all.flatMap(({ peer, confirms }) => (confirms && !departing.includes(peer) ? [peer] : [])))
       const sound = { peers, doAllConfirm: all.every(({ confirms }) => confirms) }
-      return new Survey(this.#surveyDeps, { reports, sound, written, release }, options)
+      return new Survey(this.#surveyDeps, { reports, sound, revision, written, release }, options)
     } catch (err) {
       release()
       throw err
@@ -125,6 +127,7 @@ export class ReplicaObserver {
   }
 
   #apply(changes: readonly StateChange[]): void {
+    this.#revision++
     this.#surveyDeps.suspects.apply(changes)
     for (const written of this.#written)
       for (const change of changes) if (change.type === 'pin') written.add(change.pin.cid)

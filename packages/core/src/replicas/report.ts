@@ -1,7 +1,8 @@
 import { type CidText, isAllocatedTo, type PeerId, type Pin, type PinInfo, TrackerStatus } from '@cluster/interface'
+import { printOf } from '../cid-print.ts'
 import { CidSet } from '../cid-set.ts'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
-import type { Deviation } from '../tracker/deviations.ts'
+import { DEVIATIONS, type Deviation } from '../tracker/deviations.ts'
 import type { ReplicaState } from './observed.ts'
 
 /** What one member said about its replicas. */
@@ -21,6 +22,7 @@ export class Report {
   readonly #listed = new Map<CidText, Deviation>()
   /** The deviations beyond `listedMax`, which take a tenth of the memory but cannot be enumerated. */
   readonly #overflow = new Map<Deviation, CidSet>()
+  #checksum = 0
 
   constructor(peer: PeerId, listedMax: number) {
     this.peer = peer
@@ -35,12 +37,19 @@ export class Report {
     return this.confirms && !this.isBehind && this.#listed.size === 0
   }
 
+  /** Equal for two reports of a peer that say the same, in whatever order. */
+  get fingerprint(): string {
+    return `${this.peer} ${this.confirms} ${this.kind} ${this.#checksum}`
+  }
+
   /** The pins that deviate; undefined if there are too many to enumerate. */
   get deviating(): Iterable<CidText> | undefined {
     return this.#overflow.size === 0 ? this.#listed.keys() : undefined
   }
 
   add(cid: CidText, deviation: Deviation): void {
+    const hash = (printOf(cid)[0] ?? 0) * (DEVIATIONS.indexOf(deviation) + 1)
+    this.#checksum = (this.#checksum + hash) % 2 ** 48
     if (this.#listed.size < this.#listedMax) this.#listed.set(cid, deviation)
     else {
       const cids = this.#overflow.get(deviation) ?? new CidSet()

@@ -32,6 +32,8 @@ export interface SurveyDeps {
 export interface SurveyResult {
   readonly reports: ReadonlyMap<PeerId, Report>
   readonly sound: SoundPeers
+  /** Counts the changes of the pinset up to the start of the survey. */
+  readonly revision: number
   /** The pins that were written since the reports were requested. It keeps growing until `release` is called. */
   readonly written: Pick<CidSet, 'has'>
   readonly release: () => void
@@ -53,6 +55,12 @@ export class Survey implements Disposable {
 
   [Symbol.dispose](): void {
     this.#result.release()
+  }
+
+  /** Equal for two surveys with the same result, so that an unchanged cluster need not be evaluated again. */
+  get fingerprint(): string {
+    const { revision, sound } = this.#result
+    return [revision, ...sound.peers, ...[...this.reports.values()].map(({ fingerprint }) => fingerprint)].join()
   }
 
   /** Every pin that needs replicas, in key order. */

@@ -10,6 +10,7 @@ import { pinnedHere } from './pinned-here.ts'
  * How the IPFS of a peer differs from its allocations.
  * - `unchecked`: not pinned yet, but the content may be here, and may be the only copy.
  * - `fetching`: the content is not here, and is queued or being fetched.
+ * - `stalled`: the same, but no block has arrived for a while.
  * - `failed`: the content is not here, and an attempt has failed; or IPFS has lost the pin.
  * - `no-space`: an attempt has failed because the content does not fit.
  * - `repairing`: pinned, but blocks are missing or corrupt, and the first repair has not ended.
@@ -18,7 +19,16 @@ import { pinnedHere } from './pinned-here.ts'
  *
  * `failed`, `no-space` and `damaged` stay during retries.
  */
-export const DEVIATIONS = ['unchecked', 'fetching', 'failed', 'no-space', 'repairing', 'damaged', 'retained'] as const
+export const DEVIATIONS = [
+  'unchecked',
+  'fetching',
+  'stalled',
+  'failed',
+  'no-space',
+  'repairing',
+  'damaged',
+  'retained',
+] as const
 export type Deviation = (typeof DEVIATIONS)[number]
 
 const CHUNK = 1_000
@@ -63,10 +73,10 @@ async function ofRemote({ cid, kind }: Operation, ledger: PinLedger, isLost: boo
   return isHeldMark(mark) && !isLost ? 'retained' : 'unchecked'
 }
 
-function ofOther({ kind, fault, isMissing, isDamaged }: Operation): Deviation | undefined {
+function ofOther({ kind, fault, isMissing, isDamaged, run, hasStalledAtMember }: Operation): Deviation | undefined {
   if (kind !== 'pin') return undefined
   if (isDamaged) return fault === undefined ? 'repairing' : 'damaged'
   if (fault === 'no-space') return 'no-space'
   if (!isMissing) return 'unchecked'
-  return fault ?? 'fetching'
+  return fault ?? (run?.stalled || (hasStalledAtMember && !run?.blocks) ? 'stalled' : 'fetching')
 }

@@ -114,7 +114,7 @@ describe('repinning', () => {
     return [...world.first.state.pins.values()].filter(({ allocations }) => allocations.includes(PEERS[3])).length
   }
 
-  it('replaces a peer that is silent for longer than the grace time, each pin by one peer only', async () => {
+  it('replaces a peer that is silent for longer than the grace time, with one write to add its successor and one to drop it', async () => {
     const affected = await pinned()
     world.log.length = 0
     world.crash(3)
@@ -125,7 +125,7 @@ describe('repinning', () => {
       expect(allocations).not.toContain(PEERS[3])
       expect(allocations).toHaveLength(2)
     }
-    expect(world.log.filter((line) => line.startsWith('pin'))).toHaveLength(affected)
+    expect(world.log.filter((line) => line.startsWith('pin'))).toHaveLength(2 * affected)
   })
 
   it('says once in a pass what cannot be given away, not for each pin', async () => {
@@ -197,7 +197,8 @@ describe('repinning', () => {
     world.crash(3)
     await world.clock.advance(300_000)
     expect(state.pins.get(a)?.allocations.slice(0, 2)).toEqual([PEERS[0], PEERS[1]])
-    expect(state.pins.get(a)?.allocations).toHaveLength(3)
+    // The failed peers stay, since their replicas are still needed when they return.
+    expect(state.pins.get(a)?.allocations).toHaveLength(4)
     world.log.length = 0
     await world.clock.advance(300_000)
     expect(world.log.filter((line) => line.startsWith('pin'))).toEqual([])
@@ -210,7 +211,7 @@ describe('repinning', () => {
     world.peer(2).ipfs.repo = { repoSize: 10n, storageMax: 10n }
     world.crash(3)
     await world.clock.advance(300_000)
-    expect(state.pins.get(a)?.allocations).toEqual([PEERS[0], PEERS[1], PEERS[2]])
+    expect(state.pins.get(a)?.allocations.toSorted()).toEqual([PEERS[0], PEERS[1], PEERS[2]])
   })
 
   it('moves pins that were made by an update, too', async () => {

@@ -104,7 +104,7 @@ describe('a burst of 5,000 unretrievable pins', () => {
     expect([...(await site.deviations()).values()]).toContain('unchecked')
     await site.pass(7_000, 100)
     const deviations = await site.deviations()
-    expect([deviations.size, ...new Set(deviations.values())]).toEqual([5_000, 'fetching'])
+    expect([deviations.size, ...[...new Set(deviations.values())].sort()]).toEqual([5_000, 'fetching', 'stalled'])
   })
 
   it('does not delay a pin after it if none of them can share a request', async () => {

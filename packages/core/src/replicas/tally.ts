@@ -1,0 +1,34 @@
+import { type CidText, isUnderReplicated, type PeerId, type ReplicaHealth } from '@cluster/interface'
+import { CidSet } from '../cid-set.ts'
+import { countOf } from './observed.ts'
+import type { Survey } from './survey.ts'
+
+export interface Tally extends ReplicaHealth {
+  /** The under-replicated pins. */
+  readonly cids: CidSet
+  readonly example: { underReplicated?: CidText; unavailable?: CidText }
+  /** Pins that the reconciler should look at. */
+  readonly exceptions: number
+  /** What it was counted from. */
+  readonly fingerprint: string
+}
+
+/** Counts the pins of a survey. Returns `last` if that was counted from the same. */
+export async function tallyOf(survey: Survey, inMaintenance: readonly PeerId[], last?: Tally): Promise<Tally> {
+  const fingerprint = `${survey.fingerprint} ${inMaintenance}`
+  if (last?.fingerprint === fingerprint) return last
+  const example: Tally['example'] = {}
+  const tally = { underReplicated: 0, unavailable: 0, cids: new CidSet(), example, exceptions: 0, fingerprint }
+  for await (const chunk of survey.exceptions()) {
+    tally.exceptions += chunk.length
+    for (const observed of chunk) {
+      const { cid } = observed.pin
+      const count = countOf(observed, inMaintenance)
+      if (!isUnderReplicated(count)) continue
+      tally.cids.add(cid)
+      if (tally.underReplicated++ === 0) example.underReplicated = cid
+      if (count.confirmed === 0 && tally.unavailable++ === 0) example.unavailable = cid
+    }
+  }
+  return tally
+}

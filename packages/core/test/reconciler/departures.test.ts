@@ -1,0 +1,258 @@
+import { type PeerId, pinOf } from '@cluster/interface'
+import { afterEach, describe, expect, it } from 'vitest'
+import { cidOf } from '../support/cids.ts'
+import { PEERS, World } from '../support/world.ts'
+
+const [a, b] = [cidOf('a'), cidOf('b')]
+const [first, second, third] = PEERS
+let world: World
+afterEach(() => world.stop())
+
+const on = (...peers: string[]) => ({
+  replicationFactorMin: peers.length,
+  replicationFactorMax: peers.length,
+  userAllocations: peers,
+})
+
+/** Three peers, of which only the third can get `a` until `release` is called. */
+async function withOnlyReplica(options = {}): Promise<void> {
+  world = await World.start(3)
+  for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(a)
+  await world.first.cluster.pin(pinOf(a, options))
+  await world.clock.advance(1_000)
+}
+const release = () => {
+  for (const index of [0, 1]) world.peer(index).ipfs.release(a)
+}
+const holders = (cid: string) =>
+  [...world.peers.values()].filter(({ ipfs }) => ipfs.pinned.has(cid)).map(({ id }) => id)
+
+/** A command that runs in the background, as in a terminal. */
+function start<T>(command: (options: { signal: AbortSignal }) => AsyncIterable<readonly T[]>) {
+  const control = new AbortController()
+  const run = {
+    seen: [] as T[],
+    outcome: 'running' as unknown,
+    interrupt: () => control.abort(),
+  }
+  const read = async () => {
+    for await (const items of command({ signal: control.signal })) run.seen.push(...items)
+  }
+  read().then(
+    () => Object.assign(run, { outcome: 'done' }),
+    (err: unknown) => Object.assign(run, { outcome: err }),
+  )
+  return run
+}
+const remove = (peer: PeerId, how = {}, through = 0) =>
+  start((options) => world.peer(through).cluster.peerRemoval(peer, { ...how, ...options }))
+const drain = (peer: PeerId, through = 0) => start((options) => world.peer(through).cluster.peerDrain(peer, options))
+
+describe.each([
+  ['factor 1', on(third)],
+  ['factor -1', {}],
+])('the only replica of a pin with %s', (_, options) => {
+  it.each([
+    ['drain', drain, drain],
+    ['drain, then removal', drain, remove],
+    ['removal', remove, remove],
+  ])('holds up an interrupted and repeated %s', async (_, before, again) => {
+    await withOnlyReplica(options)
+    const interrupted = before(third)
+    await world.clock.advance(5_000)
+    interrupted.interrupt()
+    const repeated = again(third)
+    await world.clock.advance(60_000)
+    expect(repeated.outcome).toBe('running')
+    expect(repeated.seen.at(-1)).toMatchObject({ pending: 1 })
+    expect([world.members, holders(a)]).toEqual([[first, second, third], [third]])
+    release()
+    await world.clock.advance(10_000)
+    expect(repeated.outcome).toBe('done')
+    expect(holders(a).some((peer) => peer !== third)).toBe(true)
+  })
+
+  it('is named first by a forced removal', async () => {
+    await withOnlyReplica(options)
+    const removal = remove(third, { isForced: true })
+    await world.clock.advance(10_000)
+    expect(removal.seen[0]).toMatchObject({ isRemoved: false, lastReplicas: { count: 1, examples: [{ cid: a }] } })
+    expect([removal.outcome, world.members]).toEqual(['done', [first, second]])
+  })
+
+  it('is named by the removal of its dead peer, also after the pin was reallocated', async () => {
+    await withOnlyReplica(options)
+    await world.first.cluster.pin(pinOf(b, on(first, third)))
+    await world.clock.advance(1_000)
+    world.crash(2)
+    await world.clock.advance(300_000)
+    const removal = remove(third)
+    await world.clock.advance(10_000)
+    expect(removal.seen[0]).toMatchObject({ lastReplicas: { count: 1, examples: [{ cid: a }] } })
+    expect(removal.outcome).toBe('done')
+  })
+
+  it('makes the peer unsafe to stop and to wipe', async () => {
+    await withOnlyReplica(options)
+    const refused = { isSafe: false, pins: { count: 1, examples: [{ cid: a }] } }
+    expect(await world.run(world.first.cluster.peerCheck(third))).toMatchObject({ stop: refused, wipe: refused })
+  })
+
+  it('keeps a peer from leaving when it is stopped, and the peer stays active', async () => {
+    await withOnlyReplica(options)
+    const control = new AbortController()
+    world.clock.schedule(10_000, () => control.abort())
+    await expect(world.run(world.peer(2).cluster.leave({ signal: control.signal }))).rejects.toThrow(
+      'have not confirmed 1 of its pins',
+    )
+    expect([world.members, world.first.cluster.upkeep()]).toEqual([[first, second, third], []])
+  })
+})
+
+describe('a removal', () => {
+  it('is completed after it was interrupted, even if the peer that was asked is gone', async () => {
+    world = await World.start(4)
+    for (const index of [0, 1, 3]) world.peer(index).ipfs.stuck.add(a)
+    await world.first.cluster.pin(pinOf(a, on(second, third)))
+    await world.first.cluster.pin(pinOf(b, on(third)))
+    const removal = remove(third)
+    await world.clock.advance(5_000)
+    removal.interrupt()
+    world.crash(0)
+    for (const index of [1, 3]) world.peer(index).ipfs.release(a)
+    await world.clock.advance(300_000)
+    expect(world.members).not.toContain(third)
+    expect(holders(a)).toEqual(expect.arrayContaining([second, PEERS[3]]))
+  })
+
+  it('gives the peer no new pins and no uploads', async () => {
+    await withOnlyReplica(on(third))
+    remove(third)
+    await world.clock.advance(1_000)
+    for (let n = 0; n < 20; n++) {
+      const pin = await world.peer(1).cluster.pin(pinOf(cidOf(`new ${n}`), { ...on(third) }))
+      expect(pin.allocations).not.toContain(third)
+    }
+    const blocks = (async function* () {
+      yield { cid: b, data: new Uint8Array(1) }
+    })()
+    await expect(world.peer(2).local.blockStream(blocks, { from: first })).rejects.toThrow('is leaving')
+  })
+
+  it('waits for a replica that the peer retains from an earlier move', async () => {
+    await withOnlyReplica(on(third))
+    await world.first.cluster.pin({ ...pinOf(a, on(first)), allocations: [first] })
+    const removal = remove(third)
+    await world.clock.advance(60_000)
+    expect([removal.outcome, holders(a)]).toEqual(['running', [third]])
+  })
+
+  it('of two peers at once does not let each rely on the other', async () => {
+    world = await World.start(4)
+    for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(a)
+    await world.first.cluster.pin(pinOf(a))
+    await world.clock.advance(1_000)
+    remove(third, {}, 2)
+    remove(PEERS[3], {}, 3)
+    await world.clock.advance(60_000)
+    expect(world.members.filter((peer) => holders(a).includes(peer))).not.toEqual([])
+  })
+
+  it('does not trust a replica that IPFS has lost without telling', async () => {
+    world = await World.start(2)
+    await world.first.cluster.pin(pinOf(a))
+    await world.clock.advance(20_000)
+    world.first.ipfs.pinned.delete(a)
+    world.first.ipfs.stuck.add(a)
+    const removal = remove(second)
+    await world.clock.advance(60_000)
+    expect([removal.outcome, world.members]).toEqual(['running', [first, second]])
+  })
+
+  it('does not take a peer that dies meanwhile with the only replica', async () => {
+    await withOnlyReplica(on(third))
+    const removal = remove(third)
+    await world.clock.advance(5_000)
+    world.crash(2)
+    await world.clock.advance(600_000)
+    expect(world.members).toContain(third)
+    expect(removal.seen.at(-1)).toMatchObject({ waitingFor: expect.stringContaining('cannot reach') })
+  })
+
+  it('waits for a quorum', async () => {
+    world = await World.start(3)
+    world.crash(1)
+    const removal = remove(third)
+    await world.clock.advance(30_000)
+    expect(removal.seen.at(-1)).toMatchObject({ isRemoved: false, waitingFor: expect.stringContaining('no quorum') })
+    world.revive(1)
+    await world.clock.advance(30_000)
+    expect(removal.outcome).toBe('done')
+  })
+
+  it('says within seconds which pins have no room elsewhere, and goes on when there is some', async () => {
+    world = await World.start(2)
+    await world.first.cluster.pin(pinOf(a, on(second)))
+    const { repo } = world.first.ipfs
+    world.first.ipfs.repo = { repoSize: 10n, storageMax: 10n }
+    await world.clock.advance(60_000)
+    const removal = remove(second)
+    await world.clock.advance(3_000)
+    expect(removal.seen.at(-1)?.stuck).toMatchObject({ count: 1, examples: [{ cid: a, why: /full/ }] })
+    world.first.ipfs.repo = repo
+    await world.clock.advance(60_000)
+    expect([removal.outcome, world.first.ipfs.pinned.has(a)]).toEqual(['done', true])
+  })
+
+  it('says within seconds which pins the new peer finds no source for', async () => {
+    await withOnlyReplica(on(third))
+    const removal = remove(third)
+    await world.clock.advance(10_000)
+    expect(removal.seen.at(-1)?.stuck?.examples).toEqual([
+      { cid: a, name: '', why: expect.stringContaining('no source') },
+    ])
+  })
+
+  it('is cancelled by undoing the drain, and does not report success', async () => {
+    await withOnlyReplica(on(third))
+    const removal = remove(third)
+    await world.clock.advance(5_000)
+    await world.peer(1).cluster.peerUndrain(third)
+    release()
+    await world.clock.advance(60_000)
+    expect([removal.outcome, world.members]).toMatchObject([{ code: 'CANCELLED' }, [first, second, third]])
+  })
+
+  it('is not repeated when the peer joins again, even if a member has missed its end', async () => {
+    world = await World.start(4)
+    await world.first.cluster.pin(pinOf(a, on(third)))
+    await world.clock.advance(1_000)
+    await world.run(world.first.cluster.peerRemove(third))
+    const stale = world.first.parts.upkeep
+    await world.clock.advance(20_000)
+    await world.run(world.first.cluster.peerAdd(third))
+    stale.hear(['leave', 'drain'].map((what) => ({ peer: third, what, until: Number.MAX_SAFE_INTEGER, saidAt: 1 })))
+    await world.clock.advance(60_000)
+    expect([world.members.includes(third), world.first.cluster.upkeep()]).toEqual([true, []])
+  })
+})
+
+describe('a peer check', () => {
+  it('allows stopping while another replica is confirmed, and wiping only after a drain', async () => {
+    world = await World.start(3)
+    await world.first.cluster.pin(pinOf(a, on(second, third)))
+    await world.clock.advance(1_000)
+    const check = () => world.run(world.first.cluster.peerCheck(third))
+    expect(await check()).toMatchObject({ stop: { isSafe: true, reasons: [] }, wipe: { isSafe: false } })
+    drain(third)
+    await world.clock.advance(10_000)
+    expect(await check()).toMatchObject({ stop: { isSafe: true }, wipe: { isSafe: true } })
+  })
+
+  it('refuses both if the quorum would be lost', async () => {
+    world = await World.start(3)
+    world.crash(1)
+    const refused = { isSafe: false, reasons: [expect.stringContaining(`unreachable: ${second}`)] }
+    expect(await world.run(world.first.cluster.peerCheck(third))).toMatchObject({ stop: refused, wipe: refused })
+  })
+})

@@ -1,0 +1,52 @@
+import { ClusterError, pinOf } from '@cluster/interface'
+import { afterEach, describe, expect, it } from 'vitest'
+import { cidOf } from '../support/cids.ts'
+import { PEERS, World } from '../support/world.ts'
+
+const a = cidOf('a')
+let world: World
+afterEach(() => world.stop())
+
+const onThird = { replicationFactorMin: 1, replicationFactorMax: 1, userAllocations: [PEERS[2]] }
+
+describe.each([
+  ['a Go peer', new ClusterError('RPC_NOT_AUTHORIZED', { method: 'PinTracker.ReplicaReport' })],
+  ['a peer of an earlier release', new ClusterError('RPC_FAILED', { why: "rpc: can't find method" })],
+])('%s, which has no replica reports and no reconciler,', (_, refusal) => {
+  async function start(): Promise<void> {
+    world = await World.start(3)
+    const third = world.peer(2)
+    third.local.replicaReport = () => {
+      throw refusal
+    }
+    await world.clock.advance(1_000)
+    third.parts.upkeep.hear = () => {}
+  }
+
+  it('is counted by its statuses', async () => {
+    await start()
+    world.peer(2).ipfs.stuck.add(a)
+    await world.first.cluster.pin(pinOf(a, onThird))
+    expect(await world.run(world.first.cluster.replicaHealth())).toEqual({ underReplicated: 1, unavailable: 1 })
+    world.peer(2).ipfs.release(a)
+    await world.clock.advance(20_000)
+    expect(world.first.cluster.peerStatus().replicas).toEqual({ underReplicated: 0, unavailable: 0 })
+    world.peer(2).ipfs.away = true
+    await world.clock.advance(35_000)
+    expect(world.first.cluster.peerStatus().replicas).toEqual({ underReplicated: 1, unavailable: 1 })
+  })
+
+  it('keeps its allocation until another peer holds the pin, and is then removed by the others', async () => {
+    await start()
+    for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(a)
+    await world.first.cluster.pin(pinOf(a, onThird))
+    const removing = Array.fromAsync(world.peer(1).cluster.peerRemoval(PEERS[2]))
+    await world.clock.advance(60_000)
+    expect(world.first.state.pins.get(a)?.allocations).toContain(PEERS[2])
+    expect(world.members).toContain(PEERS[2])
+    for (const index of [0, 1]) world.peer(index).ipfs.release(a)
+    await world.run(removing)
+    expect(world.members).not.toContain(PEERS[2])
+    expect([0, 1].some((index) => world.peer(index).ipfs.pinned.has(a))).toBe(true)
+  })
+})
