@@ -8,6 +8,7 @@ import { join } from 'node:path'
 const BENCHES: Readonly<Record<string, readonly string[]>> = {
   goals: ['tests/e2e/bench/goals.ts'],
   loop: ['tests/e2e/bench/loop.ts'],
+  health: ['tests/e2e/bench/health.ts'],
   raft: ['packages/raft/bench/main.ts'],
   pins: [
     'tests/e2e/bench/pinning.ts',

@@ -1,0 +1,61 @@
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { parseArgs } from 'node:util'
+import { eventually } from '@cluster/testkit'
+import { TestCluster } from '../src/cluster.ts'
+import { atRest, startWith } from './clusters.ts'
+import { startFakeKubos } from './fake-kubos.ts'
+import { cpuMs } from './process-figures.ts'
+import { writeState } from './state-file.ts'
+
+/**
+ * The CPU time of counting replicas in a healthy cluster, for a pinset and for a tenth of it.
+ * `node --conditions=@cluster/source tests/e2e/bench/health.ts [--pins N] [--peers N]`. Needs a build.
+ *
+ * Each peer counts once per ping interval. `GET /health/replicas` makes the same count, but always asks every member, so
+ * its cost on all peers together is an upper bound for that of one peer.
+ */
+const { values } = parseArgs({
+  options: { pins: { type: 'string', default: '1000000' }, peers: { type: 'string', default: '3' } },
+  strict: false,
+})
+const COUNTS = 500
+const PING_INTERVAL_MS = 15_000
+const IDLE_MS = 30_000
+const PINNED_WITHIN_MS = 3_600_000
+
+async function measure(pins: number): Promise<void> {
+  using kubos = await startFakeKubos(Number(values.peers))
+  await using cluster = await TestCluster.create()
+  for (const api of kubos.apis) await cluster.addPeer({ ipfs: { kubo: api } })
+  const { peers } = cluster
+  const state = join(cluster.folder, 'state.jsonl')
+  await writeState(state, pins)
+  await startWith(state, peers)
+  const isHealthy = async (url = peers[0]?.restUrl, path = '/health/replicas') =>
+    /"under_replicated":0\b/.test(await (await fetch(`${url}${path}`)).text())
+  for (const { restUrl } of peers)
+    await eventually(() => isHealthy(restUrl, '/health/ready'), { timeoutMs: PINNED_WITHIN_MS, intervalMs: 1_000 })
+  await atRest(cluster)
+
+  const cpu = () => peers.reduce((sum, peer) => sum + cpuMs(peer), 0)
+  const cpuOf = async (work: () => Promise<unknown>) => {
+    const before = cpu()
+    await work()
+    return cpu() - before
+  }
+  const count = async () => {
+    for (let n = 0; n < COUNTS; n++) if (!(await isHealthy())) throw new Error('a pin is under-replicated')
+  }
+  await count()
+  const perCountMs = (await cpuOf(count)) / COUNTS
+  const idle = (await cpuOf(() => sleep(IDLE_MS))) / IDLE_MS / peers.length
+  const percent = (share: number) => `${(100 * share).toFixed(2)} % of a core`
+  console.log(
+    `${pins} pins: ${perCountMs.toFixed(1)} ms of CPU per count, ${percent(perCountMs / PING_INTERVAL_MS)}; ` +
+      `a whole idle peer ${percent(idle)}`,
+  )
+}
+
+await measure(Number(values.pins) / 10)
+await measure(Number(values.pins))
