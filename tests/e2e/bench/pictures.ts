@@ -43,7 +43,6 @@ async function fill(peer: Peer): Promise<string> {
     const name = `${KINDS[i % KINDS.length]}-${2020 + (i % 7)}`
     await add(peer, `name=${name}${i % 9 === 4 ? '&expire-in=72h' : ''}`, { [`${name}.tar`]: 20_000 * (i + 1) })
   }
-  await fetch(`${peer.restUrl}/pins/${NOBODY_HAS}?name=film`, { method: 'POST' })
   const site = { 'index.html': 4_200, 'about.html': 2_900, 'style.css': 1_800, 'photos/entrance.jpg': 310_000 }
   return add(peer, 'name=website%20of%20the%20library&meta-team=web&meta-release=2026.12', site)
 }
@@ -63,8 +62,10 @@ async function photograph(browser: Browser, [own, , last]: readonly Peer[], site
     await see('All is well')(page)
     await page.locator('.chart').waitFor({ timeout: 60_000 })
   })
-  await take('pins', 'pins', see('2 copies'))
+  await take('pins', 'pins', see('2 replicas'))
   await take('pin', `pins/${site}`, see('index.html'))
+  // Only now, since an unavailable pin is a finding of the overview.
+  await fetch(`${own.restUrl}/pins/${NOBODY_HAS}?name=film`, { method: 'POST' })
   await take('stuck', `pins/${NOBODY_HAS}`, async (page) => {
     await page
       .getByText(/nobody seems to have/)
@@ -80,9 +81,9 @@ async function photograph(browser: Browser, [own, , last]: readonly Peer[], site
     await page.getByText('has it').nth(1).waitFor()
   })
   await take('peers', 'peers', see('Every peer reaches every other one.'))
-  await take('peer', `peers/${last.id}`, see('cluster.peername'))
+  await take('peer', `peers/${last.id}`, see('Safe to wipe its disk'))
   await last.kill()
-  await take('attention', '', see('lisbon does not answer'))
+  await take('attention', '', see(/pins are under-replicated/))
 }
 
 await using cluster = await TestCluster.create()

@@ -41,6 +41,10 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
   const see = (text: string | RegExp) => page.getByText(text).first().waitFor()
   const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
 
+  /** The state of a pin in the list, once it has this colour and text. */
+  const badgeOf = (name: string, level: string, text: string | RegExp) =>
+    page.getByRole('row').filter({ hasText: name }).locator(`.badge.${level}`, { hasText: text }).waitFor()
+
   const login = async (password: string) => {
     await page.getByLabel('User').fill(USER.user)
     await page.getByLabel('Password').fill(password)
@@ -228,6 +232,28 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await see('No pin matches.')
   })
 
+  it('counts, lists and colours a pin that nobody has as unavailable, and shows sizes', async () => {
+    await open('')
+    await page.getByRole('link', { name: 'Show: 1 pin is unavailable' }).click()
+    await badgeOf('lost', 'bad', /^0 of 2 pinned/)
+    expect(await page.getByRole('link', { name: 'mine' }).count()).toBe(0)
+    await page.getByLabel('State').selectOption('All pins')
+    await page.getByRole('row').filter({ hasText: 'mine' }).getByText('100 kB').waitFor()
+    expect(await faults()).toEqual([])
+  })
+
+  it('claims no health before the peer has counted replicas', async () => {
+    await page.route('**/overview', async (route) => {
+      const { replicas: _, ...uncounted } = (await (await ask('/overview')).json()) as Record<string, unknown>
+      await route.fulfill({ json: uncounted })
+    })
+    await open('')
+    await see('Counting replicas…')
+    await see('not counted yet')
+    expect(await page.getByText(/All is well|every pin has enough$/).count()).toBe(0)
+    await page.unrouteAll({ behavior: 'wait' })
+  })
+
   it('shows the peers and who reaches whom, also on a phone and in the dark', async () => {
     await page.setViewportSize({ width: 390, height: 844 })
     await page.emulateMedia({ colorScheme: 'dark' })
@@ -236,6 +262,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     expect(await faults()).toEqual([])
     await page.getByRole('row').getByRole('link', { name: 'peer1' }).click()
     await see('entries applied')
+    await see(/^Safe to stop$/)
     await see(/IPFS Cluster is READY/)
     await page.getByLabel('Search settings').fill('restapi.basic_auth')
     await see('XXX_hidden_XXX')
@@ -260,9 +287,24 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     expect(await upkeep()).toContain(holder)
     expect(await holders()).not.toContain(holder)
     await page.getByRole('dialog').locator('footer button').click()
+    await open('peers')
+    await page.getByRole('row').filter({ hasText: 'draining' }).getByRole('link').click()
     await press('Give it pins again')
-    await page.getByRole('button', { name: 'Drain', exact: true }).waitFor()
+    await page.getByRole('button', { name: 'Give it pins again' }).waitFor({ state: 'detached' })
     expect(await upkeep()).toBe('')
+  })
+
+  it('shows stuck pins of a removal, and does not take a broken stream for success', async () => {
+    const stuck = { count: 3, examples: [{ cid, name: 'mine', why: 'no peer has room for 100 kB' }] }
+    const progress = { removed: false, moved: 1, pending: 3, short: 0, why: '', stuck, waiting_for: 'a quorum' }
+    await page.route('**/remove', (route) => route.fulfill({ body: `${JSON.stringify(progress)}\n` }))
+    await press('Remove')
+    await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()
+    for (const text of ['3 pins cannot move', 'no peer has room', 'Waiting for: a quorum', 'The progress broke off'])
+      await see(text)
+    expect(await faults()).toEqual([])
+    await page.keyboard.press('Escape')
+    await page.unrouteAll({ behavior: 'wait' })
   })
 
   it('waits for its own peer while a window is open, since what was entered would be lost elsewhere', async () => {
@@ -279,6 +321,16 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
   })
 
   it('goes on at another peer when its own stays away, at the same place and without a login', async () => {
+    // For the tests that follow: a pin that needs every peer, and one that only this peer holds.
+    await ask(`/pins/${cid}?name=mine&replication=-1`, 'POST')
+    const body = new FormData()
+    body.append('file', new Blob(['only here']), 'only.txt')
+    const add = `${peerAt(0).restUrl}/add?name=only&replication=1&user-allocations=${peerAt(0).id}`
+    await (await fetch(add, { method: 'POST', headers: AUTH, body })).text()
+    await open('pins')
+    await badgeOf('mine', 'ok', '3 replicas')
+    await badgeOf('only', 'ok', '1 replica')
+    await open('peers')
     await peerAt(0).kill()
     // Whichever of the others answers first.
     await page.waitForURL(({ origin, hash }) => origin !== peerAt(0).restUrl && hash === '#/peers', { timeout: 60_000 })
@@ -287,12 +339,37 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     expect(await faults()).toEqual([])
   })
 
-  it('says it when a peer is gone, and removes it', async () => {
+  it('shows a pin that lacks an unreachable peer in amber, and still serves its content', async () => {
+    await page.getByRole('link', { name: 'Overview' }).click()
+    await page.getByRole('link', { name: /^Show: \d pins are under-replicated/ }).click()
+    await badgeOf('mine', 'warn', '2 of 3 pinned, 1 peer unreachable')
+    await page.getByRole('link', { name: 'mine' }).click()
+    await page.getByRole('link', { name: 'a file.txt' }).waitFor()
+  })
+
+  it('raises no alarm for a peer in maintenance', async () => {
+    const maintenance = (method: string) =>
+      fetch(new URL(`/peers/${peerAt(0).id}/maintenance`, page.url()), { method, headers: AUTH })
+    await maintenance('POST')
+    await page.getByRole('link', { name: 'Overview' }).click()
+    const row = page.getByRole('row').filter({ hasText: 'in maintenance' })
+    await row.waitFor()
+    expect(await row.locator('.badge.bad').count()).toBe(0)
+    expect(await page.getByText('peer0 does not answer').count()).toBe(0)
+    await row.getByRole('link').click()
+    await see('It is in maintenance until')
+    expect(await page.getByText('If it is gone for good').count()).toBe(0)
+    await maintenance('DELETE')
+  })
+
+  it('says it when a peer is gone, warns of its last replicas, and removes it', async () => {
     await page.getByRole('link', { name: 'Overview' }).click()
     await see('peer0 does not answer')
     expect(await faults()).toEqual([])
     await page.getByRole('link', { name: 'Show: peer0 does not answer' }).click()
     await press('Remove')
+    await see(/may lose (its|their) last replica/)
+    await page.getByRole('dialog').getByRole('link', { name: 'only' }).waitFor()
     await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()
     await see('peer0 is removed.')
     await page.getByRole('dialog').locator('footer button').click()
