@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { PinType, pinOf, pinReader } from '@cluster/interface'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { createClient, createRestClient } from '../src/client/index.ts'
 import { BLOCKED, busyCluster, CID, OTHER, OVERVIEW, PEER_CHECK } from './busy-cluster.ts'
 import { rawRequest } from './raw-request.ts'
@@ -84,4 +84,21 @@ test('DELETE /peers/{peer} stops waiting when its client leaves', async () => {
   })
   await expect(fetch(`${url}/peers/${OTHER}`, { method: 'DELETE', signal: client.signal })).rejects.toThrow()
   await left.promise
+})
+
+test('a timeout in the middle of a stream is reported as one', async () => {
+  const api = Object.assign(fakeApi(), {
+    async *rebalance({ signal }: { signal: AbortSignal }) {
+      yield [{ moved: 0, left: 1, peers: [] }]
+      await once(signal, 'abort')
+    },
+  })
+  const timeout = new AbortController()
+  const timeouts = vi.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(timeout.signal)
+  onTestFinished(() => timeouts.mockRestore())
+  const client = createClient({ host: (await startServer(api)).url, timeoutMs: 1 })
+  const watching = async () => {
+    for await (const _ of client.rebalance()) timeout.abort(new DOMException('', 'TimeoutError'))
+  }
+  await expect(watching()).rejects.toThrow('timeout: the answer took too long')
 })

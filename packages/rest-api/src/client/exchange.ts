@@ -79,6 +79,15 @@ const textOf = (err: unknown): string => {
   return errorText(err)
 }
 
+/** A body that the timeout cuts off fails with a bare "aborted". This names the cause. */
+async function* timed(body: AsyncIterable<Uint8Array>, timeout: AbortSignal): AsyncIterable<Uint8Array> {
+  try {
+    yield* body
+  } catch (err) {
+    throw timeout.aborted ? new Error('aborted', { cause: timeout.reason }) : err
+  }
+}
+
 /** Passes the content on. `failure` gives the error if reading it has failed. */
 const watched = (content: AsyncIterable<Uint8Array>) => {
   let failure: unknown
@@ -201,10 +210,8 @@ export class Exchange {
   async #try(endpoint: Endpoint, route: Route, call: Call): Promise<TransportAnswer> {
     const { transport, headers, timeoutMs } = this.#parts
     const { params = {}, query = '', body, signal } = call
-    const limits = [
-      ...(signal ? [signal] : []),
-      ...(timeoutMs > 0 && !call.isEndless ? [AbortSignal.timeout(timeoutMs)] : []),
-    ]
+    const timeout = timeoutMs > 0 && !call.isEndless ? AbortSignal.timeout(timeoutMs) : undefined
+    const limits = [signal, timeout].filter((limit) => limit !== undefined)
     try {
       const answer = await transport({
         endpoint,
@@ -217,7 +224,7 @@ export class Exchange {
       const age = call.onAge === undefined ? undefined : parseAge(answer.header)
       if (age !== undefined) call.onAge?.(age)
       const expected = route.answer.kind === 'one' && route.answer.status !== undefined ? [200, 503] : [200, 202, 204]
-      if (expected.includes(answer.status)) return answer
+      if (expected.includes(answer.status)) return timeout ? { ...answer, body: timed(answer.body, timeout) } : answer
       throw answeredError(answer.status, await readAll(answer.body), answer.header('x-cluster-error'))
     } catch (err) {
       throw lost(endpoint, err)
