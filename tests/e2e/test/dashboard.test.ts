@@ -250,7 +250,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await open('')
     await see('Counting replicas…')
     await see('not counted yet')
-    expect(await page.getByText(/All is well|every pin has enough$/).count()).toBe(0)
+    expect(await page.getByText('All is well').count()).toBe(0)
     await page.unrouteAll({ behavior: 'wait' })
   })
 

@@ -135,7 +135,7 @@ export const Removal = ({ peer, name, isAway, onClose }: Asked & { isAway: boole
         <Blocked pins={progress?.lastReplicas} title={t.lastReplicas} />
       )}
       <Blocked pins={progress?.stuck} title={t.stuck} />
-      {phase === 'idle' && <Force text={t.force} isForced={isForced} onChange={setForced} />}
+      {phase === 'idle' && !isAway && <Force text={t.force} isForced={isForced} onChange={setForced} />}
       <footer>
         <button type="button" class="button" onClick={onClose}>
           {phase === 'idle' && progress === undefined ? texts.cancel : texts.close}
