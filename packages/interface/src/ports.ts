@@ -137,6 +137,8 @@ export interface ReadBack {
   /** Blocks that are still missing or damaged. `why` is about the first one. */
   bad: number
   why: string
+  /** Set if a block is stored but damaged. Unlike a missing block, this is also a fault of a pin that is incomplete. */
+  hasCorruptBlock?: true
   /** Why a block could not be compared with its hash, or its links not be followed. Missing if all could. */
   notChecked?: string
 }

@@ -58,7 +58,7 @@ describe('content that cannot be checked is neither intact nor damaged', () => {
     const direct = { cid: block.cid, maxDepth: 0 }
     expect(await kubo.readBack(direct, whole)).toEqual({ blocks: 1, bytes: 10, mended: 0, bad: 0, why: '' })
     fake.repo.damage(block.cid)
-    expect(await kubo.readBack(direct, whole)).toMatchObject({ bad: 1 })
+    expect(await kubo.readBack(direct, whole)).toMatchObject({ bad: 1, hasCorruptBlock: true })
   })
 })
 
@@ -68,6 +68,7 @@ it('the links in an identity CID are followed', async () => {
   const { kubo } = await kuboWith()
   const found = await kubo.readBack(pinOf(hashed(0, data, data, dagCbor.code).cid), whole)
   expect(found).toMatchObject({ bad: 1, why: `block ${leaf.cid} is missing` })
+  expect(found).not.toHaveProperty('hasCorruptBlock')
 })
 
 describe('a repair in Kubo', () => {

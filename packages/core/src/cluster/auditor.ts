@@ -50,8 +50,11 @@ export class Auditor {
     const { cid } = pin
     const found = await ipfs.readBack?.(pin, options)
     if (found === undefined || found.bad === 0) return
+    const { status } = await tracker.status(cid, options)
+    // A corrupt block may be why the pin fails. Its status already shows an error, so nothing is logged.
+    if (status === TrackerStatus.pinError && found.hasCorruptBlock) return tracker.mend(cid)
     // A pin that is still under way lacks blocks, too.
-    if ((await tracker.status(cid, options)).status !== TrackerStatus.pinned) return
+    if (status !== TrackerStatus.pinned) return
     logger.error('IPFS has lost blocks of a pin, which are fetched from other peers. Check its disk', {
       cid,
       why: found.why,

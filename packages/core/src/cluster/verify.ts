@@ -9,6 +9,7 @@ import {
   type PinInfo,
   type PinsetCheck,
   PinType,
+  type ReadBack,
   TrackerStatus,
   type VerifyOptions,
 } from '@cluster/interface'
@@ -142,29 +143,44 @@ interface Finding {
 
 /** What is wrong with a pin, or why that is not known; undefined if nothing was found. */
 async function findingOf(
-  { tracker, state, ipfs }: ClusterParts,
+  parts: ClusterParts,
   { cid, status, error }: PinInfo,
-  { isRead, isWhole, check, options }: Look,
+  look: Look,
 ): Promise<Finding | undefined> {
-  if (status === TrackerStatus.unexpectedlyUnpinned || status === TrackerStatus.pinError) {
-    await tracker.recover(cid, options)
+  const { tracker } = parts
+  const hasFailed = status === TrackerStatus.unexpectedlyUnpinned || status === TrackerStatus.pinError
+  const found = hasFailed || status === TrackerStatus.pinned ? await readPin(parts, cid, look) : undefined
+  if (hasFailed) {
+    // IPFS does not fetch a block that it has, so a corrupt one would make every attempt fail.
+    if (typeof found === 'object' && found.hasCorruptBlock) await tracker.mend(cid)
+    await tracker.recover(cid, look.options)
     return { type: 'fault', why: error }
   }
-  const pin = await state.get(cid)
-  if (status !== TrackerStatus.pinned || !isRead || pin === undefined) return undefined
+  if (found === undefined) return undefined
+  if (typeof found === 'string') return { type: 'not checked', why: found }
+  if (found.bad === 0)
+    return found.notChecked === undefined ? undefined : { type: 'not checked', why: found.notChecked }
+  await tracker.mend(cid)
+  return { type: 'fault', why: found.why }
+}
+
+/** Returns what was read, or why reading has failed. Undefined if the pin is not among those to read. */
+async function readPin(
+  { state, ipfs }: ClusterParts,
+  cid: CidText,
+  { isRead, isWhole, check, options }: Look,
+): Promise<ReadBack | string | undefined> {
+  const pin = isRead ? await state.get(cid) : undefined
+  if (pin === undefined) return undefined
   try {
     const found = await ipfs.readBack?.(pin, { isWhole, ...options })
-    if (found === undefined) return undefined
-    check.blocks += found.blocks
-    check.bytes += found.bytes
-    if (found.bad === 0)
-      return found.notChecked === undefined ? undefined : { type: 'not checked', why: found.notChecked }
-    await tracker.mend(cid)
-    return { type: 'fault', why: found.why }
+    check.blocks += found?.blocks ?? 0
+    check.bytes += found?.bytes ?? 0
+    return found
   } catch (err) {
     options.signal?.throwIfAborted()
     if (isIpfsAway(err)) throw err
-    return { type: 'not checked', why: `it cannot be read: ${errorText(err)}` }
+    return `it cannot be read: ${errorText(err)}`
   }
 }
 

@@ -95,6 +95,26 @@ describe('comparing the pinset with what IPFS holds', () => {
     expect.assertions(2)
   })
 
+  it.each([
+    ['verify', () => verified({ cid: a })],
+    ['the auditor', () => world.clock.advance(600_000)],
+  ])('by %s repairs a corrupt block that keeps IPFS from pinning', async (_, look) => {
+    world = await World.start(1)
+    const { ipfs, cluster } = world.first
+    ipfs.failingPins.set(a, new Error('pin: proto: invalid field number'))
+    ipfs.readBack = async (_pin, { copiesOf } = {}) => {
+      if (copiesOf !== undefined) ipfs.failingPins.delete(a)
+      const read = { blocks: 0, bytes: 0, mended: 0, bad: 0, why: '' }
+      return ipfs.failingPins.has(a) ? { ...read, bad: 1, hasCorruptBlock: true } : read
+    }
+    await cluster.pin(pinOf(a))
+    await settle()
+    expect(await statusOn(0)).toBe(TrackerStatus.pinError)
+    await look()
+    await settle()
+    expect(await statusOn(0)).toBe(TrackerStatus.pinned)
+  })
+
   it('tells why a peer did not look', async () => {
     await pinned(3)
     world.crash(1)

@@ -48,6 +48,7 @@ export async function readBack(
     let data = await inspect(disk, cid, signal)
     if (!(data instanceof Uint8Array)) {
       const fault = data
+      if (!fault.isMissing) result.hasCorruptBlock = true
       if (repair === undefined) return void onFailed(fault.why)
       const copy = await repair.replace(fault, signal)
       if (copy === undefined) return undefined
