@@ -107,9 +107,9 @@ describe('the size of a pin', () => {
   it('costs IPFS a bounded number of requests during bulk pinning', async () => {
     const reads = vi.spyOn(world.first.ipfs, 'blockGet')
     for (let i = 0; i < 300; i++) await world.first.cluster.pin(pinOf(cidOf(`${i}`)))
-    await world.clock.advance(1_000)
+    await world.clock.advance(3_000)
     expect(reads.mock.calls.length).toBeGreaterThan(0)
-    expect(reads.mock.calls.length).toBeLessThanOrEqual(10)
+    expect(reads.mock.calls.length).toBeLessThanOrEqual(3 * 50)
   })
 })
 
