@@ -29,7 +29,7 @@ function exampleLines({ count, examples }: BlockedPins): readonly string[] {
 export const stuckText = (stuck: BlockedPins | undefined): string =>
   stuck === undefined || stuck.count === 0
     ? ''
-    : [`still waiting: ${countOf(stuck.count, 'pin')} cannot move`, ...exampleLines(stuck)].join('\n')
+    : [`stuck: ${countOf(stuck.count, 'pin')} cannot move`, ...exampleLines(stuck)].join('\n')
 
 export function lastReplicasText(pins: BlockedPins | undefined): string {
   if (pins === undefined) return ''
