@@ -6,7 +6,8 @@ import { join } from 'node:path'
  * to limits that they measure in the same run.
  */
 const BENCHES: Readonly<Record<string, readonly string[]>> = {
-  goals: ['tests/e2e/bench/goals.ts'],
+  goals: ['tests/e2e/bench/goals.ts', 'tests/e2e/bench/starvation.ts'],
+  starvation: ['tests/e2e/bench/starvation.ts'],
   loop: ['tests/e2e/bench/loop.ts'],
   health: ['tests/e2e/bench/health.ts'],
   raft: ['packages/raft/bench/main.ts'],

@@ -1,0 +1,156 @@
+import { randomBytes } from 'node:crypto'
+import { parseArgs } from 'node:util'
+import { eventually, Kubo, kuboMissing } from '@cluster/testkit'
+import { TestCluster } from '../src/cluster.ts'
+import type { Peer } from '../src/peer.ts'
+import { addText, cidOf, pin } from '../src/pins.ts'
+import { atRest } from './clusters.ts'
+import { postAll } from './load.ts'
+import { timed } from './process-figures.ts'
+
+/**
+ * Three peers with real Kubo: how much longer adds, pins and repairs take while unretrievable pins are queued
+ * (docs/performance.md#unretrievable-pins). Needs a build and Go.
+ * `node --conditions=@cluster/source tests/e2e/bench/starvation.ts [--queued N] [--rounds N]`.
+ */
+const { values } = parseArgs({
+  options: {
+    queued: { type: 'string', default: '5000' },
+    rounds: { type: 'string', default: '5' },
+    only: { type: 'string', default: 'starvation' },
+  },
+  strict: false,
+})
+const QUEUED = Number(values.queued)
+const ROUNDS = Number(values.rounds)
+const GOAL = 3
+const CONTENT_BYTES = 1_000_000
+const REPAIRED_PINS = 10
+const LIMIT_MS = 120_000
+const SETTINGS = {
+  'cluster.monitor_ping_interval': '500ms',
+  'cluster.repin_grace_period': '1s',
+  'cluster.disable_repinning': false,
+  'monitor.pubsubmon.check_interval': '500ms',
+  'informer.disk.metric_ttl': '2s',
+  'ipfs_connector.ipfshttp.connect_swarms_delay': '1s',
+}
+
+interface Site {
+  readonly peer: Peer
+  readonly kubo: Kubo
+}
+type Sites = readonly [Site, Site, Site]
+
+const content = (): string => randomBytes(CONTENT_BYTES / 2).toString('hex')
+
+/** Asks Kubo, so that what is measured does not depend on what the cluster reports. */
+async function untilPinned(sites: readonly Site[], cids: readonly string[]): Promise<void> {
+  const holds = async ({ kubo }: Site) => {
+    const response = await fetch(`${kubo.url}/pin/ls?type=recursive&arg=${cids.join('&arg=')}`, { method: 'POST' })
+    await response.arrayBuffer()
+    return response.ok
+  }
+  await Promise.all(sites.map((site) => eventually(() => holds(site), { timeoutMs: LIMIT_MS, intervalMs: 10 })))
+}
+
+async function add(sites: Sites): Promise<number> {
+  const text = content()
+  return (await timed(async () => untilPinned(sites, [await addText(sites[0].peer, 'file', text)]))).ms
+}
+
+async function pinFromMember(sites: Sites): Promise<number> {
+  const form = new FormData()
+  form.append('file', new Blob([content()]))
+  const response = await fetch(`${sites[1].kubo.url}/add`, { method: 'POST', body: form })
+  const cid = String(JSON.parse(await response.text()).Hash)
+  const { ms } = await timed(async () => {
+    await pin(sites[0].peer, cid)
+    await untilPinned(sites, [cid])
+  })
+  return ms
+}
+
+/** From the crash of a follower until a third peer holds the pins that it shared with another one. */
+async function repair(sites: Sites): Promise<number> {
+  const { leader } = JSON.parse(await (await fetch(`${sites[0].peer.restUrl}/health/ready`)).text())
+  const [source, failing, target] = sites.toSorted(
+    (a, b) => Number(b.peer.id === leader) - Number(a.peer.id === leader),
+  )
+  if (source === undefined || failing === undefined || target === undefined)
+    throw new RangeError('three peers are needed')
+  const query = `&replication=2&user-allocations=${source.peer.id},${failing.peer.id}`
+  const cids: string[] = []
+  while (cids.length < REPAIRED_PINS) cids.push(await addText(source.peer, 'file', content(), query))
+  await untilPinned([source, failing], cids)
+  const { ms } = await timed(async () => {
+    await failing.peer.kill()
+    await untilPinned([target], cids)
+  })
+  failing.peer.start()
+  await failing.peer.ready()
+  // The next adds are allocated by metrics.
+  await eventually(
+    async () => {
+      const metrics = await (await fetch(`${source.peer.restUrl}/monitor/metrics/freespace`)).text()
+      return metrics.includes(failing.peer.id)
+    },
+    { timeoutMs: LIMIT_MS, intervalMs: 100 },
+  )
+  return ms
+}
+
+async function median(sites: Sites, measure: (sites: Sites) => Promise<number>): Promise<number> {
+  const times: number[] = []
+  for (let round = 0; round < ROUNDS; round++) times.push(await measure(sites))
+  return times.toSorted((a, b) => a - b)[ROUNDS >> 1] ?? Number.NaN
+}
+
+function row(title: string, idleMs: number, busyMs: number, { hasGoal } = { hasGoal: true }): void {
+  const ratio = busyMs / idleMs
+  const goal = !hasGoal ? '' : ratio <= GOAL ? `${GOAL}` : `${GOAL}: missed`
+  console.log(`| ${title} | ${idleMs.toFixed(0)} | ${busyMs.toFixed(0)} | ${ratio.toFixed(2)} | ${goal} |`)
+  if (hasGoal && ratio > GOAL) process.exitCode = 1
+}
+
+async function measure(sites: Sites): Promise<void> {
+  // Until the Kubo nodes are connected, and V8 has compiled what runs.
+  for (const warmUp of [pinFromMember, add, pinFromMember, add]) await warmUp(sites)
+  const idle = {
+    add: await median(sites, add),
+    pin: await median(sites, pinFromMember),
+    repair: await median(sites, repair),
+  }
+  for (const warmUp of [pinFromMember, add]) await warmUp(sites)
+  const urls = Array.from({ length: QUEUED }, (_, i) => `${sites[0].peer.restUrl}/pins/${cidOf(`unretrievable ${i}`)}`)
+  await postAll(urls, 64)
+  const atOnce = { add: await add(sites), pin: await pinFromMember(sites) }
+  const sorted = await timed(() => atRest({ peers: sites.map(({ peer }) => peer) }))
+
+  console.log(
+    `\n| median of ${ROUNDS}, ms | idle | ${QUEUED.toLocaleString('en')} unretrievable pins queued | ratio | goal |`,
+  )
+  console.log('| --- | --- | --- | --- | --- |')
+  row('add of 1 MB, until pinned on three peers', idle.add, await median(sites, add))
+  row('pin of 1 MB that a member holds, until pinned on three peers', idle.pin, await median(sites, pinFromMember))
+  row(`repair of ${REPAIRED_PINS} pins, from the crash of a peer`, idle.repair, await median(sites, repair))
+  row('the add, once, right after the burst', idle.add, atOnce.add, { hasGoal: false })
+  row('the pin, once, right after the burst', idle.pin, atOnce.pin, { hasGoal: false })
+  console.log(`\nThe peers were at rest ${(sorted.ms / 1_000).toFixed(0)} s after the burst.`)
+}
+
+const missing = await kuboMissing()
+if (missing !== undefined) console.log(`unretrievable pins are left out: ${missing}`)
+else if (String(values.only).split(',').includes('starvation')) {
+  await using kubos = new AsyncDisposableStack()
+  await using cluster = await TestCluster.create()
+  const site = async (): Promise<Site> => {
+    const kubo = kubos.use(await Kubo.start())
+    const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
+    await peer.configure(SETTINGS)
+    return { peer, kubo }
+  }
+  const sites = [await site(), await site(), await site()] as const
+  await cluster.startFixed()
+  await measure(sites)
+}
