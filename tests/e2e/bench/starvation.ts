@@ -4,7 +4,6 @@ import { eventually, Kubo, kuboMissing } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { addText, cidOf, pin } from '../src/pins.ts'
-import { atRest } from './clusters.ts'
 import { postAll } from './load.ts'
 import { timed } from './process-figures.ts'
 
@@ -26,6 +25,7 @@ const ROUNDS = Number(values.rounds)
 const GOAL = 3
 const CONTENT_BYTES = 1_000_000
 const REPAIRED_PINS = 10
+const SAMPLES = 20
 const LIMIT_MS = 120_000
 const SETTINGS = {
   'cluster.monitor_ping_interval': '500ms',
@@ -54,6 +54,18 @@ async function untilPinned(sites: readonly Site[], cids: readonly string[]): Pro
   await Promise.all(sites.map((site) => eventually(() => holds(site), { timeoutMs: LIMIT_MS, intervalMs: 10 })))
 }
 
+/** Waits until every peer has found out that it must search for these pins. Those in the middle come last. */
+async function untilSorted(sites: Sites, queued: readonly string[]): Promise<void> {
+  for (const cid of queued.filter((_, i) => i % Math.ceil(queued.length / SAMPLES) === 0)) {
+    const isSorted = async () => {
+      const { peers } = JSON.parse(await (await fetch(`${sites[0].peer.restUrl}/pins/${cid}/explain`)).text())
+      const searching = /a search slot|nobody seems to have/
+      return peers.filter(({ cause }: { cause: string }) => searching.test(cause)).length === sites.length
+    }
+    await eventually(isSorted, { timeoutMs: LIMIT_MS, intervalMs: 200 })
+  }
+}
+
 async function add(sites: Sites): Promise<number> {
   const text = content()
   return (await timed(async () => untilPinned(sites, [await addText(sites[0].peer, 'file', text)]))).ms
@@ -72,7 +84,7 @@ async function pinFromMember(sites: Sites): Promise<number> {
 }
 
 /** From the crash of a follower until a third peer holds the pins that it shared with another one. */
-async function repair(sites: Sites): Promise<number> {
+async function repair(sites: Sites, queued: readonly string[]): Promise<{ ms: number; fetchMs: number }> {
   const { leader } = JSON.parse(await (await fetch(`${sites[0].peer.restUrl}/health/ready`)).text())
   const [source, failing, target] = sites.toSorted(
     (a, b) => Number(b.peer.id === leader) - Number(a.peer.id === leader),
@@ -83,10 +95,13 @@ async function repair(sites: Sites): Promise<number> {
   const cids: string[] = []
   while (cids.length < REPAIRED_PINS) cids.push(await addText(source.peer, 'file', content(), query))
   await untilPinned([source, failing], cids)
-  const { ms } = await timed(async () => {
+  const isAllocated = async () =>
+    (await (await fetch(`${source.peer.restUrl}/allocations/${cids[0]}`)).text()).includes(target.peer.id)
+  const noticed = await timed(async () => {
     await failing.peer.kill()
-    await untilPinned([target], cids)
+    await eventually(isAllocated, { timeoutMs: LIMIT_MS, intervalMs: 20 })
   })
+  const fetched = await timed(() => untilPinned([target], cids))
   failing.peer.start()
   await failing.peer.ready()
   // The next adds are allocated by metrics.
@@ -97,13 +112,24 @@ async function repair(sites: Sites): Promise<number> {
     },
     { timeoutMs: LIMIT_MS, intervalMs: 100 },
   )
-  return ms
+  await untilSorted(sites, queued)
+  return { ms: noticed.ms + fetched.ms, fetchMs: fetched.ms }
 }
 
-async function median(sites: Sites, measure: (sites: Sites) => Promise<number>): Promise<number> {
-  const times: number[] = []
-  for (let round = 0; round < ROUNDS; round++) times.push(await measure(sites))
-  return times.toSorted((a, b) => a - b)[ROUNDS >> 1] ?? Number.NaN
+async function rounds<T>(run: () => Promise<T>): Promise<readonly T[]> {
+  const results: T[] = []
+  while (results.length < ROUNDS) results.push(await run())
+  return results
+}
+
+const median = (times: readonly number[]): number => times.toSorted((a, b) => a - b)[times.length >> 1] ?? Number.NaN
+
+async function medians(sites: Sites, queued: readonly string[]) {
+  const adds = await rounds(() => add(sites))
+  const pins = await rounds(() => pinFromMember(sites))
+  const repairs = await rounds(() => repair(sites, queued))
+  const [repairMs, fetchMs] = [repairs.map(({ ms }) => ms), repairs.map((each) => each.fetchMs)]
+  return { add: median(adds), pin: median(pins), repair: median(repairMs), fetch: median(fetchMs) }
 }
 
 function row(title: string, idleMs: number, busyMs: number, { hasGoal } = { hasGoal: true }): void {
@@ -116,27 +142,30 @@ function row(title: string, idleMs: number, busyMs: number, { hasGoal } = { hasG
 async function measure(sites: Sites): Promise<void> {
   // Until the Kubo nodes are connected, and V8 has compiled what runs.
   for (const warmUp of [pinFromMember, add, pinFromMember, add]) await warmUp(sites)
-  const idle = {
-    add: await median(sites, add),
-    pin: await median(sites, pinFromMember),
-    repair: await median(sites, repair),
-  }
+  const idle = await medians(sites, [])
   for (const warmUp of [pinFromMember, add]) await warmUp(sites)
-  const urls = Array.from({ length: QUEUED }, (_, i) => `${sites[0].peer.restUrl}/pins/${cidOf(`unretrievable ${i}`)}`)
-  await postAll(urls, 64)
+  const queued = Array.from({ length: QUEUED }, (_, i) => cidOf(`unretrievable ${i}`))
+  await postAll(
+    queued.map((cid) => `${sites[0].peer.restUrl}/pins/${cid}`),
+    64,
+  )
+  const burstEnd = performance.now()
   const atOnce = { add: await add(sites), pin: await pinFromMember(sites) }
-  const sorted = await timed(() => atRest({ peers: sites.map(({ peer }) => peer) }))
+  await untilSorted(sites, queued)
+  const sortedMs = performance.now() - burstEnd
+  const busy = await medians(sites, queued)
 
   console.log(
     `\n| median of ${ROUNDS}, ms | idle | ${QUEUED.toLocaleString('en')} unretrievable pins queued | ratio | goal |`,
   )
   console.log('| --- | --- | --- | --- | --- |')
-  row('add of 1 MB, until pinned on three peers', idle.add, await median(sites, add))
-  row('pin of 1 MB that a member holds, until pinned on three peers', idle.pin, await median(sites, pinFromMember))
-  row(`repair of ${REPAIRED_PINS} pins, from the crash of a peer`, idle.repair, await median(sites, repair))
+  row('add of 1 MB, until pinned on three peers', idle.add, busy.add)
+  row('pin of 1 MB that a member holds, until pinned on three peers', idle.pin, busy.pin)
+  row(`repair of ${REPAIRED_PINS} pins, from the crash of a peer`, idle.repair, busy.repair)
+  row('the same, from their reallocation', idle.fetch, busy.fetch, { hasGoal: false })
   row('the add, once, right after the burst', idle.add, atOnce.add, { hasGoal: false })
   row('the pin, once, right after the burst', idle.pin, atOnce.pin, { hasGoal: false })
-  console.log(`\nThe peers were at rest ${(sorted.ms / 1_000).toFixed(0)} s after the burst.`)
+  console.log(`\nAll peers had sorted out the queued pins ${(sortedMs / 1_000).toFixed(1)} s after the burst.`)
 }
 
 const missing = await kuboMissing()

@@ -21,7 +21,7 @@ describe('with 500 unretrievable pins queued', () => {
   const cases: Record<string, () => readonly string[]> = {
     'an add': () => [site.local('a')],
     'content that a member holds': () => [site.onMember('a')],
-    'two such pins at once': () => [site.onMember('a'), site.onMember('b')],
+    'two such pins': () => [site.onMember('a'), site.onMember('b')],
     'content that a member stores without a pin': () => [site.onMember('a', 'root'), site.onMember('b', 'root')],
   }
   it.each(Object.entries(cases))('pins %s at once', async (_, make) => {
