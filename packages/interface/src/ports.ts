@@ -106,7 +106,7 @@ export interface PinCallOptions extends AbortOptions {
   readonly isOffline?: boolean
 }
 
-export interface PinLocalOptions extends Omit<PinCallOptions, 'isOffline'> {
+export interface PinLocalOptions extends AbortOptions {
   /**
    * When the pins were wanted, as monotonic milliseconds. Recursive pins that are older stay as they are. Without this,
    * those stay that exist when the request begins, which takes longer to find out.

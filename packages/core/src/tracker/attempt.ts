@@ -7,7 +7,6 @@ import {
   type PinProgress,
   PinType,
 } from '@cluster/interface'
-import { isIpfsAway } from '../ipfs-away.ts'
 import { isDamagedMark, isHeldMark } from './ledger.ts'
 import { mend } from './mending.ts'
 import { isUpdate, MOVED_SHAPE, type Operation, type Run } from './operation.ts'
@@ -78,9 +77,7 @@ export async function attemptTogether(
   const { state, self, own, ipfs, clock } = parts
   const wanted: CidText[] = []
   const outcomes: Outcome[] = []
-  const alone = runs.length === 1 ? runs[0]?.run : undefined
-  const limit = alone ? undefined : clock.schedule(SHARED_MAX_MS, () => request.end())
-  const progress = alone && { onProgress: (progress: PinProgress) => noteProgress(alone, progress, clock) }
+  const limit = clock.schedule(SHARED_MAX_MS, () => request.end())
   try {
     for (const { operation } of runs) {
       const pin = await state.get(operation.cid)
@@ -89,16 +86,15 @@ export async function attemptTogether(
       if (isWanted) wanted.push(pin.cid)
     }
     const wantedAt = Math.max(...runs.map(({ operation }) => operation.queuedAt))
-    const pinAll = () => ipfs.pinLocal?.(wanted, { signal: request.signal, wantedAt, waiting: waiting(), ...progress })
+    const pinAll = () => ipfs.pinLocal?.(wanted, { signal: request.signal, wantedAt, waiting: waiting() })
     const damaged = wanted.length > 0 ? await own.whilePinning(wanted, pinAll) : []
     for (const cid of damaged) outcomes[runs.findIndex(({ operation }) => operation.cid === cid)] = { type: 'damaged' }
     return outcomes
-  } catch (err) {
-    if (alone && !alone.request.isAborted && isIpfsAway(err)) return [{ type: 'failed', err }]
+  } catch {
     // IPFS does not say which pin is wrong. So each is checked by itself.
     return runs.map(({ run }) => ({ type: run.request.isAborted ? 'aborted' : 'single' }))
   } finally {
-    limit?.cancel()
+    limit.cancel()
   }
 }
 

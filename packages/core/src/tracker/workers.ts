@@ -235,7 +235,7 @@ export class Workers {
     among: Set<Operation>,
     { slot, isForGc }: { slot: Slot | undefined; isForGc: boolean },
   ): Promise<readonly Outcome[]> {
-    const { clock, ipfs } = this.#parts
+    const { clock } = this.#parts
     const request = new IpfsRequest()
     const runs = operations.map((operation) => ({
       operation,
@@ -243,7 +243,6 @@ export class Workers {
     }))
     const [first] = runs
     if (first === undefined) return []
-    const isShared = slot === 'local' && !isForGc && ipfs.pinLocal !== undefined && isShareable(first.operation)
     // Of those that share a request, only one takes a slot.
     if (slot !== undefined) this.#slots[slot].runs.set(first.run, first.operation)
     for (const { operation, run } of runs) {
@@ -251,9 +250,11 @@ export class Workers {
       this.#parts.operations.begun(operation, run)
     }
     this.#watchForStalls()
-    const outcomes = isShared
-      ? await this.#share(runs, request)
-      : [await attempt(this.#parts, first, { signal: request.signal, isForGc })]
+    // A pin that is alone does not use `pinLocal`: with it, Kubo would download whatever is missing below a root that it has.
+    const outcomes =
+      runs.length > 1
+        ? await this.#share(runs, request)
+        : [await attempt(this.#parts, first, { signal: request.signal, isForGc })]
     for (const slots of Object.values(this.#slots)) slots.runs.delete(first.run)
     if (slot === 'local')
       this.#parts.operations.queue.isMissingContent = outcomes.some(
@@ -271,12 +272,9 @@ export class Workers {
   }
 
   async #share(runs: readonly Running[], request: IpfsRequest): Promise<readonly Outcome[]> {
-    const pinAll = () => attemptTogether(this.#parts, runs, request, () => this.#parts.operations.queue.sharing)
-    // A pin that is alone has no time limit, so it must not keep others from sharing.
-    if (runs.length === 1) return pinAll()
     // Each request reads its pins from the disk in a turn of its own. Four hundred pins would hold the event loop for 10 ms.
     for (let before = this.#sharedRequests++; before > 0; before--) await nextTurn()
-    const outcomes = await pinAll()
+    const outcomes = await attemptTogether(this.#parts, runs, request, () => this.#parts.operations.queue.sharing)
     this.#sharedRequests--
     return outcomes
   }

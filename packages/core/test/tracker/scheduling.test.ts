@@ -1,4 +1,4 @@
-import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
+import { ClusterError, IpfsPinStatus, pinOf, TrackerStatus } from '@cluster/interface'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { PIN_TIMEOUT_MS, Site } from './site.ts'
 
@@ -141,6 +141,16 @@ describe('a member that has only the root block', () => {
     await site.pass(PIN_TIMEOUT_MS + 15_000)
     expect(await operationOf(cid)).toMatchObject({ slot: 'search', attempts: 2 })
   })
+})
+
+it('a pin whose root alone is here is not downloaded in a local slot', async () => {
+  const cid = site.onMember('part')
+  site.ipfs.blocks.set(cid, Uint8Array.of(1))
+  // Like Kubo, which only checks that the root is local.
+  site.ipfs.pinLocal = async () => void site.ipfs.pinned.set(cid, IpfsPinStatus.recursive)
+  site.pin(cid)
+  await site.pass(0)
+  expect([site.ipfs.fetches, unpinned([cid])]).toEqual([[cid], []])
 })
 
 describe('retries', () => {
