@@ -9,7 +9,7 @@ import {
 } from '@cluster/interface'
 import { nextTurn } from '@cluster/runtime'
 import { CidSet } from '../cid-set.ts'
-import type { PinLedger } from '../tracker/ledger.ts'
+import { isPinMark, type PinLedger } from '../tracker/ledger.ts'
 import { OwnPins } from '../tracker/own-pins.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { FormerState } from './store.ts'
@@ -85,7 +85,7 @@ async function* candidates(deps: AdoptDeps, { former, signal }: AdoptOptions): A
     const own = new OwnPins({ ledger: former.ledger, ipfs })
     for await (const entries of former.ledger.list({ signal })) {
       for (const [cid, mark] of entries) {
-        if (mark === 'adding' || named.has(cid) || (await ledger.get(cid)) !== undefined) continue
+        if (!isPinMark(mark) || named.has(cid) || (await ledger.get(cid)) !== undefined) continue
         const pin = (await former.get(cid)) ?? (await state.get(cid))
         if (!(await own.has(cid, { signal }))) continue
         const status = await ipfs.pinLsCid({ cid, maxDepth: pin?.maxDepth === 0 ? 0 : -1 }, { signal })

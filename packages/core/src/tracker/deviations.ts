@@ -67,6 +67,7 @@ export async function* listDeviations(
 
 async function ofRemote({ cid, kind }: Operation, ledger: PinLedger, isLost: boolean): Promise<Deviation | undefined> {
   const mark = await ledger.get(cid)
+  if (mark === 'unpinned-damaged') return undefined
   if (isDamagedMark(mark)) return 'damaged'
   if (kind === 'pin') return 'unchecked'
   if (mark === undefined) return undefined

@@ -4,13 +4,26 @@ import type { AbortOptions, CidText } from '@cluster/interface'
  * `started`: a pin or an unpin was asked of IPFS and its outcome is not known. `held`: IPFS said that it holds the pin.
  * `claimed` and `adopted` are the same for pins that were made without the name that the cluster gives its pins: by an
  * earlier release, or by the Go peer whose place this one took. `adding`: no pin of the pinset, but one that holds an add until
- * its pins are made (`adder/add-holds.ts`). `damaged`, `adopted-damaged`: IPFS has lost blocks of the pin. Without an entry the cluster never pinned the CID here, and
- * leaves it alone.
+ * its pins are made (`adder/add-holds.ts`). `damaged`, `adopted-damaged`: IPFS has lost blocks of the pin.
+ * `unpinned-damaged`: no pin any more, but IPFS may still store its corrupt blocks, and would use them for the next one.
+ * Without an entry the cluster never pinned the CID here, and leaves it alone.
  */
-export type LedgerMark = 'started' | 'held' | 'claimed' | 'adopted' | 'adding' | 'damaged' | 'adopted-damaged'
+export type LedgerMark =
+  | 'started'
+  | 'held'
+  | 'claimed'
+  | 'adopted'
+  | 'adding'
+  | 'damaged'
+  | 'adopted-damaged'
+  | 'unpinned-damaged'
 
+/** Whether the entry stands for a pin that the pinset asked for. */
+export const isPinMark = (mark: LedgerMark | undefined): boolean =>
+  mark !== undefined && mark !== 'adding' && mark !== 'unpinned-damaged'
 export const isHeldMark = (mark: LedgerMark | undefined): boolean => mark === 'held' || mark === 'adopted'
-export const isDamagedMark = (mark: LedgerMark | undefined): boolean => mark === 'damaged' || mark === 'adopted-damaged'
+export const isDamagedMark = (mark: LedgerMark | undefined): boolean =>
+  mark === 'damaged' || mark === 'adopted-damaged' || mark === 'unpinned-damaged'
 
 /**
  * Which pins of the IPFS daemon are the cluster's own work. It is what makes a sweep safe: pins that people made with
@@ -31,6 +44,6 @@ export interface PinLedger {
 
 /** Whether the ledger has an entry for a pin of the pinset. */
 export async function hasEntries(ledger: PinLedger): Promise<boolean> {
-  for await (const entries of ledger.list()) if (entries.some(([, mark]) => mark !== 'adding')) return true
+  for await (const entries of ledger.list()) if (entries.some(([, mark]) => isPinMark(mark))) return true
   return false
 }

@@ -19,7 +19,16 @@ const WAITING_MAX = 500
  * An entry is the position in this list, from 1. The first releases know only the first two, and take them for started
  * and held. Every release takes an entry that it does not know for `started`.
  */
-const MARKS: readonly LedgerMark[] = ['started', 'adopted', 'held', 'claimed', 'adding', 'damaged', 'adopted-damaged']
+const MARKS: readonly LedgerMark[] = [
+  'started',
+  'adopted',
+  'held',
+  'claimed',
+  'adding',
+  'damaged',
+  'adopted-damaged',
+  'unpinned-damaged',
+]
 /** A key that sorts before all CIDs. */
 const NO_CID = Uint8Array.of(0)
 /** This file says that entries were lost. It is in the folder of LevelDB, which uses no such name. */

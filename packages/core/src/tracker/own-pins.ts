@@ -33,7 +33,7 @@ export class OwnPins {
     await this.#note(cid, mark === undefined || isUnnamed(mark) ? await this.#ledger.get(cid) : mark, heldMark)
   }
 
-  /** Notes that IPFS has lost blocks of the pin. Only `repaired` and `forget` undo it. */
+  /** Notes that IPFS has lost blocks of the pin. Only `repaired` undoes it. */
   async damaged(cid: CidText): Promise<void> {
     this.#damaged.add(cid)
     await this.#ledger.set(cid, damagedMark(await this.#ledger.get(cid)))
@@ -71,15 +71,15 @@ export class OwnPins {
     return this.#ledger.set(cid, this.#ledger.hasLost ? 'started' : 'claimed')
   }
 
-  forget(cid: CidText): Promise<void> {
+  async forget(cid: CidText): Promise<void> {
+    await ((await this.isDamaged(cid)) ? this.#ledger.set(cid, 'unpinned-damaged') : this.#ledger.delete(cid))
     this.#damaged.delete(cid)
-    return this.#ledger.delete(cid)
   }
 
   /** Whether IPFS has a pin of this CID that the cluster has made. If IPFS cannot tell, the ledger decides. */
   async has(cid: CidText, options: AbortOptions): Promise<boolean> {
     const mark = await this.#ledger.get(cid)
-    if (mark === undefined) return false
+    if (mark === undefined || mark === 'unpinned-damaged') return false
     const owner = this.#ipfs.ownerOf === undefined ? 'cluster' : await this.#ipfs.ownerOf(cid, options)
     return owner === 'cluster' || (owner === 'unnamed' && isUnnamed(mark))
   }

@@ -1,6 +1,6 @@
 import type { AbortOptions, CidText, Pin } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import { isDamagedMark, isHeldMark, type LedgerMark, type PinLedger } from './ledger.ts'
+import { isDamagedMark, isHeldMark, isPinMark, type LedgerMark, type PinLedger } from './ledger.ts'
 import { type Held, heldByIpfs, type ListingParts } from './listing.ts'
 import type { OwnPins } from './own-pins.ts'
 import { pinnedHere } from './pinned-here.ts'
@@ -127,7 +127,7 @@ class Marks {
     while (this.next === undefined) {
       const { done, value } = await this.#chunks.next()
       if (done) return false
-      this.#chunk = value.filter(([, mark]) => mark !== 'adding')
+      this.#chunk = value.filter(([, mark]) => isPinMark(mark))
       this.#at = 0
     }
     return true

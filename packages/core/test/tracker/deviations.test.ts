@@ -85,10 +85,15 @@ describe('known damage', () => {
     expect([site.ipfs.pinned.has(cid), await site.deviationOf(cid)]).toEqual([true, 'damaged'])
   })
 
-  it('ends with an unpin', async () => {
+  it('is no deviation after an unpin, but is back with the next pin, since IPFS keeps the corrupt block', async () => {
     site.state.unpin(cid)
     await site.pass(0)
-    expect([site.ipfs.pinned.size, site.ledger.marks.size]).toEqual([0, 0])
+    await site.restart()
+    await site.pass(1_000)
+    expect([site.ipfs.pinned.size, await site.deviations()]).toEqual([0, new Map()])
+    site.pin(cid)
+    await site.pass(1_000)
+    expect([await statusOf(cid), await site.deviationOf(cid)]).toEqual([TrackerStatus.pinError, 'damaged'])
   })
 })
 
