@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { TestCluster } from '@cluster/e2e/cluster.ts'
 import type { Peer } from '@cluster/e2e/peer.ts'
+import { FakeKubo } from '@cluster/testkit'
 import type { GoMember, GoOptions } from './go-member.ts'
 import { GoPeer } from './go-peer.ts'
 import { GO_SERVICE, GoService } from './go-service.ts'
@@ -18,13 +19,16 @@ if (!GO_SERVICE) process.stdout.write("Go's own service: skipped, GO_CLUSTER_SER
 export class MixedCluster implements AsyncDisposable {
   readonly #ours: TestCluster
   readonly #go: GoMember[] = []
+  readonly #kubos: FakeKubo[] | undefined
 
-  private constructor(ours: TestCluster) {
+  private constructor(ours: TestCluster, hasIpfs: boolean) {
     this.#ours = ours
+    this.#kubos = hasIpfs ? [] : undefined
   }
 
-  static async create(): Promise<MixedCluster> {
-    return new MixedCluster(await TestCluster.create())
+  /** With `hasIpfs` our peers have a fake Kubo that pins everything, so that they can take over from a peer that leaves. */
+  static async create({ hasIpfs = false } = {}): Promise<MixedCluster> {
+    return new MixedCluster(await TestCluster.create(), hasIpfs)
   }
 
   get go(): readonly GoMember[] {
@@ -37,7 +41,12 @@ export class MixedCluster implements AsyncDisposable {
 
   /** A peer of ours that does not run yet. */
   async addOurs(configuration: Record<string, unknown> = {}): Promise<Peer> {
-    const peer = await this.#ours.addPeer({ ...NO_IPFS, name: `ours${this.ours.length}` })
+    const kubo = this.#kubos && (await FakeKubo.start({ everythingExists: true }))
+    if (kubo !== undefined) this.#kubos?.push(kubo)
+    const peer = await this.#ours.addPeer({
+      ...(kubo ? { ipfs: { kubo: kubo.api } } : NO_IPFS),
+      name: `ours${this.ours.length}`,
+    })
     await peer.configure({ 'cluster.monitor_ping_interval': '2s', ...configuration })
     return peer
   }
@@ -112,6 +121,7 @@ export class MixedCluster implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#go.map((peer) => peer.kill()))
     await this.#ours[Symbol.asyncDispose]()
+    for (const kubo of this.#kubos ?? []) await kubo[Symbol.asyncDispose]()
   }
 }
 

@@ -24,7 +24,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
     })
 
     it('ours removes Go, also where Go leads', async () => {
-      await using cluster = await MixedCluster.create()
+      await using cluster = await MixedCluster.create({ hasIpfs: true })
       const [go] = await cluster.foundGo(kind, 1)
       if (!go) throw new Error('one peer')
       const ours = [await cluster.joinOurs(go), await cluster.joinOurs(go)]
@@ -42,7 +42,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
   })
 
   it('three Go peers are replaced one by one under a steady writer, and no acknowledged pin is lost', async () => {
-    await using cluster = await MixedCluster.create()
+    await using cluster = await MixedCluster.create({ hasIpfs: true })
     const group = await cluster.foundGo(kind, 3)
     const alive = () => [...cluster.go, ...cluster.ours].filter((peer) => peer.running)
     let targets = alive()
