@@ -56,15 +56,24 @@ export async function* removalOf(
   if (!isAbrupt && !isLenient && !upkeep.has('leave', peer)) mustNotBeNeeded(peer, first.departure)
   const { left } = reconciler
   const progress = new DepartureProgress(first.departure)
-  const warning = isAbrupt ? { lastReplicas: first.departure.lastReplicas } : {}
+  let warning = isAbrupt ? { lastReplicas: first.departure.lastReplicas } : {}
   if (isAbrupt) yield [{ ...progress.of(first.departure), moved: 0, isRemoved: false, ...warning }]
 
   // `evict` outlives the membership, so that the remaining pins are moved even with `disable_repinning`.
   for (const what of ['drain', 'leave', 'evict'] as const) await upkeep.say(what, peer, FOR_GOOD, { isLenient })
-  if (!first.isReachable) await expel(parts, peer, options)
+  if (!first.isReachable) {
+    // This survey exchanges the notes. So of two removals at once, at least one does not count on the other peer.
+    await catchUp(parts, options)
+    const { departure } = await look(parts, peer, { ...how, readsAll: true })
+    warning = { lastReplicas: departure.lastReplicas }
+    yield [{ ...progress.of(departure), isRemoved: false, ...warning }]
+    await expel(parts, peer, options)
+  }
   const steps = isAbrupt ? abruptly(parts, peer, how) : gracefully(parts, peer, how)
   for await (const { departure, waitingFor } of peer === self ? until(left, steps) : steps) {
     const isRemoved = !first.isReachable
+    // Pins may have arrived since the first warning, or the other holders may be leaving by now.
+    if (isAbrupt && !isRemoved) warning = { lastReplicas: departure.lastReplicas }
     yield [{ ...progress.of(departure), isRemoved, ...warning, ...(waitingFor !== undefined && { waitingFor }) }]
   }
   const { short, why } = progress.of(first.departure)

@@ -49,7 +49,7 @@ export interface Departure {
   readonly waiting: readonly CidText[]
   /** Uncovered pins that will stay so unless something changes. */
   readonly stuck: BlockedPins
-  /** Pins that the peer may hold, and that no other peer has confirmed. */
+  /** Pins that the peer may hold, and that no other peer has confirmed, apart from peers that are leaving. */
   readonly lastReplicas: BlockedPins
 }
 
@@ -78,7 +78,9 @@ export async function assessDeparture(
     const cover = guard.observed(observed, { without: peer, isLenient })
     const isShort = others < cover.needed && (isListed || !isCovered(cover))
     if (isShort) short.add(pin, `not enough peers: it needs ${cover.needed}, and ${others} would be left`)
-    if (holds && !hasOtherReplica(observed, peer)) last.add(pin, 'no other peer has a confirmed replica')
+    const holders = otherHolders(observed, peer)
+    if (holds && holders.every((other) => upkeep.has('leave', other)))
+      last.add(pin, `no other peer ${holders.length > 0 ? 'that stays ' : ''}has a confirmed replica`)
     const draft = planner.draft(observed)
     const isSized = (draft.move?.added.length ?? 0) > 0 && examined++ < EXAMINED_MAX
     const { move, shortage } = isSized ? await planner.final(observed, options) : draft
@@ -113,8 +115,8 @@ function isOnDisk(observed: ObservedPin, peer: PeerId): boolean {
   return mayHold(state)
 }
 
-const hasOtherReplica = ({ replicas }: ObservedPin, peer: PeerId): boolean =>
-  [...replicas].some(([other, state]) => other !== peer && isConfirmed(state))
+const otherHolders = ({ replicas }: ObservedPin, peer: PeerId): readonly PeerId[] =>
+  [...replicas].flatMap(([other, state]) => (other !== peer && isConfirmed(state) ? [other] : []))
 
 /** A survey of the latest pinset, in which every member has compared it with the pins of its IPFS. */
 export async function verifiedSurvey(parts: ClusterParts, options: AbortOptions): Promise<Survey> {

@@ -256,3 +256,32 @@ describe('a peer check', () => {
     expect(await world.run(world.first.cluster.peerCheck(third))).toMatchObject({ stop: refused, wipe: refused })
   })
 })
+
+describe('a removal that does not wait', () => {
+  const warnedOf = (...removals: ReturnType<typeof remove>[]) =>
+    removals
+      .flatMap(({ seen }) => seen.flatMap(({ lastReplicas }) => lastReplicas?.examples ?? []))
+      .map(({ cid }) => cid)
+
+  it('warns when the other holder is removed at the same time', async () => {
+    world = await World.start(4)
+    for (const index of [0, 3]) world.peer(index).ipfs.stuck.add(a)
+    await world.first.cluster.pin(pinOf(a, on(second, third)))
+    await world.clock.advance(1_000)
+    const removals = [remove(third, { isForced: true }), remove(second, { isForced: true }, 3)]
+    await world.clock.advance(60_000)
+    expect(removals.map(({ outcome }) => outcome)).toEqual(['done', 'done'])
+    expect(warnedOf(...removals)).toContain(a)
+  })
+
+  it('warns of a pin that has arrived since its first warning', async () => {
+    world = await World.start(3)
+    for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(a)
+    const progress = world.first.cluster.peerRemoval(third, { isForced: true })[Symbol.asyncIterator]()
+    expect((await world.run(progress.next())).value).toMatchObject([{ lastReplicas: { count: 0 } }])
+    await world.first.cluster.pin(pinOf(a, on(third)))
+    await world.clock.advance(1_000)
+    const rest = await world.run(Array.fromAsync({ [Symbol.asyncIterator]: () => progress }))
+    expect(rest[0]).toMatchObject([{ isRemoved: false, lastReplicas: { count: 1, examples: [{ cid: a }] } }])
+  })
+})
