@@ -51,7 +51,10 @@ function countByStatus(
 ): ReplicaCount {
   const stateOf = (peer: string): ReplicaState => {
     const status = isAllocatedTo(pin, peer) ? peerMap.get(peer) : undefined
-    return status === undefined ? (replicas.reports.get(peer)?.stateOf(pin) ?? 'unknown') : stateOfStatus(status)
+    const reported = replicas.reports.get(peer)?.stateOf(pin) ?? 'unknown'
+    const state = status === undefined ? reported : stateOfStatus(status)
+    // A peer whose IPFS is down still shows the status of its last attempt.
+    return reported === 'unknown' && state !== 'pinned' ? reported : state
   }
   const states = new Map(consensus.peers().map((peer) => [peer, stateOf(peer)]))
   return countOf({ pin, replicas: states }, upkeep.peers('maintenance'))
