@@ -10,6 +10,7 @@ const long: readonly string[] = [
   'restart.test.ts',
   'damage.test.ts',
   'raft.sim.test.ts',
+  'cluster.sim.test.ts',
   'crash.slow.test.ts',
   'state.slow.test.ts',
   'commands.slow.test.ts',

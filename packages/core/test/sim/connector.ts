@@ -114,6 +114,10 @@ export class Connector implements IpfsConnector {
     for (const cid of cids) yield { cid, status: IpfsPinStatus.recursive }
   }
 
+  namedPins(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }> {
+    return this.pinLs(options)
+  }
+
   async swarmPeers(options?: AbortOptions): Promise<readonly PeerId[]> {
     await this.#wait(options)
     return this.#swarm().map(({ id }) => id)

@@ -52,7 +52,8 @@ function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Gene
     const state = `${pin.cid} (${pin.replicationFactorMin}..${pin.replicationFactorMax}, allocated to [${pin.allocations}])`
     if (holders.length < min) {
       blocked.add(pin.cid)
-      if (possible >= min) yield `${state} is only on ${names(holders)}, although it has a source and fits`
+      if (possible >= min)
+        yield `${state} is only on ${names(holders)}, although it has a source and fits on ${names(active.filter(hasRoom))}`
       continue
     }
     if (isEverywhere(pin)) continue

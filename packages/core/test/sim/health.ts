@@ -37,7 +37,6 @@ export async function auditHealth(world: World): Promise<void> {
 
 async function mismatchesOf(world: World, host: Host, api: ClusterApi): Promise<readonly string[]> {
   const upkeep = api.upkeep?.() ?? []
-  // The end of a maintenance changes what is required.
   const excused = world.members.filter(({ id }) =>
     upkeep.some((u) => u.peer === id && u.maintenanceUntil !== undefined),
   )
@@ -56,14 +55,10 @@ async function mismatchesOf(world: World, host: Host, api: ClusterApi): Promise<
   }
   const listed = async (options: PinListOptions) => (await listPins(api, options)).map(({ cid }) => cid)
   const counts = [underReplicated.length, unavailable.length]
-  if (api.replicaHealth === undefined) {
-    compare('scarcePins', api.peerStatus().scarcePins ?? 0, counts[0])
-    return mismatches
-  }
   const kept = api.peerStatus().replicas
   compare('peerStatus().replicas', [kept?.underReplicated, kept?.unavailable], counts)
-  const hasAlert = api.alerts().some(({ name }) => name === 'too_few_copies')
-  compare('the alert', hasAlert, underReplicated.length > 0)
+  const alerts = ['too_few_copies', 'pins_unavailable'].map((name) => api.alerts().some((alert) => alert.name === name))
+  compare('the alerts', alerts, [underReplicated.length > 0, unavailable.length > 0])
   const fresh = await api.replicaHealth?.()
   compare('replicaHealth()', [fresh?.underReplicated, fresh?.unavailable], counts)
   compare('the list of under-replicated pins', await listed({ isUnderReplicated: true }), underReplicated)

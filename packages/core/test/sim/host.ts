@@ -4,6 +4,7 @@ import { MemoryDisk, MemoryStorage } from '@cluster/raft'
 import { metricCodec } from '@cluster/rpc'
 import { pause, within } from '@cluster/runtime'
 import { SeededRandom } from '@cluster/testkit'
+import type { AdoptionStage } from '../../src/adoption/store.ts'
 import { MemorySizeStore } from '../../src/capacity/size-store.ts'
 import type { UpkeepNote } from '../../src/cluster/upkeep.ts'
 import { type ComposedPeer, composePeer, type PeerEdges } from '../../src/compose.ts'
@@ -43,13 +44,15 @@ export class Host {
   isDead = false
   /** The operator has asked for its removal, with whatever outcome. */
   isCondemned = false
+  /** The operator has asked for a drain or a removal, with whatever outcome. */
+  mayBeDrained = false
   /** Until when it was last not running or not ready. */
   #downUntil = 0
   #endedAt = Number.NEGATIVE_INFINITY
   readonly #world: World
   readonly #founders: () => readonly Host[]
   readonly #raftDisk = new MemoryDisk()
-  readonly #stores: Pick<PeerEdges, 'stateStores' | 'ledger' | 'sizes' | 'upkeep'>
+  readonly #stores = emptyStores()
 
   /** Without founders, the peer joins the cluster. */
   constructor(world: World, spec: IpfsSpec, founders: () => readonly Host[] = () => []) {
@@ -58,16 +61,6 @@ export class Host {
     this.id = peerFromBytes(Uint8Array.of(...ID_PREFIX, ...world.random.bytes(32)))
     this.name = `peer${world.hosts.length}`
     this.ipfs = new IpfsNode(spec)
-    let notes: readonly UpkeepNote[] = []
-    const write = async (next: readonly UpkeepNote[]) => {
-      notes = structuredClone(next)
-    }
-    this.#stores = {
-      stateStores: memoryStores(),
-      ledger: new MemoryLedger(),
-      sizes: new MemorySizeStore(),
-      upkeep: { read: async () => notes, write },
-    }
   }
 
   /** Undefined unless the peer is ready. */
@@ -193,5 +186,30 @@ export class Host {
       isConnected: (peer) => network.reach(this.id, peer) !== undefined,
       clusterId: () => undefined,
     }
+  }
+}
+
+function emptyStores(): Pick<PeerEdges, 'stateStores' | 'ledger' | 'sizes' | 'upkeep' | 'adoption'> {
+  let notes: readonly UpkeepNote[] = []
+  let stage: AdoptionStage | undefined
+  return {
+    stateStores: memoryStores(),
+    ledger: new MemoryLedger(),
+    sizes: new MemorySizeStore(),
+    upkeep: {
+      read: async () => notes,
+      async write(next) {
+        notes = structuredClone(next)
+      },
+    },
+    adoption: {
+      stage: async () => stage,
+      async setStage(next) {
+        stage = next
+      },
+      openFormer: async () => undefined,
+      retireFormer: async () => {},
+      saveOrphans: async () => undefined,
+    },
   }
 }

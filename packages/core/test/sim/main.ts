@@ -8,7 +8,7 @@ const usage = `Simulates whole clusters with an operator and faults, each drawn 
   --from S       the first seed (1; with --minutes: taken from the time)
   --minutes M    runs for this long instead
   --trace        prints every event; one seed unless --seeds is given
-  --mutant NAME  first puts a bug into the sources: ${Object.keys(MUTANTS).join(', ')}
+  --mutant NAME  puts a bug into the sources, and stops when it is caught: ${Object.keys(MUTANTS).join(', ')}
   SEED...        runs these seeds, too`
 
 const { values, positionals } = parseArgs({
@@ -41,7 +41,9 @@ function* seeds(): Generator<number> {
 
 async function main(): Promise<void> {
   const { mutant, trace } = values
-  if (mutant !== undefined) plant(mutant)
+  // Most errors are expected ones, and their stacks are expensive.
+  if (!trace) Error.stackTraceLimit = 0
+  const planted = mutant === undefined ? undefined : plant(mutant)
   // The product is loaded only now, so that the mutation applies.
   const { simulate } = await import('./run.ts')
   const startedAt = performance.now()
@@ -56,6 +58,7 @@ async function main(): Promise<void> {
     failed++
     for (const [invariant, text] of outcome.violations) console.log(`seed ${seed} violates ${invariant} at ${text}`)
     console.log(`  replay: pnpm sim:cluster --from ${seed} --trace${mutant === undefined ? '' : ` --mutant ${mutant}`}`)
+    if (planted?.violates.some((invariant) => outcome.violations.has(invariant))) break
   }
   console.log(COUNTERS.map((counter) => `${counter}=${totals.get(counter) ?? 0}`).join(' '))
   const seconds = ((performance.now() - startedAt) / 1_000).toFixed(1)

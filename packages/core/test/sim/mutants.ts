@@ -12,16 +12,97 @@ interface Edit {
 export interface Mutant {
   readonly bug: string
   readonly edits: readonly Edit[]
-  readonly violates: Invariant
+  /** The invariants of which one has to catch it. */
+  readonly violates: readonly Invariant[]
   /** A seed that showed it when it was last looked for. */
   readonly seed: number
 }
 
 /** Bugs that the simulation must catch. */
-export const MUTANTS: Readonly<Record<string, Mutant>> = {}
+export const MUTANTS: Readonly<Record<string, Mutant>> = {
+  'repeated-drain': {
+    bug: 'a repeated drain waits only for the pins that it has moved itself',
+    violates: ['drain'],
+    seed: 14,
+    edits: [
+      {
+        file: 'cluster/drain.ts',
+        right: "await upkeep.say('drain', peer, FOR_GOOD)",
+        wrong:
+          "if (upkeep.has('drain', peer) && first.movable === 0) return\nawait upkeep.say('drain', peer, FOR_GOOD)",
+      },
+    ],
+  },
+  'pins-to-leaving-peer': {
+    bug: 'a leaving peer gets new pins, and its removal does not wait for them',
+    violates: ['removal', 'durability'],
+    seed: 50,
+    edits: [
+      {
+        file: 'cluster/allocation.ts',
+        right: "...upkeep.peers('drain').map(",
+        wrong: "...upkeep.peers('drain').filter((peer) => !upkeep.has('leave', peer)).map(",
+      },
+      {
+        file: 'cluster/metrics-push.ts',
+        right: "upkeep.peers('drain').includes(self)",
+        wrong: "upkeep.has('drain', self) && !upkeep.has('leave', self)",
+      },
+      { file: 'compose.ts', right: "upkeep.has('leave', self) || ", wrong: '' },
+      {
+        file: 'reconciler/departure.ts',
+        right: 'export async function assessDeparture(',
+        wrong: 'const firstSeen = new WeakMap()\nexport async function assessDeparture(',
+      },
+      {
+        file: 'reconciler/departure.ts',
+        right: 'const { guard } = replicas',
+        wrong: `const { guard } = replicas
+          const note = upkeep.get('leave', peer)
+          if (note && !firstSeen.has(note)) firstSeen.set(note, (await Array.fromAsync(parts.state.list())).flat())`,
+      },
+      {
+        file: 'reconciler/departure.ts',
+        right: 'if (!isListed && !holds) return',
+        wrong: 'if ((!isListed && !holds) || (note && !firstSeen.get(note).some(({ cid }) => cid === pin.cid))) return',
+      },
+    ],
+  },
+  'everywhere-not-awaited': {
+    bug: 'a removal does not wait for pins with factor -1',
+    violates: ['removal', 'durability'],
+    seed: 39,
+    edits: [
+      {
+        file: 'reconciler/departure.ts',
+        right: 'if (isEverywhere(pin)) counts.everywhere++',
+        wrong: 'if (isEverywhere(pin)) return void counts.everywhere++',
+      },
+    ],
+  },
+  'counts-allocations': {
+    bug: 'allocations to live peers count as replicas',
+    violates: ['health'],
+    seed: 1,
+    edits: [
+      {
+        file: 'replicas/observed.ts',
+        right: 'confirmed: confirmedOf(observed)',
+        wrong:
+          "confirmed: [...replicas].filter(([peer, state]) => state !== 'unknown' && isAllocatedTo(pin, peer)).length",
+      },
+    ],
+  },
+  'stays-on-full-peer': {
+    bug: 'a pin that does not fit stays on the full peer',
+    violates: ['convergence'],
+    seed: 2,
+    edits: [{ file: 'reconciler/plan.ts', right: "state === 'no-space' || ", wrong: '' }],
+  },
+}
 
 /** Changes the sources as they are loaded. Throws if an edit no longer applies. */
-export function plant(name: string): void {
+export function plant(name: string): Mutant {
   const mutant = Object.hasOwn(MUTANTS, name) ? MUTANTS[name] : undefined
   if (mutant === undefined) throw new RangeError(`no mutant is called ${name}: try ${Object.keys(MUTANTS).join(', ')}`)
   const sources = new Map<string, string>()
@@ -38,4 +119,5 @@ export function plant(name: string): void {
       return source === undefined ? nextLoad(url, context) : { format: 'module-typescript', source, shortCircuit: true }
     },
   })
+  return mutant
 }

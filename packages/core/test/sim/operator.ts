@@ -8,7 +8,7 @@ import type { Host } from './host.ts'
 import type { Content } from './oracle.ts'
 import { MINUTE, SECOND, type World } from './world.ts'
 
-type Factors = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax'>
+type Placement = Pick<PinOptions, 'replicationFactorMin' | 'replicationFactorMax' | 'userAllocations'>
 export type Action = readonly [weight: number, act: () => unknown]
 
 const FACTORS = [
@@ -31,6 +31,7 @@ export class Operator {
   readonly #world: World
   readonly #faults: Faults
   readonly #forced = new Set<Host>()
+  readonly #lenient = new Set<Host>()
   readonly #factors: readonly (typeof FACTORS)[number][]
 
   constructor(world: World, faults: Faults) {
@@ -55,8 +56,8 @@ export class Operator {
       [3, () => this.remove(this.#world.members.find(({ isDead }) => isDead) ?? member())],
       [1, () => this.#removeTwo()],
       [2, () => this.#join()],
-      [1, () => this.#migrate(member())],
-      [1, () => this.#removeWhileAdding(member())],
+      [2, () => this.#migrate(member())],
+      [2, () => this.#removeWhileAdding(member())],
       [2, () => this.#command('rebalance', '', (api, options) => follow(api.rebalance?.(options)))],
       [1, () => this.#command('recover', '', (api, options) => follow(api.recoverAll(options)))],
       [2, () => this.#command('gc', '', (api, options) => api.repoGc(options))],
@@ -65,13 +66,13 @@ export class Operator {
     ]
   }
 
-  async add(): Promise<void> {
+  async add(preferred?: Host): Promise<void> {
     const content = this.#newContent()
     const { cid, bytes } = content.dag
     const format = { cidVersion: 1, rawLeaves: true, chunker: `size-${CHUNK_BYTES}` } as const
-    const isAdded = await this.#write('add', content, async (api, options, factors) => {
+    const isAdded = await this.#write('add', content, preferred, async (api, options, placement) => {
       const outputs = await collect(
-        api.add(upload(file('file', bytes)), addOptions({ ...format, ...factors }), options),
+        api.add(upload(file('file', bytes)), addOptions({ ...format, ...placement }), options),
       )
       if (outputs.at(-1)?.cid !== cid) throw new RangeError(`the add of ${cid} returned ${outputs.at(-1)?.cid}`)
     })
@@ -82,8 +83,10 @@ export class Operator {
     const world = this.#world
     if (!this.#faults.canLose(host)) return
     host.isCondemned = true
+    host.mayBeDrained = true
     const kind = world.random.pick(['remove', 'remove', 'remove', 'forceRemove', 'peerRemove'] as const)
     if (kind === 'forceRemove') this.#forced.add(host)
+    if (kind === 'peerRemove') this.#lenient.add(host)
     const since = world.now
     const mayLose = () => this.#forced.has(host) || world.wasUnreachableSince(host, since - SUSPECT_MS)
     const announce = (pins: BlockedPins | undefined) => pins && mayLose() && world.oracle.announce(host, since, pins)
@@ -99,7 +102,7 @@ export class Operator {
     world.refreshMembers()
     if (host.isDead) world.count('deadRemovals')
     if (world.isMember(host)) world.violate('removal', `the removal of ${host.name} succeeded, but it is a member`)
-    else if (!mayLose()) world.oracle.afterHandover('removal', host, since)
+    else if (!mayLose()) world.oracle.afterHandover('removal', host, since, { isLenient: this.#lenient.has(host) })
   }
 
   async verify(): Promise<void> {
@@ -128,8 +131,8 @@ export class Operator {
     const world = this.#world
     void this.remove(host)
     for (let adds = 0; adds < 6; adds++) {
-      await world.sleep(world.random.pick([10, 200, 3 * SECOND]))
-      void this.add()
+      await world.sleep(world.random.pick([10, 100, 300, 3 * SECOND]))
+      void this.add(host)
     }
   }
 
@@ -142,10 +145,11 @@ export class Operator {
   }
 
   async #drain(host: Host, isForced: boolean): Promise<void> {
+    host.mayBeDrained = true
     await this.#command('drain', `${host.name}${isForced ? ' --force' : ''}`, async (api, options) => {
       const since = this.#world.now
       const last = await this.#watch(api.peerDrain?.(host.id, { ...options, isForced }))
-      this.#world.oracle.afterHandover('drain', host, since, isForced ? last?.short : 0)
+      this.#world.oracle.afterHandover('drain', host, since, { short: isForced ? (last?.short ?? 0) : 0 })
     })
   }
 
@@ -189,7 +193,9 @@ export class Operator {
   }
 
   async #pin(counter: Counter, content: Content): Promise<void> {
-    await this.#write(counter, content, (api, options, factors) => api.pin(pinOf(content.dag.cid, factors), options))
+    await this.#write(counter, content, undefined, (api, options, placement) =>
+      api.pin(pinOf(content.dag.cid, placement), options),
+    )
   }
 
   async #unpin(content: Content): Promise<void> {
@@ -201,15 +207,18 @@ export class Operator {
   async #write(
     counter: Counter,
     content: Content,
-    work: (...args: [...Parameters<Work<unknown>>, factors: Factors]) => Promise<unknown>,
+    preferred: Host | undefined,
+    work: (...args: [...Parameters<Work<unknown>>, placement: Placement]) => Promise<unknown>,
   ): Promise<boolean> {
     const world = this.#world
     const [min, max] = world.random.pick(this.#factors)
-    const factors = { replicationFactorMin: min, replicationFactorMax: max }
+    const named = preferred ?? (world.random.chance(0.2) ? world.random.pick(world.members) : undefined)
+    const userAllocations = named === undefined || min === -1 ? [] : [named.id]
+    const placement = { replicationFactorMin: min, replicationFactorMax: max, userAllocations }
     const earlier = [...content.minimums]
     content.minimums.push({ min: Math.max(1, min), until: Infinity })
-    const label = `${content.dag.cid} (${content.dag.size} bytes) ${min}..${max}`
-    if (!(await this.#command(counter, label, (api, options) => work(api, options, factors)))) return false
+    const label = `${content.dag.cid} (${content.dag.size} bytes) ${min}..${max} ${userAllocations}`
+    if (!(await this.#command(counter, label, (api, options) => work(api, options, placement)))) return false
     for (const minimum of earlier) minimum.until = Math.min(minimum.until, world.now)
     content.pinnedAt ??= world.now
     return true

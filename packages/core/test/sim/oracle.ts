@@ -8,6 +8,8 @@ import type { World } from './world.ts'
  * and need not know of a pin that is this new.
  */
 const RACE_MS = 15_000
+/** A removal that does not wait cannot warn of a pin that is written between its last survey and its own commit. */
+const LAST_WORD_MS = 1_000
 
 /** What the operator knows of a pin. */
 export interface Content {
@@ -74,11 +76,15 @@ export class Oracle {
   }
 
   afterCollection(host: Host): void {
-    for (const content of this.#lostUploads())
-      this.#world.violate(
-        'add',
-        `${host.name} has collected the only blocks of the acknowledged add ${content.dag.cid}`,
-      )
+    const world = this.#world
+    for (const content of this.pinned) {
+      const { cid, blocks } = content.dag
+      // Blocks on a peer that was removed are judged when that is wiped.
+      const exists = () => blocks.every((block) => world.hosts.some(({ ipfs }) => ipfs.isIntact(block.cid)))
+      if (!content.isOnlyUploaded || exists()) continue
+      content.isOnlyUploaded = false
+      world.violate('add', `${host.name} has collected the only blocks of the acknowledged add ${cid}`)
+    }
   }
 
   /** Whether each block is intact on some member. */
@@ -107,28 +113,40 @@ export class Oracle {
     this.#announcements.set(host, announcement)
   }
 
+  /** The content of which a peer that was just removed has the last copy. */
+  lastCopiesOf(host: Host): readonly Content[] {
+    const { members, now } = this.#world
+    const decidedAt = this.#announcements.get(host)?.since ?? now
+    return this.pinned.filter(({ dag, hitAt, isOnlyUploaded }) => {
+      if (hitAt >= decidedAt - RACE_MS || this.hasSource(dag) || this.#replicas(dag.cid, members) > 0) return false
+      return host.ipfs.holds(dag) || (isOnlyUploaded && dag.blocks.some(({ cid }) => host.ipfs.blocks.has(cid)))
+    })
+  }
+
   /** Nothing is lost with a removed peer, unless its removal has said so. */
-  wipeRemoved(host: Host, removedAt: number): void {
+  wipeRemoved(host: Host, lastCopies: readonly Content[], removedAt: number): void {
     const world = this.#world
     const announcement = this.#announcements.get(host)
-    const decidedAt = Math.min(removedAt, announcement?.since ?? removedAt)
-    const lastReplicas = this.pinned.filter(
-      ({ dag, hitAt }) =>
-        host.ipfs.holds(dag) && hitAt < decidedAt - RACE_MS && this.#replicas(dag.cid, world.members) === 0,
-    )
-    const uploads = this.#lostUploads((dag) => dag.blocks.some(({ cid }) => host.ipfs.blocks.has(cid)))
-    // Blocks that a member has, and is about to pin, are not lost.
-    for (const { dag } of [...lastReplicas.filter(({ dag }) => !this.hasSource(dag)), ...uploads]) {
-      if (announcement !== undefined && (announcement.named.has(dag.cid) || announcement.unnamed-- > 0))
-        world.count('announcedLosses')
+    const isAnnounced = ({ dag, pinnedAt = 0 }: Content) =>
+      announcement !== undefined &&
+      (announcement.named.has(dag.cid) || pinnedAt > removedAt - LAST_WORD_MS || announcement.unnamed-- > 0)
+    for (const content of lastCopies) {
+      const { dag, pinnedAt } = content
+      if (pinnedAt === undefined || this.hasSource(dag)) continue
+      if (isAnnounced(content)) world.count('announcedLosses')
       else world.violate('durability', `${host.name} was removed with the last copy of ${dag.cid}, without a warning`)
     }
     this.destroyDisk(host)
   }
 
-  /** A drain or a removal that began at `since` has ended: the others hold the minimum of all but `short` pins. */
-  afterHandover(kind: 'drain' | 'removal', host: Host, since: number, short = 0): void {
-    const lacking = this.#lacking(host, (content) => minimumSince(content, since), this.#others(host))
+  /**
+   * A drain or a removal that began at `since` has ended: the others hold the minimum of all but `short` pins. Go's call
+   * `isLenient`: it also removes a peer if fewer than the minimum stay, but then all of these hold the pin.
+   */
+  afterHandover(kind: 'drain' | 'removal', host: Host, since: number, { short = 0, isLenient = false }): void {
+    const others = this.#others(host)
+    const limit = isLenient ? Math.max(1, others.filter(({ mayBeDrained }) => !mayBeDrained).length) : Infinity
+    const lacking = this.#lacking(host, (content) => Math.min(limit, minimumSince(content, since)), others)
     if (host.ipfs.pins.size > 0) this.#world.count('checkedHandovers')
     if (lacking.length > short) this.#world.violate(kind, `the ${kind} of ${host.name} succeeded, but ${lacking[0]}`)
   }
@@ -171,19 +189,6 @@ export class Oracle {
         ? (ipfs.detectedAt.get(cid) ?? recent) >= recent
         : (ipfs.lostAt.get(cid) ?? -Infinity) >= recent
     return hosts.filter(isCredible).length
-  }
-
-  #lostUploads(isAffected: (dag: Dag) => boolean = (dag) => !this.#isOnRemovedHost(dag)): readonly Content[] {
-    const lost = this.pinned.filter(
-      ({ dag, isOnlyUploaded }) => isOnlyUploaded && !this.hasSource(dag) && isAffected(dag),
-    )
-    for (const content of lost) content.isOnlyUploaded = false
-    return lost
-  }
-
-  /** Such content is judged when that host is wiped. */
-  #isOnRemovedHost({ cid }: Dag): boolean {
-    return this.#world.hosts.some((host) => !this.#world.isMember(host) && host.ipfs.blocks.has(cid))
   }
 }
 

@@ -1,3 +1,4 @@
+import { SeededRandom } from '@cluster/testkit'
 import { converge } from './convergence.ts'
 import type { Counts } from './counters.ts'
 import { Faults } from './faults.ts'
@@ -22,7 +23,9 @@ export async function simulate(seed: number, onLine?: (line: string) => void): P
 }
 
 async function play(world: World): Promise<void> {
-  const { random } = world
+  // The script has its own generator and reseeds the world's at each step. So a change in the timing of the product
+  // leaves most of a run as it was, and recorded seeds keep their meaning.
+  const random = new SeededRandom(world.random.int(0, 2 ** 31))
   const faults = new Faults(world)
   const operator = new Operator(world, faults)
   // Each run leaves some actions out and stresses others, which reaches states that an even mix rarely does.
@@ -38,6 +41,7 @@ async function play(world: World): Promise<void> {
     faults.isCalm = false
     const pauseMaxMs = random.pick([2, 8, 20]) * SECOND
     for (let steps = random.int(8, 30); steps > 0; steps--) {
+      world.random.reseed(random.int(0, 2 ** 31))
       void random.pick(actions)()
       await world.sleep(random.chance(0.2) ? random.int(0, 200) : random.int(0, pauseMaxMs))
     }
@@ -50,7 +54,7 @@ async function play(world: World): Promise<void> {
   world.trace('the faults end')
   faults.endAll()
   await world.sleep(90 * SECOND)
-  for (const host of world.members) if (host.isDead && random.chance(0.7)) await operator.remove(host)
+  for (const host of world.members) if (host.isDead && world.random.chance(0.7)) await operator.remove(host)
   await operator.verify()
   await converge(world)
   await auditHealth(world)

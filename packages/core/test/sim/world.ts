@@ -19,9 +19,21 @@ export const MINUTE = 60 * SECOND
 /** The invariants, as docs/testing.md#the-simulation-of-a-cluster lists them. */
 export type Invariant = 'durability' | 'drain' | 'removal' | 'add' | 'check' | 'health' | 'convergence' | 'failure'
 
+class Reseedable extends SeededRandom {
+  #source: SeededRandom = new SeededRandom(this.seed)
+
+  override next(): number {
+    return this.#source.next()
+  }
+
+  reseed(seed: number): void {
+    this.#source = new SeededRandom(seed)
+  }
+}
+
 /** The machines of one run, their network and their time. Everything random comes from the seed. */
 export class World {
-  readonly random: SeededRandom
+  readonly random: Reseedable
   readonly scheduler = new Scheduler()
   /** The clock of the operator and of the faults. */
   readonly clock = new ProcessClock(this.scheduler)
@@ -45,7 +57,7 @@ export class World {
   #membersIndex = 0
 
   constructor(seed: number, onLine?: (line: string) => void) {
-    this.random = new SeededRandom(seed)
+    this.random = new Reseedable(seed)
     this.#onLine = onLine
     this.settings = settingsOf(this.random)
   }
@@ -106,13 +118,14 @@ export class World {
   /** The operator wipes every machine that has left, which turns a false success into a loss. */
   async #decommission(host: Host): Promise<void> {
     const removedAt = this.now
+    const lastCopies = this.oracle.lastCopiesOf(host)
     this.count('removedPeers')
     await this.sleep(this.random.int(2, 15) * SECOND)
     host.isDead = true
     host.kill()
     host.setIpfsUp(false)
     this.note(undefined, `${host.name} is wiped`)
-    this.oracle.wipeRemoved(host, removedAt)
+    this.oracle.wipeRemoved(host, lastCopies, removedAt)
   }
 
   newDag(): Dag {

@@ -1,0 +1,49 @@
+import { spawn } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { describe, it } from 'vitest'
+import { COUNTERS } from './counters.ts'
+import { MUTANTS } from './mutants.ts'
+
+const SEEDS = 24
+/** Searched only if a change has given the recorded seed of a mutant another run. */
+const SEARCHED_SEEDS = 300
+
+const recorded = readFileSync(join(import.meta.dirname, 'seeds.txt'), 'utf8').match(/^\d+/gm) ?? []
+
+/** A process of its own, since the simulation replaces `setImmediate`, and a mutant changes modules as they load. */
+async function simulate(args: readonly (string | number)[], signal: AbortSignal): Promise<string> {
+  const command = ['--conditions=@cluster/source', join(import.meta.dirname, 'main.ts'), ...args.map(String)]
+  const child = spawn(process.execPath, command, { signal })
+  const [output, summary] = await Promise.all([text(child.stdout), text(child.stderr)])
+  if (!/^\d+ seeds, /m.test(summary)) throw new Error(`the simulation did not finish: ${summary}`)
+  return output
+}
+
+describe.concurrent('a simulated cluster', () => {
+  it('keeps every invariant, through every kind of command and fault', async ({ expect, signal }) => {
+    const ofMutants = Object.values(MUTANTS).flatMap(({ seed }) => (seed > SEEDS ? [seed] : []))
+    const output = await simulate([...recorded, ...ofMutants, '--seeds', SEEDS], signal)
+    const lines = output.trimEnd().split('\n')
+    const counts = new URLSearchParams(lines.pop()?.replaceAll(' ', '&'))
+    expect(lines).toEqual([])
+    expect(COUNTERS.filter((counter) => !(Number(counts.get(counter)) > 0))).toEqual([])
+  })
+
+  it('does the same with the same seed, whatever ran before', async ({ expect, signal }) => {
+    const output = await simulate(['--trace', 3, 4, 3], signal)
+    const [first, other, again] = output.replace(/^add=.*\n/m, '').split(/^(?= +0\.000 peer0 has)/m)
+    expect(first).toContain('the cluster has converged')
+    expect(again).toBe(first)
+    expect(other).not.toBe(first)
+  })
+
+  it.for(Object.entries(MUTANTS).map(([name, mutant]) => ({ name, ...mutant })))(
+    'shows it when $bug',
+    async ({ name, seed, violates }, { expect, signal }) => {
+      const output = await simulate(['--mutant', name, seed, '--seeds', SEARCHED_SEEDS], signal)
+      expect(output).toMatch(new RegExp(`violates (${violates.join('|')}) at`))
+    },
+  )
+})
