@@ -119,9 +119,11 @@ export const Removal = ({ peer, name, isAway, onClose }: Asked & { isAway: boole
     ({ isRemoved }) => isRemoved,
     t.removed(name),
   )
+  // An unreachable peer is removed first, and the stream goes on until its pins have other peers.
+  const isRemoved = progress?.isRemoved ?? false
   return (
     <Dialog title={t.removeTitle(name)} onClose={onClose}>
-      {phase !== 'done' && <p>{isAway ? t.removeAway : t.removeText}</p>}
+      {!isRemoved && <p>{isAway ? t.removeAway : t.removeText}</p>}
       {progress === undefined ? (
         <Plan peer={peer} />
       ) : (
@@ -129,18 +131,18 @@ export const Removal = ({ peer, name, isAway, onClose }: Asked & { isAway: boole
           {removalText(name, progress)}
         </p>
       )}
-      {phase === 'idle' && (isAway || isForced) ? (
+      {phase === 'idle' && !isRemoved && (isAway || isForced) ? (
         <LastReplicas peer={peer} />
       ) : (
         <Blocked pins={progress?.lastReplicas} title={t.lastReplicas} />
       )}
       <Blocked pins={progress?.stuck} title={t.stuck} />
-      {phase === 'idle' && !isAway && <Force text={t.force} isForced={isForced} onChange={setForced} />}
+      {phase === 'idle' && !isAway && !isRemoved && <Force text={t.force} isForced={isForced} onChange={setForced} />}
       <footer>
         <button type="button" class="button" onClick={onClose}>
           {phase === 'idle' && progress === undefined ? texts.cancel : texts.close}
         </button>
-        {phase !== 'done' && (
+        {!isRemoved && (
           <ActionButton kind="danger" run={start}>
             {t.remove}
           </ActionButton>
