@@ -105,10 +105,12 @@ describe('pins through faults', () => {
     for (const cid of missing) kubo.contents.set(cid, { type: 'missing', afterBlocks: 2 })
     await auditor.pin(peer, missing)
     await auditor.pin(peer, cids('others', 40))
-    // The places of the stuck ones are given to others after 5 s without a block.
     await auditor.converged(40_000, new Set(missing))
     const [stuck = ''] = missing
-    expect(await explanation(peer, stuck)).toMatch(/no (new )?block|nobody|no peer/i)
+    // The others do not wait for it, so they may be done before it has gone 5 s without a block.
+    await within(20_000, [peer], async () => {
+      expect(await explanation(peer, stuck)).toMatch(/no (new )?block|nobody|no peer/i)
+    })
     for (const cid of missing) kubo.contents.delete(cid)
     await auditor.converged(30_000)
   })
