@@ -27,11 +27,26 @@ export interface CommandOptions {
   enter?: readonly string[] | undefined
 }
 
-export async function runCommand(
+export interface RunningCommand {
+  readonly ended: Promise<CommandResult>
+  readonly isRunning: boolean
+  /** What it has printed so far. */
+  readonly stderr: string
+  /** As Ctrl-C. */
+  interrupt(): Promise<CommandResult>
+}
+
+export const runCommand = (
+  program: string,
+  args: readonly string[],
+  options?: CommandOptions,
+): Promise<CommandResult> => startCommand(program, args, options).ended
+
+export function startCommand(
   program: string,
   args: readonly string[],
   { env, cwd, stdin, timeoutMs = 60_000, enter = [] }: CommandOptions = {},
-): Promise<CommandResult> {
+): RunningCommand {
   const [first = '', ...rest] = [...enter, program, ...args]
   const child = spawn(first, rest, {
     env: { ...process.env, ...env },
@@ -47,6 +62,18 @@ export async function runCommand(
     stderr += chunk
   })
   child.stdin.end(stdin ?? '')
-  const [code] = await once(child, 'close')
-  return { code, stdout, stderr }
+  const ended = once(child, 'close').then(([code]) => ({ code, stdout, stderr }))
+  return {
+    ended,
+    get isRunning() {
+      return child.exitCode === null && child.signalCode === null
+    },
+    get stderr() {
+      return stderr
+    },
+    interrupt() {
+      child.kill('SIGINT')
+      return ended
+    },
+  }
 }

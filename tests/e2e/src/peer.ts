@@ -4,7 +4,15 @@ import { readFileSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type CommandResult, CTL, type Programs, runCommand, SERVICE } from './command.ts'
+import {
+  type CommandResult,
+  CTL,
+  type Programs,
+  type RunningCommand,
+  runCommand,
+  SERVICE,
+  startCommand,
+} from './command.ts'
 
 export interface PeerPorts {
   cluster: number
@@ -127,7 +135,11 @@ export class Peer {
   }
 
   ctl(...args: readonly string[]): Promise<CommandResult> {
-    return runCommand(this.programs.ctl, ['--host', `/ip4/127.0.0.1/tcp/${this.setup.ports.rest}`, ...args])
+    return this.startCtl(...args).ended
+  }
+
+  startCtl(...args: readonly string[]): RunningCommand {
+    return startCommand(this.programs.ctl, ['--host', `/ip4/127.0.0.1/tcp/${this.setup.ports.rest}`, ...args])
   }
 
   /** Runs a ctl command that must succeed, and gives what it printed. */
