@@ -8,6 +8,7 @@ import {
   isOneOf,
   type Pin,
   type PinCallOptions,
+  type PinLocalOptions,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { withMethods } from '../with-methods.ts'
@@ -75,6 +76,7 @@ export class SpaceGuard {
     const { ipfs, onFilled } = this.#deps
     return withMethods(ipfs, {
       pin: (pin, options = {}) => (options.isOffline ? ipfs.pin(pin, options) : this.#pin(pin, options)),
+      ...(ipfs.pinLocal && { pinLocal: (cids, options = {}) => this.#pinLocal(cids, options) }),
       blockPut: (blocks, options) =>
         ipfs.blockPut(blocks, options).catch((err: unknown) => {
           if (saysNoSpace(err)) onFilled()
@@ -86,6 +88,22 @@ export class SpaceGuard {
   /** For a CID that was unpinned. */
   forget(cid: CidText): void {
     this.#refusals.delete(cid)
+  }
+
+  /**
+   * If it has the roots, Kubo downloads the rest even for this request, until the tracker's time limit. So when space is in
+   * doubt it is declined, and the tracker pins each CID by itself, which is guarded.
+   */
+  async #pinLocal(cids: readonly CidText[], options: PinLocalOptions): Promise<void> {
+    const { ipfs, gauge, onFilled } = this.#deps
+    if (cids.some((cid) => this.#refusals.has(cid)) || (await gauge.recent(options)) < AMPLE_ROOM)
+      throw new ClusterError('CONTENT_NOT_HERE', { cid: cids.join(', ') })
+    try {
+      await ipfs.pinLocal?.(cids, options)
+    } catch (err) {
+      if (saysNoSpace(err)) onFilled()
+      throw err
+    }
   }
 
   async #pin(pin: Pin, options: PinCallOptions): Promise<void> {

@@ -249,6 +249,27 @@ describe('a pin of unknown size that fills the disk', () => {
   })
 })
 
+describe('a request for local content, for which Kubo downloads what is missing,', () => {
+  const withPinLocal = (ipfs: SmallIpfs) => ({
+    ipfs: withMethods<IpfsConnector>(ipfs, { pinLocal: ([cid = ''], options) => ipfs.pin(pinOf(cid), options) }),
+  })
+
+  it('is declined if there is little room', async () => {
+    const { ipfs, capacity } = setup(withPinLocal)
+    const { cid } = ipfs.offer(await fileDag('a', 300_000))
+    await expect(capacity.ipfs.pinLocal?.([cid])).rejects.toMatchObject({ code: 'CONTENT_NOT_HERE' })
+    expect(ipfs.downloaded).toBe(0)
+  })
+
+  it('runs if there is ample room', async () => {
+    const { ipfs, capacity, run } = setup(withPinLocal)
+    ipfs.limit = 2e9
+    const { cid } = ipfs.offer(await fileDag('a', 20_000))
+    await run(Promise.resolve(capacity.ipfs.pinLocal?.([cid])))
+    expect(ipfs.pinned.has(cid)).toBe(true)
+  })
+})
+
 describe('the guard', () => {
   it('passes on progress, other errors and pin_timeout', async () => {
     const { ipfs, attempt, run } = setup()
