@@ -145,8 +145,10 @@ export class KuboConnector implements IpfsConnector {
     // An update makes a recursive pin, which gets the name of the old one.
     const mayUpdate = pin.maxDepth !== 0 && !options.isOffline && direct === undefined
     const from = pin.pinUpdate === undefined || !mayUpdate ? undefined : canonicalCid(pin.pinUpdate)
+    // Older releases announce an offline pin only a day later. All its blocks were just found here, so none is fetched.
+    const isOffline = options.isOffline === true && (await this.#release.abilities(options)).announcesOffline
     if (from !== undefined && (await this.#names.isPlain(from, options))) await pinUpdate(call, from, cid, options)
-    else await pinAdd(call, [cid], { ...options, depth: pin.maxDepth, name })
+    else await pinAdd(call, [cid], { ...options, isOffline, depth: pin.maxDepth, name })
     this.#changed()
   }
 
