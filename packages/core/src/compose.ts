@@ -1,7 +1,6 @@
 import {
   type Clock,
   ClusterError,
-  type Informer,
   type IpfsConnector,
   type Logger,
   type PeerAddresses,
@@ -43,8 +42,8 @@ import { RaftConsensus } from './consensus/raft-consensus.ts'
 import { ReadGate } from './consensus/read-gate.ts'
 import type { ConsensusSettings } from './consensus/section.ts'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from './informer/config.ts'
-import { DiskInformer, type DiskInformerParts } from './informer/disk.ts'
-import { PinQueueInformer } from './informer/pin-queue.ts'
+import type { DiskInformerParts } from './informer/disk.ts'
+import { informersOf, ttlsOf } from './informer/informers.ts'
 import { TagsInformer } from './informer/tags.ts'
 import { type MetricCodec, PubSubMonitor } from './monitor/monitor.ts'
 import type { PubSub } from './monitor/pubsub.ts'
@@ -227,14 +226,14 @@ export async function composePeer(
     logger: logger.child('pintracker'),
   })
   const adoption = adoptionTasks(edges, { state, tracker, members: () => membership.peers() })
-  const informers = informersOf(edges, settings, tracker, capacity)
+  const informers = informersOf(settings, { ...edges, tracker, onSpace: (space) => capacity.measured(space) })
   const monitor = new PubSubMonitor({
     self,
     members: () => membership.peers(),
     pubsub: edges.pubsub,
     codec: edges.metricCodec,
     checkIntervalMs: settings.monitorCheckIntervalMs,
-    ttlMs: ttlsOf(informers, settings),
+    ttlMs: ttlsOf(informers, pingLifetimeMs(settings.cluster.monitorPingIntervalMs)),
     isConnected: edges.isConnected,
     isExcused: (peer) => upkeep.isExcused(peer),
     clock,
@@ -379,24 +378,3 @@ export async function composePeer(
     },
   }
 }
-
-function informersOf(
-  edges: PeerEdges,
-  { disk, tags, pinQueue }: PeerSettings,
-  tracker: StatePinTracker,
-  capacity: Capacity,
-): Informer[] {
-  const { self, clock, ipfs, logger, freeBytes } = edges
-  const informers: Informer[] = []
-  const free = { freeBytes, onSpace: capacity.measured.bind(capacity) }
-  if (disk) informers.push(new DiskInformer(disk, { self, clock, ipfs, logger: logger.child('diskinfo'), ...free }))
-  if (tags) informers.push(new TagsInformer(tags, { self, clock }))
-  if (pinQueue) informers.push(new PinQueueInformer(pinQueue, { self, clock, tracker }))
-  return informers
-}
-
-const ttlsOf = (informers: readonly Informer[], { cluster }: PeerSettings): ReadonlyMap<string, number> =>
-  new Map([
-    ['ping', pingLifetimeMs(cluster.monitorPingIntervalMs)],
-    ...informers.flatMap(({ names, ttlMs }) => names.map((name): [string, number] => [name, ttlMs])),
-  ])
