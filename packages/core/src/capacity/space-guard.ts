@@ -17,6 +17,7 @@ import type { PinSizes } from './pin-sizes.ts'
 import type { RoomGauge } from './room-gauge.ts'
 import { isDagPb, sizeFromRoot } from './root-size.ts'
 import { formatBytes } from './space.ts'
+import { Turns } from './turns.ts'
 
 /** With more room than this, the size is first checked while the pin runs. That saves small pins a request. */
 const AMPLE_ROOM = 1_000_000_000
@@ -65,7 +66,7 @@ export class SpaceGuard {
   readonly #deps: SpaceGuardDeps
   readonly #refusals = new Map<CidText, Refusal>()
   readonly #running = new Set<Fetch>()
-  #isRetrying = false
+  readonly #turns = new Turns()
 
   constructor(deps: SpaceGuardDeps) {
     this.#deps = deps
@@ -88,6 +89,7 @@ export class SpaceGuard {
   /** For a CID that was unpinned. */
   forget(cid: CidText): void {
     this.#refusals.delete(cid)
+    this.#turns.forget(cid)
   }
 
   /**
@@ -115,10 +117,8 @@ export class SpaceGuard {
     if (room < needs) return this.#refuse(pin, { needs, hasFilledDisk: false }, shortage(needs, room), options)
 
     const isRetry = refusal?.hasFilledDisk === true
-    // Pins that have filled the disk together take turns, so that those which fit alone succeed.
-    if (isRetry && this.#isRetrying)
+    if (isRetry && !this.#turns.take(pin.cid))
       return this.#refuse(pin, refusal, 'another pin that ran out of space is tried first', options)
-    if (isRetry) this.#isRetrying = true
     const fetch: Fetch = { pin, roomAtStart: room, isRetry, size: undefined, hasProgress: false, isShared: false }
     this.#running.add(fetch)
     if (this.#running.size > 1) for (const each of this.#running) each.isShared = true
@@ -127,8 +127,15 @@ export class SpaceGuard {
       this.#refusals.delete(pin.cid)
     } finally {
       this.#running.delete(fetch)
-      if (isRetry) this.#isRetrying = false
+      if (isRetry) this.#endTurn(pin.cid)
     }
+  }
+
+  #endTurn(cid: CidText): void {
+    const hasFit = !this.#refusals.has(cid)
+    const heldUp = this.#turns.end(cid, { hasFit })
+    // There is room again. Further turns would complete only one pin in each retry interval.
+    if (hasFit) for (const other of heldUp) this.#refusals.delete(other)
   }
 
   async #fetch(fetch: Fetch, options: PinCallOptions): Promise<void> {
