@@ -44,8 +44,8 @@ export class Suspects {
       if (index === undefined) return
       if (change.type === 'replaced') this.#index = undefined
       else if (change.type === 'unpin') index.cids.delete(change.cid)
+      // A pin that is sound now stays until `review`: a running survey has no report about its new peers.
       else if (isSuspect(change.pin, index.sound)) this.#add(index.cids, change.pin.cid)
-      else index.cids.delete(change.pin.cid)
     }
   }
 
