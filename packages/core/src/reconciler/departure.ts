@@ -63,6 +63,8 @@ export async function assessDeparture(
   const { guard } = replicas
   const planner = new Planner(parts, survey)
   const isThere = (other: PeerId) => survey.reports.get(other)?.isReachable || upkeep.has('maintenance', other)
+  // A peer may have left since it reported its replicas.
+  const isGoing = (other: PeerId) => upkeep.has('leave', other) || !parts.consensus.peers().includes(other)
   const others = guard.staying(peer).filter(isThere).length
   const counts = { allocated: 0, unplaced: 0, movable: 0, everywhere: 0 }
   const [short, uncovered, stuck, last] = [new PinTally(), new PinTally(), new PinTally(), new PinTally()]
@@ -79,7 +81,7 @@ export async function assessDeparture(
     const isShort = others < cover.needed && (isListed || !isCovered(cover))
     if (isShort) short.add(pin, `not enough peers: it needs ${cover.needed}, and ${others} would be left`)
     const holders = otherHolders(observed, peer)
-    if (holds && holders.every((other) => upkeep.has('leave', other)))
+    if (holds && holders.every(isGoing))
       last.add(pin, `no other peer ${holders.length > 0 ? 'that stays ' : ''}has a confirmed replica`)
     const draft = planner.draft(observed)
     const isSized = (draft.move?.added.length ?? 0) > 0 && examined++ < EXAMINED_MAX
@@ -108,10 +110,11 @@ export async function assessDeparture(
   }
 }
 
-/** A peer that cannot tell may have retained any pin. That matters only where nobody else has it. */
+/** A peer that cannot tell may have retained any pin. That matters only where the others hold too few replicas. */
 function isOnDisk(observed: ObservedPin, peer: PeerId): boolean {
   const state = observed.replicas.get(peer)
-  if (state === 'unknown' && !isAllocatedTo(observed.pin, peer)) return confirmedOf(observed) === 0
+  if (state === 'unknown' && !isAllocatedTo(observed.pin, peer))
+    return confirmedOf(observed) < Math.max(1, observed.pin.replicationFactorMin)
   return mayHold(state)
 }
 

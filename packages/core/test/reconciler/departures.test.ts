@@ -285,3 +285,13 @@ describe('a removal that does not wait', () => {
     expect(rest[0]).toMatchObject([{ isRemoved: false, lastReplicas: { count: 1, examples: [{ cid: a }] } }])
   })
 })
+
+it('a stopped peer is unsafe to wipe while a pin that it may have retained is under-replicated', async () => {
+  world = await World.start(3)
+  world.peer(1).ipfs.stuck.add(a)
+  await world.first.cluster.pin(pinOf(a, on(first, second)))
+  await world.clock.advance(1_000)
+  world.crash(2)
+  const { stop, wipe } = await world.run(world.first.cluster.peerCheck(third))
+  expect([stop.isSafe, wipe.isSafe]).toEqual([true, false])
+})
