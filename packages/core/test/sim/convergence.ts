@@ -65,6 +65,7 @@ function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Gene
   for (const host of running) {
     const { pins: held, blocks } = host.ipfs
     for (const cid of held.keys()) if (!byCid.has(cid)) yield `${host.name} keeps ${cid}, which was unpinned`
-    if (noteOf(host)?.isLeaving && ![...blocked].some((cid) => blocks.has(cid))) yield `${host.name} does not leave`
+    if (noteOf(host)?.isLeaving && ![...blocked].some((cid) => held.has(cid) || blocks.has(cid)))
+      yield `${host.name} does not leave`
   }
 }
