@@ -48,14 +48,17 @@ export function plan(observed: ObservedPin, desired: Desired): Plan {
   const staying = [...usable, ...added]
   const wanted = staying.slice(0, max)
   const isCovered = desired.isCovered({ ...observed, pin: { ...pin, allocations: wanted } }) && wanted.length > 0
+  const hasArrived = wanted.every((peer) => observed.replicas.get(peer) === 'pinned')
 
   const mayGo = (peer: PeerId): boolean => {
     const reason = reasons.get(peer)
     if (reason === 'removed') return staying.length > 0
     if (reason === 'departing') return isCovered || (staying.length >= min && !mayHold(observed.replicas.get(peer)))
-    // These keep their place while nobody else takes it. It also keeps a peer without space from being chosen again.
+    // Until its successor has the pin, so that it is not chosen again. Otherwise the pin would circle among full peers.
+    if (reason === 'no-space' && !hasArrived) return false
+    // These keep their place while nobody else takes it.
     if (reason !== undefined) return isCovered && staying.length >= max
-    return !wanted.includes(peer) && wanted.every((other) => observed.replicas.get(other) === 'pinned')
+    return !wanted.includes(peer) && hasArrived
   }
   const removed = pin.allocations.filter(mayGo)
   const allocations = [...new Set([...staying, ...pin.allocations])].filter((peer) => !removed.includes(peer))
