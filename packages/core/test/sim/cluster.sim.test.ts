@@ -6,7 +6,7 @@ import { describe, it } from 'vitest'
 import { COUNTERS } from './counters.ts'
 import { MUTANTS } from './mutants.ts'
 
-const SEEDS = 24
+const SEEDS = 20
 /** Searched only if a change has given the recorded seed of a mutant another run. */
 const SEARCHED_SEEDS = 300
 

@@ -93,7 +93,8 @@ export class Operator {
     const isRemoved = await this.#command(kind, host.name, async (api, options) => {
       if (kind === 'peerRemove') {
         // Go's call has no answer in which it could warn of what is lost with an unreachable peer.
-        return api.peerRemove(host.id, options).finally(() => announce({ count: Infinity, examples: [] }))
+        world.oracle.silentRemovals.set(host, mayLose)
+        return api.peerRemove(host.id, options)
       }
       const progress = api.peerRemoval?.(host.id, { ...options, isForced: kind === 'forceRemove' })
       await this.#watch(progress, ({ lastReplicas }) => announce(lastReplicas))

@@ -36,6 +36,8 @@ interface Announcement {
 /** Compares what the cluster does and claims with the real disks. */
 export class Oracle {
   readonly contents = new Map<CidText, Content>()
+  /** For each peer that was removed through a call without progress: whether that may have lost something. */
+  readonly silentRemovals = new Map<Host, () => boolean>()
   readonly #world: World
   readonly #announcements = new Map<Host, Announcement>()
 
@@ -116,6 +118,7 @@ export class Oracle {
   /** The content of which a peer that was just removed has the last copy. */
   lastCopiesOf(host: Host): readonly Content[] {
     const { members, now } = this.#world
+    if (this.silentRemovals.get(host)?.()) return []
     const decidedAt = this.#announcements.get(host)?.since ?? now
     return this.pinned.filter(({ dag, hitAt, isOnlyUploaded }) => {
       if (hitAt >= decidedAt - RACE_MS || this.hasSource(dag) || this.#replicas(dag.cid, members) > 0) return false
