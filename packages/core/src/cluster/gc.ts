@@ -89,7 +89,8 @@ export async function collectUnattended(
   if (error !== '') throw new ClusterError('GC_MUST_WAIT', { why: error })
 }
 
-async function isStoredWhole({ ipfs }: ClusterParts, pin: Pin, options: AbortOptions): Promise<boolean> {
+/** Whether IPFS stores all blocks of a pin, pinned or not. */
+export async function isStoredWhole({ ipfs }: ClusterParts, pin: Pin, options: AbortOptions): Promise<boolean> {
   try {
     await ipfs.blockGet(pin.cid, { ...options, isOffline: true })
   } catch (err) {

@@ -3,7 +3,7 @@ import type { LeaderService } from '../consensus/raft-consensus.ts'
 import type { LocalPeer } from '../rpc/remote-peers.ts'
 import type { Cluster } from './cluster.ts'
 import { explainHere } from './explain.ts'
-import { collectLocalGarbage } from './gc.ts'
+import { collectLocalGarbage, isStoredWhole } from './gc.ts'
 import { tellPeerRequest } from './log-lines.ts'
 import type { ClusterParts } from './parts.ts'
 import { addPeer } from './peers.ts'
@@ -47,6 +47,10 @@ export const localPeerOf = (cluster: Cluster, parts: ClusterParts, asLeader: Lea
         if (isClusterError(err, 'CONTENT_NOT_HERE')) return new Uint8Array()
         throw err
       }
+    },
+    async storesWhole(cid, options) {
+      const pin = await parts.state.get(cid)
+      return pin !== undefined && isStoredWhole(parts, pin, options)
     },
     holdings: (cids, options) => answerHoldings((cid) => tracker.holding(cid, options), cids),
     verifyLocal: (wanted, options) => verifyHere(parts, wanted, options),

@@ -16,9 +16,11 @@ import type { Survey } from '../replicas/survey.ts'
 import { PinTally } from './blocked-pins.ts'
 import { obstacleOf } from './obstacles.ts'
 import { Planner } from './planner.ts'
+import { UnpinnedSources } from './unpinned-sources.ts'
 
 /** Pins that are looked at one by one: for their size, or to see whether their replicas have arrived meanwhile. */
 const EXAMINED_MAX = 1_000
+const SOURCES_SHOWN = 16
 /** With a steady stream of new pins, some are always being replicated. They get this long to arrive. */
 const SETTLE_ROUNDS = 6
 const SETTLE_MS = 500
@@ -99,7 +101,11 @@ export async function assessDeparture(
     ].filter((why) => why !== undefined)
     if (obstacles.length > 0) stuck.add(pin, obstacles.join('; '))
   }
-  for await (const chunk of readsAll ? survey.all() : survey.exceptions()) await Promise.all(chunk.map(assess))
+  // Go peers cannot be asked. The assessments that decide read all pins; the others only show progress.
+  const canTell = survey.reports.get(peer)?.kind === 'current'
+  const sources = new UnpinnedSources(parts, peer, canTell ? (readsAll ? Number.POSITIVE_INFINITY : SOURCES_SHOWN) : 0)
+  for await (const chunk of readsAll ? survey.all() : survey.exceptions())
+    await Promise.all((await sources.mark(chunk, options)).map(assess))
   return {
     ...counts,
     short: short.result,

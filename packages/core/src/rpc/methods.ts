@@ -1,5 +1,5 @@
 import type { VerifyOptions } from '@cluster/interface'
-import { array, bytes, type Codec, empty, field, int, mapped, own, struct, text, uint } from '@cluster/msgpack'
+import { array, bool, bytes, type Codec, empty, field, int, mapped, own, struct, text, uint } from '@cluster/msgpack'
 import { clusterMethods, defineMethods, pinCodec, pinInfoListCodec, requiredCid, streaming, unary } from '@cluster/rpc'
 import * as z from 'zod'
 import { HOLDINGS_MAX } from '../tracker/holders.ts'
@@ -143,6 +143,15 @@ export const peerMethods = defineMethods({
     reply: bytes(),
     access: 'trusted',
     argBytesMax: 64 << 10,
+    replyBytesMax: 1_024,
+  }),
+  /** Whether the IPFS of that peer stores all blocks of a pin of the pinset, pinned or not. */
+  'PinTracker.StoresWhole': unary({
+    ...small,
+    as: 'storesWhole',
+    arg: requiredCid(),
+    reply: bool(),
+    access: 'trusted',
     replyBytesMax: 1_024,
   }),
   /** Compares the pins that are allocated there with what its IPFS holds. */

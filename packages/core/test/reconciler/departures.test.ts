@@ -147,6 +147,22 @@ describe('a removal', () => {
     expect([removal.outcome, holders(a)]).toEqual(['running', [third]])
   })
 
+  it.each([0, 2])(
+    'through peer %i waits for content that the peer stores unpinned and that others have yet to fetch',
+    async (through) => {
+      await withOnlyReplica(on(second))
+      world.peer(2).ipfs.blocks.set(a, Uint8Array.of(1))
+      const check = await world.run(world.peer(through).cluster.peerCheck(third))
+      expect(check).toMatchObject({ stop: { isSafe: false }, wipe: { isSafe: false } })
+      const removal = remove(third, {}, through)
+      await world.clock.advance(60_000)
+      expect([removal.outcome, removal.seen.at(-1)?.pending]).toEqual(['running', 1])
+      release()
+      await world.clock.advance(30_000)
+      expect([removal.outcome, holders(a)]).toEqual(['done', [second]])
+    },
+  )
+
   it('of two peers at once does not let each rely on the other', async () => {
     world = await World.start(4)
     for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(a)

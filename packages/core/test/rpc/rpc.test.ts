@@ -169,6 +169,9 @@ class RecordingPeer implements LocalPeer {
     this.#take('pinSizes', cids)
     return [{ depth: -1, bytes: 2 ** 40 }, null]
   }
+  async storesWhole(cid: string) {
+    return cid === cidOf(1)
+  }
   async holdings(cids: readonly string[]) {
     return Uint8Array.from(cids, (cid) => (cid === cidOf(1) ? 2 : 0))
   }
@@ -360,6 +363,7 @@ describe('what one peer asks of another', () => {
 
   test('a peer says what it holds of a bounded list of CIDs', async () => {
     expect([...(await remote.holdings(to, [cidOf(2), cidOf(1)]))]).toEqual([0, 2])
+    expect([await remote.storesWhole(to, cidOf(1)), await remote.storesWhole(to, cidOf(2))]).toEqual([true, false])
     await expect(remote.holdings(to, Array(33).fill(cidOf(1)))).rejects.toThrow()
   })
 
