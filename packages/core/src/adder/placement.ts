@@ -25,10 +25,10 @@ export async function placementOf(
   const everywhere = pin.replicationFactorMin < 0
   const size = addOptions.sizeHint
   const chosen = everywhere ? takersOf(parts) : await allocatePin(parts, pin, [], { ...options, size })
-  const allocations =
-    addOptions.local && !chosen.includes(self) && addOptions.userAllocations.length === 0
-      ? [...chosen.slice(0, -1), self]
-      : chosen
+  // A local add is stored here alone. If the user has named other peers, this one comes last, and the reconciler drops it
+  // when they hold the pin.
+  const others = addOptions.userAllocations.length === 0 ? chosen.slice(0, -1) : chosen
+  const allocations = addOptions.local && !chosen.includes(self) ? [...others, self] : chosen
   if (!everywhere) inFlight.add(allocations, size)
   return {
     destinations: addOptions.local ? [self] : allocations,

@@ -135,6 +135,20 @@ describe('where it goes', () => {
     expect(world.peer(1).ipfs.blocks.has(line?.cid ?? '')).toBe(false)
   })
 
+  it('to this peer with `local` and other allocations, which holds it until they do', async () => {
+    const cid = 'QmRgVid6a9gqdGumb9F7XVaok8KxGtY3k1DXTuDmp9bEdC'
+    world.peer(1).ipfs.stuck.add(cid)
+    await add({ ...factors(1), local: true, userAllocations: [PEERS[1]] }, hello())
+    await world.clock.advance(30_000)
+    expect(world.first.ipfs.pinned.has(cid)).toBe(true)
+    world.peer(1).ipfs.release(cid)
+    await world.clock.advance(30_000)
+    expect([world.first.state.pins.get(cid)?.allocations, world.first.ipfs.pinned.has(cid)]).toEqual([
+      [PEERS[1]],
+      false,
+    ])
+  })
+
   it('without a pin on request', async () => {
     await add({ noPin: true }, hello())
     expect(world.first.state.count).toBe(0)
