@@ -44,6 +44,18 @@ export async function planRebalance(
   return { count, transfers, peers: balance.shares }
 }
 
+/** A move waits for a target that is down, until that counts as failed, and for the metrics of one that is back. */
+export function isTargetAway(
+  { replicas, settings, allocator, monitor, capacity }: ClusterParts,
+  { to }: Transfer,
+): boolean {
+  if (!replicas.guard.staying().includes(to)) return false
+  const silenceMs = replicas.silenceOf(to)
+  if (silenceMs !== undefined) return silenceMs < settings.repinGraceMs
+  const hasMetrics = allocator.metricNames.every((name) => monitor.latest(name).some(({ peer }) => peer === to))
+  return !hasMetrics && replicas.reports.get(to)?.kind === 'current' && !capacity.isFull(to)
+}
+
 /** Returns false if the move is no longer possible. The pin keeps its timestamp, so that new pins are fetched first. */
 export async function transfer(
   parts: ClusterParts,

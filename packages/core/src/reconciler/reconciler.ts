@@ -4,6 +4,7 @@ import { freshMetrics } from '../cluster/allocation.ts'
 import type { ClusterSettings } from '../cluster/config.ts'
 import { Loop } from '../cluster/loop.ts'
 import type { ClusterParts } from '../cluster/parts.ts'
+import { catchUp } from '../cluster/pin.ts'
 import { WHOLE_CLUSTER } from '../cluster/upkeep.ts'
 import type { Report } from '../replicas/report.ts'
 import type { Survey } from '../replicas/survey.ts'
@@ -12,7 +13,7 @@ import { PinTally } from './blocked-pins.ts'
 import { tryLeave } from './leave.ts'
 import { type Move, urgencyOf } from './plan.ts'
 import { Planner } from './planner.ts'
-import { planRebalance, type Transfer, transfer } from './rebalancing.ts'
+import { isTargetAway, planRebalance, type Transfer, transfer } from './rebalancing.ts'
 import { reconcilePin } from './runner.ts'
 
 /** The writes of a batch share a commit. */
@@ -184,6 +185,8 @@ export class Reconciler implements Startable {
     const note = upkeep.get('rebalance', WHOLE_CLUSTER)
     if (note?.saidAt !== this.#rebalance?.saidAt) this.#rebalance = undefined
     if (note === undefined) return
+    // A peer that is cut off takes itself for the coordinator. It would find nothing to move, and end the rebalance.
+    await catchUp(parts, options)
     if (this.#rebalance === undefined) {
       const { transfers, count } = await planRebalance(parts, survey, options)
       const isLast = count === transfers.length
@@ -195,9 +198,15 @@ export class Reconciler implements Startable {
     const from = Math.max(round.usedUntil, now - REBALANCE_SLICE_MS)
     const due = round.queue.slice(0, Math.floor(((now - from) / 1_000) * perSecond))
     round.usedUntil = from + (due.length / perSecond) * 1_000
-    const execute = (next: Transfer) => transfer(parts, next, options)
+    const postponed: Transfer[] = []
+    const execute = async (next: Transfer) => {
+      if (!isTargetAway(parts, next)) return transfer(parts, next, options)
+      postponed.push(next)
+      return false
+    }
     round.moved += await this.#run(due, Math.max(perSecond, MOVES_PER_SECOND), execute, options)
     round.queue.splice(0, due.length)
+    round.queue.push(...postponed)
     if (round.queue.length > 0) return
     this.#rebalance = undefined
     if ((!round.isLast && round.moved > 0) || upkeep.get('rebalance', WHOLE_CLUSTER) !== note) return

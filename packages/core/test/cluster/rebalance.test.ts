@@ -70,6 +70,14 @@ describe('rebalancing', () => {
     expect(world.peer(1).parts.upkeep.peers('rebalance')).toEqual([])
   })
 
+  it('waits for a target that is down for a while, instead of ending without its moves', async () => {
+    await withNewPeer()
+    world.clock.schedule(2_000, () => world.crash(3))
+    world.clock.schedule(45_000, () => world.revive(3))
+    const { seen } = await run({ perSecond: 10 })
+    expect(seen.at(-1)).toMatchObject({ moved: seen[0]?.left, left: 0 })
+  })
+
   it('makes no further moves when it is stopped', async () => {
     await withNewPeer()
     await run({ perSecond: 5 }, 8)
