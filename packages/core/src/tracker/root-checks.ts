@@ -13,6 +13,8 @@ export async function hasRoot(ipfs: Pick<IpfsConnector, 'blockGet'>, cid: CidTex
     return true
   } catch (err) {
     if (isClusterError(err, 'CONTENT_NOT_HERE')) return false
+    // This only chooses a slot. If IPFS does not tell, the pin itself finds out.
+    if (isClusterError(err, 'IPFS_FAILED')) return true
     throw err
   }
 }
