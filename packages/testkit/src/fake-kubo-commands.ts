@@ -75,6 +75,8 @@ export class FakeKuboCommands {
         return this.#pinRm(arg)
       case 'dag/import':
         return this.#dagImport(request)
+      case 'block/stat':
+        return this.#blockStat(arg)
       case 'block/get':
         return args.get('offline') === 'true' ? this.#blockHere(arg) : this.#blockGet(arg, response)
       default:
@@ -235,9 +237,17 @@ export class FakeKuboCommands {
     yield { Stats: { BlockCount: count } }
   }
 
+  *#blockStat(arg: string): Generator<unknown> {
+    const { repo, contents } = this.#kubo
+    const data = repo.local(parse(arg))
+    if (contents.has(arg) || (data === undefined && !repo.everythingExists))
+      throw new Error(`block was not found locally (offline): ipld: could not find ${arg}`)
+    yield { Key: arg, Size: data?.length ?? 0 }
+  }
+
   *#blockHere(arg: string): Generator<unknown> {
-    const { repo } = this.#kubo
-    if (repo.everythingExists) throw new Error('this node only says that it has its blocks')
+    const { repo, contents } = this.#kubo
+    if (repo.everythingExists && !contents.has(arg)) throw new Error('this node only says that it has its blocks')
     const data = repo.local(parse(arg))
     if (data === undefined) throw new Error(`block was not found locally (offline): ipld: could not find ${arg}`)
     yield data
