@@ -25,7 +25,7 @@ const IDLE_MS = 30_000
 const PINNED_WITHIN_MS = 3_600_000
 
 async function measure(pins: number): Promise<void> {
-  using kubos = await startFakeKubos(Number(values.peers))
+  using kubos = await startFakeKubos(Number(values.peers), pins)
   await using cluster = await TestCluster.create()
   for (const api of kubos.apis) await cluster.addPeer({ ipfs: { kubo: api } })
   const { peers } = cluster
