@@ -40,7 +40,8 @@ export async function join(cluster: WatchedCluster, joiner: Peer, through: Peer)
 /** Removes a member as docs/operations/starting.md says. It joins again when the others have continued without it. */
 export async function removeAndReturn(cluster: WatchedCluster, gone: Peer, by: Peer): Promise<void> {
   const wasRunning = gone.running
-  await by.ctlOk('peers', 'rm', gone.id)
+  // Without IPFS no peer can confirm a replica.
+  await by.ctlOk('peers', 'rm', '--force', gone.id)
   if (wasRunning) expect(await gone.exited(), `${gone.name} was removed: ${gone.tail()}`).toBe(0)
   await cluster.goesOn()
   await join(cluster, gone, by)

@@ -131,7 +131,8 @@ it('a snapshot with wrong bytes costs nothing, and one without its end no pin, a
   joiner.start({ args: ['--bootstrap', peer.address] })
   await joiner.ready()
   await expectPins(joiner, cids)
-  await peer.ctlOk('peers', 'rm', joiner.id)
+  // Without IPFS no peer can confirm a replica.
+  await peer.ctlOk('peers', 'rm', '--force', joiner.id)
 
   await change((bytes) => bytes.subarray(0, -20))
   peer.start()

@@ -1,5 +1,6 @@
 import { copyFile, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { FakeKubo } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
 import { expectGoodStart, within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
@@ -220,8 +221,12 @@ describe('a start that works in spite of', () => {
   })
 
   it('leave_on_shutdown on every peer: the last one keeps the pins', async () => {
+    // A peer leaves only when another one has confirmed its pins.
+    await using first = await FakeKubo.start({ everythingExists: true })
+    await using second = await FakeKubo.start({ everythingExists: true })
     await using cluster = await TestCluster.create()
-    const peers = await cluster.addPeers(2, NO_IPFS)
+    for (const { api } of [first, second]) await cluster.addPeer({ ipfs: { kubo: api } })
+    const { peers } = cluster
     for (const peer of peers) await peer.configure({ 'cluster.leave_on_shutdown': true })
     await cluster.startFixed()
     const [a, b] = peers

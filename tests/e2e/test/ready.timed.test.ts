@@ -67,7 +67,8 @@ it(
       await joiner.ready()
       times.push(performance.now() - started)
       await expectPins(joiner, before)
-      await first.ctlOk('peers', 'rm', joiner.id)
+      // Without IPFS no peer can confirm a replica.
+      await first.ctlOk('peers', 'rm', '--force', joiner.id)
       expect(await joiner.exited()).toBe(0)
     }
     const all = await writer.stop()
