@@ -211,7 +211,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await page.getByRole('button', { name: 'Pin', exact: true }).press('Enter')
     await entry.waitFor()
     await page.keyboard.press('Escape')
-    await entry.waitFor({ state: 'detached' })
+    await page.locator('dialog').waitFor({ state: 'detached' })
     expect(await page.evaluate('document.activeElement.innerText')).toBe('Pin')
     await page.keyboard.press('Enter')
     await entry.waitFor()
