@@ -192,7 +192,7 @@ export async function composePeer(
     config: settings.disk,
     metrics: (name) => monitor.latest(name),
     isBusy: (cid) => tracker.isBusy(cid),
-    collect: (options) => collectUnattended(parts, (to) => cluster.pins(0, { ...to, isUnavailable: true }), options),
+    collect: (options) => collectUnattended(parts, options),
     logger: logger.child('diskinfo'),
   })
   const ipfs = traced?.ipfs(capacity.ipfs) ?? capacity.ipfs

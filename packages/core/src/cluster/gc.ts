@@ -8,6 +8,7 @@ import {
   type Pin,
   type RepoGc,
 } from '@cluster/interface'
+import { confirmedOf } from '../replicas/observed.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import { mayBeTopOnly, pinWhole } from './cluster-dag.ts'
 import { decodePing } from './identity.ts'
@@ -17,11 +18,6 @@ import type { LocalOption } from './status.ts'
 
 /** So many CIDs are named at most. A million in one answer would hold up both peers for seconds. */
 const KEYS_MAX = 50_000
-
-interface CollectOptions extends AbortOptions {
-  /** The last step before IPFS collects. If it throws, nothing is collected. */
-  readonly check?: () => Promise<void>
-}
 
 /** Collects garbage on all peers, one after the other. The entry of a peer has its error, if it has failed. */
 export async function collectGarbage(parts: ClusterParts, options: LocalOption = {}): Promise<readonly RepoGc[]> {
@@ -46,7 +42,7 @@ export async function collectGarbage(parts: ClusterParts, options: LocalOption =
  * running pins have ended; then pins that get no content are put back. If one of these steps is not possible, nothing
  * is collected.
  */
-export async function collectLocalGarbage(parts: ClusterParts, options: CollectOptions = {}): Promise<RepoGc> {
+export async function collectLocalGarbage(parts: ClusterParts, options: AbortOptions = {}): Promise<RepoGc> {
   const { self, identity, tracker, ipfs } = parts
   const resume = await tracker.pause({ untilIdle: ipfs.pinsHoldUpGc, ...options })
   const keys: GcKey[] = []
@@ -69,23 +65,9 @@ export async function collectLocalGarbage(parts: ClusterParts, options: CollectO
   return { peer: self, peername: identity.current.peername, keys, more, error }
 }
 
-/**
- * Collects garbage on this peer without an operator, after its disk has filled up. Content that was added here for other
- * peers is unpinned until they have fetched it, so this refuses while it has all blocks of a pin without a replica.
- * Throws GC_MUST_WAIT.
- */
-export async function collectUnattended(
-  parts: ClusterParts,
-  unavailablePins: (options: AbortOptions) => AsyncIterable<readonly Pin[]>,
-  options: AbortOptions,
-): Promise<void> {
-  const check = async () => {
-    for await (const pins of unavailablePins(options))
-      for (const pin of pins)
-        if (!pinnedHere(pin, parts.self) && (await isStoredWhole(parts, pin, options)))
-          throw new Error(`this peer may have the only copy of ${pin.cid}, which its peers have not fetched yet`)
-  }
-  const { error } = await collectLocalGarbage(parts, { ...options, check })
+/** Collects garbage on this peer after its disk has filled up. Throws GC_MUST_WAIT. */
+export async function collectUnattended(parts: ClusterParts, options: AbortOptions): Promise<void> {
+  const { error } = await collectLocalGarbage(parts, options)
   if (error !== '') throw new ClusterError('GC_MUST_WAIT', { why: error })
 }
 
@@ -101,7 +83,7 @@ export async function isStoredWhole({ ipfs }: ClusterParts, pin: Pin, options: A
   return read === undefined || read.bad === 0
 }
 
-async function* collected(parts: ClusterParts, { check, ...options }: CollectOptions): AsyncIterable<GcKey> {
+async function* collected(parts: ClusterParts, options: AbortOptions): AsyncIterable<GcKey> {
   const { self, state, consensus, intake, tracker, ipfs } = parts
   const isPinned = async (cid: CidText): Promise<boolean> => {
     const pin = await state.get(cid)
@@ -117,10 +99,22 @@ async function* collected(parts: ClusterParts, { check, ...options }: CollectOpt
     await knowAllPins(parts, options)
     await pinClusterDags(parts, options)
     await tracker.pinWhatIsHere(options)
-    await check?.()
+    await mustNotBeOnlySource(parts, options)
     yield* ipfs.repoGc(options)
   } finally {
     reopen()
+  }
+}
+
+/** Content that was added to this IPFS and pinned on other peers stays unpinned here while they fetch it. */
+async function mustNotBeOnlySource(parts: ClusterParts, options: AbortOptions): Promise<void> {
+  using survey = await parts.replicas.survey(options)
+  for await (const chunk of survey.exceptions()) {
+    for (const { pin } of chunk.filter((observed) => confirmedOf(observed) === 0)) {
+      if (pinnedHere(pin, parts.self) || !(await isStoredWhole(parts, pin, options))) continue
+      const why = `this peer may have the only copy of ${pin.cid}, which its peers have not fetched yet`
+      throw new ClusterError('GC_MUST_WAIT', { why })
+    }
   }
 }
 

@@ -212,21 +212,17 @@ it('a pin that does not fit gives one lasting alert on every peer', async () => 
   expectAlert()
 })
 
-it('an unattended collection waits while this peer has the only copy of what others are to fetch', async () => {
-  const { parts, ipfs } = world.first
-  const pin = { ...on(cidOf('a'), B), allocations: [B] }
-  const collectNow = () =>
-    collectUnattended(
-      parts,
-      async function* () {
-        yield [pin]
-      },
-      {},
-    )
+it('garbage collection waits while this peer has the only copy of what others are to fetch', async () => {
+  const { parts, ipfs, cluster } = world.first
+  const pin = on(cidOf('a'), B)
+  world.peer(1).ipfs.stuck.add(pin.cid)
   ipfs.blocks.set(pin.cid, Uint8Array.of(1))
-  await expect(collectNow()).rejects.toThrow(`the only copy of ${pin.cid}`)
+  await cluster.pin(pin)
+  await expect(world.run(collectUnattended(parts, {}))).rejects.toThrow(`the only copy of ${pin.cid}`)
+  expect((await world.run(cluster.repoGc({ local: true })))[0]?.error).toContain(`the only copy of ${pin.cid}`)
   expect(ipfs.journal).not.toContain('gc')
-  ipfs.blocks.delete(pin.cid)
-  await collectNow()
+  world.peer(1).ipfs.release(pin.cid)
+  await world.clock.advance(1_000)
+  await world.run(collectUnattended(parts, {}))
   expect(ipfs.journal).toContain('gc')
 })

@@ -190,7 +190,7 @@ export class World {
       config: undefined,
       metrics: (name) => monitor.latest(name),
       isBusy: (cid) => tracker.isBusy(cid),
-      collect: (options) => collectUnattended(parts, (to) => cluster.pins(0, { ...to, isUnavailable: true }), options),
+      collect: (options) => collectUnattended(parts, options),
       clock,
       random: new SeededRandom(1),
       logger,
