@@ -206,7 +206,7 @@ export async function composePeer(
     clock,
     logger: logger.child('pintracker'),
     config: settings.tracker,
-    handover: (pin, options) => replicas.guard.confirm(pin, options),
+    handover: (pin, options) => replicas.guard.confirm(pin, { ...options, dropping: [self] }),
     sources: sourcesOf({ self, members: () => membership.peers(), remote: edges.remote, clock }),
     copiesOf: copiesFrom({ self, members: () => membership.peers(), remote: edges.remote, clock }),
     onHold: (...hold) => holds.begin(...hold),
@@ -257,6 +257,7 @@ export async function composePeer(
     log: state,
     tracker,
     upkeep,
+    ipfsId: () => identity.current.ipfsId,
     role: () => roleOf(parts.settings),
   })
   const isLeaving = () => upkeep.has('leave', self) || !membership.isMember(self)

@@ -77,7 +77,7 @@ export function metricText({ peer, name, value, weight, expire }: Metric, nowMs:
 }
 
 /** The value of these alerts is a sentence. That of Go's alerts is the last value of a metric, and is not printed. */
-const EXPLAINED: ReadonlySet<string> = new Set(['too_few_copies', 'pins_unavailable', 'no_space'])
+const EXPLAINED: ReadonlySet<string> = new Set(['too_few_copies', 'pins_unavailable', 'no_space', 'shared_ipfs'])
 
 export function alertText({ peer, name, value, expire, triggeredAt }: Alert, nowMs: number): string {
   const expired = relativeTime(millisOf(expire), nowMs)

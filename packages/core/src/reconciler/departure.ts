@@ -82,7 +82,7 @@ export async function assessDeparture(
     const cover = guard.observed(observed, { without: peer, isLenient })
     const isShort = others < cover.needed && (isListed || !isCovered(cover))
     if (isShort) short.add(pin, `not enough peers: it needs ${cover.needed}, and ${others} would be left`)
-    const holders = otherHolders(observed, peer)
+    const holders = otherHolders(observed, peer).filter((other) => !guard.sharesNode(other, peer))
     if (holds && holders.every(isGoing))
       last.add(pin, `no other peer ${holders.length > 0 ? 'that stays ' : ''}has a confirmed replica`)
     const draft = planner.draft(observed)
@@ -95,7 +95,9 @@ export async function assessDeparture(
     uncovered.add(pin, `other peers have confirmed ${cover.held} of ${cover.needed} replicas`)
     if (waiting.length < EXAMINED_MAX) waiting.push(pin.cid)
     const guarantors = guard.guarantors(pin, peer)
+    const sharer = guarantors.find((other) => guard.sharesNode(other, peer))
     const obstacles = [
+      sharer && `${sharer} uses the same IPFS node, so its replica is not another one`,
       move?.added.length ? undefined : obstacleOf(survey, observed, guarantors, cover.needed),
       shortage ?? (guarantors.length === 0 && isEverywhere(pin) ? 'all other peers are draining' : undefined),
     ].filter((why) => why !== undefined)

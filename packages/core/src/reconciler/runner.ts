@@ -23,7 +23,7 @@ export async function reconcilePin(
   // A Go peer unpins as soon as it loses its allocation, so a survey is not enough: the replicas are confirmed again.
   const dropsReplica = move.removed.some((peer) => mayHold(observed.replicas.get(peer)))
   const next = { ...pin, allocations: move.allocations }
-  const mayRemove = !dropsReplica || isCovered(await parts.replicas.guard.confirm(next, options))
+  const mayRemove = !dropsReplica || isCovered(await parts.replicas.guard.confirm(next, { ...options, dropping: move.removed }))
   if (!mayRemove && move.added.length === 0) return false
   const allocations = mayRemove ? move.allocations : [...move.allocations, ...move.removed]
   // The trackers fetch young pins first, and a repair is urgent.

@@ -62,6 +62,7 @@ async function readReport({ replicaReport, upkeep, clock }: CollectDeps, report:
     } else {
       report.error = chunk.error
       report.isBehind = chunk.isBehind
+      report.ipfsId = chunk.ipfsId
     }
   }
 }
@@ -77,6 +78,7 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
   using first = timeout(clock, IDLE_TIMEOUT_MS, idle)
   const { ipfs } = await unlessAborted(remote.id(peer, { signal: first.signal }), first.signal)
   if (ipfs.error !== '') throw new Error(`its IPFS does not answer: ${ipfs.error}`)
+  report.ipfsId = ipfs.id
   const filter = isVerified ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS
   if (isVerified) report.pinned = new CidSet()
   for await (const infos of untilAborted(remote.statusAll(peer, filter, { signal: idle.signal }), idle.signal)) {

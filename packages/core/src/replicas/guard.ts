@@ -7,6 +7,8 @@ export interface GuardDeps {
   readonly members: () => readonly PeerId[]
   /** Members that are draining or leaving. */
   readonly departing: () => readonly PeerId[]
+  /** The IPFS node of a member, as last seen. */
+  readonly ipfsIdOf: (peer: PeerId) => PeerId | undefined
   /** Also answers for this peer. */
   readonly status: RemotePeers['status']
   readonly clock: Clock
@@ -25,6 +27,11 @@ export interface CoverOptions {
   readonly isLenient?: boolean
 }
 
+export interface ConfirmOptions extends CoverOptions, AbortOptions {
+  /** The peers that are about to unpin it, and that it is no longer allocated to. */
+  readonly dropping?: readonly PeerId[]
+}
+
 export const isCovered = ({ held, needed }: Cover): boolean => held >= needed
 
 /**
@@ -32,7 +39,8 @@ export const isCovered = ({ held, needed }: Cover): boolean => held >= needed
  * theirs. The tracker, the reconciler and the peer check all ask here.
  *
  * Only replicas that are meant to stay count: those of members that the pin is allocated to and that are not departing.
- * Otherwise two peers could each give up a replica on the strength of the other's.
+ * Otherwise two peers could each give up a replica on the strength of the other's. Nor does a replica count that is
+ * on the same IPFS node as one that is given up, or as one that has been counted.
  */
 export class ReplicaGuard {
   readonly #deps: GuardDeps
@@ -53,21 +61,34 @@ export class ReplicaGuard {
     return isEverywhere(pin) ? staying : staying.filter((peer) => pin.allocations.includes(peer))
   }
 
+  /** Whether two members use the same IPFS node. */
+  sharesNode(peer: PeerId, other: PeerId | undefined): boolean {
+    const id = this.#deps.ipfsIdOf(peer)
+    return id !== undefined && other !== undefined && id === this.#deps.ipfsIdOf(other)
+  }
+
   /** By the result of a survey. */
   observed({ pin, replicas }: ObservedPin, options: CoverOptions = {}): Cover {
-    const held = this.guarantors(pin, options.without).filter((peer) => replicas.get(peer) === 'pinned').length
+    const holds = (peer: PeerId) => replicas.get(peer) === 'pinned' && !this.sharesNode(peer, options.without)
+    const held = this.guarantors(pin, options.without).filter(holds).length
     return { held, needed: this.#needed(pin, options) }
   }
 
   /** Asks the peers now, and each of them asks its IPFS. */
-  async confirm(pin: Pin, options: CoverOptions & AbortOptions = {}): Promise<Cover> {
-    const { status, clock } = this.#deps
-    const { signal, without } = options
+  async confirm(pin: Pin, options: ConfirmOptions = {}): Promise<Cover> {
+    const { status, clock, ipfsIdOf } = this.#deps
+    const { signal, without, dropping = [] } = options
     const needed = this.#needed(pin, options)
     const ask = (peer: PeerId, to: AbortOptions) => status(peer, pin.cid, to)
+    const nodes = new Set(
+      [...dropping, ...(without === undefined ? [] : [without])].map((peer) => ipfsIdOf(peer) ?? peer),
+    )
     let held = 0
     for await (const answer of askAll(this.guarantors(pin, without), ask, { clock, ...(signal && { signal }) })) {
-      if ('value' in answer && answer.value.status === TrackerStatus.pinned) held++
+      if (!('value' in answer) || answer.value.status !== TrackerStatus.pinned) continue
+      const node = answer.value.ipfsPeerId ?? ipfsIdOf(answer.peer) ?? answer.peer
+      if (!nodes.has(node)) held++
+      nodes.add(node)
       // The remaining peers may be down, and would delay the answer.
       if (held >= needed) break
     }

@@ -4,6 +4,7 @@ import {
   type CidText,
   type GlobalPinInfo,
   isUnderReplicated,
+  type PeerId,
   type Pin,
   type PinListOptions,
   type ReplicaCount,
@@ -20,6 +21,7 @@ import type { ClusterParts } from '../cluster/parts.ts'
 import { WHOLE_CLUSTER } from '../cluster/upkeep.ts'
 import { countOf } from './observed.ts'
 import type { SurveyOptions } from './observer.ts'
+import type { Report } from './report.ts'
 import { type Tally, tallyOf } from './tally.ts'
 
 /** Counting takes at most this share of the time. */
@@ -149,28 +151,32 @@ export class HealthMonitor implements Startable {
     // Right after a start the connections are still being made, and members that are up would seem to be down.
     const isStarting = now - (this.#startedAt ?? now) < pingLifetimeMs(settings.monitorPingIntervalMs)
     const isEarly = this.#latest === undefined && isStarting && tally.underReplicated > 0
-    if (!isEarly || reports.every(({ confirms }) => confirms)) this.#publish(tally)
+    if (!isEarly || reports.every(({ confirms }) => confirms)) this.#publish(tally, reports)
     const hasNotes = upkeep.has('rebalance', WHOLE_CLUSTER) || reports.some(({ peer }) => upkeep.has('evict', peer))
     if (exceptions > 0 || hasNotes) this.#onExceptions()
     return { ...tally, isSettled: exceptions === 0 && !reports.some(({ isBehind }) => isBehind) }
   }
 
-  #publish(tally: Tally): void {
+  #publish(tally: Tally, reports: readonly Report[]): void {
     const { self, clock, logger } = this.#parts
     const { underReplicated, unavailable, example } = tally
     if (this.#latest !== tally) this.#latest?.cids.clear()
     this.#latest = tally
-    const alertsOf = (name: string, count: number, what: string, cid: CidText | undefined): Alert[] => {
-      if (count === 0) return []
-      const value = `${count} ${count === 1 ? 'pin is' : 'pins are'} ${what}, for example ${cid}`
-      const alert = alertOf({ name, peer: self, value }, clock)
-      return [
-        { ...alert, triggeredAt: this.#alerts.find((old) => old.name === name)?.triggeredAt ?? alert.triggeredAt },
-      ]
+    const raise = (name: string, peer: PeerId, value: string): Alert => {
+      const alert = alertOf({ name, peer, value }, clock)
+      const old = this.#alerts.find((other) => other.name === name && other.peer === peer)
+      return { ...alert, triggeredAt: old?.triggeredAt ?? alert.triggeredAt }
     }
+    const alertsOf = (name: string, count: number, what: string, cid: CidText | undefined): Alert[] =>
+      count === 0
+        ? []
+        : [raise(name, self, `${count} ${count === 1 ? 'pin is' : 'pins are'} ${what}, for example ${cid}`)]
     this.#alerts = [
       ...alertsOf('pins_unavailable', unavailable, 'unavailable', example.unavailable),
       ...alertsOf('too_few_copies', underReplicated, 'under-replicated', example.underReplicated),
+      ...reports
+        .filter(({ sharesWith }) => sharesWith !== undefined)
+        .map(({ peer, error }) => raise('shared_ipfs', peer, `${error}. Give each peer an IPFS node of its own`)),
     ]
     if (underReplicated === 0) {
       if (this.#unhealthy?.hasWarned) logger.info('no pin is under-replicated any more')

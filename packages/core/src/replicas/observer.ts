@@ -5,7 +5,7 @@ import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
 import { type CollectDeps, collect } from './collect.ts'
 import { ReplicaGuard } from './guard.ts'
-import { Report } from './report.ts'
+import { discountSharedNodes, Report } from './report.ts'
 import { Reporter, type ReporterDeps } from './reporter.ts'
 import { Survey, type SurveyDeps } from './survey.ts'
 import { listedMaxOf, Suspects } from './suspects.ts'
@@ -21,6 +21,7 @@ export interface ObserverDeps {
   readonly tracker: ReporterDeps['tracker'] & Pick<PinTracker, 'status'>
   readonly remote: Pick<RemotePeers, 'replicaReport' | 'statusAll' | 'status' | 'id'>
   readonly ipfs: ReporterDeps['ipfs']
+  readonly ipfsId: () => PeerId | undefined
   readonly upkeep: Upkeep
   readonly role: () => ReconcilerRole
   readonly isConnected: (peer: PeerId) => boolean
@@ -56,7 +57,8 @@ export class ReplicaObserver {
       peer === self ? this.reporter.report(request, to) : remote.replicaReport(peer, request, to)
     this.#deps = deps
     this.reporter = new Reporter({ ...deps, appliedIndex: () => log.appliedIndex() })
-    this.guard = new ReplicaGuard({ members, departing: () => upkeep.peers('drain'), status, clock })
+    const ipfsIdOf = (peer: PeerId) => (peer === self ? deps.ipfsId() : undefined) ?? this.reports.get(peer)?.ipfsId
+    this.guard = new ReplicaGuard({ members, departing: () => upkeep.peers('drain'), ipfsIdOf, status, clock })
     this.#surveyDeps = { state, suspects: new Suspects(state), status, clock }
     this.#collectDeps = { remote, replicaReport, upkeep, clock }
     log.onChange((changes) => this.#apply(changes))
@@ -91,9 +93,11 @@ export class ReplicaObserver {
       const index = log.appliedIndex()
       const revision = this.#revision
       const all = await Promise.all(members().map((peer) => this.#reportOf(peer, index, options)))
+      const departing = upkeep.peers('drain')
+      const rank = ({ peer }: Report) => `${departing.includes(peer)} ${peer}`
+      discountSharedNodes(all.toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1)))
       const reports = new Map(all.map((report) => [report.peer, report]))
       this.#remember(index, reports)
-      const departing = upkeep.peers('drain')
       const peers = new Set(all.flatMap(({ peer, confirms }) => (confirms && !departing.includes(peer) ? [peer] : [])))
       const sound = { peers, doAllConfirm: all.every(({ confirms }) => confirms) }
       return new Survey(this.#surveyDeps, { reports, sound, revision, written, release }, options)
@@ -109,6 +113,7 @@ export class ReplicaObserver {
     const last = this.#latest.reports.get(peer)
     if (last?.isInSync && index === this.#latest.index && inSync?.has(peer) && isConnected(peer)) return last
     const report = new Report(peer, listedMaxOf(state))
+    report.ipfsId = last?.ipfsId
     await collect(this.#collectDeps, report, {
       request: { index, isVerified, notes: upkeep.notes },
       wasUnreachable: !isVerified && last?.isReachable === false,

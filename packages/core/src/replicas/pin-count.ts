@@ -50,6 +50,7 @@ function countByStatus(
   { peerMap }: GlobalPinInfo,
 ): ReplicaCount {
   const stateOf = (peer: string): ReplicaState => {
+    if (replicas.reports.get(peer)?.sharesWith !== undefined) return 'unknown'
     const status = isAllocatedTo(pin, peer) ? peerMap.get(peer) : undefined
     const reported = replicas.reports.get(peer)?.stateOf(pin) ?? 'unknown'
     const state = status === undefined ? reported : stateOfStatus(status)

@@ -16,6 +16,9 @@ export class Report {
   /** Peers of Go and of earlier releases have no reconciler. Only the latter retain replicas, without reporting them. */
   kind: 'current' | 'earlier' | 'go' = 'current'
   role: ReconcilerRole = 'none'
+  ipfsId: PeerId | undefined
+  /** The member that the replicas of its IPFS node are counted for, if that is another one. */
+  sharesWith: PeerId | undefined
   /** For peers without reports of their own, in a verified survey: the pins that they confirmed one by one. */
   pinned: CidSet | undefined
   readonly #listedMax: number
@@ -69,6 +72,17 @@ export class Report {
     if (deviation !== undefined) return deviation
     if (!isAllocatedTo(pin, this.peer)) return this.kind === 'earlier' ? 'unknown' : 'absent'
     return this.pinned === undefined || this.pinned.has(pin.cid) ? 'pinned' : 'unchecked'
+  }
+}
+
+/** Members that use the same IPFS node have one replica between them. It counts for the first of them. */
+export function discountSharedNodes(reports: readonly Report[]): void {
+  const owners = new Map<PeerId, PeerId>()
+  for (const report of reports) {
+    if (!report.confirms || report.ipfsId === undefined) continue
+    report.sharesWith = owners.get(report.ipfsId)
+    if (report.sharesWith === undefined) owners.set(report.ipfsId, report.peer)
+    else report.error = `it uses the same IPFS node as ${report.sharesWith}`
   }
 }
 

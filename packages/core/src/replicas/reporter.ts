@@ -86,7 +86,7 @@ export class Reporter implements Startable {
     const wasInSync = this.#isInSync
     this.#isInSync = isEmpty
     if (wasInSync && !isEmpty) this.#onOutOfSync()
-    yield { type: 'end', error, isBehind }
+    yield { type: 'end', error, isBehind, ipfsId: this.#ipfsId }
   }
 
   /** Throws the reason if this peer cannot confirm its replicas. */

@@ -25,7 +25,7 @@ const chunk = z.discriminatedUnion('type', [
     // A later release may add kinds. `unchecked` is the safe reading: it neither counts as a replica nor rules one out.
     pins: z.array(z.tuple([z.string(), z.enum(DEVIATIONS).catch('unchecked')]).readonly()).readonly(),
   }),
-  z.object({ type: z.literal('end'), error: z.string(), isBehind: z.boolean() }),
+  z.object({ type: z.literal('end'), error: z.string(), isBehind: z.boolean(), ipfsId: z.string().optional() }),
 ])
 export type ReportChunk = z.infer<typeof chunk>
 

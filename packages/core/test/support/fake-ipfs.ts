@@ -49,7 +49,7 @@ export class FakeIpfs implements IpfsConnector {
   /** CIDs that something is being done about. Two calls for one CID at a time are a fault of the caller. */
   readonly busy = new Set<CidText>()
   readonly overlaps: CidText[] = []
-  readonly peerId: PeerId
+  peerId: PeerId
 
   constructor(peerId: PeerId = 'ipfs') {
     this.peerId = peerId

@@ -17,6 +17,7 @@ export function alertText({ name, peer, value }: Alert, { peers }: ClusterOvervi
   if (name === 'too_few_copies') return { what: value.split(',')[0] ?? '', fix: texts.finding.underReplicatedFix }
   if (name === 'pins_unavailable') return { what: value.split(',')[0] ?? '', fix: texts.finding.unavailableFix }
   if (name === 'no_space') return { what: t.noSpace(who), fix: value }
+  if (name === 'shared_ipfs') return { what: t.sharedIpfs(who), fix: value }
   if (now?.state === 'maintenance')
     return { what: name === 'ping' ? t.silent(who) : t.metric(who, name), fix: t.inMaintenance }
   const fix = now === undefined ? t.removed : now.error === '' ? t.isBack : texts.finding.peerAwayFix

@@ -349,6 +349,7 @@ export const texts = {
     silent: (name: string) => `${name} fell silent`,
     metric: (name: string, metric: string) => `${name} stopped telling its ${metric}`,
     twoHistories: (name: string) => `${name} had other pins than this peer`,
+    sharedIpfs: (name: string) => `${name} shares its IPFS node with another peer`,
     noSpace: (name: string) => `${name} had no space for a pin`,
     inMaintenance: 'It is in maintenance. Nothing has to be done.',
     isBack: 'It answers again. Nothing has to be done.',
