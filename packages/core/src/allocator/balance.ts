@@ -38,6 +38,15 @@ export class Balance {
 
   /** The best move of a pin with these allocations, which then counts as done. Undefined if no move helps. */
   move(allocations: readonly PeerId[]): Move | undefined {
+    const move = this.best(allocations)
+    if (move === undefined) return undefined
+    this.#pins.set(move.from, this.#count(move.from) - 1)
+    this.#pins.set(move.to, this.#count(move.to) + 1)
+    return move
+  }
+
+  /** What `move` would return, without counting it. */
+  best(allocations: readonly PeerId[]): Move | undefined {
     const givers = allocations.filter((peer) => this.#pins.has(peer))
     const takers = [...this.#pins.keys()].filter((peer) => !allocations.includes(peer))
     let best: (Move & { gain: number }) | undefined
@@ -49,11 +58,7 @@ export class Balance {
         if (this.#keepsGroups(allocations, from, to)) best = { from, to, gain }
       }
     }
-    if (best === undefined) return undefined
-    const { from, to } = best
-    this.#pins.set(from, this.#count(from) - 1)
-    this.#pins.set(to, this.#count(to) + 1)
-    return { from, to }
+    return best && { from: best.from, to: best.to }
   }
 
   #count(peer: PeerId): number {

@@ -2,8 +2,8 @@ import { type AbortOptions, ClusterError, isEverywhere, type Rebalance, type Uni
 import { PinTally } from '../reconciler/blocked-pins.ts'
 import { obstacleOf } from '../reconciler/obstacles.ts'
 import { factorsOf } from '../reconciler/plan.ts'
+import { REBALANCE_PER_SECOND, REPLAN_MS } from '../reconciler/rebalancer.ts'
 import { pinsPerPeer, planRebalance } from '../reconciler/rebalancing.ts'
-import { REBALANCE_PER_SECOND } from '../reconciler/reconciler.ts'
 import { confirmedOf } from '../replicas/observed.ts'
 import type { ClusterParts } from './parts.ts'
 import { catchUp } from './pin.ts'
@@ -26,18 +26,16 @@ export async function* rebalance(
   parts: ClusterParts,
   { isDryRun = false, perSecond = REBALANCE_PER_SECOND, ...options }: RebalanceOptions = {},
 ): AsyncIterable<readonly Rebalance[]> {
-  const { replicas, upkeep, clock } = parts
+  const { upkeep, clock } = parts
   await catchUp(parts, options)
   const startedAt = now(clock)
-  const { count, peers } = await (async () => {
-    using survey = await replicas.survey(options)
-    return await planRebalance(parts, survey, options)
-  })()
+  const { count, peers } = await plan(parts, options)
   if (isDryRun || count > 0) yield [{ moved: 0, left: count, peers }]
   if (isDryRun) return
   if (count > 0) await upkeep.say('rebalance', WHOLE_CLUSTER, FOR_GOOD, { perSecond })
 
   const gainers = peers.filter(({ pins, planned }) => planned > pins)
+  let last = { moved: 0, at: clock.monotonic(), unfit: new PinTally().result }
   for await (const _ of looks(parts, options)) {
     const isMoving = upkeep.has('rebalance', WHOLE_CLUSTER)
     const isCancelled = upkeep.notes.some((note) => note.what === 'rebalance' && note.isCancelled)
@@ -50,17 +48,24 @@ export async function* rebalance(
     )
     const gained = gainers.reduce((sum, { peer, pins }) => sum + Math.max(0, (pinsNow.get(peer) ?? 0) - pins), 0)
     const moved = Math.min(count, gained)
-    const { copying, stuck } = await transfersOf(parts, startedAt, options)
+    if (!isMoving || moved !== last.moved) last = { moved, at: clock.monotonic(), unfit: new PinTally().result }
+    else if (clock.monotonic() - last.at >= REPLAN_MS)
+      last = { moved, unfit: (await plan(parts, { ...options, checksRoom: true })).stuck, at: clock.monotonic() }
+    const { copying, stuck } = await transfersOf(parts, startedAt, new PinTally(last.unfit), options)
     const left = (isMoving ? Math.max(1, count - moved) : 0) + copying
     yield [{ moved, left, peers, ...(stuck.count > 0 && { stuck }) }]
     if (left === 0) return
   }
 }
 
-/** The older pins that a peer holds and another one has yet to confirm. */
-async function transfersOf(parts: ClusterParts, before: UnixNanos, options: AbortOptions) {
+async function plan(parts: ClusterParts, options: AbortOptions & { checksRoom?: boolean }) {
   using survey = await parts.replicas.survey(options)
-  const stuck = new PinTally()
+  return await planRebalance(parts, survey, options)
+}
+
+/** The older pins that a peer holds and another one has yet to confirm. */
+async function transfersOf(parts: ClusterParts, before: UnixNanos, stuck: PinTally, options: AbortOptions) {
+  using survey = await parts.replicas.survey(options)
   let copying = 0
   for await (const chunk of survey.exceptions()) {
     for (const observed of chunk) {

@@ -6,8 +6,13 @@ const NAME_MAX = 200
 
 /** Counts pins, and keeps the first few with their reasons. */
 export class PinTally {
-  #count = 0
-  readonly #examples: PinFault[] = []
+  #count: number
+  readonly #examples: PinFault[]
+
+  constructor({ count, examples }: BlockedPins = { count: 0, examples: [] }) {
+    this.#count = count
+    this.#examples = [...examples]
+  }
 
   add({ cid, name }: Pin, why: string): void {
     if (this.#count++ < EXAMPLES_MAX) this.#examples.push({ cid, name: name.slice(0, NAME_MAX), why })

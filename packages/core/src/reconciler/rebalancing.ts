@@ -1,14 +1,25 @@
-import { type AbortOptions, isClusterError, type PeerId, type PeerShare, type Pin } from '@cluster/interface'
+import {
+  type AbortOptions,
+  type BlockedPins,
+  errorText,
+  isClusterError,
+  type PeerId,
+  type PeerShare,
+  type Pin,
+} from '@cluster/interface'
 import { Balance, type BalanceFacts, withOther } from '../allocator/balance.ts'
 import { candidatesFor, freshMetrics } from '../cluster/allocation.ts'
 import { askAll } from '../cluster/fan-out.ts'
 import type { ClusterParts } from '../cluster/parts.ts'
 import type { Survey } from '../replicas/survey.ts'
+import { PinTally } from './blocked-pins.ts'
 import { factorsOf } from './plan.ts'
 import { writeAllocations } from './runner.ts'
 
 /** Moves that are kept in memory. The rest is planned again when these are done. */
 const PLANNED_MAX = 20_000
+/** Moves whose size is looked up while planning. */
+const EXAMINED_MAX = 1_000
 
 export interface Transfer {
   readonly pin: Pin
@@ -21,27 +32,40 @@ export interface RebalancePlan {
   readonly count: number
   readonly transfers: readonly Transfer[]
   readonly peers: readonly PeerShare[]
+  /** Further moves that the balance needs, but whose targets have no room. */
+  readonly stuck: BlockedPins
 }
 
-/** Plans moves to the peers that have few pins for their space. Only pins with all their replicas are moved. */
+/**
+ * Plans moves to the peers that have few pins for their space. Only pins with all their replicas are moved. With
+ * `checksRoom`, which is slower, pins that do not fit are passed over in favour of others.
+ */
 export async function planRebalance(
   parts: ClusterParts,
   survey: Survey,
-  options: AbortOptions,
+  { checksRoom = false, ...options }: AbortOptions & { readonly checksRoom?: boolean },
 ): Promise<RebalancePlan> {
   const balance = new Balance(await factsOf(parts, survey, options))
   const transfers: Transfer[] = []
+  const unfit = new Map<Pin, string>()
   let count = 0
   for await (const chunk of survey.all()) {
     for (const { pin, replicas } of chunk) {
       const { allocations } = pin
       if (allocations.length > factorsOf(pin).max || allocations.some((peer) => replicas.get(peer) !== 'pinned'))
         continue
-      const move = balance.move(allocations)
-      if (move !== undefined && count++ < PLANNED_MAX) transfers.push({ pin, ...move })
+      const move = balance.best(allocations)
+      if (move === undefined || unfit.size === EXAMINED_MAX) continue
+      const isExamined = checksRoom && count < EXAMINED_MAX
+      const why = isExamined && lackOfRoom(parts, { pin, ...move }, await parts.capacity.sizeOf(pin, options))
+      if (why) unfit.set(pin, why)
+      else if (balance.move(allocations) && count++ < PLANNED_MAX) transfers.push({ pin, ...move })
     }
   }
-  return { count, transfers, peers: balance.shares }
+  const peers = balance.shares
+  const stuck = new PinTally()
+  for (const [pin, why] of unfit) if (balance.move(pin.allocations)) stuck.add(pin, why)
+  return { count, transfers, peers, stuck: stuck.result }
 }
 
 /** A move waits for a target that is down, until that counts as failed, and for the metrics of one that is back. */
@@ -56,16 +80,14 @@ export function isTargetAway(
   return !hasMetrics && replicas.reports.get(to)?.kind === 'current' && !capacity.isFull(to)
 }
 
-/** Returns false if the move is no longer possible. The pin keeps its timestamp, so that new pins are fetched first. */
+/** Returns false if the pin has changed meanwhile. It keeps its timestamp, so that new pins are fetched first. */
 export async function transfer(
   parts: ClusterParts,
   { pin, from, to }: Transfer,
+  size: number | undefined,
   options: AbortOptions,
 ): Promise<boolean> {
-  const { capacity, replicas, inFlight } = parts
-  const size = await capacity.sizeOf(pin, options)
-  const { confirms } = replicas.reports.get(to) ?? {}
-  if (!confirms || !canTake(parts, pin, to, size)) return false
+  const { replicas, inFlight } = parts
   inFlight.add([to], size)
   const swapped = withOther(pin.allocations, from, to)
   // Our peers retain a replica until it is covered. A Go peer would unpin at once, so it stays until `plan` removes it.
@@ -73,14 +95,17 @@ export async function transfer(
   return writeAllocations(parts, pin, { allocations }, options)
 }
 
-function canTake(parts: ClusterParts, pin: Pin, peer: PeerId, size: number | undefined): boolean {
-  const others = parts.consensus.peers().filter((other) => other !== peer)
+/** Why the target cannot take the pin; undefined if it can. */
+export function lackOfRoom(parts: ClusterParts, { pin, to }: Transfer, size: number | undefined): string | undefined {
+  const report = parts.replicas.reports.get(to)
+  if (!report?.confirms) return `${to} confirms no replicas: ${report?.error ?? 'it is no member'}`
+  const others = parts.consensus.peers().filter((other) => other !== to)
   try {
     candidatesFor(parts, pin, { count: 1, excluded: new Map(others.map((other) => [other, 'not the target'])), size })
-    return true
+    return undefined
   } catch (err) {
     if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
-    return false
+    return `${to} cannot take it: ${err.data.refused.find(({ peer }) => peer === to)?.why ?? errorText(err)}`
   }
 }
 

@@ -1,10 +1,8 @@
 import type { AbortOptions, CidText, PeerId, Startable } from '@cluster/interface'
-import { pause } from '@cluster/runtime'
 import { freshMetrics } from '../cluster/allocation.ts'
 import type { ClusterSettings } from '../cluster/config.ts'
 import { Loop } from '../cluster/loop.ts'
 import type { ClusterParts } from '../cluster/parts.ts'
-import { catchUp } from '../cluster/pin.ts'
 import { WHOLE_CLUSTER } from '../cluster/upkeep.ts'
 import type { Report } from '../replicas/report.ts'
 import type { Survey } from '../replicas/survey.ts'
@@ -13,32 +11,13 @@ import { PinTally } from './blocked-pins.ts'
 import { tryLeave } from './leave.ts'
 import { type Move, urgencyOf } from './plan.ts'
 import { Planner } from './planner.ts'
-import { isTargetAway, planRebalance, type Transfer, transfer } from './rebalancing.ts'
-import { reconcilePin } from './runner.ts'
+import { Rebalancer } from './rebalancer.ts'
+import { DUTY_CYCLE, MOVES_PER_SECOND, reconcilePin, runMoves } from './runner.ts'
 
-/** The writes of a batch share a commit. */
-const BATCH_SIZE = 32
-const MOVES_PER_SECOND = 500
 /** A pass makes at most this many moves, so that its survey does not grow old. */
 const MOVES_PER_PASS = 5_000
-export const REBALANCE_PER_SECOND = 32
 /** The shortest pause between two passes while a drain, a removal or a rebalance is under way. */
 const BUSY_INTERVAL_MS = 1_000
-/** Reading pins takes at most this share of the time. */
-const DUTY_CYCLE = 1 / 20
-/** A pass makes the rebalancing moves of at most this long, so that repairs never wait behind them. */
-const REBALANCE_SLICE_MS = 3_000
-
-interface RebalanceRound {
-  /** That of the note which asked for it. */
-  readonly saidAt: number
-  readonly queue: Transfer[]
-  /** The queue had room for all moves. */
-  readonly isLast: boolean
-  moved: number
-  /** Monotonic milliseconds up to which the rate has been used. */
-  usedUntil: number
-}
 
 export const roleOf = ({ followerMode, disableRepinning }: ClusterSettings): ReconcilerRole =>
   followerMode ? 'none' : disableRepinning ? 'planned' : 'all'
@@ -61,10 +40,10 @@ export class Reconciler implements Startable {
   readonly #parts: ClusterParts
   readonly #moves: Loop
   readonly #leaves: Loop
+  readonly #rebalancer: Rebalancer
   #left = Promise.withResolvers<void>()
   /** The last survey found exceptions, or the desired state has changed since the last pass. */
   #hasWork = false
-  #rebalance: RebalanceRound | undefined
   /** Monotonic milliseconds before which `wake` does nothing. */
   #restsUntil = 0
   #shortage = ''
@@ -73,6 +52,7 @@ export class Reconciler implements Startable {
 
   constructor(parts: ClusterParts) {
     this.#parts = parts
+    this.#rebalancer = new Rebalancer(parts)
     const { clock, logger, settings } = parts
     const common = { intervalMs: settings.monitorPingIntervalMs, clock, logger }
     this.#moves = new Loop({ ...common, name: 'reconciling allocations', run: (signal) => this.#pass({ signal }) })
@@ -129,9 +109,9 @@ export class Reconciler implements Startable {
     this.#settled = moves.length === 0 && !planner.hasRefused ? fingerprint : undefined
     const restMs = (clock.monotonic() - startedAt) / DUTY_CYCLE
     const reconcile = ({ observed }: Move) => reconcilePin(parts, planner, observed, options)
-    const written = await this.#run(moves, MOVES_PER_SECOND, reconcile, options)
+    const written = await runMoves(parts, moves, MOVES_PER_SECOND, reconcile, options)
     if (written > 0) parts.logger.info('reallocated pins', { pins: written })
-    await this.#rebalanceStep(survey, options)
+    await this.#rebalancer.step(survey, options)
     this.#hasWork ||= written > 0 || upkeep.has('rebalance', WHOLE_CLUSTER)
     const pauseMs = moves.length === MOVES_PER_PASS && written > 0 ? 0 : Math.max(BUSY_INTERVAL_MS, restMs)
     this.#restsUntil = clock.monotonic() + restMs
@@ -162,56 +142,6 @@ export class Reconciler implements Startable {
     }
     this.#shortage = shortage
     return mostUrgent(moves)
-  }
-
-  /** Executes moves at a limited rate, and returns how many were written. */
-  async #run<T>(
-    moves: readonly T[],
-    perSecond: number,
-    execute: (move: T) => Promise<boolean>,
-    { signal }: AbortOptions,
-  ): Promise<number> {
-    let written = 0
-    for (let at = 0; at < moves.length; at += BATCH_SIZE) {
-      if (at > 0) await pause(this.#parts.clock, (BATCH_SIZE / perSecond) * 1_000, signal)
-      written += (await Promise.all(moves.slice(at, at + BATCH_SIZE).map(execute))).filter(Boolean).length
-    }
-    return written
-  }
-
-  async #rebalanceStep(survey: Survey, options: AbortOptions): Promise<void> {
-    const parts = this.#parts
-    const { upkeep, logger, clock } = parts
-    const note = upkeep.get('rebalance', WHOLE_CLUSTER)
-    if (note?.saidAt !== this.#rebalance?.saidAt) this.#rebalance = undefined
-    if (note === undefined) return
-    // A peer that is cut off takes itself for the coordinator. It would find nothing to move, and end the rebalance.
-    await catchUp(parts, options)
-    if (this.#rebalance === undefined) {
-      const { transfers, count } = await planRebalance(parts, survey, options)
-      const isLast = count === transfers.length
-      this.#rebalance = { saidAt: note.saidAt, queue: [...transfers], isLast, moved: 0, usedUntil: clock.monotonic() }
-    }
-    const round = this.#rebalance
-    const perSecond = note.perSecond ?? REBALANCE_PER_SECOND
-    const now = clock.monotonic()
-    const from = Math.max(round.usedUntil, now - REBALANCE_SLICE_MS)
-    const due = round.queue.slice(0, Math.floor(((now - from) / 1_000) * perSecond))
-    round.usedUntil = from + (due.length / perSecond) * 1_000
-    const postponed: Transfer[] = []
-    const execute = async (next: Transfer) => {
-      if (!isTargetAway(parts, next)) return transfer(parts, next, options)
-      postponed.push(next)
-      return false
-    }
-    round.moved += await this.#run(due, Math.max(perSecond, MOVES_PER_SECOND), execute, options)
-    round.queue.splice(0, due.length)
-    round.queue.push(...postponed)
-    if (round.queue.length > 0) return
-    this.#rebalance = undefined
-    if ((!round.isLast && round.moved > 0) || upkeep.get('rebalance', WHOLE_CLUSTER) !== note) return
-    logger.info('the rebalance has made all its moves')
-    await upkeep.say('rebalance', WHOLE_CLUSTER, 0)
   }
 
   /** An eviction is for one outage. The next one gets its grace period again. */

@@ -1,4 +1,5 @@
 import { type AbortOptions, isClusterError, type Pin } from '@cluster/interface'
+import { pause } from '@cluster/runtime'
 import type { ClusterParts } from '../cluster/parts.ts'
 import { catchUp } from '../cluster/pin.ts'
 import { now } from '../cluster/time.ts'
@@ -7,6 +8,28 @@ import { isCovered } from '../replicas/guard.ts'
 import { mayHold, type ObservedPin } from '../replicas/observed.ts'
 import type { Move } from './plan.ts'
 import type { Planner } from './planner.ts'
+
+/** The writes of a batch share a commit. */
+const BATCH_SIZE = 32
+export const MOVES_PER_SECOND = 500
+/** Planning takes at most this share of the time. */
+export const DUTY_CYCLE = 1 / 20
+
+/** Executes moves at a limited rate, and returns how many were written. */
+export async function runMoves<T>(
+  { clock }: ClusterParts,
+  moves: readonly T[],
+  perSecond: number,
+  execute: (move: T) => Promise<boolean>,
+  { signal }: AbortOptions,
+): Promise<number> {
+  let written = 0
+  for (let at = 0; at < moves.length; at += BATCH_SIZE) {
+    if (at > 0) await pause(clock, (BATCH_SIZE / perSecond) * 1_000, signal)
+    written += (await Promise.all(moves.slice(at, at + BATCH_SIZE).map(execute))).filter(Boolean).length
+  }
+  return written
+}
 
 /** Plans the next step for a pin with its size, and executes it. Returns whether the pin was written. */
 export async function reconcilePin(
@@ -23,7 +46,8 @@ export async function reconcilePin(
   // A Go peer unpins as soon as it loses its allocation, so a survey is not enough: the replicas are confirmed again.
   const dropsReplica = move.removed.some((peer) => mayHold(observed.replicas.get(peer)))
   const next = { ...pin, allocations: move.allocations }
-  const mayRemove = !dropsReplica || isCovered(await parts.replicas.guard.confirm(next, { ...options, dropping: move.removed }))
+  const mayRemove =
+    !dropsReplica || isCovered(await parts.replicas.guard.confirm(next, { ...options, dropping: move.removed }))
   if (!mayRemove && move.added.length === 0) return false
   const allocations = mayRemove ? move.allocations : [...move.allocations, ...move.removed]
   // The trackers fetch young pins first, and a repair is urgent.

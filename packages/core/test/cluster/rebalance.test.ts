@@ -1,5 +1,5 @@
 import { pinOf, type Rebalance } from '@cluster/interface'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
@@ -76,6 +76,39 @@ describe('rebalancing', () => {
     world.clock.schedule(45_000, () => world.revive(3))
     const { seen } = await run({ perSecond: 10 })
     expect(seen.at(-1)).toMatchObject({ moved: seen[0]?.left, left: 0 })
+  })
+
+  describe('to a peer with little room', () => {
+    /** Returns the pins that are too large for the new peer. */
+    async function withLargePins(count: number): Promise<readonly string[]> {
+      await withNewPeer()
+      const large = (await Array.fromAsync(world.first.state.list())).flat().slice(0, count)
+      const sizes = new Map(large.map(({ cid }) => [cid, 1_000_000]))
+      for (const { parts } of world.peers.values())
+        vi.spyOn(parts.capacity, 'sizeOf').mockImplementation(async ({ cid }) => sizes.get(cid) ?? 1)
+      return [...sizes.keys()]
+    }
+
+    it('moves other pins instead of those that do not fit', async () => {
+      const large = await withLargePins(20)
+      const { seen } = await run({})
+      expect(seen.at(-1)?.left).toBe(0)
+      expect((await run({ isDryRun: true })).seen[0]?.left).toBe(0)
+      expect(large.filter((cid) => world.peer(3).ipfs.pinned.has(cid))).toEqual([])
+    })
+
+    it('says which pins are stuck and why if none fits, and goes on when there is room', async () => {
+      await withLargePins(120)
+      const { seen } = await run({}, 14)
+      expect(seen.at(-1)).toMatchObject({ moved: 0, left: seen[0]?.left, stuck: { count: seen[0]?.left } })
+      expect(seen.at(-1)?.stuck?.examples[0]?.why).toBe(
+        `${PEERS[3]} cannot take it: it has room for 8.5 kB, and the pin needs 1 MB`,
+      )
+      world.peer(3).ipfs.repo = { repoSize: 1_000n, storageMax: 10n ** 10n }
+      await world.clock.advance(120_000)
+      expect(pinsOf(3)).toBeGreaterThanOrEqual(seen[0]?.left ?? 1)
+      expect(world.first.parts.upkeep.peers('rebalance')).toEqual([])
+    })
   })
 
   it('makes no further moves when it is stopped', async () => {

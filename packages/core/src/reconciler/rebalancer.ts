@@ -1,0 +1,94 @@
+import type { AbortOptions } from '@cluster/interface'
+import type { ClusterParts } from '../cluster/parts.ts'
+import { catchUp } from '../cluster/pin.ts'
+import { WHOLE_CLUSTER } from '../cluster/upkeep.ts'
+import type { Survey } from '../replicas/survey.ts'
+import { isTargetAway, lackOfRoom, planRebalance, type Transfer, transfer } from './rebalancing.ts'
+import { DUTY_CYCLE, MOVES_PER_SECOND, runMoves } from './runner.ts'
+
+export const REBALANCE_PER_SECOND = 32
+/** A step makes the moves of at most this long, so that repairs never wait behind them. */
+const SLICE_MS = 3_000
+/** The shortest pause between two plans while the remaining moves have no room. */
+export const REPLAN_MS = 5_000
+
+interface Round {
+  readonly queue: Transfer[]
+  /** The queue had room for all moves. */
+  readonly isLast: boolean
+  moved: number
+  lacksRoom: boolean
+  /** Monotonic milliseconds up to which the rate has been used. */
+  usedUntil: number
+  /** Monotonic milliseconds before which a round that lacks room is not followed by another. */
+  readonly restsUntil: number
+}
+
+/** Works off the rebalance that a note asks for, in rounds that are each planned from the pinset. */
+export class Rebalancer {
+  readonly #parts: ClusterParts
+  /** That of the note which the round is for. */
+  #saidAt: number | undefined
+  #round: Round | undefined
+
+  constructor(parts: ClusterParts) {
+    this.#parts = parts
+  }
+
+  async step(survey: Survey, options: AbortOptions): Promise<void> {
+    const parts = this.#parts
+    const { upkeep, logger, clock } = parts
+    const note = upkeep.get('rebalance', WHOLE_CLUSTER)
+    if (note?.saidAt !== this.#saidAt) this.#round = undefined
+    this.#saidAt = note?.saidAt
+    if (note === undefined) return
+    // A peer that is cut off takes itself for the coordinator. It would find nothing to move, and end the rebalance.
+    await catchUp(parts, options)
+    if (this.#round === undefined || this.#round.queue.length === 0) {
+      const checksRoom = this.#round?.lacksRoom === true
+      if (checksRoom && clock.monotonic() < (this.#round?.restsUntil ?? 0)) return
+      this.#round = await this.#plan(survey, { ...options, checksRoom })
+    }
+    const round = this.#round
+    await this.#advance(round, note.perSecond ?? REBALANCE_PER_SECOND, options)
+    const isComplete = round.queue.length === 0 && !round.lacksRoom && (round.isLast || round.moved === 0)
+    if (!isComplete || upkeep.get('rebalance', WHOLE_CLUSTER) !== note) return
+    logger.info('the rebalance has made all its moves')
+    await upkeep.say('rebalance', WHOLE_CLUSTER, 0)
+  }
+
+  async #plan(survey: Survey, options: AbortOptions & { checksRoom: boolean }): Promise<Round> {
+    const { clock } = this.#parts
+    const startedAt = clock.monotonic()
+    const { transfers, count, stuck } = await planRebalance(this.#parts, survey, options)
+    const now = clock.monotonic()
+    return {
+      queue: [...transfers],
+      isLast: count === transfers.length,
+      moved: 0,
+      lacksRoom: stuck.count > 0,
+      usedUntil: now,
+      restsUntil: now + Math.max(REPLAN_MS, (now - startedAt) / DUTY_CYCLE),
+    }
+  }
+
+  /** Makes the moves that the rate allows by now. */
+  async #advance(round: Round, perSecond: number, options: AbortOptions): Promise<void> {
+    const parts = this.#parts
+    const now = parts.clock.monotonic()
+    const from = Math.max(round.usedUntil, now - SLICE_MS)
+    const due = round.queue.slice(0, Math.floor(((now - from) / 1_000) * perSecond))
+    round.usedUntil = from + (due.length / perSecond) * 1_000
+    const postponed: Transfer[] = []
+    const execute = async (next: Transfer) => {
+      const size = await parts.capacity.sizeOf(next.pin, options)
+      if (isTargetAway(parts, next)) postponed.push(next)
+      else if (lackOfRoom(parts, next, size) !== undefined) round.lacksRoom = true
+      else return transfer(parts, next, size, options)
+      return false
+    }
+    round.moved += await runMoves(parts, due, Math.max(perSecond, MOVES_PER_SECOND), execute, options)
+    round.queue.splice(0, due.length)
+    round.queue.push(...postponed)
+  }
+}
