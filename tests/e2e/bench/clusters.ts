@@ -1,12 +1,14 @@
 import { eventually } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
-import type { Programs } from '../src/command.ts'
+import { type Programs, runCommand } from '../src/command.ts'
 import type { Peer } from '../src/peer.ts'
 import { type FakeKubos, startFakeKubos } from './fake-kubos.ts'
 import { createGoPeers, GO_SERVICE, type GoPeer } from './go-peers.ts'
 import { cpuMs, type Measured } from './process-figures.ts'
 
 const PEERS = 3
+/** For a million pins on a busy machine. */
+const STATE_TIMEOUT_MS = 900_000
 
 export interface BenchPeer extends Measured {
   readonly restUrl: string
@@ -54,13 +56,16 @@ export async function startOurs({ state }: ClusterOptions = {}, earlier?: Progra
 /** One peer has the state, and the others join it: with what they import they would be clusters of their own. */
 export async function startWith(file: string, [first, ...others]: readonly Peer[]): Promise<void> {
   if (first === undefined) return
-  const { code, stderr } = await first.service(['state', 'import', '-f', file])
-  if (code !== 0) throw new Error(`state import: ${stderr}`)
+  const { code, stderr } = await runCommand(first.programs.service, ['state', 'import', '-f', file], {
+    env: first.env,
+    timeoutMs: STATE_TIMEOUT_MS,
+  })
+  if (code !== 0) throw new Error(`state import ended with ${code}: ${stderr}`)
   first.start()
-  await first.ready(120_000)
+  await first.ready(STATE_TIMEOUT_MS)
   for (const peer of others) {
     peer.start({ args: ['--bootstrap', first.address] })
-    await peer.ready(120_000)
+    await peer.ready(STATE_TIMEOUT_MS)
   }
 }
 

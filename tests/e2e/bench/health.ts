@@ -5,7 +5,7 @@ import { eventually } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
 import { atRest, startWith } from './clusters.ts'
 import { startFakeKubos } from './fake-kubos.ts'
-import { cpuMs } from './process-figures.ts'
+import { cpuMs, seconds } from './process-figures.ts'
 import { writeState } from './state-file.ts'
 
 /**
@@ -20,25 +20,34 @@ const { values } = parseArgs({
   strict: false,
 })
 const COUNTS = 500
+const ROUNDS = 5
 const PING_INTERVAL_MS = 15_000
 const IDLE_MS = 30_000
 const PINNED_WITHIN_MS = 3_600_000
 
 async function measure(pins: number): Promise<void> {
+  const startedAt = performance.now()
+  const reached = (step: string) =>
+    console.error(`${pins} pins, after ${seconds(performance.now() - startedAt)}: ${step}`)
   using kubos = await startFakeKubos(Number(values.peers), pins)
   await using cluster = await TestCluster.create()
   for (const api of kubos.apis) await cluster.addPeer({ ipfs: { kubo: api } })
   const { peers } = cluster
   const state = join(cluster.folder, 'state.jsonl')
   await writeState(state, pins)
+  reached('IPFS and the state file have the pins')
   await startWith(state, peers)
-  const isHealthy = async (url = peers[0]?.restUrl, path = '/health/replicas') =>
-    /"under_replicated":0\b/.test(await (await fetch(`${url}${path}`)).text())
+  reached('the state is imported, and all peers are ready')
+  const isHealthy = async (url = peers[0]?.restUrl) =>
+    /"under_replicated":0\b/.test(await (await fetch(`${url}/health/replicas`)).text())
+  // Not the last count of /health/ready: while a peer starts, a count reads all pins, and the next is 20 times as far away.
   for (const { restUrl } of peers)
-    await eventually(() => isHealthy(restUrl, '/health/ready'), { timeoutMs: PINNED_WITHIN_MS, intervalMs: 1_000 })
+    await eventually(() => isHealthy(restUrl), { timeoutMs: PINNED_WITHIN_MS, intervalMs: 1_000 })
+  reached('no pin is under-replicated')
   await atRest(cluster)
-
   const cpu = () => peers.reduce((sum, peer) => sum + cpuMs(peer), 0)
+  reached(`the peers are idle, and have used ${seconds(cpu())} of CPU`)
+
   const cpuOf = async (work: () => Promise<unknown>) => {
     const before = cpu()
     await work()
@@ -48,11 +57,15 @@ async function measure(pins: number): Promise<void> {
     for (let n = 0; n < COUNTS; n++) if (!(await isHealthy())) throw new Error('a pin is under-replicated')
   }
   await count()
-  const perCountMs = (await cpuOf(count)) / COUNTS
+  const rounds: number[] = []
+  for (let round = 0; round < ROUNDS; round++) rounds.push((await cpuOf(count)) / COUNTS)
+  rounds.sort((a, b) => a - b)
+  const perCountMs = rounds[Math.floor(ROUNDS / 2)] ?? Number.NaN
+  const range = `${rounds[0]?.toFixed(1)} to ${rounds.at(-1)?.toFixed(1)}`
   const idle = (await cpuOf(() => sleep(IDLE_MS))) / IDLE_MS / peers.length
   const percent = (share: number) => `${(100 * share).toFixed(2)} % of a core`
   console.log(
-    `${pins} pins: ${perCountMs.toFixed(1)} ms of CPU per count, ${percent(perCountMs / PING_INTERVAL_MS)}; ` +
+    `${pins} pins: ${perCountMs.toFixed(1)} ms of CPU per count (${range}), ${percent(perCountMs / PING_INTERVAL_MS)}; ` +
       `a whole idle peer ${percent(idle)}`,
   )
 }
