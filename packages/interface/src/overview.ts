@@ -6,6 +6,7 @@ import type { PeerState, ReplicaHealth } from './replicas.ts'
 export interface PeerWork {
   readonly queued: number
   readonly pinning: number
+  /** Pins whose last attempt has failed. During a retry they count here, and not as queued or pinning. */
   readonly failed: number
   /** Copies that are to be unpinned, including copies whose unpin has failed. */
   readonly unpinning: number
@@ -25,7 +26,7 @@ export interface PeerOverview {
   /** Why its IPFS does not answer. Empty if it does. */
   readonly ipfsError: string
   readonly work: PeerWork | undefined
-  /** Bytes that its IPFS uses, and may still use. They are up to a minute old. */
+  /** Bytes that its IPFS uses, and may still use, as last measured. Undefined while its IPFS does not answer. */
   readonly usedBytes: bigint | undefined
   readonly freeBytes: bigint | undefined
   /** Where its web page is. Some of the addresses may count on its own machine only. */

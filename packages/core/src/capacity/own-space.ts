@@ -25,6 +25,11 @@ export class OwnSpace {
     this.#logger = logger
   }
 
+  /** The last measurement. A full peer has one, too, although it publishes no `freespace`. */
+  get space(): Space | undefined {
+    return this.#space
+  }
+
   /** Undefined if there is nothing to tell. */
   report(): SpaceReport | undefined {
     const space = this.#space

@@ -6,9 +6,9 @@ import {
   type PeerId,
   type PeerOverview,
   type PeerWork,
-  type RepoStat,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
+import { measureSpace, type Space } from '../capacity/space.ts'
 import { peerStateOf } from '../reconciler/planner.ts'
 import { askAll } from './fan-out.ts'
 import { decodePing } from './identity.ts'
@@ -27,29 +27,28 @@ const WORK_MS = 1_000
 export class Overview {
   readonly #parts: ClusterParts
   readonly #work: Recent<PeerWork>
-  readonly #space: Recent<RepoStat>
+  readonly #space: Recent<Space>
 
   constructor(parts: ClusterParts) {
     const { tracker, ipfs, clock } = parts
     this.#parts = parts
     this.#work = new Recent(clock, WORK_MS, () => tracker.work())
-    this.#space = new Recent(clock, SPACE_MS, () => ipfs.repoStat())
+    this.#space = new Recent(clock, SPACE_MS, () => measureSpace({ ipfs }, undefined, {}))
   }
 
   /** The overview of this peer. */
   async here(status: PeerOverview['status'], options: AbortOptions = {}): Promise<PeerOverview> {
-    const { self, version, identity, clock, monitor, host } = this.#parts
+    const { self, version, identity, clock, capacity, host } = this.#parts
     const soon = <T>(ask: () => Promise<T>) => within(clock, IPFS_MS, options, ask)
-    const [ipfsError, space, work] = await Promise.all([
+    const [ipfsError, measured, work] = await Promise.all([
       soon(() => identity.askIpfs()).then(({ error }) => error, errorText),
-      // If IPFS does not answer, its space is left out. `ipfsError` has the reason.
-      soon(() => this.#space.get()).catch(() => undefined),
+      // The informer's measurement includes the disk and decides whether the peer is full. With `reposize` there is none.
+      capacity.own.space ?? soon(() => this.#space.get()).catch(() => undefined),
       this.#work.get(),
     ])
     options.signal?.throwIfAborted()
-    // This counts the space of the disk, too, where that is less than the repository may use.
-    const free = monitor.latestOf('freespace', self)
-    const rest = space && space.storageMax - space.repoSize
+    // If IPFS does not answer, its space is left out. `ipfsError` has the reason.
+    const space = ipfsError === '' ? measured : undefined
     return {
       peer: self,
       peername: identity.current.peername,
@@ -58,8 +57,8 @@ export class Overview {
       status,
       ipfsError,
       work,
-      usedBytes: space?.repoSize,
-      freeBytes: free?.valid ? free.weight : rest,
+      usedBytes: space?.used,
+      freeBytes: space && (space.free > 0n ? space.free : 0n),
       dashboards: host.dashboards?.() ?? [],
     }
   }

@@ -1,4 +1,4 @@
-import { pinOf } from '@cluster/interface'
+import { pinOf, TrackerStatus } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, expect, it } from 'vitest'
 import { cidOf } from '../support/cids.ts'
@@ -27,4 +27,40 @@ it('tells how each peer is, and names one that does not answer', async () => {
   expect(peers.map(({ work }) => work && work.queued + work.pinning + work.failed)).toEqual([0, 1, undefined])
   expect(peers[1]?.work?.oldest).toBeDefined()
   expect(peers[0]?.usedBytes).toBeTypeOf('bigint')
+})
+
+it('counts a failed pin as an error during its retries, until one succeeds', async () => {
+  world = await World.start(1)
+  const { cluster, ipfs } = world.first
+  const cid = cidOf('a')
+  const seen = async () => ({
+    status: (await cluster.status(cid)).peerMap.get(PEERS[0])?.status,
+    failed: (await cluster.overview()).peers[0]?.work?.failed,
+  })
+  ipfs.failingPins.set(cid, new Error('refused'))
+  await cluster.pin(pinOf(cid))
+  await world.clock.advance(2_000)
+  expect(await seen()).toEqual({ status: TrackerStatus.pinError, failed: 1 })
+
+  ipfs.failingPins.clear()
+  ipfs.stuck.add(cid)
+  await world.clock.advance(15_000)
+  expect(await seen()).toEqual({ status: TrackerStatus.pinning, failed: 1 })
+
+  ipfs.release(cid)
+  await world.clock.advance(2_000)
+  expect(await seen()).toEqual({ status: TrackerStatus.pinned, failed: 0 })
+})
+
+it.each([
+  ['inside its reserve', 9_600n, 400n],
+  ['beyond its limit', 12_000n, 0n],
+])('shows the current space of a peer that is %s', async (_, usedBytes, freeBytes) => {
+  world = await World.start(2)
+  const space = async () => (await world.first.cluster.overview()).peers[1]
+  await world.clock.advance(16_000)
+  expect(await space()).toMatchObject({ usedBytes: 1_000n, freeBytes: 9_000n })
+  world.peer(1).ipfs.repo = { repoSize: usedBytes, storageMax: 10_000n }
+  await world.clock.advance(16_000)
+  expect(await space()).toMatchObject({ usedBytes, freeBytes, state: 'full' })
 })

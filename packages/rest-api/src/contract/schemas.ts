@@ -227,7 +227,7 @@ const PeerOverview = z.strictObject({
     })
     .nullable()
     .meta({ description: 'copies that it has to make or to drop' }),
-  used_bytes: int64.nullable().meta({ description: 'by its IPFS; up to a minute old' }),
+  used_bytes: int64.nullable().meta({ description: 'by its IPFS, as last measured' }),
   free_bytes: int64.nullable(),
   dashboards: z.array(z.string()).meta({ description: 'where its web page is; some may count on its machine only' }),
   state: z.enum(PEER_STATES).optional(),
