@@ -242,6 +242,20 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     expect(await faults()).toEqual([])
   })
 
+  it('leads from the pin errors to a pin that is being retried', async () => {
+    await page.route('**/overview', async (route) => {
+      const body = (await (await ask('/overview')).text()).replace('"failed":0', '"failed":1')
+      await route.fulfill({ body, contentType: 'application/json' })
+    })
+    await open('')
+    await page.getByRole('link', { name: 'Show: 1 copy could not be made' }).click()
+    await see('No pin matches.')
+    expect(await faults()).toEqual([])
+    await page.getByRole('link', { name: 'Being copied' }).click()
+    await page.getByRole('link', { name: 'lost' }).waitFor()
+    await page.unrouteAll({ behavior: 'wait' })
+  })
+
   it('claims no health before the peer has counted replicas', async () => {
     await page.route('**/overview', async (route) => {
       const { replicas: _, ...uncounted } = (await (await ask('/overview')).json()) as Record<string, unknown>

@@ -236,6 +236,15 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
         </div>
       )}
       {source.error !== undefined && !isAway.value && <p class="banner">{errorText(source.error)}</p>}
+      {filter.state === 'error' && workOf(overview).failed > 0 && (
+        <p class="note">
+          {t.retrying}{' '}
+          <a href={to(['pins'], { search: filter.search, peer: filter.holder, state: 'waiting' })}>
+            {t.states.waiting}
+          </a>
+          .
+        </p>
+      )}
       <div class="panel pins" role="table" aria-label={t.title} aria-rowcount={source.hasMore ? -1 : count + 1}>
         <div role="rowgroup">
           <div role="row" class="virtual-row head" aria-rowindex={1}>

@@ -112,6 +112,7 @@ export const texts = {
     never: 'never',
     none: 'Nothing is pinned yet. Add files, or pin a CID.',
     noneSuch: 'No pin matches.',
+    retrying: 'While a failed pin is being retried, it still counts as an error, but is listed under',
     unpinTitle: (n: number) => (n === 1 ? 'Unpin this?' : `Unpin ${n.toLocaleString('en')} pins?`),
     unpinText:
       'No peer has to keep the content any more. It is gone when IPFS collects garbage. Until then this can be undone.',
