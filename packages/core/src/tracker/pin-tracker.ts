@@ -14,6 +14,7 @@ import {
   type TrackerExplanation,
   TrackerStatus,
 } from '@cluster/interface'
+import { CidSet } from '../cid-set.ts'
 import { type Deviation, listDeviations } from './deviations.ts'
 import { explain } from './explain.ts'
 import type { Holding } from './holders.ts'
@@ -284,14 +285,24 @@ export class StatePinTracker implements PinTracker, Startable {
 
   async *#queueDifferences({ verify }: { verify: boolean }, options: AbortOptions): AsyncIterable<Difference> {
     const resync = this.#resync
-    for await (const difference of compare({ ...this.#listing(), verify }, options)) {
-      const { cid, pin, isDamaged } = difference
-      // Operations that run already, or wait for their next try, do not count.
-      if ((verify || isDamaged) && this.#operations.has(cid)) continue
-      if (isDamaged && pin !== undefined) this.#operations.mend(pin, { isKnown: true })
-      else this.#operations.want(cid, pin)
-      this.#workers.wake()
-      yield difference
+    // The comparison reads the ledger as it was at its beginning, without the pins that succeed meanwhile.
+    const pinnedSince = new CidSet()
+    const onPinned = (cid: CidText) => pinnedSince.add(cid)
+    this.#finished.add(onPinned)
+    try {
+      for await (const difference of compare({ ...this.#listing(), verify }, options)) {
+        const { cid, pin, isDamaged } = difference
+        // Operations that run already, or wait for their next try, do not count.
+        if ((verify || isDamaged) && this.#operations.has(cid)) continue
+        if (isDamaged && pin !== undefined) this.#operations.mend(pin, { isKnown: true })
+        else if (pin !== undefined && pinnedHere(pin, this.#parts.self) && pinnedSince.has(cid)) continue
+        else this.#operations.want(cid, pin)
+        this.#workers.wake()
+        yield difference
+      }
+    } finally {
+      this.#finished.delete(onPinned)
+      pinnedSince.clear()
     }
     options.signal?.throwIfAborted()
     this.#knowsDamage = true

@@ -1,0 +1,25 @@
+import { expect, it } from 'vitest'
+import { Site } from './site.ts'
+
+it('does not pin again what was pinned while the comparison at the start read the pinset', async () => {
+  const site = await Site.start()
+  const cid = site.local('new')
+  // The first list finds the pinset empty. The second one is slow, and the ledger was read before it.
+  const list = site.state.list.bind(site.state)
+  const slow = Promise.withResolvers<void>()
+  let lists = 0
+  site.state.list = async function* (options) {
+    if (++lists === 2) await slow.promise
+    yield* list(options)
+  }
+  await site.restart()
+  await site.pass(0)
+  expect(lists).toBe(2)
+
+  site.pin(cid)
+  await site.pass(1_000)
+  slow.resolve()
+  await site.pass(1_000)
+  expect(site.tracker.hasCompared).toBe(true)
+  expect(site.logger.lines.filter(({ level }) => level !== 'debug').map(({ text }) => text)).toEqual(['IPFS: pinned'])
+})
