@@ -11,6 +11,12 @@ const LINGER_MS = 5_000
  */
 const PIECE = 64 * 1024
 
+/**
+ * Bytes. libp2p resets a stream when more wait to be read, by default 4 MiB. But yamux lets the sender send up to 16 MiB
+ * ahead, which a reader that pauses must be able to hold.
+ */
+const READ_BUFFER = 17 * 1024 * 1024
+
 /** A libp2p stream as a connection of Node's HTTP, with back-pressure in both directions. */
 export class StreamSocket extends Duplex {
   /** The other end, for the log of the HTTP server. */
@@ -20,19 +26,23 @@ export class StreamSocket extends Duplex {
   #idleLimitMs = 0
   #idleTimer: Timer | undefined
   #activeAt = 0
+  #isFull = false
+  #isResuming = false
 
   constructor(stream: Stream, remotePeer: string, clock: Clock) {
     super({ allowHalfOpen: true })
     this.#stream = stream
     this.#clock = clock
     this.remoteAddress = remotePeer
+    stream.maxReadBufferLength = READ_BUFFER
     let isComplete = false
     stream.addEventListener('remoteCloseWrite', () => {
       isComplete = true
     })
     stream.addEventListener('message', ({ data }) => {
       this.#active()
-      if (!this.push(data.subarray()) && stream.readStatus === 'readable') stream.pause()
+      this.#isFull = !this.push(data.subarray())
+      if (!this.#isResuming) this.#pauseIfFull()
     })
     stream.addEventListener('end', () => this.#ended())
     // If the other side has sent everything, unread data stays readable, and `end` follows it.
@@ -51,7 +61,17 @@ export class StreamSocket extends Duplex {
   }
 
   override _read(): void {
-    if (this.#stream.readStatus === 'paused') this.#stream.resume()
+    this.#isFull = false
+    if (this.#stream.readStatus !== 'paused') return
+    // `resume` delivers what has waited, and only then tells yamux. A pause in between would not stop the sender.
+    this.#isResuming = true
+    this.#stream.resume()
+    this.#isResuming = false
+    this.#pauseIfFull()
+  }
+
+  #pauseIfFull(): void {
+    if (this.#isFull && this.#stream.readStatus === 'readable') this.#stream.pause()
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: (err?: Error | null) => void): void {
@@ -60,8 +80,10 @@ export class StreamSocket extends Duplex {
   }
 
   async #send(chunk: Buffer): Promise<void> {
-    for (let at = 0; at < chunk.length; at += PIECE)
-      if (!this.#stream.send(chunk.subarray(at, at + PIECE))) await this.#stream.onDrain()
+    for (let at = 0; at < chunk.length; at += PIECE) {
+      this.#stream.send(chunk.subarray(at, at + PIECE))
+      while (this.#stream.writableNeedsDrain) await nextDrain(this.#stream)
+    }
   }
 
   override _final(done: (err?: Error | null) => void): void {
@@ -106,3 +128,17 @@ export class StreamSocket extends Duplex {
     })
   }
 }
+
+/** Replaces `stream.onDrain()`, which stays resolved after the first drain (libp2p 3.3.11). */
+const nextDrain = (stream: Stream): Promise<void> =>
+  new Promise((resolve, reject) => {
+    const settle = (): void => {
+      stream.removeEventListener('drain', settle)
+      stream.removeEventListener('close', settle)
+      if (stream.writeStatus === 'closed') reject(new Error('the stream closed before everything was sent'))
+      else resolve()
+    }
+    stream.addEventListener('drain', settle)
+    stream.addEventListener('close', settle)
+    if (stream.writeStatus === 'closed') settle()
+  })
