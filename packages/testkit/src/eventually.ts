@@ -20,7 +20,7 @@ export async function eventually<T>(check: () => T | Promise<T>, options: Eventu
     } catch (err) {
       failure = err
     }
-    if (performance.now() >= end) throw new Error(`not within ${timeoutMs} ms`, { cause: failure })
+    if (performance.now() >= end) throw new Error(`not within ${timeoutMs} ms: ${failure}`, { cause: failure })
     await new Promise((resolve) => setTimeout(resolve, intervalMs))
   }
 }

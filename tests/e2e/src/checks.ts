@@ -11,6 +11,14 @@ export async function expectGoodStart(peers: readonly Peer[]): Promise<void> {
   }
 }
 
+/** The message of an error, with the line of the test that caused it in front: a report may keep only the first lines. */
+function summaryOf(err: unknown): string {
+  if (!(err instanceof Error)) return String(err)
+  const frames = err.stack?.split('\n').filter((line) => /^\s+at /.test(line)) ?? []
+  const site = frames.map((frame) => /[^/]+\.test\.ts:\d+/.exec(frame)?.[0]).find((found) => found !== undefined)
+  return site === undefined ? err.message : `${site}: ${err.message}`
+}
+
 /** Polls until `check` holds; at the limit throws its last failure with the ends of the logs. */
 export async function within<T>(
   timeoutMs: number,
@@ -22,8 +30,10 @@ export async function within<T>(
     try {
       return await check()
     } catch (err) {
-      if (performance.now() >= end)
-        throw new Error(`not within ${timeoutMs} ms\n${peers.map((peer) => peer.tail()).join('\n')}`, { cause: err })
+      if (performance.now() >= end) {
+        const tails = peers.map((peer) => peer.tail())
+        throw new Error([`not within ${timeoutMs} ms: ${summaryOf(err)}`, ...tails].join('\n'), { cause: err })
+      }
     }
     await new Promise((resolve) => setTimeout(resolve, 50))
   }
