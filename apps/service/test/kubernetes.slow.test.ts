@@ -2,11 +2,11 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { eventually } from '@cluster/testkit'
+import { eventually, freePorts } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { temporaryFolder } from './folder.ts'
 import { buildProgram } from './program.ts'
-import { freePort, randomCid } from './running.ts'
+import { randomCid } from './running.ts'
 
 const PAGE = join(import.meta.dirname, '..', '..', '..', 'docs', 'operations', 'starting.md')
 const COUNT = 3
@@ -81,7 +81,7 @@ async function statefulSet(): Promise<Pod[]> {
   mkdirSync(bin)
   writeFileSync(join(bin, 'ipfs-cluster-service'), `#!/bin/sh\nexec "${process.execPath}" "${program}" "$@"\n`)
   chmodSync(join(bin, 'ipfs-cluster-service'), 0o755)
-  const ports = await Promise.all(Array.from({ length: COUNT }, () => freePort()))
+  const ports = await freePorts(COUNT)
   const pods = ports.map((port, n) => {
     const volume = join(root, `data-cluster-${n}`)
     return new Pod(volume, scriptOfThePage(ports), {

@@ -1,9 +1,8 @@
 import { randomBytes } from 'node:crypto'
 import { readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { systemClock } from '@cluster/runtime'
-import { MemoryLogger } from '@cluster/testkit'
+import { freePort, MemoryLogger } from '@cluster/testkit'
 import { onTestFinished } from 'vitest'
 import { readConfig } from '../src/config/load.ts'
 import type { ServiceConfig } from '../src/config/schema.ts'
@@ -34,15 +33,6 @@ export function randomCid(): string {
   const digits = bits.match(/.{1,5}/g)?.map((five) => BASE32[Number.parseInt(five.padEnd(5, '0'), 2)]) ?? []
   return `b${digits.join('')}`
 }
-
-export const freePort = (): Promise<number> =>
-  new Promise((resolve, reject) => {
-    const server = createServer().once('error', reject)
-    server.listen(0, '127.0.0.1', () => {
-      const address = server.address()
-      server.close(() => resolve(typeof address === 'object' ? (address?.port ?? 0) : 0))
-    })
-  })
 
 /** A peer of this program with a folder of its own, which can be started again and again. */
 export class TestPeer {

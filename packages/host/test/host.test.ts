@@ -2,20 +2,11 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import type { Clock, PeerId } from '@cluster/interface'
-import { eventually, MemoryLogger, systemClock, VirtualClock } from '@cluster/testkit'
+import { eventually, freePort, MemoryLogger, systemClock, VirtualClock } from '@cluster/testkit'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { HostPubSub, MdnsDiscovery, secretFingerprint } from '../src/index.ts'
 import { SECRET, startPeer, type TestPeer } from './hosts.ts'
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo // a listening server has one
-  server.close()
-  await once(server, 'close')
-  return port
-}
 
 /** Takes connections, and says nothing: as a machine that is not there any more. */
 async function silentServer() {

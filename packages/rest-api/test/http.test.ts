@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, w
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { eventually, MemoryLogger, VirtualClock } from '@cluster/testkit'
+import { eventually, freePort, MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createClient } from '../src/client/index.ts'
 import { createRestServer, restApiConfig } from '../src/index.ts'
@@ -369,12 +369,3 @@ describe('the http log', () => {
     await expect(server.start()).rejects.toThrow('/nonexistent/http.log')
   })
 })
-
-const freePort = async (): Promise<number> => {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const address = server.address()
-  server.close()
-  await once(server, 'close')
-  return typeof address === 'object' && address !== null ? address.port : 0
-}

@@ -1,0 +1,35 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { createServer } from 'node:net'
+import { createInterface } from 'node:readline'
+import { expect, it, onTestFinished } from 'vitest'
+import { freePort, freePorts } from '../src/free-ports.ts'
+
+/** The ports of another process, which lives until the test ends. */
+async function portsOfAnotherProcess(count: number): Promise<number[]> {
+  const script = `
+    const { freePorts } = await import(${JSON.stringify(new URL('../src/free-ports.ts', import.meta.url))})
+    Math.random = () => 0
+    console.log(JSON.stringify(await freePorts(${count})))
+    process.stdin.resume()`
+  const child = spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: ['pipe', 'pipe', 'inherit'] })
+  onTestFinished(() => void child.kill())
+  const [line] = await once(createInterface(child.stdout), 'line')
+  return JSON.parse(line)
+}
+
+it('gives no port twice, even to processes that search in the same place at the same time', async () => {
+  const callers = [portsOfAnotherProcess, portsOfAnotherProcess, freePorts, freePorts]
+  const ports = await Promise.all(callers.map((portsOf) => portsOf(100)))
+  expect(new Set(ports.flat()).size).toBe(400)
+})
+
+it('skips a port that something else listens on', async () => {
+  let taken = (await freePort()) + 1
+  // The first port of a block is its lock.
+  if (taken % 64 === 0) taken = (await freePort()) + 1
+  const server = createServer().listen(taken, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  expect(await freePort()).not.toBe(taken)
+})
