@@ -4,6 +4,9 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { addText, pinnedEverywhere, unpin } from '../src/pins.ts'
 
+/** The log writes 20 lines of a kind per period, and a burst may fall into two periods. */
+const BURST = 50
+
 /** What of a peer's log has this text, from the given length on. */
 const linesOf = (peer: Peer, text: string, from = 0): string[] =>
   peer.log
@@ -43,11 +46,12 @@ it('the log tells the day: changes and who asked, outcomes, bursts in short, a l
   ])
 
   const { leader, others } = await leaderOf(peers)
+  const beforeKill = new Map(peers.map((peer) => [peer, peer.log.length]))
   await leader.kill()
   await within(20_000, peers, async () => {
     for (const peer of others) {
-      expect(linesOf(peer, '\tWARN\traft\tthe leader is lost')).toHaveLength(1)
-      expect(linesOf(peer, '\tnew leader\t')).toHaveLength(2)
+      expect(linesOf(peer, '\tWARN\traft\tthe leader is lost', beforeKill.get(peer))).toHaveLength(1)
+      expect(linesOf(peer, '\tnew leader\t', beforeKill.get(peer))).toHaveLength(1)
     }
   })
   leader.start()
@@ -57,12 +61,12 @@ it('the log tells the day: changes and who asked, outcomes, bursts in short, a l
   })
 
   const next = await leaderOf(peers)
-  for (let i = 0; i < 30; i++) await addText(next.leader, `${i}`, `of many: ${i}`)
+  await Promise.all(Array.from({ length: BURST }, (_, i) => addText(next.leader, `${i}`, `of many: ${i}`)))
   const lengths = new Map(peers.map((peer) => [peer, peer.log.length]))
   expect(await next.leader.stop()).toBe(0)
   const sums = linesOf(next.leader, '\tpinset: pin').map((line) => Number(/"more":(\d+)/.exec(line)?.[1] ?? 1))
-  expect(sums.length).toBeLessThan(30)
-  expect(sums.reduce((sum, count) => sum + count, 0)).toBe(next.leader === a ? 31 : 30)
+  expect(sums.length).toBeLessThan(BURST)
+  expect(sums.reduce((sum, count) => sum + count, 0)).toBe(next.leader === a ? BURST + 1 : BURST)
   await within(20_000, peers, async () => {
     for (const peer of next.others) expect(linesOf(peer, '\tnew leader\t', lengths.get(peer))).toHaveLength(1)
   })
