@@ -157,6 +157,9 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
   it('finds pins, unpins those that are selected, and brings them back', async () => {
     await open('pins')
     await page.getByLabel('Search pins').fill('ONERROR')
+    // The search begins after a pause, and replaces the list. The list before it has one pin, too.
+    await page.waitForURL(/search=ONERROR/)
+    await page.getByLabel('Select mine').waitFor()
     await see('1 pin')
     await page.getByLabel('Select all that were read so far').check()
     expect(await page.getByLabel('Select mine').isChecked()).toBe(true)
