@@ -1,3 +1,4 @@
+import { getEventListeners } from 'node:events'
 import type { Clock, Timer } from '@cluster/interface'
 
 const START_MS = Date.UTC(2026, 0, 1)
@@ -62,6 +63,21 @@ Object.assign(globalThis, {
   setImmediate: (run: () => void) => (immediates === undefined ? realSetImmediate(run) : immediates.push(run)),
 })
 
+// Node keeps a composite signal alive while it has listeners. Calls that are pending when a run ends never remove
+// theirs, and would keep the whole run in memory.
+const realAny = AbortSignal.any.bind(AbortSignal)
+const composites: AbortSignal[] = []
+AbortSignal.any = (signals) => {
+  const signal = realAny(signals)
+  if (immediates !== undefined) composites.push(signal)
+  return signal
+}
+
+function releaseComposites(): void {
+  for (const signal of composites.splice(0))
+    for (const listener of getEventListeners(signal, 'abort')) signal.removeEventListener('abort', listener as () => void)
+}
+
 /** Runs the timers of all processes in virtual time, each after all promises of the previous one have settled. */
 export class Scheduler {
   /** Milliseconds since the start. */
@@ -110,6 +126,7 @@ export class Scheduler {
       // Node reports unhandled rejections only between iterations of the real loop.
       await new Promise((resolve) => realSetImmediate(resolve))
       immediates = undefined
+      releaseComposites()
     }
   }
 
