@@ -1,9 +1,16 @@
-import { type AbortOptions, ClusterError, isEverywhere, type Rebalance, type UnixNanos } from '@cluster/interface'
+import {
+  type AbortOptions,
+  ClusterError,
+  isEverywhere,
+  type PeerId,
+  type Rebalance,
+  type UnixNanos,
+} from '@cluster/interface'
 import { PinTally } from '../reconciler/blocked-pins.ts'
 import { obstacleOf } from '../reconciler/obstacles.ts'
 import { factorsOf } from '../reconciler/plan.ts'
 import { REBALANCE_PER_SECOND, REPLAN_MS } from '../reconciler/rebalancer.ts'
-import { pinsPerPeer, planRebalance } from '../reconciler/rebalancing.ts'
+import { isExpectedBack, pinsPerPeer, planRebalance } from '../reconciler/rebalancing.ts'
 import { confirmedOf } from '../replicas/observed.ts'
 import type { ClusterParts } from './parts.ts'
 import { catchUp } from './pin.ts'
@@ -35,6 +42,7 @@ export async function* rebalance(
   if (count > 0) await upkeep.say('rebalance', WHOLE_CLUSTER, FOR_GOOD, { perSecond })
 
   const gainers = peers.filter(({ pins, planned }) => planned > pins)
+  const givers = peers.flatMap(({ peer, pins, planned }) => (planned < pins ? [peer] : []))
   let last = { moved: 0, at: clock.monotonic(), unfit: new PinTally().result }
   for await (const _ of looks(parts, options)) {
     const isMoving = upkeep.has('rebalance', WHOLE_CLUSTER)
@@ -51,7 +59,7 @@ export async function* rebalance(
     if (!isMoving || moved !== last.moved) last = { moved, at: clock.monotonic(), unfit: new PinTally().result }
     else if (clock.monotonic() - last.at >= REPLAN_MS)
       last = { moved, unfit: (await plan(parts, { ...options, checksRoom: true })).stuck, at: clock.monotonic() }
-    const { copying, stuck } = await transfersOf(parts, startedAt, new PinTally(last.unfit), options)
+    const { copying, stuck } = await transfersOf(parts, { startedAt, givers }, new PinTally(last.unfit), options)
     const left = (isMoving ? Math.max(1, count - moved) : 0) + copying
     yield [{ moved, left, peers, ...(stuck.count > 0 && { stuck }) }]
     if (left === 0) return
@@ -64,13 +72,23 @@ async function plan(parts: ClusterParts, options: AbortOptions & { checksRoom?: 
 }
 
 /** The older pins that a peer holds and another one has yet to confirm. */
-async function transfersOf(parts: ClusterParts, before: UnixNanos, stuck: PinTally, options: AbortOptions) {
+async function transfersOf(
+  parts: ClusterParts,
+  { startedAt, givers }: { startedAt: UnixNanos; givers: readonly PeerId[] },
+  stuck: PinTally,
+  options: AbortOptions,
+) {
   using survey = await parts.replicas.survey(options)
+  // A peer that is down cannot say which pins it retains for their new peers.
+  const isSourceDown = [...survey.reports.values()].some(
+    ({ peer, confirms }) => !confirms && (givers.includes(peer) || isExpectedBack(parts, peer)),
+  )
   let copying = 0
   for await (const chunk of survey.exceptions()) {
     for (const observed of chunk) {
       const { pin, replicas } = observed
-      if (isEverywhere(pin) || (pin.timestamp ?? 0n) > before || confirmedOf(observed) === 0) continue
+      if (isEverywhere(pin) || (pin.timestamp ?? 0n) > startedAt) continue
+      if (confirmedOf(observed) === 0 && !isSourceDown) continue
       const targets = pin.allocations.slice(0, factorsOf(pin).max)
       const isRetained = [...replicas.values()].includes('retained')
       const isOpen = (peer: string) => {

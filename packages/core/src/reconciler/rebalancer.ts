@@ -3,7 +3,7 @@ import type { ClusterParts } from '../cluster/parts.ts'
 import { catchUp } from '../cluster/pin.ts'
 import { WHOLE_CLUSTER } from '../cluster/upkeep.ts'
 import type { Survey } from '../replicas/survey.ts'
-import { isTargetAway, lackOfRoom, planRebalance, type Transfer, transfer } from './rebalancing.ts'
+import { lackOfRoom, mustWait, planRebalance, type Transfer, transfer } from './rebalancing.ts'
 import { DUTY_CYCLE, MOVES_PER_SECOND, runMoves } from './runner.ts'
 
 export const REBALANCE_PER_SECOND = 32
@@ -82,7 +82,7 @@ export class Rebalancer {
     const postponed: Transfer[] = []
     const execute = async (next: Transfer) => {
       const size = await parts.capacity.sizeOf(next.pin, options)
-      if (isTargetAway(parts, next)) postponed.push(next)
+      if (mustWait(parts, next)) postponed.push(next)
       else if (lackOfRoom(parts, next, size) !== undefined) round.lacksRoom = true
       else return transfer(parts, next, size, options)
       return false

@@ -68,19 +68,21 @@ export async function planRebalance(
   return { count, transfers, peers, stuck: stuck.result }
 }
 
-/** A move waits for a target that is down, until that counts as failed, and for the metrics of one that is back. */
-export function isTargetAway(
-  { replicas, settings, allocator, monitor, capacity }: ClusterParts,
-  { to }: Transfer,
-): boolean {
+/** Whether a member confirms nothing, and does not count as failed yet. */
+export const isExpectedBack = ({ replicas, settings }: ClusterParts, peer: PeerId): boolean =>
+  (replicas.silenceOf(peer) ?? Number.POSITIVE_INFINITY) < settings.repinGraceMs
+
+/** A move waits for a source or target that is expected back, and for the metrics of a target that has returned. */
+export function mustWait(parts: ClusterParts, { from, to }: Transfer): boolean {
+  const { replicas, allocator, monitor, capacity } = parts
+  if (isExpectedBack(parts, from)) return true
   if (!replicas.guard.staying().includes(to)) return false
-  const silenceMs = replicas.silenceOf(to)
-  if (silenceMs !== undefined) return silenceMs < settings.repinGraceMs
+  if (replicas.silenceOf(to) !== undefined) return isExpectedBack(parts, to)
   const hasMetrics = allocator.metricNames.every((name) => monitor.latest(name).some(({ peer }) => peer === to))
   return !hasMetrics && replicas.reports.get(to)?.kind === 'current' && !capacity.isFull(to)
 }
 
-/** Returns false if the pin has changed meanwhile. It keeps its timestamp, so that new pins are fetched first. */
+/** Returns false if the pin has changed or its source has failed. It keeps its timestamp, so that new pins are fetched first. */
 export async function transfer(
   parts: ClusterParts,
   { pin, from, to }: Transfer,
@@ -88,6 +90,7 @@ export async function transfer(
   options: AbortOptions,
 ): Promise<boolean> {
   const { replicas, inFlight } = parts
+  if (!replicas.reports.get(from)?.confirms) return false
   inFlight.add([to], size)
   const swapped = withOther(pin.allocations, from, to)
   // Our peers retain a replica until it is covered. A Go peer would unpin at once, so it stays until `plan` removes it.

@@ -78,6 +78,22 @@ describe('rebalancing', () => {
     expect(seen.at(-1)).toMatchObject({ moved: seen[0]?.left, left: 0 })
   })
 
+  it('takes no pins from a source that is down, and waits for those that were on their way', async () => {
+    world = await World.start(3)
+    const source = world.peer(1)
+    const placement = { replicationFactorMin: 1, replicationFactorMax: 1, userAllocations: [source.id] }
+    for (let i = 0; i < 24; i++) {
+      const { cid } = await world.first.cluster.pin(pinOf(cidOf(`pin ${i}`), placement))
+      for (const index of [0, 2]) world.peer(index).ipfs.stuck.add(cid)
+    }
+    await world.clock.advance(60_000)
+    world.clock.schedule(2_500, () => world.crash(1))
+    const { seen } = await run({ perSecond: 2 }, 20)
+    expect(pinsOf(1)).toBeGreaterThanOrEqual(20)
+    expect(pinsOf(1)).toBeLessThan(24)
+    expect(seen.at(-1)?.left).toBe(seen[0]?.left)
+  })
+
   describe('to a peer with little room', () => {
     /** Returns the pins that are too large for the new peer. */
     async function withLargePins(count: number): Promise<readonly string[]> {
