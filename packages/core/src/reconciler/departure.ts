@@ -11,12 +11,12 @@ import { pause } from '@cluster/runtime'
 import type { ClusterParts } from '../cluster/parts.ts'
 import { catchUp } from '../cluster/pin.ts'
 import { isCovered } from '../replicas/guard.ts'
-import { confirmedOf, isConfirmed, mayHold, type ObservedPin } from '../replicas/observed.ts'
+import { isConfirmed, mayHold, type ObservedPin } from '../replicas/observed.ts'
 import type { Survey } from '../replicas/survey.ts'
 import { PinTally } from './blocked-pins.ts'
 import { obstacleOf } from './obstacles.ts'
 import { Planner } from './planner.ts'
-import { UnpinnedSources } from './unpinned-sources.ts'
+import { mayRetain, UnreportedContent } from './unreported.ts'
 
 /** Pins that are looked at one by one: for their size, or to see whether their replicas have arrived meanwhile. */
 const EXAMINED_MAX = 1_000
@@ -103,11 +103,11 @@ export async function assessDeparture(
     ].filter((why) => why !== undefined)
     if (obstacles.length > 0) stuck.add(pin, obstacles.join('; '))
   }
-  // Go peers cannot be asked. The assessments that decide read all pins; the others only show progress.
-  const canTell = survey.reports.get(peer)?.kind === 'current'
-  const sources = new UnpinnedSources(parts, peer, canTell ? (readsAll ? Number.POSITIVE_INFINITY : SOURCES_SHOWN) : 0)
+  // The assessments that decide read all pins; the others only show progress.
+  const max = readsAll ? Number.POSITIVE_INFINITY : SOURCES_SHOWN
+  const unreported = new UnreportedContent(parts, survey.reports.get(peer), max)
   for await (const chunk of readsAll ? survey.all() : survey.exceptions())
-    await Promise.all((await sources.mark(chunk, options)).map(assess))
+    await Promise.all((await unreported.mark(chunk, options)).map(assess))
   return {
     ...counts,
     short: short.result,
@@ -118,12 +118,9 @@ export async function assessDeparture(
   }
 }
 
-/** A peer that cannot tell may have retained any pin. That matters only where the others hold too few replicas. */
 function isOnDisk(observed: ObservedPin, peer: PeerId): boolean {
   const state = observed.replicas.get(peer)
-  if (state === 'unknown' && !isAllocatedTo(observed.pin, peer))
-    return confirmedOf(observed) < Math.max(1, observed.pin.replicationFactorMin)
-  return mayHold(state)
+  return state === 'unknown' && !isAllocatedTo(observed.pin, peer) ? mayRetain(observed, peer) : mayHold(state)
 }
 
 const otherHolders = ({ replicas }: ObservedPin, peer: PeerId): readonly PeerId[] =>

@@ -163,6 +163,13 @@ describe('a removal', () => {
     },
   )
 
+  it('is not called safe for a peer that has got the content since its own attempt stalled', async () => {
+    await withOnlyReplica(on(second))
+    await world.clock.advance(30_000)
+    world.peer(1).ipfs.blocks.set(a, Uint8Array.of(1))
+    expect((await world.run(world.first.cluster.peerCheck(second))).wipe.isSafe).toBe(false)
+  })
+
   it('of two peers at once does not let each rely on the other', async () => {
     world = await World.start(4)
     for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(a)

@@ -36,6 +36,15 @@ describe.each([
     expect(world.first.cluster.peerStatus().replicas).toEqual({ underReplicated: 1, unavailable: 1 })
   })
 
+  it('is not held up by an unretrievable pin of another peer', async () => {
+    await start()
+    world.first.ipfs.stuck.add(a)
+    await world.first.cluster.pin(pinOf(a, { ...onThird, userAllocations: [PEERS[0]] }))
+    expect((await world.run(world.first.cluster.peerCheck(PEERS[2]))).wipe.isSafe).toBe(true)
+    await world.run(Array.fromAsync(world.first.cluster.peerRemoval(PEERS[2])))
+    expect(world.members).not.toContain(PEERS[2])
+  })
+
   it('keeps its allocation until another peer holds the pin, and is then removed by the others', async () => {
     await start()
     for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(a)

@@ -75,7 +75,8 @@ AbortSignal.any = (signals) => {
 
 function releaseComposites(): void {
   for (const signal of composites.splice(0))
-    for (const listener of getEventListeners(signal, 'abort')) signal.removeEventListener('abort', listener as () => void)
+    for (const listener of getEventListeners(signal, 'abort'))
+      signal.removeEventListener('abort', listener as () => void)
 }
 
 /** Runs the timers of all processes in virtual time, each after all promises of the previous one have settled. */

@@ -1,0 +1,77 @@
+import { type AbortOptions, isAllocatedTo, type PeerId, type Pin } from '@cluster/interface'
+import { within } from '@cluster/runtime'
+import { isStoredWhole } from '../cluster/gc.ts'
+import type { ClusterParts } from '../cluster/parts.ts'
+import { confirmedOf, mayHold, type ObservedPin } from '../replicas/observed.ts'
+import type { Report } from '../replicas/report.ts'
+
+const CONCURRENCY = 8
+/** A peer that is still reading blocks by then has many of them. */
+const TIMEOUT_MS = 10_000
+
+/** Whether a peer that cannot tell may have retained a pin that others hold too few replicas of. */
+export const mayRetain = (observed: ObservedPin, peer: PeerId): boolean =>
+  observed.replicas.get(peer) === 'unknown' &&
+  !isAllocatedTo(observed.pin, peer) &&
+  confirmedOf(observed) < Math.max(1, observed.pin.replicationFactorMin)
+
+/**
+ * Asks a departing peer about the content that its report leaves out. That is content which was added to its IPFS
+ * without a pin, or after its own attempt, and is the only copy; and, for an earlier release, the replicas that it
+ * retains. Go peers cannot be asked.
+ */
+export class UnreportedContent {
+  readonly #parts: ClusterParts
+  readonly #report: Report | undefined
+  #budget: number
+
+  /** `max` limits the pins that are read block by block. */
+  constructor(parts: ClusterParts, report: Report | undefined, max: number) {
+    this.#parts = parts
+    this.#report = report
+    this.#budget = max
+  }
+
+  /** Returns the same pins, with `unchecked` where the peer may store the content, and `absent` where it does not. */
+  async mark(pins: readonly ObservedPin[], options: AbortOptions): Promise<readonly ObservedPin[]> {
+    const report = this.#report
+    if (report === undefined) return pins
+    const marked = new Map<ObservedPin, ObservedPin>()
+    const queue = this.#inDoubt(report, pins).values()
+    const worker = async () => {
+      for (const observed of queue) {
+        const isStored = await this.#mayStore(report, observed.pin, options)
+        if (isStored === mayHold(observed.replicas.get(report.peer))) continue
+        const replicas = new Map(observed.replicas).set(report.peer, isStored ? 'unchecked' : 'absent')
+        marked.set(observed, { ...observed, replicas })
+      }
+    }
+    await Promise.all(Array.from({ length: CONCURRENCY }, worker))
+    return pins.map((each) => marked.get(each) ?? each)
+  }
+
+  #inDoubt({ peer, kind, confirms }: Report, pins: readonly ObservedPin[]): readonly ObservedPin[] {
+    if (!confirms || kind === 'go') return []
+    if (kind === 'earlier') return pins.filter((each) => mayRetain(each, peer))
+    const unavailable = pins.filter((each) => !mayHold(each.replicas.get(peer)) && confirmedOf(each) === 0)
+    const asked = unavailable.slice(0, this.#budget)
+    this.#budget -= asked.length
+    return asked
+  }
+
+  async #mayStore({ peer, kind }: Report, pin: Pin, options: AbortOptions): Promise<boolean> {
+    const parts = this.#parts
+    const ask = async (to: AbortOptions) => {
+      if (peer === parts.self) return isStoredWhole(parts, pin, to)
+      if (kind === 'current') return parts.remote.storesWhole(peer, pin.cid, to)
+      return (await parts.remote.blockGet(peer, pin.cid, to)).length > 0
+    }
+    try {
+      return await within(parts.clock, TIMEOUT_MS, options, ask)
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      parts.logger.debug('a peer does not say whether it stores a pin, so it is assumed to', { cid: pin.cid, err })
+      return true
+    }
+  }
+}
