@@ -8,7 +8,7 @@ import {
   type Pin,
   type RepoGc,
 } from '@cluster/interface'
-import { confirmedOf } from '../replicas/observed.ts'
+import { confirmedOf, isAwaited } from '../replicas/observed.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import { mayBeTopOnly, pinWhole } from './cluster-dag.ts'
 import { decodePing } from './identity.ts'
@@ -18,6 +18,11 @@ import type { LocalOption } from './status.ts'
 
 /** So many CIDs are named at most. A million in one answer would hold up both peers for seconds. */
 const KEYS_MAX = 50_000
+
+interface CollectOptions extends AbortOptions {
+  /** The disk is full, probably of the blocks of a pin that did not fit. These must not hold up the collection. */
+  readonly isFull?: boolean
+}
 
 /** Collects garbage on all peers, one after the other. The entry of a peer has its error, if it has failed. */
 export async function collectGarbage(parts: ClusterParts, options: LocalOption = {}): Promise<readonly RepoGc[]> {
@@ -42,7 +47,7 @@ export async function collectGarbage(parts: ClusterParts, options: LocalOption =
  * running pins have ended; then pins that get no content are put back. If one of these steps is not possible, nothing
  * is collected.
  */
-export async function collectLocalGarbage(parts: ClusterParts, options: AbortOptions = {}): Promise<RepoGc> {
+export async function collectLocalGarbage(parts: ClusterParts, options: CollectOptions = {}): Promise<RepoGc> {
   const { self, identity, tracker, ipfs } = parts
   const resume = await tracker.pause({ untilIdle: ipfs.pinsHoldUpGc, ...options })
   const keys: GcKey[] = []
@@ -67,23 +72,29 @@ export async function collectLocalGarbage(parts: ClusterParts, options: AbortOpt
 
 /** Collects garbage on this peer after its disk has filled up. Throws GC_MUST_WAIT. */
 export async function collectUnattended(parts: ClusterParts, options: AbortOptions): Promise<void> {
-  const { error } = await collectLocalGarbage(parts, options)
+  const { error } = await collectLocalGarbage(parts, { ...options, isFull: true })
   if (error !== '') throw new ClusterError('GC_MUST_WAIT', { why: error })
 }
 
-/** Whether IPFS stores all blocks of a pin, pinned or not. */
-export async function isStoredWhole({ ipfs }: ClusterParts, pin: Pin, options: AbortOptions): Promise<boolean> {
+/** Whether IPFS stores the root block of a pin, pinned or not. */
+export async function isRootStored({ ipfs }: ClusterParts, pin: Pin, options: AbortOptions): Promise<boolean> {
   try {
     await ipfs.blockGet(pin.cid, { ...options, isOffline: true })
+    return true
   } catch (err) {
     if (isClusterError(err, 'CONTENT_NOT_HERE')) return false
     throw err
   }
-  const read = await ipfs.readBack?.(pin, { ...options, isWhole: true })
+}
+
+/** Whether IPFS stores all blocks of a pin, pinned or not. */
+export async function isStoredWhole(parts: ClusterParts, pin: Pin, options: AbortOptions): Promise<boolean> {
+  if (!(await isRootStored(parts, pin, options))) return false
+  const read = await parts.ipfs.readBack?.(pin, { ...options, isWhole: true })
   return read === undefined || read.bad === 0
 }
 
-async function* collected(parts: ClusterParts, options: AbortOptions): AsyncIterable<GcKey> {
+async function* collected(parts: ClusterParts, { isFull = false, ...options }: CollectOptions): AsyncIterable<GcKey> {
   const { self, state, consensus, intake, tracker, ipfs } = parts
   const isPinned = async (cid: CidText): Promise<boolean> => {
     const pin = await state.get(cid)
@@ -99,7 +110,7 @@ async function* collected(parts: ClusterParts, options: AbortOptions): AsyncIter
     await knowAllPins(parts, options)
     await pinClusterDags(parts, options)
     await tracker.pinWhatIsHere(options)
-    await mustNotBeOnlySource(parts, options)
+    await mustNotBeOnlySource(parts, isFull, options)
     yield* ipfs.repoGc(options)
   } finally {
     reopen()
@@ -107,11 +118,14 @@ async function* collected(parts: ClusterParts, options: AbortOptions): AsyncIter
 }
 
 /** Content that was added to this IPFS and pinned on other peers stays unpinned here while they fetch it. */
-async function mustNotBeOnlySource(parts: ClusterParts, options: AbortOptions): Promise<void> {
+async function mustNotBeOnlySource(parts: ClusterParts, isFull: boolean, options: AbortOptions): Promise<void> {
   using survey = await parts.replicas.survey(options)
   for await (const chunk of survey.exceptions()) {
-    for (const { pin } of chunk.filter((observed) => confirmedOf(observed) === 0)) {
-      if (pinnedHere(pin, parts.self) || !(await isStoredWhole(parts, pin, options))) continue
+    for (const observed of chunk) {
+      const { pin } = observed
+      if (confirmedOf(observed) > 0 || pinnedHere(pin, parts.self)) continue
+      const isStored = !isFull && isAwaited(observed, parts.self) ? isRootStored : isStoredWhole
+      if (!(await isStored(parts, pin, options))) continue
       const why = `this peer may have the only copy of ${pin.cid}, which its peers have not fetched yet`
       throw new ClusterError('GC_MUST_WAIT', { why })
     }

@@ -1,8 +1,8 @@
-import { type AbortOptions, isAllocatedTo, type PeerId, type Pin } from '@cluster/interface'
+import { type AbortOptions, isAllocatedTo, type PeerId } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import { isStoredWhole } from '../cluster/gc.ts'
+import { isRootStored, isStoredWhole } from '../cluster/gc.ts'
 import type { ClusterParts } from '../cluster/parts.ts'
-import { confirmedOf, mayHold, type ObservedPin } from '../replicas/observed.ts'
+import { confirmedOf, isAwaited, mayHold, type ObservedPin } from '../replicas/observed.ts'
 import type { Report } from '../replicas/report.ts'
 
 const CONCURRENCY = 8
@@ -40,7 +40,7 @@ export class UnreportedContent {
     const queue = this.#inDoubt(report, pins).values()
     const worker = async () => {
       for (const observed of queue) {
-        const isStored = await this.#mayStore(report, observed.pin, options)
+        const isStored = await this.#mayStore(report, observed, options)
         if (isStored === mayHold(observed.replicas.get(report.peer))) continue
         const replicas = new Map(observed.replicas).set(report.peer, isStored ? 'unchecked' : 'absent')
         marked.set(observed, { ...observed, replicas })
@@ -59,11 +59,13 @@ export class UnreportedContent {
     return asked
   }
 
-  async #mayStore({ peer, kind }: Report, pin: Pin, options: AbortOptions): Promise<boolean> {
+  async #mayStore({ peer, kind }: Report, observed: ObservedPin, options: AbortOptions): Promise<boolean> {
+    const { pin } = observed
+    const needsAll = kind === 'current' && !isAwaited(observed, peer)
     const parts = this.#parts
     const ask = async (to: AbortOptions) => {
-      if (peer === parts.self) return isStoredWhole(parts, pin, to)
-      if (kind === 'current') return parts.remote.storesWhole(peer, pin.cid, to)
+      if (peer === parts.self) return (needsAll ? isStoredWhole : isRootStored)(parts, pin, to)
+      if (needsAll) return parts.remote.storesWhole(peer, pin.cid, to)
       return (await parts.remote.blockGet(peer, pin.cid, to)).length > 0
     }
     try {

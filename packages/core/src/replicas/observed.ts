@@ -27,6 +27,15 @@ export function confirmedOf({ replicas }: Pick<ObservedPin, 'replicas'>): number
   return confirmed
 }
 
+const HOPEFUL: ReadonlySet<ReplicaState> = new Set(['unknown', 'unchecked', 'fetching', 'stalled'])
+
+/**
+ * Whether another allocated peer may still complete the pin. Until then even a part of its blocks may be all that is
+ * missing, as after `pin update`.
+ */
+export const isAwaited = ({ pin, replicas }: ObservedPin, except: PeerId): boolean =>
+  [...replicas].some(([peer, state]) => peer !== except && isAllocatedTo(pin, peer) && HOPEFUL.has(state))
+
 /** The definition of under-replicated and unavailable. `inMaintenance` are expected back with their replicas. */
 export function countOf(observed: ObservedPin, inMaintenance: readonly PeerId[]): ReplicaCount {
   const { pin, replicas } = observed

@@ -226,3 +226,25 @@ it('garbage collection waits while this peer has the only copy of what others ar
   await world.run(collectUnattended(parts, {}))
   expect(ipfs.journal).toContain('gc')
 })
+
+it('a part of the blocks holds up only an operator, and only while the allocated peer is still trying', async () => {
+  const { parts, ipfs, cluster } = world.first
+  const pin = on(cidOf('a'), B)
+  const collect = async () => (await world.run(cluster.repoGc({ local: true })))[0]?.error
+  world.peer(1).ipfs.stuck.add(pin.cid)
+  ipfs.blocks.set(pin.cid, Uint8Array.of(1))
+  vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 1, bytes: 1, mended: 0, bad: 1, why: 'a block is missing' })
+  await cluster.pin(pin)
+  expect(await collect()).toContain(`the only copy of ${pin.cid}`)
+  expect((await world.run(cluster.peerCheck(parts.self))).wipe.isSafe).toBe(false)
+  await world.run(collectUnattended(parts, {}))
+  vi.spyOn(world.peer(1).ipfs, 'pin').mockImplementation(async ({ cid }, options) => {
+    if (options?.isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid })
+    throw new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: 120_000 })
+  })
+  await cluster.unpin(pin.cid)
+  await world.clock.advance(1_000)
+  await cluster.pin(pin)
+  await world.clock.advance(10_000)
+  expect(await collect()).toBe('')
+})
