@@ -153,16 +153,23 @@ const useLiveRows = (source: PinSource, overview: ClusterOverview): void => {
       isLooking = false
     }
     let reloading: ReturnType<typeof setTimeout> | undefined
-    const stopListening = onChange(() => {
+    let isStale = false
+    const reloadSoon = () => {
+      isStale = true
       reloading ??= setTimeout(async () => {
+        isStale = false
         await source.reload()
         reloading = undefined
+        // The reload may have missed a change that arrived meanwhile.
+        if (isStale) reloadSoon()
         await look()
       }, RELOAD_MS)
-    })
+    }
+    const stopListening = onChange(reloadSoon)
     const timer = setInterval(look, LOOK_MS)
     return () => {
       stopListening()
+      isStale = false
       clearInterval(timer)
       clearTimeout(reloading)
       source.stop()
