@@ -93,8 +93,8 @@ export async function transfer(
   if (!replicas.reports.get(from)?.confirms) return false
   inFlight.add([to], size)
   const swapped = withOther(pin.allocations, from, to)
-  // Our peers retain a replica until it is covered. A Go peer would unpin at once, so it stays until `plan` removes it.
-  const allocations = replicas.reports.get(from)?.kind === 'go' ? [...swapped, from] : swapped
+  // This release retains a replica until it is covered. Go would unpin at once, so others stay until `plan` removes them.
+  const allocations = replicas.reports.get(from)?.kind === 'current' ? swapped : [...swapped, from]
   return writeAllocations(parts, pin, { allocations }, options)
 }
 

@@ -1,4 +1,4 @@
-import { type AbortOptions, type Clock, errorText, isClusterError, isOneOf, TrackerStatus } from '@cluster/interface'
+import { type AbortOptions, type Clock, errorText, isOneOf, TrackerStatus } from '@cluster/interface'
 import { Deadline, noAnswerWithin, unlessAborted, untilAborted } from '@cluster/runtime'
 import { CidSet } from '../cid-set.ts'
 import type { Upkeep } from '../cluster/upkeep.ts'
@@ -12,12 +12,15 @@ const UNREACHABLE_TIMEOUT_MS = 2_000
 /** IPFS takes minutes to list millions of pins. */
 const VERIFY_TIMEOUT_MS = 600_000
 
+/** The CID of no bytes. */
+const EMPTY_CID = 'bafkqaaa'
+
 const IN_PROGRESS = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerStatus.pinError
 
 export interface CollectDeps {
   /** Also answers for this peer. */
   readonly replicaReport: RemotePeers['replicaReport']
-  readonly remote: Pick<RemotePeers, 'statusAll' | 'id'>
+  readonly remote: Pick<RemotePeers, 'statusAll' | 'id' | 'explain'>
   readonly upkeep: Pick<Upkeep, 'hear'>
   readonly clock: Clock
 }
@@ -31,10 +34,9 @@ export interface CollectOptions extends AbortOptions {
 export async function collect(deps: CollectDeps, report: Report, options: CollectOptions): Promise<void> {
   try {
     await readReport(deps, report, options).catch((err: unknown) => {
-      const isGo = isClusterError(err, 'RPC_NOT_AUTHORIZED')
-      if (report.isReachable || !(isGo || isClusterError(err, 'RPC_FAILED'))) throw err
+      if (report.isReachable || !isRefusal(err)) throw err
       report.isReachable = true
-      report.kind = isGo ? 'go' : 'earlier'
+      report.kind = 'earlier'
       return readStatuses(deps, report, options)
     })
   } catch (err) {
@@ -79,6 +81,9 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
   const { ipfs } = await unlessAborted(remote.id(peer, { signal: first.signal }), first.signal)
   if (ipfs.error !== '') throw new Error(`its IPFS does not answer: ${ipfs.error}`)
   report.ipfsId = ipfs.id
+  // Go and earlier releases refuse the report in the same words, but every release has this call.
+  const explained = unlessAborted(remote.explain(peer, EMPTY_CID, { signal: first.signal }), first.signal)
+  if (await explained.then(() => false, isRefusal)) report.kind = 'go'
   const filter = isVerified ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS
   if (isVerified) report.pinned = new CidSet()
   for await (const infos of untilAborted(remote.statusAll(peer, filter, { signal: idle.signal }), idle.signal)) {
@@ -91,6 +96,8 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
   }
   report.error = ''
 }
+
+const isRefusal = (err: unknown): boolean => isOneOf(err, ['RPC_NOT_AUTHORIZED', 'RPC_FAILED'])
 
 const timeout = (clock: Clock, ms: number, { signal }: AbortOptions): Deadline =>
   new Deadline(clock, ms, { signal, expired: () => noAnswerWithin(ms) })

@@ -19,7 +19,7 @@ export interface ObserverDeps {
     onChange(listener: (changes: readonly StateChange[]) => void): () => void
   }
   readonly tracker: ReporterDeps['tracker'] & Pick<PinTracker, 'status'>
-  readonly remote: Pick<RemotePeers, 'replicaReport' | 'statusAll' | 'status' | 'id'>
+  readonly remote: Pick<RemotePeers, 'replicaReport' | 'statusAll' | 'status' | 'id' | 'explain'>
   readonly ipfs: ReporterDeps['ipfs']
   readonly ipfsId: () => PeerId | undefined
   readonly upkeep: Upkeep

@@ -9,16 +9,19 @@ afterEach(() => world.stop())
 
 const onThird = { replicationFactorMin: 1, replicationFactorMax: 1, userAllocations: [PEERS[2]] }
 
+const refuse = () => {
+  throw new ClusterError('RPC_FAILED', { why: "rpc: can't find method" })
+}
+
 describe.each([
-  ['a Go peer', new ClusterError('RPC_NOT_AUTHORIZED', { method: 'PinTracker.ReplicaReport' })],
-  ['a peer of an earlier release', new ClusterError('RPC_FAILED', { why: "rpc: can't find method" })],
-])('%s, which has no replica reports and no reconciler,', (_, refusal) => {
+  ['a Go peer', 'go'],
+  ['a peer of an earlier release', 'earlier'],
+])('%s, which has no replica reports and no reconciler,', (_, kind) => {
   async function start(): Promise<void> {
     world = await World.start(3)
     const third = world.peer(2)
-    third.local.replicaReport = () => {
-      throw refusal
-    }
+    third.local.replicaReport = refuse
+    if (kind === 'go') Object.assign(third.local, { explain: refuse, blockGet: refuse })
     await world.clock.advance(1_000)
     third.parts.upkeep.hear = () => {}
   }
@@ -34,6 +37,30 @@ describe.each([
     world.peer(2).ipfs.away = true
     await world.clock.advance(35_000)
     expect(world.first.cluster.peerStatus().replicas).toEqual({ underReplicated: 1, unavailable: 1 })
+  })
+
+  it('is recognized', async () => {
+    await start()
+    await world.run(world.first.cluster.replicaHealth())
+    expect(world.first.parts.replicas.reports.get(PEERS[2])?.kind).toBe(kind)
+  })
+
+  it('keeps its allocations during a rebalance, until the new peers hold the pins', async () => {
+    await start()
+    const cids = Array.from({ length: 9 }, (_, i) => cidOf(`pin ${i}`))
+    for (const cid of cids) {
+      for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(cid)
+      await world.first.cluster.pin(pinOf(cid, onThird))
+    }
+    const allocated = () => cids.filter((cid) => world.first.state.pins.get(cid)?.allocations.includes(PEERS[2]))
+    await world.clock.advance(1_000)
+    const rebalancing = Array.fromAsync(world.first.cluster.rebalance())
+    await world.clock.advance(30_000)
+    expect(allocated()).toEqual(cids)
+    for (const index of [0, 1]) world.peer(index).ipfs.heal()
+    await world.run(rebalancing)
+    await world.clock.advance(30_000)
+    expect(allocated()).toHaveLength(3)
   })
 
   it('is not held up by an unretrievable pin of another peer', async () => {
