@@ -45,6 +45,9 @@ export async function attempt(
       return { type: 'done' }
     }
     if (operation.isDamaged) {
+      // Nothing is left to repair, as on a new disk. The repair then only checks what was fetched.
+      if (!run.isOffline && !(await isHeld(parts, pin, signal)) && !(await hasRoot(parts.ipfs, pin.cid, { signal })))
+        await makePin(parts, pin, run, signal)
       await mend(parts, pin, run, signal)
       await own.repaired(pin.cid)
     } else if (await own.isDamaged(pin.cid)) return { type: 'damaged' }

@@ -74,8 +74,11 @@ async function ofRemote({ cid, kind }: Operation, ledger: PinLedger, isLost: boo
   return isHeldMark(mark) && !isLost ? 'retained' : 'unchecked'
 }
 
-function ofOther({ kind, fault, isMissing, isDamaged, run, hasStalledAtMember }: Operation): Deviation | undefined {
+function ofOther(operation: Operation): Deviation | undefined {
+  const { kind, fault, errorCode, isMissing, isDamaged, run, hasStalledAtMember } = operation
   if (kind !== 'pin') return undefined
+  // A damaged pin is fetched only if IPFS has lost all of it.
+  if (isDamaged && errorCode === 'IPFS_NO_PROGRESS') return 'failed'
   if (isDamaged) return fault === undefined ? 'repairing' : 'damaged'
   if (fault === 'no-space') return 'no-space'
   if (!isMissing) return 'unchecked'

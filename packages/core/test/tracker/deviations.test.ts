@@ -1,5 +1,5 @@
 import { ClusterError, pinOf, TrackerStatus } from '@cluster/interface'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { PIN_TIMEOUT_MS, Site } from './site.ts'
 
 let site: Site
@@ -73,6 +73,14 @@ describe('known damage', () => {
     await site.pass(0)
     expect(await site.ledger.get(cid)).toBe('held')
     expect(await site.deviations()).toEqual(new Map())
+  })
+
+  it('is a failed fetch once IPFS has lost the whole pin, as on a new disk', async () => {
+    site.ipfs.pinned.delete(cid)
+    site.ipfs.blocks.delete(cid)
+    vi.spyOn(site.ipfs, 'pin').mockRejectedValue(new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: PIN_TIMEOUT_MS }))
+    await site.pass(11_000)
+    expect(await site.deviationOf(cid)).toBe('failed')
   })
 
   it('never counts as retained', async () => {
