@@ -4,12 +4,12 @@ import {
   ClusterError,
   errorText,
   type GcKey,
-  isClusterError,
   type Pin,
   type RepoGc,
 } from '@cluster/interface'
 import { confirmedOf, isAwaited } from '../replicas/observed.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
+import { hasRoot } from '../tracker/root-checks.ts'
 import { mayBeTopOnly, pinWhole } from './cluster-dag.ts'
 import { decodePing } from './identity.ts'
 import type { ClusterParts } from './parts.ts'
@@ -70,26 +70,15 @@ export async function collectLocalGarbage(parts: ClusterParts, options: CollectO
   return { peer: self, peername: identity.current.peername, keys, more, error }
 }
 
-/** Collects garbage on this peer after its disk has filled up. Throws GC_MUST_WAIT. */
+/** Collects garbage on this peer after its disk has filled up. Throws the reason if it cannot. */
 export async function collectUnattended(parts: ClusterParts, options: AbortOptions): Promise<void> {
   const { error } = await collectLocalGarbage(parts, { ...options, isFull: true })
-  if (error !== '') throw new ClusterError('GC_MUST_WAIT', { why: error })
-}
-
-/** Whether IPFS stores the root block of a pin, pinned or not. */
-export async function isRootStored({ ipfs }: ClusterParts, pin: Pin, options: AbortOptions): Promise<boolean> {
-  try {
-    await ipfs.blockGet(pin.cid, { ...options, isOffline: true })
-    return true
-  } catch (err) {
-    if (isClusterError(err, 'CONTENT_NOT_HERE')) return false
-    throw err
-  }
+  if (error !== '') throw new Error(error)
 }
 
 /** Whether IPFS stores all blocks of a pin, pinned or not. */
 export async function isStoredWhole(parts: ClusterParts, pin: Pin, options: AbortOptions): Promise<boolean> {
-  if (!(await isRootStored(parts, pin, options))) return false
+  if (!(await hasRoot(parts.ipfs, pin.cid, options))) return false
   const read = await parts.ipfs.readBack?.(pin, { ...options, isWhole: true })
   return read === undefined || read.bad === 0
 }
@@ -124,8 +113,8 @@ async function mustNotBeOnlySource(parts: ClusterParts, isFull: boolean, options
     for (const observed of chunk) {
       const { pin } = observed
       if (confirmedOf(observed) > 0 || pinnedHere(pin, parts.self)) continue
-      const isStored = !isFull && isAwaited(observed, parts.self) ? isRootStored : isStoredWhole
-      if (!(await isStored(parts, pin, options))) continue
+      const needsAll = isFull || !isAwaited(observed, parts.self)
+      if (!(await (needsAll ? isStoredWhole(parts, pin, options) : hasRoot(parts.ipfs, pin.cid, options)))) continue
       const why = `this peer may have the only copy of ${pin.cid}, which its peers have not fetched yet`
       throw new ClusterError('GC_MUST_WAIT', { why })
     }

@@ -1,9 +1,10 @@
 import { type AbortOptions, isAllocatedTo, type PeerId } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import { isRootStored, isStoredWhole } from '../cluster/gc.ts'
+import { isStoredWhole } from '../cluster/gc.ts'
 import type { ClusterParts } from '../cluster/parts.ts'
 import { confirmedOf, isAwaited, mayHold, type ObservedPin } from '../replicas/observed.ts'
 import type { Report } from '../replicas/report.ts'
+import { hasRoot } from '../tracker/root-checks.ts'
 
 const CONCURRENCY = 8
 /** A peer that is still reading blocks by then has many of them. */
@@ -64,7 +65,7 @@ export class UnreportedContent {
     const needsAll = kind === 'current' && !isAwaited(observed, peer)
     const parts = this.#parts
     const ask = async (to: AbortOptions) => {
-      if (peer === parts.self) return (needsAll ? isStoredWhole : isRootStored)(parts, pin, to)
+      if (peer === parts.self) return needsAll ? isStoredWhole(parts, pin, to) : hasRoot(parts.ipfs, pin.cid, to)
       if (needsAll) return parts.remote.storesWhole(peer, pin.cid, to)
       return (await parts.remote.blockGet(peer, pin.cid, to)).length > 0
     }

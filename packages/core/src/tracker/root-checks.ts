@@ -13,7 +13,7 @@ export async function hasRoot(ipfs: Pick<IpfsConnector, 'blockGet'>, cid: CidTex
     return true
   } catch (err) {
     if (isClusterError(err, 'CONTENT_NOT_HERE')) return false
-    // This only chooses a slot. If IPFS does not tell, the pin itself finds out.
+    // If IPFS does not tell, it may have the block.
     if (isClusterError(err, 'IPFS_FAILED')) return true
     throw err
   }
