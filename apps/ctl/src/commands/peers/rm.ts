@@ -39,6 +39,7 @@ const VIEW: ProgressView<PeerRemoval> = {
   notices: ({ lastReplicas, stuck, waitingFor }) => [
     lastReplicasText(lastReplicas),
     stuckText(stuck),
+    stuck?.count ? 'to give up the copies of stuck pins on this peer, run the command again with --force' : '',
     waitingFor ? `waiting for: ${waitingFor}` : '',
   ],
   isFinal: ({ isRemoved }) => isRemoved,
