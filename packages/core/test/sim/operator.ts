@@ -164,7 +164,11 @@ export class Operator {
   async #maintain(host: Host): Promise<void> {
     const { random } = this.#world
     const forMs = random.pick([0, 2, 5, 15]) * MINUTE
-    const work: Work<void> = async (api, options) => api.peerMaintenance?.(host.id, forMs, options)
+    const work: Work<void> = async (api, options) => {
+      // Its end changes the required replicas, like any other event.
+      this.#world.clock.schedule(forMs, () => this.#world.note(undefined))
+      await api.peerMaintenance?.(host.id, forMs, options)
+    }
     const isSet = await this.#command('maintenance', `${host.name} ${forMs / MINUTE}m`, work)
     if (isSet && forMs > 0) await this.#faults.restart(host)
   }
