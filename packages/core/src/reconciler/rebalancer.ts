@@ -1,4 +1,5 @@
-import type { AbortOptions } from '@cluster/interface'
+import type { AbortOptions, PeerId } from '@cluster/interface'
+import { CidSet } from '../cid-set.ts'
 import type { ClusterParts } from '../cluster/parts.ts'
 import { catchUp } from '../cluster/pin.ts'
 import { WHOLE_CLUSTER } from '../cluster/upkeep.ts'
@@ -30,6 +31,8 @@ export class Rebalancer {
   /** That of the note which the round is for. */
   #saidAt: number | undefined
   #round: Round | undefined
+  /** The pins that each peer was given. One that comes back, since it did not fit after all, is not given again. */
+  readonly #given = new Map<PeerId, CidSet>()
 
   constructor(parts: ClusterParts) {
     this.#parts = parts
@@ -39,8 +42,11 @@ export class Rebalancer {
     const parts = this.#parts
     const { upkeep, logger, clock } = parts
     const note = upkeep.get('rebalance', WHOLE_CLUSTER)
-    if (note?.saidAt !== this.#saidAt) this.#round = undefined
-    this.#saidAt = note?.saidAt
+    if (note?.saidAt !== this.#saidAt) {
+      this.#saidAt = note?.saidAt
+      this.#round = undefined
+      this.#given.clear()
+    }
     if (note === undefined) return
     // A peer that is cut off takes itself for the coordinator. It would find nothing to move, and end the rebalance.
     await catchUp(parts, options)
@@ -63,7 +69,7 @@ export class Rebalancer {
     const { transfers, count, stuck } = await planRebalance(this.#parts, survey, options)
     const now = clock.monotonic()
     return {
-      queue: [...transfers],
+      queue: transfers.filter(({ pin, to }) => !this.#given.get(to)?.has(pin.cid)),
       isLast: count === transfers.length,
       moved: 0,
       lacksRoom: stuck.count > 0,
@@ -84,7 +90,12 @@ export class Rebalancer {
       const size = await parts.capacity.sizeOf(next.pin, options)
       if (mustWait(parts, next)) postponed.push(next)
       else if (lackOfRoom(parts, next, size) !== undefined) round.lacksRoom = true
-      else return transfer(parts, next, size, options)
+      else if (await transfer(parts, next, size, options)) {
+        const given = this.#given.get(next.to) ?? new CidSet()
+        this.#given.set(next.to, given)
+        given.add(next.pin.cid)
+        return true
+      }
       return false
     }
     round.moved += await runMoves(parts, due, Math.max(perSecond, MOVES_PER_SECOND), execute, options)

@@ -1,4 +1,4 @@
-import { pinOf, type Rebalance } from '@cluster/interface'
+import { ClusterError, pinOf, type Rebalance } from '@cluster/interface'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
@@ -111,6 +111,19 @@ describe('rebalancing', () => {
       expect(seen.at(-1)?.left).toBe(0)
       expect((await run({ isDryRun: true })).seen[0]?.left).toBe(0)
       expect(large.filter((cid) => world.peer(3).ipfs.pinned.has(cid))).toEqual([])
+    })
+
+    it('does not give it a pin again that has come back for lack of space', async () => {
+      const large = new Set(await withLargePins(115))
+      const { ipfs } = world.peer(3)
+      const small = [...world.first.state.pins.keys()].filter((cid) => !large.has(cid))
+      for (const cid of small) ipfs.failingPins.set(cid, new ClusterError('IPFS_NO_SPACE', { cid, why: 'ENOSPC' }))
+      await run({}, 5)
+      await world.clock.advance(120_000)
+      const index = world.first.state.appliedIndex()
+      await world.clock.advance(60_000)
+      expect(ipfs.journal).toContain(`pin ${small[0]}`)
+      expect([world.first.state.appliedIndex(), pinsOf(3)]).toEqual([index, 0])
     })
 
     it('says which pins are stuck and why if none fits, and goes on when there is room', async () => {
