@@ -150,7 +150,8 @@ export class SpaceGuard {
       // Kubo does not always name the cause when it cannot store a block.
       const mayBeFull = isOneOf(err, ['IPFS_FAILED', 'IPFS_NO_PROGRESS', 'DISK_FAILED']) && fetch.hasProgress
       if (!saysNoSpace(err) && !(mayBeFull && (await gauge.now(options)) <= 0)) throw err
-      stop = { needs: needsAfterFilling(fetch), hasFilledDisk: true, why: errorText(err) }
+      const why = isClusterError(err, 'IPFS_NO_SPACE') ? err.data.why : errorText(err)
+      stop = { needs: needsAfterFilling(fetch), hasFilledDisk: true, why }
     }
     if (stop === undefined) return
     try {
