@@ -45,10 +45,7 @@ export async function attempt(
       return { type: 'done' }
     }
     if (operation.isDamaged) {
-      // Nothing is left to repair, as on a new disk. The repair then only checks what was fetched.
-      if (!run.isOffline && !(await isHeld(parts, pin, signal)) && !(await hasRoot(parts.ipfs, pin.cid, { signal })))
-        await makePin(parts, pin, run, signal)
-      await mend(parts, pin, run, signal)
+      await repair(parts, pin, run, signal)
       await own.repaired(pin.cid)
     } else if (await own.isDamaged(pin.cid)) return { type: 'damaged' }
     if (run.isOffline && !isForGc && isUpdate(operation) && !(await isHeld(parts, pin, signal)))
@@ -98,6 +95,21 @@ export async function attemptTogether(
     return runs.map(({ run }) => ({ type: run.request.isAborted ? 'aborted' : 'single' }))
   } finally {
     limit.cancel()
+  }
+}
+
+/** If IPFS has lost all of the pin, as on a new disk, and no member has it either, IPFS searches for it. */
+async function repair(parts: AttemptParts, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
+  try {
+    await mend(parts, pin, run, signal)
+  } catch (err) {
+    if (!isClusterError(err, 'CONTENT_DAMAGED')) throw err
+    if ((await isHeld(parts, pin, signal)) || (await hasRoot(parts.ipfs, pin.cid, { signal }))) throw err
+    await makePin(parts, pin, run, signal).catch((cause: unknown) => {
+      // IPFS has a corrupt root block, and the error of the repair names the remedy.
+      throw isClusterError(cause, 'IPFS_FAILED') ? err : cause
+    })
+    await mend(parts, pin, run, signal)
   }
 }
 
