@@ -1,4 +1,4 @@
-import { type AbortOptions, type CidText, type Pin, TrackerStatus } from '@cluster/interface'
+import { type AbortOptions, type CidText, IpfsPinStatus, type Pin, TrackerStatus } from '@cluster/interface'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { ClusterParts } from './parts.ts'
 
@@ -48,17 +48,19 @@ export class Auditor {
   async #lookAt(pin: Pin, options: AbortOptions): Promise<void> {
     const { ipfs, tracker, logger } = this.#parts
     const { cid } = pin
+    // Before the read, since a pin that is under way lacks blocks, too. The status is no guide: it may be queued again.
+    const held = await ipfs.pinLsCid(pin, options)
     const found = await ipfs.readBack?.(pin, options)
     if (found === undefined || found.bad === 0) return
-    const { status } = await tracker.status(cid, options)
-    // A corrupt block may be why the pin fails. Its status already shows an error, so nothing is logged.
-    if (status === TrackerStatus.pinError && found.hasCorruptBlock) return tracker.mend(cid)
-    // A pin that is still under way lacks blocks, too.
-    if (status !== TrackerStatus.pinned) return
-    logger.error('IPFS has lost blocks of a pin, which are fetched from other peers. Check its disk', {
-      cid,
-      why: found.why,
-    })
+    const isHeld = held === IpfsPinStatus.recursive || held === IpfsPinStatus.direct
+    const hasFailed = (await tracker.status(cid, options)).status === TrackerStatus.pinError
+    // A corrupt block may be why a pin fails.
+    if (!isHeld && !(hasFailed && found.hasCorruptBlock)) return
+    if (!hasFailed)
+      logger.error('IPFS has lost blocks of a pin, which are fetched from other peers. Check its disk', {
+        cid,
+        why: found.why,
+      })
     await tracker.mend(cid)
   }
 }

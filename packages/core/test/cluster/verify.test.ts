@@ -1,6 +1,7 @@
 import { type PinsetCheck, PinType, pinOf, TrackerStatus } from '@cluster/interface'
 import { settle } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
+import { AUDIT_INTERVAL_MS } from '../../src/cluster/auditor.ts'
 import { decodePinsetCheck, encodePinsetCheck } from '../../src/rpc/pinset-check.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
@@ -113,6 +114,20 @@ describe('comparing the pinset with what IPFS holds', () => {
     await look()
     await settle()
     expect(await statusOn(0)).toBe(TrackerStatus.pinned)
+  })
+
+  it('by the auditor records damage of a pin that is queued again', async () => {
+    world = await World.start(1)
+    const { ipfs, cluster, tracker } = world.first
+    await cluster.pin(pinOf(a))
+    await settle()
+    ipfs.lost.add(a)
+    const resume = await tracker.pause({ untilIdle: false })
+    await cluster.pin(pinOf(a, { name: 'renamed' }))
+    await world.clock.advance(AUDIT_INTERVAL_MS)
+    resume()
+    await settle()
+    expect(await statusOn(0)).toBe(TrackerStatus.pinError)
   })
 
   it('tells why a peer did not look', async () => {
