@@ -68,6 +68,9 @@ async function* differences(
       const mark = marks.next === cid ? marks.mark : undefined
       if (mark !== undefined) marks.take()
       if (!pinnedHere(pin, self)) {
+        // A retained replica must stop counting now, not when its unpin is retried.
+        if (held?.has(pin)) operations.lost.delete(cid)
+        else if (held !== undefined && isHeldMark(mark)) operations.noteLost(pin)
         if (mark !== undefined) yield* leftOver(parts, cid)
       } else if (isDamagedMark(mark) && (await own.isDamaged(cid))) yield { cid, pin, isDamaged: true }
       else if (held === undefined ? !isHeldMark(mark) : !held.has(pin)) yield { cid, pin }

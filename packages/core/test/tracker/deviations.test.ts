@@ -223,6 +223,15 @@ it('a retained replica is dropped within 30 s of the confirmation of the others,
   expect(site.ipfs.pinned.size).toBe(0)
 })
 
+it('a retained replica stops counting when a comparison finds that IPFS has lost it', async () => {
+  site.confirmed = 0
+  site.allocate(cid, 'member')
+  await site.pass(1_000)
+  site.ipfs.pinned.delete(cid)
+  await site.tracker.verify({})
+  expect(await site.deviationOf(cid)).toBe('unchecked')
+})
+
 describe('the deviations are not complete', () => {
   it('while IPFS is away, and until a comparison after that has succeeded', async () => {
     expect(site.tracker.hasCompared).toBe(true)
