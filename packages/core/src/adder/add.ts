@@ -134,6 +134,7 @@ async function storeWhole({ parts, addOptions, signal, by, importAll, emit }: Jo
       const pin = await pinCid(parts, pinFor(cid), { signal, ...(by && { by }) })
       if (size !== undefined) parts.capacity.sizes.known.record(pin, size)
     }
+    spread.checkMembers()
   } catch (err) {
     spread.abandon(err)
     throw err

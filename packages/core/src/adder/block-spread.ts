@@ -105,6 +105,11 @@ export class BlockSpread {
     for (const { channel } of this.#destinations) channel.close()
     await this.#all(({ sent }) => sent)
     this.#timer.cancel()
+    this.checkMembers()
+  }
+
+  /** Throws unless a member has all blocks. Call it again after the pin: a forced removal does not wait for that. */
+  checkMembers(): void {
     const members = this.#consensus.peers()
     for (const destination of this.#destinations)
       if (!members.includes(destination.peer))

@@ -182,6 +182,7 @@ export class Sharder {
       },
       { signal },
     )
+    spread.checkMembers()
     this.#done.push(root)
     this.#total += size
     this.#current = undefined

@@ -2,7 +2,7 @@ import { type AddedOutput, type AddOptions, type AddSource, ClusterError, PinTyp
 import { settle } from '@cluster/testkit'
 import { CarWriter } from '@ipld/car'
 import { CID } from 'multiformats/cid'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { linkNodes } from '../../src/adder/sharding.ts'
 import { addOptions, collect, file, pieces, upload } from '../support/uploads.ts'
 import { PEERS, World } from '../support/world.ts'
@@ -226,6 +226,16 @@ describe('what goes wrong', () => {
     goOn()
     expect(await outcome).toContain('has left the cluster')
     expect(world.first.state.count).toBe(0)
+  })
+
+  it('fails if its only peer is forced out while the pin is being written', async () => {
+    const { consensus } = world.first.parts
+    const logPin = consensus.logPin.bind(consensus)
+    vi.spyOn(consensus, 'logPin').mockImplementationOnce(async (...args) => {
+      await consensus.rmPeer(PEERS[2], {})
+      return logPin(...args)
+    })
+    await expect(add({ ...factors(1), userAllocations: [PEERS[2]] }, hello())).rejects.toThrow('has left the cluster')
   })
 
   it('a pin that fails is an error after the lines', async () => {
