@@ -17,7 +17,7 @@ import type { PinSizes } from './pin-sizes.ts'
 import type { RoomGauge } from './room-gauge.ts'
 import { isDagPb, sizeFromRoot } from './root-size.ts'
 import { formatBytes } from './space.ts'
-import { Turns } from './turns.ts'
+import { type Contender, Turns } from './turns.ts'
 
 /** With more room than this, the size is first checked while the pin runs. That saves small pins a request. */
 const AMPLE_ROOM = 1_000_000_000
@@ -28,6 +28,8 @@ const CHECK_INTERVAL_MS = 250
 const MORE_ROOM = 1.1
 /** The disk may have been filled by something else, so a pin eventually gets another try. */
 const REMEMBER_MS = 6 * 3_600_000
+/** If its size says that it should have fit, the pause starts at this and doubles with each failure. */
+const FIRST_PAUSE_MS = 5 * 60_000
 const REMEMBERED_MAX = 10_000
 /** Kubo passes on the text of the operating system. The last one is the embedded node's. */
 const NO_SPACE_TEXTS = /no space left|ENOSPC|quota exceeded|not enough space|the disk is full|repository is full/i
@@ -42,11 +44,17 @@ export interface SpaceGuardDeps extends SamplerDeps {
   onFilled: () => void
 }
 
-interface Refusal {
+/** Why a pin was stopped. */
+interface Stop {
   /** The room that the pin needs before it is tried again. */
   readonly needs: number
   readonly hasFilledDisk: boolean
-  readonly at: number
+  readonly why: string
+}
+
+interface Refusal extends Contender, Pick<Stop, 'needs'> {
+  /** Monotonic milliseconds until which `needs` holds. */
+  readonly until: number
 }
 
 /** One download. */
@@ -66,10 +74,11 @@ export class SpaceGuard {
   readonly #deps: SpaceGuardDeps
   readonly #refusals = new Map<CidText, Refusal>()
   readonly #running = new Set<Fetch>()
-  readonly #turns = new Turns()
+  readonly #turns: Turns
 
   constructor(deps: SpaceGuardDeps) {
     this.#deps = deps
+    this.#turns = new Turns(deps.clock)
   }
 
   /** The same connector, guarded. */
@@ -109,16 +118,16 @@ export class SpaceGuard {
   }
 
   async #pin(pin: Pin, options: PinCallOptions): Promise<void> {
-    const { gauge } = this.#deps
-    const refusal = this.#refusalOf(pin.cid)
-    const needs = refusal?.needs ?? 1
+    const { gauge, clock } = this.#deps
+    const refusal = this.#refusals.get(pin.cid)
+    const needs = refusal !== undefined && clock.monotonic() < refusal.until ? refusal.needs : 1
+    const refuse = (why: string) => this.#refuse(pin, { needs, hasFilledDisk: false, why }, options)
     let room = await gauge.recent(options)
     if (room < needs) room = await gauge.now(options)
-    if (room < needs) return this.#refuse(pin, { needs, hasFilledDisk: false }, shortage(needs, room), options)
+    if (room < needs) return refuse(shortage(needs, room))
 
-    const isRetry = refusal?.hasFilledDisk === true
-    if (isRetry && !this.#turns.take(pin.cid))
-      return this.#refuse(pin, refusal, 'another pin that ran out of space is tried first', options)
+    const isRetry = refusal !== undefined && refusal.fillings > 0
+    if (isRetry && !this.#turns.take(refusal)) return refuse('another pin that ran out of space is tried first')
     const fetch: Fetch = { pin, roomAtStart: room, isRetry, size: undefined, hasProgress: false, isShared: false }
     this.#running.add(fetch)
     if (this.#running.size > 1) for (const each of this.#running) each.isShared = true
@@ -132,10 +141,8 @@ export class SpaceGuard {
   }
 
   #endTurn(cid: CidText): void {
-    const hasFit = !this.#refusals.has(cid)
-    const heldUp = this.#turns.end(cid, { hasFit })
-    // There is room again. Further turns would complete only one pin in each retry interval.
-    if (hasFit) for (const other of heldUp) this.#refusals.delete(other)
+    // Further turns would complete only one pin in each retry interval.
+    for (const other of this.#turns.end({ hasFit: !this.#refusals.has(cid) })) this.#refusals.delete(other)
   }
 
   async #fetch(fetch: Fetch, options: PinCallOptions): Promise<void> {
@@ -155,7 +162,7 @@ export class SpaceGuard {
     }
     if (stop === undefined) return
     try {
-      await this.#refuse(pin, stop, stop.why, options)
+      await this.#refuse(pin, stop, options)
     } catch (err) {
       if (stop.hasFilledDisk) onFilled()
       throw err
@@ -223,33 +230,34 @@ export class SpaceGuard {
   }
 
   /** Throws IPFS_NO_SPACE, unless all of the content is here: then it is pinned, which needs no room. */
-  async #refuse(pin: Pin, refusal: Omit<Refusal, 'at'>, why: string, options: PinCallOptions): Promise<void> {
-    const { ipfs, clock, onNoSpace } = this.#deps
+  async #refuse(pin: Pin, stop: Stop, options: PinCallOptions): Promise<void> {
     const { cid } = pin
     try {
-      await ipfs.pin(pin, { ...options, isOffline: true })
-      this.#refusals.delete(cid)
-      return
+      await this.#deps.ipfs.pin(pin, { ...options, isOffline: true })
+      return this.forget(cid)
     } catch (err) {
       if (!isClusterError(err, 'CONTENT_NOT_HERE') && !saysNoSpace(err)) throw err
     }
-    const before = this.#refusalOf(cid)
-    if (before === undefined) onNoSpace(pin, why)
-    if (before === undefined || refusal.needs !== before.needs || refusal.hasFilledDisk) {
-      const [oldest] = this.#refusals.size < REMEMBERED_MAX ? [] : this.#refusals.keys()
-      if (oldest !== undefined) this.#refusals.delete(oldest)
-      this.#refusals.set(cid, { needs: refusal.needs, hasFilledDisk: refusal.hasFilledDisk, at: clock.monotonic() })
-    }
-    throw new ClusterError('IPFS_NO_SPACE', { cid, why })
+    await this.#remember(pin, stop)
+    throw new ClusterError('IPFS_NO_SPACE', { cid, why: stop.why })
   }
 
-  #refusalOf(cid: CidText): Refusal | undefined {
-    const refusal = this.#refusals.get(cid)
-    return refusal && this.#deps.clock.monotonic() - refusal.at < REMEMBER_MS ? refusal : undefined
+  async #remember(pin: Pin, { needs, hasFilledDisk, why }: Stop): Promise<void> {
+    const { sizes, clock, onNoSpace } = this.#deps
+    const { cid } = pin
+    const before = this.#refusals.get(cid)
+    const isKnown = before !== undefined && clock.monotonic() < before.until
+    if (!isKnown) onNoSpace(pin, why)
+    if (isKnown && needs === before.needs && !hasFilledDisk) return
+    const [size] = await sizes.cached([pin])
+    const fillings = (before?.fillings ?? 0) + Number(hasFilledDisk)
+    const shouldFit = hasFilledDisk && size !== undefined && size < needs
+    const forMs = shouldFit ? Math.min(REMEMBER_MS, FIRST_PAUSE_MS * 2 ** (fillings - 1)) : REMEMBER_MS
+    const [oldest] = this.#refusals.size < REMEMBERED_MAX ? [] : this.#refusals.keys()
+    if (oldest !== undefined) this.forget(oldest)
+    this.#refusals.set(cid, { cid, size, fillings, needs, until: clock.monotonic() + forMs })
   }
 }
-
-type Stop = Omit<Refusal, 'at'> & { readonly why: string }
 
 /** The first time, other downloads or other programs may be to blame: a pin that might fit alone gets one more try. */
 function needsAfterFilling({ roomAtStart, isRetry, isShared, size }: Fetch): number {

@@ -1,36 +1,58 @@
-import type { CidText } from '@cluster/interface'
+import type { CidText, Clock } from '@cluster/interface'
+
+/** Longer than the longest pause between two attempts of a pin. One that is not back by then has moved away. */
+const RESERVED_MS = 11 * 60_000
+
+export interface Contender {
+  readonly cid: CidText
+  /** How often it has filled the disk. */
+  readonly fillings: number
+  readonly size: number | undefined
+}
 
 /**
  * Lets the pins that have filled the disk together retry one at a time, so that those which fit alone succeed. Their
- * retries come in the same order each time, so a pin that fails again sits out one retry for each pin that it held up.
+ * retries come in the same order each time, so the next turn is reserved for the waiting pin that has filled the disk
+ * least often, and of those for the smallest.
  */
 export class Turns {
-  #heldUp: Set<CidText> | undefined
-  readonly #skips = new Map<CidText, number>()
+  readonly #clock: Clock
+  readonly #waiting = new Set<CidText>()
+  #isTaken = false
+  #next: (Contender & { readonly until: number }) | undefined
 
-  /** Whether the pin may run now. If so, call `end` afterwards. */
-  take(cid: CidText): boolean {
-    const skips = this.#skips.get(cid) ?? 0
-    if (skips > 1) this.#skips.set(cid, skips - 1)
-    else this.#skips.delete(cid)
-    if (skips > 0) return false
-    if (this.#heldUp !== undefined) {
-      this.#heldUp.add(cid)
-      return false
-    }
-    this.#heldUp = new Set()
-    return true
+  constructor(clock: Clock) {
+    this.#clock = clock
   }
 
-  /** Returns the pins that were refused during this turn. */
-  end(cid: CidText, { hasFit }: { hasFit: boolean }): readonly CidText[] {
-    const heldUp = [...(this.#heldUp ?? [])]
-    this.#heldUp = undefined
-    if (!hasFit && heldUp.length > 0) this.#skips.set(cid, heldUp.length)
-    return heldUp
+  /** Whether the pin may run now. If so, call `end` afterwards. */
+  take(pin: Contender): boolean {
+    const now = this.#clock.monotonic()
+    const next = this.#next
+    const isFirst = next === undefined || next.cid === pin.cid || next.until <= now || goesBefore(pin, next)
+    if (isFirst && !this.#isTaken) {
+      this.forget(pin.cid)
+      this.#isTaken = true
+      return true
+    }
+    if (isFirst) this.#next = { ...pin, until: now + RESERVED_MS }
+    this.#waiting.add(pin.cid)
+    return false
+  }
+
+  /** Returns the pins that need no turn any more: after one has fit, there is room again for all that were waiting. */
+  end({ hasFit }: { hasFit: boolean }): readonly CidText[] {
+    this.#isTaken = false
+    const released = hasFit ? [...this.#waiting] : []
+    for (const cid of released) this.forget(cid)
+    return released
   }
 
   forget(cid: CidText): void {
-    this.#skips.delete(cid)
+    this.#waiting.delete(cid)
+    if (this.#next?.cid === cid) this.#next = undefined
   }
 }
+
+const goesBefore = (a: Contender, b: Contender): boolean =>
+  a.fillings === b.fillings ? (a.size ?? Infinity) < (b.size ?? Infinity) : a.fillings < b.fillings

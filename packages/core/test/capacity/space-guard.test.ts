@@ -208,6 +208,19 @@ describe('a pin whose root declares more than there is room for', () => {
   })
 })
 
+it('a small pin is tried again within minutes if something else has filled the disk twice', async () => {
+  const { ipfs, clock, attempt, run, pin } = setup()
+  const small = ipfs.offer(await fileDag('a', 5_000))
+  for (let times = 0; times < 2; times++) {
+    expect(await run(attempt(small, { onProgress: () => (ipfs.limit = 0) }))).toMatchObject(NO_SPACE)
+    ipfs.limit = DISK
+    await clock.advance(60_000)
+  }
+  expect(await pin(small)).toMatchObject(NO_SPACE)
+  await clock.advance(10 * 60_000)
+  expect(await pin(small)).toBeUndefined()
+})
+
 describe('a pin of unknown size that fills the disk', () => {
   it.each([
     'pin: write /ipfs/blocks/temp-1: no space left on device',
