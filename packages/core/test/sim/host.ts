@@ -143,6 +143,7 @@ export class Host {
     await peer.start()
     process.peer = peer
     peer.raft.onFatal((err) => world.violate('failure', `raft of ${this.name} has failed: ${errorText(err)}`))
+    peer.state.onChange(() => world.note(undefined))
     peer.raft.onChange(() => world.refreshMembers())
     peer.membership.onRemoved(() => void edges.clock.schedule(0, () => void this.stop()))
     while (servers.length === 0 && !world.isMember(this) && !this.hasJoined) await this.#askToJoin(edges)

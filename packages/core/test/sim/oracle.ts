@@ -5,7 +5,7 @@ import type { World } from './world.ts'
 
 /**
  * Any answer is out of date when it is used. So a decision may rely on a replica that a fault has taken this recently,
- * and need not know of a pin that is this new.
+ * and need not know of a pin or a replica that is this new.
  */
 const RACE_MS = 15_000
 /** A removal that does not wait cannot warn of a pin that is written between its last survey and its own commit. */
@@ -116,12 +116,13 @@ export class Oracle {
   }
 
   /** The content of which a peer that was just removed has the last copy. */
-  lastCopiesOf(host: Host): readonly Content[] {
-    const { members, now } = this.#world
+  lastCopiesOf(host: Host, removedAt: number): readonly Content[] {
+    const { members } = this.#world
     if (this.silentRemovals.get(host)?.()) return []
-    const decidedAt = this.#announcements.get(host)?.since ?? now
+    const decidedAt = this.#announcements.get(host)?.since ?? removedAt
     return this.pinned.filter(({ dag, hitAt, isOnlyUploaded }) => {
-      if (hitAt >= decidedAt - RACE_MS || this.hasSource(dag) || this.#replicas(dag.cid, members) > 0) return false
+      if (hitAt >= decidedAt - RACE_MS || this.hasSource(dag) || this.#replicas(dag.cid, members, removedAt) > 0)
+        return false
       return host.ipfs.holds(dag) || (isOnlyUploaded && dag.blocks.some(({ cid }) => host.ipfs.blocks.has(cid)))
     })
   }
@@ -130,9 +131,11 @@ export class Oracle {
   wipeRemoved(host: Host, lastCopies: readonly Content[], removedAt: number): void {
     const world = this.#world
     const announcement = this.#announcements.get(host)
+    // Of two removals at once, the first may have announced a loss that the second completes.
+    const named = [...this.#announcements].flatMap(([other, each]) => (world.isMember(other) ? [] : [each.named]))
     const isAnnounced = ({ dag, pinnedAt = 0 }: Content) =>
       announcement !== undefined &&
-      (announcement.named.has(dag.cid) || pinnedAt > removedAt - LAST_WORD_MS || announcement.unnamed-- > 0)
+      (named.some((cids) => cids.has(dag.cid)) || pinnedAt > removedAt - LAST_WORD_MS || announcement.unnamed-- > 0)
     for (const content of lastCopies) {
       const { dag, pinnedAt } = content
       if (pinnedAt === undefined || this.hasSource(dag)) continue
@@ -178,15 +181,15 @@ export class Oracle {
     const settledAt = this.#world.now - RACE_MS
     return this.pinned.flatMap((content) => {
       const { dag, pinnedAt = 0 } = content
-      if (!host.ipfs.holds(dag) || pinnedAt > settledAt) return []
+      if (!host.ipfs.holds(dag) || Math.max(pinnedAt, host.ipfs.pins.get(dag.cid) ?? 0) > settledAt) return []
       const [held, needed] = [this.#replicas(dag.cid, others), minimumOf(content)]
       return held < needed ? [`the others hold ${held} of ${needed} replicas of ${dag.cid}`] : []
     })
   }
 
   /** The replicas on these hosts that a peer may believe in: damage that nobody has read yet is not its fault. */
-  #replicas(cid: CidText, hosts: readonly Host[]): number {
-    const recent = this.#world.now - RACE_MS
+  #replicas(cid: CidText, hosts: readonly Host[], at = this.#world.now): number {
+    const recent = at - RACE_MS
     const isCredible = ({ ipfs }: Host) =>
       ipfs.pins.has(cid)
         ? (ipfs.detectedAt.get(cid) ?? recent) >= recent

@@ -55,6 +55,8 @@ export class World {
   readonly #blocks = new Map<CidText, Block>()
   readonly #names = new Map<string, string>()
   #membersIndex = 0
+  /** When each change of the peerset was first in a log. Without a quorum it may be committed minutes later. */
+  readonly #proposedAt = new Map<number, number>()
 
   constructor(seed: number, onLine?: (line: string) => void) {
     this.random = new Reseedable(seed)
@@ -101,12 +103,14 @@ export class World {
   }
 
   #learnMembers({ configuration, configurationIndex, commit }: RaftStatus): void {
+    const proposedAt = this.#proposedAt.get(configurationIndex) ?? this.now
+    this.#proposedAt.set(configurationIndex, proposedAt)
     if (configurationIndex > commit || configurationIndex <= this.#membersIndex) return
     this.#membersIndex = configurationIndex
     const before = this.members
     this.members = this.hosts.filter((host) => configuration.servers.some(({ id }) => id === host.id))
     this.note(undefined, `the members are ${this.members.map(({ name }) => name).join(', ')}`)
-    for (const host of before) if (!this.isMember(host)) void this.#decommission(host)
+    for (const host of before) if (!this.isMember(host)) void this.#decommission(host, proposedAt)
   }
 
   /** Takes over the latest peerset that any peer knows to be committed. */
@@ -116,9 +120,8 @@ export class World {
   }
 
   /** The operator wipes every machine that has left, which turns a false success into a loss. */
-  async #decommission(host: Host): Promise<void> {
-    const removedAt = this.now
-    const lastCopies = this.oracle.lastCopiesOf(host)
+  async #decommission(host: Host, removedAt: number): Promise<void> {
+    const lastCopies = this.oracle.lastCopiesOf(host, removedAt)
     this.count('removedPeers')
     await this.sleep(this.random.int(2, 15) * SECOND)
     host.isDead = true
