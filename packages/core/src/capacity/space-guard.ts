@@ -17,7 +17,7 @@ import type { PinSizes } from './pin-sizes.ts'
 import type { RoomGauge } from './room-gauge.ts'
 import { isDagPb, sizeFromRoot } from './root-size.ts'
 import { formatBytes } from './space.ts'
-import { type Contender, Turns } from './turns.ts'
+import { Turns } from './turns.ts'
 
 /** With more room than this, the size is first checked while the pin runs. That saves small pins a request. */
 const AMPLE_ROOM = 1_000_000_000
@@ -30,6 +30,7 @@ const MORE_ROOM = 1.1
 const REMEMBER_MS = 6 * 3_600_000
 /** If its size says that it should have fit, the pause starts at this and doubles with each failure. */
 const FIRST_PAUSE_MS = 5 * 60_000
+const NOT_ITS_TURN = 'another pin that ran out of space is tried first'
 const REMEMBERED_MAX = 10_000
 /** Kubo passes on the text of the operating system. The last one is the embedded node's. */
 const NO_SPACE_TEXTS = /no space left|ENOSPC|quota exceeded|not enough space|the disk is full|repository is full/i
@@ -52,7 +53,10 @@ interface Stop {
   readonly why: string
 }
 
-interface Refusal extends Contender, Pick<Stop, 'needs'> {
+interface Refusal extends Pick<Stop, 'needs'> {
+  readonly size: number | undefined
+  /** How often it has filled the disk. */
+  readonly fillings: number
   /** Monotonic milliseconds until which `needs` holds. */
   readonly until: number
 }
@@ -74,11 +78,10 @@ export class SpaceGuard {
   readonly #deps: SpaceGuardDeps
   readonly #refusals = new Map<CidText, Refusal>()
   readonly #running = new Set<Fetch>()
-  readonly #turns: Turns
+  readonly #turns = new Turns()
 
   constructor(deps: SpaceGuardDeps) {
     this.#deps = deps
-    this.#turns = new Turns(deps.clock)
   }
 
   /** The same connector, guarded. */
@@ -127,22 +130,27 @@ export class SpaceGuard {
     if (room < needs) return refuse(shortage(needs, room))
 
     const isRetry = refusal !== undefined && refusal.fillings > 0
-    if (isRetry && !this.#turns.take(refusal)) return refuse('another pin that ran out of space is tried first')
+    const preempted = new AbortController()
+    const turn = { cid: pin.cid, size: refusal?.size, preempt: () => preempted.abort() }
+    if (isRetry && !this.#turns.take(turn)) return refuse(NOT_ITS_TURN)
+    const signal = isRetry
+      ? AbortSignal.any([preempted.signal, ...(options.signal ? [options.signal] : [])])
+      : undefined
     const fetch: Fetch = { pin, roomAtStart: room, isRetry, size: undefined, hasProgress: false, isShared: false }
     this.#running.add(fetch)
     if (this.#running.size > 1) for (const each of this.#running) each.isShared = true
     try {
-      await this.#fetch(fetch, options)
+      await this.#fetch(fetch, signal ? { ...options, signal } : options)
       this.#refusals.delete(pin.cid)
+    } catch (err) {
+      if (!preempted.signal.aborted || options.signal?.aborted) throw err
+      await refuse(NOT_ITS_TURN)
     } finally {
       this.#running.delete(fetch)
-      if (isRetry) this.#endTurn(pin.cid)
+      // Further turns would complete only one pin in each retry interval.
+      const released = isRetry ? this.#turns.end(turn, { hasFit: !this.#refusals.has(pin.cid) }) : []
+      for (const other of released) this.#refusals.delete(other)
     }
-  }
-
-  #endTurn(cid: CidText): void {
-    // Further turns would complete only one pin in each retry interval.
-    for (const other of this.#turns.end({ hasFit: !this.#refusals.has(cid) })) this.#refusals.delete(other)
   }
 
   async #fetch(fetch: Fetch, options: PinCallOptions): Promise<void> {
@@ -255,7 +263,7 @@ export class SpaceGuard {
     const forMs = shouldFit ? Math.min(REMEMBER_MS, FIRST_PAUSE_MS * 2 ** (fillings - 1)) : REMEMBER_MS
     const [oldest] = this.#refusals.size < REMEMBERED_MAX ? [] : this.#refusals.keys()
     if (oldest !== undefined) this.forget(oldest)
-    this.#refusals.set(cid, { cid, size, fillings, needs, until: clock.monotonic() + forMs })
+    this.#refusals.set(cid, { size, fillings, needs, until: clock.monotonic() + forMs })
   }
 }
 

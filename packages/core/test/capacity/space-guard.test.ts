@@ -208,6 +208,15 @@ describe('a pin whose root declares more than there is room for', () => {
   })
 })
 
+it('a pin that fits is not held up by a larger one that retries just before it, on a disk of unknown size', async () => {
+  const { ipfs, attempt, run } = setup()
+  ipfs.repoStat = async () => ({ repoSize: BigInt(ipfs.used), storageMax: BigInt(100 * DISK) })
+  const pins = [await fileDag('large', 400_000), await fileDag('small', 150_000)].map((dag) => ipfs.offer(dag))
+  const both = () => run(Promise.all(pins.map((pin) => attempt(pin))))
+  expect(await both()).toMatchObject([NO_SPACE, NO_SPACE])
+  expect(await both()).toMatchObject([NO_SPACE, undefined])
+})
+
 it('a small pin is tried again within minutes if something else has filled the disk twice', async () => {
   const { ipfs, clock, attempt, run, pin } = setup()
   const small = ipfs.offer(await fileDag('a', 5_000))
