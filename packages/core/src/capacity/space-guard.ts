@@ -30,7 +30,6 @@ const MORE_ROOM = 1.1
 const REMEMBER_MS = 6 * 3_600_000
 /** If its size says that it should have fit, the pause starts at this and doubles with each failure. */
 const FIRST_PAUSE_MS = 5 * 60_000
-const NOT_ITS_TURN = 'another pin that ran out of space is tried first'
 const REMEMBERED_MAX = 10_000
 /** Kubo passes on the text of the operating system. The last one is the embedded node's. */
 const NO_SPACE_TEXTS = /no space left|ENOSPC|quota exceeded|not enough space|the disk is full|repository is full/i
@@ -130,26 +129,41 @@ export class SpaceGuard {
     if (room < needs) return refuse(shortage(needs, room))
 
     const isRetry = refusal !== undefined && refusal.fillings > 0
-    const preempted = new AbortController()
-    const turn = { cid: pin.cid, size: refusal?.size, preempt: () => preempted.abort() }
-    if (isRetry && !this.#turns.take(turn)) return refuse(NOT_ITS_TURN)
-    const signal = isRetry
-      ? AbortSignal.any([preempted.signal, ...(options.signal ? [options.signal] : [])])
-      : undefined
     const fetch: Fetch = { pin, roomAtStart: room, isRetry, size: undefined, hasProgress: false, isShared: false }
+    if (!isRetry) return this.#run(fetch, options)
+    if (!(await this.#runInTurn(fetch, refusal, options)))
+      await refuse('another pin that ran out of space is tried first')
+  }
+
+  /** Returns false if another pin has the turn, or takes it over. */
+  async #runInTurn(fetch: Fetch, { size, fillings }: Refusal, options: PinCallOptions): Promise<boolean> {
+    const { cid } = fetch.pin
+    const preempted = new AbortController()
+    const turn = { cid, size, fillings, preempt: () => preempted.abort() }
+    if (!this.#turns.take(turn)) return false
+    const signal = options.signal === undefined ? preempted.signal : AbortSignal.any([options.signal, preempted.signal])
+    try {
+      await this.#run(fetch, { ...options, signal })
+    } catch (err) {
+      this.#turns.end(turn, { hasFit: false })
+      if (preempted.signal.aborted && !options.signal?.aborted) return false
+      // It may lack a source, and must not keep the others waiting each time.
+      if (!isClusterError(err, 'IPFS_NO_SPACE')) this.forget(cid)
+      throw err
+    }
+    // Further turns would complete only one pin in each retry interval.
+    for (const other of this.#turns.end(turn, { hasFit: true })) this.#refusals.delete(other)
+    return true
+  }
+
+  async #run(fetch: Fetch, options: PinCallOptions): Promise<void> {
     this.#running.add(fetch)
     if (this.#running.size > 1) for (const each of this.#running) each.isShared = true
     try {
-      await this.#fetch(fetch, signal ? { ...options, signal } : options)
-      this.#refusals.delete(pin.cid)
-    } catch (err) {
-      if (!preempted.signal.aborted || options.signal?.aborted) throw err
-      await refuse(NOT_ITS_TURN)
+      await this.#fetch(fetch, options)
+      this.#refusals.delete(fetch.pin.cid)
     } finally {
       this.#running.delete(fetch)
-      // Further turns would complete only one pin in each retry interval.
-      const released = isRetry ? this.#turns.end(turn, { hasFit: !this.#refusals.has(pin.cid) }) : []
-      for (const other of released) this.#refusals.delete(other)
     }
   }
 

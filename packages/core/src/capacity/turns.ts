@@ -3,13 +3,15 @@ import type { CidText } from '@cluster/interface'
 export interface Turn {
   readonly cid: CidText
   readonly size: number | undefined
-  /** Called when a smaller pin takes over. */
+  /** How often it has filled the disk. */
+  readonly fillings: number
+  /** Called when another pin takes over. */
   readonly preempt: () => void
 }
 
 /**
- * Lets the pins that have filled the disk together retry one at a time, so that those which fit alone succeed. A smaller
- * pin preempts a larger one. Among equals, a pin that was refused retries earlier than the one that ran.
+ * Lets the pins that have filled the disk together retry one at a time, so that those which fit alone succeed. Their
+ * retries come in the same order each time, so a pin that is more likely to fit preempts the one that is running.
  */
 export class Turns {
   readonly #waiting = new Set<CidText>()
@@ -18,7 +20,7 @@ export class Turns {
   /** Whether the pin may run now. If so, call `end` afterwards. */
   take(turn: Turn): boolean {
     const current = this.#current
-    const loser = current === undefined || sizeOf(turn) < sizeOf(current) ? current : turn
+    const loser = current === undefined || goesBefore(turn, current) ? current : turn
     if (loser !== undefined) this.#waiting.add(loser.cid)
     if (loser === turn) return false
     current?.preempt()
@@ -40,4 +42,5 @@ export class Turns {
   }
 }
 
-const sizeOf = ({ size }: Turn): number => size ?? Number.POSITIVE_INFINITY
+const goesBefore = (a: Turn, b: Turn): boolean =>
+  a.size === undefined || b.size === undefined || a.size === b.size ? a.fillings < b.fillings : a.size < b.size

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest'
 import { Turns } from '../../src/capacity/turns.ts'
 
-const turnOf = (cid: string, size?: number) => ({ cid, size, preempt: vi.fn() })
+const turnOf = (cid: string, size?: number, fillings = 1) => ({ cid, size, fillings, preempt: vi.fn() })
 
 it('a smaller pin preempts a larger one, and keeps its turn when that ends', () => {
   const turns = new Turns()
@@ -19,4 +19,9 @@ it('a pin that does not fit releases no other, and frees the turn', () => {
   expect([turns.take(small), turns.take(large)]).toEqual([true, false])
   expect(turns.end(small, { hasFit: false })).toEqual([])
   expect(turns.take(large)).toBe(true)
+})
+
+it('a pin of unknown size preempts one that has filled the disk more often', () => {
+  const turns = new Turns()
+  expect([turns.take(turnOf('known', 5, 2)), turns.take(turnOf('unknown'))]).toEqual([true, true])
 })
