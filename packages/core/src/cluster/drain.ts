@@ -25,6 +25,8 @@ export async function* drainPeer(
   mustBeMember(parts, peer)
   const assess = async (surveying: Promise<Survey>, how: DepartureOptions) => {
     using survey = await surveying
+    // A survey knows nothing of a peer that has left, and would call its drain complete.
+    if (!survey.reports.has(peer)) throw new ClusterError('NOT_A_MEMBER', { peer })
     return await assessDeparture(parts, survey, peer, { ...options, ...how, skipsShort: isForced })
   }
   const first = await assess(replicas.survey(options), { readsAll: true })

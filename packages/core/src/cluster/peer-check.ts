@@ -11,7 +11,8 @@ export async function checkPeer(parts: ClusterParts, peer: PeerId, options: Abor
   await catchUp(parts, options)
   using survey = await parts.replicas.survey({ ...options, isVerified: true })
   const { lastReplicas, uncovered } = await assessDeparture(parts, survey, peer, { ...options, readsAll: true })
-  // A peer that has joined or left meanwhile changes the quorum.
+  // A survey knows nothing of a peer that has left. Any other that joins or leaves meanwhile changes the quorum.
+  mustBeMember(parts, peer)
   if (parts.consensus.peers().join() !== [...survey.reports.keys()].join()) return checkPeer(parts, peer, options)
   const quorum = quorumObstacle(survey, peer, { isRemoved: false })
   const verdict = (pins: BlockedPins, what: string): Verdict => {

@@ -318,3 +318,13 @@ it('a stopped peer is unsafe to wipe while a pin that it may have retained is un
   const { stop, wipe } = await world.run(world.first.cluster.peerCheck(third))
   expect([stop.isSafe, wipe.isSafe]).toEqual([true, false])
 })
+
+it.each([
+  ['a check', () => world.first.cluster.peerCheck(PEERS[2])],
+  ['a drain', () => Array.fromAsync(world.first.cluster.peerDrain(PEERS[2]))],
+])('%s fails if the peer is removed just before its replicas are verified', async (_, command) => {
+  world = await World.start(3)
+  const { consensus } = world.first.parts
+  consensus.readBarrier = () => consensus.rmPeer(PEERS[2], {})
+  await expect(world.run<unknown>(command())).rejects.toMatchObject({ code: 'NOT_A_MEMBER' })
+})
