@@ -115,8 +115,7 @@ export class World {
 
   /** Takes over the latest peerset that any peer knows to be committed. */
   refreshMembers(): void {
-    for (const { process } of this.hosts)
-      if (process?.peer && process.phase !== 'stopping') this.#learnMembers(process.peer.raft.status())
+    for (const { process } of this.hosts) if (process?.peer) this.#learnMembers(process.peer.raft.status())
   }
 
   /** The operator wipes every machine that has left, which turns a false success into a loss. */
