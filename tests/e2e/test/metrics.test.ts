@@ -30,6 +30,8 @@ it('a peer serves Go’s figures, and all that the alerts, the dashboard and the
     expect(text).toMatch(/^ipfscluster_pins 1$/m)
     expect(text).toMatch(/^ipfscluster_pins_pin_add [1-9]/m)
     expect(text).toMatch(/^ipfscluster_raft_role{role="leader"} 1$/m)
+    // It is absent until the first count.
+    expect(text).toMatch(/^ipfscluster_pins_unavailable 0$/m)
     expect(text).toMatch(/route="\/add",status="200"/)
     expect(text).toMatch(/^ipfscluster_raft_commit_duration_seconds_count [1-9]/m)
   })
