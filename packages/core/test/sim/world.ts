@@ -1,4 +1,4 @@
-import { type Block, type CidText, errorText, type LogFields, type Logger } from '@cluster/interface'
+import { type Block, type CidText, errorText, isClusterError, type LogFields, type Logger } from '@cluster/interface'
 import type { RaftStatus } from '@cluster/raft'
 import { pause } from '@cluster/runtime'
 import { SeededRandom } from '@cluster/testkit'
@@ -115,7 +115,13 @@ export class World {
 
   /** Takes over the latest peerset that any peer knows to be committed. */
   refreshMembers(): void {
-    for (const { process } of this.hosts) if (process?.peer) this.#learnMembers(process.peer.raft.status())
+    for (const { process } of this.hosts) {
+      try {
+        if (process?.peer) this.#learnMembers(process.peer.raft.status())
+      } catch (err) {
+        if (!isClusterError(err, 'STOPPED')) throw err
+      }
+    }
   }
 
   /** The operator wipes every machine that has left, which turns a false success into a loss. */
