@@ -11,6 +11,7 @@ import { type ComposedPeer, composePeer, type PeerEdges } from '../../src/compos
 import { rpcHandlers } from '../../src/rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../../src/rpc/rpc-remote-peers.ts'
 import { memoryStores } from '../../src/state/memory-stores.ts'
+import { isDamagedMark } from '../../src/tracker/ledger.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
 import { Connector } from './connector.ts'
 import { IpfsNode, type IpfsSpec } from './ipfs-node.ts'
@@ -130,7 +131,14 @@ export class Host {
 
   #forgetUnrecordedDamage(): void {
     const { detectedAt } = this.ipfs
-    for (const [cid, at] of detectedAt) if (at > this.#world.now - RECORDING_MS) detectedAt.delete(cid)
+    const { clock, now } = this.#world
+    for (const [cid, at] of detectedAt) {
+      if (at <= now - RECORDING_MS) continue
+      // Either outcome is right, so the ledger decides.
+      clock.schedule(RECORDING_MS, async () => {
+        if (!isDamagedMark(await this.#stores.ledger.get(cid))) detectedAt.delete(cid)
+      })
+    }
   }
 
   /** The steps of docs/architecture.md#the-way-of-a-start. */
