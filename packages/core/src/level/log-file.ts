@@ -23,8 +23,11 @@ export function* logRecords(bytes: Buffer): Generator<Buffer, boolean> {
     if (at + HEADER > bytes.length) return false
     const length = bytes.readUInt16LE(at + 4)
     const type = bytes.readUInt8(at + 6)
-    // On Windows, LevelDB makes room in the file before it writes.
-    if (length === 0 && type === 0) break
+    // Zeros at the end are space that was allocated before a write. Elsewhere LevelDB would silently skip the block.
+    if (length === 0 && type === 0) {
+      if (bytes.subarray(at).every((byte) => byte === 0)) break
+      throw new Error(`zeros instead of a record at byte ${at}`)
+    }
     const end = at + HEADER + length
     if (HEADER + length > left) throw new Error(`the record at byte ${at} is longer than its block`)
     if (end > bytes.length) return false

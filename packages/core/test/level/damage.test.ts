@@ -80,3 +80,16 @@ it('takes the remains of a write that was cut short for no damage', async () => 
   await writeFile(join(killed, log), bytes.subarray(0, -100))
   expect(await damageIn(killed)).toBeUndefined()
 })
+
+it('finds a page of zeros at the start of a block of the log, but accepts zeros at its end', async () => {
+  const zeroed = join(root, 'zeroed')
+  const level = await openLevel(zeroed)
+  for (let n = 0; n < 100; n++) await level.put(Uint8Array.of(n), Buffer.alloc(1_000, 1))
+  await level.close()
+  const log = join(zeroed, (await readdir(zeroed)).find((name) => name.endsWith('.log')) ?? '')
+  const bytes = await readFile(log)
+  await writeFile(log, Buffer.concat([bytes, Buffer.alloc(4_096)]))
+  expect(await damageIn(zeroed)).toBeUndefined()
+  await writeFile(log, bytes.fill(0, 32_768, 32_768 + 4_096))
+  expect(await damageIn(zeroed)).toContain('zeros instead of a record at byte 32768')
+})
