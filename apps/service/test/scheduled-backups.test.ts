@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { AddOptions } from '@cluster/interface'
 import { eventually, FakeClusterApi, MemoryLogger, VirtualClock } from '@cluster/testkit'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { keepBackups, ScheduledBackups } from '../src/backup/scheduled.ts'
 import { temporaryFolder } from './folder.ts'
 
@@ -90,4 +90,17 @@ it('a backup can be pinned in the cluster, for as long as its file is kept', asy
     name: 'pins-20261220T100000Z.backup',
     expireAt: BigInt(clock.now() + 2 * HOUR_MS) * 1_000_000n,
   } satisfies Partial<AddOptions>)
+})
+
+it('the new backup is kept although others are dated in the future', async () => {
+  const folder = temporaryFolder()
+  const future = ['pins-20300101T000000Z.backup', 'pins-20310101T000000Z.backup']
+  const old = ['pins-20200101T000000Z.backup', 'pins-20210101T000000Z.backup']
+  for (const name of [...old, ...future]) writeFileSync(join(folder, name), '')
+  const { clock, files } = started({ folder })
+  const schedule = vi.spyOn(clock, 'schedule')
+  await eventually(() => schedule.mock.calls.length === 1, { intervalMs: 1 })
+  await clock.advance(HOUR_MS)
+  await eventually(() => schedule.mock.calls.length === 2, { intervalMs: 1 })
+  expect(files()).toEqual([old[1], 'pins-20261220T110000Z.backup', ...future])
 })

@@ -101,7 +101,9 @@ async function saveNow(parts: BackupParts, signal: AbortSignal): Promise<void> {
   const file = join(folder, nameOf(clock.now()))
   await writeStream(cluster.backup({ signal }), file)
   logger.info('the pinset was backed up', { file })
-  for (const name of (await backupsIn(folder)).slice(keep)) await rm(join(folder, name))
+  // Files that a wrong clock has dated in the future must not displace the new one.
+  const older = (await backupsIn(folder)).filter((name) => name < basename(file))
+  for (const name of older.slice(keep - 1)) await rm(join(folder, name))
   if (isPinned) logger.info('the backup is pinned in the cluster', { cid: await pinFile(parts, file, signal) })
 }
 
