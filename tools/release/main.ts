@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
-import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { parseArgs } from 'node:util'
@@ -39,13 +40,19 @@ if (platforms.length < values.platform.length) {
 }
 installNodes(platforms)
 const folder = resolve(values.folder)
-await rm(folder, { recursive: true, force: true })
 await mkdir(folder, { recursive: true })
 execFileSync('turbo', ['run', 'build', '--output-logs=errors-only'], { cwd: ROOT, stdio: 'inherit' })
 // The types for plugins, which take longer than all else.
 for (const name of ['ctl', 'service'])
   execFileSync('pnpm', ['run', 'prepack'], { cwd: join(ROOT, 'apps', name), stdio: ['ignore', 'ignore', 'inherit'] })
-await packPackages(ROOT, folder)
-for (const platform of platforms) console.log(await makeArchive(ROOT, folder, platform))
-await writeFile(join(folder, 'SHA256SUMS'), await checksums(folder))
-console.log(join(folder, 'SHA256SUMS'))
+// The folder may have other files, which stay and get no checksums.
+const staging = await mkdtemp(join(tmpdir(), 'release-files-'))
+try {
+  await packPackages(ROOT, staging)
+  for (const platform of platforms) await makeArchive(ROOT, staging, platform)
+  await writeFile(join(staging, 'SHA256SUMS'), await checksums(staging))
+  await cp(staging, folder, { recursive: true })
+  for (const name of await readdir(staging)) console.log(join(folder, name))
+} finally {
+  await rm(staging, { recursive: true, force: true })
+}
