@@ -17,6 +17,9 @@ import { catchUp, planPin, refuseFollower } from './pin.ts'
 import { isPast } from './time.ts'
 import { unpinCid } from './unpin.ts'
 
+/** Removals that run concurrently. */
+const BATCH_SIZE = 64
+
 /** The text of a backup of everything that was acknowledged before the call. */
 export async function* backupOf(parts: ClusterParts, options: AbortOptions = {}): AsyncGenerator<string> {
   await catchUp(parts, options)
@@ -27,6 +30,8 @@ export async function* backupOf(parts: ClusterParts, options: AbortOptions = {})
 /**
  * Restores the pinset from a backup, and reports each difference. It may be repeated, also after it was interrupted.
  * Pins keep their time, and the peers that hold them, as far as these are members.
+ *
+ * Removals come last: by then the checksum has proved the backup complete, and restored roots protect their shards.
  */
 export async function* restorePins(
   parts: ClusterParts,
@@ -37,15 +42,21 @@ export async function* restorePins(
   await catchUp(parts, options)
   const view = await parts.view(options)
   const counts = { add: 0, change: 0, remove: 0, keep: 0, failed: 0 }
+  const apply = async (steps: readonly Step[]): Promise<readonly RestoredPin[]> => {
+    const done = await Promise.all(
+      steps.map(async ({ told, run }) => ({ ...told, error: isDryRun ? '' : await failureOf(run, options) })),
+    )
+    for (const { change, error } of done) counts[error === '' ? change : 'failed']++
+    return done
+  }
+  const removals: Step[] = []
   try {
     for await (const differences of differencesOf(pinsOf(view, options), pinsOfBackup(backup, 'the backup'))) {
       const steps = differences.flatMap((difference) => stepOf(parts, difference, removesOthers))
-      const done = await Promise.all(
-        steps.map(async ({ told, run }) => ({ ...told, error: isDryRun ? '' : await failureOf(run, options) })),
-      )
-      for (const { change, error } of done) counts[error === '' ? change : 'failed']++
-      yield done
+      removals.push(...steps.filter(({ told }) => told.change === 'remove'))
+      yield await apply(steps.filter(({ told }) => told.change !== 'remove'))
     }
+    for (let at = 0; at < removals.length; at += BATCH_SIZE) yield await apply(removals.slice(at, at + BATCH_SIZE))
   } finally {
     await view.close()
     if (!isDryRun) tellRestore(parts, counts, options)

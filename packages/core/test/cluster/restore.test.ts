@@ -67,6 +67,27 @@ describe('restoring', () => {
     expect(world.first.logger.lines.at(-1)?.text).toBe('pinset: restored from a backup')
   })
 
+  it('removes nothing if lines of the backup are missing', async () => {
+    world = await World.start(1)
+    for (let n = 0; n < 300; n++) await world.first.cluster.pin(pinOf(cidOf(`pin ${n}`)))
+    const damaged = (await backupOf(world.first)).split('\n').toSpliced(20, 200).join('\n')
+    await expect(restore(world.first, damaged, { removesOthers: true })).rejects.toThrow('checksum')
+    expect(world.first.state.count).toBe(300)
+  })
+
+  it('removes pins only after all additions', async () => {
+    world = await World.start(1)
+    const { cluster } = world.first
+    const cids = Array.from({ length: 200 }, (_, n) => cidOf(`pin ${n}`))
+    for (const cid of cids.slice(0, 100)) await cluster.pin(pinOf(cid))
+    const backup = await backupOf(world.first)
+    for (const cid of cids.slice(0, 100)) await cluster.unpin(cid)
+    for (const cid of cids.slice(100)) await cluster.pin(pinOf(cid))
+    const done = (await Array.fromAsync(cluster.restore(bytesOf(backup), { removesOthers: true }))).flat()
+    expect(done.map(({ change }) => change)).toEqual(cids.map((_, n) => (n < 100 ? 'add' : 'remove')))
+    expect((await pinsOf(world.first)).map(({ cid }) => cid).sort()).toEqual(cids.slice(0, 100).sort())
+  })
+
   it('gives pins of another cluster to the peers of this one', async () => {
     world = await World.start(3)
     const factors = { replicationFactorMin: 2, replicationFactorMax: 2 }
