@@ -27,6 +27,7 @@ import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
+import { flagOf } from './flag.ts'
 import { newestFirst } from './newest.ts'
 import { parseSelection, selected, skipOf } from './selection.ts'
 import { createStateReads } from './state-reads.ts'
@@ -276,7 +277,7 @@ export const createHandlers = (
     verifyCid: (request) => verified({ ...isLocal(request), cid: cidOf(request) }, request),
     removal: (request) => {
       const { query, signal } = request
-      return removalOf(api, peerOf(request), { isForced: query.get(FORCE.name) === 'true', signal, by: request })
+      return removalOf(api, peerOf(request), { isForced: flagOf(query, FORCE), signal, by: request })
     },
     ...upkeepHandlers(api, peerOf),
     backup: ({ signal }) => {
@@ -286,8 +287,8 @@ export const createHandlers = (
     restore: (request) => {
       if (api.restore === undefined) throw badRequest('this peer restores no backups')
       const { query, signal, stream } = request
-      const isSet = ({ name }: { name: string }) => query.get(name) === 'true'
-      return api.restore(stream, { isDryRun: isSet(DRY_RUN), removesOthers: isSet(REMOVE), signal, by: request })
+      const options = { isDryRun: flagOf(query, DRY_RUN), removesOthers: flagOf(query, REMOVE) }
+      return api.restore(stream, { ...options, signal, by: request })
     },
     reloadConfig: () => {
       if (api.reloadConfig === undefined) throw badRequest('this peer has no configuration file')

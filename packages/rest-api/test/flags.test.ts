@@ -1,0 +1,45 @@
+import { describe, expect, test, vi } from 'vitest'
+import { DRY_RUN, FORCE, REMOVE } from '../src/contract/parameters.ts'
+import type { Route } from '../src/contract/route.ts'
+import { ROUTES } from '../src/contract/routes.ts'
+import { rawRequest } from './raw-request.ts'
+import { fakeApi, startServer } from './server-for-test.ts'
+
+const PEER = '12D3KooWKSnRizGDkhdoQrqVENWNYeFZLtgQPT9N9JBHyNkHQVid'
+const OPTIONS = new Map([
+  [DRY_RUN, 'isDryRun'],
+  [FORCE, 'isForced'],
+  [REMOVE, 'removesOthers'],
+])
+const FLAGS = Object.values<Route>(ROUTES).flatMap(({ method, path, query }) =>
+  query
+    .filter((flag) => OPTIONS.has(flag))
+    .map((flag) => ({ method, path, name: flag.name, option: OPTIONS.get(flag) })),
+)
+
+describe.each(FLAGS)('$name of $method $path', ({ method, path, name, option = '' }) => {
+  /** Returns the option that the cluster got, or the status if it was not called. */
+  const outcomeOf = async (query: string): Promise<unknown> => {
+    const command = vi.fn(async function* (..._: unknown[]) {})
+    const commands = { peerDrain: command, peerRemoval: command, rebalance: command, restore: command }
+    const { port } = await startServer(Object.assign(fakeApi(), commands))
+    const { status } = await rawRequest(port, { method, path: `${path.replace(':peer', PEER)}?${query}` })
+    const [call] = command.mock.calls
+    return call === undefined ? status : Reflect.get(Object(call.at(-1)), option)
+  }
+  const nearMiss = name.toUpperCase().replace('-', '_')
+
+  test.each([
+    [`${name}=1`, true],
+    [`${name}=True`, true],
+    [`${nearMiss}=true`, true],
+    [`${name}=False`, false],
+    ['', false],
+    [name, name === DRY_RUN.name ? 400 : false],
+    [`${name}=maybe`, 400],
+    [`${name}=false&${name}=true`, 400],
+    [`${name}=false&${nearMiss}=true`, 400],
+  ])('?%s gives %s', async (query, expected) => {
+    expect(await outcomeOf(query)).toBe(expected)
+  })
+})
