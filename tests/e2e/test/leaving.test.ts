@@ -74,6 +74,8 @@ it('a move without room names its pins and the reason, and waits; --force says w
     for (const cid of large) expect(notice).toMatch(new RegExp(`${cid}.*(space|room)`))
     expect(missingIn([full], [fitting])).toEqual([])
   })
+  // Until the old replica is dropped, the new one may not be confirmed, and the warning would count this pin too.
+  await within(45_000, cluster.peers, async () => expect(missingIn([leaving], [fitting])).toEqual([fitting]))
   expect(removal.isRunning).toBe(true)
   expect(missingIn([leaving], large)).toEqual([])
   expect(await membersOf(full.peer)).toContain(leaving.peer.id)
