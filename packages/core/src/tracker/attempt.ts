@@ -8,11 +8,11 @@ import {
   PinType,
 } from '@cluster/interface'
 import { isDamagedMark, isHeldMark } from './ledger.ts'
-import { mend } from './mending.ts'
 import { isUpdate, MOVED_SHAPE, type Operation, type Run } from './operation.ts'
 import type { OwnPins } from './own-pins.ts'
 import type { TrackerParts } from './parts.ts'
 import { pinnedHere } from './pinned-here.ts'
+import { repairBlocks } from './repair.ts'
 import type { IpfsRequest } from './request.ts'
 import { hasRoot } from './root-checks.ts'
 import { noteProgress, type Outcome, type Running, unlessNotHere } from './run.ts'
@@ -101,7 +101,7 @@ export async function attemptTogether(
 /** If IPFS has lost all of the pin, as on a new disk, and no member has it either, IPFS searches for it. */
 async function repair(parts: AttemptParts, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
   try {
-    await mend(parts, pin, run, signal)
+    await repairBlocks(parts, pin, run, signal)
   } catch (err) {
     if (!isClusterError(err, 'CONTENT_DAMAGED')) throw err
     if ((await isHeld(parts, pin, signal)) || (await hasRoot(parts.ipfs, pin.cid, { signal }))) throw err
@@ -109,7 +109,7 @@ async function repair(parts: AttemptParts, pin: Pin, run: Run, signal: AbortSign
       // IPFS has a corrupt root block, and the error of the repair names the remedy.
       throw isClusterError(cause, 'IPFS_FAILED') ? err : cause
     })
-    await mend(parts, pin, run, signal)
+    await repairBlocks(parts, pin, run, signal)
   }
 }
 

@@ -2,7 +2,7 @@ import { type Clock, ClusterError, type CopiesOf, type IpfsConnector, type Logge
 import type { Run } from './operation.ts'
 import { noteProgress } from './run.ts'
 
-export interface MendingParts {
+export interface RepairDeps {
   ipfs: Pick<IpfsConnector, 'readBack'>
   copiesOf: (pin: Pin) => CopiesOf
   clock: Clock
@@ -10,8 +10,8 @@ export interface MendingParts {
 }
 
 /** Reads all blocks of a pin, and stores again what IPFS has lost. Throws CONTENT_DAMAGED, with the remedy, if that fails. */
-export async function mend(
-  { ipfs, copiesOf, clock, logger }: MendingParts,
+export async function repairBlocks(
+  { ipfs, copiesOf, clock, logger }: RepairDeps,
   pin: Pin,
   run: Run,
   signal: AbortSignal,
