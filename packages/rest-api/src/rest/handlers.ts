@@ -27,7 +27,7 @@ import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
-import { flagOf } from './flag.ts'
+import { parseBoolean } from './boolean-parameter.ts'
 import { newestFirst } from './newest.ts'
 import { parseSelection, selected, skipOf } from './selection.ts'
 import { createStateReads } from './state-reads.ts'
@@ -277,7 +277,7 @@ export const createHandlers = (
     verifyCid: (request) => verified({ ...isLocal(request), cid: cidOf(request) }, request),
     removal: (request) => {
       const { query, signal } = request
-      return removalOf(api, peerOf(request), { isForced: flagOf(query, FORCE), signal, by: request })
+      return removalOf(api, peerOf(request), { isForced: parseBoolean(query, FORCE), signal, by: request })
     },
     ...upkeepHandlers(api, peerOf),
     backup: ({ signal }) => {
@@ -287,7 +287,7 @@ export const createHandlers = (
     restore: (request) => {
       if (api.restore === undefined) throw badRequest('this peer restores no backups')
       const { query, signal, stream } = request
-      const options = { isDryRun: flagOf(query, DRY_RUN), removesOthers: flagOf(query, REMOVE) }
+      const options = { isDryRun: parseBoolean(query, DRY_RUN), removesOthers: parseBoolean(query, REMOVE) }
       return api.restore(stream, { ...options, signal, by: request })
     },
     reloadConfig: () => {

@@ -1,7 +1,7 @@
 import { type ClusterApi, ClusterError, type PeerId, parseGoDuration } from '@cluster/interface'
 import { DRY_RUN, FOR, FORCE, RATE } from '../contract/parameters.ts'
 import type { RestRequest } from '../http/rest-request.ts'
-import { flagOf } from './flag.ts'
+import { parseBoolean } from './boolean-parameter.ts'
 import type { Handlers } from './handlers.ts'
 
 const HOUR_MS = 3_600_000
@@ -42,8 +42,8 @@ export const upkeepHandlers = (api: ClusterApi, peerOf: (request: RestRequest) =
   return {
     drain: (request) => {
       const { query, signal } = request
-      const isForced = flagOf(query, FORCE)
-      const isDryRun = flagOf(query, DRY_RUN)
+      const isForced = parseBoolean(query, FORCE)
+      const isDryRun = parseBoolean(query, DRY_RUN)
       return supported(api.peerDrain?.bind(api))(peerOf(request), { isForced, isDryRun, signal, by: request })
     },
     undrain: (request) => supported(api.peerUndrain?.bind(api))(peerOf(request), { by: request }),
@@ -56,7 +56,7 @@ export const upkeepHandlers = (api: ClusterApi, peerOf: (request: RestRequest) =
     stopRebalance: (request) => supported(api.rebalanceStop?.bind(api))({ by: request }),
     rebalance: (request) => {
       const { query, signal } = request
-      const isDryRun = flagOf(query, DRY_RUN)
+      const isDryRun = parseBoolean(query, DRY_RUN)
       return supported(api.rebalance?.bind(api))({ isDryRun, ...rateOf(request), signal, by: request })
     },
   }

@@ -12,7 +12,7 @@ const lettersOf = (name: string): string => name.toLowerCase().replace(/[^a-z]/g
  * Reads a boolean on which it depends whether data changes. It accepts the usual spellings of the name (`dry_run`,
  * `dryRun`) and of the value (`1`, `True`). Throws BAD_REQUEST for any other value, and for conflicting ones.
  */
-export function flagOf(query: Query, parameter: Parameter): boolean {
+export function parseBoolean(query: Query, parameter: Parameter): boolean {
   const refuse = (why: string) =>
     new ClusterError('BAD_REQUEST', { why: `parameter ${parameter.name} invalid: ${why}` })
   const isMeant = (name: string) => lettersOf(name) === lettersOf(parameter.name)

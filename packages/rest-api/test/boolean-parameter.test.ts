@@ -11,21 +11,21 @@ const OPTIONS = new Map([
   [FORCE, 'isForced'],
   [REMOVE, 'removesOthers'],
 ])
-const FLAGS = Object.values<Route>(ROUTES).flatMap(({ method, path, query }) =>
+const PARAMETERS = Object.values<Route>(ROUTES).flatMap(({ method, path, query }) =>
   query
-    .filter((flag) => OPTIONS.has(flag))
-    .map((flag) => ({ method, path, name: flag.name, option: OPTIONS.get(flag) })),
+    .filter((parameter) => OPTIONS.has(parameter))
+    .map((parameter) => ({ method, path, name: parameter.name, option: OPTIONS.get(parameter) })),
 )
 
-describe.each(FLAGS)('$name of $method $path', ({ method, path, name, option = '' }) => {
+describe.each(PARAMETERS)('$name of $method $path', ({ method, path, name, option = '' }) => {
   /** Returns the option that the cluster got, or the status if it was not called. */
   const outcomeOf = async (query: string): Promise<unknown> => {
-    const command = vi.fn(async function* (..._: unknown[]) {})
+    const command = vi.fn(async function* (..._: Record<string, unknown>[]) {})
     const commands = { peerDrain: command, peerRemoval: command, rebalance: command, restore: command }
     const { port } = await startServer(Object.assign(fakeApi(), commands))
     const { status } = await rawRequest(port, { method, path: `${path.replace(':peer', PEER)}?${query}` })
     const [call] = command.mock.calls
-    return call === undefined ? status : Reflect.get(Object(call.at(-1)), option)
+    return call === undefined ? status : call.at(-1)?.[option]
   }
   const nearMiss = name.toUpperCase().replace('-', '_')
 
