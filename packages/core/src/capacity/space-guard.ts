@@ -28,8 +28,8 @@ const CHECK_INTERVAL_MS = 250
 const MORE_ROOM = 1.1
 /** The disk may have been filled by something else, so a pin eventually gets another try. */
 const REMEMBER_MS = 6 * 3_600_000
-/** If its size says that it should have fit, the pause starts at this and doubles with each failure. */
-const FIRST_PAUSE_MS = 5 * 60_000
+/** If its size says that it should have fit, the pause after its second failure is this, and then doubles. */
+const FIRST_PAUSE_MS = 10 * 60_000
 const REMEMBERED_MAX = 10_000
 /** Kubo passes on the text of the operating system. The last one is the embedded node's. */
 const NO_SPACE_TEXTS = /no space left|ENOSPC|quota exceeded|not enough space|the disk is full|repository is full/i
@@ -55,7 +55,7 @@ interface Stop {
 interface Refusal extends Pick<Stop, 'needs'> {
   readonly size: number | undefined
   /** How often it has filled the disk. */
-  readonly fillings: number
+  readonly failures: number
   /** Monotonic milliseconds until which `needs` holds. */
   readonly until: number
 }
@@ -128,7 +128,7 @@ export class SpaceGuard {
     if (room < needs) room = await gauge.now(options)
     if (room < needs) return refuse(shortage(needs, room))
 
-    const isRetry = refusal !== undefined && refusal.fillings > 0
+    const isRetry = refusal !== undefined && refusal.failures > 0
     const fetch: Fetch = { pin, roomAtStart: room, isRetry, size: undefined, hasProgress: false, isShared: false }
     if (!isRetry) return this.#run(fetch, options)
     if (!(await this.#runInTurn(fetch, refusal, options)))
@@ -136,10 +136,10 @@ export class SpaceGuard {
   }
 
   /** Returns false if another pin has the turn, or takes it over. */
-  async #runInTurn(fetch: Fetch, { size, fillings }: Refusal, options: PinCallOptions): Promise<boolean> {
+  async #runInTurn(fetch: Fetch, { size, failures }: Refusal, options: PinCallOptions): Promise<boolean> {
     const { cid } = fetch.pin
     const preempted = new AbortController()
-    const turn = { cid, size, fillings, preempt: () => preempted.abort() }
+    const turn = { cid, size, failures, preempt: () => preempted.abort() }
     if (!this.#turns.take(turn)) return false
     const signal = options.signal === undefined ? preempted.signal : AbortSignal.any([options.signal, preempted.signal])
     try {
@@ -272,12 +272,12 @@ export class SpaceGuard {
     if (!isKnown) onNoSpace(pin, why)
     if (isKnown && needs === before.needs && !hasFilledDisk) return
     const [size] = await sizes.cached([pin])
-    const fillings = (before?.fillings ?? 0) + Number(hasFilledDisk)
+    const failures = (before?.failures ?? 0) + Number(hasFilledDisk)
     const shouldFit = hasFilledDisk && size !== undefined && size < needs
-    const forMs = shouldFit ? Math.min(REMEMBER_MS, FIRST_PAUSE_MS * 2 ** (fillings - 1)) : REMEMBER_MS
+    const forMs = shouldFit ? Math.min(REMEMBER_MS, FIRST_PAUSE_MS * 2 ** (failures - 2)) : REMEMBER_MS
     const [oldest] = this.#refusals.size < REMEMBERED_MAX ? [] : this.#refusals.keys()
     if (oldest !== undefined) this.forget(oldest)
-    this.#refusals.set(cid, { size, fillings, needs, until: clock.monotonic() + forMs })
+    this.#refusals.set(cid, { size, failures, needs, until: clock.monotonic() + forMs })
   }
 }
 

@@ -4,7 +4,7 @@ export interface Turn {
   readonly cid: CidText
   readonly size: number | undefined
   /** How often it has filled the disk. */
-  readonly fillings: number
+  readonly failures: number
   /** Called when another pin takes over. */
   readonly preempt: () => void
 }
@@ -43,4 +43,4 @@ export class Turns {
 }
 
 const goesBefore = (a: Turn, b: Turn): boolean =>
-  a.size === undefined || b.size === undefined || a.size === b.size ? a.fillings < b.fillings : a.size < b.size
+  a.size === undefined || b.size === undefined || a.size === b.size ? a.failures < b.failures : a.size < b.size

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest'
 import { Turns } from '../../src/capacity/turns.ts'
 
-const turnOf = (cid: string, size?: number, fillings = 1) => ({ cid, size, fillings, preempt: vi.fn() })
+const turnOf = (cid: string, size?: number, failures = 1) => ({ cid, size, failures, preempt: vi.fn() })
 
 it('a smaller pin preempts a larger one, and keeps its turn when that ends', () => {
   const turns = new Turns()
