@@ -20,12 +20,12 @@ const PARAMETERS = Object.values<Route>(ROUTES).flatMap(({ method, path, query }
 describe.each(PARAMETERS)('$name of $method $path', ({ method, path, name, option = '' }) => {
   /** Returns the option that the cluster got, or the status if it was not called. */
   const outcomeOf = async (query: string): Promise<unknown> => {
-    const command = vi.fn(async function* (..._: Record<string, unknown>[]) {})
+    const command = vi.fn(async function* (..._: unknown[]) {})
     const commands = { peerDrain: command, peerRemoval: command, rebalance: command, restore: command }
     const { port } = await startServer(Object.assign(fakeApi(), commands))
     const { status } = await rawRequest(port, { method, path: `${path.replace(':peer', PEER)}?${query}` })
     const [call] = command.mock.calls
-    return call === undefined ? status : call.at(-1)?.[option]
+    return call === undefined ? status : (call.at(-1) as Record<string, unknown>)[option]
   }
   const nearMiss = name.toUpperCase().replace('-', '_')
 
