@@ -37,21 +37,36 @@ export const backupFactsOf = (line: unknown): BackupFacts | undefined => {
   return { format, cluster, index, pins, time, sha256 }
 }
 
-export interface RestoreOptions {
+export interface BulkOptions {
   /** Only reports the planned changes. */
   readonly isDryRun?: boolean
-  /** Unpins the pins that are not in the backup. Otherwise they stay. */
-  readonly removesOthers?: boolean
+  /** Frees the content of removed pins at once, without the grace period. */
+  readonly purges?: boolean
+  /** Changes nothing if the plan has more removals, for example more than a user has confirmed. */
+  readonly maxRemovals?: number | undefined
 }
 
-/** A difference between the pinset and a backup. */
+export interface RestoreOptions extends BulkOptions {
+  /** Unpins the pins that are not in the backup. Otherwise they stay. */
+  readonly removesOthers?: boolean
+  /** Replaces the minimum replication factor of every pin of the backup. */
+  readonly replicationMin?: number | undefined
+  /** Replaces the maximum replication factor of every pin of the backup. */
+  readonly replicationMax?: number | undefined
+}
+
+/** One step of a bulk change, such as a restore. */
 export interface RestoredPin {
   readonly cid: CidText
   readonly name: string
-  /** `keep`: the pin is not in the backup, and stays. */
+  /** `keep`: nothing is done, because the pin is not in the backup or has expired. */
   readonly change: 'add' | 'change' | 'remove' | 'keep'
-  /** For a change the keys that differ, separated by commas. Otherwise empty. */
+  /** For a change the keys that differ, separated by commas. `expired` for a pin that has expired. Otherwise empty. */
   readonly what: string
   /** Why the change has failed. Empty if it has succeeded. */
   readonly error: string
+  /** The id for `undo`. Missing in a dry run. */
+  readonly operation?: string
+  /** Set if the pin is restored although there are fewer peers for it than its minimum replication factor. */
+  readonly isUnderReplicated?: true
 }

@@ -22,6 +22,8 @@ export const ERROR_DATA = {
   STARTING: none,
   STOPPED: none,
   PIN_NOT_FOUND: z.object({ cid: z.string() }),
+  OPERATION_NOT_FOUND: z.object({ operation: z.string() }),
+  TOO_MANY_REMOVALS: z.object({ removals: z.number(), max: z.number() }),
   PIN_INVALID: z.object({ why: z.string() }),
   FOLLOWER_MODE: none,
   NOT_ENOUGH_PEERS: z.object({

@@ -75,6 +75,14 @@ export const ERRORS: ErrorTable = {
     text: () => 'pin is not part of the pinset' /* wire */,
     fix: 'check the CID',
   },
+  OPERATION_NOT_FOUND: {
+    text: ({ operation }) => `the history has no operation ${operation}`,
+    fix: '`ipfs-cluster-ctl history` lists the operations; older ones are dropped after `history_retention`',
+  },
+  TOO_MANY_REMOVALS: {
+    text: ({ removals, max }) => `nothing was changed: the plan removes ${removals} pins, and the maximum is ${max}`,
+    fix: 'the pinset may have changed since the plan was confirmed: run the command again',
+  },
   PIN_INVALID: {
     text: ({ why }) => why,
     fix: 'correct it, and try again',

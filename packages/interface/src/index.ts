@@ -17,6 +17,7 @@ export { isLoopback, slipInAddress } from './address-text.ts'
 export {
   BACKUP_FORMAT,
   type BackupFacts,
+  type BulkOptions,
   backupFactsOf,
   type RestoredPin,
   type RestoreOptions,
@@ -40,6 +41,15 @@ export {
 export type { OperationExplanation, PeerExplanation, PinExplanation, TrackerExplanation } from './explain.ts'
 export { parseGoBool } from './go-bool.ts'
 export { escapeAsGo, jsonFloat, jsonIdList, jsonList, jsonMap, jsonString, jsonStrings } from './go-json.ts'
+export type {
+  BulkChange,
+  HistoryApi,
+  HistoryEntry,
+  HistoryFilter,
+  OperationInfo,
+  OperationSummary,
+  Purged,
+} from './history.ts'
 export { faultOfJson } from './json-fault.ts'
 export { isObject } from './json-object.ts'
 export { isAmong, neverItself, tellListening } from './listening.ts'

@@ -13,7 +13,7 @@ export interface OperatorApi {
    * line tells what it is, and has a checksum.
    */
   backup?(options?: AbortOptions): AsyncIterable<string>
-  /** Restores the pinset from a backup. Reports each difference when it is dealt with. Throws BACKUP_DAMAGED. */
+  /** Restores the pinset from a backup. Changes nothing before the whole backup is verified. Throws BACKUP_DAMAGED. */
   restore?(
     backup: AsyncIterable<Uint8Array>,
     options?: RestoreOptions & ChangeOptions,

@@ -1,5 +1,6 @@
 import type { ContentEntry, ContentFile } from './content.ts'
 import type { PinExplanation } from './explain.ts'
+import type { HistoryApi } from './history.ts'
 import type { OperatorApi } from './operator.ts'
 import type { ClusterOverview, MetricHistory } from './overview.ts'
 import type {
@@ -301,7 +302,7 @@ export interface AddedOutput {
 }
 
 /** Everything that the APIs offer to users: the use cases of a cluster peer. Only this port is known to `rest-api`. */
-export interface ClusterApi extends UpkeepApi, OperatorApi, ReplicaApi {
+export interface ClusterApi extends UpkeepApi, OperatorApi, ReplicaApi, HistoryApi {
   id(options?: AbortOptions): Promise<PeerInfo>
   version(): string
   peerStatus(): PeerStatus
