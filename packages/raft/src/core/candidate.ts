@@ -105,7 +105,9 @@ export function onVoteResponse(state: RaftState, message: VoteResponse): void {
   const { role } = state
   const wanted = message.type === 'vote-response' ? 'candidate' : 'pre-candidate'
   const proposed = role.name === 'pre-candidate' ? role.campaign.term : state.term
-  if (message.term > proposed && state.membership.contains(message.from)) {
+  // A granted pre-vote echoes the proposed term, which no server has yet. It may arrive after the campaign has ended.
+  const isEcho = message.type === 'pre-vote-response' && message.granted
+  if (!isEcho && message.term > proposed && state.membership.contains(message.from)) {
     stepDown(state, message.term, undefined, 'vote answered in a higher term')
     return
   }

@@ -202,6 +202,14 @@ describe('dissertation 9.6: pre-vote', () => {
     expect(one.receive('c', 'pre-vote', asks)).toMatchObject([{ granted: true, term: 3 }])
   })
 
+  test('a grant that arrives after the leader was heard again does not raise the term', () => {
+    const one = server()
+    fire(one)
+    one.receive('c', 'heartbeat', { term: 1 })
+    one.receive('b', 'pre-vote-response', { id: 1, term: 2, granted: true })
+    expect(one.status).toMatchObject({ role: 'follower', leader: 'c', term: 1 })
+  })
+
   test('an answer in a higher term than proposed is taken over; the proposed one is not', () => {
     const one = server()
     fire(one)
