@@ -1,7 +1,8 @@
 import { faultOfJson } from './json-fault.ts'
+import { ObjectScan } from './object-scan.ts'
 import { notUtf8, Utf8Stream } from './text.ts'
 
-const [NEWLINE, QUOTE, BACKSLASH, OPEN, CLOSE] = [10, 34, 92, 123, 125]
+const NEWLINE = 10
 /**
  * What can be between objects: white space; the brackets and commas of a JSON array, as Go wrote before 0.11; and the
  * three bytes of the byte order mark that some editors write at the start of a file.
@@ -11,14 +12,21 @@ const BETWEEN = new Set([9, 10, 13, 32, 44, 91, 93, 0xef, 0xbb, 0xbf])
 const SUSPECT = /[\0\ufffd]/
 /** Bytes. No pin is this large. */
 const OBJECT_MAX = 16 * 1024 * 1024
+/** Characters. Locating a syntax error parses the text many times, so it is not done for longer ones. */
+const DIAGNOSED_MAX = 64 * 1024
 
 /**
  * Reads JSON objects one after the other, with any line breaks. First it tries to parse a whole line. Only if that
- * fails does it search for the end of the object byte by byte, which takes longer than parsing.
+ * fails does it search for the end of the object byte by byte, which takes longer than parsing. The work is linear in
+ * the input, however it is chunked.
  */
 export class ObjectReader {
   readonly #input = new Utf8Stream()
-  #bytes: Buffer = Buffer.alloc(0)
+  /** Starts with `#bytes`, and has room to append. */
+  #store: Buffer = Buffer.alloc(0)
+  #bytes: Buffer = this.#store
+  /** The search for the end of the object at `#at`. It resumes when more bytes arrive. */
+  #scan: ObjectScan | undefined
   #at = 0
   /** The offset of `#bytes` in the whole input. */
   #base = 0
@@ -57,9 +65,17 @@ export class ObjectReader {
     } catch (err) {
       this.#fault = err
     }
-    this.#base += this.#at
-    this.#bytes = Buffer.concat([this.#bytes.subarray(this.#at), chunk])
-    this.#at = 0
+    let length = this.#bytes.length
+    if (length + chunk.length > this.#store.length) {
+      length -= this.#at
+      // Doubling keeps the copying linear for an object that spans many chunks.
+      this.#store = Buffer.allocUnsafe(2 * length + chunk.length)
+      this.#bytes.copy(this.#store, 0, this.#at)
+      this.#base += this.#at
+      this.#at = 0
+    }
+    this.#store.set(chunk, length)
+    this.#bytes = this.#store.subarray(0, length + chunk.length)
   }
 
   /**
@@ -83,7 +99,7 @@ export class ObjectReader {
   }
 
   #readLine(): unknown {
-    const end = this.#hasLines ? this.#bytes.indexOf(NEWLINE, this.#at) : -1
+    const end = this.#hasLines && this.#scan === undefined ? this.#bytes.indexOf(NEWLINE, this.#at) : -1
     if (end < 0) return undefined
     try {
       const value = this.#parse(this.#text(end))
@@ -97,14 +113,16 @@ export class ObjectReader {
 
   #readObject(): unknown {
     const length = this.#bytes.length - this.#at
-    const end = endOfObject(this.#bytes, this.#at)
-    if (end === undefined && !this.#ended && length <= OBJECT_MAX) return undefined
+    this.#scan ??= new ObjectScan()
+    const stop = this.#scan.resume(this.#bytes, this.#at)
+    if (stop === undefined && !this.#ended && length <= OBJECT_MAX) return undefined
+    this.#scan = undefined
     try {
-      if (end === undefined && length > OBJECT_MAX) throw new RangeError(`an object of more than ${OBJECT_MAX} bytes`)
-      return parsed(this.#text(end ?? this.#bytes.length))
+      if (stop === undefined && length > OBJECT_MAX) throw new RangeError(`an object of more than ${OBJECT_MAX} bytes`)
+      return parsed(this.#text(stop?.at ?? this.#bytes.length))
     } finally {
       // An object that was cut off has no end. The lines after its first one may be whole objects again.
-      this.#goTo(end ?? this.#bytes.indexOf(NEWLINE, this.#at))
+      this.#goTo(stop?.isEnd ? stop.at : this.#bytes.indexOf(NEWLINE, this.#at))
     }
   }
 
@@ -130,6 +148,7 @@ const parsed = (text: string): unknown => {
   try {
     return JSON.parse(text)
   } catch (err) {
+    if (text.length > DIAGNOSED_MAX) throw err
     const { mistake } = faultOfJson(text, err)
     throw mistake === undefined ? err : new SyntaxError(`no JSON: ${mistake}`, { cause: err })
   }
@@ -142,24 +161,4 @@ const isUtf8 = (bytes: Uint8Array): boolean => {
   } catch {
     return false
   }
-}
-
-/**
- * The index after the object that starts at `from`. If no object starts there, the end of the line. Undefined if the
- * bytes end before that.
- */
-const endOfObject = (bytes: Uint8Array, from: number): number | undefined => {
-  let depth = 0
-  let inText = false
-  for (let at = from; at < bytes.length; at++) {
-    const byte = bytes[at]
-    if (byte === NEWLINE && (inText || depth === 0)) return at
-    if (inText) {
-      if (byte === BACKSLASH) at++
-      else if (byte === QUOTE) inText = false
-    } else if (byte === QUOTE) inText = true
-    else if (byte === OPEN) depth++
-    else if (byte === CLOSE && --depth === 0) return at + 1
-  }
-  return undefined
 }

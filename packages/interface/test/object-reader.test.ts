@@ -1,7 +1,8 @@
 import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { ObjectReader } from '../src/object-reader.ts'
+import { ObjectScan } from '../src/object-scan.ts'
 
 interface Read {
   readonly value: unknown
@@ -133,4 +134,67 @@ test('UTF-16 is read, with a mark and without', () => {
 
 test('a byte order mark and a replacement character that was meant do no harm', () => {
   expect(outcomes(Buffer.from('\ufeff{"a":"\ufffd"}\n'))).toEqual(['1: {"a":"\ufffd"}'])
+})
+
+/** Counts the bytes that are copied into new buffers, searched for a line end, or scanned. */
+function countWork(): { bytes: number } {
+  const work = { bytes: 0 }
+  const { allocUnsafe, concat } = Buffer
+  const { indexOf } = Buffer.prototype
+  const { resume } = ObjectScan.prototype
+  const seen = new WeakMap<ObjectScan, number>()
+  const counted = (buffer: Buffer<ArrayBuffer>) => {
+    work.bytes += buffer.length
+    return buffer
+  }
+  vi.spyOn(Buffer, 'allocUnsafe').mockImplementation((size) => counted(allocUnsafe(size)))
+  vi.spyOn(Buffer, 'concat').mockImplementation((list) => counted(concat(list)))
+  vi.spyOn(Buffer.prototype, 'indexOf').mockImplementation(function (this: Buffer, byte, from) {
+    const found = indexOf.call(this, byte, from)
+    work.bytes += (found < 0 ? this.length : found) - Number(from)
+    return found
+  })
+  vi.spyOn(ObjectScan.prototype, 'resume').mockImplementation(function (this: ObjectScan, bytes, from) {
+    const stop = resume.call(this, bytes, from)
+    const length = (stop?.at ?? bytes.length) - from
+    work.bytes += length - (seen.get(this) ?? 0)
+    seen.set(this, length)
+    return stop
+  })
+  onTestFinished(() => void vi.restoreAllMocks())
+  return work
+}
+
+test.each([
+  ['a long line', `{"a":"${'x'.repeat(100_000)}"}\n`],
+  ['an object over many lines', `{"a":[\n${'1,\n'.repeat(30_000)}1]}\n`],
+  ['objects without a line end', '{"a":1}'.repeat(10_000)],
+])('the work is linear for %s in small chunks', (_name, text) => {
+  const work = countWork()
+  expect(read(text, 50).length).toBeGreaterThan(0)
+  expect(work.bytes).toBeLessThan(10 * text.length)
+})
+
+test.each([
+  ['have lost their brace', '{"a":1\n', 10],
+  ['each open another object', '{"a":\n', 100],
+])('the work is linear for lines that %s, also if reading goes on', (_name, line, factor) => {
+  const bytes = Buffer.from(line.repeat(1_000))
+  const work = countWork()
+  expect(outcomes(bytes)).toHaveLength(1_000)
+  expect(work.bytes).toBeLessThan(factor * bytes.length)
+})
+
+test('a scan resumes where it has stopped', () => {
+  const scan = new ObjectScan()
+  expect(scan.resume(Buffer.from('{"a":"\\'), 0)).toBeUndefined()
+  // If the first bytes were scanned again, the line would end at once.
+  expect(scan.resume(Buffer.from('\n\n\n\n\n\n\n""}'), 0)).toEqual({ at: 10, isEnd: true })
+})
+
+test.each(['{"a":1', '{"a":', '{"a":[', '{"a":1,'])('the cut line %s is refused within two more lines', (line) => {
+  const reader = new ObjectReader()
+  reader.push(Buffer.from(`${line}\n{"a":2}\n{"a":3}\n`))
+  expect(() => reader.next()).toThrow(SyntaxError)
+  expect([reader.line, reader.next(), reader.next()]).toEqual([1, { a: 2 }, { a: 3 }])
 })

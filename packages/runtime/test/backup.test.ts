@@ -1,7 +1,8 @@
+import { gzipSync } from 'node:zlib'
 import type { BackupFacts } from '@cluster/interface'
 import { checkBackup, checked, sealed } from '@cluster/runtime/backup'
 import fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 
 const FACTS = { cluster: 'c', index: 7, time: '2026-12-20T10:00:00.000Z' }
 
@@ -53,4 +54,64 @@ it('one that is cut off anywhere, or has another byte, is refused', async () => 
 it('one of a newer version is refused, with what reads it', async () => {
   const newer = Buffer.from('{"backup":{"format":2,"more":1}}\n')
   await expect(checkBackup(from([newer]), 'b')).rejects.toThrow('use the version that wrote it')
+})
+
+const editing = fc.record({
+  lineEnds: fc.array(fc.constantFrom('\n', '\r\n', '\r', '\r\r\n', '\n\n'), { minLength: 1 }),
+  finalEnds: fc.nat(3),
+  hasMark: fc.boolean(),
+  encoding: fc.constantFrom<BufferEncoding>('utf8', 'utf16le'),
+})
+type Editing = typeof editing extends fc.Arbitrary<infer T> ? T : never
+
+const edited = (lines: readonly string[], { lineEnds, finalEnds, hasMark, encoding }: Editing): Buffer => {
+  const endOf = (i: number) => (lineEnds[i % lineEnds.length] ?? '').repeat(i === lines.length - 1 ? finalEnds : 1)
+  return Buffer.from((hasMark ? '\ufeff' : '') + lines.map((line, i) => line + endOf(i)).join(''), encoding)
+}
+const linesOf = async (names: readonly string[]) =>
+  (await backupOf(names.map((name) => `${JSON.stringify({ name })}\n`))).toString().split('\n').slice(0, -1)
+const names = (minLength: number) => fc.array(fc.string({ unit: 'binary' }), { minLength, maxLength: 5 })
+const places = fc.array(fc.nat(1_000), { maxLength: 200, size: 'max' })
+
+it('one whose line ends, byte order mark or encoding an editor has changed is accepted', async () => {
+  await fc.assert(
+    fc.asyncProperty(names(0), editing, places, async (pins, how, cuts) => {
+      const bytes = edited(await linesOf(pins), how)
+      expect(await checkBackup(from(cutAt(bytes, cuts)), 'b')).toMatchObject({ pins: pins.length })
+    }),
+  )
+})
+
+it('an edited one is still refused if a line is lost, repeated, split, joined or changed', async () => {
+  const damage = fc.constantFrom<(line: string, next: string) => string[]>(
+    (_line, next) => [next],
+    (line, next) => [line, line, next],
+    (line, next) => [line.slice(0, 3), line.slice(3), next],
+    (line, next) => [line + next],
+    (line, next) => [line.replace(':"', ':" '), next],
+  )
+  await fc.assert(
+    fc.asyncProperty(names(1), editing, places, damage, fc.nat(), async (pins, how, cuts, harm, where) => {
+      const lines = await linesOf(pins)
+      const at = where % pins.length
+      const bytes = edited(lines.toSpliced(at, 2, ...harm(lines[at] ?? '', lines[at + 1] ?? '')), how)
+      await expect(checkBackup(from(cutAt(bytes, cuts)), 'b')).rejects.toMatchObject({ code: 'BACKUP_DAMAGED' })
+    }),
+  )
+})
+
+it('a compressed one is named as such', async () => {
+  await expect(checkBackup(from([gzipSync(await backupOf([]))]), 'b')).rejects.toThrow('it is compressed: unpack it')
+})
+
+it('a line without an end is refused after 16 MiB, and is not collected meanwhile', async () => {
+  const chunk = Buffer.alloc(1024 * 1024, 'x')
+  const concat = vi.spyOn(Buffer, 'concat')
+  onTestFinished(() => concat.mockRestore())
+  let sent = 0
+  const endless = async function* () {
+    while (++sent < 100) yield chunk
+  }
+  await expect(checkBackup(endless(), 'b')).rejects.toThrow('a line of it has no end')
+  expect([sent, concat.mock.calls.length]).toEqual([17, 0])
 })

@@ -1,0 +1,50 @@
+const [NEWLINE, SPACE, QUOTE, COMMA, COLON, OPEN_ARRAY, BACKSLASH, OPEN, CLOSE] = [10, 32, 34, 44, 58, 91, 92, 123, 125]
+/** Reading resumes inside an object that has no end, so this also bounds how often a byte is scanned. */
+const DEPTH_MAX = 64
+
+export interface ScanStop {
+  /** The index after the last byte that was scanned. */
+  readonly at: number
+  /** False if the object cannot be valid, whatever follows. */
+  readonly isEnd: boolean
+}
+
+/** Finds the end of one JSON object, or of the line if no object starts there. Each byte is scanned once. */
+export class ObjectScan {
+  #scanned = 0
+  #depth = 0
+  #inText = false
+  /** The last byte outside of strings that is not white space. */
+  #previous = 0
+  #hasLineEnd = false
+
+  /** `from` is where the object starts in `bytes`. Returns undefined if more bytes are needed. */
+  resume(bytes: Uint8Array, from: number): ScanStop | undefined {
+    let at = from + this.#scanned
+    for (; at < bytes.length; at++) {
+      const byte = bytes[at] ?? 0
+      if (byte === NEWLINE) {
+        if (this.#inText || this.#depth === 0) return { at, isEnd: true }
+        this.#hasLineEnd = true
+      } else if (this.#inText) {
+        if (byte === BACKSLASH) at++
+        else if (byte === QUOTE) this.#inText = false
+      } else if (byte > SPACE) {
+        if (byte === QUOTE) this.#inText = true
+        else if (byte === CLOSE && --this.#depth === 0) return { at: at + 1, isEnd: true }
+        else if (byte === OPEN && !this.#opens()) return { at: at + 1, isEnd: false }
+        this.#previous = byte
+      }
+    }
+    this.#scanned = at - from
+    return undefined
+  }
+
+  /** False for an object on a later line where JSON allows no value: the one before it has lost its end. */
+  #opens(): boolean {
+    const previous = this.#previous
+    const isValue = previous === COLON || previous === COMMA || previous === OPEN_ARRAY
+    this.#depth++
+    return !this.#hasLineEnd || (isValue && this.#depth <= DEPTH_MAX)
+  }
+}
