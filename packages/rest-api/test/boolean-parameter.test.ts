@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest'
-import { DRY_RUN, FORCE, REMOVE } from '../src/contract/parameters.ts'
+import { DRY_RUN, FORCE, PURGE, REMOVE } from '../src/contract/parameters.ts'
 import type { Route } from '../src/contract/route.ts'
 import { ROUTES } from '../src/contract/routes.ts'
 import { rawRequest } from './raw-request.ts'
@@ -9,6 +9,7 @@ const PEER = '12D3KooWKSnRizGDkhdoQrqVENWNYeFZLtgQPT9N9JBHyNkHQVid'
 const OPTIONS = new Map([
   [DRY_RUN, 'isDryRun'],
   [FORCE, 'isForced'],
+  [PURGE, 'purges'],
   [REMOVE, 'removesOthers'],
 ])
 const PARAMETERS = Object.values<Route>(ROUTES).flatMap(({ method, path, query }) =>
@@ -21,7 +22,14 @@ describe.each(PARAMETERS)('$name of $method $path', ({ method, path, name, optio
   /** Returns the option that the cluster got, or the status if it was not called. */
   const outcomeOf = async (query: string): Promise<unknown> => {
     const command = vi.fn(async function* (..._: unknown[]) {})
-    const commands = { peerDrain: command, peerRemoval: command, rebalance: command, restore: command }
+    const commands = {
+      peerDrain: command,
+      peerRemoval: command,
+      rebalance: command,
+      restore: command,
+      bulk: command,
+      undo: command,
+    }
     const { port } = await startServer(Object.assign(fakeApi(), commands))
     const { status } = await rawRequest(port, { method, path: `${path.replace(':peer', PEER)}?${query}` })
     const [call] = command.mock.calls

@@ -25,7 +25,7 @@ const sendWithoutEnd = async (socket: Socket): Promise<void> => {
 }
 
 /** These take options in a body, and refuse one that is too long. `token` and `login` need a user. */
-const REFUSED = new Set(['peerAdd', 'pin', 'pinPath', 'plan', 'planPath', 'token', 'login'])
+const REFUSED = new Set(['peerAdd', 'bulk', 'pin', 'pinPath', 'plan', 'planPath', 'token', 'login'])
 
 describe('a body without end does not hold the answer back', () => {
   // An upload and a backup are read for as long as they come: they are not kept in memory.

@@ -4,6 +4,7 @@ import {
   type PeerCheck,
   type PinsetCheck,
   pinOf,
+  type RestoredPin,
   TrackerStatus,
 } from '@cluster/interface'
 import { FAKE_PEER_ID, type FakeClusterApi, fakePeer, fakeStanding } from '@cluster/testkit'
@@ -17,6 +18,24 @@ const UPLOAD = '--b\r\nContent-Disposition: form-data; name="file"; filename="a"
 
 const FACTS = { format: 1, cluster: null, index: 7, pins: 0, time: '2026-12-20T10:00:00.000Z', sha256: '0'.repeat(64) }
 const BACKUP = `${JSON.stringify({ backup: FACTS })}\n`
+const CHANGES = `{"type":"unpin","cid":"${CID}"}\n{"type":"end","changes":1}\n`
+
+export const OPERATION = {
+  operation: '1f2e3d4c',
+  command: 'restore',
+  user: 'a "user"',
+  time: 1_767_225_600_001,
+  heldUntil: 1_767_312_000_001,
+}
+export const STEP: RestoredPin = {
+  cid: CID,
+  name: '<ü>',
+  change: 'add',
+  what: '',
+  error: '',
+  operation: OPERATION.operation,
+  isUnderReplicated: true,
+}
 
 /** A request of each route that goes well. */
 export const requestOf = ({ method, path, body }: Route): RawRequest => ({
@@ -25,10 +44,12 @@ export const requestOf = ({ method, path, body }: Route): RawRequest => ({
     .replace(':namespace', 'ipfs')
     .replace('*', CID)
     .replace(':peer', OTHER)
+    .replace(':operation', OPERATION.operation)
     .replace(':name', 'ping')
     .replace(':hash', CID),
   ...(body === 'json' ? { body: JSON.stringify({ peer_id: OTHER }) } : {}),
   ...(body === 'multipart' ? { body: UPLOAD } : {}),
+  ...(body === 'changes' ? { body: CHANGES } : {}),
   ...(body === 'lines' ? { body: BACKUP } : {}),
 })
 export const headersOf = ({ body }: Route, accept: string): [string, string][] => [
@@ -124,6 +145,21 @@ export const busyCluster = async (): Promise<FakeClusterApi> => {
         { cid: CID, name: '', change: 'keep', what: '', error: 'an <error>' },
       ]
     },
+    async *bulk(changes: AsyncIterable<unknown>) {
+      for await (const _ of changes);
+      yield [STEP]
+    },
+    async *history() {
+      yield [
+        { ...OPERATION, change: 'unpin', pin },
+        { ...OPERATION, heldUntil: undefined, change: 'overwrite', pin },
+      ]
+    },
+    operations: async () => [{ ...OPERATION, unpinned: 2 ** 40, overwritten: 1 }],
+    async *undo() {
+      yield [STEP]
+    },
+    purge: async () => [{ peer: OTHER, pins: 3, error: 'an <error>' }],
     async *peerRemoval() {
       yield [
         {

@@ -37,6 +37,7 @@ type Door = Omit<
   | 'peerRemoval'
   | 'backup'
   | 'restore'
+  | ('bulk' | 'history' | 'operations' | 'undo' | 'purge')
   | 'reloadConfig'
   | 'overview'
   | ('peerLog' | 'peerConfig')

@@ -37,6 +37,8 @@ async function sendBody(req: ClientRequest, body: AsyncIterable<Uint8Array>): Pr
     isClosed = true
     wake()
   })
+  // The source may take longer for its first piece than the server waits for the headers.
+  req.flushHeaders()
   for await (const piece of body) {
     if (isClosed) return
     await new Promise<void>((resolve) => {

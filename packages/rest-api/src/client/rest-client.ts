@@ -32,6 +32,7 @@ import { formatTypeFilter } from '../contract/pin-json.ts'
 import { ROUTES } from '../contract/routes.ts'
 import { formatStatusFilter } from '../contract/status-json.ts'
 import { type CallOptions, Exchange, type ReadOptions } from './exchange.ts'
+import { type HistoryCalls, historyCalls } from './history-calls.ts'
 import { type Endpoint, parseHost } from './host.ts'
 import { multipartBody } from './multipart-body.ts'
 import { type OperatorCalls, operatorCalls } from './operator-calls.ts'
@@ -103,7 +104,7 @@ export interface PinSelection extends ReadOptions, SelectionOptions {
 }
 
 /** All routes of the REST API. Errors are RestError. The request for a list is sent when its iteration starts. */
-export interface RestClient extends OperatorCalls, UpkeepCalls {
+export interface RestClient extends OperatorCalls, UpkeepCalls, HistoryCalls {
   id(options?: CallOptions): Promise<PeerInfo>
   version(options?: CallOptions): Promise<string>
   peers(options?: CallOptions): AsyncIterable<PeerInfo>
@@ -257,6 +258,7 @@ export const createRestClient = (options: ClientOptions): RestClient => {
   return {
     ...operatorCalls(exchange),
     ...upkeepCalls(exchange),
+    ...historyCalls(exchange),
     id: (o) => exchange.one('id', o),
     version: (o) => exchange.one('version', o),
     peers: (o) => exchange.stream('peers', peerInfo, o),

@@ -30,6 +30,7 @@ const PATH_PARAMETERS: Readonly<Record<string, Json>> = {
   hash: { description: 'CID', schema: { type: 'string' } },
   peer: { description: 'peer id', schema: { type: 'string' } },
   name: { description: 'name of the metric', schema: { type: 'string' } },
+  operation: { description: 'id of an operation in the history', schema: { type: 'string' } },
   namespace: { description: 'kind of path', schema: { type: 'string', enum: PATH_NAMESPACES } },
   path: { description: 'the path below; may contain slashes', schema: { type: 'string' } },
 }
@@ -122,6 +123,7 @@ const successOf = ({ answer, query }: Route): Json => {
 const BODIES: Readonly<Record<NonNullable<Route['body']>, Json>> = {
   json: json({ type: 'object', properties: { peer_id: { type: 'string' } }, required: ['peer_id'] }),
   lines: { content: { [NDJSON]: { schema: reference('BackupLine') } } },
+  changes: { content: { [NDJSON]: { schema: reference('BulkLine') } } },
   multipart: {
     content: {
       'multipart/form-data': {

@@ -1,17 +1,27 @@
 import { jsonString, type RestoredPin } from '@cluster/interface'
 import type { Codec } from './codec.ts'
-import { asObject, asString } from './json-values.ts'
+import { asObject, asOptionalString, asString, optionalField } from './json-values.ts'
 
 const CHANGES = ['add', 'change', 'remove', 'keep'] as const satisfies readonly RestoredPin['change'][]
 
 export const restoredPin: Codec<RestoredPin> = {
   name: 'RestoredPin',
-  encode: ({ cid, name, change, what, error }) =>
-    `{"cid":"${cid}","name":${jsonString(name)},"change":"${change}","what":${jsonString(what)},"error":${jsonString(error)}}`,
+  encode: ({ cid, name, change, what, error, operation, isUnderReplicated }) =>
+    `{"cid":"${cid}","name":${jsonString(name)},"change":"${change}","what":${jsonString(what)},"error":${jsonString(error)}` +
+    `${optionalField('operation', operation, jsonString)}${optionalField('under_replicated', isUnderReplicated, String)}}`,
   decode: (json) => {
     const o = asObject(json)
     const change = CHANGES.find((known) => known === o.change)
     if (change === undefined) throw new TypeError('no difference between a pinset and a backup')
-    return { cid: asString(o.cid), name: asString(o.name), change, what: asString(o.what), error: asString(o.error) }
+    const operation = asOptionalString(o.operation)
+    return {
+      cid: asString(o.cid),
+      name: asString(o.name),
+      change,
+      what: asString(o.what),
+      error: asString(o.error),
+      ...(operation !== undefined && { operation }),
+      ...(o.under_replicated === true && { isUnderReplicated: true }),
+    }
   },
 }

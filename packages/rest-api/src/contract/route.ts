@@ -32,7 +32,7 @@ export interface Route<T = unknown> {
   readonly path: string
   readonly text: string
   readonly query: readonly Parameter[]
-  readonly body?: 'json' | 'multipart' | 'lines'
+  readonly body?: 'json' | 'multipart' | 'lines' | 'changes'
   readonly answer: Answer<T>
   /** The route needs no credentials. */
   readonly open?: true

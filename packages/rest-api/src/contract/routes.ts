@@ -4,23 +4,32 @@ import { anyJson, type Codec } from './codec.ts'
 import { configReload, configValues } from './config-json.ts'
 import { contentEntry } from './content-json.ts'
 import { pinExplanation } from './explain-json.ts'
+import { historyEntry, operationSummary, purged } from './history-json.ts'
 import { addedOutput, alerts, logLevels, logLines, metricNames, metrics, token, version } from './metric-json.ts'
 import { clusterOverview, metricHistories } from './overview-json.ts'
 import {
   ADD_OPTIONS,
   CIDS,
+  COMMAND,
   CONSISTENT,
   DRY_RUN,
   EXPIRES_BEFORE,
   FOR,
   FORCE,
+  HISTORY_CID,
   LEVELS,
   LOCAL,
+  MAX_REMOVALS,
   NEWEST,
+  OPERATION,
+  OPERATIONS_LIMIT,
   PIN_OPTIONS,
   PIN_TYPE_FILTER,
+  PURGE,
   RATE,
   REMOVE,
+  RESTORED_MAX,
+  RESTORED_MIN,
   SCARCE,
   SELECTION,
   SINCE,
@@ -211,8 +220,39 @@ export const ROUTES = {
     'POST /restore',
     'Make the pinset what a backup says. Tells each difference when it is dealt with.',
     stream(restoredPin),
-    { query: [DRY_RUN, REMOVE], body: 'lines' },
+    { query: [DRY_RUN, REMOVE, PURGE, MAX_REMOVALS, RESTORED_MIN, RESTORED_MAX], body: 'lines' },
   ),
+  bulk: route(
+    'POST /bulk',
+    'Pin and unpin as one operation that can be undone. Nothing changes unless the whole body is valid; unpins come last.',
+    stream(restoredPin),
+    { query: [DRY_RUN, PURGE, MAX_REMOVALS, COMMAND], body: 'changes' },
+  ),
+  history: route(
+    'GET /history',
+    'Unpinned and overwritten pins as they were before, newest first.',
+    stream(historyEntry),
+    { query: [HISTORY_CID, OPERATION] },
+  ),
+  operations: route(
+    'GET /history/operations',
+    'The operations that unpinned or overwrote pins, newest first.',
+    stream(operationSummary),
+    { query: [OPERATIONS_LIMIT] },
+  ),
+  undo: route(
+    'POST /history/:operation/undo',
+    'Bring back the pins that an operation unpinned or overwrote. Removes nothing.',
+    stream(restoredPin),
+    { query: [DRY_RUN] },
+  ),
+  purge: route(
+    'POST /history/:operation/purge',
+    'End the grace period of an operation on every peer: garbage collection may then delete its content.',
+    stream(purged),
+  ),
+  // Not `/history/purge`: the path above is redirected there if its operation is empty.
+  purgeAll: route('POST /history/purge-all', 'The same for all operations.', stream(purged)),
   reloadConfig: route(
     'POST /config/reload',
     'Read service.json of this peer again. Tells what has changed, and what needs a restart.',

@@ -1,23 +1,7 @@
-import { PEER_ROLES, PEER_STATES, PIN_MODES, PIN_TYPE_NAMES, STATUS_NAMES } from '@cluster/interface'
+import { PEER_ROLES, PEER_STATES, STATUS_NAMES } from '@cluster/interface'
 import * as z from 'zod'
-
-/**
- * The JSON schemas of all types, for the OpenAPI document. They are not used to read or write: the codecs do that.
- * Tests check that both agree.
- */
-const int64 = z.number().meta({ type: 'integer', format: 'int64' })
-const count = z.number().meta({ type: 'integer' })
-const time = z.string().meta({ format: 'date-time', description: 'RFC 3339, up to nanoseconds; year 1 is "never"' })
-const cid = z.string().meta({ description: 'CID: version 0 in base58btc, version 1 in base32' })
-const peerId = z.string().meta({ description: 'peer id in base58btc' })
-const multiaddr = z.string().meta({ description: 'multiaddress' })
-/** Go writes an empty list as `null` or as `[]`. */
-const listOf = <T extends z.ZodType>(item: T) => z.array(item).nullable()
-const mapOf = <T extends z.ZodType>(value: T) => z.record(z.string(), value)
-
-const words = (names: Readonly<Record<number, string>>) => z.enum(Object.values(names))
-
-const size = int64.optional().meta({ description: 'bytes of the content, if known' })
+import { cid, count, int64, listOf, mapOf, multiaddr, Pin, peerId, size, time, words } from './common-schemas.ts'
+import { HISTORY_SCHEMAS } from './history-schemas.ts'
 
 const ReplicaCount = z.strictObject({
   confirmed: count.meta({ description: 'members that answer and whose IPFS holds the pin' }),
@@ -42,26 +26,6 @@ const Verdict = z.strictObject({
   safe: z.boolean(),
   reasons: z.array(z.string()).meta({ description: 'one sentence for each obstacle' }),
   pins: BlockedPins,
-})
-
-const Pin = z.strictObject({
-  replication_factor_min: count,
-  replication_factor_max: count,
-  name: z.string(),
-  mode: z.enum(PIN_MODES),
-  shard_size: int64,
-  user_allocations: listOf(peerId),
-  expire_at: time,
-  metadata: mapOf(z.string()).nullable(),
-  pin_update: cid.nullable(),
-  origins: listOf(multiaddr),
-  cid,
-  type: words(PIN_TYPE_NAMES),
-  allocations: listOf(peerId),
-  max_depth: count,
-  reference: cid.nullable(),
-  timestamp: time,
-  size,
 })
 
 const PinInfoShort = z.strictObject({
@@ -234,7 +198,10 @@ const PeerOverview = z.strictObject({
 })
 const ConfigChange = z.strictObject({ key: z.string(), what: z.string() })
 
-/** The schemas by the names of their codecs, and those of their parts. */
+/**
+ * The JSON schemas for the OpenAPI document, by the names of their codecs. They are not used to read or write: the
+ * codecs do that. Tests check that both agree.
+ */
 export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   Pin,
   Change: z.strictObject({
@@ -256,15 +223,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
       }),
     }),
   ]),
-  RestoredPin: z.strictObject({
-    cid,
-    name: z.string(),
-    change: z
-      .enum(['add', 'change', 'remove', 'keep'])
-      .meta({ description: 'keep: it is not in the backup, and stays' }),
-    what: z.string().meta({ description: 'what differs, for a change' }),
-    error: z.string().meta({ description: 'why it could not be done' }),
-  }),
+  ...HISTORY_SCHEMAS,
   ConfigValues: z.array(
     z.strictObject({
       key: z.string().meta({ description: 'of service.json, with dots' }),

@@ -19,7 +19,7 @@ import {
 import { parsePeerId } from '@cluster/interface/forms'
 import { oneByOne } from '@cluster/runtime'
 import type { Codec } from '../contract/codec.ts'
-import { DRY_RUN, FORCE, NEWEST, REMOVE, SINCE, WHOLE } from '../contract/parameters.ts'
+import { FORCE, NEWEST, SINCE, WHOLE } from '../contract/parameters.ts'
 import type { AnswerOf, RouteName } from '../contract/routes.ts'
 import { filterBitsOf, STATUS_FILTER_WORDS } from '../contract/status-json.ts'
 import type { Authentication } from '../http/authentication.ts'
@@ -28,6 +28,7 @@ import { parsePinOptions } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { parseBoolean } from './boolean-parameter.ts'
+import { historyHandlers } from './history.ts'
 import { newestFirst } from './newest.ts'
 import { parseSelection, selected, skipOf } from './selection.ts'
 import { createStateReads } from './state-reads.ts'
@@ -284,12 +285,7 @@ export const createHandlers = (
       if (api.backup === undefined) throw badRequest('this peer makes no backups')
       return api.backup({ signal })
     },
-    restore: (request) => {
-      if (api.restore === undefined) throw badRequest('this peer restores no backups')
-      const { query, signal, stream } = request
-      const options = { isDryRun: parseBoolean(query, DRY_RUN), removesOthers: parseBoolean(query, REMOVE) }
-      return api.restore(stream, { ...options, signal, by: request })
-    },
+    ...historyHandlers(api, clock),
     reloadConfig: () => {
       if (api.reloadConfig === undefined) throw badRequest('this peer has no configuration file')
       return api.reloadConfig()

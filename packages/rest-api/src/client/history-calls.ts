@@ -1,0 +1,90 @@
+import type {
+  BulkChange,
+  BulkOptions,
+  HistoryEntry,
+  HistoryFilter,
+  OperationSummary,
+  Purged,
+  RestoredPin,
+} from '@cluster/interface'
+import { encodeBulkChange, encodeBulkEnd } from '../contract/history-json.ts'
+import { NDJSON } from '../contract/in-band-error.ts'
+import { ROUTES } from '../contract/routes.ts'
+import type { CallOptions, Exchange } from './exchange.ts'
+import { joined } from './joined.ts'
+import { type Entry, queryText } from './to-query.ts'
+
+type Changes = Iterable<BulkChange> | AsyncIterable<BulkChange>
+
+/** Bulk changes, and the history of unpins and overwrites. A Go peer and an older release answer 404. */
+export interface HistoryCalls {
+  /**
+   * Applies changes as one operation, and yields each step. Nothing changes unless `changes` ends without an error, and
+   * every change is valid. Pins come first; if one fails, nothing is unpinned. A failed step has an `error`, and does
+   * not throw. `command` labels the operation in the history.
+   */
+  bulk(
+    changes: Changes,
+    options?: { readonly command?: string } & BulkOptions & CallOptions,
+  ): AsyncIterable<RestoredPin>
+  /** The pins that were unpinned or overwritten, as they were before. Newest first. */
+  history(options?: HistoryFilter & CallOptions): AsyncIterable<HistoryEntry>
+  /** The newest `limit` operations (100 by default), newest first. */
+  operations(options?: { readonly limit?: number } & CallOptions): AsyncIterable<OperationSummary>
+  /** Brings back the pins that an operation unpinned or overwrote, and yields each step. Removes nothing. */
+  undo(operation: string, options?: { readonly isDryRun?: boolean } & CallOptions): AsyncIterable<RestoredPin>
+  /** Ends the grace period of one operation, or of all. A peer with an `error` still holds the content. */
+  purge(options?: { readonly operation?: string | undefined } & CallOptions): Promise<readonly Purged[]>
+}
+
+export const bulkEntries = ({ isDryRun, purges, maxRemovals }: BulkOptions): readonly Entry[] => [
+  ['dry-run', isDryRun || undefined],
+  ['purge', purges || undefined],
+  ['max-removals', maxRemovals],
+]
+
+async function* bulkLines(changes: Changes): AsyncGenerator<Uint8Array> {
+  const encoder = new TextEncoder()
+  let count = 0
+  for await (const change of changes) {
+    yield encoder.encode(`${encodeBulkChange(change)}\n`)
+    count++
+  }
+  yield encoder.encode(`${encodeBulkEnd(count)}\n`)
+}
+
+export const historyCalls = (exchange: Exchange): HistoryCalls => ({
+  bulk: (changes, o = {}) =>
+    exchange.uploaded('bulk', ROUTES.bulk.answer.codec, {
+      signal: o.signal,
+      body: joined(bulkLines(changes)),
+      headers: { 'content-type': NDJSON },
+      query: queryText([['command', o.command], ...bulkEntries(o)]),
+    }),
+  history: ({ cid, operation, signal } = {}) =>
+    exchange.stream('history', ROUTES.history.answer.codec, {
+      signal,
+      query: queryText([
+        ['cid', cid],
+        ['operation', operation],
+      ]),
+    }),
+  operations: ({ limit, signal } = {}) =>
+    exchange.stream('operations', ROUTES.operations.answer.codec, { signal, query: queryText([['limit', limit]]) }),
+  undo: (operation, { isDryRun, signal } = {}) =>
+    exchange.stream('undo', ROUTES.undo.answer.codec, {
+      signal,
+      params: { operation },
+      query: queryText([['dry-run', isDryRun || undefined]]),
+    }),
+  purge: async ({ operation, signal } = {}) => {
+    const { codec } = ROUTES.purge.answer
+    const results =
+      operation === undefined
+        ? exchange.stream('purgeAll', codec, { signal })
+        : exchange.stream('purge', codec, { signal, params: { operation } })
+    const peers: Purged[] = []
+    for await (const result of results) peers.push(result)
+    return peers
+  },
+})

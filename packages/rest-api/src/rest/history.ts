@@ -1,0 +1,114 @@
+import { type BulkOptions, type Clock, type ClusterApi, ClusterError } from '@cluster/interface'
+import {
+  COMMAND,
+  DRY_RUN,
+  HISTORY_CID,
+  MAX_REMOVALS,
+  OPERATION,
+  OPERATIONS_LIMIT,
+  PURGE,
+  REMOVE,
+  RESTORED_MAX,
+  RESTORED_MIN,
+} from '../contract/parameters.ts'
+import type { Parameter } from '../contract/route.ts'
+import { parseCidText } from '../http/ids.ts'
+import { type Query, repeatedNames } from '../http/query.ts'
+import type { RestRequest } from '../http/rest-request.ts'
+import { parseBoolean } from './boolean-parameter.ts'
+import { bulkChangesOf } from './bulk-body.ts'
+import type { Handlers } from './handlers.ts'
+
+const OPERATIONS_MAX = 10_000
+/** After an error, this much of the remaining upload is read: browsers read the response only when all is sent. */
+const DRAIN_BYTES = 256 * 1024 * 1024
+const DRAIN_MS = 5_000
+
+const refuse = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
+
+const supported = <T>(method: T | undefined): T => {
+  if (method === undefined) throw refuse('this peer keeps no history')
+  return method
+}
+
+/** An empty value is refused, too: it is what an unset shell variable leaves of a limit. */
+function integerOf(query: Query, { name }: Parameter, min: number, max = 2 ** 31 - 1): number | undefined {
+  const text = query.get(name)
+  if (text === undefined) return undefined
+  if (repeatedNames(query).includes(name)) throw refuse(`parameter ${name} invalid: it has several values`)
+  const value = Number(text)
+  if (/^-?\d+$/.test(text) && value >= min && value <= max) return value
+  throw refuse(`parameter ${name} invalid: ${JSON.stringify(text)} is not an integer from ${min} to ${max}`)
+}
+
+function commandOf(query: Query): { command?: string } {
+  const command = query.get(COMMAND.name)
+  if (!command) return {}
+  if (/^[\w-]{1,32}$/.test(command)) return { command }
+  throw refuse(`parameter ${COMMAND.name} invalid: ${JSON.stringify(command)} is not a word of up to 32 characters`)
+}
+
+const bulkOptionsOf = (query: Query): BulkOptions => ({
+  isDryRun: parseBoolean(query, DRY_RUN),
+  purges: parseBoolean(query, PURGE),
+  maxRemovals: integerOf(query, MAX_REMOVALS, 0),
+})
+
+type HistoryHandlers = Pick<Handlers, 'restore' | 'bulk' | 'history' | 'operations' | 'undo' | 'purge' | 'purgeAll'>
+
+/** The routes of bulk changes, and of the history that undoes them. */
+export function historyHandlers(api: ClusterApi, clock: Clock): HistoryHandlers {
+  async function* upload<T>(request: RestRequest, run: () => AsyncIterable<T>): AsyncGenerator<T> {
+    try {
+      yield* run()
+    } catch (err) {
+      request.setHeader('connection', 'close')
+      await request.drain(DRAIN_BYTES, DRAIN_MS, clock)
+      throw err
+    }
+  }
+  async function* purge(request: RestRequest, operation: string | undefined) {
+    // Whoever adds `operation` or `dry-run` does not mean to free everything now.
+    const [name] = request.query.keys()
+    if (name !== undefined)
+      throw refuse(`unknown parameter ${name}: a purge has none. For one operation, POST /history/{operation}/purge`)
+    yield await supported(api.purge?.bind(api))({ operation, signal: request.signal, by: request })
+  }
+  return {
+    restore: (request) =>
+      upload(request, () => {
+        if (api.restore === undefined) throw refuse('this peer restores no backups')
+        const { query, signal, stream } = request
+        return api.restore(stream, {
+          ...bulkOptionsOf(query),
+          removesOthers: parseBoolean(query, REMOVE),
+          replicationMin: integerOf(query, RESTORED_MIN, -1),
+          replicationMax: integerOf(query, RESTORED_MAX, -1),
+          signal,
+          by: request,
+        })
+      }),
+    bulk: (request) =>
+      upload(request, () => {
+        const { query, signal, stream } = request
+        const options = { ...commandOf(query), ...bulkOptionsOf(query), signal, by: request }
+        return supported(api.bulk?.bind(api))(bulkChangesOf(stream, clock), options)
+      }),
+    history: ({ query, signal }) => {
+      const cid = query.get(HISTORY_CID.name)
+      const filter = { cid: cid ? parseCidText(cid) : undefined, operation: query.get(OPERATION.name) || undefined }
+      return supported(api.history?.bind(api))({ ...filter, signal })
+    },
+    async *operations({ query, signal }) {
+      const limit = integerOf(query, OPERATIONS_LIMIT, 1, OPERATIONS_MAX)
+      yield await supported(api.operations?.bind(api))({ ...(limit !== undefined && { limit }), signal })
+    },
+    undo: (request) => {
+      const { params, query, signal } = request
+      const options = { isDryRun: parseBoolean(query, DRY_RUN), signal, by: request }
+      return supported(api.undo?.bind(api))(params.operation ?? '', options)
+    },
+    purge: (request) => purge(request, request.params.operation ?? ''),
+    purgeAll: (request) => purge(request, undefined),
+  }
+}
