@@ -1,0 +1,47 @@
+import { closeSync, openSync } from 'node:fs'
+import { createInterface } from 'node:readline'
+import { isatty, ReadStream } from 'node:tty'
+
+/** Asks a question on stderr. Resolves to true only for "y" or "yes". */
+export type Confirm = (question: string) => Promise<boolean>
+
+async function ask(question: string, input: NodeJS.ReadableStream): Promise<boolean> {
+  process.stderr.write(`${question} [y/N] `)
+  // The terminal itself edits the line, and turns Ctrl-C into a signal.
+  const lines = createInterface({ input, terminal: false })
+  try {
+    for await (const line of lines) return /^y(es)?$/i.test(line.trim())
+  } finally {
+    lines.close()
+  }
+  process.stderr.write('\n')
+  return false
+}
+
+function hasTerminal(): boolean {
+  try {
+    closeSync(openSync('/dev/tty', 'r'))
+    return true
+  } catch {
+    // The process has no controlling terminal, so nobody can answer.
+    return false
+  }
+}
+
+/**
+ * Returns the way to ask the user, or undefined if nobody would see the question or could answer it, as in a script.
+ * If stdin carries the input of the command, the answer is read from the controlling terminal.
+ */
+export function terminalConfirm({ readsStdin = false }: { readonly readsStdin?: boolean } = {}): Confirm | undefined {
+  if (!process.stderr.isTTY) return undefined
+  if (!readsStdin) return isatty(0) ? (question) => ask(question, process.stdin) : undefined
+  if (!hasTerminal()) return undefined
+  return async (question) => {
+    const terminal = new ReadStream(openSync('/dev/tty', 'r'))
+    try {
+      return await ask(question, terminal)
+    } finally {
+      terminal.destroy()
+    }
+  }
+}
