@@ -12,6 +12,7 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   MEMBERSHIP_CHANGE_PENDING: 'another change of the peerset is under way',
   LAST_PEER: 'the only peer of a cluster cannot be removed',
   PEER_NEEDED: 'without the peer, some pins would have fewer copies than their minimum',
+  QUORUM_NEEDED: 'without the peer, the reachable voters would be no majority',
   CANCELLED: 'a drain, removal or rebalance was undone while a command was waiting for it',
   STARTING: 'the peer is still starting or joining',
   STOPPED: 'the peer is shutting down',
@@ -59,5 +60,6 @@ export const MEANINGS: Readonly<Record<ErrorCode, string>> = {
   NEWER_DATA: 'a newer version has written the data, in a format that this version cannot read',
   GO_DATA: 'the data folder has the log of a Go peer',
   PINSETS_DIFFER: 'two peers have different pins after the same log entry',
+  PINSET_DIVERGED: 'the pinset of this peer differs from that of the majority, so the peer is out of service',
   INTERNAL: 'a fault of the program',
 }

@@ -60,6 +60,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   CONTENT_NOT_HERE: EXIT.network,
   CONTENT_DAMAGED: EXIT.data,
   PEER_NEEDED: EXIT.refused,
+  QUORUM_NEEDED: EXIT.refused,
   CANCELLED: EXIT.refused,
   FOREIGN_PAGE: EXIT.refused,
   PINNED_BY_USER: EXIT.refused,
@@ -79,6 +80,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   NEWER_DATA: EXIT.data,
   GO_DATA: EXIT.data,
   PINSETS_DIFFER: EXIT.data,
+  PINSET_DIVERGED: EXIT.data,
   INTERNAL: EXIT.internal,
 }
 

@@ -9,7 +9,9 @@ import { createHost, defaultPubSubConfig, secretFingerprint, startHost } from '@
 import { AddressBook } from '@cluster/peerstore'
 import { MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { loadConfig } from '../src/config/load.ts'
 import type { Json } from '../src/config/walk.ts'
+import { checkMajority } from '../src/doctor/network.ts'
 import { runDoctor } from '../src/doctor/run-doctor.ts'
 import { generateIdentity } from '../src/identity.ts'
 import { lockFolder } from '../src/lock.ts'
@@ -213,6 +215,28 @@ describe('doctor', () => {
     )
     writeFileSync(join(folder, 'peerstore'), `${away}\n`)
     expect((await doctor(folder)).about('majority')[0]).toMatch(/^WARN .*1 of 2 .* nothing can be pinned without them/)
+  })
+
+  it('finds no majority for a peer that was removed', async () => {
+    const folder = folderWith()
+    await new RaftFolder(join(folder, 'raft')).rememberRemoval()
+    writeFileSync(join(folder, 'peerstore'), `${await otherPeer(goldenSecret())}\n`)
+    const { about } = await doctor(folder)
+    expect(about('state')).toEqual([expect.stringMatching(/^FAIL .*was removed/)])
+    expect(about('majority')).toEqual([])
+  })
+
+  it.each([
+    ['outsider', 'is not in the peerset'],
+    ['follower', 'but this peer knows no leader'],
+  ] as const)('does not trust the peerstore of a running %s without a leader', async (role, text) => {
+    const { config } = await loadConfig({ folder: folderWith(), logger, env: {} })
+    const indexes = { appliedIndex: 1, commitIndex: 1, leaderContactMs: 5_000 }
+    const status = { ready: false, role, leader: undefined, cluster: undefined, ...indexes }
+    const reached = [{ address: '', peer: 'other', error: undefined, fix: '' }]
+    expect(checkMajority(config, { id: SELF, isMember: true, status }, reached)).toMatchObject([
+      { level: 'WARN', text: expect.stringContaining(text) },
+    ])
   })
 
   it('names first peers of which no address is known', async () => {

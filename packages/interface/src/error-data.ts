@@ -18,6 +18,7 @@ export const ERROR_DATA = {
   MEMBERSHIP_CHANGE_PENDING: none,
   LAST_PEER: none,
   PEER_NEEDED: z.object({ peer: z.string(), pins: z.number(), cid: z.string(), why: z.string() }),
+  QUORUM_NEEDED: z.object({ peer: z.string(), voters: z.number(), unreachable: z.array(z.string()) }),
   CANCELLED: z.object({ what: z.string() }),
   STARTING: none,
   STOPPED: none,
@@ -80,5 +81,6 @@ export const ERROR_DATA = {
   NEWER_DATA: z.object({ folder: z.string(), version: z.string(), format: z.number(), known: z.number() }),
   GO_DATA: z.object({ folder: z.string() }),
   PINSETS_DIFFER: z.object({ peer: z.string(), other: z.string(), index: z.number() }),
+  PINSET_DIVERGED: z.object({ index: z.number(), majority: z.array(z.string()), file: z.string().optional() }),
   INTERNAL: z.object({ why: z.string() }),
 } as const

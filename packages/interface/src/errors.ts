@@ -57,6 +57,12 @@ export const ERRORS: ErrorTable = {
       `${peer} is needed: without it, ${pins} ${pins === 1 ? 'pin' : 'pins'} would have fewer copies than their minimum. ${cid}: ${why}`,
     fix: 'add a peer or lower the replication of these pins; `--force` of the command does it all the same',
   },
+  QUORUM_NEEDED: {
+    text: ({ peer, voters, unreachable }) =>
+      `removing ${peer} would leave no quorum: only ${voters - unreachable.length} of the ${voters} remaining voters can be reached. ` +
+      `First start the unreachable peers, or remove them (\`ipfs-cluster-ctl peers rm ${unreachable.join(' ')}\`); then remove ${peer}`,
+    fix: 'start or remove the unreachable peers first; `--force` does not override this',
+  },
   CANCELLED: {
     text: ({ what }) => `${what} was cancelled by another command`,
     fix: 'run the command again if it is still wanted',
@@ -274,6 +280,14 @@ export const ERRORS: ErrorTable = {
     text: ({ peer, other, index }) =>
       `${peer} and ${other} had different pins behind log entry ${index}: the cluster has come apart, and has two histories`,
     fix: 'if one of them was moved to another cluster, run `ipfs-cluster-ctl peers rm` for it in the old one; otherwise lead the cluster back to one, with the pins of both: docs/operations/two-histories.md says how',
+  },
+  PINSET_DIVERGED: {
+    text: ({ index, majority, file }) =>
+      `the pinset of this peer has diverged: after log entry ${index} it differs from that of the majority (${majority.join(', ')}), so this peer is out of service. ` +
+      `${file === undefined ? 'Its pins are not saved yet' : `Its pins are saved in ${file}`}. To merge them: stop this peer, run ` +
+      `${file === undefined ? '`ipfs-cluster-service state export --file pins.json` and ' : ''}\`ipfs-cluster-service state cleanup\`, ` +
+      `start it with \`daemon --bootstrap\` and the address of a member, then run \`ipfs-cluster-ctl pin import ${file ?? 'pins.json'}\``,
+    fix: 'use another peer until then; docs/operations/two-histories.md has the details',
   },
   INTERNAL: {
     text: ({ why }) => why,

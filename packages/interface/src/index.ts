@@ -74,7 +74,7 @@ export {
   type RepoGc,
   type RepoStat,
 } from './peer.ts'
-export type { PeerStatus, PinsetDifference, StateAge } from './peer-status.ts'
+export type { PeerStatus, PinsetDifference, PinsetDivergence, StateAge } from './peer-status.ts'
 export {
   type CidText,
   DEFAULT_SHARD_SIZE,

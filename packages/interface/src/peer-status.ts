@@ -8,6 +8,16 @@ export interface PinsetDifference {
   readonly index: number
 }
 
+/** Why a peer is out of service: its pinset differs from the one that a majority of the voters has. */
+export interface PinsetDivergence {
+  /** The log entry after which the pinsets were compared. */
+  readonly index: number
+  /** The voters that agree with each other. */
+  readonly majority: readonly PeerId[]
+  /** Where the peer has saved its own pins. Missing until it has. */
+  readonly file?: string | undefined
+}
+
 /** The state of a peer. A `ready` peer is a member, follows a leader, and has applied all commits from before its start. */
 export interface PeerStatus {
   ready: boolean
@@ -21,6 +31,8 @@ export interface PeerStatus {
   cluster: string | undefined
   /** Peers whose pinset has another history. Missing if there are none. */
   differsFrom?: readonly PinsetDifference[]
+  /** Set while this peer is out of service, because its pinset differs from that of the majority. */
+  diverged?: PinsetDivergence
   /** The latest counts of this peer. Missing until it has counted for the first time. */
   replicas?: ReplicaHealth
   /** @deprecated Use `replicas.underReplicated`. Missing if that is 0. */

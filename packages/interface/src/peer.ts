@@ -27,6 +27,8 @@ export interface PeerRemoval {
   waitingFor?: string
   /** For a forced removal or an unreachable peer: pins that no other peer holds. Set from the first item on. */
   lastReplicas?: BlockedPins
+  /** False if the peer was not a member, so that there was nothing to remove. Missing otherwise. */
+  wasMember?: boolean
 }
 
 /** The progress of giving the pins of a peer to others. The peer stays a member. */

@@ -69,12 +69,14 @@ export interface Consensus {
   logUnpin(pin: Pin | DecidePin, options?: AbortOptions): Promise<void>
   /** Also succeeds if the peer is a member already. */
   addPeer(peer: PeerId, options?: AbortOptions): Promise<void>
-  /** Also succeeds if the peer is no member. Throws LAST_PEER. */
+  /** Also succeeds if the peer is no member. Throws LAST_PEER, QUORUM_NEEDED. */
   rmPeer(peer: PeerId, options?: AbortOptions): Promise<void>
   /** Resolves when this peer has applied everything that was acknowledged before the call. Throws NO_LEADER, CATCHING_UP. */
   readBarrier(options?: AbortOptions): Promise<void>
   /** Voters and non-voters of the latest configuration, sorted. */
   peers(): readonly PeerId[]
+  /** Those of `peers` that count towards the quorum. Missing if all do. */
+  voters?(): readonly PeerId[]
   leader(): PeerId | undefined
 }
 
@@ -319,7 +321,7 @@ export interface ClusterApi extends UpkeepApi, OperatorApi, ReplicaApi, HistoryA
   /**
    * Removes a peer without losing copies, and reports the progress. If the peer can be reached, it is removed only when
    * others hold its pins. If there are too few other peers, it is not removed, unless `isForced` is set. Throws
-   * PEER_NEEDED.
+   * PEER_NEEDED, QUORUM_NEEDED.
    */
   peerRemoval?(peer: PeerId, options?: { isForced?: boolean } & ChangeOptions): AsyncIterable<readonly PeerRemoval[]>
 

@@ -49,6 +49,7 @@ export { MemoryState } from './memory-state.ts'
 export { recover } from './node/bootstrap.ts'
 export type { RaftChange } from './node/changes.ts'
 export { RaftNode, type RaftNodeOptions, type RaftNodeParts } from './node/raft-node.ts'
+export { quorumRefusal } from './node/removing.ts'
 export type {
   ApplyResult,
   Entry,

@@ -4,10 +4,10 @@ import { clientOf } from '../status/own-client.ts'
 import { type Finding, failed, pass, warn } from './finding.ts'
 import { replicaFindings } from './replicas.ts'
 
-/** For how long the running peer of this folder has heard of no leader. Undefined if it does not say. */
-export async function leaderlessMsOf(config: ServiceConfig): Promise<number | undefined> {
+/** The status of the running peer of this folder. Undefined if it does not say. */
+export async function runningStatusOf(config: ServiceConfig): Promise<PeerStatus | undefined> {
   try {
-    return (await clientOf(config).client.ready()).leaderContactMs
+    return await clientOf(config).client.ready()
   } catch {
     // Another check reports that the peer does not answer.
     return undefined

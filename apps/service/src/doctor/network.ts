@@ -1,6 +1,13 @@
 import { createServer } from 'node:net'
 import { createHost, defaultPubSubConfig } from '@cluster/host'
-import { errorText, formatGoDuration, isClusterError, type Logger, type PeerId } from '@cluster/interface'
+import {
+  errorText,
+  formatGoDuration,
+  isClusterError,
+  type Logger,
+  type PeerId,
+  type PeerStatus,
+} from '@cluster/interface'
 import { AddressBook, dialCause, explainDialError } from '@cluster/peerstore'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { ServiceConfig } from '../config/schema.ts'
@@ -118,11 +125,14 @@ export const addressFindings = (reached: readonly Reached[]): readonly Finding[]
 /** After so many milliseconds without a majority it may be lost for good. A restart of all peers takes less. */
 const LONG_MS = 10 * 60_000
 
+const OUTSIDER_FIX =
+  'if it is joining, wait. If it is being removed, start all other members: the removal needs their majority'
+
 export interface OwnPlace {
   readonly id: PeerId
   readonly isMember: boolean
-  /** For how long the peer that runs here has heard of no leader. Undefined if that is not known. */
-  readonly leaderlessMs?: number | undefined
+  /** Of the peer that runs here, if there is one and it answers. */
+  readonly status?: PeerStatus | undefined
 }
 
 /**
@@ -131,9 +141,10 @@ export interface OwnPlace {
  */
 export function checkMajority(
   { consensus }: ServiceConfig,
-  { id: self, isMember, leaderlessMs }: OwnPlace,
+  { id: self, isMember, status }: OwnPlace,
   reached: readonly Reached[],
 ): readonly Finding[] {
+  if (status?.role === 'outsider') return [warn('majority', 'this peer is not in the peerset', OUTSIDER_FIX)]
   const others = isMember ? reached.map(({ peer }) => peer) : consensus.raft.init_peerset
   const voters = [...new Set([...others, self])]
   if (voters.length === 1) return []
@@ -143,7 +154,11 @@ export function checkMajority(
   const needed = Math.floor(voters.length / 2) + 1
   const list = isMember ? 'the peerstore' : 'init_peerset'
   const text = `${up.length} of ${voters.length} peers of ${list} are up, counting this one; ${needed} are needed`
+  // The peerstore is only an estimate of the peerset. A leader proves the majority.
+  if (up.length >= needed && status !== undefined && status.leader === undefined)
+    return [warn('majority', `${text}, but this peer knows no leader`, 'see whom the log of this peer waits for')]
   if (up.length >= needed) return [pass('majority', text)]
+  const leaderlessMs = status?.leaderContactMs
   const missing = `; not reached: ${voters.filter((voter) => !up.includes(voter)).join(', ')}`
   if (!isMember) return [warn('majority', `${text}${missing}`, 'start these peers within wait_for_leader_timeout')]
   const isLong = leaderlessMs === undefined || leaderlessMs >= LONG_MS

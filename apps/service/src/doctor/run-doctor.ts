@@ -16,7 +16,7 @@ import {
   checkTls,
 } from './files.ts'
 import { type Finding, findingLine, warn } from './finding.ts'
-import { checkRunningPeer, leaderlessMsOf } from './history.ts'
+import { checkRunningPeer, runningStatusOf } from './history.ts'
 import { addressFindings, checkMajority, checkPorts, dialPeers } from './network.ts'
 import { checkClock, checkIpfs } from './surroundings.ts'
 
@@ -69,9 +69,10 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   for (const { text, fix } of addressWarnings(config, surroundings)) yield warn('address', text, fix)
   const reached = await dialPeers(known.value ?? [], config, silent)
   yield* addressFindings(reached)
-  if (identity.value !== undefined) {
-    const leaderlessMs = pid === undefined ? undefined : await leaderlessMsOf(config)
-    yield* checkMajority(config, { id: identity.value.id, isMember: founder === undefined, leaderlessMs }, reached)
+  // A peer whose state has failed the check, as after its removal, is part of no majority.
+  if (identity.value !== undefined && state.value !== undefined) {
+    const status = pid === undefined ? undefined : await runningStatusOf(config)
+    yield* checkMajority(config, { id: identity.value.id, isMember: founder === undefined, status }, reached)
   }
   yield* await checkIpfs(config, silent)
   for (const { text, fix } of containerWarnings(config, surroundings)) yield warn('container', text, fix)

@@ -299,6 +299,8 @@ class Running implements RunningPeer {
           ? `no majority has agreed within ${LEAVE_MS / 1000} s; it may still do so when there is one again`
           : errorText(err)
       logger.error(`this peer has not left the cluster: ${why}`)
+      if (isClusterError(err, 'QUORUM_NEEDED'))
+        logger.warn('this peer stays a member and keeps its data. The others have no quorum until it is started again')
       return false
     }
   }

@@ -14,7 +14,7 @@ export async function checkPeer(parts: ClusterParts, peer: PeerId, options: Abor
   // A survey knows nothing of a peer that has left. Any other that joins or leaves meanwhile changes the quorum.
   mustBeMember(parts, peer)
   if (parts.consensus.peers().join() !== [...survey.reports.keys()].join()) return checkPeer(parts, peer, options)
-  const quorum = quorumObstacle(survey, peer, { isRemoved: false })
+  const quorum = quorumObstacle(survey, peer)
   const verdict = (pins: BlockedPins, what: string): Verdict => {
     const counted = pins.count === 0 ? undefined : `${pins.count} ${pins.count === 1 ? 'pin' : 'pins'} ${what}`
     const reasons = [quorum, counted].filter((reason) => reason !== undefined)

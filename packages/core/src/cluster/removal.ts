@@ -1,9 +1,9 @@
-import { type AbortOptions, ClusterError, type PeerId, type PeerRemoval } from '@cluster/interface'
+import { type AbortOptions, ClusterError, isClusterError, type PeerId, type PeerRemoval } from '@cluster/interface'
 import { assessDeparture, type Departure, type DepartureOptions } from '../reconciler/departure.ts'
 import { expel } from '../reconciler/leave.ts'
-import { quorumObstacle } from '../reconciler/obstacles.ts'
+import { removalRefusal } from '../reconciler/obstacles.ts'
 import type { Reconciler } from '../reconciler/reconciler.ts'
-import { DepartureProgress, mustBeMember, mustNotBeNeeded } from './drain.ts'
+import { DepartureProgress, mustNotBeNeeded } from './drain.ts'
 import type { ClusterParts } from './parts.ts'
 import { catchUp } from './pin.ts'
 import { FOR_GOOD } from './upkeep.ts'
@@ -13,6 +13,8 @@ import { looks } from './watch.ts'
 const NO_PROGRESS_MS = 30_000
 const LAST_STEP = 'uploads that the peer takes part in have to end, and then all members verify their replicas'
 const LAST_STEP_NOTICE_MS = 5_000
+/** `evict` outlives the membership, so that the remaining pins are moved even with `disable_repinning`. */
+const NOTES = ['drain', 'leave', 'evict'] as const
 
 export interface RemovalOptions extends AbortOptions {
   /** Removes the peer without waiting for replicas. */
@@ -21,14 +23,13 @@ export interface RemovalOptions extends AbortOptions {
   readonly isLenient?: boolean
 }
 
-/** For the calls of Go, which report no progress, and succeed if the peer is no member. */
+/** For the calls of Go, which report no progress. */
 export async function removePeer(
   parts: ClusterParts,
   reconciler: Reconciler,
   peer: PeerId,
   options: AbortOptions = {},
 ): Promise<void> {
-  if (!parts.consensus.peers().includes(peer)) return expel(parts, peer, options)
   for await (const [progress] of removalOf(parts, reconciler, peer, { ...options, isLenient: true })) {
     const last = progress?.lastReplicas
     if (last?.count && !progress?.isRemoved)
@@ -38,7 +39,8 @@ export async function removePeer(
 
 /**
  * Marks a peer as leaving, and watches until the reconciler has removed it, which it does even if this is interrupted. An
- * unreachable peer is removed at once. Throws LAST_PEER, NOT_A_MEMBER, PEER_NEEDED, CANCELLED.
+ * unreachable peer is removed at once. As in Go, it succeeds for a peer that is no member. Throws LAST_PEER, PEER_NEEDED,
+ * QUORUM_NEEDED, CANCELLED.
  */
 export async function* removalOf(
   parts: ClusterParts,
@@ -46,21 +48,50 @@ export async function* removalOf(
   peer: PeerId,
   { isForced = false, isLenient = false, ...options }: RemovalOptions = {},
 ): AsyncIterable<readonly PeerRemoval[]> {
-  const { consensus, upkeep, self } = parts
+  const { consensus, upkeep, logger } = parts
   if (consensus.peers().length === 1 && consensus.peers()[0] === peer) throw new ClusterError('LAST_PEER', {})
-  mustBeMember(parts, peer)
   const how = { ...options, isLenient }
   await catchUp(parts, options)
+  if (!consensus.peers().includes(peer)) {
+    // A former member may still have notes and addresses here.
+    await expel(parts, peer, options)
+    logger.warn('the peer to remove is not a member', { peer })
+    yield [{ isRemoved: true, wasMember: false, moved: 0, pending: 0, short: 0, why: '' }]
+    return
+  }
   const first = await look(parts, peer, { ...how, readsAll: true })
   const isAbrupt = isForced || !first.isReachable
-  if (!isAbrupt && !isLenient && !upkeep.has('leave', peer)) mustNotBeNeeded(peer, first.departure)
-  const { left } = reconciler
+  // A graceful removal that is under way waits for what it lacks, and this call only watches it.
+  const isWatching = !isAbrupt && upkeep.has('leave', peer)
+  if (!isWatching && first.refusal !== undefined) throw first.refusal
+  if (!isWatching && !isAbrupt && !isLenient) mustNotBeNeeded(peer, first.departure)
+  const unsaid = NOTES.filter((what) => !upkeep.has(what, peer))
+  try {
+    yield* depart(parts, reconciler, peer, { first, isAbrupt, isLenient, ...options })
+  } catch (err) {
+    // Otherwise the peer would leave as soon as the quorum allows it, although the caller was told that it stays.
+    if (isClusterError(err, 'QUORUM_NEEDED')) await withdraw(parts, peer, unsaid)
+    throw err
+  }
+}
+
+async function withdraw({ upkeep }: ClusterParts, peer: PeerId, notes: readonly (typeof NOTES)[number][]) {
+  for (const what of notes.toReversed()) if (upkeep.has(what, peer)) await upkeep.say(what, peer, 0)
+}
+
+async function* depart(
+  parts: ClusterParts,
+  { left }: Reconciler,
+  peer: PeerId,
+  { first, isAbrupt, isLenient, ...options }: { first: Look; isAbrupt: boolean; isLenient: boolean } & AbortOptions,
+): AsyncIterable<readonly PeerRemoval[]> {
+  const { upkeep, self } = parts
+  const how = { ...options, isLenient }
   const progress = new DepartureProgress(first.departure)
   let warning = isAbrupt ? { lastReplicas: first.departure.lastReplicas } : {}
   if (isAbrupt) yield [{ ...progress.of(first.departure), moved: 0, isRemoved: false, ...warning }]
 
-  // `evict` outlives the membership, so that the remaining pins are moved even with `disable_repinning`.
-  for (const what of ['drain', 'leave', 'evict'] as const) await upkeep.say(what, peer, FOR_GOOD, { isLenient })
+  for (const what of NOTES) await upkeep.say(what, peer, FOR_GOOD, { isLenient })
   if (!first.isReachable) {
     // This survey exchanges the notes. So of two removals at once, at least one does not count on the other peer.
     await catchUp(parts, options)
@@ -84,12 +115,12 @@ export async function* removalOf(
 /** For a peer that leaves when it is stopped. If it cannot leave in time, it remains a member as it was. */
 export async function leaveOrStay(parts: ClusterParts, reconciler: Reconciler, options: AbortOptions): Promise<void> {
   const { self, upkeep } = parts
-  const unsaid = (['leave', 'drain'] as const).filter((what) => !upkeep.has(what, self))
+  const unsaid = NOTES.filter((what) => !upkeep.has(what, self))
   let last: PeerRemoval | undefined
   try {
     for await ([last] of removalOf(parts, reconciler, self, { ...options, isLenient: true }));
   } catch (err) {
-    for (const what of unsaid) if (upkeep.has(what, self)) await upkeep.say(what, self, 0)
+    await withdraw(parts, self, unsaid)
     if (last === undefined || !options.signal?.aborted) throw err
     const why = last.waitingFor ?? `the others have not confirmed ${last.pending} of its pins in time`
     throw new ClusterError(
@@ -103,6 +134,8 @@ export async function leaveOrStay(parts: ClusterParts, reconciler: Reconciler, o
 interface Look {
   readonly departure: Departure
   readonly isReachable: boolean
+  /** Set if the cluster would have no quorum without the peer. */
+  readonly refusal: ClusterError | undefined
   readonly waitingFor: string | undefined
 }
 
@@ -111,8 +144,8 @@ async function look(parts: ClusterParts, peer: PeerId, options: DepartureOptions
   const departure = await assessDeparture(parts, survey, peer, options)
   const report = survey.reports.get(peer)
   const silence = report?.confirms === false ? `${peer} confirms no replicas: ${report.error}` : undefined
-  const waitingFor = quorumObstacle(survey, peer, { isRemoved: true }) ?? silence
-  return { departure, isReachable: report?.isReachable === true, waitingFor }
+  const refusal = removalRefusal(parts.consensus, survey, peer)
+  return { departure, isReachable: report?.isReachable === true, refusal, waitingFor: refusal?.message ?? silence }
 }
 
 async function* gracefully(parts: ClusterParts, peer: PeerId, options: DepartureOptions): AsyncIterable<Look> {
@@ -138,8 +171,10 @@ async function* gracefully(parts: ClusterParts, peer: PeerId, options: Departure
 async function* abruptly(parts: ClusterParts, peer: PeerId, options: DepartureOptions): AsyncIterable<Look> {
   let fewest = { movable: Number.POSITIVE_INFINITY, at: 0 }
   for await (const _ of looks(parts, options)) {
-    const { departure, isReachable } = await look(parts, peer, options)
-    yield { departure, isReachable, waitingFor: undefined }
+    const seen = await look(parts, peer, options)
+    const { departure, refusal } = seen
+    if (refusal !== undefined) throw refusal
+    yield { ...seen, waitingFor: undefined }
     const now = parts.clock.monotonic()
     if (departure.movable < fewest.movable) fewest = { movable: departure.movable, at: now }
     if (departure.movable === 0 || now - fewest.at >= NO_PROGRESS_MS) return await expel(parts, peer, options)

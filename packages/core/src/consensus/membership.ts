@@ -62,6 +62,10 @@ export class Membership {
     return this.#peers
   }
 
+  voters(): readonly PeerId[] {
+    return this.#peers.filter((peer) => this.#suffrageOf(peer) === 'voter')
+  }
+
   isMember(peer: PeerId): boolean {
     return this.#suffrageOf(peer) !== undefined
   }

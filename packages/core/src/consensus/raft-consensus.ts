@@ -134,6 +134,10 @@ export class RaftConsensus implements Consensus {
     return this.#parts.membership.peers()
   }
 
+  voters(): readonly PeerId[] {
+    return this.#parts.membership.voters()
+  }
+
   leader(): PeerId | undefined {
     return this.#parts.membership.leader()
   }
@@ -327,9 +331,11 @@ export class RaftConsensus implements Consensus {
       )
       if (latest && committed) return
       try {
+        if (!latest && change.type === 'remove') return await raft.removeMember(change.id, options)
         if (!latest) return await raft.changeMembership(change, options)
       } catch (err) {
-        if (!isClusterError(err, 'MEMBERSHIP_CHANGE_PENDING')) throw err
+        // NOT_A_MEMBER: another caller has removed the peer meanwhile.
+        if (!isOneOf(err, ['MEMBERSHIP_CHANGE_PENDING', 'NOT_A_MEMBER'])) throw err
       }
       await raft.nextTick(options)
     }

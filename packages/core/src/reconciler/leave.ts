@@ -2,9 +2,9 @@ import { type AbortOptions, type CidText, errorText, isClusterError, type PeerId
 import type { ClusterParts } from '../cluster/parts.ts'
 import type { Survey } from '../replicas/survey.ts'
 import { assessDeparture, settles, verifiedSurvey } from './departure.ts'
-import { quorumObstacle } from './obstacles.ts'
+import { removalRefusal } from './obstacles.ts'
 
-/** Takes a peer out of the peerset, whatever it holds. */
+/** Takes a peer out of the peerset, whatever it holds. Throws QUORUM_NEEDED. */
 export async function expel(parts: ClusterParts, peer: PeerId, options: AbortOptions): Promise<void> {
   const { consensus, addresses, upkeep, logger } = parts
   await consensus.rmPeer(peer, options)
@@ -21,7 +21,7 @@ export async function tryLeave(parts: ClusterParts, peer: PeerId, options: Abort
   const { self, replicas, tracker, upkeep } = parts
   const isReady = async (surveying: Promise<Survey>, readsAll: boolean) => {
     using survey = await surveying
-    if (!survey.reports.has(peer) || quorumObstacle(survey, peer, { isRemoved: true }) !== undefined) return false
+    if (!survey.reports.has(peer) || removalRefusal(parts.consensus, survey, peer) !== undefined) return false
     const how = { ...options, readsAll, isLenient: upkeep.get('leave', peer)?.isLenient === true }
     const departure = await assessDeparture(parts, survey, peer, how)
     // A peer that is reachable stays until its pins have their new peers, so that it can serve as their source.
@@ -35,9 +35,15 @@ export async function tryLeave(parts: ClusterParts, peer: PeerId, options: Abort
   const resume = peer === self ? await tracker.pause({ untilIdle: false, ...options }) : undefined
   using _ = { [Symbol.dispose]: () => resume?.() }
   if (!(await isReady(verifiedSurvey(parts, options), true))) return false
-  // Without the signal: the removal stops this peer, which must not turn its success into an error.
-  await expel(parts, peer, peer === self ? {} : options)
-  return true
+  try {
+    // Without the signal: the removal stops this peer, which must not turn its success into an error.
+    await expel(parts, peer, peer === self ? {} : options)
+    return true
+  } catch (err) {
+    if (!isClusterError(err, 'QUORUM_NEEDED')) throw err
+    parts.troubles.met(peer, 'leave the cluster yet', err)
+    return false
+  }
 }
 
 /** A leaving peer takes no new uploads. Returns false if earlier ones are still on their way into the pinset. */

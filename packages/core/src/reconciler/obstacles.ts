@@ -1,4 +1,5 @@
-import type { PeerId } from '@cluster/interface'
+import type { ClusterError, Consensus, PeerId } from '@cluster/interface'
+import { quorumRefusal } from '@cluster/raft'
 import { confirmedOf, type ObservedPin, type ReplicaState } from '../replicas/observed.ts'
 import type { Survey } from '../replicas/survey.ts'
 
@@ -26,16 +27,22 @@ export function obstacleOf(
   return [...(confirmedOf(observed) === 0 ? ['no peer has a confirmed replica'] : []), ...obstacles].join('; ')
 }
 
-/** Why the cluster would have no quorum without a member; undefined if it would. */
-export function quorumObstacle(
-  survey: Survey,
-  peer: PeerId,
-  { isRemoved }: { isRemoved: boolean },
-): string | undefined {
+/**
+ * The refusal that the removal of a member would get, judged by a survey. The leader decides (`RaftNode.removeMember`);
+ * this keeps a hopeless removal from moving any pins, and stands in for leaders that do not check, such as Go's.
+ */
+export function removalRefusal(consensus: Consensus, { reports }: Survey, peer: PeerId): ClusterError | undefined {
+  const voters = consensus.voters?.() ?? consensus.peers()
+  // A voter that the survey lacks has only just joined.
+  return quorumRefusal(voters, peer, (id) => reports.get(id)?.isReachable !== false)
+}
+
+/** Why the cluster would have no quorum while a member is down; undefined if it would. */
+export function quorumObstacle(survey: Survey, peer: PeerId): string | undefined {
   const others = [...survey.reports.values()].filter((report) => report.peer !== peer)
   const unreachable = others.filter(({ isReachable }) => !isReachable).map((report) => report.peer)
   const left = others.length - unreachable.length
-  const voters = isRemoved ? others.length : survey.reports.size
+  const voters = survey.reports.size
   if (2 * left > voters) return undefined
   const who = unreachable.length === 0 ? '' : `; unreachable: ${unreachable.join(', ')}`
   return `the cluster would have no quorum: ${left} of ${voters} peers would be up${who}`

@@ -23,13 +23,15 @@ const status = z
     leaderContactMs: orNone(z.number()),
     cluster: orNone(z.string()),
     differsFrom: z.array(z.object({ peer: z.string(), index: count })).optional(),
+    diverged: z.object({ index: count, majority: z.array(z.string()), file: z.string().optional() }).optional(),
     scarcePins: count.optional(),
     replicas: z.object({ underReplicated: count, unavailable: count }).optional(),
   })
-  .transform(({ differsFrom, scarcePins, replicas, ...rest }) => ({
+  .transform(({ differsFrom, diverged, scarcePins, replicas, ...rest }) => ({
     ...rest,
     ...(replicas !== undefined && { replicas }),
     ...(differsFrom !== undefined && { differsFrom }),
+    ...(diverged !== undefined && { diverged }),
     ...(scarcePins !== undefined && { scarcePins }),
   }))
 

@@ -203,9 +203,10 @@ describe('removing a peer without losing a copy', () => {
     expect(world.members).not.toContain(PEERS[2])
   })
 
-  it('says so when there is no such member', async () => {
+  it('succeeds when there is no such member, and says so', async () => {
     world = await World.start(2)
-    await expect(removal(PEERS[3])).rejects.toMatchObject({ code: 'NOT_A_MEMBER' })
+    expect(await steps(PEERS[3])).toMatchObject([{ isRemoved: true, wasMember: false }])
+    expect(world.members).toEqual([PEERS[0], PEERS[1]])
   })
 })
 

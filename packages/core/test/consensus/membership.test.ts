@@ -187,6 +187,44 @@ describe('the peerset', () => {
     expect(group.at(first).consensus.peers()).toEqual(rest)
   })
 
+  test.each(['leader', 'follower'] as const)(
+    'the %s is not removed while the third peer is down, even if that was heard a moment ago',
+    async (role) => {
+      const group = await Group.start(ids)
+      const running = { leader: await group.untilLeader(), follower: await group.untilFollower() }
+      const { leader, follower } = running
+      const down = ids.find((id) => id !== leader.id && id !== follower.id) ?? ''
+      const { id } = running[role]
+      await group.stop(down)
+      await expect(group.outcome(follower.consensus.rmPeer(id))).rejects.toMatchObject({
+        code: 'QUORUM_NEEDED',
+        message: expect.stringContaining(`peers rm ${down}\`); then remove ${id}`),
+      })
+      await write(group, follower, [1])
+      for (const peer of [down, id]) await group.outcome(leader.consensus.rmPeer(peer))
+      expect(leader.consensus.peers()).toHaveLength(1)
+    },
+  )
+
+  test('of two removals at once that are safe only one by one, the second is refused', async () => {
+    const group = await Group.start([...ids, 'd'])
+    const leader = await group.untilLeader()
+    const [down = '', ...others] = [...group.peers.keys()].filter((id) => id !== leader.id)
+    await group.stop(down)
+    const outcomes = await group.outcome(Promise.allSettled(others.map((id) => leader.consensus.rmPeer(id))))
+    expect(outcomes).toMatchObject([{ status: 'fulfilled' }, { reason: { code: 'QUORUM_NEEDED' } }])
+    await write(group, leader, [1])
+  })
+
+  test('a peer without a vote does not count for the quorum of a removal, and may be removed twice at once', async () => {
+    const group = await Group.start(['a', 'b'])
+    const leader = await group.untilLeader()
+    const follower = await group.untilFollower()
+    await group.outcome(leader.consensus.addPeer('ghost'))
+    await group.outcome(Promise.all([1, 2].map(() => leader.consensus.rmPeer(follower.id))))
+    expect(suffrages(leader)).toEqual([`${leader.id} voter`, 'ghost non-voter'])
+  })
+
   test('the last peer cannot be removed', async () => {
     const group = await Group.start(['a'])
     const a = await group.untilLeader()

@@ -1,5 +1,5 @@
-import { type PeerId, pinOf } from '@cluster/interface'
-import { afterEach, describe, expect, it } from 'vitest'
+import { ClusterError, type PeerId, pinOf } from '@cluster/interface'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
@@ -202,15 +202,50 @@ describe('a removal', () => {
     expect(removal.seen.at(-1)).toMatchObject({ waitingFor: expect.stringContaining('cannot reach') })
   })
 
-  it('waits for a quorum', async () => {
-    world = await World.start(3)
-    world.crash(1)
+  it('waits for a quorum that is lost after it has begun', async () => {
+    await withOnlyReplica()
     const removal = remove(third)
+    await world.clock.advance(3_000)
+    world.crash(1)
+    release()
     await world.clock.advance(30_000)
     expect(removal.seen.at(-1)).toMatchObject({ isRemoved: false, waitingFor: expect.stringContaining('no quorum') })
     world.revive(1)
-    await world.clock.advance(30_000)
+    await world.clock.advance(60_000)
     expect(removal.outcome).toBe('done')
+  })
+
+  it.each<[string, () => Promise<unknown>]>([
+    ['a graceful removal', () => Array.fromAsync(world.first.cluster.peerRemoval(third))],
+    ['a forced removal', () => Array.fromAsync(world.first.cluster.peerRemoval(third, { isForced: true }))],
+    ['the call of Go', () => world.first.cluster.peerRemove(third)],
+    ['a leave', () => world.peer(2).cluster.leave({})],
+  ])('refuses %s that would lose the quorum, and changes nothing', async (_, command) => {
+    world = await World.start(3)
+    await world.first.cluster.pin(pinOf(a, on(third)))
+    world.crash(1)
+    const refusal = { code: 'QUORUM_NEEDED', data: { peer: third, voters: 2, unreachable: [second] } }
+    await expect(world.run(command())).rejects.toMatchObject(refusal)
+    world.revive(1)
+    await world.clock.advance(60_000)
+    expect(world.members).toContain(third)
+    expect(world.first.cluster.upkeep()).toEqual([])
+    expect(await world.first.cluster.pinGet(a)).toMatchObject({ allocations: [third] })
+  })
+
+  it('does not go on by itself after the leader has refused it', async () => {
+    world = await World.start(3)
+    const refuse = () => Promise.reject(new ClusterError('QUORUM_NEEDED', { peer: third, voters: 2, unreachable: [] }))
+    const refusals = [0, 2].map((index) =>
+      vi.spyOn(world.peer(index).parts.consensus, 'rmPeer').mockImplementation(refuse),
+    )
+    const removal = Array.fromAsync(world.first.cluster.peerRemoval(third, { isForced: true }))
+    await expect(world.run(removal)).rejects.toMatchObject({ code: 'QUORUM_NEEDED' })
+    await world.clock.advance(1_000)
+    for (const refusal of refusals) refusal.mockRestore()
+    await world.clock.advance(60_000)
+    expect(world.members).toContain(third)
+    expect(world.first.cluster.upkeep()).toEqual([])
   })
 
   it('says within seconds which pins have no room elsewhere, and goes on when there is some', async () => {

@@ -218,6 +218,7 @@ function progressOf(state: RaftState): readonly PeerProgress[] {
   return state.membership.latest.servers.flatMap(({ id, suffrage }) => {
     const peer = peers.get(id)
     if (peer === undefined) return []
-    return [{ id, suffrage, match: peer.match, next: peer.next, state: peer.state, silentTicks: peer.silentTicks }]
+    const { match, next, silentTicks, ackedId } = peer
+    return [{ id, suffrage, match, next, state: peer.state, silentTicks, ackedId }]
   })
 }

@@ -255,6 +255,8 @@ export interface PeerProgress {
   readonly state: 'probe' | 'replicate' | 'snapshot'
   /** Ticks since anything was heard from the peer. */
   readonly silentTicks: number
+  /** Rises whenever the peer answers a new request. It stands still while the peer has lost its log. */
+  readonly ackedId: number
 }
 
 /**

@@ -18,6 +18,7 @@ import { Changes, type RaftChange } from './changes.ts'
 import { addMember } from './joining.ts'
 import { Loop } from './loop.ts'
 import { notLeader } from './refusals.ts'
+import { Removals } from './removing.ts'
 
 export interface RaftNodeParts {
   readonly storage: RaftStorage
@@ -45,6 +46,7 @@ export class RaftNode implements Startable {
   readonly #logger: Logger
   readonly #lines: ChangeLines
   readonly #changes: Changes
+  readonly #removals: Removals
   #found: Found | undefined
   #loop: Loop | undefined
   #starting: Promise<void> | undefined
@@ -66,6 +68,8 @@ export class RaftNode implements Startable {
     this.#logger = this.#parts.logger.child('raft')
     this.#lines = new ChangeLines(this.#logger, coreConfig(this.#config, this.#parts.random).electionTicks)
     this.#changes = new Changes(this.#lines)
+    const patienceMs = 2 * this.#config.electionTimeoutMs
+    this.#removals = new Removals({ node: this, clock: this.#parts.clock, patienceMs })
   }
 
   /**
@@ -123,6 +127,15 @@ export class RaftNode implements Startable {
   async addMember(id: NodeId, options: AbortOptions = {}): Promise<void> {
     this.#leading()
     await addMember(this, id, options)
+  }
+
+  /**
+   * Removes `id`, if a majority of the voters that would remain answers within two election timeouts. Otherwise it
+   * rejects with QUORUM_NEEDED, and nothing has changed. Also rejects like `changeMembership`.
+   */
+  async removeMember(id: NodeId, options: AbortOptions = {}): Promise<void> {
+    this.#leading()
+    await this.#removals.remove(id, options)
   }
 
   /**

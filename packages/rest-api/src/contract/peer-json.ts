@@ -15,6 +15,7 @@ import {
   type PeerRemoval,
   type PeerStatus,
   type PinsetDifference,
+  type PinsetDivergence,
   type RepoGc,
 } from '@cluster/interface'
 import type { Codec } from './codec.ts'
@@ -160,6 +161,14 @@ const decodeDifference = (json: unknown): PinsetDifference => {
   return { peer: asString(o.peer), index: asNumber(o.index) }
 }
 
+const encodeDivergence = ({ index, majority, file }: PinsetDivergence): string =>
+  `{"index":${index},"majority":${jsonList(majority, jsonString)}${optionalField('file', file, jsonString)}}`
+const decodeDivergence = (json: unknown): PinsetDivergence => {
+  const o = asObject(json)
+  const majority = asList(o.majority).map((peer) => asString(peer))
+  return { index: asNumber(o.index), majority, ...(o.file !== undefined && { file: asString(o.file) }) }
+}
+
 /** The status of a peer in its cluster. */
 export const peerStatus: Codec<PeerStatus> = {
   name: 'PeerStatus',
@@ -169,6 +178,7 @@ export const peerStatus: Codec<PeerStatus> = {
     `,"leader_contact_ms":${s.leaderContactMs ?? 'null'}` +
     `,"cluster":${s.cluster === undefined ? 'null' : jsonString(s.cluster)}` +
     `${s.differsFrom === undefined ? '' : `,"differs_from":${jsonList(s.differsFrom, encodeDifference)}`}` +
+    optionalField('diverged', s.diverged, encodeDivergence) +
     `${optionalField('replicas', s.replicas, replicaHealth.encode)}${optionalField('scarce_pins', s.scarcePins, String)}}`,
   decode: (json) => {
     const o = asObject(json)
@@ -181,6 +191,7 @@ export const peerStatus: Codec<PeerStatus> = {
       leaderContactMs: o.leader_contact_ms === null ? undefined : asNumber(o.leader_contact_ms),
       cluster: asOptionalString(o.cluster),
       ...(o.differs_from !== undefined && { differsFrom: asList(o.differs_from).map(decodeDifference) }),
+      ...(o.diverged !== undefined && { diverged: decodeDivergence(o.diverged) }),
       ...(o.replicas !== undefined && { replicas: replicaHealth.decode(o.replicas) }),
       ...(o.scarce_pins !== undefined && { scarcePins: asNumber(o.scarce_pins) }),
     }
@@ -189,10 +200,11 @@ export const peerStatus: Codec<PeerStatus> = {
 
 export const peerRemoval: Codec<PeerRemoval> = {
   name: 'PeerRemoval',
-  encode: ({ isRemoved, moved, pending, short, why, stuck, waitingFor, lastReplicas }) =>
+  encode: ({ isRemoved, moved, pending, short, why, stuck, waitingFor, lastReplicas, wasMember }) =>
     `{"removed":${isRemoved},"moved":${moved},"pending":${pending},"short":${short},"why":${jsonString(why)}` +
     optionalField('stuck', stuck, blockedPins.encode) +
     optionalField('waiting_for', waitingFor, jsonString) +
+    optionalField('was_member', wasMember, String) +
     `${optionalField('last_replicas', lastReplicas, blockedPins.encode)}}`,
   decode: (json) => {
     const o = asObject(json)
@@ -204,6 +216,7 @@ export const peerRemoval: Codec<PeerRemoval> = {
       why: asString(o.why),
       ...(o.stuck !== undefined && { stuck: blockedPins.decode(o.stuck) }),
       ...(o.waiting_for !== undefined && { waitingFor: asString(o.waiting_for) }),
+      ...(o.was_member !== undefined && { wasMember: asBoolean(o.was_member) }),
       ...(o.last_replicas !== undefined && { lastReplicas: blockedPins.decode(o.last_replicas) }),
     }
   },

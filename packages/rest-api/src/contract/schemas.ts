@@ -170,6 +170,12 @@ const PeerStatus = z.strictObject({
     .array(z.strictObject({ peer: peerId, index: count }))
     .optional()
     .meta({ description: 'peers that had other pins behind the same log entry: the cluster has two histories' }),
+  diverged: z
+    .strictObject({ index: count, majority: z.array(peerId), file: z.string().optional() })
+    .optional()
+    .meta({
+      description: 'this peer is out of service: its pinset differs from that of the majority. `file` has its pins',
+    }),
   replicas: latestCounts,
   scarce_pins: count.optional().meta({ deprecated: true, description: 'replicas.under_replicated; missing if 0' }),
 })
@@ -300,6 +306,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
     why: z.string(),
     stuck,
     waiting_for: z.string().optional().meta({ description: 'what else the removal waits for, such as a quorum' }),
+    was_member: z.boolean().optional().meta({ description: 'false if there was nothing to remove; missing otherwise' }),
     last_replicas: BlockedPins.optional().meta({
       description: 'for a forced removal or an unreachable peer: pins that no other peer holds',
     }),

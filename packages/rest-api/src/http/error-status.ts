@@ -12,6 +12,7 @@ export const STATUS: Readonly<Record<ErrorCode, number>> = {
   MEMBERSHIP_CHANGE_PENDING: 409,
   LAST_PEER: 500,
   PEER_NEEDED: 409,
+  QUORUM_NEEDED: 409,
   CANCELLED: 409,
   STARTING: 503,
   STOPPED: 503,
@@ -60,6 +61,7 @@ export const STATUS: Readonly<Record<ErrorCode, number>> = {
   NEWER_DATA: 500,
   GO_DATA: 500,
   PINSETS_DIFFER: 500,
+  PINSET_DIVERGED: 503,
   INTERNAL: 500,
 }
 

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import type { PeerId, PeerRemoval } from '@cluster/interface'
-import type { RestClient } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { eachArgument, peerArgument } from '../../arguments.ts'
 import { countOf } from '../../format/human.ts'
 import { lastReplicasText, stuckText } from '../../format/replicas.ts'
@@ -18,6 +18,10 @@ cancels the removal. If too few peers are left for its pins, the removal is refu
 
 An unreachable peer, and with --force any peer, is removed at once. The command first
 prints how many pins may lose their last replica; "peers check" tells that beforehand.
+
+A removal after which the reachable peers would be no majority is refused, also with
+--force: remove the unreachable peers first. For a peer that is not a member the
+command prints a warning, and succeeds.
 
 ${WATCH_HELP}`
   static override argsUsage = '<peer ID> [peer ID 2]...'
@@ -48,12 +52,19 @@ const VIEW: ProgressView<PeerRemoval> = {
 async function remove(client: RestClient, peer: PeerId, isForced: boolean): Promise<void> {
   try {
     const last = await watch(client.peerRemoval(peer, { isForced }), VIEW)
+    if (last.wasMember === false) warnOfStranger(peer)
     if (last.moved + last.short > 0) process.stderr.write(`${summaryText(allVisible(last))}\n`)
   } catch (err) {
+    // An earlier release reports it as an error.
+    if (err instanceof RestError && err.code === 'NOT_A_MEMBER') return warnOfStranger(peer)
     if (!isUnknownRoute(err)) throw err
     // A Go peer removes a peer without reporting progress.
     await client.peerRemove(peer)
   }
+}
+
+function warnOfStranger(peer: PeerId): void {
+  process.stderr.write(`warning: ${peer} is not a member of this cluster: nothing was removed\n`)
 }
 
 function summaryText({ moved, pending, short, why }: PeerRemoval): string {
