@@ -54,6 +54,23 @@ test('20 delegates are named at most, those first that anybody reaches', () => {
   expect(delegatesAmong([at('127.0.0.1'), ...near, ...far, ...far])).toEqual([...far, ...near.slice(0, 5)])
 })
 
+test('a write that asks for a dry run is refused', async () => {
+  const { api, send } = await startService()
+  pinned(api, A, 100)
+  const answers = [
+    await send('DELETE', `/pins/${A}?dry-run=true`),
+    await send('DELETE', `/pins/${A}`, { dryRun: true }),
+    await send('POST', `/pins/${A}?dry_run=1`, { cid: B }),
+    await send('POST', '/pins', { cid: B, dry_run: true }),
+  ]
+  for (const answer of answers)
+    expect(answer).toMatchObject({
+      status: 400,
+      json: { error: { reason: expect.stringContaining('has no dry run') } },
+    })
+  expect([...api.pinset.keys()]).toEqual([A])
+})
+
 describe('a list', () => {
   test('has the newest pins first, and says how many there are', async () => {
     const { api, list } = await startService()

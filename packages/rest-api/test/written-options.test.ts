@@ -2,7 +2,7 @@ import type { Pin } from '@cluster/interface'
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { ADD_OPTIONS, PIN_OPTIONS } from '../src/contract/parameters.ts'
-import { ADD_NAMES, withPlainNames } from '../src/http/parameter-names.ts'
+import { namesOf, withPlainNames } from '../src/http/parameter-names.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
@@ -148,9 +148,10 @@ it('a parameter means the same in whichever way its name is written', () => {
     (text) => text.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase()),
     (text) => text.toUpperCase(),
   )
+  const names = namesOf([...PIN_OPTIONS, ...ADD_OPTIONS].map(({ name }) => name))
   fc.assert(
     fc.property(name, styles, fc.string(), (plain, style, value) => {
-      expect(withPlainNames(new Map([[style(plain), value]]), ADD_NAMES).get(plain)).toBe(value)
+      expect(withPlainNames(new Map([[style(plain), value]]), names).get(plain)).toBe(value)
     }),
   )
 })

@@ -1,18 +1,11 @@
-import { type AddOptions, type Clock, ClusterError, DEFAULT_SHARD_SIZE, parseGoBool } from '@cluster/interface'
+import { type AddOptions, type Clock, ClusterError, DEFAULT_SHARD_SIZE } from '@cluster/interface'
+import { booleanIn } from '../http/booleans.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
 
 const DEFAULT_CHUNKER = 'size-262144'
 
 const invalid = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
-
-const booleanOf = (query: Query, name: string): boolean | undefined => {
-  const text = query.get(name)
-  if (!text) return undefined
-  const value = parseGoBool(text)
-  if (value !== undefined) return value
-  throw invalid(`parameter ${name} invalid: ${JSON.stringify(text)} is neither true nor false`)
-}
 
 const choiceOf = <T extends string>(query: Query, name: string, choices: readonly [T, T]): T => {
   const text = query.get(name)
@@ -54,7 +47,7 @@ const lateErrorOf = (version: number, options: AddOptions): ClusterError | undef
 export const parseAddOptions = (query: Query, clock: Clock): ParsedAdd => {
   const format = choiceOf(query, 'format', ['unixfs', 'car'])
   const layout = choiceOf(query, 'layout', ['balanced', 'trickle'])
-  const is = (name: string, fallback = false) => booleanOf(query, name) ?? fallback
+  const is = (name: string, fallback = false) => booleanIn(query, name) ?? fallback
   const version = versionOf(query)
   const pinOptions = parsePinOptions(query, clock)
   const shard = is('shard')

@@ -3,7 +3,6 @@ import { type AddedOutput, type AddOptions, type Clock, type ClusterApi, errorTe
 import type { FastifyReply } from 'fastify'
 import { addedOutput } from '../contract/metric-json.ts'
 import { type ListForm, listFormOf } from '../http/list-form.ts'
-import { ADD_NAMES, withPlainNames } from '../http/parameter-names.ts'
 import { errorBody, JSON_TYPE, takeOver, writeError, writeJson } from '../http/raw-answer.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { LineWriter } from '../http/stream.ts'
@@ -80,7 +79,7 @@ export const createAdd = ({ api, clock }: AddParts) => {
   }
   return async (request: RestRequest, reply: FastifyReply): Promise<void> => {
     const boundary = boundaryOf(request.header('content-type'))
-    const names = withoutKuboNames(withPlainNames(request.query, ADD_NAMES))
+    const names = withoutKuboNames(request.query)
     const parsed = parseAddOptions(names, clock)
     await answerAdd({ api, clock, answer }, { request, res: takeOver(reply), boundary, parsed })
   }

@@ -34,6 +34,7 @@ import { formatStatusFilter } from '../contract/status-json.ts'
 import { type CallOptions, Exchange, type ReadOptions } from './exchange.ts'
 import { type HistoryCalls, historyCalls } from './history-calls.ts'
 import { type Endpoint, parseHost } from './host.ts'
+import { withDryRunCheck } from './known-options.ts'
 import { multipartBody } from './multipart-body.ts'
 import { type OperatorCalls, operatorCalls } from './operator-calls.ts'
 import { addOptionEntries, type Entry, pinOptionEntries, queryText } from './to-query.ts'
@@ -255,7 +256,7 @@ export const createRestClient = (options: ClientOptions): RestClient => {
   const { codec: contentEntry } = ROUTES.folder.answer
   const { codec: pinsetCheck } = ROUTES.verify.answer
   const { codec: globalPinInfo } = ROUTES.statusAll.answer
-  return {
+  return withDryRunCheck<RestClient>({
     ...operatorCalls(exchange),
     ...upkeepCalls(exchange),
     ...historyCalls(exchange),
@@ -304,17 +305,17 @@ export const createRestClient = (options: ClientOptions): RestClient => {
       exchange.one('status', { ...callOf(o), params: { hash }, query: queryText(statusEntries(o)) }),
     recover: (hash, o = {}) => exchange.one('recover', { ...signalOf(o), params: { hash }, query: localQuery(o) }),
     recoverAll: (o = {}) => exchange.stream('recoverAll', globalPinInfo, { ...signalOf(o), query: localQuery(o) }),
-    pin: (hash, pin = {}, o) =>
+    pin: async (hash, pin = {}, o) =>
       exchange.one('pin', { ...o, params: { hash }, query: queryText(pinOptionEntries(pin)) }),
-    pinPath: (path, pin = {}, o) =>
+    pinPath: async (path, pin = {}, o) =>
       exchange.one('pinPath', { ...o, params: pathParams(path), query: queryText(pinOptionEntries(pin)) }),
-    pinDryRun: (hash, pin = {}, o = {}) =>
+    pinDryRun: async (hash, pin = {}, o = {}) =>
       exchange.one('plan', {
         ...callOf(o),
         params: { hash },
         query: queryText([...pinOptionEntries(pin), ...readEntries(o)]),
       }),
-    pinPathDryRun: (path, pin = {}, o = {}) =>
+    pinPathDryRun: async (path, pin = {}, o = {}) =>
       exchange.one('planPath', {
         ...callOf(o),
         params: pathParams(path),
@@ -350,5 +351,5 @@ export const createRestClient = (options: ClientOptions): RestClient => {
     logLevels: (o) => exchange.one('logLevels', o),
     setLogLevels: (levels, o) => exchange.one('setLogLevels', { ...o, query: queryText([['set', levels]]) }),
     openapi: (o) => exchange.one('openapi', o),
-  }
+  })
 }

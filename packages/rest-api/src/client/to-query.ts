@@ -1,5 +1,6 @@
 import type { AddOptions, PinOptions } from '@cluster/interface'
 import { formatTime } from '@cluster/interface'
+import { refuseUnknownPinOptions } from './known-options.ts'
 
 export type Entry = readonly [string, string | number | bigint | boolean | undefined]
 
@@ -12,8 +13,7 @@ export const queryText = (entries: readonly Entry[]): string => {
   return pairs.length === 0 ? '' : `?${pairs.join('&')}`
 }
 
-/** The options of a pin as parameters. The server has defaults for all others. */
-export const pinOptionEntries = (options: Partial<PinOptions>): readonly Entry[] => [
+const pinEntries = (options: Partial<PinOptions>): readonly Entry[] => [
   ['name', options.name],
   ['mode', options.mode],
   ['replication-min', options.replicationFactorMin],
@@ -26,8 +26,8 @@ export const pinOptionEntries = (options: Partial<PinOptions>): readonly Entry[]
   ...Object.entries(options.metadata ?? {}).map(([key, value]): Entry => [`meta-${key}`, value]),
 ]
 
-export const addOptionEntries = (options: Partial<AddOptions>): readonly Entry[] => [
-  ...pinOptionEntries(options),
+const addEntries = (options: Partial<AddOptions>): readonly Entry[] => [
+  ...pinEntries(options),
   ['format', options.format],
   ['layout', options.layout],
   ['chunker', options.chunker],
@@ -45,3 +45,14 @@ export const addOptionEntries = (options: Partial<AddOptions>): readonly Entry[]
   ['hidden', options.hidden],
   ['size-hint', options.sizeHint],
 ]
+
+/** The options of a pin as parameters. The server has defaults for all others. Throws TypeError for unknown options. */
+export function pinOptionEntries(options: Partial<PinOptions>): readonly Entry[] {
+  refuseUnknownPinOptions(options, 'pin')
+  return pinEntries(options)
+}
+
+export function addOptionEntries(options: Partial<AddOptions>): readonly Entry[] {
+  refuseUnknownPinOptions(options, 'add')
+  return addEntries(options)
+}

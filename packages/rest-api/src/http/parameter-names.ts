@@ -1,11 +1,11 @@
 import { ClusterError, isObject } from '@cluster/interface'
-import { ADD_OPTIONS, PIN_OPTIONS } from '../contract/parameters.ts'
-import type { Parameter } from '../contract/route.ts'
-import { type Query, repeatedNames } from './query.ts'
+import { DRY_RUN, PIN_OPTIONS } from '../contract/parameters.ts'
+import { parseBooleanText } from './booleans.ts'
+import { copyOf, type Query, repeatedNames } from './query.ts'
 
 /** Finds misspelled parameters. Go ignores unknown ones, and then pins with other options than the user wants. */
 
-const lettersOf = (name: string): string => name.replaceAll(/[-_]/g, '').toLowerCase()
+const lettersOf = (name: string): string => name.replaceAll(/[-_.\s]/g, '').toLowerCase()
 
 /** Other names for parameters: those in the JSON of a pin, and the flags of ipfs-cluster-ctl. */
 const SYNONYMS: Readonly<Record<string, string>> = {
@@ -17,16 +17,19 @@ const SYNONYMS: Readonly<Record<string, string>> = {
   rmax: 'replication-max',
   allocations: 'user-allocations',
   allocs: 'user-allocations',
-  recursive: 'recursive',
+  wrap: 'wrap-with-directory',
 }
 
 /** The right name for each known way to write a parameter. */
 export type Names = ReadonlyMap<string, string>
 
-const namesOf = (parameters: readonly Parameter[]): Names =>
-  new Map([...parameters.map(({ name }) => [lettersOf(name), name] as const), ...Object.entries(SYNONYMS)])
-export const PIN_NAMES = namesOf(PIN_OPTIONS)
-export const ADD_NAMES: Names = new Map([...namesOf([...PIN_OPTIONS, ...ADD_OPTIONS]), ['wrap', 'wrap-with-directory']])
+export function namesOf(parameters: readonly string[]): Names {
+  // Kubo's `recursive=false` stands for `mode=direct`.
+  const names = parameters.includes('mode') ? [...parameters, 'recursive'] : parameters
+  const synonyms = Object.entries(SYNONYMS).filter(([, name]) => names.includes(name))
+  return new Map([...names.map((name) => [lettersOf(name), name] as const), ...synonyms])
+}
+export const PIN_NAMES = namesOf(PIN_OPTIONS.map(({ name }) => name))
 
 const bad = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
@@ -39,7 +42,7 @@ const STEMS: readonly (readonly [RegExp, string])[] = [
   [/^alloc/, 'user-allocations'],
 ]
 
-/** In shorter names, a single letter can make another word. There only exchanged letters count. */
+/** In shorter names, another letter can make another word. There only exchanged and missing letters count. */
 const SLIP_LENGTH_MIN = 6
 
 /** Both words without the letters at the start that are the same. */
@@ -62,15 +65,33 @@ export function isSlipOf(a: string, b: string): boolean {
   return isOneLetter || isSwapOf(a, b)
 }
 
-/** The right name of a parameter. Undefined if there is no similar one. */
-function nameOf(written: string, names: Names): string | undefined {
+const isLike = (known: string, letters: string): boolean =>
+  letters.length >= SLIP_LENGTH_MIN || (letters.length < known.length && known.length >= SLIP_LENGTH_MIN - 1)
+    ? isSlipOf(known, letters)
+    : isSwapOf(known, letters)
+
+const meansDryRun = (letters: string): boolean => /^(is)?dry/.test(letters) || isSlipOf('dryrun', letters)
+
+/** For requests that have no dry run. Throws BAD_REQUEST if a parameter asks for one, in any spelling. */
+export function refuseDryRun(written: string, value: string): void {
+  if (meansDryRun(lettersOf(written)) && parseBooleanText(value) !== false)
+    throw bad(`parameter ${written}: this request has no dry run, and nothing was done: without it, the change is made`)
+}
+
+/** The right name of a parameter. Undefined if there is no similar one. Throws BAD_REQUEST if it is nearly right. */
+export function nameOf(written: string, value: string, names: Names): string | undefined {
+  if (written.startsWith('meta-')) return undefined
   const letters = lettersOf(written)
   const name = names.get(letters)
   if (name !== undefined) return name
-  if (letters === 'metadata') throw bad(`parameter ${written}: metadata is written as meta-KEY=VALUE`)
-  const isLike = letters.length < SLIP_LENGTH_MIN ? isSwapOf : isSlipOf
+  if (!names.has('dryrun')) refuseDryRun(written, value)
+  else if (meansDryRun(letters)) throw bad(`unknown parameter ${written}: did you mean ${DRY_RUN.name}?`)
+  const takesPinOptions = names.has('expirein')
+  if (takesPinOptions && letters === 'metadata')
+    throw bad(`parameter ${written}: metadata is written as meta-KEY=VALUE`)
   const like = [...names.keys()].find((known) => isLike(known, letters))
-  const meant = like === undefined ? STEMS.find(([stem]) => stem.test(letters))?.[1] : names.get(like)
+  const stem = takesPinOptions ? STEMS.find(([start]) => start.test(letters))?.[1] : undefined
+  const meant = like === undefined ? stem : names.get(like)
   if (meant !== undefined) throw bad(`unknown parameter ${written}: did you mean ${meant}?`)
   return undefined
 }
@@ -83,13 +104,13 @@ const isPlain = (name: string, names: Names): boolean => name.startsWith('meta-'
  */
 export function withPlainNames(query: Query, names: Names): Query {
   if (query.size === 0) return query
-  const twice = repeatedNames(query).find((name) => name.startsWith('meta-') || names.has(lettersOf(name)))
+  const twice = repeatedNames(query).find((name) => name.startsWith('meta-') || nameOf(name, '', names))
   if (twice !== undefined) throw givenTwice(twice)
   if ([...query.keys()].every((name) => isPlain(name, names))) return query
-  const plain = new Map(query)
+  const plain = copyOf(query)
   for (const [written, value] of query) {
     if (isPlain(written, names)) continue
-    const name = nameOf(written, names)
+    const name = nameOf(written, value, names)
     if (name !== undefined) addTo(plain, name, value)
   }
   return plain
@@ -125,7 +146,7 @@ export function optionsOfJson(json: Readonly<Record<string, unknown>>): Query {
       for (const [name, text] of Object.entries(value)) options.set(`meta-${name}`, textOf(`metadata.${name}`, text))
       continue
     }
-    const name = nameOf(key, PIN_NAMES)
+    const name = nameOf(key, JSON.stringify(value), PIN_NAMES)
     if (name !== undefined) addTo(options, name, textOf(key, value))
   }
   return options

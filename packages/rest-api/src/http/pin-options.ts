@@ -10,6 +10,7 @@ import {
   parseTime,
 } from '@cluster/interface'
 import { parsePeerId } from '@cluster/interface/forms'
+import { booleanIn } from './booleans.ts'
 import { parseCidText, parseOrigin } from './ids.ts'
 import { isSlipOf } from './parameter-names.ts'
 import type { Query } from './query.ts'
@@ -94,7 +95,7 @@ const peersOf = (texts: readonly string[]): readonly string[] => {
  * `recursive=false`, as Kubo calls it.
  */
 const modeOf = (query: Query): PinMode => {
-  const text = query.get('mode') || (/^(0|f|false)$/i.test(query.get('recursive') ?? '') ? 'direct' : '')
+  const text = query.get('mode') || (booleanIn(query, 'recursive') === false ? 'direct' : '')
   const mode = text.toLowerCase()
   if (mode === 'direct') return mode
   if (isSlipOf('direct', mode)) fail(`mode cannot be ${JSON.stringify(text)}: did you mean direct?`)

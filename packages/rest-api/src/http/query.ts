@@ -24,24 +24,49 @@ export const decodePercent = (text: string): string | undefined => {
   }
 }
 
-const repeated = new WeakMap<Query, Set<string>>()
+/** What the map of a query does not show. */
+const oddities = new WeakMap<Query, Record<'repeated' | 'bare' | 'dropped', Set<string>>>()
+
+const odditiesOf = (query: Query) => {
+  const known = oddities.get(query) ?? { repeated: new Set(), bare: new Set(), dropped: new Set() }
+  oddities.set(query, known)
+  return known
+}
 
 /** The names that have several values, of which only the first one is in the query. */
-export const repeatedNames = (query: Query): readonly string[] => [...(repeated.get(query) ?? [])]
+export const repeatedNames = (query: Query): readonly string[] => [...(oddities.get(query)?.repeated ?? [])]
+
+/** The names without `=`. Their value is empty. */
+export const bareNames = (query: Query): readonly string[] => [...(oddities.get(query)?.bare ?? [])]
+
+/** The names in the pairs that are ignored. */
+export const droppedNames = (query: Query): readonly string[] => [...(oddities.get(query)?.dropped ?? [])]
+
+/** A copy to change. It has the repeated, bare and dropped names of the original. */
+export function copyOf(query: Query): Map<string, string> {
+  const copy = new Map(query)
+  const known = oddities.get(query)
+  if (known !== undefined) oddities.set(copy, known)
+  return copy
+}
 
 /** Ignores pairs that cannot be decoded, and pairs with a semicolon, as Go does. */
 export const parseQuery = (text: string): Query => {
   if (text === '') return EMPTY
   const query = new Map<string, string>()
   for (const pair of text.split('&')) {
-    if (pair === '' || pair.includes(';')) continue
+    if (pair === '') continue
     const end = pair.indexOf('=')
     const decode = (part: string) => decodePercent(part.replaceAll('+', ' '))
     const name = decode(end < 0 ? pair : pair.slice(0, end))
     const value = end < 0 ? '' : decode(pair.slice(end + 1))
-    if (name === undefined || value === undefined) continue
+    if (name === undefined || value === undefined || pair.includes(';')) {
+      for (const part of pair.split(';')) odditiesOf(query).dropped.add(part.split('=', 1)[0] ?? '')
+      continue
+    }
+    if (end < 0) odditiesOf(query).bare.add(name)
     if (!query.has(name)) query.set(name, value)
-    else if (query.get(name) !== value) repeated.set(query, (repeated.get(query) ?? new Set()).add(name))
+    else if (query.get(name) !== value) odditiesOf(query).repeated.add(name)
   }
   return query
 }

@@ -3,6 +3,7 @@ import { type Clock, ClusterError } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
 import { BodyChunks } from './body-chunks.ts'
 import { parseQuery, type Query } from './query.ts'
+import type { WriteParameters } from './write-parameters.ts'
 
 /** Milliseconds for reading the body of a request, except for uploads. */
 const BODY_MS = 30_000
@@ -43,6 +44,11 @@ export class RestRequest {
       this.#query = parseQuery(mark < 0 ? '' : url.slice(mark + 1))
     }
     return this.#query
+  }
+
+  /** Replaces the query by its checked form. Throws BAD_REQUEST. */
+  checkQuery(parameters: WriteParameters): void {
+    this.#query = parameters.read(this.query)
   }
 
   /** Sets a header that the answer will have, even if it is an error. */

@@ -1,5 +1,6 @@
 import { type CidText, ClusterError, errorText, type MultiaddrText } from '@cluster/interface'
 import { namesPeer, parseCidText } from '../http/ids.ts'
+import { refuseDryRun } from '../http/parameter-names.ts'
 
 /** A request to pin something. */
 export interface PinRequest {
@@ -51,6 +52,7 @@ export const metaOf = (value: unknown, where = 'value'): Readonly<Record<string,
 const decode = (text: string): PinRequest => {
   if (text.trim() === '') throw new TypeError('EOF')
   const fields = objectOf(JSON.parse(text), 'value', 'pinsvc.Pin')
+  for (const [key, value] of Object.entries(fields)) refuseDryRun(key, JSON.stringify(value))
   const name = textOf(fields.name, 'struct field Pin.name')
   if (Buffer.byteLength(name) > NAME_LIMIT) throw new TypeError(`pin name is over ${NAME_LIMIT} chars`)
   const cid = textOf(fields.cid, 'struct field Pin.cid')

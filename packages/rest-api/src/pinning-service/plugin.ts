@@ -4,6 +4,8 @@ import { prepareScope, sendJson, sendNothing } from '../http/api-scope.ts'
 import { type ApiOptions, completed } from '../http/plugin-options.ts'
 import { RestRequest } from '../http/rest-request.ts'
 import { routeTable, unmatchedStatus } from '../http/unmatched.ts'
+import { WriteParameters } from '../http/write-parameters.ts'
+import { BODY_LIMIT } from './pin-body.ts'
 import { add, get, type Handler, list, remove, replace, serviceError } from './requests.ts'
 
 interface Route {
@@ -13,6 +15,9 @@ interface Route {
   /** The route needs no credentials. */
   readonly isOpen?: true
 }
+
+/** The writes of the specification have no query parameters. */
+const NO_PARAMETERS = new WriteParameters([])
 
 const health: Handler = async () => ({ status: 204, text: '' })
 
@@ -50,7 +55,11 @@ export const pinningService: FastifyPluginAsync<ApiOptions> = async (app, option
       exposeHeadRoute: false,
       ...(isOpen && { config: { isOpen } }),
       handler: async ({ params, clusterUser: user }, reply) => {
-        const { status, text } = await handler(new RestRequest(reply.raw, clock, { params, user }), api)
+        const request = new RestRequest(reply.raw, clock, { params, user })
+        if (method !== 'GET') request.checkQuery(NO_PARAMETERS)
+        if (method === 'DELETE' && request.hasBody)
+          NO_PARAMETERS.refuseInBody(new TextDecoder().decode(await request.body(BODY_LIMIT)))
+        const { status, text } = await handler(request, api)
         return text === '' ? sendNothing(reply, status) : sendJson(reply, status, `${text}\n`)
       },
     })

@@ -1,3 +1,4 @@
+import { ADD_OPTIONS, PIN_OPTIONS } from '../contract/parameters.ts'
 import type { Query } from '../http/query.ts'
 import type { Parameters } from './parameters.ts'
 
@@ -31,14 +32,20 @@ const UNSUPPORTED = [
   'fast-provide-wait',
 ]
 
-/** These mean the same for Kubo and for the cluster. */
-const SAME = ['hidden', 'nocopy', 'progress', 'raw-leaves', 'recursive', 'stream-channels', 'wrap-with-directory']
+const BOOLEANS = ADD_OPTIONS.filter(({ type }) => type === 'boolean').map(({ name }) => name)
+
+/** All parameters that decide what an add stores or pins. */
+export const ADD_PARAMETERS: readonly string[] = [
+  ...[...ADD_OPTIONS, ...PIN_OPTIONS].map(({ name }) => name),
+  ...UNSUPPORTED,
+  ...['pin', 'pin-name', 'trickle', 'empty-dirs'],
+]
 
 /** Translates the parameters of Kubo's `add` to those of the cluster. Parameters of the cluster are accepted, too. */
 export const clusterWords = (parameters: Parameters): Query => {
   parameters.refuseAll(UNSUPPORTED, 'is not supported when adding to cluster')
   const words = new Map(parameters.query)
-  for (const name of SAME) if (words.has(name)) words.set(name, String(parameters.is(name)))
+  for (const name of BOOLEANS) if (words.has(name)) words.set(name, String(parameters.is(name)))
   if (parameters.is('trickle')) words.set('layout', 'trickle')
   const name = parameters.text('pin-name')
   if (!parameters.is('pin', true)) {

@@ -1,19 +1,21 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { ClusterError } from '@cluster/interface'
 import type { Endpoint } from '../client/host.ts'
+import { parseKuboBoolean } from '../http/booleans.ts'
 import { isUnforeseen } from '../http/error-status.ts'
 import { isFromForeignPage, isPerhapsFromRebound } from '../http/page-guard.ts'
+import { type Names, namesOf } from '../http/parameter-names.ts'
 import { decodePercent } from '../http/query.ts'
 import { cleanedTarget } from '../http/url.ts'
 import { add } from './add.ts'
-import { ADD_SHORT_NAMES } from './add-words.ts'
+import { ADD_PARAMETERS, ADD_SHORT_NAMES } from './add-words.ts'
 import { pinAdd, pinRemove, pinUpdate } from './commands.ts'
 import type { IpfsProxyConfig } from './config.ts'
 import { type Asked, Exchange } from './exchange.ts'
 import { ExtractedHeaders } from './extracted-headers.ts'
 import { originForm } from './forwarding.ts'
 import { createIpfsNode, noIpfsNode } from './ipfs-node.ts'
-import { booleanOf, Parameters } from './parameters.ts'
+import { Parameters } from './parameters.ts'
 import { createPassThrough } from './pass-through.ts'
 import { pinList } from './pin-list.ts'
 import type { IpfsProxyParts } from './proxy.ts'
@@ -29,6 +31,8 @@ interface Taken {
   readonly pinning?: true
   /** The long names of parameters by their short forms. */
   readonly short: ReadonlyMap<string, string>
+  /** The parameters on which it depends what the command changes. `reads` if it changes nothing. */
+  readonly writes: Names | 'reads'
 }
 
 const PREFIX = '/api/v0/'
@@ -39,16 +43,27 @@ const short = (names: Readonly<Record<string, string>> = {}): ReadonlyMap<string
   new Map(Object.entries({ enc: 'encoding', L: 'local', ...names }))
 
 /** The commands that the cluster answers (docs/go/ipfs-proxy.md#commands). All others go to the daemon. */
-const TAKEN: ReadonlyMap<string, Taken> = new Map<string, Taken>([
-  ['pin/add', { run: pinAdd, argument: true, short: short({ r: 'recursive', n: 'name' }) }],
-  ['pin/rm', { run: pinRemove, argument: true, short: short({ r: 'recursive' }) }],
-  ['pin/ls', { run: pinList, argument: true, short: short({ t: 'type', q: 'quiet', n: 'name', s: 'stream' }) }],
-  ['pin/update', { run: pinUpdate, short: short() }],
-  ['add', { run: add, short: short(ADD_SHORT_NAMES) }],
-  ['repo/stat', { run: repoStat, short: short({ s: 'size-only', H: 'human' }) }],
-  ['repo/gc', { run: repoGc, short: short({ q: 'quiet' }) }],
-  ['block/put', { run: blockPut, pinning: true, short: short({ f: 'format' }) }],
-  ['dag/put', { run: dagPut, pinning: true, short: short() }],
+export const TAKEN: ReadonlyMap<string, Taken> = new Map<string, Taken>([
+  [
+    'pin/add',
+    {
+      run: pinAdd,
+      argument: true,
+      short: short({ r: 'recursive', n: 'name' }),
+      writes: namesOf(['recursive', 'name', 'type', 'offline']),
+    },
+  ],
+  ['pin/rm', { run: pinRemove, argument: true, short: short({ r: 'recursive' }), writes: namesOf(['recursive']) }],
+  [
+    'pin/ls',
+    { run: pinList, argument: true, short: short({ t: 'type', q: 'quiet', n: 'name', s: 'stream' }), writes: 'reads' },
+  ],
+  ['pin/update', { run: pinUpdate, short: short(), writes: namesOf(['unpin', 'offline']) }],
+  ['add', { run: add, short: short(ADD_SHORT_NAMES), writes: namesOf(ADD_PARAMETERS) }],
+  ['repo/stat', { run: repoStat, short: short({ s: 'size-only', H: 'human' }), writes: 'reads' }],
+  ['repo/gc', { run: repoGc, short: short({ q: 'quiet' }), writes: namesOf([]) }],
+  ['block/put', { run: blockPut, pinning: true, short: short({ f: 'format' }), writes: namesOf(['pin']) }],
+  ['dag/put', { run: dagPut, pinning: true, short: short(), writes: namesOf(['pin']) }],
 ])
 
 interface Match extends Asked {
@@ -62,16 +77,18 @@ const matchOf = ({ method = '' }: IncomingMessage, target: string): Match | unde
   const decoded = decodePercent(encoded)
   if (!METHODS.has(method) || !decoded?.startsWith(PREFIX)) return undefined
   const command = decoded.slice(PREFIX.length)
-  const match = ({ run, short }: Taken, arg?: string): Match => ({
+  const match = ({ run, short, writes }: Taken, arg?: string): Match => ({
     run,
     path: encoded,
     arg,
-    parameters: new Parameters(search.join('?'), short),
+    parameters: new Parameters(search.join('?'), short, writes === 'reads' ? undefined : writes),
   })
   const whole = TAKEN.get(command)
   if (whole !== undefined) {
     const found = match(whole)
-    return whole.pinning && booleanOf(found.parameters.query.get('pin') ?? 'false') !== true ? undefined : found
+    const { query, mistake } = found.parameters
+    const isForDaemon = whole.pinning && !mistake && parseKuboBoolean(query.get('pin') ?? 'false') !== true
+    return isForDaemon ? undefined : found
   }
   const [group = '', name = '', arg, ...rest] = command.split('/')
   const taken = TAKEN.get(`${group}/${name}`)
@@ -121,6 +138,7 @@ export const createProxyHandler = (
       }
       if (isPerhapsFromRebound(req) && !READS.has(match.run))
         throw new ClusterError('FOREIGN_PAGE', { origin: `http://${req.headers.host}`, allow: 'the request is a POST' })
+      exchange.parameters.check()
       checkEncoding(exchange.parameters)
       await match.run(exchange, { api, clock, node, limit: { ...timeLimitOf(exchange, clock), by: exchange.asker } })
     } catch (err) {

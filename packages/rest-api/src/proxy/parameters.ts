@@ -1,14 +1,7 @@
-import { ClusterError } from '@cluster/interface'
-import { parseQuery, type Query } from '../http/query.ts'
-
-const TRUE = new Set(['', '1', 't', 'true'])
-const FALSE = new Set(['0', 'f', 'false'])
-
-/** Reads a boolean as Kubo does. `?pin` without a value is true. Undefined if it is not valid. */
-export const booleanOf = (text: string): boolean | undefined => {
-  const word = text.toLowerCase()
-  return TRUE.has(word) || (FALSE.has(word) ? false : undefined)
-}
+import { ClusterError, isClusterError } from '@cluster/interface'
+import { parseKuboBoolean } from '../http/booleans.ts'
+import { type Names, nameOf } from '../http/parameter-names.ts'
+import { droppedNames, parseQuery, type Query } from '../http/query.ts'
 
 /** The parameters of a command, as in Kubo's reference. Unknown ones are ignored, as in Kubo. */
 export class Parameters {
@@ -17,20 +10,47 @@ export class Parameters {
   /** All other parameters, by their long names. */
   readonly query: Query
   readonly #twice = new Set<string>()
+  readonly #names: Names | undefined
   #refusal: ClusterError | undefined
 
-  /** `shortNames` has the long names of parameters by their short forms. */
-  constructor(search: string, shortNames: ReadonlyMap<string, string> = new Map()) {
+  /** A misspelled name, or a dry run. `check` throws it. */
+  readonly mistake: ClusterError | undefined
+
+  /**
+   * `shortNames` has the long names of parameters by their short forms. `names` are those of a command that changes
+   * data: other spellings of them are understood, or are a `mistake`.
+   */
+  constructor(search: string, shortNames: ReadonlyMap<string, string> = new Map(), names?: Names) {
     const args: string[] = []
     const query = new Map<string, string>()
+    let mistake: ClusterError | undefined
+    const longName = (written: string, value: string): string => {
+      try {
+        return shortNames.get(written) ?? (names && nameOf(written, value, names)) ?? written
+      } catch (err) {
+        if (!isClusterError(err, 'BAD_REQUEST')) throw err
+        mistake ??= err
+        return written
+      }
+    }
+    for (const written of droppedNames(parseQuery(search))) longName(written, 'true')
     for (const [written, value] of search.split('&').flatMap((pair) => [...parseQuery(pair)])) {
-      const name = shortNames.get(written) ?? written
+      const name = longName(written, value)
       if (name === 'arg') args.push(value)
       else if ((query.get(name) ?? value) !== value) this.#twice.add(name)
       else query.set(name, value)
     }
     this.args = args
     this.query = query
+    this.mistake = mistake
+    this.#names = names
+  }
+
+  /** Throws if a name is misspelled, or if a parameter of a command that changes data has several values. */
+  check(): void {
+    this.#refusal = this.mistake
+    if (this.#refusal !== undefined) throw this.#refusal
+    for (const name of this.#names?.values() ?? []) this.text(name)
   }
 
   text(name: string): string | undefined {
@@ -41,14 +61,14 @@ export class Parameters {
   is(name: string, fallback = false): boolean {
     const text = this.text(name)
     if (text === undefined) return fallback
-    return booleanOf(text) ?? this.refuse(name, `cannot be ${JSON.stringify(text)}: it is true or false`)
+    return parseKuboBoolean(text) ?? this.refuse(name, `cannot be ${JSON.stringify(text)}: it is true or false`)
   }
 
   /** Throws if one of these parameters is set. The cluster does not support them, and the client must know that. */
   refuseAll(names: readonly string[], why: string): void {
     for (const name of names) {
       const text = this.text(name)
-      if (text !== undefined && booleanOf(text) !== false) this.refuse(name, why)
+      if (text !== undefined && parseKuboBoolean(text) !== false) this.refuse(name, why)
     }
   }
 

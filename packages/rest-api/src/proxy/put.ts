@@ -71,7 +71,7 @@ const pinned = async (cid: string, { api, limit }: PutParts, errors: unknown[]):
 const withoutPin = (target: string): string => {
   const [path = '', ...search] = target.split('?')
   const pairs = search.join('?').split('&')
-  return `${path}?${pairs.map((pair) => (parseQuery(pair).has('pin') ? 'pin=false' : pair)).join('&')}`
+  return `${path}?${pairs.map((pair) => ([...parseQuery(pair).keys()].some((name) => name.toLowerCase() === 'pin') ? 'pin=false' : pair)).join('&')}`
 }
 
 const put = async (exchange: Exchange, read: typeof dagLine, parts: PutParts): Promise<void> => {

@@ -6,6 +6,7 @@ import { sendJson, sendNothing } from '../http/api-scope.ts'
 import { takeOver } from '../http/raw-answer.ts'
 import { RestRequest } from '../http/rest-request.ts'
 import { sendStream, sendText } from '../http/stream.ts'
+import { WriteParameters } from '../http/write-parameters.ts'
 import { sendFile } from './download.ts'
 import { sendEvents } from './events.ts'
 import type { Handlers } from './handlers.ts'
@@ -84,6 +85,23 @@ const answererOf = ({ answer }: Route, handler: AnyHandler, { add, clock, ended 
   }
 }
 
+/** These routes read options from a body that the table does not mention. */
+const READ_OPTIONS: ReadonlySet<Route> = new Set([ROUTES.pin, ROUTES.pinPath])
+const BODY_LIMIT = 64 * 1024
+
+/** Checks the parameters of every route that may change data, before its handler runs. */
+const checked = (route: Route, answer: Answerer): Answerer => {
+  if (route.method === 'GET') return answer
+  const parameters = new WriteParameters(route.query)
+  const ignoresBody = route.body === undefined && !READ_OPTIONS.has(route)
+  return async (request, reply) => {
+    request.checkQuery(parameters)
+    if (ignoresBody && request.hasBody)
+      parameters.refuseInBody(new TextDecoder().decode(await request.body(BODY_LIMIT)))
+    return answer(request, reply)
+  }
+}
+
 const requestOf = (request: FastifyRequest, reply: FastifyReply, clock: Clock, fixed?: Params): RestRequest => {
   // Named parts of the path and wildcards, which are texts.
   const params = request.params as Params
@@ -95,7 +113,7 @@ const requestOf = (request: FastifyRequest, reply: FastifyReply, clock: Clock, f
 export const addRoutes = (app: FastifyInstance, parts: RouteParts): void => {
   for (const [name, route] of Object.entries<Route>(ROUTES)) {
     // `Handlers` has a handler for each name.
-    const answer = answererOf(route, parts.handlers[name as keyof Handlers] as AnyHandler, parts)
+    const answer = checked(route, answererOf(route, parts.handlers[name as keyof Handlers] as AnyHandler, parts))
     for (const [url, fixed] of patternsOf(route)) {
       app.route({
         method: route.method,

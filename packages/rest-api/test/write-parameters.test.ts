@@ -1,0 +1,141 @@
+import type { ClusterApi } from '@cluster/interface'
+import { describe, expect, test, vi } from 'vitest'
+import { DRY_RUN, LOCAL } from '../src/contract/parameters.ts'
+import type { Route } from '../src/contract/route.ts'
+import { ROUTES } from '../src/contract/routes.ts'
+import { TAKEN } from '../src/proxy/handler.ts'
+import { startProxy } from './proxy-for-test.ts'
+import { rawRequest } from './raw-request.ts'
+import { fakeApi, startServer } from './server-for-test.ts'
+
+const PEER = '12D3KooWKSnRizGDkhdoQrqVENWNYeFZLtgQPT9N9JBHyNkHQVid'
+const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
+const FILE = '--b\r\nContent-Disposition: form-data; name="file"; filename="a"\r\n\r\nhello\r\n--b--\r\n'
+const MULTIPART: [string, string][] = [['Content-Type', 'multipart/form-data; boundary=b']]
+const FORM: [string, string][] = [['Content-Type', 'application/x-www-form-urlencoded']]
+const DRY_RUNS = ['dry-run=true', 'dry_run=1', 'dryRun=True', 'DRY-RUN=yes', 'dryrun', 'isDryRun=true', 'dry-rn=true']
+
+const WRITES = Object.values<Route>(ROUTES).filter(({ method }) => method !== 'GET')
+const BOOLEANS = WRITES.flatMap((route) =>
+  route.query.filter(({ type }) => type === 'boolean').map((parameter) => ({ ...route, parameter, ...parameter })),
+)
+
+/** A server whose cluster records each call with its boolean options, whatever the name of the method is. */
+async function serve({ method, path, body: kind }: Route) {
+  let calls: string[] = []
+  const record = (name: string, args: readonly unknown[]) => {
+    const options = args.flatMap((arg) => Object.entries(arg ?? {})).filter(([, value]) => value === true)
+    calls.push(`${name}(${options.map(([key]) => key)})`)
+    throw new Error('recorded')
+  }
+  const api = new Proxy<ClusterApi>(fakeApi(), {
+    get: (_, name) =>
+      name === 'then' ? undefined : name === 'version' ? () => '1' : (...args: unknown[]) => record(String(name), args),
+  })
+  const { port } = await startServer(api)
+  const target = path
+    .replace(':peer', PEER)
+    .replace(':namespace', 'ipfs')
+    .replace(/:hash|\*/, CID)
+    .replace(/:\w+/, '1')
+  /** Returns the calls, or the error if there was none. */
+  return async (query: string, body = kind === 'multipart' ? FILE : undefined): Promise<string> => {
+    calls = []
+    const headers = kind === 'multipart' ? MULTIPART : body === undefined ? [] : FORM
+    const answer = await rawRequest(port, { method, path: `${target}?${query}`, body, headers })
+    return calls.join() || `${answer.status} ${answer.body}`
+  }
+}
+
+describe.each(BOOLEANS)('$name of $method $path', ({ parameter, name, ...route }) => {
+  const nearMiss = name.toUpperCase().replaceAll('-', '_')
+
+  test('takes the usual spellings of its name and its value', async () => {
+    const ask = await serve(route)
+    const [on, off] = [await ask(`${name}=true`), await ask(`${name}=false`)]
+    expect(on).not.toBe(off)
+    for (const query of [`${name}=1`, `${name}=True`, `${name}=yes`, `${nearMiss}=true`])
+      expect(await ask(query), query).toBe(on)
+    for (const query of [`${name}=0`, `${name}=False`, `${nearMiss}=off`]) expect(await ask(query), query).toBe(off)
+  })
+
+  test('is refused if it is not clear', async () => {
+    const ask = await serve(route)
+    const isHarmless = ['progress', 'stream-channels', 'hidden', 'recursive'].includes(name)
+    const unclear = [
+      ...[`${name}=maybe`, `${name}=false&${name}=true`, `${name}=false&${nearMiss}=true`, `${name}=true;a=b`],
+      ...[`${name.slice(0, -1)}=true`, `${name}s=true`, ...(isHarmless ? [] : [name])],
+    ]
+    for (const query of unclear) expect(await ask(query), query).toMatch(/^400 .*parameter/)
+    if (route.body === undefined) expect(await ask('', `${name}=true`)).toMatch(/^400 .*put it in the query/)
+  })
+
+  test('has its default if it is empty, unless that changes more', async () => {
+    const ask = await serve(route)
+    if (parameter === DRY_RUN || parameter === LOCAL) expect(await ask(`${name}=`)).toMatch(/^400 .*no value/)
+    else expect(await ask(`${name}=`)).toBe(await ask(''))
+  })
+})
+
+test.each(WRITES)('$method $path never ignores a dry run', async (route) => {
+  const ask = await serve(route)
+  const hasOne = route.query.includes(DRY_RUN)
+  for (const query of DRY_RUNS)
+    expect(await ask(query), query).toMatch(hasOne ? /isDryRun\b.*\)$|^400 .*parameter/ : /^400 .*has no dry run/)
+  if (route.body === undefined)
+    for (const body of ['dry_run=true', '{"dryRun":true}']) expect(await ask('', body), body).toMatch(/^400 .*dry/)
+  // A purge refuses every parameter itself.
+  if (route !== ROUTES.purge && route !== ROUTES.purgeAll)
+    expect(await ask('dry-run=false&trace=7')).toBe(await ask(''))
+})
+
+describe('the IPFS proxy', () => {
+  const start = async () => {
+    const proxy = await startProxy((_, res) => res.end('{}'))
+    await proxy.post(`pin/add?arg=${CID}`)
+    return { ...proxy, pins: async () => (await Array.fromAsync(proxy.api.pins(30))).flat().map(({ cid }) => cid) }
+  }
+
+  test.each([...TAKEN].flatMap(([name, { writes }]) => (writes === 'reads' ? [] : [name])))(
+    'refuses a dry run of %s',
+    async (command) => {
+      const { post, pins } = await start()
+      for (const query of DRY_RUNS) {
+        const { status, body } = await post(`${command}?arg=${CID}&arg=${CID}&${query}`)
+        expect(`${status} ${body}`, query).toMatch(/^400 .*has no dry run/)
+      }
+      expect(await pins()).toEqual([CID])
+    },
+  )
+
+  test.each(['no_pin=1', 'no-pin', 'PIN=no'])('pins nothing for add?%s', async (query) => {
+    const { api, post } = await start()
+    const add = vi.spyOn(api, 'add')
+    await post(`add?${query}`, FILE, MULTIPART)
+    expect(add.mock.calls[0]?.[1]).toMatchObject({ noPin: true })
+  })
+
+  test.each([
+    [`pin/rm?arg=${CID}&Recursive=False`, /pinned recursively/],
+    [`pin/rm?arg=${CID}&recursiv=false`, /did you mean recursive/],
+    [`pin/update?arg=${CID}&arg=${CID}&upnin=false`, /did you mean unpin/],
+    ['add?onlyHash=true', /only-hash is not supported/],
+    ['add?no-pin=false&no-pin=true', /given twice/],
+    ['block/put?pni=true', /did you mean pin/],
+  ])('understands or refuses %s', async (target, answer) => {
+    const { post, pins } = await start()
+    const isAdd = target.startsWith('add')
+    expect(String((await post(target, isAdd ? FILE : undefined, isAdd ? MULTIPART : [])).body)).toMatch(answer)
+    expect(await pins()).toEqual([CID])
+  })
+})
+
+test.each([
+  ['onlyHash=true', /^400 .*only-hash is not supported/],
+  ['only-hash=yes', /^400 .*only-hash is not supported/],
+  ['pin=maybe', /^400 .*neither true nor false/],
+  ['pin=true&pin=false', /^400 .*given twice/],
+  ['PIN=no', /noPin/],
+])('POST /add understands or refuses %s of Kubo', async (query, outcome) => {
+  expect(await (await serve(ROUTES.add))(query)).toMatch(outcome)
+})
