@@ -214,7 +214,7 @@ it('init --ipfs embedded writes that section in the place of ipfshttp', async ()
 it('init makes no new identity beside the state of an old one', async () => {
   await run(['init'])
   rmSync(at('identity.json'))
-  mkdirSync(at('raft'))
+  mkdirSync(at('raft/wal'), { recursive: true })
   const refused = await run(['init'], { stdin: 'y\n' })
   expect(refused.code).toBe(1)
   expect(refused.stderr).toContain(

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
 import { UsageError } from '@cluster/cli'
+import { RaftFolder } from '@cluster/core'
 import { parseSecret } from '@cluster/host/section'
 import { ClusterError, errorText } from '@cluster/interface'
 import { onDisk, writeDurably } from '@cluster/runtime/files'
@@ -70,7 +71,7 @@ export async function initialise(options: InitOptions): Promise<void> {
       if (!(await prompt.confirm('The configuration file will be overwritten. Continue? [y/n]:'))) return
     }
     const old = await identityInConfig(session.folder)
-    if (seeded === undefined && old === undefined) refuseLostIdentity(session)
+    if (seeded === undefined && old === undefined) await refuseLostIdentity(session)
     const content = await contentOf(options, { ipfs, peers, seeded }, prompt)
     const identity = await newIdentity(session, seeded?.identity ?? old)
     if (lock === undefined) {
@@ -135,9 +136,11 @@ async function identityInConfig(folder: string): Promise<Identity | undefined> {
 }
 
 /** Throws if there is a raft state but no identity. With a new identity, the cluster would not know the peer. */
-function refuseLostIdentity({ folder, force, env }: Session): void {
+async function refuseLostIdentity({ folder, force, env }: Session): Promise<void> {
   const isMade = existsSync(join(folder, IDENTITY_FILE)) || env.CLUSTER_ID !== undefined
   if (isMade || force || !existsSync(join(folder, 'raft'))) return
+  // The folder also exists if it is the mount point of an empty volume.
+  if (!(await new RaftFolder(join(folder, 'raft')).hasContent())) return
   throw new Failure(
     'creating identity',
     new ClusterError('CONFIG_INVALID', {

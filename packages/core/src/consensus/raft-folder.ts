@@ -1,10 +1,12 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, readFile, rename, rm, unlink } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
+import { mkdir, unlink } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { ClusterError, errorText, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { syncPath, writeDurably } from '@cluster/runtime/files'
 import * as z from 'zod'
+import { isMissing, readJson } from '../read-json.ts'
+import { FolderSwap } from './folder-swap.ts'
 import { initPeerOf } from './init-peerset.ts'
 
 /** The file in which a Go peer keeps its log. */
@@ -65,6 +67,8 @@ export interface JoinIntent {
  * | `raft.start` | the note of a peer without a log |
  * | `raft.format` | which version has written all of this; the service has it |
  * | `raft.next` | a folder that is about to take the place of `raft` |
+ *
+ * If `raft` is a mount point, `raft.old.N` and `raft.next` are inside it.
  */
 export class RaftFolder {
   readonly path: string
@@ -75,7 +79,7 @@ export class RaftFolder {
   readonly #joinedFile: string
   readonly #intentFile: string
   readonly #startFile: string
-  readonly #nextPath: string
+  readonly #swap: FolderSwap
 
   constructor(path: string) {
     this.path = path
@@ -86,7 +90,7 @@ export class RaftFolder {
     this.#joinedFile = join(path, 'joined.json')
     this.#intentFile = `${path}.join`
     this.#startFile = `${path}.start`
-    this.#nextPath = `${path}.next`
+    this.#swap = new FolderSwap(path)
   }
 
   /** Throws DISK_FAILED. */
@@ -222,27 +226,18 @@ export class RaftFolder {
    * Renames the folder to `raft.old.0`. Older ones get the next number, and those beyond `keep` are deleted. Gives the
    * new name, or undefined if there was nothing in the folder. Throws DISK_FAILED.
    */
-  async replace(keep: number): Promise<string | undefined> {
-    if (!(await this.hasContent())) return undefined
-    const backup = (n: number): string => `${this.path}.old.${n}`
-    await this.#onDisk(backup(0), async () => {
-      let count = 0
-      const names = new Set(await readdir(dirname(this.path)))
-      const base = basename(this.path)
-      while (names.has(`${base}.old.${count}`)) count++
-      for (; count >= keep; count--) await rm(backup(count - 1), { recursive: true, force: true })
-      for (let n = count; n > 0; n--) await rename(backup(n - 1), backup(n))
-      await rename(this.path, backup(0))
-      await syncPath(dirname(this.path))
-    })
-    return backup(0)
+  replace(keep: number): Promise<string | undefined> {
+    return this.#onDisk(this.path, () => this.#swap.putAway(keep))
   }
 
   /** The folders that `replace` has kept, the newest first. */
   backups(): readonly RaftFolder[] {
-    const found: RaftFolder[] = []
-    for (let n = 0; existsSync(`${this.path}.old.${n}`); n++) found.push(new RaftFolder(`${this.path}.old.${n}`))
-    return found
+    return this.#swap.backups().map((path) => new RaftFolder(path))
+  }
+
+  /** Where to build a folder for `replaceBy`: on the same volume as this one. Throws DISK_FAILED. */
+  draft(): Promise<RaftFolder> {
+    return this.#onDisk(this.path, async () => new RaftFolder(this.#swap.aside('import')))
   }
 
   /**
@@ -250,35 +245,24 @@ export class RaftFolder {
    * completes it: a peer that finds no folder would found an empty cluster.
    */
   async replaceBy(draft: RaftFolder, keep: number): Promise<string | undefined> {
-    // If an empty folder cannot be deleted, it is a volume of its own, and no other folder can take its place.
-    if (!(await this.hasContent())) await this.#onDisk(this.path, () => rm(this.path, { recursive: true, force: true }))
-    await draft.#moveTo(this.#nextPath)
+    await this.#onDisk(this.path, () => this.#swap.stage(draft.path))
     const backup = await this.replace(keep)
     await this.settle()
     return backup
   }
 
-  /** What `settle` will do about a `replaceBy` that a crash has interrupted. Throws DISK_FAILED. */
-  async pending(): Promise<'complete' | 'discard' | undefined> {
-    if (!existsSync(this.#nextPath)) return undefined
-    return (await this.hasContent()) ? 'discard' : 'complete'
+  /** What `settle` will do about a replacement that a crash has interrupted. Throws DISK_FAILED. */
+  pending(): Promise<'complete' | 'discard' | undefined> {
+    return this.#onDisk(this.path, async () => this.#swap.pending())
   }
 
-  /** Completes a `replaceBy` that a crash has interrupted, or undoes it. To be called before anything is read here. */
+  /** Completes a replacement that a crash has interrupted, or undoes it. To be called before anything is read here. */
   async settle(): Promise<void> {
-    const pending = await this.pending()
-    if (pending === 'discard') await this.#onDisk(this.#nextPath, () => rm(this.#nextPath, { recursive: true }))
-    if (pending !== 'complete') return
-    await this.forgetJoin()
-    await this.forgetStart()
-    await new RaftFolder(this.#nextPath).#moveTo(this.path)
-  }
-
-  async #moveTo(path: string): Promise<void> {
-    await this.#onDisk(path, async () => {
-      await rename(this.path, path)
-      await syncPath(dirname(path))
-    })
+    const forget = async () => {
+      await this.forgetJoin()
+      await this.forgetStart()
+    }
+    await this.#onDisk(this.path, () => this.#swap.settle(forget))
   }
 
   /** Throws GO_DATA for the folder of a Go peer, whose log cannot be read: this peer would found a cluster of its own. */
@@ -291,13 +275,8 @@ export class RaftFolder {
   }
 
   /** Throws DISK_FAILED. */
-  async hasContent(): Promise<boolean> {
-    try {
-      return (await readdir(this.path)).length > 0
-    } catch (err) {
-      if (isMissing(err)) return false
-      throw new ClusterError('DISK_FAILED', { file: this.path, why: errorText(err) }, { cause: err })
-    }
+  hasContent(): Promise<boolean> {
+    return this.#onDisk(this.path, async () => this.#swap.hasContent())
   }
 
   async #onDisk<T>(file: string, run: () => Promise<T>): Promise<T> {
@@ -318,15 +297,3 @@ export const newClusterId = (voters: readonly PeerId[]): string => {
   if (voters.length === 1) hash.update(randomBytes(16))
   return hash.digest('hex').slice(0, 32)
 }
-
-const readJson = async <T>(file: string, schema: z.ZodType<T>): Promise<T | undefined> => {
-  try {
-    return schema.parse(JSON.parse(await readFile(file, 'utf8')))
-  } catch (err) {
-    if (isMissing(err)) return undefined
-    const why = err instanceof z.ZodError ? err.issues.map(({ message }) => message).join('; ') : errorText(err)
-    throw new ClusterError('DATA_DAMAGED', { file, offset: 0, why }, { cause: err })
-  }
-}
-
-const isMissing = (err: unknown): boolean => err instanceof Error && 'code' in err && err.code === 'ENOENT'

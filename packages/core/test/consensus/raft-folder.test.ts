@@ -227,3 +227,35 @@ test('an intent that names no peer is damage, with its file', async () => {
     })
   }
 })
+
+describe('a raft folder that is the root of a volume', () => {
+  const put = async (...files: readonly string[]) => {
+    for (const file of files) {
+      await mkdir(join(folder.path, file, '..'), { recursive: true })
+      await writeFile(join(folder.path, file), '')
+    }
+  }
+  const files = async () => (await readdir(folder.path, { recursive: true })).filter((name) => /\d$/.test(name)).sort()
+  beforeEach(() => mkdir(join(folder.path, 'lost+found'), { recursive: true }))
+
+  test('keeps its former states inside, which are no content', async () => {
+    for (const name of ['a1', 'a2', 'a3']) {
+      await put(name)
+      expect(await folder.replace(2)).toBe(join(folder.path, 'raft.old.0'))
+    }
+    expect(await files()).toEqual(['raft.old.0', 'raft.old.0/a3', 'raft.old.1', 'raft.old.1/a2'])
+    expect([await folder.hasContent(), folder.backups().length, await readdir(base)]).toEqual([false, 2, ['raft']])
+  })
+
+  test.each([
+    ['the old state was leaving', ['raft.leaving/old1', 'old2', 'raft.next/new1', 'raft.next/new2']],
+    ['the old state had left', ['raft.old.0/old1', 'raft.old.0/old2', 'raft.next/new1', 'raft.next/new2']],
+    ['the new state was arriving', ['raft.old.0/old1', 'raft.old.0/old2', 'new1', 'raft.arriving/new2']],
+  ])('gets the whole new state after a crash when %s', async (_, left) => {
+    await put(...left)
+    expect(await folder.pending()).toBe('complete')
+    await folder.settle()
+    expect(await files()).toEqual(['new1', 'new2', 'raft.old.0', 'raft.old.0/old1', 'raft.old.0/old2'])
+    expect(await folder.pending()).toBeUndefined()
+  })
+})

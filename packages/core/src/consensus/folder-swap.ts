@@ -1,0 +1,129 @@
+import { existsSync, readdirSync, renameSync, statSync } from 'node:fs'
+import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { syncPath } from '@cluster/runtime/files'
+
+/** Entries of a mounted raft folder that are not part of the peer's state. */
+const ASIDE = /^(lost\+found|raft\.(old\.\d+|import|next|leaving|arriving))$/
+
+const codeOf = (err: unknown): unknown => (err instanceof Error && 'code' in err ? err.code : undefined)
+
+function namesIn(folder: string): readonly string[] {
+  try {
+    return readdirSync(folder)
+  } catch (err) {
+    if (codeOf(err) === 'ENOENT') return []
+    throw err
+  }
+}
+
+function isMountPoint(folder: string): boolean {
+  const stats = statSync(folder, { throwIfNoEntry: false })
+  if (stats === undefined) return false
+  if (stats.dev !== statSync(dirname(folder)).dev) return true
+  // A bind mount can have the device of its parent. Linux compares the mounts before it looks for the file.
+  try {
+    renameSync(join(folder, 'no such file'), `${folder}.no such file`)
+    return false
+  } catch (err) {
+    return codeOf(err) === 'EXDEV'
+  }
+}
+
+/**
+ * Replaces the content of the raft folder so that a crash leaves the old state or the new one. A plain folder is renamed.
+ * A mount point cannot be, so its entries are moved one by one, through `raft.leaving` and `raft.arriving`, and its
+ * former states stay on the same volume, inside it. Errors of the file system are thrown as they are.
+ */
+export class FolderSwap {
+  readonly #path: string
+
+  constructor(path: string) {
+    this.#path = path
+  }
+
+  hasContent(): boolean {
+    return namesIn(this.#path).some((name) => !ASIDE.test(name))
+  }
+
+  /** The path of `raft.SUFFIX`: beside a plain folder, and inside a mount point. */
+  aside(suffix: string): string {
+    return this.#isInPlace() ? this.#inside(suffix) : `${this.#path}.${suffix}`
+  }
+
+  /** The former states, the newest first. */
+  backups(): readonly string[] {
+    const found: string[] = []
+    for (const prefix of [this.#inside('old'), `${this.#path}.old`])
+      for (let n = 0; existsSync(`${prefix}.${n}`); n++) found.push(`${prefix}.${n}`)
+    return found
+  }
+
+  /** Returns where the content is kept now; undefined if there was none. */
+  async putAway(keep: number): Promise<string | undefined> {
+    if (!this.hasContent()) return undefined
+    const prefix = this.aside('old')
+    let count = 0
+    while (existsSync(`${prefix}.${count}`)) count++
+    for (; count >= keep; count--) await rm(`${prefix}.${count - 1}`, { recursive: true, force: true })
+    for (let n = count; n > 0; n--) await rename(`${prefix}.${n - 1}`, `${prefix}.${n}`)
+    if (this.#isInPlace()) {
+      await mkdir(this.#inside('leaving'), { recursive: true, mode: 0o700 })
+      await syncPath(this.#path)
+      await this.#finishLeaving()
+    } else await move(this.#path, `${prefix}.0`)
+    return `${prefix}.0`
+  }
+
+  /** Makes a complete draft the successor, which `settle` puts in place once the content is put away. */
+  async stage(draft: string): Promise<void> {
+    await move(draft, this.aside('next'))
+  }
+
+  /** What `settle` will do about a replacement that a crash has interrupted. */
+  pending(): 'complete' | 'discard' | undefined {
+    if (existsSync(this.#inside('leaving')) || existsSync(this.#inside('arriving'))) return 'complete'
+    if (!existsSync(this.aside('next'))) return undefined
+    return this.hasContent() ? 'discard' : 'complete'
+  }
+
+  /** `beforeArrival` runs before a successor takes the place. */
+  async settle(beforeArrival: () => Promise<void>): Promise<void> {
+    if (existsSync(this.#inside('leaving'))) await this.#finishLeaving()
+    const [next, arriving] = [this.aside('next'), this.#inside('arriving')]
+    if (existsSync(next) && this.hasContent()) await rm(next, { recursive: true })
+    if (existsSync(next)) {
+      await beforeArrival()
+      await move(next, this.#isInPlace() ? arriving : this.#path)
+    }
+    if (!existsSync(arriving)) return
+    await moveEntries(arriving, this.#path)
+    await rmdir(arriving)
+    await syncPath(this.#path)
+  }
+
+  async #finishLeaving(): Promise<void> {
+    await moveEntries(this.#path, this.#inside('leaving'))
+    await move(this.#inside('leaving'), this.#inside('old.0'))
+  }
+
+  #inside(suffix: string): string {
+    return join(this.#path, `raft.${suffix}`)
+  }
+
+  /** Also true for the copy of a mounted folder, whose former states must not move with it. */
+  #isInPlace(): boolean {
+    return namesIn(this.#path).some((name) => ASIDE.test(name)) || isMountPoint(this.#path)
+  }
+}
+
+async function move(from: string, to: string): Promise<void> {
+  await rename(from, to)
+  await syncPath(dirname(to))
+}
+
+async function moveEntries(from: string, to: string): Promise<void> {
+  for (const name of await readdir(from)) if (!ASIDE.test(name)) await rename(join(from, name), join(to, name))
+  await syncPath(to)
+  await syncPath(from)
+}
