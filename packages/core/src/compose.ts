@@ -31,6 +31,7 @@ import type { ClusterParts, HostInfo } from './cluster/parts.ts'
 import { PinsetComparison } from './cluster/pinset-comparison.ts'
 import { RemovalWatch } from './cluster/removal-watch.ts'
 import { sourcesOf } from './cluster/sources.ts'
+import { SteadyClock, type TrustedTimeStore } from './cluster/steady-clock.ts'
 import { SwarmLinks } from './cluster/swarms.ts'
 import { Troubles } from './cluster/troubles.ts'
 import { Upkeep, type UpkeepStore } from './cluster/upkeep.ts'
@@ -89,6 +90,8 @@ export interface PeerEdges {
   onCommit?: ((ms: number) => void) | undefined
   /** Where it is kept which peers are drained or in maintenance. Without it, a restart forgets that. */
   upkeep?: UpkeepStore
+  /** Where the last trusted time is kept. Without it, a restart believes a clock that was set ahead. */
+  trustedTime?: TrustedTimeStore
   /** Where the sizes of pins are cached. Without it, a restart forgets them. */
   sizes?: SizeStore
   /** Without it, pins that the cluster has made in IPFS before this ledger began stay there. */
@@ -186,6 +189,8 @@ export async function composePeer(
     logger: logger.child('cluster'),
   })
   await upkeep.load()
+  const steadyClock = new SteadyClock(clock, logger.child('cluster'), edges.trustedTime)
+  await steadyClock.load()
   const capacity: Capacity = new Capacity({
     ...edges,
     state,
@@ -298,6 +303,7 @@ export async function composePeer(
     logger: logger.child('cluster'),
     troubles: new Troubles(logger.child('cluster')),
     upkeep,
+    steadyClock,
     replicas,
   }
   const cluster = new Cluster(parts)
@@ -346,7 +352,7 @@ export async function composePeer(
   let stopping: Promise<void> | undefined
   let starting = Promise.resolve()
   const startTasks = async () => {
-    for (const task of [...adoption, tracker, holds, links, cluster]) {
+    for (const task of [steadyClock, ...adoption, tracker, holds, links, cluster]) {
       // The stop would miss what is started now, and close its storage.
       if (stopping !== undefined) throw new ClusterError('STOPPED', {})
       await task.start()

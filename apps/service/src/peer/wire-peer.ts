@@ -5,6 +5,7 @@ import {
   LevelLedger,
   LevelSizeStore,
   levelStores,
+  trustedTimeFile,
   upkeepFile,
 } from '@cluster/core'
 import { HostPubSub } from '@cluster/host'
@@ -59,6 +60,7 @@ export async function wirePeer(base: Base, { log, bootstrap, entrance }: Opening
     freeBytes: ipfs.freeBytes,
     sizes: new LevelSizeStore(folder.sizesPath, { clock, logger: logger.child('diskinfo') }),
     adoption: adoptionStore(folder, { clock, logger: logger.child('pintracker') }),
+    trustedTime: trustedTimeFile(folder.path),
     upkeep: upkeepFile(folder.path),
     tracing: base.tracing,
     onCommit: base.metrics?.committed,

@@ -84,6 +84,8 @@ export interface ClusterParts {
   peerStatus: () => PeerStatus
   stateAge: () => StateAge
   clock: Clock
+  /** For deadlines that cost data: it does not follow a clock that was set ahead at once. */
+  steadyClock: Pick<Clock, 'now'>
   random: Random
   logger: Logger
   troubles: Troubles

@@ -9,7 +9,6 @@ import { tasksLeft } from './liveness.ts'
 import { Loop } from './loop.ts'
 import { MetricsPush } from './metrics-push.ts'
 import type { ClusterParts } from './parts.ts'
-import { SteadyClock } from './steady-clock.ts'
 
 /** The background work of a peer. */
 export class Tasks implements Startable {
@@ -40,10 +39,9 @@ export class Tasks implements Startable {
       task: loop(name, () => settings[key], run),
     })
     const auditor = new Auditor(parts)
-    const steady = new SteadyClock(clock, logger)
     this.#timed = [
       timed('recover', 'pinRecoverIntervalMs', (signal) => drain(tracker.recoverAll({ signal }))),
-      timed('expiry', 'stateSyncIntervalMs', (signal) => unpinExpired(parts, signal, steady)),
+      timed('expiry', 'stateSyncIntervalMs', (signal) => unpinExpired(parts, signal, parts.steadyClock)),
     ]
     this.#all = [
       replicas.reporter,

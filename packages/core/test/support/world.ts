@@ -14,6 +14,7 @@ import { localPeerOf } from '../../src/cluster/local-peer.ts'
 import type { ClusterParts } from '../../src/cluster/parts.ts'
 import { PinsetComparison } from '../../src/cluster/pinset-comparison.ts'
 import { sourcesOf } from '../../src/cluster/sources.ts'
+import { SteadyClock } from '../../src/cluster/steady-clock.ts'
 import { Troubles } from '../../src/cluster/troubles.ts'
 import { Upkeep } from '../../src/cluster/upkeep.ts'
 import { DiskInformer } from '../../src/informer/disk.ts'
@@ -288,6 +289,7 @@ export class World {
       logger,
       troubles: new Troubles(logger),
       upkeep,
+      steadyClock: new SteadyClock(clock, logger),
       replicas,
     }
     const cluster = new Cluster(parts)
