@@ -19,6 +19,7 @@ export class Planner {
   readonly #survey: Survey
   readonly #evictsAll: boolean
   readonly #dispositions = new Map<PeerId, Disposition>()
+  readonly #awaited = new Set<PeerId>()
   readonly #chosen = new Map<string, ReturnType<Desired['choose']>>()
 
   /** With `evictsAll`, every unreachable or removed peer is replaced, whatever the grace period and the settings. */
@@ -28,7 +29,7 @@ export class Planner {
     this.#evictsAll = evictsAll
   }
 
-  /** Equal for two planners that plan the same, provided that no pin lacks a target. */
+  /** Equal for two planners that plan the same, provided that no pin lacks a target and no peer is awaited. */
   get fingerprint(): string {
     const { upkeep, settings } = this.#parts
     const dispositions = [...this.#survey.reports.keys()].map((peer) => this.#dispositionOf(peer))
@@ -38,6 +39,11 @@ export class Planner {
   /** Whether any pin has been refused a target, which may change with the metrics of the peers. */
   get hasRefused(): boolean {
     return [...this.#chosen.values()].some((chosen) => 'why' in chosen)
+  }
+
+  /** The peers that are no members, and keep their allocations for the grace period. */
+  get awaited(): readonly PeerId[] {
+    return [...this.#awaited].sort()
   }
 
   /** Whether a pin needs a move. It is cheap, but disregards the size of the pin, so its targets are provisional. */
@@ -93,9 +99,13 @@ export class Planner {
     const isEvicted = upkeep.has('evict', peer)
     const report = this.#survey.reports.get(peer)
     if (report === undefined) {
-      const isReplaced = isEvicted || this.#evictsAll || !settings.disableRepinning
       // It may have joined since the survey.
-      return isReplaced && !consensus.peers().includes(peer) ? 'removed' : 'active'
+      if (consensus.peers().includes(peer)) return 'active'
+      if (isEvicted || this.#evictsAll) return 'removed'
+      if (settings.disableRepinning) return 'active'
+      if ((replicas.absenceOf(peer) ?? Number.POSITIVE_INFINITY) >= settings.repinGraceMs) return 'removed'
+      this.#awaited.add(peer)
+      return 'active'
     }
     const state = peerStateOf(this.#parts, peer)
     if (report.confirms || (state !== 'active' && state !== 'full')) return state

@@ -47,6 +47,7 @@ export class Reconciler implements Startable {
   /** Monotonic milliseconds before which `wake` does nothing. */
   #restsUntil = 0
   #shortage = ''
+  #awaited = ''
   /** The fingerprint of the last plan, if that left nothing to do. */
   #settled: string | undefined
 
@@ -106,7 +107,7 @@ export class Reconciler implements Startable {
     const startedAt = clock.monotonic()
     const { fingerprint } = planner
     const moves = fingerprint === this.#settled ? [] : await this.#plan(survey, planner, options)
-    this.#settled = moves.length === 0 && !planner.hasRefused ? fingerprint : undefined
+    this.#settled = moves.length === 0 && !planner.hasRefused && planner.awaited.length === 0 ? fingerprint : undefined
     const restMs = (clock.monotonic() - startedAt) / DUTY_CYCLE
     const reconcile = ({ observed }: Move) => reconcilePin(parts, planner, observed, options)
     const written = await runMoves(parts, moves, MOVES_PER_SECOND, reconcile, options)
@@ -141,7 +142,19 @@ export class Reconciler implements Startable {
       await freshMetrics(this.#parts, options, new Map(silent.map(({ peer, error }) => [peer, error])))
     }
     this.#shortage = shortage
+    this.#logAwaited(planner.awaited)
     return mostUrgent(moves)
+  }
+
+  #logAwaited(peers: readonly PeerId[]): void {
+    const { logger, settings } = this.#parts
+    if (peers.length > 0 && peers.join() !== this.#awaited)
+      logger.warn(
+        'pins are allocated to peers that are not members. Unless those join within repin_grace_period, the pins move ' +
+          'to other peers; `ipfs-cluster-ctl recover` moves them now',
+        { peers, graceMs: settings.repinGraceMs },
+      )
+    this.#awaited = peers.join()
   }
 
   /** An eviction is for one outage. The next one gets its grace period again. */

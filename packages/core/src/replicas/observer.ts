@@ -49,6 +49,10 @@ export class ReplicaObserver {
   #latest: { index: number; reports: ReadonlyMap<PeerId, Report> } = { index: -1, reports: new Map() }
   /** When each member that confirms nothing was first seen so. Monotonic milliseconds. */
   readonly #silentSince = new Map<PeerId, number>()
+  /** Every peer that a survey has found in the peerset. */
+  readonly #everMembers = new Set<PeerId>()
+  /** When each peer that has allocations and was never a member was first asked about. Monotonic milliseconds. */
+  readonly #awaitedSince = new Map<PeerId, number>()
 
   constructor(deps: ObserverDeps) {
     const { self, members, state, log, tracker, remote, upkeep, clock } = deps
@@ -73,6 +77,18 @@ export class ReplicaObserver {
   silenceOf(peer: PeerId): number | undefined {
     const since = this.#silentSince.get(peer)
     return since === undefined ? undefined : this.#deps.clock.monotonic() - since
+  }
+
+  /**
+   * For how many milliseconds this peer has waited for a peer with allocations to join, as the former holders do after a
+   * restore. The first call starts the wait. Undefined for a peer that it has seen as a member.
+   */
+  absenceOf(peer: PeerId): number | undefined {
+    if (this.#everMembers.has(peer)) return undefined
+    const now = this.#deps.clock.monotonic()
+    const since = this.#awaitedSince.get(peer) ?? now
+    this.#awaitedSince.set(peer, since)
+    return now - since
   }
 
   /** Calls the listener when the pinset has changed. */
@@ -124,6 +140,7 @@ export class ReplicaObserver {
 
   #remember(index: number, reports: ReadonlyMap<PeerId, Report>): void {
     this.#latest = { index, reports }
+    for (const peer of reports.keys()) this.#everMembers.add(peer)
     const now = this.#deps.clock.monotonic()
     for (const peer of this.#silentSince.keys())
       if (reports.get(peer)?.confirms !== false) this.#silentSince.delete(peer)
