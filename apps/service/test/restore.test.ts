@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { PassThrough } from 'node:stream'
+import { PassThrough, Readable } from 'node:stream'
 import { sealed } from '@cluster/runtime/backup'
 import { writeStream } from '@cluster/runtime/files'
 import { MemoryLogger } from '@cluster/testkit'
@@ -8,6 +8,7 @@ import { describe, expect, it } from 'vitest'
 import { loadPeer } from '../src/daemon/load-peer.ts'
 import { rootCauseOf } from '../src/failure.ts'
 import { exportedLines } from '../src/state/export.ts'
+import { parseFactors } from '../src/state/restored-pins.ts'
 import { runRestore } from '../src/state/run-restore.ts'
 import { prepareData } from '../src/upgrade/prepare-data.ts'
 import { goldenText } from './config/golden-file.ts'
@@ -99,4 +100,44 @@ it('a backup that was changed is refused, and nothing is replaced', async () => 
   })
   expect(await pins()).toEqual([`${A} a`])
   expect(existsSync(join(folder, 'raft.old.0'))).toBe(false)
+})
+
+describe('a backup from stdin', () => {
+  const restoreText = async (lines: readonly string[], edit: (text: string) => string, more = {}, force = true) => {
+    const peer = stoppedPeer()
+    const facts = { cluster: null, index: 9, time: '2026-12-20T10:00:00.000Z' }
+    const input = new PassThrough().end(edit((await Array.fromAsync(sealed(Readable.from(lines), facts))).join('')))
+    const output = new PassThrough()
+    const session = { ...peer.session, force }
+    await runRestore({ session, file: '-', isDryRun: false, say, input, output, ...more })
+    const stored = (await Array.fromAsync(exportedLines(await peer.peer(), session.logger))).join('')
+    return { output: String(output.read()), stored }
+  }
+  const same = (text: string) => text
+  const thrice = `{"cid":"${A}","replication_factor_min":3,"replication_factor_max":4}\n`
+  const expired = `{"cid":"${B}","replication_factor_min":-1,"replication_factor_max":-1,"expire_at":"2020-01-01T00:00:00Z"}\n`
+
+  it.each(['\r\n', '\r'])('is restored with the line end %j and a byte order mark', async (end) => {
+    const edit = (text: string) => `\ufeff${text.trim().replaceAll('\n', end)}`
+    const { stored } = await restoreText([lineOf(A, 'a'), lineOf(B, 'b')], edit)
+    expect(stored.match(/"name":"."/g)).toEqual(['"name":"a"', '"name":"b"'])
+  })
+
+  it('needs --force, since no question can be answered', async () => {
+    await expect(restoreText([], same, {}, false)).rejects.toThrow('add --force')
+  })
+
+  it('has its expired pins counted, and those that need other peers', async () => {
+    const { output, stored } = await restoreText([thrice, expired], same)
+    expect(output).toMatch(/\nexpired pins: 1\. .*\npins that need more than one peer: 1\. .* 3 for all of them/)
+    expect(stored).toContain('"replication_factor_min":3,"replication_factor_max":4')
+  })
+
+  it('gets lower replication factors on request, except for pins on every peer', async () => {
+    const { output, stored } = await restoreText([thrice, expired], same, { factors: parseFactors(undefined, 1) })
+    expect(output).not.toContain('more than one peer')
+    expect(stored.match(/(?<=factor_m..":)-?\d/g)).toEqual(['1', '1', '-1', '-1'])
+    expect(() => parseFactors(3, 2)).toThrow('--replication-min 3 is above --replication-max 2')
+    expect(() => parseFactors(0, undefined)).toThrow('--replication-min is 0')
+  })
 })

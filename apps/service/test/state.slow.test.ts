@@ -156,14 +156,17 @@ describe('state import', () => {
     expect(readdirSync(conf()).filter((name) => name.startsWith('raft'))).toEqual(['raft', 'raft.format'])
   })
 
-  it('leaves the peer a cluster of its own, which gets its identity from its first leader', async () => {
+  it('leaves the peer a cluster of its own, with a new identity from its start', async () => {
     await run(['import', '-f'], line(A, 'na'))
     const folder = new RaftFolder(at('raft'))
     const storage = new FileStorage({ folder: folder.path, nodeId: SELF, logger })
     const { snapshot, entries, hardState } = await storage.open()
     await storage.close()
     expect(snapshot).toMatchObject({ index: 2, term: 1, configuration: { servers: [{ id: SELF, suffrage: 'voter' }] } })
-    expect({ entries, hardState }).toEqual({ entries: [], hardState: { term: 1, vote: undefined, group: '' } })
+    expect({ entries, hardState }).toEqual({
+      entries: [],
+      hardState: { term: 1, vote: undefined, group: expect.stringMatching(/^[0-9a-f]{32}$/) },
+    })
     await folder.claim('0123456789abcdef0123456789abcdef')
     await run(['import', '-f'], line(B, 'nb'))
     expect(await folder.clusterId()).toBeUndefined()

@@ -248,6 +248,7 @@ function warnOfStrangers({ raft }: ComposedPeer, { self, initPeerset, folder, lo
   if (strangers.length === 0) return
   logger.warn(
     `the data in ${folder.path} belongs to a cluster without ${strangers.join(', ')}, which init_peerset lists. ` +
-      'To join their cluster start this peer with --bootstrap and the address of one of them',
+      'To join their cluster start this peer with --bootstrap and the address of one of them. If this peer was ' +
+      'restored from a backup, start them with --bootstrap and the address of this peer instead',
   )
 }

@@ -26,6 +26,7 @@ const NO_NOTE: StartNote = { peerset: [], members: [], isAnew: false }
 export async function askWhoHasLog(parts: OpenParts, former: readonly PeerId[]): Promise<WithoutLog> {
   const plan = await planOf(parts, former)
   const isAlone = plan.list.length + plan.known.length === 1
+  if (isAlone && plan.note.hadLog) parts.logger.error(emptyStartText(parts.folder.path))
   const decided = isAlone ? ({ type: 'found', list: plan.list } as const) : await decideWithOthers(parts, plan)
   switch (decided.type) {
     case 'found':
@@ -152,6 +153,11 @@ function refusalBy(peer: PeerId, { self, network, standings }: OpenParts, { list
     address,
   })
 }
+
+const emptyStartText = (folder: string): string =>
+  `this peer had a pinset, but ${folder} has no log, and no other peer is known: it starts a new cluster without pins. ` +
+  'The content in IPFS stays. If a volume is not mounted, stop the peer and mount it; otherwise restore a backup with ' +
+  '`ipfs-cluster-ctl restore` (docs/operations/backup.md)'
 
 export const GOING_ON =
   'init_peerset is empty: going on with the peerset of a first start that never had a leader. ' +

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import {
   alsoAsSnapshot,
@@ -34,22 +35,49 @@ export interface ImportRequest {
 }
 
 /**
- * Replaces the state of a stopped peer by the pins of the input. Gives the number of pins.
- *
- * The new state is built in another folder. It replaces the old one only when it is complete, and the old one is
- * renamed to a backup. With an `init_peerset`, all peers in it must import the same pins before they start. Without
- * one, this peer is alone, and others can join it.
+ * Replaces the state of a stopped peer by the pins of the input. Gives the number of pins. With an `init_peerset`, all
+ * peers in it must import the same pins before they start. Without one, this peer is alone, and others can join it.
  */
 export async function importState(request: ImportRequest): Promise<number> {
   const { peer, input, name, overrides, allowEmpty, logger } = request
-  const target = peer.config.consensus.raft.data_folder
   const voters = initialVoters(peer.config.consensus.raft.init_peerset, peer.identity.id)
-  const draft = new RaftFolder(`${target}.import`)
+  const pins = async function* () {
+    let isEmpty = true
+    for await (const records of importPins(input, { file: name, overrides: given(overrides) })) {
+      isEmpty &&= records.length === 0
+      yield records
+    }
+    if (isEmpty && !allowEmpty)
+      throw new ClusterError('BAD_REQUEST', {
+        why: `${name}: there are no pins in it. If that is meant, add --allow-empty`,
+      })
+  }
+  try {
+    const count = await replaceState(peer, voters, pins(), logger)
+    if (voters.length > 1)
+      logger.info(`init_peerset: import the same pins on each of ${voters.join(', ')}, then start them`)
+    return count
+  } catch (err) {
+    throw isClusterError(err, 'DATA_DAMAGED') && err.data.file === name ? badInput(err.data) : err
+  }
+}
+
+/**
+ * Makes a stopped peer one of `voters` in a new cluster with these pin records, and returns their number. The new state
+ * is built in another folder. It replaces the old one only when it is complete, and the old one is kept as a backup.
+ */
+export async function replaceState(
+  peer: LoadedPeer,
+  voters: readonly PeerId[],
+  pins: AsyncIterable<readonly Uint8Array[]>,
+  logger: Logger,
+): Promise<number> {
+  const target = new RaftFolder(peer.config.consensus.raft.data_folder)
+  const draft = await target.draft()
   await rm(draft.path, { recursive: true, force: true })
   try {
     await draft.create()
-    const pins = importPins(input, { file: name, overrides: given(overrides) })
-    const meta = snapshotOf(voters, await lastApplied(new RaftFolder(target).statePath))
+    const meta = snapshotOf(voters, await lastApplied(target.statePath))
     let count = 0
     const counted = async function* () {
       for await (const records of pins) {
@@ -58,17 +86,11 @@ export async function importState(request: ImportRequest): Promise<number> {
       }
     }
     await buildState(draft, { self: peer.identity.id, meta }, counted(), logger)
-    if (count === 0 && !allowEmpty)
-      throw new ClusterError('BAD_REQUEST', {
-        why: `${name}: there are no pins in it. If that is meant, add --allow-empty`,
-      })
     await cleanRaftFolder(peer.config, logger, draft)
-    if (voters.length > 1)
-      logger.info(`init_peerset: import the same pins on each of ${voters.join(', ')}, then start them`)
     return count
   } catch (err) {
     await rm(draft.path, { recursive: true, force: true })
-    throw isClusterError(err, 'DATA_DAMAGED') && err.data.file === name ? badInput(err.data) : err
+    throw err
   }
 }
 
@@ -100,7 +122,7 @@ const snapshotOf = (voters: readonly PeerId[], replaced: Index): SnapshotMeta =>
 async function buildState(
   folder: RaftFolder,
   { self, meta }: { readonly self: PeerId; readonly meta: SnapshotMeta },
-  pins: ReturnType<typeof importPins>,
+  pins: AsyncIterable<readonly Uint8Array[]>,
   logger: Logger,
 ): Promise<void> {
   const storage = new FileStorage({ folder: folder.path, nodeId: self, logger })
@@ -120,8 +142,10 @@ async function buildState(
       await state.close()
     }
     await sink.commit()
-    // The cluster gets its id from its first leader.
-    await storage.resetTo(meta, { term: meta.term, vote: undefined, group: '' })
+    // Several voters get the id from their first leader. A sole one needs it from its start: without an id it would
+    // follow a leader of its former cluster, or vote for one.
+    const group = meta.configuration.servers.length === 1 ? randomBytes(16).toString('hex') : ''
+    await storage.resetTo(meta, { term: meta.term, vote: undefined, group })
   } finally {
     await storage.close()
   }

@@ -1,59 +1,96 @@
-import { createReadStream } from 'node:fs'
 import type { Readable, Writable } from 'node:stream'
-import { decodePinRecord, differencesOf, PinTextReader, pinsOfBackup } from '@cluster/core'
+import { UsageError } from '@cluster/cli'
+import { decodePinRecord, differencesOf, encodePinRecord, importPins, PinTextReader, pinsOfBackup } from '@cluster/core'
 import { errorText, isClusterError, type Logger, type Pin } from '@cluster/interface'
-import { checkBackup } from '@cluster/runtime/backup'
+import { systemClock } from '@cluster/runtime'
+import { checkBackup, checked } from '@cluster/runtime/backup'
+import { openRereadable, type Rereadable } from '@cluster/runtime/rereadable'
 import type { Session } from '../commands/base-command.ts'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import { during } from '../failure.ts'
 import { Prompt } from '../prompt.ts'
 import { exportedLines } from './export.ts'
-import { importState } from './import.ts'
+import { replaceState } from './import.ts'
+import { type Factors, RestoreNotes, withFactors } from './restored-pins.ts'
 import { withStoppedPeer } from './with-peer.ts'
 
 export interface RestoreCommand {
   session: Session
+  /** A file, a pipe, or `-` for `input`. */
   file: string
   isDryRun: boolean
+  factors?: Factors | undefined
   say(text: string): void
   input: Readable
   output: Pick<Writable, 'write'>
 }
 
-/** Tells what a backup changes, and then replaces the state of a stopped peer by it. */
-export async function runRestore({ session, file, isDryRun, say, input, output }: RestoreCommand): Promise<void> {
+/** Verifies a backup, tells what it changes, and then makes a stopped peer the only voter of a cluster with its pins. */
+export async function runRestore(command: RestoreCommand): Promise<void> {
+  const { session, file, isDryRun, factors, say, input, output } = command
   const { logger } = session
-  const { pins, time } = await during('reading the backup', () => checkBackup(createReadStream(file), file))
+  await using backup = await during('reading the backup', () => openRereadable(file, () => input))
+  if (backup.isStdin && !isDryRun && !session.force)
+    throw new UsageError('the backup comes from stdin, so nothing can be confirmed there. Fix: add --force')
+  const { pins, time } = await during('reading the backup', () => checkBackup(backup.read(), backup.name))
   await withStoppedPeer(session, say, async (peer) => {
-    const counts = { added: 0, changed: 0, removed: 0 }
-    try {
-      for await (const { what, line } of planOf(peer, file, logger)) {
-        counts[what]++
-        if (isDryRun) output.write(`${line}\n`)
-      }
-      const { added, changed, removed } = counts
-      output.write(`the backup of ${time} has ${pins} pins: ${added} added, ${changed} changed, ${removed} removed\n`)
-    } catch (err) {
-      // A state that cannot be read is no obstacle: it may be the reason for the restore.
-      if (!isClusterError(err)) throw err
-      output.write(`the backup of ${time} has ${pins} pins. The present state cannot be read: ${errorText(err)}\n`)
-    }
-    if (isDryRun) return
-    const prompt = new Prompt(input, output)
-    const question = 'The pinset (state) of this peer will be replaced. Continue? [y/n]:'
-    const goOn = session.force || (await prompt.confirm(question))
-    await prompt.close()
-    if (!goOn) return
-    const overrides = { replicationFactorMin: 0, replicationFactorMax: 0, allocations: [] }
-    const request = { peer, input: createReadStream(file), name: file, overrides, allowEmpty: true, logger }
-    const count = await during('restoring state', () => importState(request))
-    logger.info(`state restored: ${count} pins. Start this peer, and let the others join it`)
+    const summary = await during('reading the backup', () => preview(command, peer, backup))
+    output.write(`the backup of ${time} has ${pins} pins${summary.join('\n')}\n`)
+    if (isDryRun || !(session.force || (await confirm(command)))) return
+    const count = await during('restoring state', () =>
+      replaceState(peer, [peer.identity.id], recordsOf(backup, factors), logger),
+    )
+    logger.info(
+      `state restored: ${count} pins. This peer is the only member of a new cluster. Start it first; then run ` +
+        '`state cleanup` on each of the others, and start it with --bootstrap and the address of this peer',
+    )
   })
 }
 
-async function* planOf(peer: LoadedPeer, file: string, logger: Logger) {
-  const backup = pinsOfBackup(createReadStream(file), file)
-  for await (const differences of differencesOf(pinsNow(peer, logger), backup)) {
+async function confirm({ input, output }: RestoreCommand): Promise<boolean> {
+  const prompt = new Prompt(input, output)
+  const goOn = await prompt.confirm('The pinset (state) of this peer will be replaced. Continue? [y/n]:')
+  await prompt.close()
+  return goOn
+}
+
+/** Lists the changes of a dry run, and returns the lines of the summary. */
+async function preview(command: RestoreCommand, peer: LoadedPeer, backup: Rereadable): Promise<readonly string[]> {
+  const { session, isDryRun, factors, output } = command
+  const wanted = async function* (notes: RestoreNotes) {
+    for await (const read of pinsOfBackup(backup.read(), backup.name)) {
+      const pins = factors === undefined ? read : read.map((pin) => withFactors(pin, factors))
+      notes.count(pins)
+      yield pins
+    }
+  }
+  try {
+    const notes = new RestoreNotes(systemClock.now())
+    const counts = { added: 0, changed: 0, removed: 0 }
+    for await (const { what, line } of planOf(pinsNow(peer, session.logger), wanted(notes))) {
+      counts[what]++
+      if (isDryRun) output.write(`${line}\n`)
+    }
+    return [`: ${counts.added} added, ${counts.changed} changed, ${counts.removed} removed`, ...notes.lines()]
+  } catch (err) {
+    // A state that cannot be read is no obstacle: it may be the reason for the restore. A bad backup throws again.
+    if (!isClusterError(err)) throw err
+    const notes = new RestoreNotes(systemClock.now())
+    for await (const _ of wanted(notes));
+    return [`. The present state cannot be read: ${errorText(err)}`, ...notes.lines()]
+  }
+}
+
+/** Verifies the backup again, since its file may have been written to meanwhile. */
+async function* recordsOf(backup: Rereadable, factors: Factors | undefined): AsyncGenerator<readonly Uint8Array[]> {
+  for await (const records of importPins(checked(backup.read(), backup.name), { file: backup.name }))
+    yield factors === undefined
+      ? records
+      : records.map((record) => encodePinRecord(withFactors(decodePinRecord(record), factors)))
+}
+
+async function* planOf(now: AsyncIterable<readonly Pin[]>, backup: AsyncIterable<readonly Pin[]>) {
+  for await (const differences of differencesOf(now, backup)) {
     for (const { stored, wanted, keys } of differences) {
       const pin = wanted ?? stored
       if (pin === undefined) continue

@@ -9,7 +9,8 @@ standard input. Nothing is changed before all of it was read; the old state is
 kept beside the new one as raft.old.N.
 
 Afterwards this peer is a cluster of its own: clean up the other peers and let
-them join it.`
+them join it. With an init_peerset, import the same file on each of its peers
+instead.`
 
   static override args = {
     file: Args.string({ description: 'the file to import' }),

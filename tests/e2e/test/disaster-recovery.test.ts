@@ -1,0 +1,125 @@
+import { execFileSync, spawnSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { within } from '../src/checks.ts'
+import { TestCluster } from '../src/cluster.ts'
+import type { Peer } from '../src/peer.ts'
+import { addText, allocations, pinnedEverywhere, unpin } from '../src/pins.ts'
+import { getJson, statusOf } from '../src/small-disk.ts'
+
+/** The procedure of docs/operations/backup.md#without-a-running-cluster. */
+
+const backupOf = async ({ restUrl }: Peer): Promise<string> => (await fetch(`${restUrl}/backup`)).text()
+
+async function state(peer: Peer, words: readonly string[], stdin = ''): Promise<void> {
+  const { code, stderr } = await peer.service(['state', ...words], {}, stdin)
+  expect(code, stderr).toBe(0)
+}
+
+it('a restored peer leads despite init_peerset and a stale peer, and former holders keep their pins', async () => {
+  await using cluster = await TestCluster.create()
+  const [first, second] = await cluster.addPeers(2)
+  if (!first || !second) throw new RangeError('two peers')
+  await cluster.startFixed()
+  const { peers } = cluster
+  const own = await addText(second, 'own', 'own', `&cid-version=1&replication=1&user-allocations=${second.id}`)
+  const both = await addText(first, 'both', 'both', '&replication=2')
+  for (const cid of [own, both]) await pinnedEverywhere(first, cid, peers)
+  const backup = await backupOf(first)
+  await Promise.all(peers.map((peer) => peer.kill()))
+
+  await state(first, ['restore', '--force', '-'], backup.replaceAll('\n', '\r\n'))
+  second.start()
+  first.start()
+  await first.ready()
+  await within(20_000, peers, async () => {
+    expect(first.log).toContain('pins are allocated to peers that are not members')
+    expect(await getJson(first, '/health/replicas')).toMatchObject({ under_replicated: 2, unavailable: 1 })
+  })
+  expect((await fetch(`${second.restUrl}/health/ready`).catch(() => undefined))?.ok).not.toBe(true)
+
+  await second.stop()
+  await state(second, ['cleanup', '--force'])
+  second.start({ args: ['--bootstrap', first.address] })
+  await second.ready()
+  for (const cid of [own, both]) await pinnedEverywhere(first, cid, peers)
+  expect((await statusOf(first, own)).allocations).toEqual([second.id])
+  await unpin(first, own)
+  await within(20_000, peers, async () => expect(second.log).toMatch(new RegExp(`IPFS: unpinned.*${own}`)))
+})
+
+it('shards that an add had not marked yet stay with their restored root', async () => {
+  await using cluster = await TestCluster.create()
+  const peer = await cluster.addPeer()
+  await cluster.startFixed()
+  const text = Array.from({ length: 150_000 }, (_, i) => i).join()
+  await addText(peer, 'big', text, '&shard=true&shard-size=400000')
+  const all = await allocations(peer)
+  expect(all.size).toBeGreaterThan(4)
+  const lines = (await backupOf(peer)).split(/(?<=\n)/)
+  const { backup } = JSON.parse(lines.pop() ?? '')
+  const unmarked = lines.join('').replaceAll(' roots"', ` ${peer.id}/1-1"`)
+  expect(unmarked.match(/\/1-1"/g)).toHaveLength(all.size - 1)
+  const sha256 = createHash('sha256').update(unmarked).digest('hex')
+  await peer.stop()
+  await state(peer, ['restore', '--force', '-'], `${unmarked}${JSON.stringify({ backup: { ...backup, sha256 } })}\n`)
+  peer.start()
+  await peer.ready()
+  await within(20_000, [peer], async () => expect(await backupOf(peer)).not.toContain('/1-1"'))
+  expect(await allocations(peer)).toEqual(all)
+})
+
+it('a sole peer doubts a clock that has jumped while it was off, and says when its raft folder is gone', async () => {
+  await using cluster = await TestCluster.create()
+  const peer = await cluster.addPeer()
+  const raft = join(peer.setup.folder, 'raft')
+  await cluster.startFixed()
+  await peer.stop()
+  const { now } = JSON.parse(await readFile(join(raft, 'clock.json'), 'utf8'))
+  await writeFile(join(raft, 'clock.json'), JSON.stringify({ now: now - 86_400_000 }))
+  peer.start()
+  await peer.ready()
+  await peer.stop()
+  expect(peer.log).toContain('stay until it has run for 60 more minutes')
+  expect(peer.log).not.toContain('this peer had a pinset')
+
+  await rm(raft, { recursive: true })
+  peer.start()
+  await within(20_000, [peer], async () => expect(peer.log).toContain(`this peer had a pinset, but ${raft} has no log`))
+})
+
+const canMount = spawnSync('unshare', ['--map-root-user', '--mount', 'true']).status === 0
+if (!canMount) console.log('not tested, because mount namespaces are not available: raft as a mount point')
+
+it.runIf(canMount)(
+  'a raft folder that is a mount point is put away on removal, restored, imported and cleaned',
+  async () => {
+    await using cluster = await TestCluster.create()
+    const volume = join(cluster.folder, 'volume')
+    const raft = join(cluster.folder, 'mounted', 'raft')
+    const mount = ['sh', '-c', 'mount --bind "$0" "$1" && shift && exec "$@"', volume, raft]
+    for (const folder of [volume, raft]) await mkdir(folder, { recursive: true })
+    const other = await cluster.addPeer()
+    const peer = await cluster.addPeer({ name: 'mounted', enter: ['unshare', '--map-root-user', '--mount', ...mount] })
+    await cluster.startFixed()
+    const cid = await addText(other, 'file', 'text')
+    const backup = await backupOf(other)
+    await other.ctlOk('peers', 'rm', peer.id)
+    expect(await peer.exited(), peer.tail()).toBe(0)
+
+    const fifo = join(cluster.folder, 'fifo')
+    execFileSync('mkfifo', [fifo])
+    await Promise.all([writeFile(fifo, backup), state(peer, ['restore', '--force', fifo])])
+    peer.start()
+    await peer.ready()
+    expect([...(await allocations(peer))]).toEqual([cid])
+    await peer.stop()
+    await state(peer, ['import', '--force'], backup)
+    await state(peer, ['cleanup', '--force'])
+    const hasLog = (folder: string) => existsSync(join(volume, folder, 'wal'))
+    expect(['.', 'raft.old.0', 'raft.old.1', 'raft.old.2'].map(hasLog)).toEqual([false, true, true, true])
+  },
+)
