@@ -1,6 +1,6 @@
 import { closeSync, openSync } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { isatty, ReadStream } from 'node:tty'
+import { ReadStream } from 'node:tty'
 
 /** Asks a question on stderr. Resolves to true only for "y" or "yes". */
 export type Confirm = (question: string) => Promise<boolean>
@@ -34,7 +34,7 @@ function hasTerminal(): boolean {
  */
 export function terminalConfirm({ readsStdin = false }: { readonly readsStdin?: boolean } = {}): Confirm | undefined {
   if (!process.stderr.isTTY) return undefined
-  if (!readsStdin) return isatty(0) ? (question) => ask(question, process.stdin) : undefined
+  if (!readsStdin) return process.stdin.isTTY ? (question) => ask(question, process.stdin) : undefined
   if (!hasTerminal()) return undefined
   return async (question) => {
     const terminal = new ReadStream(openSync('/dev/tty', 'r'))

@@ -4,14 +4,17 @@ import { RestError } from '@cluster/rest-api/client'
 export const isUnknownRoute = (err: unknown): err is RestError =>
   err instanceof RestError && [404, 405].includes(err.status) && err.code === undefined
 
-/** Awaits a call about replicas. Replaces the bare 404 of a peer that does not count them by the cause and the fix. */
-export async function needingReplicaCounts<T>(call: Promise<T>): Promise<T> {
+/** Awaits a call. Replaces the bare 404 of a peer that lacks its route by the cause and the fix. */
+export async function needingRoute<T>(lack: string, call: Promise<T>): Promise<T> {
   try {
     return await call
   } catch (err) {
     if (!isUnknownRoute(err)) throw err
-    const why =
-      'the contacted peer does not count replicas: it is a Go peer or an older release. Upgrade it, or name another with --host'
+    const why = `the contacted peer ${lack}: it is a Go peer or an older release. Upgrade it, or name another with --host`
     throw new RestError(err.status, why, undefined, { cause: err })
   }
 }
+
+export const needingReplicaCounts = <T>(call: Promise<T>): Promise<T> => needingRoute('does not count replicas', call)
+
+export const NO_HISTORY = 'keeps no history'

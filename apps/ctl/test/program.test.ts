@@ -551,6 +551,8 @@ it('commands lists them all', async () => {
       'rebalance',
       'backup',
       'restore',
+      'history',
+      'undo',
       'config',
       'config reload',
       'version',

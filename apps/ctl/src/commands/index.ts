@@ -10,6 +10,7 @@ import { HealthAlerts } from './health/alerts.ts'
 import { HealthBandwidth } from './health/bandwidth.ts'
 import { HealthGraph } from './health/graph.ts'
 import { HealthMetrics } from './health/metrics.ts'
+import { History } from './history.ts'
 import { Id } from './id.ts'
 import { IpfsGc } from './ipfs/gc.ts'
 import { LogLevel } from './log/level.ts'
@@ -29,6 +30,7 @@ import { Rebalance } from './rebalance.ts'
 import { Recover } from './recover.ts'
 import { Restore } from './restore.ts'
 import { Status } from './status.ts'
+import { Undo } from './undo.ts'
 import { Verify } from './verify.ts'
 import { Version } from './version.ts'
 
@@ -55,6 +57,8 @@ export const COMMANDS = {
   rebalance: Rebalance,
   backup: Backup,
   restore: Restore,
+  history: History,
+  undo: Undo,
   'config:reload': ConfigReloadCommand,
   version: Version,
   'health:graph': HealthGraph,

@@ -1,18 +1,44 @@
 import type { BackupFacts, RestoredPin } from '@cluster/interface'
+import { countOf } from './human.ts'
+import { visible } from './visible.ts'
 
 export const restoredText = ({ cid, name, change, what, error }: RestoredPin): string =>
   `${change.padEnd(6)} ${cid}${name === '' ? '' : ` | ${name}`}${what === '' ? '' : ` (${what})`}${error === '' ? '' : `: ERROR: ${error}`}`
 
-type Counts = Readonly<Record<RestoredPin['change'] | 'failed', number>>
+/** The keys are those of the JSON output. `under_replicated` is a part of `add` and `change`. */
+export type StepCounts = Record<RestoredPin['change'] | 'failed' | 'expired' | 'under_replicated', number>
 
-export function restoreSummary({ time, pins }: BackupFacts, counts: Counts, isDryRun: boolean): string {
+const ifAny = (count: number, text: string): readonly string[] => (count === 0 ? [] : [text])
+
+export function restoreSummary({ time, pins }: BackupFacts, counts: StepCounts, isDryRun: boolean): string {
   const { add, change, remove, keep, failed } = counts
   const toBe = isDryRun ? 'to be ' : ''
   return [
-    `${pins} ${pins === 1 ? 'pin' : 'pins'} in the backup of ${time}: ${add} ${toBe}added`,
+    `${countOf(pins, 'pin')} in the backup of ${visible(time)}: ${add} ${toBe}added`,
     `${change} ${toBe}changed`,
     `${remove} ${toBe}removed`,
-    ...(keep === 0 ? [] : [`${keep} that it does not have stay`]),
-    ...(failed === 0 ? [] : [`${failed} failed`]),
+    ...ifAny(keep, `${keep} that it does not have stay`),
+    ...ifAny(failed, `${failed} failed`),
   ].join(', ')
 }
+
+export function undoSummary({ add, change, keep, failed }: StepCounts, isDryRun: boolean): string {
+  const toBe = isDryRun ? 'to be ' : ''
+  return [
+    `${countOf(add, 'pin')} ${toBe}brought back`,
+    `${change} ${toBe}changed back`,
+    ...ifAny(keep, `${keep} left as they are`),
+    ...ifAny(failed, `${failed} failed`),
+  ].join(', ')
+}
+
+export const adviceLines = ({ expired, under_replicated: underReplicated }: StepCounts): readonly string[] => [
+  ...ifAny(expired, `Skipped as expired: ${countOf(expired, 'pin')}. --dry-run lists them; "pin add" pins one again.`),
+  ...ifAny(
+    underReplicated,
+    `Fewer peers than the minimum replication factor: ${countOf(underReplicated, 'pin')}. Add peers, or lower the factors with "restore --rmin N --rmax N".`,
+  ),
+]
+
+export const undoHint = (operation: string): string =>
+  `To bring back the removed and changed pins: ipfs-cluster-ctl undo ${visible(operation)}`

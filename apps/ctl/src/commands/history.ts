@@ -1,0 +1,84 @@
+import { Args, Flags } from '@cluster/cli'
+import type { HistoryFilter } from '@cluster/interface'
+import { ROUTES } from '@cluster/rest-api/contract'
+import { cidArgument } from '../arguments.ts'
+import { ClientError, Ended, EXIT } from '../client-error.ts'
+import { terminalConfirm } from '../confirm.ts'
+import { entryText, operationText, purgedText } from '../format/history.ts'
+import { countOf } from '../format/human.ts'
+import { NO_HISTORY, needingRoute } from '../unknown-route.ts'
+import { BaseCommand, type Session } from './base-command.ts'
+
+export class History extends BaseCommand {
+  static override summary = 'List what was unpinned or overwritten'
+  static override description = `
+Without a CID, this command lists the operations that unpinned pins or overwrote their
+options, newest first. With a CID or --operation it lists the pins; with --enc=json
+also their former options. "ipfs-cluster-ctl undo OPERATION" brings them back.
+
+The content of a bulk removal is protected from garbage collection for a grace period.
+--purge ends that now, for one operation or for all. On a terminal it asks first. Its
+exit code is 0 only if every peer has confirmed.`
+  static override argsUsage = '[CID]'
+  static override args = { cid: Args.string() }
+  static override flags = {
+    operation: Flags.string({ description: 'Only the pins of this operation' }),
+    limit: Flags.integer({ default: 100, description: 'How many operations to list' }),
+    purge: Flags.boolean({ description: 'Let garbage collection delete the held content now' }),
+    yes: Flags.boolean({ char: 'y', description: 'Purge without asking' }),
+  }
+
+  async run(): Promise<void> {
+    const { args, argv, flags } = await this.parse(History)
+    const { operation } = flags
+    // Neither mistake may turn into a purge of everything.
+    if (operation === '') throw new ClientError('', '--operation is empty')
+    if (flags.purge && argv.length > 0)
+      throw new ClientError('', '--purge takes no argument: name an operation with --operation, or none for all')
+    if (argv.length > 1) throw new ClientError('', 'need at most one CID')
+    const doing = 'parsing cid (for an operation, use --operation)'
+    const cid = args.cid === undefined ? undefined : cidArgument(args.cid, doing)
+    const session = await this.session(flags)
+    if (flags.purge) return needingRoute(NO_HISTORY, purge(session, operation, flags.yes))
+    const isFiltered = cid !== undefined || operation !== undefined
+    await needingRoute(
+      NO_HISTORY,
+      isFiltered ? listPins(session, { cid, operation }) : listOperations(session, flags.limit),
+    )
+  }
+}
+
+async function listOperations({ client, out }: Session, limit: number): Promise<void> {
+  let count = 0
+  for await (const summary of client.operations({ limit })) {
+    await out.item(summary, ROUTES.operations.answer.codec, operationText)
+    count++
+  }
+  if (count === 0) process.stderr.write('The history is empty.\n')
+  if (count === limit) process.stderr.write('There may be older operations: raise --limit to list them.\n')
+}
+
+async function listPins({ client, out }: Session, filter: HistoryFilter): Promise<void> {
+  let isEmpty = true
+  for await (const entry of client.history(filter)) {
+    await out.item(entry, ROUTES.history.answer.codec, entryText)
+    isEmpty = false
+  }
+  if (isEmpty) process.stderr.write('The history has no such entry.\n')
+}
+
+async function purge({ client, out }: Session, operation: string | undefined, isConfirmed: boolean): Promise<void> {
+  const confirm = isConfirmed ? undefined : terminalConfirm()
+  const question =
+    `Release the held content of ${operation === undefined ? 'ALL operations' : `operation ${operation}`}? ` +
+    'Garbage collection then deletes it, and "undo" cannot bring it back.'
+  if (confirm !== undefined && !(await confirm(question))) throw new ClientError('', 'cancelled: nothing was changed')
+  const peers = await client.purge({ operation })
+  for (const peer of peers) await out.item(peer, ROUTES.purge.answer.codec, purgedText)
+  const failed = peers.filter(({ error }) => error !== '').length
+  if (peers.length > 0 && failed === 0) return
+  process.stderr.write(
+    `${failed === 0 ? 'The peers' : countOf(failed, 'peer')} did not confirm, and may hold the content until its grace period ends. Run the command again later.\n`,
+  )
+  throw new Ended(EXIT.client)
+}

@@ -1,0 +1,26 @@
+import { type HistoryEntry, nanosOf, type OperationInfo, type OperationSummary, type Purged } from '@cluster/interface'
+import { countOf } from './human.ts'
+import { localTime } from './time.ts'
+
+const timeText = (ms: number): string => `${localTime(nanosOf(ms))} UTC`
+
+const operationLine = ({ operation, time, command, user, heldUntil }: OperationInfo, what: readonly string[]): string =>
+  [
+    operation,
+    timeText(time),
+    `${command || 'through a Go peer'}${user === '' ? '' : ` by ${user}`}`,
+    ...what,
+    ...(heldUntil === undefined ? [] : [`content held until ${timeText(heldUntil)}`]),
+  ].join(' | ')
+
+export const operationText = (summary: OperationSummary): string =>
+  operationLine(summary, [`${summary.unpinned} unpinned, ${summary.overwritten} overwritten`])
+
+export const entryText = (entry: HistoryEntry): string => {
+  const { change, pin } = entry
+  const what = `${change === 'unpin' ? 'unpinned' : 'overwritten'} ${pin.cid}`
+  return operationLine(entry, pin.name === '' ? [what] : [what, pin.name])
+}
+
+export const purgedText = ({ peer, pins, error }: Purged): string =>
+  error === '' ? `${peer} | content of ${countOf(pins, 'pin')} released` : `${peer} | ERROR: ${error}`

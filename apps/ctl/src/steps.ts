@@ -1,0 +1,79 @@
+import type { RestoredPin } from '@cluster/interface'
+import { ROUTES } from '@cluster/rest-api/contract'
+import { Ended, EXIT } from './client-error.ts'
+import { adviceLines, restoredText, type StepCounts, undoHint } from './format/restored.ts'
+import type { Output } from './output.ts'
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+
+/** Counts the steps of a bulk change. */
+export class Tally {
+  readonly counts: StepCounts = { add: 0, change: 0, remove: 0, keep: 0, failed: 0, expired: 0, under_replicated: 0 }
+  operation: string | undefined
+  /** An operation that only adds pins is not in the history. */
+  isUndoable = false
+
+  add({ change, what, error, operation, isUnderReplicated }: RestoredPin): void {
+    this.operation ??= operation
+    this.isUndoable ||= change === 'change' || change === 'remove'
+    if (error !== '') this.counts.failed++
+    else this.counts[change === 'keep' && what === 'expired' ? 'expired' : change]++
+    if (error === '' && isUnderReplicated) this.counts.under_replicated++
+  }
+}
+
+/** Calls `report` if a signal ends the process before the result is disposed. */
+function beforeSignal(report: () => void): Disposable {
+  const stop = () => {
+    for (const signal of SIGNALS) process.off(signal, onSignal)
+  }
+  const onSignal = (signal: NodeJS.Signals) => {
+    stop()
+    report()
+    // The shell must see that the signal has ended the process.
+    process.kill(process.pid, signal)
+  }
+  for (const signal of SIGNALS) process.on(signal, onSignal)
+  return { [Symbol.dispose]: stop }
+}
+
+export interface StepsOptions {
+  readonly isDryRun: boolean
+  summary(counts: StepCounts): string
+}
+
+/**
+ * Runs a bulk change, and prints its failed steps (all steps in a dry run), a summary, and how to undo it. If it breaks
+ * off, stderr says how to undo what was done. Ends with exit code 1 if a step has failed.
+ */
+export async function printSteps(
+  steps: AsyncIterable<RestoredPin>,
+  out: Output,
+  { isDryRun, summary }: StepsOptions,
+): Promise<void> {
+  const tally = new Tally()
+  const reportIncomplete = () => {
+    const hint =
+      tally.operation === undefined
+        ? '"ipfs-cluster-ctl history" shows whether pins were removed or changed.'
+        : undoHint(tally.operation)
+    if (!isDryRun)
+      process.stderr.write(`The operation may be incomplete: run the command again to finish it.\n${hint}\n`)
+  }
+  try {
+    using _ = beforeSignal(reportIncomplete)
+    for await (const step of steps) {
+      tally.add(step)
+      if (isDryRun || step.error !== '') await out.item(step, ROUTES.restore.answer.codec, restoredText)
+    }
+  } catch (err) {
+    // Without a step, the peer has refused the request, or could not be reached.
+    if (tally.operation !== undefined) reportIncomplete()
+    throw err
+  }
+  const { counts } = tally
+  const operation = tally.isUndoable ? tally.operation : undefined
+  if (out.isJson) out.json(JSON.stringify({ ...counts, operation }))
+  else out.line([summary(counts), ...adviceLines(counts), ...(operation ? [undoHint(operation)] : [])].join('\n'))
+  if (counts.failed > 0) throw new Ended(EXIT.client)
+}

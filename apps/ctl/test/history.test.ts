@@ -1,0 +1,179 @@
+import { once } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { ClusterError, type Purged, pinOf, type RestoredPin, type RestoreOptions } from '@cluster/interface'
+import { sealed } from '@cluster/runtime/backup'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { runProgram } from './run-program.ts'
+import { OTHER, startCluster } from './server.ts'
+
+/** Puts the commands of this test on a terminal whose user always gives this answer. */
+function answering(answer: string): void {
+  const typed = () => Object.assign(Readable.from([`${answer}\n`]), { isTTY: true })
+  const stdin = vi.spyOn(process, 'stdin', 'get').mockImplementation(typed as never)
+  const { isTTY } = process.stderr
+  process.stderr.isTTY = true
+  onTestFinished(() => {
+    stdin.mockRestore()
+    process.stderr.isTTY = isTTY
+  })
+}
+
+const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
+const TIME = Date.parse('2026-12-20T10:00:00Z')
+const INFO = { operation: 'op1', command: 'restore', user: 'alice', time: TIME, heldUntil: TIME + 86_400_000 }
+const HINT = 'ipfs-cluster-ctl undo op1\n'
+const step = (change: RestoredPin['change'], more: Partial<RestoredPin> = {}): RestoredPin => ({
+  ...{ cid: A, name: 'a', change, what: '', error: '', operation: 'op1' },
+  ...more,
+})
+
+async function backupFile(cluster: string): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), 'history-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const text = sealed((async function* () {})(), { cluster, index: 7, time: '2026-12-20T10:00:00.000Z' })
+  writeFileSync(join(folder, 'pins'), (await Array.fromAsync(text)).join(''))
+  return join(folder, 'pins')
+}
+
+async function peer(steps: readonly RestoredPin[] = [], failure?: Error) {
+  const { api, host } = await startCluster()
+  api.standing = { ...api.standing, cluster: 'here' }
+  const restores: RestoreOptions[] = []
+  const mocks = {
+    async *restore(backup: AsyncIterable<Uint8Array>, options: RestoreOptions) {
+      await Array.fromAsync(backup)
+      restores.push(options)
+      yield steps
+      if (failure) throw failure
+    },
+    undo: vi.fn(async function* () {
+      yield steps
+    }),
+    history: vi.fn(async function* () {
+      yield [{ ...INFO, heldUntil: undefined, change: 'unpin', pin: pinOf(A, { name: 'a\n' }) }]
+    }),
+    operations: async () => [{ ...INFO, unpinned: 12, overwritten: 1 }],
+    purge: vi.fn(async (): Promise<Purged[]> => [{ peer: OTHER, pins: 12, error: '' }]),
+  }
+  Object.assign(api, mocks)
+  const run = (...words: string[]) => runProgram(['-l', host, ...words])
+  return { ...mocks, restores, run, file: await backupFile('here') }
+}
+
+describe('restore', () => {
+  const REMOVALS = Array(12).fill(step('remove'))
+
+  it('in a script removes without asking, and says how to undo it', async () => {
+    const { run, file, restores } = await peer(REMOVALS)
+    const result = await run('restore', '--remove', '--purge', '--rmin', '1', '--rmax', '2', file)
+    expect(result).toEqual({ code: 0, stderr: '', stdout: expect.stringContaining(HINT) })
+    expect(restores).toMatchObject([{ purges: true, replicationMin: 1, replicationMax: 2, maxRemovals: undefined }])
+  })
+
+  it('on a terminal removes at most what was confirmed', async () => {
+    const { run, file, restores } = await peer(REMOVALS)
+    answering('y')
+    const { stderr } = await run('restore', '--remove', file)
+    expect(stderr).toContain(`remove ${A} | a\nand 2 more`)
+    expect(stderr).toContain('Remove 12 pins? [y/N] ')
+    expect(restores).toMatchObject([{ isDryRun: true }, { isDryRun: false, maxRemovals: 12 }])
+  })
+
+  it('changes nothing if the user declines, and does not ask with --yes', async () => {
+    const { run, file, restores } = await peer(REMOVALS)
+    answering('')
+    expect(await run('restore', '--remove', file)).toMatchObject({ code: 1, stdout: '' })
+    expect(restores).toMatchObject([{ isDryRun: true }])
+    expect((await run('restore', '--remove', '--yes', file)).code).toBe(0)
+  })
+
+  it('allows no removal if the plan had none to ask about', async () => {
+    const { run, file, restores } = await peer([step('add')])
+    answering('')
+    expect(await run('restore', '--remove', file)).toEqual({
+      code: 0,
+      stderr: '',
+      stdout: expect.not.stringContaining('undo'),
+    })
+    expect(restores[1]).toMatchObject({ maxRemovals: 0 })
+  })
+
+  it('counts expired and under-replicated pins', async () => {
+    const { run, file } = await peer([step('keep', { what: 'expired' }), step('change', { isUnderReplicated: true })])
+    expect((await run('restore', file)).stdout).toMatch(/expired: 1 pin\..*\nFewer peers .*: 1 pin\. .*--rmin/)
+    expect(JSON.parse((await run('--enc=json', 'restore', file)).stdout)).toEqual({
+      ...{ add: 0, change: 1, remove: 0, keep: 0, failed: 0 },
+      ...{ expired: 1, under_replicated: 1, operation: 'op1' },
+    })
+  })
+
+  it('warns of the backup of another cluster', async () => {
+    const { run } = await peer()
+    const { stderr } = await run('restore', await backupFile('there'))
+    expect(stderr).toBe('warning: the backup is from another cluster (there); this is here\n')
+  })
+
+  it('says how to undo it if it fails midway', async () => {
+    const { run, file } = await peer(REMOVALS, new ClusterError('STOPPED', {}))
+    expect(await run('restore', '--remove', file)).toMatchObject({ code: 2, stderr: expect.stringContaining(HINT) })
+  })
+})
+
+it('history lists operations, or the pins of a CID or an operation', async () => {
+  const { run, history } = await peer()
+  const start = 'op1 | 2026-12-20 10:00:00 UTC | restore by alice'
+  expect((await run('history')).stdout).toBe(
+    `${start} | 12 unpinned, 1 overwritten | content held until 2026-12-21 10:00:00 UTC\n`,
+  )
+  expect((await run('history', A)).stdout).toBe(`${start} | unpinned ${A} | a\\n\n`)
+  const { stdout } = await run('--enc=json', 'history', '--operation', 'op1')
+  expect(JSON.parse(stdout)).toMatchObject({ operation: 'op1', pin: { cid: A } })
+  expect(history.mock.calls).toMatchObject([[{ cid: A }], [{ operation: 'op1' }]])
+})
+
+it('a purge needs a clear request, and the confirmation of every peer', async () => {
+  const { run, purge } = await peer()
+  for (const words of [['op1'], ['--operation', '']]) expect((await run('history', '--purge', ...words)).code).toBe(1)
+  answering('')
+  expect((await run('history', '--purge')).code).toBe(1)
+  expect(purge).not.toHaveBeenCalled()
+  expect((await run('history', '--purge', '--yes', '--operation', 'op1')).code).toBe(0)
+  expect(purge.mock.calls).toMatchObject([[{ operation: 'op1' }]])
+  purge.mockResolvedValue([{ peer: OTHER, pins: 0, error: 'no answer' }])
+  expect(await run('history', '--purge', '--yes')).toMatchObject({ code: 1, stdout: `${OTHER} | ERROR: no answer\n` })
+})
+
+it('undo lists its plan in a dry run, and fails if a pin does', async () => {
+  const { run, undo } = await peer([step('add'), step('add', { error: 'no' })])
+  expect((await run('undo', 'op1', '--dry-run')).stdout).toContain(`add    ${A} | a\n`)
+  expect(await run('undo', 'op1')).toMatchObject({
+    code: 1,
+    stdout: `add    ${A} | a: ERROR: no\n1 pin brought back, 0 changed back, 1 failed\n`,
+  })
+  expect(undo.mock.calls).toMatchObject([
+    ['op1', { isDryRun: true }],
+    ['op1', { isDryRun: false }],
+  ])
+})
+
+it('a peer without a history says so, and still restores', async () => {
+  const older = createServer((req, res) => {
+    const line = `${JSON.stringify(step('remove'))}\n`
+    req.resume().on('end', () => (req.url?.startsWith('/restore') ? res.end(line) : res.writeHead(404).end()))
+  })
+  await once(older.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void older.close())
+  const run = (...words: string[]) => runProgram(['-l', `127.0.0.1:${(older.address() as AddressInfo).port}`, ...words])
+  for (const words of [['history'], ['history', '--purge'], ['undo', 'op1']])
+    expect(await run(...words)).toMatchObject({ code: 2, stdout: expect.stringContaining('keeps no history') })
+  answering('y')
+  expect(await run('restore', '--remove', await backupFile('here'))).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('this cannot be undone'),
+  })
+})
