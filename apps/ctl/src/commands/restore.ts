@@ -1,6 +1,6 @@
 import { Args, Flags } from '@cluster/cli'
 import { type BackupFacts, errorText, type RestoreOptions } from '@cluster/interface'
-import type { RestClient } from '@cluster/rest-api/client'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { checkBackup } from '@cluster/runtime/backup'
 import { openRereadable, type Rereadable } from '@cluster/runtime/rereadable'
 import { ClientError } from '../client-error.ts'
@@ -79,15 +79,11 @@ function unreadable(err: unknown): never {
   throw new ClientError('reading the backup', errorText(err))
 }
 
-/** Resolves to undefined if the peer lacks the route. */
-const ifSupported = <T>(call: Promise<T>): Promise<T | undefined> =>
-  call.catch((err: unknown) => {
+async function warnOfOtherCluster(client: RestClient, facts: BackupFacts): Promise<void> {
+  const status = await client.ready().catch((err: unknown) => {
     if (isUnknownRoute(err)) return undefined
     throw err
   })
-
-async function warnOfOtherCluster(client: RestClient, facts: BackupFacts): Promise<void> {
-  const status = await ifSupported(client.ready())
   // A peer that is not ready may not know its cluster yet.
   if (status === undefined || (status.cluster === undefined && !status.ready)) return
   if ((status.cluster ?? null) === facts.cluster) return
@@ -95,6 +91,17 @@ async function warnOfOtherCluster(client: RestClient, facts: BackupFacts): Promi
   process.stderr.write(
     `warning: the backup is from another cluster (${nameOf(facts.cluster)}); this is ${nameOf(status.cluster)}\n`,
   )
+}
+
+async function keepsHistory(client: RestClient): Promise<boolean> {
+  try {
+    await Array.fromAsync(client.operations({ limit: 1 }))
+    return true
+  } catch (err) {
+    // A server whose cluster lacks the method has the route, and answers 400.
+    if (isUnknownRoute(err) || (err instanceof RestError && err.status === 400)) return false
+    throw err
+  }
 }
 
 interface Request {
@@ -119,11 +126,11 @@ async function confirmRemovals(
     tally.add(step)
     if (step.change === 'remove' && ++removals <= LISTED) lines.push(restoredText(allVisible(step)))
   }
-  const hasHistory = (await ifSupported(Array.fromAsync(client.operations({ limit: 1 })))) !== undefined
+  const hasHistory = await keepsHistory(client)
   if (removals > 0) {
     if (removals > LISTED) lines.push(`and ${removals - LISTED} more: --dry-run lists all`)
     lines.push(restoreSummary(facts, tally.counts, true), ...adviceLines(tally.counts))
-    if (!hasHistory) lines.push('The contacted peer is an older release without a history: this cannot be undone.')
+    if (!hasHistory) lines.push('The contacted peer keeps no history: this cannot be undone.')
     else if (options.purges) lines.push('With --purge, garbage collection may delete their content at once.')
     process.stderr.write(`${lines.join('\n')}\n`)
     if (!(await confirm(`Remove ${countOf(removals, 'pin')}?`)))
