@@ -13,12 +13,8 @@ const HASTE_TICKS_MAX = 2
  */
 const STRANGER_ELECTIONS = 4
 
-/**
- * A server that is the only voter elects itself. A copy of its disk would do the same in the same term, and different
- * entries would have the same index and term. So it skips a random number of terms, up to this one
- * (docs/raft.md#two-histories).
- */
-const LONELY_TERMS_MAX = 1_000
+/** More would make a collision rarer, but would sooner take the terms beyond the reach of a server that is away. */
+const TERM_SPREAD = 1_000
 
 /** One tick of a server that does not lead. */
 export function tickElection(state: RaftState): void {
@@ -66,9 +62,7 @@ function askForPreVotes(state: RaftState): void {
 
 /** Stands for election (paper 5.2). Its own vote counts when it is on disk: `onTermPersisted`. */
 export function campaign(state: RaftState, isTransfer: boolean): void {
-  const isAlone = !isTransfer && state.membership.isSoleVoter(state.id)
-  const passedOver = isAlone ? Math.floor(state.config.random() * LONELY_TERMS_MAX) : 0
-  state.saveTerm(state.term + 1 + passedOver, state.id)
+  state.saveTerm(state.term + 1 + termsToSkip(state), state.id)
   const asked: Campaign = { term: state.term, votes: new Map(), asked: new Map(), isTransfer }
   state.role = { name: 'candidate', campaign: asked }
   state.leader = undefined
@@ -76,6 +70,15 @@ export function campaign(state: RaftState, isTransfer: boolean): void {
   state.resetElectionTimer(false)
   state.trace('became candidate', { term: state.term, lastIndex: state.log.lastIndex, isTransfer })
   requestVotes(state, asked, 'vote')
+}
+
+/**
+ * The disk may be a restored copy, and the next terms may have been used since it was made. Different entries would
+ * then have the same index and term, and pass for equal. So a random number of terms is skipped, unless this process
+ * has seen a leader in the current term (docs/raft.md#two-histories).
+ */
+function termsToSkip({ config, term, lastLedTerm }: RaftState): number {
+  return term === lastLedTerm ? 0 : Math.floor(config.random() * (config.termSpread ?? TERM_SPREAD))
 }
 
 function requestVotes(state: RaftState, asked: Campaign, type: VoteRequest['type']): void {

@@ -38,6 +38,7 @@ function follow(state: RaftState, leader: NodeId, term: Term): void {
   if (state.role.name !== 'follower' || term > state.term || state.leader !== leader) {
     stepDown(state, term, leader, 'heard from leader')
   }
+  state.lastLedTerm = term
   state.isLeaderMissing = false
   state.ticksSinceLeader = 0
   state.resetElectionTimer()

@@ -27,6 +27,7 @@ export function becomeLeader(state: RaftState): void {
   }
   state.role = { name: 'leader', leadership }
   state.leader = state.id
+  state.lastLedTerm = state.term
   state.isLeaderMissing = false
   state.trace('became leader', { term: state.term, lastIndex: log.lastIndex, commit: log.commit })
   syncPeers(state, leadership)

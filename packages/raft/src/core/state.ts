@@ -61,7 +61,7 @@ export type RoleState =
 
 /** The random numbers that stand for processes of a server are below this, so that two are hardly ever the same. */
 const LIFE_MAX = 2 ** 48
-/** How far the term of a server that is no member may be ahead. It takes days of elections to get there. */
+/** How far the term of a server that is no member may be ahead. It takes a thousand cold starts at least to get there. */
 const TERMS_MAX = 2 ** 20
 /** When the leader is most likely gone, elections begin so many times sooner, */
 const HASTE = 6
@@ -86,6 +86,8 @@ export class RaftState {
   role: RoleState = { name: 'follower' }
   leader: NodeId | undefined
   ticksSinceLeader: number
+  /** The last term in which this process has led, or followed a leader. */
+  lastLedTerm: Term | undefined
   /** Ticks since the election timer was set, and when it fires. */
   electionTicks = 0
   electionTimeout = 0
@@ -327,9 +329,9 @@ export const isAnswer = ({ type }: Message): boolean => type.endsWith('response'
 
 function checkConfig(config: RaftCoreConfig): void {
   const { electionTicks, heartbeatTicks, leaseTicks, appendEntriesMax, appendBytesMax, inflightMax } = config
-  const { tailBytesMax, tailEntriesMax } = config
+  const { tailBytesMax, tailEntriesMax, termSpread = 1 } = config
   const numbers = { electionTicks, heartbeatTicks, leaseTicks, appendEntriesMax, appendBytesMax, inflightMax }
-  const all = { ...numbers, tailBytesMax, tailEntriesMax }
+  const all = { ...numbers, tailBytesMax, tailEntriesMax, termSpread }
   for (const value of Object.values(all))
     invariant(Number.isSafeInteger(value) && value > 0, 'a bound is positive', all)
   invariant(heartbeatTicks < leaseTicks && leaseTicks <= electionTicks, 'heartbeat < lease <= election', all)

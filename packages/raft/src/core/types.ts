@@ -310,6 +310,8 @@ export interface RaftCoreConfig {
   /** Most that the log may take in memory. Beyond it proposals are refused with LOG_FULL until a snapshot makes room. */
   readonly tailBytesMax: number
   readonly tailEntriesMax: number
+  /** An election after a start takes one of so many next terms at random; 1,000 by default. 1 is plain raft. */
+  readonly termSpread?: number
   /** From 0 to 1, without 1. The only source of chance in the core. */
   readonly random: () => number
 }

@@ -25,6 +25,8 @@ export const defaults: Omit<RaftCoreConfig, 'id' | 'random'> = {
   inflightMax: 4,
   tailBytesMax: 1 << 20,
   tailEntriesMax: 1000,
+  // Terms count as in the paper, unless a test is about skipping them.
+  termSpread: 1,
 }
 
 export const blank: RaftInitialState = {

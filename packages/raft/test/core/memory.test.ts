@@ -264,13 +264,31 @@ test('a server that returns takes a snapshot also where its log tells of the tim
   expect(again.status).toMatchObject({ memory: 'whole', lastIndex: 20 })
 })
 
+const SKIPPING = { termSpread: 1_000, random: () => 0.5 }
+
+test('an election after a start skips terms, and one after a known leader does not', () => {
+  const cluster = new Cluster(['a', 'b', 'c'], SKIPPING)
+  cluster.elect('a')
+  expect(cluster.at('b').status.term).toBe(502)
+  cluster.stop('a')
+  cluster.run(40)
+  expect(cluster.at(cluster.leader() ?? '').status.term).toBe(503)
+  for (const id of ['b', 'c']) cluster.restart(id)
+  cluster.elect('b')
+  expect(cluster.at('c').status.term).toBe(1_004)
+})
+
 test('a copy of the disk of a server that is alone leads in another term, so that two histories never look alike', () => {
   const before = new TestServer('a', bootstrapped(voters('a')), {})
   before.core.step({ type: 'tick' })
   before.drain()
   const { hardState, log: entries } = before.disk
   const lives = [0.2, 0.7].map((random) => {
-    const life = new TestServer('a', { ...blank, hardState, entries, applied: 0 }, { random: () => random })
+    const life = new TestServer(
+      'a',
+      { ...blank, hardState, entries, applied: 0 },
+      { ...SKIPPING, random: () => random },
+    )
     life.core.step({ type: 'tick' })
     life.drain()
     return life
