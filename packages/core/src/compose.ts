@@ -29,6 +29,7 @@ import { localPeerOf } from './cluster/local-peer.ts'
 import { pingLifetimeMs } from './cluster/metrics-push.ts'
 import type { ClusterParts, HostInfo } from './cluster/parts.ts'
 import { PinsetComparison } from './cluster/pinset-comparison.ts'
+import { Quarantine, type QuarantineStore, refuseDiverged } from './cluster/quarantine.ts'
 import { RemovalWatch } from './cluster/removal-watch.ts'
 import { sourcesOf } from './cluster/sources.ts'
 import { SteadyClock, type TrustedTimeStore } from './cluster/steady-clock.ts'
@@ -42,6 +43,7 @@ import { Membership } from './consensus/membership.ts'
 import { RaftConsensus } from './consensus/raft-consensus.ts'
 import { ReadGate } from './consensus/read-gate.ts'
 import type { ConsensusSettings } from './consensus/section.ts'
+import { TransportGate } from './consensus/transport-gate.ts'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from './informer/config.ts'
 import type { DiskInformerParts } from './informer/disk.ts'
 import { informersOf, ttlsOf } from './informer/informers.ts'
@@ -92,6 +94,7 @@ export interface PeerEdges {
   upkeep?: UpkeepStore
   /** Where the last trusted time is kept. Without it, a restart believes a clock that was set ahead. */
   trustedTime?: TrustedTimeStore
+  quarantine?: QuarantineStore
   /** Where the sizes of pins are cached. Without it, a restart forgets them. */
   sizes?: SizeStore
   /** Without it, pins that the cluster has made in IPFS before this ledger began stay there. */
@@ -143,7 +146,8 @@ export async function composePeer(
   const traced = tracing && new TracedPins(tracing)
   const state = await PinState.open({ stores: edges.stateStores, clock, logger: logger.child('dsstate') })
   const isRestart = state.appliedIndex() > 0
-  const watch = new CommitWatch(edges.raftTransport, edges.admits)
+  const raftGate = new TransportGate(edges.raftTransport)
+  const watch = new CommitWatch(raftGate.transport, edges.admits)
   const raft = new RaftNode(
     {
       storage: edges.raftStorage,
@@ -245,15 +249,15 @@ export async function composePeer(
     logger: logger.child('monitor'),
   })
   const changes = new ChangeFeed({ state, catchUp: (options) => consensus.readBarrier(options) })
+  const quarantine = new Quarantine({ ...edges, state, raftGate, membership, stopWork: () => stopWork() })
   const comparison = new PinsetComparison({
-    self,
+    ...edges,
     members: () => membership.peers(),
-    remote: edges.remote,
+    majority: { voters: () => membership.voters(), onDiverged: (found) => quarantine.enter(found) },
     state,
-    clock,
     logger: logger.child('cluster'),
   })
-  const gate = new ReadGate({ membership, clock, waitMs: READ_WAIT_MS })
+  const gate = new ReadGate({ membership, clock, waitMs: READ_WAIT_MS, divergence: () => quarantine.divergence })
   const gatedState = new GatedState(state, gate)
   const replicas: ReplicaObserver = new ReplicaObserver({
     ...edges,
@@ -296,6 +300,7 @@ export async function composePeer(
       ...membership.status(),
       cluster: edges.clusterId(),
       ...(comparison.differences.length > 0 && { differsFrom: comparison.differences }),
+      ...(quarantine.divergence && { ready: false, diverged: quarantine.divergence }),
     }),
     stateAge: () => freshness.now(),
     clock,
@@ -320,11 +325,9 @@ export async function composePeer(
     logger: logger.child('ipfshttp'),
   })
   const removal = new RemovalWatch({
-    self,
+    ...edges,
     membership,
-    remote: edges.remote,
     intervalMs: settings.cluster.peerWatchIntervalMs,
-    clock,
     logger: logger.child('cluster'),
   })
   const unsubscribe = state.onChange((changes: readonly StateChange[]) => {
@@ -333,7 +336,13 @@ export async function composePeer(
     return tracker.apply(changes)
   })
   const tasks: Startable[] = []
+  const stopWork = async () => {
+    changes.stop()
+    await starting.catch(() => undefined)
+    await Promise.all([comparison, ...tasks.splice(0)].map((task) => task.stop()))
+  }
   const stop = async () => {
+    await Promise.all([quarantine.stop(), comparison.stop()])
     await removal.stop()
     consensus.stop()
     freshness.stop()
@@ -355,6 +364,7 @@ export async function composePeer(
     for (const task of [steadyClock, ...adoption, tracker, holds, links, cluster]) {
       // The stop would miss what is started now, and close its storage.
       if (stopping !== undefined) throw new ClusterError('STOPPED', {})
+      refuseDiverged(quarantine.divergence)
       await task.start()
       tasks.push(task)
     }
@@ -374,6 +384,7 @@ export async function composePeer(
     async start() {
       await monitor.start()
       await removal.start()
+      await quarantine.start(() => comparison.startAndCompare())
     },
     startTasks() {
       starting = startTasks()

@@ -6,6 +6,7 @@ import { silentLogger, systemClock, systemRandom } from '@cluster/runtime'
 import type { Libp2p } from '@libp2p/interface'
 import { LevelSizeStore } from './capacity/level-size-store.ts'
 import type { ClusterSettings } from './cluster/config.ts'
+import { quarantineFiles } from './cluster/quarantine-files.ts'
 import { trustedTimeFile } from './cluster/trusted-time-file.ts'
 import { upkeepFile } from './cluster/upkeep-file.ts'
 import { type ComposedPeer, composePeer, type PeerEdges, type PeerSettings } from './compose.ts'
@@ -113,6 +114,7 @@ async function inFolder(path: string, { self, clock, logger }: Pick<PeerEdges, '
     sizes: new LevelSizeStore(folder.sizesPath, { clock, logger: logger.child('diskinfo') }),
     trustedTime: trustedTimeFile(folder.path),
     upkeep: upkeepFile(folder.path),
+    quarantine: quarantineFiles(folder.path),
   }
 }
 

@@ -1,6 +1,6 @@
 import { access, constants, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { RaftFolder } from '@cluster/core'
+import { divergedError, quarantineFiles, RaftFolder } from '@cluster/core'
 import { secretFingerprint } from '@cluster/host'
 import { ClusterError, errorText } from '@cluster/interface'
 import { parsePeerstore } from '@cluster/peerstore'
@@ -120,6 +120,8 @@ export async function checkState({ config }: LoadedConfig): Promise<Checked<bool
       return { value: hasState, findings: [warn('state', message, fix)] }
     }
     folder.refuseGoData()
+    const divergence = await quarantineFiles(folder.path).read()
+    if (divergence !== undefined) throw divergedError(divergence)
     const text = cluster === undefined ? `in ${folder.path}` : `${folder.path} is of cluster ${cluster}`
     return { value: hasState, findings: [pass('state', hasState ? text : 'none yet')] }
   } catch (err) {

@@ -1,3 +1,4 @@
+import { divergedError } from '@cluster/core'
 import { ClusterError, errorText, type PeerStatus } from '@cluster/interface'
 import type { ServiceConfig } from '../config/schema.ts'
 import { clientOf } from '../status/own-client.ts'
@@ -23,6 +24,7 @@ export async function checkRunningPeer(config: ServiceConfig, self = 'this peer'
   } catch (err) {
     return [warn('history', `the peer that runs here does not say: ${errorText(err)}`, 'see its log')]
   }
+  if (status.diverged !== undefined) return [failed('history', divergedError(status.diverged))]
   return [...historyFindings(status, self), ...replicaFindings(status)]
 }
 

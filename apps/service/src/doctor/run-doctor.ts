@@ -59,7 +59,7 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   for (const { text, fix } of openApiWarnings(config)) yield warn('API', text, fix)
   const state = await checkState(loaded.value)
   yield* state.findings
-  if (pid !== undefined) yield* await checkRunningPeer(config, identity.value?.id)
+  if (pid !== undefined && state.value !== undefined) yield* await checkRunningPeer(config, identity.value?.id)
   // `init_peerset` is only used at the very first start.
   const founder = state.value === false ? identity.value : undefined
   if (founder !== undefined) yield* checkPeerset(loaded.value, founder)

@@ -163,6 +163,8 @@ class Running implements RunningPeer {
     const { membership } = peer
     membership.onRemoved(() => this.#removed(() => !membership.isMember(this.#base.options.identity.id)))
     this.#beginWork(opened).then(this.#ready.resolve, (err: unknown) => {
+      // Such a peer keeps running, so that its API can say what to do. A restart would not help.
+      if (isClusterError(err, 'PINSET_DIVERGED')) return
       this.#ready.reject(err)
       this.#end(err)
     })

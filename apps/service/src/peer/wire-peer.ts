@@ -5,6 +5,7 @@ import {
   LevelLedger,
   LevelSizeStore,
   levelStores,
+  quarantineFiles,
   trustedTimeFile,
   upkeepFile,
 } from '@cluster/core'
@@ -62,6 +63,7 @@ export async function wirePeer(base: Base, { log, bootstrap, entrance }: Opening
     adoption: adoptionStore(folder, { clock, logger: logger.child('pintracker') }),
     trustedTime: trustedTimeFile(folder.path),
     upkeep: upkeepFile(folder.path),
+    quarantine: quarantineFiles(folder.path),
     tracing: base.tracing,
     onCommit: base.metrics?.committed,
   }

@@ -1,5 +1,5 @@
 import { UsageError } from '@cluster/cli'
-import { RaftFolder, typedPeerId } from '@cluster/core'
+import { quarantineFiles, RaftFolder, typedPeerId } from '@cluster/core'
 import { ClusterError, errorText, type Logger, type PeerId } from '@cluster/interface'
 import { type Configuration, FileStorage, recover } from '@cluster/raft'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
@@ -57,5 +57,7 @@ export async function recoverPeerset(
     throw new ClusterError('BAD_REQUEST', { why: `there is nothing to recover: ${folder.path} has no state` })
   await recover(new FileStorage({ folder: folder.path, nodeId: identity.id, logger }), configuration)
   await folder.forgetName()
+  // The operator has chosen this pinset.
+  await quarantineFiles(folder.path).forget()
   return configuration
 }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { UsageError } from '@cluster/cli'
+import { divergedError } from '@cluster/core'
 import {
   ClusterError,
   errorText,
@@ -71,6 +72,7 @@ export function statusLine({ status, self, peers }: StatusFacts): string {
   const behind = commitIndex - appliedIndex
   return [
     ready ? 'READY' : 'NOT READY',
+    ...(status.diverged === undefined ? [] : [`DIVERGED: ${divergedError(status.diverged).message}`]),
     ...(differsFrom.length === 0 ? [] : [differenceText(differsFrom)]),
     ...replicaProblems(status).map(({ text }) => text),
     // A cluster that Go peers have founded has no id.

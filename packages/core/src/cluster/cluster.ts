@@ -59,6 +59,7 @@ import type { ClusterParts } from './parts.ts'
 import { checkPeer } from './peer-check.ts'
 import { addPeer, allPeers, ownInfo } from './peers.ts'
 import { pinCid, pinPath, planPin, refuseFollower } from './pin.ts'
+import { refuseDiverged } from './quarantine.ts'
 import { rebalance } from './rebalance.ts'
 import { evictLostPeers } from './recover.ts'
 import { leaveOrStay, removalOf, removePeer } from './removal.ts'
@@ -247,6 +248,7 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   changes(options?: { since?: number } & AbortOptions): AsyncIterable<readonly StateChange[]> {
+    refuseDiverged(this.#parts.peerStatus().diverged)
     return this.#parts.changes.read(options)
   }
 

@@ -7,6 +7,7 @@ import { collectLocalGarbage, isStoredWhole } from './gc.ts'
 import { tellPeerRequest } from './log-lines.ts'
 import type { ClusterParts } from './parts.ts'
 import { addPeer } from './peers.ts'
+import { refuseDiverged } from './quarantine.ts'
 import { answerHoldings } from './sources.ts'
 import { verifyHere } from './verify.ts'
 
@@ -29,7 +30,11 @@ export const localPeerOf = (cluster: Cluster, parts: ClusterParts, asLeader: Lea
     },
     peerRemove: (removed, { from, ...options }) =>
       cluster.removeFor(removed, { ...options, by: { user: undefined, address: from } }),
-    replicaReport: (request, options) => parts.replicas.reporter.report(request, options),
+    async *replicaReport(request, options) {
+      // So the others count it as unreachable, both for replicas and for the quorum.
+      refuseDiverged(parts.peerStatus().diverged)
+      yield* parts.replicas.reporter.report(request, options)
+    },
     version: async () => ({ version: cluster.version() }),
     clusterId: async () => cluster.peerStatus().cluster,
     status: (cid, options) => tracker.status(cid, options),

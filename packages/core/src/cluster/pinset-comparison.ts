@@ -5,6 +5,7 @@ import {
   type Logger,
   type PeerId,
   type PinsetDifference,
+  type PinsetDivergence,
   type Startable,
 } from '@cluster/interface'
 import type { PinsetPoint } from '../rpc/methods.ts'
@@ -17,6 +18,8 @@ import { Loop } from './loop.ts'
 export interface PinsetComparisonParts {
   readonly self: PeerId
   readonly members: () => readonly PeerId[]
+  /** `onDiverged` is called when a majority of the voters has one pinset, and this peer another. */
+  readonly majority?: { voters(): readonly PeerId[]; onDiverged(divergence: PinsetDivergence): void }
   readonly remote: Pick<RemotePeers, 'comparePinset'>
   readonly state: Pick<PinState, 'appliedIndex' | 'digestAt'>
   readonly clock: Clock
@@ -24,6 +27,8 @@ export interface PinsetComparisonParts {
 }
 
 const INTERVAL_MS = 60_000
+/** While a member differs, a peer that has not answered yet may settle who is right. */
+const DIFFERING_INTERVAL_MS = 5_000
 /** A peer that is no member here, and has not asked for so long, is forgotten. */
 const FORGOTTEN_MS = 3 * INTERVAL_MS
 /** No more differences than this are remembered, since any peer with the secret can ask. */
@@ -45,16 +50,28 @@ export class PinsetComparison implements Startable {
   readonly #parts: PinsetComparisonParts
   readonly #loop: Loop
   readonly #found = new Map<PeerId, Found>()
+  readonly #compared = Promise.withResolvers<void>()
+  #isStarted = false
 
   constructor(parts: PinsetComparisonParts) {
     this.#parts = parts
     const { clock, logger } = parts
-    const run = async (signal: AbortSignal) => void (await this.#askMembers(signal))
+    const run = async (signal: AbortSignal) => {
+      await this.#askMembers(signal).finally(this.#compared.resolve)
+      return parts.members().some((peer) => this.#found.has(peer)) ? DIFFERING_INTERVAL_MS : undefined
+    }
     this.#loop = new Loop({ name: 'comparing pinsets', intervalMs: INTERVAL_MS, clock, logger, run })
   }
 
   start(): Promise<void> {
+    this.#isStarted = true
     return this.#loop.start()
+  }
+
+  /** Resolves as soon as the first answers show whether this peer differs from the majority. */
+  async startAndCompare(): Promise<void> {
+    await this.start()
+    await this.#compared.promise
   }
 
   stop(): Promise<void> {
@@ -72,7 +89,9 @@ export class PinsetComparison implements Startable {
 
   /** Answers another peer with the digest after the same entry, or after the last one here if that is earlier. */
   answer(from: PeerId, theirs: PinsetPoint): PinsetPoint {
-    this.#judge(from, theirs, this.#parts.clock.monotonic())
+    const wasKnown = this.#found.has(from)
+    const differs = this.#judge(from, theirs, this.#parts.clock.monotonic())
+    if (differs && !wasKnown && this.#isStarted && this.#parts.members().includes(from)) this.#loop.trigger()
     return this.#pointAt(Math.min(theirs.index, this.#parts.state.appliedIndex()))
   }
 
@@ -82,19 +101,49 @@ export class PinsetComparison implements Startable {
   }
 
   async #askMembers(signal: AbortSignal): Promise<void> {
-    const { self, members, remote, state, clock } = this.#parts
+    const { self, members, majority, remote, state, clock } = this.#parts
     this.#forget()
     const ours = this.#pointAt(state.appliedIndex())
     if (ours.index === 0) return
-    const ask = async (peer: PeerId, options: { signal: AbortSignal }) => {
+    const ask = async (peer: PeerId, options: { signal: AbortSignal }): Promise<number | undefined> => {
       const theirs = await remote.comparePinset(peer, ours, options)
+      if (!this.#judge(peer, theirs)) return undefined
       // A peer that is behind cannot compare our latest digest. So it is told an earlier one.
-      if (this.#judge(peer, theirs) && theirs.index < ours.index)
-        await remote.comparePinset(peer, this.#pointAt(theirs.index), options)
+      if (theirs.index < ours.index) await remote.comparePinset(peer, this.#pointAt(theirs.index), options)
+      return theirs.index
     }
     const others = members().filter((peer) => peer !== self)
-    for await (const _ of askAll(others, ask, { clock, signal })) {
-      // A peer that has not answered is asked again the next time. Go peers never answer this.
+    const voters = majority?.voters() ?? []
+    const pending = new Set(voters.filter((peer) => peer !== self))
+    const differing = new Map<PeerId, number>()
+    const reportIfSettled = () => {
+      if (differing.size + pending.size <= voters.length / 2) this.#compared.resolve()
+    }
+    reportIfSettled()
+    // A peer that has not answered is asked again the next time. Go peers never answer this.
+    const askOrSkip = (peer: PeerId, options: { signal: AbortSignal }) => ask(peer, options).catch(() => undefined)
+    for await (const answer of askAll(others, askOrSkip, { clock, signal })) {
+      if (!pending.delete(answer.peer)) continue
+      if ('value' in answer && answer.value !== undefined) {
+        differing.set(answer.peer, answer.value)
+        if (differing.size > voters.length / 2) await this.#findMajority(differing, voters.length, signal)
+      }
+      reportIfSettled()
+    }
+  }
+
+  /** Peers that differ from this one may differ from each other, too. So all are asked about one log entry. */
+  async #findMajority(differing: ReadonlyMap<PeerId, number>, voters: number, signal: AbortSignal): Promise<void> {
+    const { remote, majority, clock } = this.#parts
+    const ours = this.#pointAt(Math.min(...differing.values()))
+    if (ours.index === 0) return
+    const byDigest = new Map<string, readonly PeerId[]>()
+    const ask = (peer: PeerId, options: { signal: AbortSignal }) => remote.comparePinset(peer, ours, options)
+    for await (const answer of askAll([...differing.keys()], ask, { clock, signal })) {
+      if (!('value' in answer) || answer.value.index !== ours.index || answer.value.digest === ours.digest) continue
+      const agreeing = [...(byDigest.get(answer.value.digest) ?? []), answer.peer].sort()
+      byDigest.set(answer.value.digest, agreeing)
+      if (agreeing.length > voters / 2) return majority?.onDiverged({ index: ours.index, majority: agreeing })
     }
   }
 

@@ -191,7 +191,7 @@ export class Membership {
     }
     if (this.isCaughtUp) return
     onWaiting?.({ for: 'log', applied: raft.appliedIndex, target: this.#target })
-    await raft.waitApplied(this.#target, options)
+    await raft.waitApplied(this.#target, { signal: AbortSignal.any([this.#stop.signal, ...(signal ? [signal] : [])]) })
   }
 
   /**
@@ -218,9 +218,10 @@ export class Membership {
     if (this.successors().length > 0) this.#tellRemoved()
   }
 
-  stop(): void {
+  /** Callers that wait, now or later, get `reason`. */
+  stop(reason: ClusterError = new ClusterError('STOPPED', {})): void {
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
-    this.#stop.abort(new ClusterError('STOPPED', {}))
+    this.#stop.abort(reason)
   }
 
   #look(configuration: Configuration | undefined): void {

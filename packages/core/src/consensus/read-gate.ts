@@ -1,9 +1,12 @@
-import type { AbortOptions, Clock } from '@cluster/interface'
+import type { AbortOptions, Clock, PinsetDivergence } from '@cluster/interface'
 import { Deadline } from '@cluster/runtime'
+import { refuseDiverged } from '../cluster/quarantine.ts'
 import type { Membership } from './membership.ts'
 
 export interface ReadGateParts {
   readonly membership: Pick<Membership, 'isCaughtUp' | 'whenCaughtUp' | 'assertCaughtUp'>
+  /** Set when this peer is out of service. Then all reads are refused. */
+  readonly divergence?: () => PinsetDivergence | undefined
   readonly clock: Clock
   /** How long a read waits before it is refused. */
   readonly waitMs: number
@@ -22,12 +25,13 @@ export class ReadGate {
   }
 
   get isOpen(): boolean {
-    return this.#parts.membership.isCaughtUp
+    return this.#parts.membership.isCaughtUp && this.#parts.divergence?.() === undefined
   }
 
   async pass({ signal }: AbortOptions = {}): Promise<void> {
     const { membership, clock, waitMs } = this.#parts
     if (this.isOpen) return
+    refuseDiverged(this.#parts.divergence?.())
     const deadline = new Deadline(clock, waitMs, signal === undefined ? {} : { signal })
     try {
       await membership.whenCaughtUp(deadline)

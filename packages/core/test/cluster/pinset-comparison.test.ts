@@ -1,4 +1,4 @@
-import { type PeerId, pinOf } from '@cluster/interface'
+import { type PeerId, type PinsetDivergence, pinOf } from '@cluster/interface'
 import type { Entry } from '@cluster/raft'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
@@ -23,6 +23,7 @@ class Peers {
   /** Whom each takes for the peerset. */
   readonly members = new Map<PeerId, readonly PeerId[]>()
   readonly away = new Set<PeerId>()
+  readonly diverged = new Map<PeerId, PinsetDivergence>()
   asked = 0
 
   static async start(...ids: PeerId[]): Promise<Peers> {
@@ -44,6 +45,7 @@ class Peers {
     const comparison = new PinsetComparison({
       self,
       members: () => this.members.get(self) ?? [],
+      majority: { voters: () => this.members.get(self) ?? [], onDiverged: (found) => this.diverged.set(self, found) },
       remote: {
         comparePinset: async (to: PeerId, ours: PinsetPoint) => {
           this.asked++
@@ -158,6 +160,39 @@ it('it is gone when the pins are the same again, and stays while a peer is away'
   await peers.clock.advance(MINUTE)
   expect(peers.differing()).toEqual({ a: '', b: '' })
   expect(peers.at('a').comparison.alerts).toEqual([])
+})
+
+it.each([
+  ['ahead', [3, 4, 5, 6], 3],
+  ['behind', [3], 3],
+])('only the peer that differs from the majority has diverged, also if it is %s', async (_, own, index) => {
+  const peers = await Peers.start('a', 'b', 'c')
+  await peers.write(['a', 'b', 'c'], 1, 2)
+  await peers.write(['a'], ...own)
+  await peers.write(['b', 'c'], 7)
+  await peers.write(['c'], 8)
+  await peers.look()
+  expect([...peers.diverged]).toEqual([['a', { index, majority: ['b', 'c'] }]])
+})
+
+it.each([[['a', 'b']], [['a', 'b', 'c']]])('no peer has diverged if all of %j differ from each other', async (ids) => {
+  const peers = await Peers.start(...ids)
+  for (const [n, id] of ids.entries()) await peers.write([id], n)
+  await peers.look()
+  expect(Object.values(peers.differing())).not.toContain('')
+  expect([...peers.diverged]).toEqual([])
+})
+
+it('a peer that was away settles within seconds which of two has diverged', async () => {
+  const peers = await Peers.start('a', 'b', 'c')
+  await peers.write(['a'], 1)
+  await peers.write(['b', 'c'], 2)
+  peers.away.add('c')
+  await peers.look()
+  expect([...peers.diverged]).toEqual([])
+  peers.away.clear()
+  await peers.clock.advance(5_000)
+  expect([...peers.diverged.keys()]).toEqual(['a'])
 })
 
 it('what strangers say is bounded, and nonsense is no difference', async () => {

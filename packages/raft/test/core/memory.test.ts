@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { TwoHistoriesError } from '../../src/core/invariants.ts'
 import type { Message, NodeId } from '../../src/core/types.ts'
-import { blank, bootstrapped, type Cluster, change, leading, members, TestServer, texts, voters } from './cluster.ts'
+import { blank, bootstrapped, Cluster, change, leading, members, TestServer, texts, voters } from './cluster.ts'
 
 /** The disk of this server is replaced by an empty one. */
 const lose = (cluster: Cluster, id: NodeId) => {

@@ -1,0 +1,117 @@
+import { type Clock, ClusterError, type Logger, type PinsetDivergence, type Timer } from '@cluster/interface'
+import type { Membership } from '../consensus/membership.ts'
+import type { TransportGate } from '../consensus/transport-gate.ts'
+import { backupText } from '../state/backup-text.ts'
+import type { PinState } from '../state/pin-state.ts'
+
+/** After a start, raft waits this long at most for the first comparison of the pinsets. */
+const FIRST_COMPARISON_MS = 2_000
+
+/** All methods throw DISK_FAILED. */
+export interface QuarantineStore {
+  /** Also throws DATA_DAMAGED. */
+  read(): Promise<PinsetDivergence | undefined>
+  write(divergence: PinsetDivergence): Promise<void>
+  /** Returns the name of the new file. */
+  savePins(backup: AsyncIterable<string>, time: string): Promise<string>
+}
+
+export interface QuarantineDeps {
+  /** Without it no pins are saved, and a restart finds the divergence anew. */
+  readonly quarantine?: QuarantineStore | undefined
+  readonly state: Pick<PinState, 'view'>
+  readonly raftGate: TransportGate
+  readonly membership: Pick<Membership, 'stop'>
+  /** Stops everything that acts on the pinset. */
+  readonly stopWork: () => Promise<void>
+  readonly clusterId: () => string | undefined
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/** Throws PINSET_DIVERGED if there is a divergence. */
+export function refuseDiverged(divergence: PinsetDivergence | undefined): void {
+  if (divergence !== undefined) throw divergedError(divergence)
+}
+
+export const divergedError = (divergence: PinsetDivergence): ClusterError =>
+  new ClusterError('PINSET_DIVERGED', { ...divergence, majority: [...divergence.majority] })
+
+/**
+ * Takes a peer out of service whose pinset differs from that of the majority (docs/operations/two-histories.md). It is
+ * cut off from raft, so it neither votes, leads nor sends a snapshot, and no leader overwrites its pins.
+ */
+export class Quarantine {
+  readonly #deps: QuarantineDeps
+  readonly #logger: Logger
+  readonly #stop = new AbortController()
+  #divergence: PinsetDivergence | undefined
+  #entering: Promise<unknown> | undefined
+  #timer: Timer | undefined
+
+  constructor(deps: QuarantineDeps) {
+    this.#deps = deps
+    this.#logger = deps.logger.child('cluster')
+  }
+
+  get divergence(): PinsetDivergence | undefined {
+    return this.#divergence
+  }
+
+  /**
+   * Lets raft talk when `compare` has resolved, unless this peer has diverged. A restored folder may have a higher term
+   * than the running cluster: it would depose the leader, and could be elected with its other history.
+   */
+  async start(compare: () => Promise<void>): Promise<void> {
+    const { quarantine, raftGate, clock } = this.#deps
+    const known = await quarantine?.read()
+    if (known !== undefined) {
+      this.enter(known)
+      await this.#entering
+      return
+    }
+    this.#timer = clock.schedule(FIRST_COMPARISON_MS, () => raftGate.open())
+    void compare().then(() => {
+      this.#timer?.cancel()
+      raftGate.open()
+    })
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    this.#timer?.cancel()
+    await this.#entering
+  }
+
+  /** Takes effect at once. The pins are saved in the background. */
+  enter(divergence: PinsetDivergence): void {
+    if (this.#divergence !== undefined || this.#stop.signal.aborted) return
+    const { raftGate, stopWork, membership } = this.#deps
+    this.#divergence = divergence
+    const logged = (what: string) => (err: unknown) => this.#logger.error(`cannot ${what}`, { err })
+    const announce = () => {
+      const error = divergedError(this.#divergence ?? divergence)
+      this.#logger.error(`${error.message}. Fix: ${error.fix}`)
+      membership.stop(error)
+    }
+    this.#entering = Promise.all([
+      raftGate.close().catch(logged('stop the transport of raft')),
+      stopWork().catch(logged('stop the work of this peer')),
+      this.#save(divergence).catch(logged('save the pins of this peer')).then(announce),
+    ])
+  }
+
+  async #save(divergence: PinsetDivergence): Promise<void> {
+    const { quarantine, state, clusterId, clock } = this.#deps
+    if (quarantine === undefined || divergence.file !== undefined) return
+    // The note comes first: it is small, and keeps this peer out of service after a crash.
+    await quarantine.write(divergence)
+    const facts = { cluster: clusterId() ?? null, time: new Date(clock.now()).toISOString() }
+    const backup = async function* (signal: AbortSignal) {
+      yield* backupText(await state.view(), facts, { signal })
+    }
+    const saved = { ...divergence, file: await quarantine.savePins(backup(this.#stop.signal), facts.time) }
+    await quarantine.write(saved)
+    this.#divergence = saved
+  }
+}

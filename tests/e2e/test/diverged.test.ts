@@ -1,0 +1,84 @@
+import { cp, rm } from 'node:fs/promises'
+import { expect, it } from 'vitest'
+import { within } from '../src/checks.ts'
+import { TestCluster } from '../src/cluster.ts'
+import type { Peer } from '../src/peer.ts'
+import { cidOf, expectPins, pin } from '../src/pins.ts'
+
+const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
+
+async function pinSome(peer: Peer, name: string, count: number): Promise<string[]> {
+  const cids = Array.from({ length: count }, (_, n) => cidOf(`${name} ${n}`))
+  for (const cid of cids) await pin(peer, cid)
+  return cids
+}
+
+/** Returns the file in which the peer has saved its pins. */
+const untilOutOfService = (peer: Peer): Promise<string> =>
+  within(15_000, [peer], async () => {
+    const answer = await fetch(`${peer.restUrl}/health/ready`)
+    const body = JSON.parse(await answer.text())
+    expect({ status: answer.status, body }).toMatchObject({
+      status: 503,
+      body: { ready: false, diverged: { file: expect.any(String) } },
+    })
+    return body.diverged.file
+  })
+
+it('after copies of all folders are restored, the peer that differs is out of service until its pins are merged', async () => {
+  await using cluster = await TestCluster.create()
+  const [a, b, c] = await cluster.addPeers(3, NO_IPFS)
+  if (!a || !b || !c) throw new Error('three peers')
+  const { peers } = cluster
+  const copy = async (peer: Peer) => {
+    await peer.stop()
+    await cp(peer.setup.folder, `${peer.setup.folder}.copy`, { recursive: true })
+  }
+  const start = (...some: Peer[]) => {
+    for (const peer of some) peer.start()
+    return Promise.all(some.map((peer) => peer.ready()))
+  }
+  await cluster.startFixed()
+  const early = await pinSome(a, 'early', 3)
+  await Promise.all([a, b].map(copy))
+  await start(a, b)
+  await c.ready()
+  const onlyInNewest = await pinSome(c, 'late', 3)
+  await copy(c)
+  for (const peer of peers) {
+    await peer.kill()
+    await rm(peer.setup.folder, { recursive: true })
+    await cp(`${peer.setup.folder}.copy`, peer.setup.folder, { recursive: true })
+  }
+  await start(a, b)
+  const since = await pinSome(a, 'since', 6)
+
+  c.start()
+  const file = await untilOutOfService(c)
+  const advice = `ipfs-cluster-ctl pin import ${file}`
+  for (const path of ['allocations', `allocations/${early[0]}`, 'backup'])
+    expect((await fetch(`${c.restUrl}/${path}`)).status, path).toBe(503)
+  const unpin = await c.ctl('pin', 'rm', early[0] ?? '')
+  expect(unpin.stdout + unpin.stderr).toContain(advice)
+  const [status, doctor] = await Promise.all([c.service(['status']), c.service(['doctor'])])
+  for (const { code, stdout } of [status, doctor]) {
+    expect(stdout).toContain(advice)
+    expect(code).not.toBe(0)
+  }
+  expect(c.log).toContain(advice)
+  since.push(...(await pinSome(b, 'meanwhile', 1)))
+  expect((await a.ctl('peers', 'rm', '--force', b.id)).code).not.toBe(0)
+
+  // It remembers, although no other peer can tell it now.
+  await Promise.all(peers.map((peer) => peer.kill()))
+  c.start()
+  expect(await untilOutOfService(c)).toBe(file)
+  await start(a, b)
+
+  expect(await c.stop()).toBe(0)
+  expect((await c.service(['state', 'cleanup'], {}, 'y\n')).code).toBe(0)
+  c.start({ args: ['--bootstrap', a.address] })
+  await c.ready()
+  await c.ctlOk('pin', 'import', file)
+  for (const peer of peers) await expectPins(peer, [...early, ...onlyInNewest, ...since], '?consistent=true')
+})
