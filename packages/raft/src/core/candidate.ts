@@ -78,7 +78,8 @@ export function campaign(state: RaftState, isTransfer: boolean): void {
  * has seen a leader in the current term (docs/raft.md#two-histories).
  */
 function termsToSkip({ config, term, lastLedTerm }: RaftState): number {
-  return term === lastLedTerm ? 0 : Math.floor(config.random() * (config.termSpread ?? TERM_SPREAD))
+  const { termSpread = TERM_SPREAD } = config
+  return term === lastLedTerm || termSpread === 1 ? 0 : Math.floor(config.random() * termSpread)
 }
 
 function requestVotes(state: RaftState, asked: Campaign, type: VoteRequest['type']): void {

@@ -71,6 +71,8 @@ export function drawSwarm(seed: number): Swarm {
       inflightMax: random.int(1, 4),
       tailBytesMax: 10_000,
       tailEntriesMax,
+      // Without skipped terms, as with Go peers, candidates meet in one term more often.
+      ...(seed % 3 === 0 && { termSpread: 1 }),
     },
     driftMax: sometimes(0.5, 0.3),
     latencyMax: random.pick([100, 500, 1500, 4000]),
