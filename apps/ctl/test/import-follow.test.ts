@@ -42,5 +42,5 @@ it('--follow goes on with what changes in the source, also after one of the two 
     '1 read: 0 pinned, 1 there already and left as they are, 1 unpinned, 0 failed',
     '2 read: 1 pinned, 1 there already and left as they are, 0 failed',
   ])
-  expect(stderr).toMatch(/^error reading .*: HTTP status 500: .*the disk is gone.*\n$/)
+  expect(stderr).toMatch(/^warning: .*no undo.*\nerror reading .*: HTTP status 500: .*the disk is gone.*\n$/)
 })

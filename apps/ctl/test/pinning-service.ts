@@ -11,7 +11,11 @@ export interface ServicePin {
 }
 
 /** A pinning service that follows the specification, for the length of one test. Gives the address of its API. */
-export async function startPinningService(pins: readonly ServicePin[], token: string): Promise<string> {
+export async function startPinningService(
+  pins: readonly ServicePin[],
+  token: string,
+  pageMax = 1_000,
+): Promise<string> {
   const server = createServer((request, response) => {
     const answer = (status: number, value: unknown) =>
       response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(value))
@@ -24,8 +28,9 @@ export async function startPinningService(pins: readonly ServicePin[], token: st
     const found = pins
       .filter(({ status }) => wanted.includes(status))
       .filter(({ created }) => before === null || Date.parse(created) < Date.parse(before))
+      .filter(({ pin }) => searchParams.get('cid')?.split(',').includes(pin.cid) ?? true)
       .sort((a, b) => Date.parse(b.created) - Date.parse(a.created))
-    const limit = Math.min(Number(searchParams.get('limit') ?? 10), 1_000)
+    const limit = Math.min(Number(searchParams.get('limit') ?? 10), pageMax)
     return answer(200, { count: found.length, results: found.slice(0, limit) })
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')

@@ -12,7 +12,7 @@ const NUMBERS = ['replication_factor_min', 'replication_factor_max']
 /** What `ipfs pin ls` prints after a CID. */
 const KINDS = ['recursive', 'direct', 'indirect']
 
-const isCid = (cell: string): boolean => {
+export const isCid = (cell: string): boolean => {
   try {
     return cidArgument(cell) !== ''
   } catch {

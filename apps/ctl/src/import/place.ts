@@ -10,6 +10,16 @@ const ERROR_MAX = 500
 export const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null ? { ...value } : {}
 
+/** An answer with an error status. */
+export class Refusal extends ClientError {
+  readonly status: number
+
+  constructor(address: string, status: number, text: string) {
+    super(`reading ${address}`, `HTTP status ${status}${text === '' ? '' : `: ${text}`}`)
+    this.status = status
+  }
+}
+
 /** A server that pins come from. Its errors are ClientErrors that name its address. */
 export class Place {
   readonly #address: string
@@ -64,8 +74,7 @@ export class Place {
     if (answer.status < 300) return answer
     const moved = answer.header('location')
     if (moved !== undefined) throw this.fail(`HTTP status ${answer.status}: use the address it names, ${moved}`)
-    const text = await startOf(answer.body)
-    throw this.fail(`HTTP status ${answer.status}${text === '' ? '' : `: ${text}`}`)
+    throw new Refusal(this.#address, answer.status, await startOf(answer.body))
   }
 }
 

@@ -3,13 +3,13 @@ import { ROUTES } from '@cluster/rest-api/contract'
 import { pinText } from '../format/text.ts'
 import type { Output } from '../output.ts'
 import { StatusLine } from '../status-line.ts'
-import type { ImportParts, Tally } from './import-pins.ts'
+import type { Observer, Tally } from './progress.ts'
 
 const SHOW_EVERY_MS = 100
 const SIGNS = { added: '+', changed: '~', removed: '-' } as const
 
 /** Prints what an import does. */
-export class Report implements Pick<ImportParts, 'onChange' | 'onFailure' | 'onProgress'> {
+export class Report implements Observer {
   readonly #out: Output
   readonly #dryRun: boolean
   readonly #line = new StatusLine()

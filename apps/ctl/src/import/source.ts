@@ -1,14 +1,16 @@
-import type { PeerId, PeerInfo, Pin } from '@cluster/interface'
-import { clusterPins, daemonsOf } from './cluster-pins.ts'
+import type { CidText, PeerId, PeerInfo, Pin } from '@cluster/interface'
+import { clusterHas, clusterPins, daemonsOf } from './cluster-pins.ts'
 import type { Read } from './exported-pins.ts'
 import { filePins } from './file-pins.ts'
-import { kuboId, kuboPins } from './kubo-pins.ts'
+import { kuboHas, kuboId, kuboPins } from './kubo-pins.ts'
 import { Place } from './place.ts'
-import { servicePins } from './service-pins.ts'
+import { serviceHas, servicePins } from './service-pins.ts'
 
 /** Where pins come from. */
 export interface PinSource {
   pins(): AsyncGenerator<Read<Pin>>
+  /** Asks about one CID. A file cannot be asked. */
+  readonly has?: (cid: CidText) => Promise<boolean>
   /** The IPFS daemons that hold the pins, by the ids that the allocations of the pins have for them. */
   daemons?(): Promise<ReadonlyMap<PeerId, PeerId>>
 }
@@ -17,24 +19,34 @@ interface Where {
   /** A path, or an address. */
   readonly place: string
   readonly credentials: string | undefined
+  /** A file is checked for the signs that it is cut off. */
+  readonly mustBeComplete: boolean
   /** Receives a warning about data of the source that is not read. */
   warn(text: string): void
 }
 type Open = (where: Where) => PinSource
 
 const KINDS: Readonly<Record<string, Open>> = {
-  file: ({ place, warn }) => ({ pins: () => filePins(place, warn) }),
+  file: ({ place, warn, mustBeComplete }) => ({ pins: () => filePins(place, warn, mustBeComplete) }),
   cluster: ({ place, credentials }) => {
     const cluster = new Place(place, credentials)
-    return { pins: () => clusterPins(cluster), daemons: () => daemonsOf(cluster) }
+    return {
+      pins: () => clusterPins(cluster),
+      has: (cid) => clusterHas(cluster, cid),
+      daemons: () => daemonsOf(cluster),
+    }
   },
   kubo: ({ place, credentials }) => {
     const kubo = new Place(place, credentials)
-    return { pins: () => kuboPins(kubo), daemons: async () => new Map([[await kuboId(kubo), await kuboId(kubo)]]) }
+    return {
+      pins: () => kuboPins(kubo),
+      has: (cid) => kuboHas(kubo, cid),
+      daemons: async () => new Map([[await kuboId(kubo), await kuboId(kubo)]]),
+    }
   },
   service: ({ place, credentials }) => {
     const service = new Place(place, credentials)
-    return { pins: () => servicePins(service) }
+    return { pins: () => servicePins(service), has: (cid) => serviceHas(service, cid) }
   },
 }
 

@@ -38,7 +38,7 @@ export class Target {
   async pin(cid: CidText, options: PinOptions): Promise<Pin> {
     try {
       const pin = await (this.#dryRun ? this.#client.pinDryRun(cid, options) : this.#client.pin(cid, options))
-      this.#remember(cid)
+      this.remember(cid)
       return pin
     } catch (err) {
       if (!(err instanceof RestError) || err.status !== URL_TOO_LONG) throw err
@@ -70,7 +70,8 @@ export class Target {
     }
   }
 
-  #remember(cid: CidText): void {
+  /** The next lookup of this CID is a consistent read. */
+  remember(cid: CidText): void {
     this.#recent.add(cid)
     const [oldest = cid] = this.#recent
     if (this.#recent.size > RECENT_MAX) this.#recent.delete(oldest)

@@ -2,6 +2,7 @@ import timers from 'node:timers/promises'
 import { Args, Flags } from '@cluster/cli'
 import { errorText } from '@cluster/interface'
 import { ClientError, Ended, EXIT } from '../../client-error.ts'
+import { terminalConfirm } from '../../confirm.ts'
 import { BaseCommand } from '../base-command.ts'
 
 /**
@@ -32,6 +33,12 @@ more of: a later expiry, more copies, all of the content instead of the root.
 With --mirror it becomes as the source has it, and what the source does not have
 is unpinned.
 
+--mirror reads the whole source before it changes anything, and asks the source
+about each pin that it would remove. It removes nothing if the source is empty,
+partly unreadable or contradicts its list, or if a pin fails. On a terminal it
+asks before it removes pins; with --follow only after the first reading. The
+changes are one operation, which "undo" reverts.
+
 --dry-run prints what would be added (+), changed (~) and removed (-).
 
 A pin that fails is reported with its line, and the exit code is 1. The command
@@ -48,6 +55,8 @@ may be stopped at any time: the same command goes on.`
     }),
     'dry-run': Flags.boolean({ description: 'Print what this would change, and change nothing' }),
     mirror: Flags.boolean({ description: 'Make the pinset the same as that of the source: also replace and unpin' }),
+    yes: Flags.boolean({ char: 'y', description: 'With --mirror: unpin without asking' }),
+    purge: Flags.boolean({ description: 'With --mirror: free the unpinned content now, without the grace period' }),
     follow: Flags.boolean({ description: 'Go on with what changes in the source, until the command is stopped' }),
   }
 
@@ -58,31 +67,48 @@ may be stopped at any time: the same command goes on.`
       throw new ClientError('', from === 'file' ? 'need a file, or - for the standard input' : 'need an address')
     if (follow && (dryRun || from === 'file'))
       throw new ClientError('', `--follow does not go with ${dryRun ? '--dry-run' : 'a file'}`)
-    const { Importer, openSource, placedPins, Report } = await import('../../import/index.ts')
+    if (flags.purge && !flags.mirror)
+      throw new ClientError('', '--purge needs --mirror: without it nothing is unpinned')
+    const { Importer, Mirror, openSource, Progress, placedPins, Report } = await import('../../import/index.ts')
     const warn = (text: string) => process.stderr.write(`warning: ${text}\n`)
-    const source = openSource(from, { place: args.source, credentials: flags['from-auth'], warn })
+    const source = openSource(from, {
+      place: args.source,
+      credentials: flags['from-auth'],
+      warn,
+      mustBeComplete: flags.mirror,
+    })
     if (source === undefined) throw new ClientError('', '--from is file, cluster, kubo or service')
     const { client, out } = await this.session(flags)
     const report = new Report(out, dryRun)
-    const { onChange, onFailure, onProgress } = report
-    const importer = new Importer({
-      ...{ client, dryRun, isMirror: flags.mirror, isFollowing: follow, now: () => this.now() },
-      ...{ onChange, onFailure, onProgress },
-    })
+    const deps = {
+      ...{ client, dryRun, isFollowing: follow, now: () => this.now() },
+      source: { pins: () => placedPins(source, client.peers()), has: source.has },
+    }
+    const importer = flags.mirror
+      ? new Mirror({
+          ...deps,
+          purges: flags.purge,
+          confirm: flags.yes ? undefined : terminalConfirm({ readsStdin: args.source === '-' }),
+          tell: (text) => report.tell(text),
+        })
+      : new Importer(deps)
     for (let isFirst = true; ; isFirst = false) {
       const start = performance.now()
+      const progress = new Progress(report)
       try {
-        await importer.run(placedPins(source, client.peers()))
+        await importer.run(progress)
       } catch (err) {
         // Only the first reading must succeed. After it, a source or a cluster that does not answer is tried again.
         if (isFirst) throw err
         report.tell(`error${err instanceof ClientError ? ` ${err.doing}` : ''}: ${errorText(err)}`)
       } finally {
-        report.end(importer.tally, isFirst)
+        report.end(progress.tally, isFirst)
       }
-      if (!follow) break
+      if (!follow) {
+        if (progress.tally.failed > 0) throw new Ended(EXIT.client)
+        return
+      }
       await timers.setTimeout(Math.max(PAUSE_MS, performance.now() - start))
     }
-    if (importer.tally.failed > 0) throw new Ended(EXIT.client)
   }
 }

@@ -1,0 +1,156 @@
+import type { CidText, Pin } from '@cluster/interface'
+import { type RestClient, RestError } from '@cluster/rest-api/client'
+import { ClientError } from '../client-error.ts'
+import type { Confirm } from '../confirm.ts'
+import { guarded, inParallel } from './calls.ts'
+import { changesOf, type MirrorPlan, type MirrorSource, type PlannedPin, planMirror } from './mirror-plan.ts'
+import type { Progress } from './progress.ts'
+import { Target, type TargetClient } from './target.ts'
+
+const THE_CLUSTER = 'the cluster'
+/** How many of the pins to be removed the question shows. */
+const EXAMPLES = 10
+/** The answers to a route of the history from Go, from older releases, and from a `ClusterApi` without one (400). */
+const NO_ROUTE: ReadonlySet<number> = new Set([400, 404, 405, 501])
+
+export interface MirrorDeps {
+  readonly client: TargetClient & Pick<RestClient, 'bulk' | 'operations'>
+  readonly source: MirrorSource
+  readonly dryRun: boolean
+  readonly purges: boolean
+  readonly isFollowing: boolean
+  /** Undefined if nobody is to be asked. Only the first run asks: a follower must not stall on a question. */
+  readonly confirm: Confirm | undefined
+  /** Unix milliseconds. */
+  now(): number
+  /** Prints a line that is no result. */
+  tell(text: string): void
+}
+
+/** Makes the pinset equal to that of a source: reads all of it, makes a plan, pins, and unpins last. */
+export class Mirror {
+  readonly #deps: MirrorDeps
+  readonly #target: Target
+  #settled: ReadonlyMap<CidText, string | undefined> | undefined
+  #isFirst = true
+  #hasWarned = false
+
+  constructor(deps: MirrorDeps) {
+    this.#deps = deps
+    this.#target = new Target(deps.client, deps.dryRun)
+    this.#settled = deps.isFollowing ? new Map() : undefined
+  }
+
+  /** Rejects with an error of the source, before any change, or with an error of the API that concerns all pins. */
+  async run(progress: Progress): Promise<void> {
+    const { source, now, dryRun, isFollowing } = this.#deps
+    let plan = await planMirror({ source, now, progress, target: this.#target, settled: this.#settled })
+    if (progress.tally.failed > 0) plan = withoutRemovals(plan, progress)
+    if (this.#isFirst && !dryRun) await this.#ask(plan)
+    this.#isFirst = false
+    // What this run changes is compared again by the next one, unless the change succeeds.
+    const digests = new Map(isFollowing ? plan.pins.keys().map((cid) => [cid, plan.listed.get(cid)]) : [])
+    for (const cid of digests.keys()) plan.listed.set(cid, undefined)
+    if (isFollowing) this.#settled = plan.listed
+    const onPinned = (cid: CidText, { isNew, merged }: PlannedPin): void => {
+      progress.count(isNew ? 'pinned' : 'improved')
+      progress.count('improved', merged)
+      plan.listed.set(cid, digests.get(cid))
+    }
+    if (plan.pins.size + plan.removals.length === 0) return
+    if (!dryRun && (await this.#hasHistory(plan))) await this.#applyAtOnce(plan, progress, onPinned)
+    else await this.#applyOneByOne(plan, progress, onPinned)
+  }
+
+  async #ask({ pins, removals }: MirrorPlan): Promise<void> {
+    const { confirm, tell, purges, isFollowing } = this.#deps
+    if (confirm === undefined || removals.length === 0) return
+    for (const { cid, name } of removals.slice(0, EXAMPLES)) tell(`- ${cid} ${JSON.stringify(name)}`)
+    if (removals.length > EXAMPLES) tell(`  and ${removals.length - EXAMPLES} more, which --dry-run lists`)
+    await this.#hasHistory({ pins, removals })
+    if (isFollowing) tell('Later removals in the source are followed without a question.')
+    const purge = purges ? ', without a grace period for their content' : ''
+    if (!(await confirm(`Pin or change ${pins.size}, and unpin ${removals.length}${purge}?`)))
+      throw new ClientError('', 'cancelled: nothing was changed')
+  }
+
+  /** Warns once if the plan has something to undo, and the cluster cannot. */
+  async #hasHistory({ pins, removals }: Pick<MirrorPlan, 'pins' | 'removals'>): Promise<boolean> {
+    try {
+      await Array.fromAsync(this.#deps.client.operations({ limit: 1 }))
+      return true
+    } catch (err) {
+      if (!(err instanceof RestError && NO_ROUTE.has(err.status))) throw err
+    }
+    if (!this.#hasWarned && (removals.length > 0 || pins.values().some(({ isNew }) => !isNew))) {
+      this.#hasWarned = true
+      this.#deps.tell(
+        'warning: this peer keeps no history, so there is no undo and no grace period for what is unpinned',
+      )
+    }
+    return false
+  }
+
+  async #applyAtOnce(plan: MirrorPlan, progress: Progress, onPinned: OnPinned): Promise<void> {
+    const { client, purges, tell } = this.#deps
+    const options = { command: 'mirror', purges, maxRemovals: plan.removals.length }
+    let operation: string | undefined
+    let [steps, pinSteps] = [0, 0]
+    try {
+      for await (const { cid, change, error, ...step } of client.bulk(changesOf(plan), options)) {
+        const planned = plan.pins.get(cid)
+        steps++
+        if (planned !== undefined) pinSteps += 1 + planned.merged
+        if (error !== '') progress.fail(planned?.at ?? THE_CLUSTER, cid, error)
+        else if (change === 'keep') progress.count('expired')
+        else if (planned === undefined) progress.count('unpinned')
+        else onPinned(cid, planned)
+        if (error === '' && (change === 'remove' || change === 'change')) operation ??= step.operation
+        this.#target.remember(cid)
+      }
+    } catch (err) {
+      if (steps > 0 || !(err instanceof RestError) || err.status !== 400) throw err
+      // One invalid pin makes the server refuse the whole plan. Single calls name it, and make the other pins.
+      const { failed } = progress.tally
+      await this.#applyOneByOne({ ...plan, removals: [] }, progress, onPinned)
+      if (progress.tally.failed === failed) throw err
+      return void withoutRemovals(plan, progress)
+    } finally {
+      if (operation !== undefined)
+        tell(`To bring back the removed and changed pins: ipfs-cluster-ctl undo ${operation}`)
+    }
+    // The server does not report a pin that needed no change.
+    progress.count('unchanged', plan.pins.values().reduce((sum, { merged }) => sum + 1 + merged, 0) - pinSteps)
+  }
+
+  async #applyOneByOne(plan: MirrorPlan, progress: Progress, onPinned: OnPinned): Promise<void> {
+    const { failed } = progress.tally
+    await inParallel(plan.pins.entries(), ([cid, planned]) =>
+      guarded(progress, planned.at, cid, async () => {
+        const made = await this.#target.pin(cid, planned.options)
+        onPinned(cid, planned)
+        await progress.observer.onChange(planned.isNew ? 'added' : 'changed', made)
+        return true
+      }),
+    )
+    const { removals } = progress.tally.failed > failed ? withoutRemovals(plan, progress) : plan
+    await inParallel(removals.values(), (pin: Pin) =>
+      guarded(progress, THE_CLUSTER, pin.cid, async () => {
+        await this.#target.unpin(pin.cid)
+        progress.count('unpinned')
+        await progress.observer.onChange('removed', pin)
+        return true
+      }),
+    )
+  }
+}
+
+type OnPinned = (cid: CidText, planned: PlannedPin) => void
+
+/** A pin that has failed may be the replacement of one that would be removed. */
+function withoutRemovals(plan: MirrorPlan, { observer }: Progress): MirrorPlan {
+  const { length } = plan.removals
+  if (length > 0)
+    observer.onFailure(THE_CLUSTER, undefined, `a pin has failed, so the ${length} that the source lacks stay pinned`)
+  return { ...plan, removals: [] }
+}

@@ -1,0 +1,198 @@
+import { once } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type BulkChange, ClusterError, type HistoryApi, pinOf, type RestoredPin } from '@cluster/interface'
+import { cidFromBytes } from '@cluster/interface/forms'
+import { sealed } from '@cluster/runtime/backup'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { terminalConfirm } from '../src/confirm.ts'
+import { runProgram } from './run-program.ts'
+import { startCluster } from './server.ts'
+
+vi.mock('../src/confirm.ts', () => ({ terminalConfirm: vi.fn() }))
+
+const cidOf = (n: number): string => cidFromBytes(Buffer.from([1, 0x55, 0x12, 32, ...Buffer.alloc(31), n]))
+const CIDS = Array.from({ length: 50 }, (_, n) => cidOf(n))
+const [A = '', B = '', C = ''] = CIDS
+const ONE = { replicationFactorMin: 1, replicationFactorMax: 1 }
+const lines = (values: readonly object[]) => values.map((value) => `${JSON.stringify(value)}\n`).join('')
+const listOf = (cids: readonly string[]) => lines(cids.map((cid) => ({ cid })))
+
+/** A cluster with these pins. Without `bulk` and `operations`, it answers as an older release does. */
+async function startTarget(cids: readonly string[]) {
+  const { api, host } = await startCluster()
+  for (const cid of cids) api.pinset.set(cid, { ...pinOf(cid), ...ONE })
+  const mirror = (...words: string[]) => runProgram(['-l', host, 'pin', 'import', '--mirror', ...words])
+  return { api, mirror, pinned: () => [...api.pinset.keys()] }
+}
+
+async function startSource(answer: (url: URL) => readonly [status: number, body: string]): Promise<string> {
+  const server = createServer((request, response) => {
+    const [status, body] = answer(new URL(request.url ?? '', 'http://source'))
+    response.writeHead(status, { trailer: 'X-Stream-Error' }).write(body)
+    response.addTrailers({ 'X-Stream-Error': '' })
+    response.end()
+  }).listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+function fileWith(text: string): string {
+  const folder = mkdtempSync(join(tmpdir(), 'ctl-mirror-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  writeFileSync(join(folder, 'pins'), text)
+  return join(folder, 'pins')
+}
+
+const NOT_FOUND = [404, '{"code":404,"message":"pin is not part of the pinset"}'] as const
+const goPeer = (listed: readonly string[], ask: (cid: string) => readonly [number, string]) =>
+  startSource(({ pathname }) => {
+    if (pathname === '/peers') return [200, '']
+    return pathname === '/allocations' ? [200, listOf(listed)] : ask(pathname.split('/')[2] ?? '')
+  })
+
+const kubo = (listed: readonly string[], held: readonly string[]) =>
+  startSource(({ pathname, searchParams }) => {
+    const [cid, isRecursive] = [searchParams.get('arg'), searchParams.get('type') === 'recursive']
+    if (pathname.endsWith('/id')) return [200, '{"ID":"QmXZrtE5jQwXNqCJMfHUTQkvhQ4ZAnqMnmzFMJfLewuabc"}']
+    if (cid === null) return [200, isRecursive ? lines(listed.map((Cid) => ({ Cid }))) : '']
+    return isRecursive && held.includes(cid) ? [200, '{"Keys":{}}'] : [500, `{"Message":"path '${cid}' is not pinned"}`]
+  })
+
+/** Its times are whole seconds, and it compares them as such, so that the next page skips pins of the same second. */
+const service = (held: readonly string[], page: number) =>
+  startSource(({ searchParams }) => {
+    const found = held
+      .filter((cid) => !searchParams.has('before') && (searchParams.get('cid') ?? cid) === cid)
+      .map((cid) => ({ requestid: cid, created: '2024-01-01T00:00:00Z', pin: { cid } }))
+    return [200, JSON.stringify({ count: found.length, results: found.slice(0, page) })]
+  })
+
+describe('--mirror removes nothing', () => {
+  const some = CIDS.slice(0, 42)
+  it.each([
+    [
+      'Go ends a cut list like a whole one',
+      'cluster',
+      () => goPeer(some, () => [200, '{}']),
+      'its list of 42 pins lacks',
+    ],
+    ['Go has stopped during its list', 'cluster', () => goPeer(some, () => [502, '']), 'HTTP status 502'],
+    ['a proxy answers for Go', 'cluster', () => goPeer(some, () => [404, 'no route']), 'HTTP status 404'],
+    ['the source denies every pin', 'cluster', () => goPeer(some, () => NOT_FOUND), 'which is in its list'],
+    ['Kubo ends a cut list without an error', 'kubo', () => kubo(some, CIDS), 'its list of 42 pins lacks'],
+    [
+      'a service lists fewer than it counts',
+      'service',
+      () => service(CIDS, 42),
+      'counts 50 pins, but has listed only 42',
+    ],
+  ])('if %s', async (_, from, start, why) => {
+    const { mirror, pinned } = await startTarget(CIDS)
+    const { code, stderr } = await mirror(`--from=${from}`, await start())
+    expect({ code, pinned: pinned() }).toEqual({ code: 1, pinned: CIDS })
+    expect(stderr).toContain(why)
+  })
+
+  it.each([
+    ['within a CID', `${A}\n${B.slice(0, 30)}`, 'not all is readable'],
+    ['within a name', `${A},first\n${B},sec`, 'no line break'],
+    ['within an object', listOf([A, B]).slice(0, -5), 'not all is readable'],
+    ['between the objects of an array', `[{"cid":"${A}"},{"cid":"${B}"}`, 'array has no end'],
+  ])('if a file is cut %s', async (_, text, why) => {
+    const { mirror, pinned } = await startTarget([A, B, C])
+    expect(await mirror(fileWith(text))).toMatchObject({ code: 1, stderr: expect.stringContaining(why) })
+    expect(pinned()).toEqual([A, B, C])
+  })
+
+  it('and pins nothing if a backup fails its checksum', async () => {
+    const { mirror, pinned } = await startTarget([B, C])
+    const text = (async function* () {
+      yield listOf([A, B])
+    })()
+    const backup = (await Array.fromAsync(sealed(text, { cluster: null, index: 1, time: '' }))).join('')
+    const damaged = await mirror(fileWith(backup.replace(listOf([B]), '')))
+    expect(damaged).toMatchObject({ code: 1, stderr: expect.stringContaining('checksum') })
+    expect(pinned()).toEqual([B, C])
+    expect(await mirror(fileWith(backup.replaceAll('\n', '\r\n')))).toMatchObject({ code: 0 })
+    expect(pinned()).toEqual([B, A])
+  })
+
+  it('if a pin fails', async () => {
+    const { api, mirror, pinned } = await startTarget([C])
+    api.failNext('pin', new ClusterError('PIN_INVALID', { why: 'no' }))
+    expect(await mirror(fileWith(`${A}\n`))).toMatchObject({ code: 1, stderr: expect.stringContaining('stay pinned') })
+    expect(pinned()).toEqual([C])
+  })
+})
+
+it.each([
+  ['cluster', () => goPeer([A, B], (cid) => (cid === C ? NOT_FOUND : [200, '{}']))],
+  ['kubo', () => kubo([A, B], [A, B])],
+  ['service', () => service([A, B], 10)],
+  ['file', async () => fileWith(`${A}\n${B}`)],
+  ['file', async () => fileWith(`[{"cid":"${A}"},{"cid":"${B}"}]`)],
+])('--mirror removes what a %s confirms, last, and warns if there is no undo', async (from, start) => {
+  const { api, mirror, pinned } = await startTarget([B, C])
+  expect(await mirror(`--from=${from}`, await start())).toEqual({
+    code: 0,
+    stdout: '2 read: 1 pinned, 1 there already and left as they are, 1 unpinned, 0 failed\n',
+    stderr: expect.stringMatching(/^warning: .*no undo.*\n$/),
+  })
+  expect(pinned()).toEqual([B, A])
+  expect(api.calls.map((call) => call.split(/\W/)[0]).filter((name) => /^(un)?pin$/.test(name ?? ''))).toEqual([
+    'pin',
+    'unpin',
+  ])
+})
+
+it('--mirror sends its plan as one operation, and says how to undo it', async () => {
+  const { api, mirror } = await startTarget([B, C])
+  const got: { changes?: readonly BulkChange[]; options?: unknown } = {}
+  const history: HistoryApi = {
+    operations: async () => [],
+    async *bulk(changes, options) {
+      Object.assign(got, { changes: await Array.fromAsync(changes), options })
+      const step = (cid: string, change: RestoredPin['change']) => ({
+        cid,
+        change,
+        name: '',
+        what: '',
+        error: '',
+        operation: 'op7',
+      })
+      yield [step(A, 'add'), step(B, 'change'), step(C, 'remove')]
+    },
+  }
+  Object.assign(api, history)
+  expect(await mirror('--purge', fileWith(`${A},new\n${B},renamed\n`))).toEqual({
+    code: 0,
+    stdout:
+      '2 read: 1 pinned, 0 there already and left as they are, 1 there already and changed, 1 unpinned, 0 failed\n',
+    stderr: 'To bring back the removed and changed pins: ipfs-cluster-ctl undo op7\n',
+  })
+  expect(got).toMatchObject({
+    changes: [{ pin: { cid: A } }, { pin: { cid: B, name: 'renamed', ...ONE } }, { type: 'unpin', cid: C }],
+    options: { command: 'mirror', purges: true, maxRemovals: 1 },
+  })
+})
+
+it('on a terminal, --mirror asks before a plan with removals', async () => {
+  const confirm = vi.fn(async (_question: string) => false)
+  vi.mocked(terminalConfirm).mockReturnValue(confirm)
+  onTestFinished(() => void vi.mocked(terminalConfirm).mockReset())
+  const { mirror, pinned } = await startTarget([C])
+  expect(await mirror(fileWith(`${A}\n`))).toMatchObject({ code: 1, stderr: expect.stringContaining(`- ${C}`) })
+  expect(pinned()).toEqual([C])
+  expect(await mirror('--dry-run', fileWith(`${A}\n`))).toMatchObject({ code: 0 })
+  expect(await mirror(fileWith(`${A}\n${C}\n`))).toMatchObject({ code: 0 })
+  expect(await mirror('--yes', fileWith(`${A}\n`))).toMatchObject({ code: 0 })
+  expect(confirm.mock.calls).toEqual([['Pin or change 1, and unpin 1?']])
+  confirm.mockResolvedValue(true)
+  await mirror(fileWith(`${B}\n`))
+  expect(pinned()).toEqual([B])
+})
