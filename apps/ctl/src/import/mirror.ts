@@ -2,6 +2,7 @@ import type { CidText, Pin } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { ClientError } from '../client-error.ts'
 import type { Confirm } from '../confirm.ts'
+import { undoHint } from '../format/restored.ts'
 import { guarded, inParallel } from './calls.ts'
 import { changesOf, type MirrorPlan, type MirrorSource, type PlannedPin, planMirror } from './mirror-plan.ts'
 import type { Progress } from './progress.ts'
@@ -116,8 +117,7 @@ export class Mirror {
       if (progress.tally.failed === failed) throw err
       return void withoutRemovals(plan, progress)
     } finally {
-      if (operation !== undefined)
-        tell(`To bring back the removed and changed pins: ipfs-cluster-ctl undo ${operation}`)
+      if (operation !== undefined) tell(undoHint(operation))
     }
     // The server does not report a pin that needed no change.
     progress.count('unchanged', plan.pins.values().reduce((sum, { merged }) => sum + 1 + merged, 0) - pinSteps)
