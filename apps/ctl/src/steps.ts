@@ -1,7 +1,7 @@
 import type { RestoredPin } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { Ended, EXIT } from './client-error.ts'
-import { adviceLines, restoredText, type StepCounts, undoHint } from './format/restored.ts'
+import { adviceLines, NOT_RECORDED, restoredText, type StepCounts, undoHint } from './format/restored.ts'
 import type { Output } from './output.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
@@ -12,8 +12,10 @@ export class Tally {
   operation: string | undefined
   /** An operation that only adds pins is not in the history. */
   isUndoable = false
+  hasSteps = false
 
   add({ change, what, error, operation, isUnderReplicated }: RestoredPin): void {
+    this.hasSteps = true
     this.operation ??= operation
     this.isUndoable ||= change === 'change' || change === 'remove'
     if (error !== '') this.counts.failed++
@@ -68,11 +70,12 @@ export async function printSteps(
     }
   } catch (err) {
     // Without a step, the peer has refused the request, or could not be reached.
-    if (tally.operation !== undefined) reportIncomplete()
+    if (tally.hasSteps) reportIncomplete()
     throw err
   }
   const { counts } = tally
   const operation = tally.isUndoable ? tally.operation : undefined
+  if (!isDryRun && counts.remove > 0 && operation === undefined) process.stderr.write(`${NOT_RECORDED}\n`)
   if (out.isJson) out.json(JSON.stringify({ ...counts, operation }))
   else out.line([summary(counts), ...adviceLines(counts), ...(operation ? [undoHint(operation)] : [])].join('\n'))
   if (counts.failed > 0) throw new Ended(EXIT.client)

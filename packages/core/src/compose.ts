@@ -1,119 +1,55 @@
-import {
-  type Clock,
-  ClusterError,
-  type IpfsConnector,
-  type Logger,
-  type PeerAddresses,
-  type PeerId,
-  type Random,
-  type Startable,
-  type StateChange,
-  type Tracing,
-} from '@cluster/interface'
-import { type Configuration, RaftNode, type RaftStorage, type RaftTransport, type Request } from '@cluster/raft'
+import { ClusterError, type Startable, type StateChange } from '@cluster/interface'
+import { type Configuration, RaftNode } from '@cluster/raft'
 import { AddHolds } from './adder/add-holds.ts'
 import { BlockIntake } from './adder/block-intake.ts'
 import { adoptionTasks } from './adoption/adoption.ts'
-import type { AdoptionStore } from './adoption/store.ts'
 import { BalancedAllocator } from './allocator/balanced.ts'
 import { InFlight } from './allocator/in-flight.ts'
 import { Capacity } from './capacity/capacity.ts'
-import type { SizeStore } from './capacity/size-store.ts'
 import { Cluster } from './cluster/cluster.ts'
-import type { ClusterSettings, LiveSettings } from './cluster/config.ts'
+import type { LiveSettings } from './cluster/config.ts'
 import { copiesFrom } from './cluster/copies.ts'
 import { gatedTracker } from './cluster/gated-tracker.ts'
 import { collectUnattended } from './cluster/gc.ts'
 import { OwnIdentity } from './cluster/identity.ts'
 import { localPeerOf } from './cluster/local-peer.ts'
 import { pingLifetimeMs } from './cluster/metrics-push.ts'
-import type { ClusterParts, HostInfo } from './cluster/parts.ts'
+import type { ClusterParts } from './cluster/parts.ts'
 import { PinsetComparison } from './cluster/pinset-comparison.ts'
-import { Quarantine, type QuarantineStore, refuseDiverged } from './cluster/quarantine.ts'
+import { Quarantine, refuseDiverged } from './cluster/quarantine.ts'
 import { RemovalWatch } from './cluster/removal-watch.ts'
 import { sourcesOf } from './cluster/sources.ts'
-import { SteadyClock, type TrustedTimeStore } from './cluster/steady-clock.ts'
+import { SteadyClock } from './cluster/steady-clock.ts'
 import { SwarmLinks } from './cluster/swarms.ts'
 import { Troubles } from './cluster/troubles.ts'
-import { Upkeep, type UpkeepStore } from './cluster/upkeep.ts'
+import { Upkeep } from './cluster/upkeep.ts'
 import { CommitWatch } from './consensus/commit-watch.ts'
 import { Freshness } from './consensus/freshness.ts'
 import { GatedState } from './consensus/gated-state.ts'
 import { Membership } from './consensus/membership.ts'
 import { RaftConsensus } from './consensus/raft-consensus.ts'
 import { ReadGate } from './consensus/read-gate.ts'
-import type { ConsensusSettings } from './consensus/section.ts'
 import { TransportGate } from './consensus/transport-gate.ts'
-import type { DiskConfig, PinQueueConfig, TagsConfig } from './informer/config.ts'
-import type { DiskInformerParts } from './informer/disk.ts'
+import { History } from './history/history.ts'
+import { defaultHistorySettings } from './history/settings.ts'
+import { memoryHistoryStores } from './history/stores.ts'
+import type { TagsConfig } from './informer/config.ts'
 import { informersOf, ttlsOf } from './informer/informers.ts'
 import { TagsInformer } from './informer/tags.ts'
-import { type MetricCodec, PubSubMonitor } from './monitor/monitor.ts'
-import type { PubSub } from './monitor/pubsub.ts'
+import { PubSubMonitor } from './monitor/monitor.ts'
+import type { PeerEdges, PeerSettings } from './peer-edges.ts'
 import { roleOf } from './reconciler/reconciler.ts'
 import { ReplicaObserver } from './replicas/observer.ts'
-import type { LocalPeer, RemotePeers } from './rpc/remote-peers.ts'
+import type { LocalPeer } from './rpc/remote-peers.ts'
 import { ChangeFeed } from './state/change-feed.ts'
 import { PinState } from './state/pin-state.ts'
-import type { StateStores } from './state/stores.ts'
-import type { TrackerConfig } from './tracker/config.ts'
-import type { PinLedger } from './tracker/ledger.ts'
 import { StatePinTracker } from './tracker/pin-tracker.ts'
 import { TracedPins } from './tracker/traced-pins.ts'
 
 /** On a peer that has just started, reads wait so many milliseconds until it has caught up. Then they are refused. */
 const READ_WAIT_MS = 5_000
 
-/** Everything that connects a peer with the world outside. A test gives its own. */
-export interface PeerEdges {
-  self: PeerId
-  version: string
-  clock: Clock
-  random: Random
-  logger: Logger
-  raftStorage: RaftStorage
-  raftTransport: RaftTransport
-  /** Which messages of other peers raft gets; all of them by default. */
-  admits?: (request: Request) => boolean
-  stateStores: StateStores
-  ledger: PinLedger & Startable
-  ipfs: IpfsConnector
-  pubsub: PubSub
-  metricCodec: MetricCodec
-  remote: RemotePeers
-  addresses: PeerAddresses
-  host: HostInfo
-  isConnected: (peer: PeerId) => boolean
-  /** The identity of the cluster, if this peer knows it. */
-  clusterId: () => string | undefined
-  /** Missing: nothing is traced. */
-  tracing?: Tracing | undefined
-  /** Called on the leader with the milliseconds that it took until a write was in the logs of a majority, and applied. */
-  onCommit?: ((ms: number) => void) | undefined
-  /** Where it is kept which peers are drained or in maintenance. Without it, a restart forgets that. */
-  upkeep?: UpkeepStore
-  /** Where the last trusted time is kept. Without it, a restart believes a clock that was set ahead. */
-  trustedTime?: TrustedTimeStore
-  quarantine?: QuarantineStore
-  /** Where the sizes of pins are cached. Without it, a restart forgets them. */
-  sizes?: SizeStore
-  /** Without it, pins that the cluster has made in IPFS before this ledger began stay there. */
-  adoption?: AdoptionStore
-  /** Bytes free on the disk of the IPFS repository, where that is known. */
-  freeBytes?: DiskInformerParts['freeBytes']
-}
-
-export interface PeerSettings extends ConsensusSettings {
-  cluster: ClusterSettings
-  tracker: TrackerConfig
-  allocateBy: readonly string[]
-  disk: DiskConfig | undefined
-  tags: TagsConfig | undefined
-  pinQueue: PinQueueConfig | undefined
-  monitorCheckIntervalMs: number
-  /** Milliseconds between two checks of the connections of the IPFS nodes; 0 means never. */
-  connectSwarmsIntervalMs: number
-}
+export type { PeerEdges, PeerSettings }
 
 /** A peer that was put together. It takes part in raft already, and answers requests as far as it can. */
 export interface ComposedPeer extends Startable {
@@ -144,7 +80,19 @@ export async function composePeer(
 ): Promise<ComposedPeer> {
   const { self, clock, random, logger, tracing } = edges
   const traced = tracing && new TracedPins(tracing)
-  const state = await PinState.open({ stores: edges.stateStores, clock, logger: logger.child('dsstate') })
+  const storage = { clock, logger: logger.child('dsstate') }
+  const history = await History.open({
+    ...storage,
+    stores: edges.history ?? memoryHistoryStores(),
+    settings: settings.cluster.history ?? defaultHistorySettings,
+  })
+  const state = await PinState.open({ ...storage, stores: edges.stateStores, journal: history }).catch(
+    async (err: unknown) => {
+      await history.close()
+      throw err
+    },
+  )
+  const closeState = () => state.close().finally(() => history.close())
   const isRestart = state.appliedIndex() > 0
   const raftGate = new TransportGate(edges.raftTransport)
   const watch = new CommitWatch(raftGate.transport, edges.admits)
@@ -167,7 +115,7 @@ export async function composePeer(
     // The first error is thrown. Errors of stopping are ignored, since only a part has started.
     await raft.stop().catch(() => undefined)
     await edges.ledger.stop().catch(() => undefined)
-    await state.close()
+    await closeState()
     throw err
   }
 
@@ -199,6 +147,7 @@ export async function composePeer(
     ...edges,
     state,
     config: settings.disk,
+    isHeld: (cid) => history.isHeld(cid),
     metrics: (name) => monitor.latest(name),
     isBusy: (cid) => tracker.isBusy(cid),
     collect: (options) => collectUnattended(parts, options),
@@ -215,6 +164,8 @@ export async function composePeer(
     clock,
     logger: logger.child('pintracker'),
     config: settings.tracker,
+    isHeld: (cid) => history.isHeld(cid),
+    heldPin: (cid) => history.heldPin(cid),
     handover: (pin, options) => replicas.guard.confirm(pin, { ...options, dropping: [self] }),
     sources: sourcesOf({ self, members: () => membership.peers(), remote: edges.remote, clock }),
     copiesOf: copiesFrom({ self, members: () => membership.peers(), remote: edges.remote, clock }),
@@ -282,6 +233,7 @@ export async function composePeer(
       await gate.pass(options)
       return state.view()
     },
+    history,
     consensus,
     tracker: gatedTracker(tracker, gate),
     ipfs,
@@ -356,7 +308,7 @@ export async function composePeer(
     await monitor.stop()
     await upkeep.stop()
     await edges.ledger.stop()
-    await state.close()
+    await closeState()
   }
   let stopping: Promise<void> | undefined
   let starting = Promise.resolve()

@@ -12,6 +12,7 @@ import { upkeepFile } from './cluster/upkeep-file.ts'
 import { type ComposedPeer, composePeer, type PeerEdges, type PeerSettings } from './compose.ts'
 import { RaftFolder } from './consensus/raft-folder.ts'
 import { defaultSettings } from './default-settings.ts'
+import { levelHistoryStores } from './history/stores.ts'
 import { libp2pEdges } from './libp2p-edges.ts'
 import { peerMethods } from './rpc/methods.ts'
 import { createRemotePeers } from './rpc/rpc-remote-peers.ts'
@@ -111,6 +112,7 @@ async function inFolder(path: string, { self, clock, logger }: Pick<PeerEdges, '
     raftStorage: new FileStorage({ folder: folder.path, nodeId: self, logger: logger.child('raft') }),
     stateStores: levelStores(folder.statePath),
     ledger: new LevelLedger(folder.ledgerPath, { clock, logger: logger.child('pintracker') }),
+    history: levelHistoryStores(folder.historyPath),
     sizes: new LevelSizeStore(folder.sizesPath, { clock, logger: logger.child('diskinfo') }),
     trustedTime: trustedTimeFile(folder.path),
     upkeep: upkeepFile(folder.path),

@@ -37,6 +37,7 @@ export { consensusSettingsOf, raftInit, raftSection } from './consensus/section.
 export { createPeer, type PeerOptions } from './create-peer.ts'
 export { defaultSettings } from './default-settings.ts'
 export * from './deprecated.ts'
+export { type HistoryStores, levelHistoryStores } from './history/stores.ts'
 export {
   type DiskConfig,
   diskConfig,

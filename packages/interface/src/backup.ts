@@ -49,9 +49,9 @@ export interface BulkOptions {
 export interface RestoreOptions extends BulkOptions {
   /** Unpins the pins that are not in the backup. Otherwise they stay. */
   readonly removesOthers?: boolean
-  /** Replaces the minimum replication factor of every pin of the backup. */
+  /** Replaces the minimum replication factor of the pins of the backup, except -1. */
   readonly replicationMin?: number | undefined
-  /** Replaces the maximum replication factor of every pin of the backup. */
+  /** Replaces the maximum replication factor of the pins of the backup, except -1. */
   readonly replicationMax?: number | undefined
 }
 
@@ -65,7 +65,7 @@ export interface RestoredPin {
   readonly what: string
   /** Why the change has failed. Empty if it has succeeded. */
   readonly error: string
-  /** The id for `undo`. Missing in a dry run. */
+  /** The id for `undo`. Missing until the operation has unpinned or overwritten a pin, and with a Go leader. */
   readonly operation?: string
   /** Set if the pin is restored although there are fewer peers for it than its minimum replication factor. */
   readonly isUnderReplicated?: true

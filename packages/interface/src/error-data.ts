@@ -24,6 +24,7 @@ export const ERROR_DATA = {
   STOPPED: none,
   PIN_NOT_FOUND: z.object({ cid: z.string() }),
   OPERATION_NOT_FOUND: z.object({ operation: z.string() }),
+  HISTORY_INCOMPLETE: z.object({ why: z.string() }),
   TOO_MANY_REMOVALS: z.object({ removals: z.number(), max: z.number() }),
   PIN_INVALID: z.object({ why: z.string() }),
   FOLLOWER_MODE: none,

@@ -85,6 +85,10 @@ export const ERRORS: ErrorTable = {
     text: ({ operation }) => `the history has no operation ${operation}`,
     fix: '`ipfs-cluster-ctl history` lists the operations; older ones are dropped after `history_retention`',
   },
+  HISTORY_INCOMPLETE: {
+    text: ({ why }) => `the history is incomplete: ${why}`,
+    fix: 'ask another peer with --host, or restore a backup',
+  },
   TOO_MANY_REMOVALS: {
     text: ({ removals, max }) => `nothing was changed: the plan removes ${removals} pins, and the maximum is ${max}`,
     fix: 'the pinset may have changed since the plan was confirmed: run the command again',

@@ -6,9 +6,9 @@ import type { AbortOptions, ChangeOptions } from './runtime.ts'
 export interface OperationInfo {
   /** The id that `undo` takes. */
   readonly operation: string
-  /** Such as `unpin`, `pin`, `restore`, `mirror`, `undo` or `expire`. Empty if the write came through a Go peer. */
+  /** Such as `unpin`, `pin`, `restore`, `mirror`, `undo` or `expire`. */
   readonly command: string
-  /** Empty without authentication. */
+  /** Empty without authentication, and for writes through a Go peer. */
   readonly user: string
   /** Unix milliseconds. */
   readonly time: number

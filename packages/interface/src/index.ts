@@ -129,6 +129,7 @@ export type {
   StateChange,
   StateReader,
   UnpinOptions,
+  WriteOptions,
 } from './ports.ts'
 export { standingOf, successorOf, withSuccessor } from './replacement.ts'
 export {

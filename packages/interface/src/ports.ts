@@ -63,10 +63,15 @@ export type StateChange =
  */
 export type DecidePin = (options: AbortOptions) => Promise<Pin | undefined>
 
+export interface WriteOptions extends AbortOptions {
+  /** Names the request in the history of every peer. Printable ASCII, at most 255 characters. */
+  readonly operation?: string | undefined
+}
+
 export interface Consensus {
   /** Resolves when the pin is committed and applied by the leader. Throws NO_LEADER, UNKNOWN_OUTCOME, BUSY. */
-  logPin(pin: Pin | DecidePin, options?: AbortOptions): Promise<void>
-  logUnpin(pin: Pin | DecidePin, options?: AbortOptions): Promise<void>
+  logPin(pin: Pin | DecidePin, options?: WriteOptions): Promise<void>
+  logUnpin(pin: Pin | DecidePin, options?: WriteOptions): Promise<void>
   /** Also succeeds if the peer is a member already. */
   addPeer(peer: PeerId, options?: AbortOptions): Promise<void>
   /** Also succeeds if the peer is no member. Throws LAST_PEER, QUORUM_NEEDED. */

@@ -56,5 +56,6 @@ export {
 export { type StreamOpenerParts, streamOpener } from './open-stream.ts'
 export type { CallOptions } from './outgoing-call.ts'
 export type { Patience } from './patience.ts'
+export { NOT_FOUND } from './remote-error.ts'
 export { cid, maybeCid, maybePeerId, multiaddr, peerId, requiredCid, requiredPeerId, time } from './scalars.ts'
 export { RpcServer, type RpcServerParts } from './server.ts'

@@ -40,5 +40,8 @@ export const adviceLines = ({ expired, under_replicated: underReplicated }: Step
   ),
 ]
 
+export const NOT_RECORDED =
+  'warning: this peer or the leader keeps no history, so there is no undo and no grace period for what was unpinned'
+
 export const undoHint = (operation: string): string =>
   `To bring back the removed and changed pins: ipfs-cluster-ctl undo ${visible(operation)}`

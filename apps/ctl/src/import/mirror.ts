@@ -2,7 +2,7 @@ import type { CidText, Pin } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { ClientError } from '../client-error.ts'
 import type { Confirm } from '../confirm.ts'
-import { undoHint } from '../format/restored.ts'
+import { NOT_RECORDED, undoHint } from '../format/restored.ts'
 import { guarded, inParallel } from './calls.ts'
 import { changesOf, type MirrorPlan, type MirrorSource, type PlannedPin, planMirror } from './mirror-plan.ts'
 import type { Progress } from './progress.ts'
@@ -118,6 +118,7 @@ export class Mirror {
       return void withoutRemovals(plan, progress)
     } finally {
       if (operation !== undefined) tell(undoHint(operation))
+      else if (progress.tally.unpinned > 0) tell(NOT_RECORDED)
     }
     // The server does not report a pin that needed no change.
     progress.count('unchanged', plan.pins.values().reduce((sum, { merged }) => sum + 1 + merged, 0) - pinSteps)

@@ -53,6 +53,7 @@ export class Capacity implements Startable {
       gauge: this.#gauge,
       sizes: this.sizes.known,
       onNoSpace: (pin, why) => this.own.refused(pin, why),
+      heldNote: () => this.own.heldNote,
       onFilled: () => {
         this.own.changed()
         if (config?.gc_when_full !== false && !ipfs.keepsPins) this.#reclaimer.request()

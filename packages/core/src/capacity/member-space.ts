@@ -1,6 +1,6 @@
 import type { Alert, Clock, Metric, Monitor, PeerId } from '@cluster/interface'
 import { AlertLog, alertOf } from '../cluster/alerts.ts'
-import { type SpaceReport, spaceReportOf } from './space-report.ts'
+import { heldNote, type SpaceReport, spaceReportOf } from './space-report.ts'
 
 /** The space of all members, from their metrics. */
 export class MemberSpace {
@@ -19,8 +19,13 @@ export class MemberSpace {
     // `latest` has only members: anybody with the secret can publish.
     if (name !== 'ping' || !this.#isLive(peer)) return
     const report = spaceReportOf(metric)
-    const seen = this.#reports.get(peer)?.no_space ?? []
+    const before = this.#reports.get(peer)
+    const seen = before?.no_space ?? []
     this.#reports.set(peer, report)
+    if (report.is_full && report.held && !(before?.is_full && before.held))
+      this.#alerts.add(
+        alertOf({ name: 'no_space', peer, value: `the peer is full${heldNote(report.held)}` }, this.#clock),
+      )
     for (const { at, text } of report.no_space ?? []) {
       if (seen.some((old) => old.at === at && old.text === text)) continue
       this.#alerts.add(alertOf({ name: 'no_space', peer, value: text }, this.#clock))
@@ -33,6 +38,10 @@ export class MemberSpace {
 
   isFull(peer: PeerId): boolean {
     return this.#reports.get(peer)?.is_full === true && this.#isLive(peer)
+  }
+
+  heldNote(peer: PeerId): string {
+    return heldNote(this.#reports.get(peer)?.held)
   }
 
   #isLive(peer: PeerId): boolean {

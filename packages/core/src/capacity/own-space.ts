@@ -1,6 +1,6 @@
 import { type Clock, isEverywhere, type Logger, type Pin, type Timer } from '@cluster/interface'
 import { isFull, type Space } from './space.ts'
-import { NO_SPACE_MAX, type SpaceReport } from './space-report.ts'
+import { heldNote, NO_SPACE_MAX, type SpaceReport } from './space-report.ts'
 
 /** For so long, pings name a pin that did not fit, so that peers which were away get the alert, too. */
 const REPORT_MS = 3_600_000
@@ -17,6 +17,7 @@ export class OwnSpace {
   readonly #listeners = new Set<() => void>()
   #space: Space | undefined
   #noSpace: NonNullable<SpaceReport['no_space']> = []
+  #held: SpaceReport['held']
   #timer: Timer | undefined
   #warnedAt = Number.NEGATIVE_INFINITY
 
@@ -38,6 +39,7 @@ export class OwnSpace {
     return {
       ...(space && { reserve: Number(space.reserve) }),
       ...(space && isFull(space) && { is_full: true }),
+      ...(this.#held && { held: this.#held }),
       ...(recent.length > 0 && { no_space: recent }),
     }
   }
@@ -51,7 +53,24 @@ export class OwnSpace {
   measured(space: Space): void {
     const before = this.#space
     this.#space = space
-    if (before === undefined || isFull(before) !== isFull(space)) this.changed()
+    if (before === undefined || isFull(before) !== isFull(space)) this.#fullChanged()
+  }
+
+  /** Takes how much content is in its grace period here. */
+  holds(held: NonNullable<SpaceReport['held']>): void {
+    const before = this.#held
+    this.#held = held.pins > 0 ? held : undefined
+    if (before?.pins !== this.#held?.pins) this.#fullChanged()
+  }
+
+  get heldNote(): string {
+    return heldNote(this.#held)
+  }
+
+  #fullChanged(): void {
+    if (this.#held !== undefined && this.#space !== undefined && isFull(this.#space))
+      this.#logger.warn(`this peer is full${this.heldNote}`)
+    this.changed()
   }
 
   refused(pin: Pin, why: string): void {
@@ -59,12 +78,12 @@ export class OwnSpace {
     const next = isEverywhere(pin)
       ? 'It is pinned on all peers, so it waits until this one has room'
       : 'It moves to a peer with room, or waits until there is one'
-    const text = `no space left for ${cid}: ${why.slice(0, WHY_MAX)}. ${next}`
+    const text = `no space left for ${cid}: ${why.slice(0, WHY_MAX)}${this.heldNote}. ${next}`
     this.#noSpace = [...this.#noSpace, { at: this.#clock.now(), text }].slice(-NO_SPACE_MAX)
     this.changed()
     if (this.#clock.monotonic() - this.#warnedAt < WARN_PAUSE_MS) return
     this.#warnedAt = this.#clock.monotonic()
-    this.#logger.warn('no space left for a pin', { cid, why })
+    this.#logger.warn('no space left for a pin', { cid, why: why + this.heldNote })
   }
 
   changed(): void {

@@ -23,6 +23,8 @@ const ASKED_MAX = 3
 
 export interface SizeServiceDeps extends SizeSourcesDeps, Pick<SizeLearnerDeps, 'self' | 'state' | 'isBusy'> {
   store: SizeStore
+  /** Whether IPFS keeps an unpinned CID for its grace period. */
+  isHeld?: (cid: CidText) => boolean
   /** The members with a valid ping. */
   livePeers: () => readonly PeerId[]
 }
@@ -60,8 +62,13 @@ export class SizeService implements Startable {
     else if (change.type === 'replaced') store.clear()
     else {
       this.#learner.forget(change.cid)
-      store.delete(change.cid)
+      if (!this.#deps.isHeld?.(change.cid)) store.delete(change.cid)
     }
+  }
+
+  /** For CIDs whose grace period has ended. */
+  forget(cids: readonly CidText[]): void {
+    for (const cid of cids) this.#deps.store.delete(cid)
   }
 
   /** For a CID that the tracker is done with: there may be a replica here now. */

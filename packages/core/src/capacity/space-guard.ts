@@ -42,6 +42,8 @@ export interface SpaceGuardDeps extends SamplerDeps {
   onNoSpace: (pin: Pin, why: string) => void
   /** Called when a pin or an add has used up the room, and left blocks behind. */
   onFilled: () => void
+  /** Says how much content is held for undo. */
+  heldNote?: () => string
 }
 
 /** Why a pin was stopped. */
@@ -261,7 +263,7 @@ export class SpaceGuard {
       if (!isClusterError(err, 'CONTENT_NOT_HERE') && !saysNoSpace(err)) throw err
     }
     await this.#remember(pin, stop)
-    throw new ClusterError('IPFS_NO_SPACE', { cid, why: stop.why })
+    throw new ClusterError('IPFS_NO_SPACE', { cid, why: stop.why + (this.#deps.heldNote?.() ?? '') })
   }
 
   async #remember(pin: Pin, { needs, hasFilledDisk, why }: Stop): Promise<void> {

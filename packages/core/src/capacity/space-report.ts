@@ -1,5 +1,6 @@
 import type { Metric } from '@cluster/interface'
 import * as z from 'zod'
+import { formatBytes } from './space.ts'
 
 /** A ping has so many of the latest pins that did not fit. */
 export const NO_SPACE_MAX = 5
@@ -8,6 +9,8 @@ const reportSchema = z.object({
   /** Bytes of the published free space that are not given to pins. */
   reserve: z.number().nonnegative().optional(),
   is_full: z.boolean().optional(),
+  /** Content of bulk removals that IPFS keeps for the grace period. */
+  held: z.object({ pins: z.int().nonnegative(), bytes: z.number().nonnegative() }).optional(),
   /** `at` is in Unix milliseconds. */
   no_space: z
     .array(z.object({ at: z.number(), text: z.string().max(1_000) }))
@@ -27,3 +30,10 @@ export function spaceReportOf({ value }: Metric): SpaceReport {
     return {}
   }
 }
+
+/** What to append to a text about a lack of space. Empty if nothing is held. */
+export const heldNote = (held: SpaceReport['held']): string =>
+  held === undefined
+    ? ''
+    : `; about ${formatBytes(held.bytes)} in ${held.pins} removed ${held.pins === 1 ? 'pin' : 'pins'} is held for undo,` +
+      ' which `ipfs-cluster-ctl history --purge` frees'

@@ -71,7 +71,7 @@ export function allocateNow(
   const refused = settings.pinOnlyOnUntrustedPeers
     ? new Map(members.map((peer) => [peer, 'it is trusted, and pin_only_on_untrusted_peers is set']))
     : new Map([
-        ...full.map((peer) => [peer, 'it is full'] as const),
+        ...full.map((peer) => [peer, `it is full${capacity.members.heldNote(peer)}`] as const),
         ...upkeep.peers('drain').map((peer) => [peer, 'it is drained'] as const),
         ...excluded,
       ])
@@ -123,7 +123,9 @@ function withoutRoom(
   const refused = new Map<PeerId, string>()
   for (const [peer, room] of capacity.members.rooms()) {
     const left = room - (isPendingCounted ? inFlight.pendingBytes(peer, room) : 0)
-    if (left < size) refused.set(peer, `it has room for ${formatBytes(left)}, and the pin needs ${formatBytes(size)}`)
+    if (left >= size) continue
+    const held = capacity.members.heldNote(peer)
+    refused.set(peer, `it has room for ${formatBytes(left)}, and the pin needs ${formatBytes(size)}${held}`)
   }
   return refused
 }

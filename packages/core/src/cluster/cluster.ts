@@ -45,6 +45,11 @@ import type {
 } from '@cluster/interface'
 import { ClusterError, pinOf } from '@cluster/interface'
 import { add, addCar } from '../adder/add.ts'
+import { applyChanges } from '../bulk/changes.ts'
+import { backupOf, restorePins } from '../bulk/restore.ts'
+import { undoOperation } from '../bulk/undo.ts'
+import { purgeAll } from '../history/purge.ts'
+import { listHistory, listOperations } from '../history/queries.ts'
 import { MetricHistories } from '../monitor/history.ts'
 import { withReplicas, withReplicasIfUnder } from '../replicas/pin-count.ts'
 import { AlertLog, newestFirst } from './alerts.ts'
@@ -65,18 +70,19 @@ import { evictLostPeers } from './recover.ts'
 import { leaveOrStay, removalOf, removePeer } from './removal.ts'
 import { replacePin } from './replacement.ts'
 import { totalRepoStat } from './repo-stat.ts'
-import { backupOf, restorePins } from './restore.ts'
 import { type LocalOption, recoverAll, recoverCid, statusAll, statusOfCid } from './status.ts'
 import { Tasks } from './tasks.ts'
 import { unpinCid, unpinPath } from './unpin.ts'
 import { WHOLE_CLUSTER } from './upkeep.ts'
 import { verifyAll } from './verify.ts'
 
+type Api = Required<ClusterApi>
+
 /** The API of a cluster peer. Each use case is in a file of its own. */
 export class Cluster implements ClusterApi, Startable {
   readonly #parts: ClusterParts
   readonly #alerts = new AlertLog()
-  readonly #history = new MetricHistories()
+  readonly #metricHistories = new MetricHistories()
   readonly #overview: Overview
   readonly #tasks: Tasks
 
@@ -85,7 +91,7 @@ export class Cluster implements ClusterApi, Startable {
     this.#tasks = new Tasks(parts)
     this.#overview = new Overview(parts)
     parts.monitor.onAlert((alert) => this.#alerts.add(alert))
-    parts.monitor.onMetric((metric) => this.#history.take(metric))
+    parts.monitor.onMetric((metric) => this.#metricHistories.take(metric))
   }
 
   /** Starts the background work. It does not fail if one of the tasks does. */
@@ -269,6 +275,12 @@ export class Cluster implements ClusterApi, Startable {
     return restorePins(this.#parts, backup, options)
   }
 
+  readonly bulk: Api['bulk'] = (changes, options) => applyChanges(this.#parts, changes, options)
+  readonly history: Api['history'] = (options) => listHistory(this.#parts, options)
+  readonly operations: Api['operations'] = (options) => listOperations(this.#parts, options)
+  readonly undo: Api['undo'] = (operation, options) => undoOperation(this.#parts, operation, options)
+  readonly purge: Api['purge'] = (options) => purgeAll(this.#parts, options)
+
   async status(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
     const info = await this.#parts.capacity.sizes.ofStatus(await statusOfCid(this.#parts, cid, options))
     return options.local ? info : withReplicas(this.#parts, this.#tasks.health, info, options)
@@ -351,7 +363,7 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   metricHistory(name: string): readonly MetricHistory[] {
-    return this.#history.of(name, this.#parts.consensus.peers())
+    return this.#metricHistories.of(name, this.#parts.consensus.peers())
   }
 
   alerts(): readonly Alert[] {

@@ -1,3 +1,5 @@
+import type { HistorySettings } from '../history/settings.ts'
+
 /** What the use cases can be set to. `clusterKeys` says what each setting does. */
 export interface ClusterSettings {
   peername: string
@@ -15,6 +17,8 @@ export interface ClusterSettings {
   /** How long a peer must be silent before its pins go to others. */
   repinGraceMs: number
   followerMode: boolean
+  /** By default 7 days and 1 GiB, with a grace period of 24 hours. */
+  history?: HistorySettings
 }
 
 const SECOND_MS = 1_000

@@ -9,6 +9,7 @@ import {
   successorOf,
   type UnixNanos,
 } from '@cluster/interface'
+import { asOperation } from '../history/operation.ts'
 import { Closest } from './closest.ts'
 import { mayBeTopOnly, pinWhole } from './cluster-dag.ts'
 import { doersOf } from './liveness.ts'
@@ -70,7 +71,7 @@ export async function unpinExpired(
         return isExpired
       }
       try {
-        await unpinRoot(parts, root, { signal, isWanted })
+        await unpinRoot(parts, root, asOperation(parts.clock, 'expire', { signal, isWanted }))
         if (isExpired) tellUnpin(parts, root, { why: 'expired' })
       } catch (err) {
         signal.throwIfAborted()

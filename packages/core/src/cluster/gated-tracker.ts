@@ -24,6 +24,7 @@ export const gatedTracker = (tracker: ControlledTracker, gate: ReadGate): Contro
   },
   mend: (cid) => tracker.mend(cid),
   holding: (cid, options) => tracker.holding(cid, options),
+  released: tracker.released,
   pinQueueSize: () => tracker.pinQueueSize(),
   work: () => tracker.work(),
   explain: (cid) => tracker.explain(cid),

@@ -1,5 +1,7 @@
 import { ClusterError, isClusterError } from '@cluster/interface'
 import type { LeaderService } from '../consensus/raft-consensus.ts'
+import { purgeHere } from '../history/purge.ts'
+import { historyPage } from '../history/sync.ts'
 import type { LocalPeer } from '../rpc/remote-peers.ts'
 import type { Cluster } from './cluster.ts'
 import { explainHere } from './explain.ts'
@@ -64,6 +66,8 @@ export const localPeerOf = (cluster: Cluster, parts: ClusterParts, asLeader: Lea
     repoStat: (options) => ipfs.repoStat(options),
     swarmPeers: (options) => ipfs.swarmPeers(options),
     blockStream: (blocks, options) => intake.receive(blocks, options),
+    history: (request, options) => historyPage(parts, request, options),
+    purge: (operation, options) => purgeHere(parts, operation, options),
     comparePinset: async (theirs, { from }) => comparison.answer(from, theirs),
     ...asLeader,
   }

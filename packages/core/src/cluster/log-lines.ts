@@ -48,8 +48,13 @@ export function tellUpkeep(
 }
 
 /** One line for all of them: there may be millions. */
-export function tellRestore({ logger }: Parts, counts: Readonly<Record<string, number>>, options: ChangeOptions): void {
-  logger.info('pinset: restored from a backup', { ...counts, ...askerOf(options) })
+export function tellBulkChange({ logger }: Parts, command: string, fields: object, options: ChangeOptions): void {
+  const text = command === 'restore' ? 'pinset: restored from a backup' : 'pinset: bulk change'
+  logger.info(text, { command, ...fields, ...askerOf(options) })
+}
+
+export function tellPurge({ logger }: Parts, operation: string | undefined, options: ChangeOptions): void {
+  logger.info('history: purging held content', { operation: operation ?? 'all', ...askerOf(options) })
 }
 
 const named = ({ cid, name }: Pin) => ({ cid, ...(name !== '' && { name: name.slice(0, NAME_MAX) }) })

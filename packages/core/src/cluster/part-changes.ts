@@ -1,4 +1,4 @@
-import type { AbortOptions, CidText, PeerId, Pin } from '@cluster/interface'
+import type { AbortOptions, CidText, PeerId, Pin, WriteOptions } from '@cluster/interface'
 import { needsOf } from '../part-needs.ts'
 import type { ClusterParts } from './parts.ts'
 import { catchUp } from './pin.ts'
@@ -36,7 +36,7 @@ export async function changePart(
   parts: ClusterParts,
   cid: CidText,
   decide: Decide,
-  options: AbortOptions,
+  options: WriteOptions,
 ): Promise<void> {
   const { consensus, state } = parts
   let next: 'pin' | 'unpin' | undefined = 'pin'

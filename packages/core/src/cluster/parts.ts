@@ -23,11 +23,13 @@ import type {
 import type { BlockIntake } from '../adder/block-intake.ts'
 import type { InFlight } from '../allocator/in-flight.ts'
 import type { Capacity } from '../capacity/capacity.ts'
+import type { History } from '../history/history.ts'
 import type { ReplicaObserver } from '../replicas/observer.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ChangeFeed } from '../state/change-feed.ts'
 import type { PinsetView } from '../state/pinset-view.ts'
 import type { Holding } from '../tracker/holders.ts'
+import type { ReleasedPins } from '../tracker/released-pins.ts'
 import type { ClusterSettings } from './config.ts'
 import type { OwnIdentity } from './identity.ts'
 import type { PinsetComparison } from './pinset-comparison.ts'
@@ -54,6 +56,7 @@ export interface ControlledTracker extends PinTracker {
   holding(cid: string, options: AbortOptions): Promise<Holding>
   pause(options: { untilIdle: boolean } & AbortOptions): Promise<() => void>
   pinWhatIsHere(options: AbortOptions): Promise<void>
+  released: ReleasedPins
 }
 
 /** Everything that the use cases work with. `compose` puts it together, or a test. */
@@ -66,6 +69,7 @@ export interface ClusterParts {
   changes: Pick<ChangeFeed, 'read'>
   /** The whole pinset at one log entry. To be closed by the caller. */
   view: (options: AbortOptions) => Promise<PinsetView>
+  history: History
   consensus: Consensus
   tracker: ControlledTracker
   ipfs: IpfsConnector

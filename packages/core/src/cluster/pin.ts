@@ -12,8 +12,10 @@ import {
   type PinOptions,
   PinType,
   pinOf,
+  type WriteOptions,
 } from '@cluster/interface'
 import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
+import { asOperation } from '../history/operation.ts'
 import { allocatePin } from './allocation.ts'
 import { replicationFault } from './config.ts'
 import { tellPin } from './log-lines.ts'
@@ -31,11 +33,15 @@ export async function pinCid(parts: ClusterParts, request: Pin, options: ChangeO
   const { consensus, inFlight, capacity } = parts
   const { pin, gained, size } = await planPin(parts, request, options)
   inFlight.add(gained, size)
-  await consensus.logPin(pin, options)
+  await consensus.logPin(pin, asPinOperation(parts, options))
   if (size !== undefined) capacity.sizes.known.record(pin, size)
   tellPin(parts, pin, options)
   return pin
 }
+
+/** Without a user, the history can tell everything from the pin itself. */
+export const asPinOperation = ({ clock }: ClusterParts, options: ChangeOptions): WriteOptions =>
+  options.by?.user === undefined ? options : asOperation(clock, 'pin', options)
 
 /**
  * Checks a request to pin, and gives the pin that it would make, with the defaults of the cluster and with allocations.

@@ -8,6 +8,7 @@ import {
   successorOf,
   withSuccessor,
 } from '@cluster/interface'
+import { asOperation } from '../history/operation.ts'
 import { tellUnpin } from './log-lines.ts'
 import type { ClusterParts } from './parts.ts'
 import { catchUp, moreOf, pinCid, refuse, refuseFollower, storedPin, withFactors } from './pin.ts'
@@ -38,11 +39,14 @@ export async function replacePin(
   // The peers of the old pin come first, since they have most of the new version already.
   const pin = await pinCid(parts, { ...least, allocations: [], userAllocations: old.allocations }, options)
   if (pin.cid === from) return pin
-  await consensus.logPin(async (to) => {
-    await catchUp(parts, to)
-    const stored = await state.get(from)
-    return stored && withSuccessor(stored, pin.cid)
-  }, options)
+  await consensus.logPin(
+    async (to) => {
+      await catchUp(parts, to)
+      const stored = await state.get(from)
+      return stored && withSuccessor(stored, pin.cid)
+    },
+    asOperation(parts.clock, 'replace', options),
+  )
   return pin
 }
 
@@ -88,7 +92,8 @@ async function settle(parts: ClusterParts, pin: Pin, mayGo: boolean, options: Ab
     return stored !== undefined && successorOf(stored) === by ? stored : undefined
   }
   if (mayGo) {
-    await unpinRoot(parts, pin, { ...options, isWanted: async (to) => (await marked(to)) !== undefined })
+    const isWanted = async (to: AbortOptions) => (await marked(to)) !== undefined
+    await unpinRoot(parts, pin, { ...asOperation(parts.clock, 'replace', options), isWanted })
     tellUnpin(parts, pin, { why: `replaced by ${by}` })
   } else if ((await state.get(by)) === undefined) {
     await consensus.logPin(async (to) => {

@@ -1,7 +1,8 @@
 import { hostname } from 'node:os'
 import { formatGoDuration, positiveDuration } from '@cluster/interface'
-import { about, orDefault, refuseKey, withoutEffect } from '@cluster/interface/settings'
+import { about, durationAtLeast, orDefault, refuseKey, withoutEffect } from '@cluster/interface/settings'
 import * as z from 'zod'
+import { defaultHistorySettings as history } from '../history/settings.ts'
 import { type ClusterSettings, defaultClusterSettings as defaults, replicationFault } from './config.ts'
 
 const factor = orDefault(-1).refine((n) => n >= -1, { error: 'is invalid: it is -1 (everywhere) or larger than 0' })
@@ -70,6 +71,19 @@ export const clusterKeys = z.object({
     'How long a peer may be silent before its pins are given to others.',
     'Longer: they have a copy less for longer. Shorter than a reboot or an upgrade: content is copied without need.',
   ),
+  history_retention: about(
+    positiveDuration.meta({ hidden: true }).prefault(formatGoDuration(history.retentionMs)),
+    'How long this peer keeps unpins and overwrites in its history, so that they can be undone.',
+    'It keeps them at least for `removal_grace_period`.',
+  ),
+  history_max_bytes: about(
+    z.int().positive().meta({ hidden: true }).prefault(history.maxBytes),
+    'Maximum size of the history. Beyond it the oldest entries are dropped. An entry takes about 200 bytes.',
+  ),
+  removal_grace_period: about(
+    durationAtLeast(0, 'must not be negative').meta({ hidden: true }).prefault(formatGoDuration(history.gracePeriodMs)),
+    'How long this peer protects the content of a bulk removal from garbage collection. `0s`: not at all.',
+  ),
   follower_mode: about(
     z.boolean().meta({ hidden: true }).prefault(defaults.followerMode),
     'Whether this peer refuses what would change the cluster. It leaves expired pins and those of failed peers to the others.',
@@ -105,4 +119,9 @@ export const clusterSettingsOf = (keys: ClusterKeys): ClusterSettings => ({
   disableRepinning: keys.disable_repinning,
   repinGraceMs: keys.repin_grace_period,
   followerMode: keys.follower_mode,
+  history: {
+    retentionMs: keys.history_retention,
+    maxBytes: keys.history_max_bytes,
+    gracePeriodMs: keys.removal_grace_period,
+  },
 })

@@ -1,4 +1,5 @@
 import type { Startable } from '@cluster/interface'
+import { HistoryMaintenance } from '../history/maintenance.ts'
 import { Reconciler } from '../reconciler/reconciler.ts'
 import { HealthMonitor } from '../replicas/health.ts'
 import { AUDIT_INTERVAL_MS, Auditor } from './auditor.ts'
@@ -50,6 +51,7 @@ export class Tasks implements Startable {
       parts.comparison,
       ...this.#timed.map(({ task }) => task),
       loop('verify', AUDIT_INTERVAL_MS, (signal) => auditor.run(signal)),
+      new HistoryMaintenance(parts),
       this.reconciler,
       this.health,
     ]

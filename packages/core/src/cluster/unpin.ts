@@ -6,8 +6,10 @@ import {
   errorText,
   type Pin,
   PinType,
+  type WriteOptions,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
+import { asOperation } from '../history/operation.ts'
 import { isIpfsAway } from '../ipfs-away.ts'
 import { isPart, type Needs, needsOf, versionOf, withNeeds } from '../part-needs.ts'
 import { mayBeTopOnly, partsOf, pinWhole, READ_MS } from './cluster-dag.ts'
@@ -23,12 +25,12 @@ const SEARCH_MS = 60_000
 export async function unpinCid(parts: ClusterParts, cid: CidText, options: ChangeOptions = {}): Promise<Pin> {
   refuseFollower(parts)
   const pin = await storedPin(parts, cid, options)
-  await unpinRoot(parts, pin, options)
+  await unpinRoot(parts, pin, asOperation(parts.clock, 'unpin', options))
   tellUnpin(parts, pin, options)
   return pin
 }
 
-export interface UnpinOptions extends AbortOptions {
+export interface UnpinOptions extends WriteOptions {
   /** Called before each write. If it gives false, nothing is written. */
   readonly isWanted?: (options: AbortOptions) => Promise<boolean>
 }
@@ -89,7 +91,7 @@ interface SettleOptions extends UnpinOptions {
  * at again.
  */
 async function settleParts(parts: ClusterParts, cids: readonly CidText[], options: SettleOptions): Promise<void> {
-  const { signal, isWanted = always, rootsNeed } = options
+  const { isWanted = always, rootsNeed } = options
   let left = cids
   while (left.length > 0) {
     await catchUp(parts, options)
@@ -112,7 +114,7 @@ async function settleParts(parts: ClusterParts, cids: readonly CidText[], option
         const isNeeded = needs.isRooted || needs.adds.length > 0
         return { type: isNeeded ? 'pin' : 'unpin', pin: withNeeds(stored, stored, needs) }
       }
-      await changePart(parts, cid, decide, signal === undefined ? {} : { signal })
+      await changePart(parts, cid, decide, options)
     }
     left = changed
   }

@@ -11,6 +11,7 @@ import {
   type PeerId,
   type Pin,
   type Tracing,
+  type WriteOptions,
 } from '@cluster/interface'
 import type { ConfChange, RaftNode } from '@cluster/raft'
 import { Deadline } from '@cluster/runtime'
@@ -96,11 +97,11 @@ export class RaftConsensus implements Consensus {
     }
   }
 
-  logPin(pin: Pin | DecidePin, options?: AbortOptions): Promise<void> {
+  logPin(pin: Pin | DecidePin, options?: WriteOptions): Promise<void> {
     return this.#log('pin', pin, options)
   }
 
-  logUnpin(pin: Pin | DecidePin, options?: AbortOptions): Promise<void> {
+  logUnpin(pin: Pin | DecidePin, options?: WriteOptions): Promise<void> {
     return this.#log('unpin', pin, options)
   }
 
@@ -149,7 +150,7 @@ export class RaftConsensus implements Consensus {
     this.#parts.membership.stop()
   }
 
-  #log(type: 'pin' | 'unpin', pin: Pin | DecidePin, options: AbortOptions | undefined): Promise<void> {
+  #log(type: 'pin' | 'unpin', pin: Pin | DecidePin, options: WriteOptions | undefined): Promise<void> {
     return this.#step(`raft: ${type}`, undefined, (trace) => this.#logTraced(type, pin, trace, options))
   }
 
@@ -164,15 +165,16 @@ export class RaftConsensus implements Consensus {
     type: 'pin' | 'unpin',
     pin: Pin | DecidePin,
     trace: string | undefined,
-    options?: AbortOptions,
+    options?: WriteOptions,
   ): Promise<void> {
     const { remote } = this.#parts
+    const operation = options?.operation
     const method = type === 'pin' ? 'logPin' : 'logUnpin'
     const writeOf = (decided: Pin, decidedAt?: number): Write => ({
-      here: (call) => this.#commit({ type, pin: decided, trace }, { signal: call.signal, decidedAt }),
+      here: (call) => this.#commit({ type, pin: decided, trace, operation }, { signal: call.signal, decidedAt }),
       there: (leader, call) =>
         this.#shown.after(type, decided.cid, call, () =>
-          remote[method](leader, decided, { signal: call.signal, decidedAt, trace }),
+          remote[method](leader, decided, { signal: call.signal, decidedAt, trace, operation }),
         ),
     })
     if (typeof pin !== 'function') return this.#write(writeOf(pin), options)
@@ -283,7 +285,7 @@ export class RaftConsensus implements Consensus {
    */
   async #commitForAnother(op: LogOp, options: ForwardedOptions = {}): Promise<void> {
     await this.#step('raft: commit', options.trace, (trace) =>
-      this.#commit({ type: op.type, pin: op.pin, trace }, options),
+      this.#commit({ type: op.type, pin: op.pin, trace, operation: options.operation }, options),
     )
     this.#parts.raft.announceCommit(options.from)
   }

@@ -75,6 +75,7 @@ export class RaftFolder {
   readonly statePath: string
   readonly ledgerPath: string
   readonly sizesPath: string
+  readonly historyPath: string
   readonly #identityFile: string
   readonly #joinedFile: string
   readonly #intentFile: string
@@ -86,6 +87,7 @@ export class RaftFolder {
     this.statePath = join(path, 'state')
     this.ledgerPath = join(path, 'pinned')
     this.sizesPath = join(path, 'sizes')
+    this.historyPath = join(path, 'history')
     this.#identityFile = join(path, 'cluster.json')
     this.#joinedFile = join(path, 'joined.json')
     this.#intentFile = `${path}.join`

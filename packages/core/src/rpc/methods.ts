@@ -3,6 +3,7 @@ import { array, bool, bytes, type Codec, empty, field, int, mapped, own, struct,
 import { clusterMethods, defineMethods, pinCodec, pinInfoListCodec, requiredCid, streaming, unary } from '@cluster/rpc'
 import * as z from 'zod'
 import { HOLDINGS_MAX } from '../tracker/holders.ts'
+import { historyPage, historyRequest } from './history.ts'
 import { decodePeerOverview, encodePeerOverview } from './peer-overview.ts'
 import { decodeLocalExplanation, encodeLocalExplanation } from './pin-explanation.ts'
 import { decodePinsetCheck, decodeVerifyOptions, encodePinsetCheck, encodeVerifyOptions } from './pinset-check.ts'
@@ -25,6 +26,7 @@ const decision = struct('ugorji', {
   decidedAt: field('i', uint()),
   /** The `traceparent` of the request. Peers of earlier releases pass over it. */
   trace: own('s', maybeText),
+  operation: own('o', maybeText),
 })
 /** For a write that counts whatever others have written since. */
 export const AT_ANY_TIME = Number.MAX_SAFE_INTEGER
@@ -163,6 +165,17 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: CHECK_BYTES_MAX,
   }),
+  /** Entries of its history, for a peer that has caught up through a snapshot. */
+  'Cluster.History': unary({
+    ...small,
+    as: 'history',
+    arg: json((text) => historyRequest.parse(JSON.parse(text)), JSON.stringify),
+    reply: json((text) => historyPage.parse(JSON.parse(text)), JSON.stringify),
+    access: 'trusted',
+    replyBytesMax: LIST_BYTES_MAX,
+  }),
+  /** Ends the grace period of one operation, or of all. Replies with the number of CIDs that its IPFS has unpinned. */
+  'Cluster.Purge': unary({ ...small, as: 'purge', arg: maybeText, reply: uint(), access: 'trusted' }),
   /** An index that includes everything that was acknowledged before the call. Only the leader can tell it. */
   'Consensus.ReadIndex': unary({ ...small, as: 'readIndex', arg: empty(), reply: uint(), access: 'trusted' }),
   /** Writes a decision on a pin, if the pin has not been written since. */

@@ -1,4 +1,13 @@
-import type { AbortOptions, Block, PeerId, PeerInfo, Pin, PinInfo, StatusFilter } from '@cluster/interface'
+import type {
+  AbortOptions,
+  Block,
+  PeerId,
+  PeerInfo,
+  Pin,
+  PinInfo,
+  StatusFilter,
+  WriteOptions,
+} from '@cluster/interface'
 import type { Answers, CallerOptions, Callers } from '@cluster/rpc'
 import type { PeerMethods } from './methods.ts'
 import type { ReportChunk, ReportRequest } from './replica-report.ts'
@@ -19,7 +28,7 @@ export interface RemotePeers extends Callers<PeerMethods> {
   logUnpin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
 }
 
-export interface LogOptions extends AbortOptions {
+export interface LogOptions extends WriteOptions {
   /**
    * The last log entry that was known when this was decided. If the pin has been written since, the leader throws
    * PROPOSAL_DROPPED. A Go leader writes it all the same.

@@ -40,10 +40,10 @@ export function rpcHandlers(
     },
     'Consensus.LogPin': async (pin, context) => noReply(local().logPin(pin, context)),
     'Consensus.LogUnpin': async (pin, context) => noReply(local().logUnpin(pin, context)),
-    'Consensus.LogDecision': async ({ type, pin, decidedAt, trace }, context) => {
+    'Consensus.LogDecision': async ({ type, pin, decidedAt, trace, operation }, context) => {
       if (type !== 'pin' && type !== 'unpin')
         throw new ClusterError('BAD_REQUEST', { why: `a write of type "${type}"` })
-      const options = { ...context, trace, decidedAt: decidedAt === AT_ANY_TIME ? undefined : decidedAt }
+      const options = { ...context, trace, operation, decidedAt: decidedAt === AT_ANY_TIME ? undefined : decidedAt }
       return noReply(type === 'pin' ? local().logPin(pin, options) : local().logUnpin(pin, options))
     },
     'Consensus.Standing': async (theirs, { from }) => encodeStanding(tellStanding(from, decodeStanding(theirs))),

@@ -28,11 +28,11 @@ async function log(
   peer: PeerId,
   type: 'pin' | 'unpin',
   pin: Pin,
-  { decidedAt, trace, ...options }: LogOptions = {},
+  { decidedAt, trace, operation, ...options }: LogOptions = {},
 ): Promise<void> {
-  if ((decidedAt !== undefined || trace !== undefined) && client.isOurs(peer)) {
+  if ((decidedAt ?? trace ?? operation) !== undefined && client.isOurs(peer)) {
     try {
-      const decision = { type, pin, decidedAt: decidedAt ?? AT_ANY_TIME, trace }
+      const decision = { type, pin, decidedAt: decidedAt ?? AT_ANY_TIME, trace, operation }
       await client.call(peer, 'Consensus.LogDecision', decision, options)
       return
     } catch (err) {

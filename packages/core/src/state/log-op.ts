@@ -1,7 +1,8 @@
 import type { Pin } from '@cluster/interface'
 import { cidFromBytes, cidToBytes } from '@cluster/interface/forms'
-import { bytes, field, ignored, int, mapped, optional, struct } from '@cluster/msgpack'
+import { bytes, field, int, mapped, optional, struct } from '@cluster/msgpack'
 import { pinFields } from '@cluster/rpc'
+import { operationTag } from './operation-tag.ts'
 import { traceField } from './trace-context.ts'
 
 /** The command of a raft log entry (docs/go/raft.md#commands). To unpin, only the CID of the pin counts. */
@@ -10,6 +11,8 @@ export interface LogOp {
   readonly pin: Pin
   /** The `traceparent` of the request that writes it. `traceOf` reads it. */
   readonly trace?: string | undefined
+  /** Names the request in the history. */
+  readonly operation?: string | undefined
 }
 
 const OP_TYPES: Readonly<Record<number, LogOp['type']>> = { 1: 'pin', 2: 'unpin' }
@@ -30,7 +33,7 @@ const logOp = struct(
   'ugorji',
   {
     span: optional('s', traceField),
-    tags: optional('t', ignored()),
+    tags: optional('t', operationTag),
     pin: field('c', pin),
     type: field('p', int()),
   },
@@ -42,7 +45,7 @@ const logOp = struct(
  * pinset. Throws if a CID, a peer id or a multiaddress is wrong.
  */
 export const encodeLogOp = (op: LogOp): Uint8Array => {
-  const encoded = logOp.encode({ span: op.trace, tags: undefined, pin: op.pin, type: OP_NUMBERS[op.type] })
+  const encoded = logOp.encode({ span: op.trace, tags: op.operation, pin: op.pin, type: OP_NUMBERS[op.type] })
   const known: Known = encoded
   known[READ] = decode(encoded)
   return encoded
@@ -67,9 +70,10 @@ export const decodeLogOp = (data: Known): LogOp => {
 }
 
 const decode = (data: Uint8Array): LogOp => {
-  const { pin, type } = logOp.decode(data)
+  const { pin, type, tags } = logOp.decode(data)
   const known = OP_TYPES[type]
   if (known === undefined) throw new TypeError(`unknown operation ${type}`)
   // In a command of a Go peer, an allocation can be nil, which is no peer.
-  return { type: known, pin: { ...pin, allocations: pin.allocations.filter((peer) => peer !== '') } }
+  const allocations = pin.allocations.filter((peer) => peer !== '')
+  return { type: known, pin: { ...pin, allocations }, ...(tags !== undefined && { operation: tags }) }
 }

@@ -20,7 +20,7 @@ import { fillStore, metaPut, readMeta, readRecords, type StoreMeta, sumUp } from
 import { decodePinRecord } from './pin-record.ts'
 import { type PinsetView, viewOf } from './pinset-view.ts'
 import { Places } from './places.ts'
-import { type ApplyOutcome, plan, type Write } from './plan.ts'
+import { type ApplyOutcome, plan, type StateJournal, type Write } from './plan.ts'
 import { RecentRecords } from './recent-records.ts'
 import { decodeSnapshot, encodeSnapshot } from './snapshot-format.ts'
 import { StoreUse } from './store-use.ts'
@@ -32,6 +32,7 @@ export interface PinStateOptions {
   readonly stores: StateStores
   readonly clock: Clock
   readonly logger: Logger
+  readonly journal?: StateJournal
 }
 
 type View = ReturnType<Level['snapshot']>
@@ -54,6 +55,7 @@ const LOOKUPS_AT_ONCE = 64
 export class PinState implements StateReader, StateMachine {
   readonly #stores: StateStores
   readonly #logger: Logger
+  readonly #journal: StateJournal | undefined
   readonly #listeners: StateListeners
   readonly #watch: DamageWatch
   /** Stores that were replaced, and still have readers or are being deleted. */
@@ -80,6 +82,8 @@ export class PinState implements StateReader, StateMachine {
   private constructor(options: PinStateOptions, level: Level, meta: StoreMeta) {
     this.#stores = options.stores
     this.#logger = options.logger
+    this.#journal = options.journal
+    this.#journal?.opened(meta.applied)
     this.#listeners = new StateListeners(options.logger)
     this.#watch = new DamageWatch(options.stores, options.clock)
     this.#current = new StoreUse(level)
@@ -230,6 +234,8 @@ export class PinState implements StateReader, StateMachine {
     let level: Level
     try {
       meta = await fillStore(fresh.level, applied, records)
+      this.#journal?.skipped(this.#applied, applied)
+      await this.#journal?.flush()
       level = await fresh.adopt()
     } catch (err) {
       await fresh.discard()
@@ -309,6 +315,7 @@ export class PinState implements StateReader, StateMachine {
       const before = records.get(cid)
       this.#count += Number(value !== undefined) - Number(before !== undefined)
       this.#digests.change(index, before, value)
+      this.#journal?.record(write, before)
       // The same CID may be in the list again.
       records.set(cid, value)
       this.#everHeld?.add(cid)
@@ -327,6 +334,7 @@ export class PinState implements StateReader, StateMachine {
         else batch.put(key, value)
       }
       const meta = metaPut({ applied, count: this.#count, ...this.#digests.saved })
+      await this.#journal?.flush()
       await batch.put(meta.key, meta.value).write()
     } catch (err) {
       // A part of the batch may be in LevelDB's log. Batches after it could be lost at the next start, while the index

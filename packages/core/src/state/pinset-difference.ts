@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { ClusterError, type Pin } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import { isPart } from '../part-needs.ts'
+import { isPart, needsOf } from '../part-needs.ts'
 
 /** A pin of which one side has another version than the other, or none. */
 export interface Difference {
@@ -29,9 +29,10 @@ const KEYS: readonly (readonly [string, (pin: Pin) => unknown])[] = [
   ['reference', ({ reference }) => reference],
 ]
 
-const differingKeys = (a: Pin, b: Pin): readonly string[] => {
+/** The options in which `a` would change if `b` took its place. */
+export const differingKeys = (a: Pin, b: Pin): readonly string[] => {
   // A part of sharded content is what its root needs. Its metadata changes with each upload that has it, too.
-  if (isPart(a) && isPart(b)) return []
+  if (isPart(a) && isPart(b)) return needsOf(b).isRooted && !needsOf(a).isRooted ? ['root'] : []
   return KEYS.filter(([, of]) => !isDeepStrictEqual(of(a), of(b))).map(([key]) => key)
 }
 

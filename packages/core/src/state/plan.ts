@@ -1,4 +1,4 @@
-import { type CidText, errorText, type Logger, type StateChange } from '@cluster/interface'
+import { type CidText, errorText, type Logger, type Pin, type StateChange } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import type { Entry, Index } from '@cluster/raft'
 import { decodeLogOp, type LogOp } from './log-op.ts'
@@ -16,6 +16,21 @@ export interface Write {
   readonly cid: CidText
   readonly key: Uint8Array
   readonly value: Uint8Array | undefined
+  readonly term: number
+  /** What `value` encodes. */
+  readonly pin: Pin | undefined
+  readonly operation: string | undefined
+}
+
+/** Is told what each write replaces. */
+export interface StateJournal {
+  /** The pinset has been opened, with everything up to this index. */
+  opened(applied: Index): void
+  record(write: Write, before: Uint8Array | undefined): void
+  /** A snapshot replaces the log entries after `after`, up to and including `through`. */
+  skipped(after: Index, through: Index): void
+  /** Is awaited before the pinset stores its own changes. */
+  flush(): Promise<void>
 }
 
 /** Turns one command into a write for the store and a change for listeners, and adds them to the lists. */
@@ -37,7 +52,8 @@ export function plan(
     return { type: 'ignored', why: errorText(err), index }
   }
   const { cid } = op.pin
-  writes.push({ index, cid, key, value })
-  changes.push(op.type === 'pin' ? { type: 'pin', index, pin: asStored(op.pin) } : { type: 'unpin', index, cid })
+  const pin = op.type === 'pin' ? asStored(op.pin) : undefined
+  writes.push({ index, cid, key, value, term: entry.term, pin, operation: op.operation })
+  changes.push(pin === undefined ? { type: 'unpin', index, cid } : { type: 'pin', index, pin })
   return { type: op.type, cid, index }
 }

@@ -37,8 +37,8 @@ export async function attempt(
   try {
     const pin = await state.get(operation.cid)
     const isWanted = pin !== undefined && pinnedHere(pin, self)
-    const hasMoved = pin !== undefined && !isWanted && operation.shape === MOVED_SHAPE
-    if (hasMoved) await unlessNotHere(makePin(parts, pin, { ...run, isOffline: true }, signal))
+    const moved = !isWanted && operation.shape === MOVED_SHAPE ? (pin ?? parts.heldPin?.(operation.cid)) : undefined
+    if (moved !== undefined) await unlessNotHere(makePin(parts, moved, { ...run, isOffline: true }, signal))
     if (isWanted !== (operation.kind === 'pin')) return { type: 'outdated', pin }
     if (!isWanted) {
       await removePin(parts, operation, run, pin, signal)
@@ -144,7 +144,7 @@ async function removePin(
   const { ledger, own, ipfs, handover, onHold } = parts
   const { cid } = operation
   const mark = await ledger.get(cid)
-  if (mark === undefined || ipfs.keepsPins) return
+  if (mark === undefined || ipfs.keepsPins || (pin === undefined && parts.isHeld?.(cid))) return
   // If there is no pin of the cluster, IPFS is not asked to unpin: a user may just be pinning the same.
   if (!(await own.has(cid, { signal }))) return operation.mayReappear ? undefined : own.forget(cid)
   const isKnown = isHeldMark(mark) || isDamagedMark(mark)
@@ -155,6 +155,8 @@ async function removePin(
   }
   await own.started(cid)
   signal.throwIfAborted()
+  // Meanwhile the CID may have been pinned, and removed again in bulk.
+  if (parts.heldPin?.(cid) !== undefined && (await parts.state.get(cid)) === undefined) return
   run.isUnpinning = true
   await ipfs.unpin(cid, { signal, onHold })
   if (!operation.mayReappear) await own.forget(cid)

@@ -192,8 +192,10 @@ export class Operations implements OperationsReader {
   }
 
   #targetOf(cid: CidText, pin: Pin | undefined, hasTried = false): Target {
-    const { self, clock } = this.#parts
-    return targetOf(pin, { self, before: this.get(cid), hasTried, now: clock.now() })
+    const { self, clock, heldPin } = this.#parts
+    const before = this.get(cid)
+    const isHeld = pin === undefined && before?.kind === 'pin' && heldPin?.(cid) !== undefined
+    return targetOf(pin, { self, before, hasTried, isHeld, now: clock.now() })
   }
 
   #add(operation: Operation): void {

@@ -28,6 +28,10 @@ export interface TrackerParts {
   config: TrackerConfig
   /** How many other peers hold a pin that was taken from this peer. This peer drops it only when there are enough. */
   handover: (pin: Pin, options: AbortOptions) => Promise<{ held: number; needed: number }>
+  /** Whether a CID that has left the pinset stays pinned in IPFS for its grace period. */
+  isHeld?: (cid: CidText) => boolean
+  /** The former pin of such a CID, if it is known. */
+  heldPin?: (cid: CidText) => Pin | undefined
   /** Without it, all content that is not here is searched for. */
   sources?: Sources
   /** Gets blocks of a pin from other peers. */

@@ -25,6 +25,7 @@ import { Operations } from './operations.ts'
 import { OwnPins } from './own-pins.ts'
 import type { TrackerParts } from './parts.ts'
 import { pinnedHere } from './pinned-here.ts'
+import { ReleasedPins } from './released-pins.ts'
 import { hasRoot } from './root-checks.ts'
 import { compare, type Difference } from './sweep.ts'
 import { countWork } from './work.ts'
@@ -39,6 +40,7 @@ const MISSING_FOR_MS = 10_000
  * event that is lost or comes twice does no harm.
  */
 export class StatePinTracker implements PinTracker, Startable {
+  readonly released: ReleasedPins
   readonly #parts: TrackerParts
   readonly #operations: Operations
   readonly #workers: Workers
@@ -64,6 +66,11 @@ export class StatePinTracker implements PinTracker, Startable {
       // IPFS may have crashed, and lost its last pins.
       this.#compareAll({ verify: true })
       parts.onIpfsBack()
+    })
+    this.released = new ReleasedPins(parts, this.#operations, {
+      wake: () => this.#workers.wake(),
+      sweep: (options) => this.#takeUp({ verify: false }, options),
+      away: () => this.#workers.watch.away,
     })
   }
 

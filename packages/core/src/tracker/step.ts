@@ -187,7 +187,7 @@ const failure = (err: unknown): { error: string; errorCode: ErrorCode | undefine
 /**
  * What the pinset wants of this peer for a CID. `before` is the operation that there is. A pin that moves to other peers
  * before IPFS has it is pinned all the same if its content is here, which may be the only copy. `hasTried`: that was
- * done, and the other peers take over.
+ * done, and the other peers take over. The same goes for a pin that `isHeld` after a bulk removal.
  */
 export const targetOf = (
   pin: Pin | undefined,
@@ -195,13 +195,15 @@ export const targetOf = (
     self,
     before,
     hasTried = false,
+    isHeld = false,
     now,
-  }: { self: PeerId; before?: Operation | undefined; hasTried?: boolean; now: number },
+  }: { self: PeerId; before?: Operation | undefined; hasTried?: boolean; isHeld?: boolean; now: number },
 ): Target => {
   const createdAt = pin?.timestamp === undefined ? now : millisOf(pin.timestamp)
-  if (pin === undefined) return { kind: 'unpin', shape: '', createdAt }
-  if (pinnedHere(pin, self)) return { kind: 'pin', shape: shapeOf(pin), createdAt, allocations: pin.allocations }
+  if (pin === undefined && !isHeld) return { kind: 'unpin', shape: '', createdAt }
+  if (pin !== undefined && pinnedHere(pin, self))
+    return { kind: 'pin', shape: shapeOf(pin), createdAt, allocations: pin.allocations }
   if (before?.kind === 'pin' && !(hasTried && before.shape === MOVED_SHAPE))
     return { kind: 'pin', shape: MOVED_SHAPE, createdAt: before.createdAt }
-  return { kind: 'remote', shape: '', createdAt }
+  return { kind: pin === undefined ? 'unpin' : 'remote', shape: '', createdAt }
 }

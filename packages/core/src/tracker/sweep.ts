@@ -14,6 +14,7 @@ export interface Difference {
 
 export interface CompareParts extends ListingParts {
   own: OwnPins
+  isHeld?: (cid: CidText) => boolean
   /** Whether to ask IPFS what it has, instead of using the ledger. */
   verify: boolean
 }
@@ -84,10 +85,10 @@ async function* differences(
 }
 
 /** A pin of the cluster that the pinset does not want here any more. Nothing if IPFS keeps all pins. */
-async function* leftOver({ state, self, ipfs }: CompareParts, cid: CidText): AsyncIterable<Difference> {
+async function* leftOver({ state, self, ipfs, isHeld }: CompareParts, cid: CidText): AsyncIterable<Difference> {
   if (ipfs.keepsPins) return
   const pin = await state.get(cid)
-  if (pin === undefined || !pinnedHere(pin, self)) yield { cid, pin }
+  if (pin === undefined ? !isHeld?.(cid) : !pinnedHere(pin, self)) yield { cid, pin }
 }
 
 /** The entries of the ledger for pins of the pinset, one after the other. */

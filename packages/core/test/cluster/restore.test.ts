@@ -116,7 +116,8 @@ describe('restoring', () => {
     const done = await restore(world.first, backup)
     expect(done).toContainEqual([b, 'add', ''])
     expect(done).toContainEqual([a, 'change', 'mode'])
-    expect(done).toHaveLength(2)
+    expect(done).toContainEqual([c, 'keep', 'expired'])
+    expect(done).toHaveLength(3)
     await expect(cluster.pinGet(c)).rejects.toMatchObject({ code: 'PIN_NOT_FOUND' })
   })
 

@@ -18,6 +18,7 @@ import type { Libp2p } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import type { HistoryRequest } from '../../src/rpc/history.ts'
 import { type PinsetPoint, peerMethods } from '../../src/rpc/methods.ts'
 import type { ToldOverview } from '../../src/rpc/peer-overview.ts'
 import type { LocalExplanation } from '../../src/rpc/pin-explanation.ts'
@@ -171,6 +172,12 @@ class RecordingPeer implements LocalPeer {
   }
   async storesWhole(cid: string) {
     return cid === cidOf(1)
+  }
+  async history({ through }: HistoryRequest) {
+    return { entries: [{ index: through, value: 'AA==', heldMs: 5 }], hasMore: false, isComplete: true, truncated: [] }
+  }
+  async purge(operation: string | undefined) {
+    return operation === undefined ? 7 : 1
   }
   async holdings(cids: readonly string[]) {
     return Uint8Array.from(cids, (cid) => (cid === cidOf(1) ? 2 : 0))
@@ -365,6 +372,13 @@ describe('what one peer asks of another', () => {
     expect([...(await remote.holdings(to, [cidOf(2), cidOf(1)]))]).toEqual([0, 2])
     expect([await remote.storesWhole(to, cidOf(1)), await remote.storesWhole(to, cidOf(2))]).toEqual([true, false])
     await expect(remote.holdings(to, Array(33).fill(cidOf(1)))).rejects.toThrow()
+  })
+
+  test('a peer sends its history, and purges one operation or all', async () => {
+    expect((await remote.history(to, { after: 1, through: 9 })).entries).toEqual([
+      { index: 9, value: 'AA==', heldMs: 5 },
+    ])
+    expect([await remote.purge(to, 'a1'), await remote.purge(to, undefined)]).toEqual([1, 7])
   })
 
   test('a peer gives a block, and says what it found wrong with its pins', async () => {

@@ -17,6 +17,9 @@ import { sourcesOf } from '../../src/cluster/sources.ts'
 import { SteadyClock } from '../../src/cluster/steady-clock.ts'
 import { Troubles } from '../../src/cluster/troubles.ts'
 import { Upkeep } from '../../src/cluster/upkeep.ts'
+import { History } from '../../src/history/history.ts'
+import { defaultHistorySettings } from '../../src/history/settings.ts'
+import { memoryHistoryStores } from '../../src/history/stores.ts'
 import { DiskInformer } from '../../src/informer/disk.ts'
 import { type MetricCodec, PubSubMonitor } from '../../src/monitor/monitor.ts'
 import type { PubSub } from '../../src/monitor/pubsub.ts'
@@ -106,7 +109,7 @@ export class World {
     const world = new World()
     for (const [i, id] of PEERS.slice(0, count).entries()) {
       world.members.push(id)
-      world.#create(id, typeof settings === 'function' ? settings(i) : settings, clocksOffMs[i] ?? 0)
+      await world.#create(id, typeof settings === 'function' ? settings(i) : settings, clocksOffMs[i] ?? 0)
     }
     for (const { monitor, tracker, cluster } of world.peers.values()) {
       await monitor.start()
@@ -156,7 +159,7 @@ export class World {
     }
   }
 
-  #create(id: PeerId, settings: Partial<ClusterSettings>, clockOffMs: number): void {
+  async #create(id: PeerId, settings: Partial<ClusterSettings>, clockOffMs: number): Promise<void> {
     const clock: Clock = {
       now: () => this.clock.now() + clockOffMs + this.setAheadMs,
       monotonic: () => this.clock.monotonic(),
@@ -242,6 +245,7 @@ export class World {
         },
         close: async () => {},
       }),
+      history: await History.open({ stores: memoryHistoryStores(), settings: defaultHistorySettings, clock, logger }),
       consensus: this.#consensus(id),
       tracker,
       ipfs,

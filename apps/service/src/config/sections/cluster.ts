@@ -33,6 +33,9 @@ const keys = z.strictObject({
   pin_only_on_untrusted_peers: peer.pin_only_on_untrusted_peers,
   disable_repinning: peer.disable_repinning,
   repin_grace_period: peer.repin_grace_period,
+  history_retention: peer.history_retention,
+  history_max_bytes: peer.history_max_bytes,
+  removal_grace_period: peer.removal_grace_period,
   follower_mode: peer.follower_mode,
   log_level: about(
     z

@@ -1,0 +1,119 @@
+import {
+  type BulkOptions,
+  type ChangeOptions,
+  ClusterError,
+  errorText,
+  isClusterError,
+  type Pin,
+  PinType,
+  type RestoredPin,
+  type WriteOptions,
+} from '@cluster/interface'
+import { tellBulkChange } from '../cluster/log-lines.ts'
+import type { ClusterParts } from '../cluster/parts.ts'
+import { catchUp, planPin, refuseFollower, storedPin } from '../cluster/pin.ts'
+import { refuseDiverged } from '../cluster/quarantine.ts'
+import { unpinRoot } from '../cluster/unpin.ts'
+import { formatOperation, newOperation } from '../history/operation.ts'
+import { Plan, type Step } from './plan.ts'
+import { restorePin } from './restore-pin.ts'
+import { ShardCheck } from './shard-check.ts'
+
+export interface BulkRequest {
+  /** Labels the operation in the history. */
+  readonly command: string
+  /** Reads the whole input, and throws if it is damaged or incomplete. */
+  plan(plan: Plan): Promise<void>
+  /** Whether the input may lack shards that its sharded pins need. */
+  readonly mayLackShards?: boolean
+}
+
+type Outcome = Pick<RestoredPin, 'error' | 'isUnderReplicated'>
+
+/**
+ * The one path of every bulk change: it reads and verifies the whole input, then applies the additions, and the
+ * removals last. It removes nothing if an addition has failed. It may be repeated after an interruption.
+ */
+export async function* applyBulkChange(
+  parts: ClusterParts,
+  request: BulkRequest,
+  { isDryRun = false, purges = false, maxRemovals, ...options }: BulkOptions & ChangeOptions = {},
+): AsyncGenerator<readonly RestoredPin[]> {
+  const { history, clock } = parts
+  refuseFollower(parts)
+  refuseDiverged(parts.peerStatus().diverged)
+  await catchUp(parts, options)
+  const shards = new ShardCheck(parts, request.mayLackShards ? undefined : parts.stateAge().appliedIndex)
+  await using plan = await Plan.create(history.stores)
+  await request.plan(plan)
+  const removals = (await plan.count('removals')) + (await plan.count('sharded removals'))
+  if (maxRemovals !== undefined && removals > maxRemovals)
+    throw new ClusterError('TOO_MANY_REMOVALS', { removals, max: maxRemovals })
+
+  const operation = newOperation(clock, request.command, { ...options, hasGrace: !purges })
+  const writes = { ...options, isDryRun, operation: formatOperation(operation) }
+  const counts = { add: 0, change: 0, remove: 0, keep: 0, failed: 0 }
+  let isRecorded = false
+  const apply = async (steps: readonly Step[], run: (step: Step) => Promise<Partial<Outcome>>) => {
+    const outcomes = await Promise.all(steps.map((step) => outcomeOf(() => run(step), options)))
+    // Through a Go leader, the writes lose their operation. Then there is none to undo.
+    isRecorded ||= history.hasRecorded(operation.id)
+    return steps.map(({ pin: { cid, name }, change, what }, i): RestoredPin => {
+      const outcome = outcomes[i] ?? { error: '' }
+      counts[outcome.error === '' ? change : 'failed']++
+      return { cid, name, change, what, ...outcome, ...(isRecorded && { operation: operation.id }) }
+    })
+  }
+  try {
+    for (const phase of ['parts', 'pins'] as const)
+      for await (const steps of plan.steps(phase, options))
+        yield await apply(steps, (step) => addPin(parts, step, shards, writes))
+    for await (const steps of plan.steps('kept', options)) yield await apply(steps, async () => ({}))
+    const { failed } = counts
+    const error = `not removed, because ${failed} ${failed === 1 ? 'pin' : 'pins'} of the input failed`
+    for (const phase of ['removals', 'sharded removals'] as const)
+      for await (const steps of plan.steps(phase, options))
+        yield await apply(steps, async ({ pin }) => (failed > 0 ? { error } : removePin(parts, pin, writes)))
+  } finally {
+    if (!isDryRun) tellBulkChange(parts, request.command, { operation: operation.id, ...counts }, options)
+  }
+}
+
+async function outcomeOf(run: () => Promise<Partial<Outcome>>, { signal }: ChangeOptions): Promise<Outcome> {
+  try {
+    return { error: '', ...(await run()) }
+  } catch (err) {
+    signal?.throwIfAborted()
+    return { error: errorText(err) }
+  }
+}
+
+type StepOptions = WriteOptions & { readonly isDryRun: boolean }
+
+async function addPin(
+  parts: ClusterParts,
+  step: Step,
+  shards: ShardCheck,
+  options: StepOptions,
+): Promise<Partial<Outcome>> {
+  if (!('isRequest' in step && step.isRequest)) {
+    const isUnderReplicated = await restorePin(parts, step.pin, options)
+    if (step.pin.type === PinType.meta && !options.isDryRun) await shards.complete(step.pin, options)
+    return isUnderReplicated ? { isUnderReplicated } : {}
+  }
+  const { pin, gained, size } = await planPin(parts, step.pin, options)
+  if (options.isDryRun) return {}
+  parts.inFlight.add(gained, size)
+  await parts.consensus.logPin(pin, options)
+  return {}
+}
+
+async function removePin(parts: ClusterParts, { cid }: Pin, options: StepOptions): Promise<Partial<Outcome>> {
+  try {
+    if (!options.isDryRun) await unpinRoot(parts, await storedPin(parts, cid, options), options)
+  } catch (err) {
+    // Somebody else has unpinned it since the plan was made.
+    if (!isClusterError(err, 'PIN_NOT_FOUND')) throw err
+  }
+  return {}
+}

@@ -1,0 +1,50 @@
+import {
+  type BulkChange,
+  type BulkOptions,
+  type ChangeOptions,
+  ClusterError,
+  type RestoredPin,
+} from '@cluster/interface'
+import type { ClusterParts } from '../cluster/parts.ts'
+import { isCommand } from '../history/operation.ts'
+import { isPart } from '../part-needs.ts'
+import { differingKeys } from '../state/pinset-difference.ts'
+import { applyBulkChange } from './apply.ts'
+import type { Plan, Step } from './plan.ts'
+
+const CHUNK = 256
+
+const refuse = (why: string) => new ClusterError('BAD_REQUEST', { why })
+
+/** Applies a client's list of pins and unpins as one operation. */
+export function applyChanges(
+  parts: ClusterParts,
+  changes: AsyncIterable<BulkChange>,
+  { command = 'bulk', ...options }: { readonly command?: string } & BulkOptions & ChangeOptions = {},
+): AsyncGenerator<readonly RestoredPin[]> {
+  const plan = async (plan: Plan): Promise<void> => {
+    if (!isCommand(command))
+      throw refuse(`invalid command ${JSON.stringify(command)}: use up to 32 lowercase letters, digits and hyphens`)
+    let steps: Step[] = []
+    for await (const change of changes) {
+      if (steps.push(...(await stepsOf(parts, change))) < CHUNK) continue
+      await plan.add(steps)
+      steps = []
+    }
+    await plan.add(steps)
+    for (const phase of ['removals', 'sharded removals'] as const)
+      for await (const removals of plan.steps(phase, options))
+        for (const { pin } of removals)
+          if (plan.has('pins', pin.cid)) throw refuse(`${pin.cid} is both pinned and unpinned: send one of the two`)
+  }
+  return applyBulkChange(parts, { command, plan }, options)
+}
+
+async function stepsOf({ state }: ClusterParts, change: BulkChange): Promise<readonly Step[]> {
+  const stored = await state.get(change.type === 'pin' ? change.pin.cid : change.cid)
+  if (change.type === 'unpin') return stored === undefined ? [] : [{ change: 'remove', pin: stored, what: '' }]
+  const { pin } = change
+  if (isPart(pin)) throw refuse(`${pin.cid} is a part of sharded content, which only an add can pin`)
+  const what = stored === undefined ? '' : differingKeys(stored, pin).join(', ')
+  return [{ change: stored === undefined ? 'add' : 'change', pin, what, isRequest: true }]
+}

@@ -1,0 +1,13 @@
+import type { Clock, Pin } from '@cluster/interface'
+import { isPast } from '../cluster/time.ts'
+import { isPart } from '../part-needs.ts'
+import { differingKeys } from '../state/pinset-difference.ts'
+import type { Step } from './plan.ts'
+
+/** The step that brings back a pin of a backup or of the history. None if the pinset has it. */
+export function stepsToRestore(former: Pin, stored: Pin | undefined, clock: Pick<Clock, 'now'>): readonly Step[] {
+  const keys = stored === undefined ? [] : differingKeys(stored, former)
+  if (stored !== undefined && keys.length === 0) return []
+  if (isPast(former.expireAt, clock)) return isPart(former) ? [] : [{ change: 'keep', pin: former, what: 'expired' }]
+  return [{ change: stored === undefined ? 'add' : 'change', pin: former, what: keys.join(', ') }]
+}

@@ -1,0 +1,43 @@
+import { isClusterError, type Pin, PinType, type WriteOptions } from '@cluster/interface'
+import { changePart } from '../cluster/part-changes.ts'
+import type { ClusterParts } from '../cluster/parts.ts'
+import { planPin } from '../cluster/pin.ts'
+import { isPart, needsOf, withNeeds } from '../part-needs.ts'
+
+/**
+ * Brings back a former pin, with its time and, as far as they are members, its peers. Too few peers are no reason to
+ * lose a pin: it keeps its replication factors, and the result says that it is under-replicated.
+ */
+export async function restorePin(
+  parts: ClusterParts,
+  former: Pin,
+  { isDryRun = false, ...options }: WriteOptions & { readonly isDryRun?: boolean },
+): Promise<boolean> {
+  const { state, consensus, inFlight } = parts
+  const { cid, pinUpdate, timestamp, replicationFactorMin: min, replicationFactorMax: max } = former
+  const members = consensus.peers()
+  const stored = await state.get(cid)
+  // The peers of a stored pin stay. `pinUpdate` would take the options of another pin.
+  const preferred = stored === undefined ? former.allocations.filter((peer) => members.includes(peer)) : []
+  const isPreset = min > 0 && preferred.length >= min && preferred.length <= max
+  const request = {
+    ...former,
+    pinUpdate: undefined,
+    allocations: isPreset ? preferred : [],
+    userAllocations: preferred,
+  }
+  const { pin, gained } = await planPin(parts, request, options).catch((err: unknown) => {
+    if (!isClusterError(err, 'NOT_ENOUGH_PEERS') || min <= 1) throw err
+    return planPin(parts, { ...request, replicationFactorMin: 1, allocations: preferred }, options)
+  })
+  const restored = { ...pin, ...(min > 0 && { replicationFactorMin: min }), pinUpdate, timestamp }
+  const isUnderReplicated = pin.type !== PinType.meta && pin.allocations.length < restored.replicationFactorMin
+  if (isDryRun) return isUnderReplicated
+  inFlight.add(gained)
+  if (!isPart(pin)) await consensus.logPin(restored, options)
+  else {
+    const rooted = (now: Pin | undefined) => withNeeds(now ?? restored, now, { ...needsOf(now), isRooted: true })
+    await changePart(parts, cid, (now) => ({ type: 'pin', pin: rooted(now) }), options)
+  }
+  return isUnderReplicated
+}

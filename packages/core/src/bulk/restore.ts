@@ -1,0 +1,108 @@
+import {
+  type AbortOptions,
+  type ChangeOptions,
+  type CidText,
+  ClusterError,
+  type Pin,
+  PinType,
+  type RestoredPin,
+  type RestoreOptions,
+} from '@cluster/interface'
+import type { ClusterParts } from '../cluster/parts.ts'
+import { catchUp } from '../cluster/pin.ts'
+import { isPart, needsOf, withNeeds } from '../part-needs.ts'
+import { backupText, pinsOfBackup } from '../state/backup-text.ts'
+import { decodePinRecord } from '../state/pin-record.ts'
+import { type Difference, differencesOf } from '../state/pinset-difference.ts'
+import type { PinsetView } from '../state/pinset-view.ts'
+import { applyBulkChange } from './apply.ts'
+import { stepsToRestore } from './former-pin.ts'
+import type { Plan, Step } from './plan.ts'
+
+/** The text of a backup of everything that was acknowledged before the call. */
+export async function* backupOf(parts: ClusterParts, options: AbortOptions = {}): AsyncGenerator<string> {
+  await catchUp(parts, options)
+  const time = new Date(parts.clock.now()).toISOString()
+  yield* backupText(await parts.view(options), { cluster: parts.peerStatus().cluster ?? null, time }, options)
+}
+
+/** Restores the pinset from a backup, and reports each difference. */
+export function restorePins(
+  parts: ClusterParts,
+  backup: AsyncIterable<Uint8Array>,
+  options: RestoreOptions & ChangeOptions = {},
+): AsyncGenerator<readonly RestoredPin[]> {
+  return applyBulkChange(
+    parts,
+    { command: 'restore', plan: (plan) => planRestore(parts, backup, plan, options) },
+    options,
+  )
+}
+
+async function planRestore(
+  parts: ClusterParts,
+  backup: AsyncIterable<Uint8Array>,
+  plan: Plan,
+  options: RestoreOptions & AbortOptions,
+): Promise<void> {
+  const withFactors = factorsOf(options)
+  /** The roots of sharded content, with their cluster DAGs. */
+  const roots = new Set<CidText>()
+  /** The parts of adds that were still running during the backup. */
+  const unrooted: Pin[] = []
+  async function* wanted(): AsyncGenerator<readonly Pin[]> {
+    for await (const chunk of pinsOfBackup(backup, 'the backup')) {
+      const pins = chunk.map(withFactors)
+      for (const { type, cid } of pins) if (type === PinType.meta) roots.add(cid)
+      unrooted.push(...pins.filter(isUnrooted))
+      yield pins
+    }
+  }
+  const view = await parts.view(options)
+  try {
+    for await (const differences of differencesOf(pinsOf(view, options), wanted()))
+      await plan.add(differences.flatMap((difference) => stepsOf(parts, difference, options)))
+  } finally {
+    await view.close()
+  }
+  // An add marks the nodes of its cluster DAG last. If one of them names a root of the backup, the add was complete.
+  const isOfRoot = ({ type, reference }: Pin) => type === PinType.clusterDag && roots.has(reference ?? '')
+  const complete = new Set(unrooted.filter(isOfRoot).flatMap((node) => needsOf(node).adds))
+  for (const part of unrooted) {
+    if (!needsOf(part).adds.some((add) => complete.has(add))) continue
+    const rooted = withNeeds(part, undefined, { isRooted: true, adds: [] })
+    await plan.add(stepsToRestore(rooted, await parts.state.get(part.cid), parts.clock))
+  }
+}
+
+const isUnrooted = (pin: Pin): boolean => isPart(pin) && !needsOf(pin).isRooted
+
+async function* pinsOf(view: PinsetView, { signal }: AbortOptions): AsyncGenerator<readonly Pin[]> {
+  const options = signal && { signal }
+  for await (const records of view.records(options)) yield records.map((record) => decodePinRecord(record))
+}
+
+function stepsOf({ clock }: ClusterParts, { stored, wanted }: Difference, options: RestoreOptions): readonly Step[] {
+  if (wanted !== undefined) return isUnrooted(wanted) ? [] : stepsToRestore(wanted, stored, clock)
+  // The parts of sharded content go with its root.
+  if (stored === undefined || isPart(stored)) return []
+  return [{ change: options.removesOthers ? 'remove' : 'keep', pin: stored, what: '' }]
+}
+
+/** With only one factor given, the other follows as far as it has to. Pins for all peers stay so, as in `state restore`. */
+function factorsOf({ replicationMin, replicationMax }: RestoreOptions): (pin: Pin) => Pin {
+  const given = [replicationMin, replicationMax].filter((factor) => factor !== undefined)
+  const isEverywhere = given.includes(-1)
+  const isValid = isEverywhere ? given.every((factor) => factor === -1) : given.every((factor) => factor > 0)
+  if (!isValid || (replicationMin ?? 0) > (replicationMax ?? Number.POSITIVE_INFINITY))
+    throw new ClusterError('BAD_REQUEST', {
+      why: `invalid replication factors ${given.join(' and ')}: use -1, or a minimum of 1 or more that is not above the maximum`,
+    })
+  return (pin) => {
+    if (given.length === 0 || pin.replicationFactorMax < 0) return pin
+    if (isEverywhere) return { ...pin, replicationFactorMin: -1, replicationFactorMax: -1 }
+    const max = replicationMax ?? Math.max(pin.replicationFactorMax, replicationMin ?? 0)
+    const min = replicationMin ?? Math.min(pin.replicationFactorMin, max)
+    return { ...pin, replicationFactorMin: min, replicationFactorMax: max }
+  }
+}

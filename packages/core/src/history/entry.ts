@@ -1,0 +1,59 @@
+import { hash } from 'node:crypto'
+import { type CidText, millisOf, type Pin } from '@cluster/interface'
+import { decodePinRecord } from '../state/pin-record.ts'
+import { differingKeys } from '../state/pinset-difference.ts'
+import type { Write } from '../state/plan.ts'
+import { formatOperation, ID_BYTES, type Operation, parseOperation } from './operation.ts'
+
+/** What one log entry has unpinned or overwritten. */
+export interface StoredEntry {
+  readonly index: number
+  readonly change: 'unpin' | 'overwrite'
+  readonly operation: Operation
+  /** By the clock of this peer, so that another peer's wrong clock does not shorten the retention. */
+  readonly recordedAt: number
+  /** The former pin, as the pinset stored it. */
+  readonly record: Uint8Array
+}
+
+const PREFIX = 0x65
+const NEWLINE = 0x0a
+
+/** Keys sort by log index. */
+export function entryKey(index: number): Uint8Array {
+  const key = Buffer.alloc(9, PREFIX)
+  key.writeBigUInt64BE(BigInt(index), 1)
+  return key
+}
+
+export const encodeEntry = ({ change, recordedAt, operation, record }: StoredEntry): Uint8Array =>
+  Buffer.concat([Buffer.from(`${change} ${recordedAt} ${formatOperation(operation)}\n`, 'latin1'), record])
+
+export function decodeEntry(key: Uint8Array, value: Uint8Array): StoredEntry {
+  const index = Number(bufferOf(key).readBigUInt64BE(1))
+  const end = value.indexOf(NEWLINE)
+  const [, change, recordedAt, text = ''] = /^(\w+) (\d+) (.*)$/.exec(bufferOf(value).toString('latin1', 0, end)) ?? []
+  const operation = parseOperation(text)
+  if (operation === undefined || (change !== 'unpin' && change !== 'overwrite'))
+    throw new TypeError(`the history entry of log index ${index} is malformed`)
+  return { index, change, operation, recordedAt: Number(recordedAt), record: value.subarray(end + 1) }
+}
+
+export const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+
+export const formerPin = ({ record }: StoredEntry, cid?: CidText): Pin => decodePinRecord(record, cid)
+
+/** Undefined if the write leaves the options as they are, as a reallocation does. */
+export function entryOf(write: Write, record: Uint8Array, now: number): StoredEntry | undefined {
+  const { index, term, cid, pin } = write
+  if (pin !== undefined && differingKeys(pin, decodePinRecord(record, cid)).length === 0) return undefined
+  // Go peers and earlier releases name no operation. Every peer derives the same id for their writes.
+  const operation = parseOperation(write.operation ?? '') ?? {
+    id: hash('sha1', `${term} ${index} ${cid}`).slice(0, 2 * ID_BYTES),
+    command: pin === undefined ? 'unpin' : 'pin',
+    user: '',
+    time: pin?.timestamp === undefined ? now : Math.max(Math.round(millisOf(pin.timestamp)), 0),
+    hasGrace: false,
+  }
+  return { index, change: pin === undefined ? 'unpin' : 'overwrite', operation, recordedAt: now, record }
+}

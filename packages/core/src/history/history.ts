@@ -1,0 +1,289 @@
+import {
+  type AbortOptions,
+  type CidText,
+  type Clock,
+  ClusterError,
+  errorText,
+  type Logger,
+  type Pin,
+  PinType,
+  pinOf,
+} from '@cluster/interface'
+import * as z from 'zod'
+import { isPart } from '../part-needs.ts'
+import type { StateJournal, Write } from '../state/plan.ts'
+import type { Level } from '../state/stores.ts'
+import { bufferOf, decodeEntry, encodeEntry, entryKey, entryOf, formerPin, type StoredEntry } from './entry.ts'
+import { type Hold, Holds } from './holds.ts'
+import type { HistorySettings } from './settings.ts'
+import type { HistoryStores } from './stores.ts'
+
+const META_KEY = Buffer.from('m')
+const CHUNK = 500
+const TRUNCATED_MAX = 100
+const RECENT_MAX = 1_000
+
+const Meta = z.object({
+  /** The log index after which nothing is missing, except for `gap`. */
+  since: z.number(),
+  /** The last log index that was seen. */
+  through: z.number(),
+  bytes: z.number(),
+  /** Log entries that a snapshot has skipped, and that are still to be fetched from other peers. */
+  gap: z.object({ after: z.number(), through: z.number() }).optional(),
+  /** The latest operations of several entries that have lost some of them to the limits. */
+  truncated: z.array(z.string()),
+  /** The latest grace period of sharded content. */
+  sharded: z.object({ operation: z.string(), until: z.number() }).optional(),
+})
+type Meta = z.infer<typeof Meta>
+
+export interface HistoryDeps {
+  readonly stores: HistoryStores
+  readonly settings: HistorySettings
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+export interface EntryRange extends AbortOptions {
+  readonly after?: number
+  readonly through?: number
+  readonly isNewestFirst?: boolean
+}
+
+/**
+ * The pins that were unpinned or overwritten, by log index, and the grace periods of bulk removals
+ * (docs/operations/undo.md). The pin state flushes it before its own changes, so raft replays whatever a crash loses.
+ */
+export class History implements StateJournal {
+  readonly holds: Holds
+  readonly stores: HistoryStores
+  readonly #deps: HistoryDeps
+  readonly #level: Level
+  readonly #meta: Meta
+  /** Undefined deletes the entry. */
+  #unwritten = new Map<number, Uint8Array | undefined>()
+  #isMetaChanged = false
+  #writing = Promise.resolve()
+  readonly #recent = new Set<string>()
+  #onChange = () => {}
+
+  private constructor(deps: HistoryDeps, level: Level, meta: Meta, holds: Holds) {
+    this.#deps = deps
+    this.#level = level
+    this.#meta = meta
+    this.stores = deps.stores
+    this.holds = holds
+  }
+
+  /** Throws DISK_FAILED. */
+  static async open(deps: HistoryDeps): Promise<History> {
+    const level = await deps.stores.open((why) =>
+      deps.logger.warn('the history is damaged, and is fetched again from the other peers', { why }),
+    )
+    try {
+      const stored = await level.get(META_KEY)
+      const empty = { since: 0, through: 0, bytes: 0, truncated: [] }
+      const meta = stored === undefined ? empty : Meta.parse(JSON.parse(bufferOf(stored).toString()))
+      return new History(deps, level, meta, await Holds.open(level))
+    } catch (err) {
+      await level.close()
+      throw err
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#isMetaChanged = true
+    await this.flush().finally(() => this.#level.close())
+  }
+
+  /** Called when there is a new gap, or the holds have changed. */
+  onChange(listener: () => void): void {
+    this.#onChange = listener
+  }
+
+  get gap(): Meta['gap'] {
+    return this.#meta.gap
+  }
+
+  /** Whether IPFS must keep a CID that is not in the pinset. While entries are missing, any CID may have a hold. */
+  isHeld(cid: CidText): boolean {
+    return this.#meta.gap !== undefined || this.holds.get(cid) !== undefined
+  }
+
+  /** The former pin of a CID in its grace period, as far as IPFS needs it. */
+  heldPin(cid: CidText): Pin | undefined {
+    const hold = this.holds.get(cid)
+    return hold && { ...pinOf(cid), maxDepth: hold.maxDepth }
+  }
+
+  /** Whether this peer has seen every log entry after `index`. */
+  isCompleteAfter(index: number): boolean {
+    return this.#meta.since <= index && this.#meta.gap === undefined
+  }
+
+  isTruncated(operation: string): boolean {
+    return this.#meta.truncated.includes(operation)
+  }
+
+  /** Whether an operation that is still running has an entry. */
+  hasRecorded(operation: string): boolean {
+    return this.#recent.has(operation)
+  }
+
+  opened(applied: number): void {
+    // The last index is saved only with entries, so only a history that was never written can have missed some.
+    if (this.#meta.through === 0) this.skipped(0, applied)
+  }
+
+  skipped(after: number, through: number): void {
+    const meta = this.#meta
+    if (through <= meta.through) return
+    meta.gap = { after: meta.gap?.after ?? Math.max(after, meta.through), through }
+    meta.through = through
+    this.#isMetaChanged = true
+    this.#onChange()
+  }
+
+  record(write: Write, before: Uint8Array | undefined): void {
+    const { index, cid } = write
+    const meta = this.#meta
+    // After a crash, raft applies entries again. Their holds may have been purged since.
+    if (index <= meta.through && this.#level.getSync(entryKey(index)) !== undefined) return
+    // The very first write saves the index, so that a restart does not take this history for a new one.
+    this.#isMetaChanged ||= meta.through === 0
+    meta.through = Math.max(meta.through, index)
+    if ((write.pin !== undefined || before !== undefined) && this.holds.end(cid, index)) this.#onChange()
+    const entry = before && entryOf(write, before, Math.round(this.#deps.clock.now()))
+    if (entry === undefined) return
+    this.#put(entry)
+    this.#recent.delete(entry.operation.id)
+    this.#recent.add(entry.operation.id)
+    for (const oldest of this.#recent.size > RECENT_MAX ? this.#recent.values().take(1) : [])
+      this.#recent.delete(oldest)
+    if (entry.change === 'unpin') this.#beginGrace(cid, entry)
+  }
+
+  /** Adds an entry of the gap. `heldMs` is what is left of its grace period. */
+  fill(entry: StoredEntry, heldMs: number): void {
+    const { index, operation } = entry
+    if (this.#unwritten.get(index) === undefined && this.#level.getSync(entryKey(index)) === undefined) this.#put(entry)
+    const { cid, maxDepth } = formerPin(entry)
+    const until = Math.round(this.#deps.clock.now() + Math.min(heldMs, this.#deps.settings.gracePeriodMs))
+    if (heldMs > 0 && (this.holds.get(cid)?.index ?? 0) < index)
+      this.holds.set(cid, { index, operation: operation.id, until, maxDepth })
+  }
+
+  /** Does nothing if another snapshot has widened the gap meanwhile. */
+  async closeGap(through: number, { isComplete, truncated }: { isComplete: boolean; truncated: readonly string[] }) {
+    const meta = this.#meta
+    if (meta.gap?.through !== through) return
+    meta.gap = undefined
+    if (!isComplete) meta.since = through
+    for (const operation of truncated) this.#truncate(operation)
+    this.#isMetaChanged = true
+    await this.flush()
+  }
+
+  get truncated(): readonly string[] {
+    return this.#meta.truncated
+  }
+
+  /** Resolves when everything is on disk. Throws DISK_FAILED, then for good: a torn write would hide later ones. */
+  flush(): Promise<void> {
+    this.#writing = this.#writing.then(() => this.#write())
+    return this.#writing
+  }
+
+  async *entries({ after = 0, through, isNewestFirst, signal }: EntryRange = {}): AsyncGenerator<StoredEntry[]> {
+    await this.flush()
+    const range = { gt: entryKey(after), lte: entryKey(through ?? Number.MAX_SAFE_INTEGER) }
+    await using iterator = this.#level.iterator({ ...range, reverse: isNewestFirst === true })
+    for (let chunk = await iterator.nextv(CHUNK); chunk.length > 0; chunk = await iterator.nextv(CHUNK)) {
+      signal?.throwIfAborted()
+      yield chunk.map(([key, value]) => decodeEntry(key, value))
+    }
+  }
+
+  /** Ends the holds that match, and returns their CIDs, in chunks. */
+  async *release(matches: (hold: Hold) => boolean, options: AbortOptions): AsyncGenerator<readonly CidText[]> {
+    const meta = this.#meta
+    if (meta.sharded !== undefined && matches({ ...meta.sharded, index: 0, maxDepth: 0 })) meta.sharded = undefined
+    await this.flush()
+    for await (const chunk of this.holds.list(options)) {
+      const ended = chunk.filter(([cid, hold]) => matches(hold) && this.holds.end(cid, hold.index))
+      if (ended.length === 0) continue
+      await this.flush()
+      yield ended.map(([cid]) => cid)
+    }
+  }
+
+  /** Drops the oldest entries beyond the limits. Returns how many of them were within the retention. */
+  async prune(now: number, options: AbortOptions): Promise<number> {
+    const { retentionMs, gracePeriodMs, maxBytes } = this.#deps.settings
+    const meta = this.#meta
+    let early = 0
+    for await (const chunk of this.entries(options)) {
+      for (const entry of chunk) {
+        const isOld = entry.recordedAt + Math.max(retentionMs, gracePeriodMs) <= now
+        if (!isOld && meta.bytes <= maxBytes) return this.flush().then(() => early)
+        early += Number(!isOld)
+        this.#unwritten.set(entry.index, undefined)
+        meta.bytes = Math.max(meta.bytes - encodeEntry(entry).length, 0)
+        if (!SINGLE.has(entry.operation.command)) this.#truncate(entry.operation.id)
+      }
+      await this.flush()
+    }
+    return early
+  }
+
+  #truncate(operation: string): void {
+    const meta = this.#meta
+    if (!meta.truncated.includes(operation)) meta.truncated = [...meta.truncated, operation].slice(-TRUNCATED_MAX)
+  }
+
+  #put(entry: StoredEntry): void {
+    const value = encodeEntry(entry)
+    this.#unwritten.set(entry.index, value)
+    this.#meta.bytes += value.length
+  }
+
+  #beginGrace(cid: CidText, entry: StoredEntry): void {
+    const { gracePeriodMs } = this.#deps.settings
+    const { index, operation, recordedAt } = entry
+    const meta = this.#meta
+    if (gracePeriodMs === 0 || (!operation.hasGrace && meta.sharded === undefined)) return
+    const pin = formerPin(entry, cid)
+    const own = operation.hasGrace ? { operation: operation.id, until: recordedAt + gracePeriodMs } : undefined
+    if (own !== undefined && pin.type === PinType.meta) meta.sharded = own
+    // Held content may share this shard: it stayed in the pinset then, because another root needed it.
+    const grace = own ?? (isPart(pin) ? meta.sharded : undefined)
+    if (grace === undefined) return
+    this.holds.set(cid, { ...grace, index, maxDepth: pin.maxDepth })
+    this.#onChange()
+  }
+
+  async #write(): Promise<void> {
+    if (this.#unwritten.size === 0 && !this.holds.hasUnwritten && !this.#isMetaChanged) return
+    const entries = this.#unwritten
+    this.#unwritten = new Map()
+    this.#isMetaChanged = false
+    try {
+      const batch = this.#level.batch()
+      for (const [index, value] of entries) {
+        if (value === undefined) batch.del(entryKey(index))
+        else batch.put(entryKey(index), value)
+      }
+      const written = this.holds.writeTo(batch)
+      // Synced, because the pin state and the log may be compacted without it.
+      const options = { sync: true }
+      await batch.put(META_KEY, Buffer.from(JSON.stringify(this.#meta))).write(options)
+      written()
+    } catch (err) {
+      throw new ClusterError('DISK_FAILED', { file: 'the history', why: errorText(err) }, { cause: err })
+    }
+  }
+}
+
+/** Commands that change one pin. For sharded content, `undo` finds missing parts by itself. */
+const SINGLE: ReadonlySet<string> = new Set(['pin', 'unpin', 'expire', 'replace'])

@@ -1,0 +1,88 @@
+import type { AbortOptions, CidText } from '@cluster/interface'
+import { CidSet } from '../cid-set.ts'
+import type { Level } from '../state/stores.ts'
+import { bufferOf } from './entry.ts'
+
+/** Keeps the content of an unpinned CID pinned in IPFS. */
+export interface Hold {
+  /** The log index of the unpin. */
+  readonly index: number
+  readonly operation: string
+  /** Unix milliseconds. */
+  readonly until: number
+  readonly maxDepth: number
+}
+
+const RANGE = { gt: Buffer.from('h'), lt: Buffer.from('i') }
+const CHUNK = 500
+
+const keyOf = (cid: CidText): Uint8Array => Buffer.from(`h${cid}`, 'latin1')
+
+function decode(value: Uint8Array): Hold {
+  const [index, operation = '', until, maxDepth] = bufferOf(value).toString('latin1').split(' ')
+  return { index: Number(index), operation, until: Number(until), maxDepth: Number(maxDepth) }
+}
+
+/** The CIDs in their grace period. `History` writes the changes together with its entries. */
+export class Holds {
+  readonly #level: Level
+  /** Every CID that has a hold, and some that had one. It spares each pin a lookup. */
+  readonly #known = new CidSet()
+  /** Undefined deletes the hold. */
+  readonly #unwritten = new Map<CidText, Hold | undefined>()
+
+  private constructor(level: Level) {
+    this.#level = level
+  }
+
+  static async open(level: Level): Promise<Holds> {
+    const holds = new Holds(level)
+    for await (const chunk of holds.list()) for (const [cid] of chunk) holds.#known.add(cid)
+    return holds
+  }
+
+  get hasUnwritten(): boolean {
+    return this.#unwritten.size > 0
+  }
+
+  get(cid: CidText): Hold | undefined {
+    if (this.#known.size === 0 || !this.#known.has(cid)) return undefined
+    if (this.#unwritten.has(cid)) return this.#unwritten.get(cid)
+    const value = this.#level.getSync(keyOf(cid))
+    return value && decode(value)
+  }
+
+  set(cid: CidText, hold: Hold): void {
+    this.#known.add(cid)
+    this.#unwritten.set(cid, hold)
+  }
+
+  /** Ends the hold of a CID, unless it is from a later log entry than `index`. Returns whether it did. */
+  end(cid: CidText, index: number): boolean {
+    const hold = this.get(cid)
+    if (hold === undefined || hold.index > index) return false
+    this.#unwritten.set(cid, undefined)
+    return true
+  }
+
+  /** Adds the changes to a batch. Call the result once the batch is written. */
+  writeTo(batch: ReturnType<Level['batch']>): () => void {
+    const changes = [...this.#unwritten]
+    for (const [cid, hold] of changes) {
+      if (hold === undefined) batch.del(keyOf(cid))
+      else batch.put(keyOf(cid), Buffer.from(`${hold.index} ${hold.operation} ${hold.until} ${hold.maxDepth}`))
+    }
+    return () => {
+      for (const [cid, hold] of changes) if (this.#unwritten.get(cid) === hold) this.#unwritten.delete(cid)
+    }
+  }
+
+  /** The holds that are written. */
+  async *list({ signal }: AbortOptions = {}): AsyncGenerator<readonly (readonly [CidText, Hold])[]> {
+    await using iterator = this.#level.iterator(RANGE)
+    for (let chunk = await iterator.nextv(CHUNK); chunk.length > 0; chunk = await iterator.nextv(CHUNK)) {
+      signal?.throwIfAborted()
+      yield chunk.map(([key, value]) => [bufferOf(key).toString('latin1', 1), decode(value)] as const)
+    }
+  }
+}

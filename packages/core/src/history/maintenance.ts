@@ -1,0 +1,98 @@
+import { type AbortOptions, type Pin, pinOf, type Startable } from '@cluster/interface'
+import { sizeFromRoot } from '../capacity/root-size.ts'
+import { Loop } from '../cluster/loop.ts'
+import type { ClusterParts } from '../cluster/parts.ts'
+import { fillGap } from './sync.ts'
+
+const INTERVAL_MS = 60_000
+/** Until the next try to fill a gap, and from a change of the holds until they are measured. */
+const SOON_MS = 1_000
+
+/** Fills gaps of the history, ends grace periods, enforces the limits, and measures how much content is held. */
+export class HistoryMaintenance implements Startable {
+  readonly #parts: ClusterParts
+  readonly #loop: Loop
+  #hasChanged = true
+  #isRunning = false
+  #hadGap = false
+  #nextExpiry = 0
+  #pausedUntil = 0
+
+  constructor(parts: ClusterParts) {
+    const { clock, logger, history } = parts
+    this.#parts = parts
+    this.#loop = new Loop({ name: 'history', intervalMs: INTERVAL_MS, clock, logger, run: (s) => this.#run(s) })
+    history.onChange(() => {
+      this.#hadGap ||= history.gap !== undefined
+      if (this.#isRunning && !this.#hasChanged) this.#loop.trigger()
+      this.#hasChanged = true
+    })
+  }
+
+  start(): Promise<void> {
+    this.#isRunning = true
+    this.#hadGap ||= this.#parts.history.gap !== undefined
+    return this.#loop.start()
+  }
+
+  stop(): Promise<void> {
+    return this.#loop.stop()
+  }
+
+  async #run(signal: AbortSignal): Promise<number | undefined> {
+    const { history, tracker, capacity, clock, steadyClock, logger } = this.#parts
+    const options = { signal }
+    if (!(await fillGap(this.#parts, options))) return SOON_MS
+    // The tracker has left every unpinned CID alone during the gap.
+    if (this.#hadGap) await tracker.released.unpinAll(options)
+    this.#hadGap = history.gap !== undefined
+    const now = steadyClock.now()
+    if (now >= this.#nextExpiry) {
+      for await (const cids of history.release(({ until }) => until <= now, options)) {
+        capacity.sizes.forget(cids)
+        await tracker.released.unpin(cids, options).catch(() => signal.throwIfAborted())
+      }
+    }
+    const dropped = await history.prune(now, options)
+    if (dropped > 0) logger.warn('the history is full and drops entries early: raise history_max_bytes', { dropped })
+    const started = clock.monotonic()
+    if (this.#hasChanged && started >= this.#pausedUntil) {
+      await this.#measure(options)
+      // A long bulk removal keeps changing the holds. Measuring them takes at most a tenth of the time.
+      this.#pausedUntil = clock.monotonic() + Math.max(9 * (clock.monotonic() - started), SOON_MS)
+    }
+    const next = this.#hasChanged ? this.#pausedUntil - clock.monotonic() : this.#nextExpiry - steadyClock.now()
+    return Math.min(Math.max(next, SOON_MS), INTERVAL_MS)
+  }
+
+  async #measure(options: AbortOptions): Promise<void> {
+    const { history, tracker, capacity } = this.#parts
+    this.#hasChanged = false
+    const held = { pins: 0, bytes: 0 }
+    let nextExpiry = Number.POSITIVE_INFINITY
+    this.#nextExpiry = 0
+    await history.flush()
+    for await (const chunk of history.holds.list(options)) {
+      const pins: Pin[] = []
+      for (const [cid, { until, maxDepth }] of chunk) {
+        nextExpiry = Math.min(nextExpiry, until)
+        if (await tracker.released.isInIpfs(cid)) pins.push({ ...pinOf(cid), maxDepth })
+      }
+      const sizes = await capacity.sizes.known.cached(pins)
+      held.pins += pins.length
+      for (const [i, pin] of pins.entries()) held.bytes += sizes[i] ?? (await this.#sizeFromRoot(pin, options))
+    }
+    this.#nextExpiry = nextExpiry
+    capacity.own.holds(held)
+  }
+
+  /** 0 if the root block cannot be read or does not tell: the total is an estimate. */
+  async #sizeFromRoot(pin: Pin, options: AbortOptions): Promise<number> {
+    const { ipfs, capacity } = this.#parts
+    const root = await ipfs.blockGet(pin.cid, { ...options, isOffline: true }).catch(() => undefined)
+    options.signal?.throwIfAborted()
+    const size = root && sizeFromRoot(pin.cid, pin.maxDepth, root)
+    if (size !== undefined) capacity.sizes.known.record(pin, size)
+    return size ?? 0
+  }
+}

@@ -1,0 +1,51 @@
+import { type AbortOptions, type ChangeOptions, ClusterError, errorText, type Purged } from '@cluster/interface'
+import { askAll } from '../cluster/fan-out.ts'
+import { tellPurge } from '../cluster/log-lines.ts'
+import type { ClusterParts } from '../cluster/parts.ts'
+import { refuseFollower } from '../cluster/pin.ts'
+import { completeHistory, listHistory } from './queries.ts'
+import { lacksHistory } from './sync.ts'
+
+/** IPFS may have to unpin a million CIDs. */
+const PURGE_LIMIT_MS = 3_600_000
+
+/** Ends the grace period of one operation, or of all, on every peer. Go peers and earlier releases hold nothing. */
+export async function purgeAll(
+  parts: ClusterParts,
+  { operation, ...options }: { operation?: string | undefined } & ChangeOptions = {},
+): Promise<readonly Purged[]> {
+  const { self, consensus, remote, clock } = parts
+  refuseFollower(parts)
+  if (operation !== undefined) await mustExist(parts, operation, options)
+  tellPurge(parts, operation, options)
+  const ask = (peer: string, to: AbortOptions) =>
+    peer === self ? purgeHere(parts, operation, to) : remote.purge(peer, operation, to)
+  const results: Purged[] = []
+  for await (const answer of askAll(consensus.peers(), ask, { ...options, clock, limitMs: PURGE_LIMIT_MS })) {
+    const { peer } = answer
+    if ('value' in answer) results.push({ peer, pins: answer.value, error: '' })
+    else if (!lacksHistory(answer.error)) results.push({ peer, pins: 0, error: errorText(answer.error) })
+  }
+  return results.sort((a, b) => (a.peer < b.peer ? -1 : 1))
+}
+
+async function mustExist(parts: ClusterParts, operation: string, options: AbortOptions): Promise<void> {
+  for await (const _ of listHistory(parts, { ...options, operation })) return
+  throw new ClusterError('OPERATION_NOT_FOUND', { operation })
+}
+
+/** Resolves when IPFS has unpinned the content, so that garbage collection frees it. Returns the number of CIDs. */
+export async function purgeHere(
+  parts: ClusterParts,
+  operation: string | undefined,
+  options: AbortOptions,
+): Promise<number> {
+  const { history, tracker, capacity } = parts
+  await completeHistory(parts, options)
+  let pins = 0
+  for await (const cids of history.release((hold) => (operation ?? hold.operation) === hold.operation, options)) {
+    capacity.sizes.forget(cids)
+    pins += await tracker.released.unpin(cids, options)
+  }
+  return pins
+}

@@ -1,0 +1,75 @@
+import {
+  type AbortOptions,
+  ClusterError,
+  type HistoryEntry,
+  type HistoryFilter,
+  type OperationInfo,
+  type OperationSummary,
+  type Pin,
+} from '@cluster/interface'
+import { cidToBytes } from '@cluster/interface/forms'
+import type { ClusterParts } from '../cluster/parts.ts'
+import { catchUp } from '../cluster/pin.ts'
+import { refuseDiverged } from '../cluster/quarantine.ts'
+import { isPart } from '../part-needs.ts'
+import { keyOfRecord } from '../state/pin-record.ts'
+import { formerPin, type StoredEntry } from './entry.ts'
+import { fillGap } from './sync.ts'
+
+const OPERATIONS_LIMIT = 100
+
+/** Resolves when the history has everything that was acknowledged before the call. Throws HISTORY_INCOMPLETE. */
+export async function completeHistory(parts: ClusterParts, options: AbortOptions): Promise<void> {
+  refuseDiverged(parts.peerStatus().diverged)
+  await catchUp(parts, options)
+  if (await fillGap(parts, options)) return
+  throw new ClusterError('HISTORY_INCOMPLETE', { why: 'this peer is still fetching it from the others' })
+}
+
+export async function* listHistory(
+  parts: ClusterParts,
+  { cid, operation, ...options }: HistoryFilter & AbortOptions = {},
+): AsyncGenerator<readonly HistoryEntry[]> {
+  await completeHistory(parts, options)
+  const key = cid === undefined ? undefined : cidToBytes(cid)
+  const matches = (entry: StoredEntry) =>
+    (operation === undefined || entry.operation.id === operation) &&
+    (key === undefined || Buffer.compare(keyOfRecord(entry.record), key) === 0)
+  for await (const chunk of parts.history.entries({ ...options, isNewestFirst: true })) {
+    const found = chunk.filter(matches).map((entry) => {
+      const pin = formerPin(entry)
+      return { ...infoOf(parts, entry, pin), change: entry.change, pin }
+    })
+    if (found.length > 0) yield found
+  }
+}
+
+export async function listOperations(
+  parts: ClusterParts,
+  { limit = OPERATIONS_LIMIT, ...options }: { limit?: number } & AbortOptions = {},
+): Promise<readonly OperationSummary[]> {
+  await completeHistory(parts, options)
+  const found = new Map<string, OperationSummary>()
+  for await (const chunk of parts.history.entries({ ...options, isNewestFirst: true })) {
+    for (const entry of chunk) {
+      const later = found.get(entry.operation.id)
+      if (later === undefined && found.size >= limit) continue
+      const pin = formerPin(entry)
+      if (isPart(pin)) continue
+      const info = infoOf(parts, entry, pin)
+      found.set(info.operation, {
+        ...info,
+        heldUntil: later?.heldUntil ?? info.heldUntil,
+        unpinned: (later?.unpinned ?? 0) + Number(entry.change === 'unpin'),
+        overwritten: (later?.overwritten ?? 0) + Number(entry.change === 'overwrite'),
+      })
+    }
+  }
+  return [...found.values()]
+}
+
+function infoOf({ history }: ClusterParts, { index, operation }: StoredEntry, { cid }: Pin): OperationInfo {
+  const hold = history.holds.get(cid)
+  const { id, command, user, time } = operation
+  return { operation: id, command, user, time, heldUntil: hold?.index === index ? hold.until : undefined }
+}

@@ -1,0 +1,14 @@
+export interface HistorySettings {
+  readonly retentionMs: number
+  readonly maxBytes: number
+  /** How long the content of a bulk removal stays pinned in IPFS. 0: not at all. */
+  readonly gracePeriodMs: number
+}
+
+const DAY_MS = 86_400_000
+
+export const defaultHistorySettings: HistorySettings = {
+  retentionMs: 7 * DAY_MS,
+  maxBytes: 2 ** 30,
+  gracePeriodMs: DAY_MS,
+}

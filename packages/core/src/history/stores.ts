@@ -1,0 +1,76 @@
+import { randomUUID } from 'node:crypto'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { ClusterError, errorText } from '@cluster/interface'
+import { ClassicLevel } from 'classic-level'
+import { MemoryLevel } from 'memory-level'
+import { damageIn } from '../level/damage.ts'
+import type { Level } from '../state/stores.ts'
+
+export interface TemporaryStore extends AsyncDisposable {
+  readonly level: Level
+}
+
+/** Where a peer keeps its history, and the plans of bulk changes while they run. */
+export interface HistoryStores {
+  /** A damaged history is replaced by an empty one, and `onLoss` is told why. Throws DISK_FAILED. */
+  open(onLoss: (why: string) => void): Promise<Level>
+  /** It is deleted when it is disposed of, or at the next `open`. */
+  temporary(): Promise<TemporaryStore>
+}
+
+const BYTES = { keyEncoding: 'view', valueEncoding: 'view' } as const
+const ALL = { recursive: true, force: true } as const
+
+export function levelHistoryStores(folder: string): HistoryStores {
+  const entries = join(folder, 'entries')
+  const plans = join(folder, 'plans')
+  const open = async (path: string): Promise<Level> => {
+    const level = new ClassicLevel<Uint8Array, Uint8Array>(path, BYTES)
+    try {
+      await level.open()
+      return level
+    } catch (err) {
+      const why = errorText(err instanceof Error && err.cause !== undefined ? err.cause : err)
+      // These are LevelDB's texts for damaged files.
+      if (/^Corruption|No such file/.test(why)) throw new ClusterError('DATA_DAMAGED', { file: path, offset: 0, why })
+      throw new ClusterError('DISK_FAILED', { file: path, why }, { cause: err })
+    }
+  }
+  return {
+    async open(onLoss) {
+      await rm(plans, ALL)
+      let damage = await damageIn(entries)
+      try {
+        if (damage === undefined) return await open(entries)
+      } catch (err) {
+        if (!(err instanceof ClusterError) || err.code !== 'DATA_DAMAGED') throw err
+        damage = err.message
+      }
+      onLoss(damage)
+      await rm(entries, ALL)
+      return open(entries)
+    },
+    async temporary() {
+      const path = join(plans, randomUUID())
+      const level = await open(path)
+      return { level, [Symbol.asyncDispose]: () => level.close().finally(() => rm(path, ALL)) }
+    },
+  }
+}
+
+/** The history outlives the peer that uses it, as files outlive a process. */
+export function memoryHistoryStores(): HistoryStores {
+  const open = async (level = new MemoryLevel<Uint8Array, Uint8Array>(BYTES)) => level.open().then(() => level)
+  let entries: MemoryLevel<Uint8Array, Uint8Array> | undefined
+  return {
+    async open() {
+      entries = await open(entries)
+      return entries
+    },
+    async temporary() {
+      const level = await open()
+      return { level, [Symbol.asyncDispose]: () => level.close() }
+    },
+  }
+}

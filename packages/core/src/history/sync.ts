@@ -1,0 +1,90 @@
+import { type AbortOptions, isClusterError, type PeerId } from '@cluster/interface'
+import { NOT_FOUND } from '@cluster/rpc'
+import { within } from '@cluster/runtime'
+import { PEER_LIMIT_MS } from '../cluster/fan-out.ts'
+import type { ClusterParts } from '../cluster/parts.ts'
+import { refuseDiverged } from '../cluster/quarantine.ts'
+import type { HistoryPage, HistoryRequest } from '../rpc/history.ts'
+import { bufferOf, decodeEntry, encodeEntry, entryKey, formerPin } from './entry.ts'
+
+const PAGE_BYTES = 1 << 20
+
+/** Whether the error is that of a Go peer or an earlier release, which do not know the methods. */
+export const lacksHistory = (err: unknown): boolean =>
+  isClusterError(err, 'RPC_NOT_AUTHORIZED') || (isClusterError(err, 'RPC_FAILED') && err.data.why.includes(NOT_FOUND))
+
+/** The next entries of a range, for a peer that has a gap. */
+export async function historyPage(
+  { history, clock, stateAge, peerStatus }: ClusterParts,
+  { after, through }: HistoryRequest,
+  options: AbortOptions,
+): Promise<HistoryPage> {
+  refuseDiverged(peerStatus().diverged)
+  const isComplete = history.isCompleteAfter(after) && stateAge().appliedIndex >= through
+  const entries: HistoryPage['entries'][number][] = []
+  let bytes = 0
+  for await (const chunk of history.entries({ ...options, after, through })) {
+    for (const entry of chunk) {
+      if (bytes >= PAGE_BYTES) return { entries, hasMore: true, isComplete, truncated: [] }
+      const hold = history.holds.get(formerPin(entry).cid)
+      const heldMs = hold?.index === entry.index ? Math.max(hold.until - clock.now(), 1) : 0
+      const value = bufferOf(encodeEntry(entry)).toString('base64')
+      entries.push({ index: entry.index, value, heldMs })
+      bytes += value.length
+    }
+  }
+  return { entries, hasMore: false, isComplete, truncated: history.truncated }
+}
+
+/**
+ * Fetches the entries that a snapshot has skipped. The gap closes when one member has all of them, or a majority has
+ * sent what it has. Returns false if it is still open.
+ */
+export async function fillGap(parts: ClusterParts, options: AbortOptions): Promise<boolean> {
+  const { history, consensus, self, logger } = parts
+  const { gap } = history
+  if (gap === undefined) return true
+  const members = consensus.peers()
+  const leader = consensus.leader()
+  const others = members.filter((peer) => peer !== self).sort((a, b) => Number(b === leader) - Number(a === leader))
+  const truncated: string[] = []
+  let answers = 1
+  let isComplete = false
+  for (const peer of others) {
+    try {
+      const last = await fetchFrom(parts, peer, gap, options)
+      truncated.push(...last.truncated)
+      isComplete = last.isComplete
+      if (isComplete) break
+      answers++
+    } catch (err) {
+      options.signal?.throwIfAborted()
+      if (lacksHistory(err)) answers++
+      else logger.debug('cannot fetch the history', { peer, err })
+    }
+  }
+  if (isComplete || 2 * answers > members.length) await history.closeGap(gap.through, { isComplete, truncated })
+  return history.gap === undefined
+}
+
+async function fetchFrom(
+  { history, remote, clock }: ClusterParts,
+  peer: PeerId,
+  { after: first, through }: HistoryRequest,
+  options: AbortOptions,
+): Promise<HistoryPage> {
+  let isComplete = true
+  for (let after = first; ; ) {
+    const request = { after, through }
+    const page = await within(clock, PEER_LIMIT_MS, options, (to) => remote.history(peer, request, to))
+    isComplete &&= page.isComplete
+    for (const { index, value, heldMs } of page.entries) {
+      if (index <= after || index > through) throw new RangeError(`log index ${index} was not asked for`)
+      const entry = decodeEntry(entryKey(index), Buffer.from(value, 'base64'))
+      history.fill({ ...entry, recordedAt: Math.min(entry.recordedAt, Math.round(clock.now())) }, heldMs)
+      after = index
+    }
+    await history.flush()
+    if (!page.hasMore || page.entries.length === 0) return { ...page, isComplete }
+  }
+}

@@ -1,0 +1,29 @@
+import { type Codec, codec } from '@cluster/msgpack'
+
+/** An OpenCensus tag map of version 0 with one string tag, up to the length of its value. */
+const PREFIX = Buffer.from('\0\0\x09operation', 'latin1')
+const VALUE = /^[ -~]{1,255}$/
+
+/** Whether a msgpack code begins text or bytes. */
+const isRaw = (code: number): boolean => code >> 5 === 5 || [0xc4, 0xc5, 0xc6, 0xd9, 0xda, 0xdb].includes(code)
+
+/**
+ * The operation of a command, in the field where Go peers keep tracing tags: they drop commands with unknown keys
+ * (docs/go/raft.md#commands). Other content is skipped, because it must not keep a command from being applied.
+ */
+export const operationTag: Codec<string | undefined> = codec<string | undefined>({
+  write: (writer, text) => {
+    if (text === undefined || !VALUE.test(text)) return writer.nil()
+    const varint = text.length < 0x80 ? [text.length] : [0x80 | (text.length & 0x7f), 1]
+    writer.bytes(Buffer.concat([PREFIX, Buffer.from(varint), Buffer.from(text, 'latin1')]))
+  },
+  read: (reader) => {
+    if (!isRaw(reader.peek())) return void reader.skip()
+    const view = reader.view()
+    const tags = Buffer.from(view.buffer, view.byteOffset, view.length)
+    if (!tags.subarray(0, PREFIX.length).equals(PREFIX)) return undefined
+    return tags.toString('latin1', PREFIX.length + ((tags[PREFIX.length] ?? 0) < 0x80 ? 1 : 2))
+  },
+  zero: () => undefined,
+  isZero: (text) => text === undefined,
+})
