@@ -152,6 +152,12 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await press('Unpin')
     await page.getByRole('dialog').getByRole('button', { name: 'Unpin' }).click()
     await see('This is not pinned.')
+    await press('Undo')
+    // Pinning the CID again would not bring this option back.
+    await see('Update of')
+    await press('Unpin')
+    await page.getByRole('dialog').getByRole('button', { name: 'Unpin' }).click()
+    await see('This is not pinned.')
   })
 
   it('finds pins, unpins those that are selected, and brings them back', async () => {
@@ -168,6 +174,12 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await page.getByRole('dialog').getByRole('button', { name: 'Unpin' }).click()
     await see('No pin matches.')
     expect((await ask(`/allocations/${cid}`)).status).toBe(404)
+    const [operation = ''] = (await (await ask('/history/operations')).text()).split('\n')
+    expect(JSON.parse(operation)).toMatchObject({
+      command: 'dashboard',
+      user: USER.user,
+      held_until: expect.any(String),
+    })
     // There is one for the unpin before, too.
     await page.getByRole('button', { name: 'Undo' }).last().click()
     await see('1 pin is back.')

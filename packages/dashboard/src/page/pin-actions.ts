@@ -1,7 +1,7 @@
-import { errorText, millisOf, type Pin, type PinOptions } from '@cluster/interface'
+import { errorText, millisOf, type Pin, type PinOptions, type RestoredPin } from '@cluster/interface'
 import { short } from './format.ts'
 import { notify } from './notices.tsx'
-import { server } from './server.ts'
+import { patientServer, server } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.pinActions
@@ -39,17 +39,52 @@ async function forEach<T, R>(items: readonly T[], run: (item: T) => Promise<R>):
   return done
 }
 
-/** Unpins, and offers to pin the same again: IPFS keeps the content until it collects garbage. */
-export async function unpin(cids: readonly string[]): Promise<void> {
-  const pins = await forEach(cids, (cid) => server.unpin(cid))
-  const [first] = pins
-  if (first === undefined) return
-  const undo = async () => {
-    const again = await forEach(pins, (pin) => server.pin(pin.cid, optionsOf(pin)))
-    if (again.length > 0) notify({ text: t.pinnedAgain(again.length) })
+/** Passes the steps of a bulk change that have changed a pin to `onDone`, and shows a notice about the failures. */
+async function applySteps(steps: AsyncIterable<RestoredPin>, onDone: (step: RestoredPin) => void): Promise<void> {
+  const errors: string[] = []
+  for await (const step of steps) {
+    if (step.error !== '') errors.push(step.error)
+    else if (step.change !== 'keep') onDone(step)
   }
-  const text = pins.length === 1 ? t.unpinnedOne(first.name || short(first.cid)) : t.unpinned(pins.length)
-  notify({ text, action: { name: t.undo, run: undo } })
+  if (errors[0] !== undefined) notify({ text: t.failed(errors.length, errors[0]), isError: true })
+}
+
+async function undo(operation: string): Promise<void> {
+  let count = 0
+  await applySteps(patientServer.undo(operation), () => count++)
+  notify({ text: t.pinnedAgain(count) })
+}
+
+function notifyUnpinned(first: Pick<Pin, 'cid' | 'name'>, count: number, operation: string | undefined): void {
+  const text = count === 1 ? t.unpinnedOne(first.name || short(first.cid)) : t.unpinned(count)
+  notify({ text, ...(operation !== undefined && { action: { name: t.undo, run: () => undo(operation) } }) })
+}
+
+/** Unpins one pin, whose content is then free for garbage collection, and offers to undo it. */
+export async function unpin(cid: string): Promise<void> {
+  const pin = await server.unpin(cid)
+  let operation: string | undefined
+  try {
+    for await (const entry of server.history({ cid })) {
+      if (entry.change !== 'unpin') continue
+      operation = entry.operation
+      break
+    }
+  } finally {
+    notifyUnpinned(pin, 1, operation)
+  }
+}
+
+/** Unpins a selection as one operation, and offers to undo it, also if it breaks off. */
+export async function unpinSelection(cids: readonly string[]): Promise<void> {
+  const changes = cids.map((cid) => ({ type: 'unpin', cid }) as const)
+  const removed: RestoredPin[] = []
+  try {
+    await applySteps(patientServer.bulk(changes, { command: 'dashboard' }), (step) => removed.push(step))
+  } finally {
+    const [first] = removed
+    if (first !== undefined) notifyUnpinned(first, removed.length, first.operation)
+  }
 }
 
 export async function recover(cids: readonly string[]): Promise<void> {

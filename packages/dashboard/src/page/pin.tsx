@@ -190,7 +190,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
             <button type="button" class="button" onClick={() => setDialog(undefined)}>
               {texts.cancel}
             </button>
-            <ActionButton kind="danger" run={() => unpin([cid]).then(() => setDialog(undefined))}>
+            <ActionButton kind="danger" run={() => unpin(cid).then(() => setDialog(undefined))}>
               {texts.pins.unpin}
             </ActionButton>
           </footer>

@@ -7,7 +7,7 @@ import { copiesOf } from './copies.ts'
 import { workOf } from './findings.ts'
 import { ago, bytes, peerName, short } from './format.ts'
 import { Icon } from './parts.tsx'
-import { recover, unpin } from './pin-actions.ts'
+import { recover, unpinSelection } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
 import { PIN_STATES, type PinFilter, type PinRow, PinSource, SORTED_MAX } from './pin-source.ts'
 import { CopiesBadge } from './replicas.tsx'
@@ -211,7 +211,7 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
   }
   const cids = [...chosen.value.keys()]
   const unpinChosen = async () => {
-    await unpin(cids)
+    await unpinSelection(cids)
     chosen.value = new Map()
     setDialog(undefined)
   }
@@ -305,7 +305,7 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
       {dialog === 'pin' && <PinForm overview={overview} onClose={() => setDialog(undefined)} />}
       {dialog === 'unpin' && (
         <Dialog title={t.unpinTitle(cids.length)} onClose={() => setDialog(undefined)}>
-          <p>{t.unpinText}</p>
+          <p>{t.unpinSelectionText}</p>
           <ul class="plain-list">
             {[...chosen.value].slice(0, NAMED).map(([cid, name]) => (
               <li key={cid}>{name || short(cid, 14, 8)}</li>

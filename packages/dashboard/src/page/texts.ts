@@ -116,6 +116,7 @@ export const texts = {
     unpinTitle: (n: number) => (n === 1 ? 'Unpin this?' : `Unpin ${n.toLocaleString('en')} pins?`),
     unpinText:
       'No peer has to keep the content any more. It is gone when IPFS collects garbage. Until then this can be undone.',
+    unpinSelectionText: 'This can be undone. The content is kept for a grace period, 24 hours by default.',
     andMore: (n: number) => `and ${n.toLocaleString('en')} more`,
   },
   pinActions: {
