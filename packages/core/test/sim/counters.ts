@@ -3,6 +3,7 @@ export const COUNTERS = [
   // Commands that ended without an error.
   ...(['add', 'pinLocal', 'pinUnretrievable', 'unpin', 'setFactors', 'drain', 'undrain', 'maintenance'] as const),
   ...(['remove', 'forceRemove', 'peerRemove', 'rebalance', 'recover', 'gc', 'verify', 'check'] as const),
+  ...(['backup', 'rename', 'restore', 'restoreRemove', 'mirror', 'undo', 'purge'] as const),
   // What else the operator did.
   ...(['interruptions', 'repeats', 'joins', 'deadRemovals', 'doubleRemovals', 'checkedStops', 'checkedWipes'] as const),
   // Faults.
@@ -12,7 +13,7 @@ export const COUNTERS = [
   ...(['detectedDamage', 'repairedBlocks', 'removedPeers', 'announcedLosses', 'stuckMoves', 'unsafeChecks'] as const),
   // What the invariants were checked on.
   ...(['checkedDrops', 'checkedHandovers', 'audits', 'auditedUnderReplicated', 'auditedUnavailable'] as const),
-  'convergedPins',
+  ...(['convergedPins', 'badInputs', 'cutLists', 'foreignInputs', 'checkedUndos'] as const),
 ] as const
 
 export type Counter = (typeof COUNTERS)[number]

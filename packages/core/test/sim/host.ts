@@ -8,6 +8,7 @@ import type { AdoptionStage } from '../../src/adoption/store.ts'
 import { MemorySizeStore } from '../../src/capacity/size-store.ts'
 import type { UpkeepNote } from '../../src/cluster/upkeep.ts'
 import { type ComposedPeer, composePeer, type PeerEdges } from '../../src/compose.ts'
+import { memoryHistoryStores } from '../../src/history/stores.ts'
 import { rpcHandlers } from '../../src/rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../../src/rpc/rpc-remote-peers.ts'
 import { memoryStores } from '../../src/state/memory-stores.ts'
@@ -198,13 +199,14 @@ export class Host {
   }
 }
 
-function emptyStores(): Pick<PeerEdges, 'stateStores' | 'ledger' | 'sizes' | 'upkeep' | 'adoption'> {
+function emptyStores(): Pick<PeerEdges, 'stateStores' | 'ledger' | 'sizes' | 'history' | 'upkeep' | 'adoption'> {
   let notes: readonly UpkeepNote[] = []
   let stage: AdoptionStage | undefined
   return {
     stateStores: memoryStores(),
     ledger: new MemoryLedger(),
     sizes: new MemorySizeStore(),
+    history: memoryHistoryStores(),
     upkeep: {
       read: async () => notes,
       async write(next) {

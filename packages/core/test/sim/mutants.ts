@@ -99,6 +99,24 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     seed: 2,
     edits: [{ file: 'reconciler/plan.ts', right: "state === 'no-space' || ", wrong: '' }],
   },
+  'trusts-cut-list': {
+    bug: 'a mirror does not confirm its removals with the source',
+    violates: ['bulk'],
+    seed: 5,
+    edits: [
+      {
+        file: '../../../apps/ctl/src/import/mirror-plan.ts',
+        right: 'removals.length > 0 && source.has',
+        wrong: 'false',
+      },
+    ],
+  },
+  'ignores-checksum': {
+    bug: 'a restore does not compare the checksum of its backup',
+    violates: ['bulk'],
+    seed: 1,
+    edits: [{ file: '../../runtime/src/backup.ts', right: 'facts.sha256 === sum.beforeLastLine()', wrong: 'true' }],
+  },
 }
 
 /** Changes the sources as they are loaded. Throws if an edit no longer applies. */

@@ -1,4 +1,5 @@
 import { SeededRandom } from '@cluster/testkit'
+import { BulkOperator } from './bulk-operator.ts'
 import { converge } from './convergence.ts'
 import type { Counts } from './counters.ts'
 import { Faults } from './faults.ts'
@@ -55,6 +56,18 @@ async function play(world: World): Promise<void> {
   faults.endAll()
   await world.sleep(90 * SECOND)
   for (const host of world.members) if (host.isDead && world.random.chance(0.7)) await operator.remove(host)
+  await operator.verify()
+  await converge(world)
+  await auditHealth(world)
+
+  if (world.violations.size > 0 || random.chance(0.5)) return
+  world.trace('the bulk changes begin')
+  const bulk = new BulkOperator(world, faults, operator)
+  for (let rounds = random.int(2, 4); rounds > 0; rounds--) {
+    world.random.reseed(random.int(0, 2 ** 31))
+    await bulk.round()
+  }
+  await bulk.finish()
   await operator.verify()
   await converge(world)
   await auditHealth(world)

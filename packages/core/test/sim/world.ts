@@ -17,7 +17,17 @@ export const SECOND = 1_000
 export const MINUTE = 60 * SECOND
 
 /** The invariants, as docs/testing.md#the-simulation-of-a-cluster lists them. */
-export type Invariant = 'durability' | 'drain' | 'removal' | 'add' | 'check' | 'health' | 'convergence' | 'failure'
+export type Invariant =
+  | 'durability'
+  | 'drain'
+  | 'removal'
+  | 'add'
+  | 'check'
+  | 'health'
+  | 'convergence'
+  | 'bulk'
+  | 'undo'
+  | 'failure'
 
 class Reseedable extends SeededRandom {
   #source: SeededRandom = new SeededRandom(this.seed)

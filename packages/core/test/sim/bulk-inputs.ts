@@ -1,0 +1,58 @@
+import type { CidText, Pin } from '@cluster/interface'
+import { sealed } from '@cluster/runtime/backup'
+import type { MirrorSource } from '../../../../apps/ctl/src/import/mirror-plan.ts'
+import { pinsOfBackup } from '../../src/state/backup-text.ts'
+import type { World } from './world.ts'
+
+/** A complete backup, and the pins that it has. */
+export interface Input {
+  readonly text: string
+  readonly pins: ReadonlyMap<CidText, Pin>
+}
+
+export async function* streamOf<T>(items: Iterable<T>): AsyncGenerator<T> {
+  yield* items
+}
+
+/** In small chunks, so that a command could act on the start before it has seen the end. */
+export const uploadOf = (text: string): AsyncIterable<Uint8Array> =>
+  streamOf((text.match(/.{1,300}/gs) ?? []).map((chunk) => Buffer.from(chunk)))
+
+export async function inputOf(text: string): Promise<Input> {
+  const pins = (await Array.fromAsync(pinsOfBackup(uploadOf(text), 'the input'))).flat()
+  return { text, pins: new Map(pins.map((pin) => [pin.cid, pin])) }
+}
+
+const linesOf = (text: string): readonly string[] => text.match(/.*\n/g) ?? []
+
+/** A backup of another cluster: it shares a few CIDs with this one, under other names, and none of its peers. */
+export async function foreignBackup({ random }: World, { text }: Input): Promise<Input> {
+  const lines = linesOf(text)
+    .slice(0, -1)
+    .filter(() => random.chance(0.25))
+    .map((line) => `${JSON.stringify({ ...JSON.parse(line), name: 'foreign', allocations: [] })}\n`)
+  const facts = { cluster: 'another', index: 7, time: '2020-01-01T00:00:00.000Z' }
+  return inputOf((await Array.fromAsync(sealed(streamOf(lines), facts))).join(''))
+}
+
+/** Cuts a backup, or damages it so that each line is still valid. */
+export function spoiled({ random }: World, { text }: Input): string {
+  const lines = linesOf(text)
+  const at = random.int(0, lines.length - 1) % lines.length
+  const spoilt = random.pick([
+    () => text.slice(0, random.int(0, text.length - 3)),
+    () => lines.slice(0, at).join(''),
+    () => lines.toSpliced(at, 1).join(''),
+    () => text.replace('"name":"', '"name":"x'),
+  ])()
+  return spoilt === text ? '' : spoilt
+}
+
+/** A server with the pins of an input. If `isCut`, it ends its list early, and without an error. */
+export function serverOf({ random }: World, { pins }: Input, isCut: boolean): MirrorSource {
+  const listed = [...pins.values()].slice(0, isCut ? random.int(0, pins.size) : pins.size)
+  return {
+    pins: () => streamOf(listed.map((value, i) => ({ at: `line ${i + 1}`, value }))),
+    has: async (cid) => pins.has(cid),
+  }
+}
