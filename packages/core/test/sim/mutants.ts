@@ -111,6 +111,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       },
     ],
   },
+  'no-grace-period': {
+    bug: 'the content of a bulk removal is freed at once',
+    violates: ['undo'],
+    seed: 1,
+    edits: [{ file: 'bulk/apply.ts', right: 'hasGrace: !purges', wrong: 'hasGrace: false' }],
+  },
   'ignores-checksum': {
     bug: 'a restore does not compare the checksum of its backup',
     violates: ['bulk'],

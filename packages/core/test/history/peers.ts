@@ -1,0 +1,161 @@
+import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface'
+import { MemoryDisk, MemoryNetwork, MemoryStorage } from '@cluster/raft'
+import { MemoryLogger, SeededRandom, settle, VirtualClock } from '@cluster/testkit'
+import { onTestFinished } from 'vitest'
+import { type ComposedPeer, composePeer, type PeerSettings } from '../../src/compose.ts'
+import { defaultSettings } from '../../src/default-settings.ts'
+import { defaultHistorySettings, type HistorySettings } from '../../src/history/settings.ts'
+import { memoryHistoryStores } from '../../src/history/stores.ts'
+import { rpcHandlers } from '../../src/rpc/rpc-handlers.ts'
+import { createRemotePeers, type PeerClient } from '../../src/rpc/rpc-remote-peers.ts'
+import { memoryStores } from '../../src/testing/index.ts'
+import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
+import { FakeIpfs } from '../support/fake-ipfs.ts'
+import { jsonMetrics, PEERS } from '../support/world.ts'
+
+const disks = () => ({
+  raft: new MemoryDisk(),
+  stateStores: memoryStores(),
+  history: memoryHistoryStores(),
+  ledger: new MemoryLedger(),
+  ipfs: new FakeIpfs(),
+})
+
+type Handler = (arg: unknown, context: unknown) => Promise<never> & AsyncIterable<never>
+
+/** Whole peers with real raft, in memory and in virtual time. Their stores outlive a restart. */
+export class Peers {
+  readonly clock = new VirtualClock()
+  readonly logger = new MemoryLogger()
+  readonly ids: readonly PeerId[]
+  readonly disks: readonly ReturnType<typeof disks>[]
+  /** Calls of these methods fail as if the peer were unreachable. */
+  readonly blocked = new Set<string>()
+  readonly #network = new MemoryNetwork()
+  readonly #running = new Map<PeerId, ComposedPeer>()
+  readonly #subscribers = new Map<PeerId, (data: Uint8Array, from: PeerId) => void>()
+  readonly #settings: PeerSettings
+
+  private constructor(count: number, history: Partial<HistorySettings>) {
+    this.ids = PEERS.slice(0, count)
+    this.disks = this.ids.map(disks)
+    this.#settings = {
+      ...defaultSettings,
+      allocateBy: ['freespace'],
+      disk: { metric_ttl: 30_000, metric_type: 'freespace' },
+      raft: { ...defaultSettings.raft, trailingEntries: 0, snapshotThreshold: 1, snapshotIntervalMs: 10_000 },
+      cluster: { ...defaultSettings.cluster, history: { ...defaultHistorySettings, ...history } },
+    }
+  }
+
+  static async start(count: number, history: Partial<HistorySettings> = {}): Promise<Peers> {
+    const peers = new Peers(count, history)
+    onTestFinished(async () => {
+      await peers.run(Promise.all([...peers.#running.values()].map((peer) => peer.stop())))
+    })
+    await peers.run(Promise.all(peers.ids.map((_, i) => peers.#start(i))))
+    await peers.pass(1_000)
+    return peers
+  }
+
+  at(index: number): ComposedPeer {
+    const peer = this.#running.get(this.ids[index] ?? '')
+    if (peer === undefined) throw new RangeError(`peer ${index} does not run`)
+    return peer
+  }
+
+  ipfs(index: number): FakeIpfs {
+    const found = this.disks[index]
+    if (found === undefined) throw new RangeError(`no peer ${index}`)
+    return found.ipfs
+  }
+
+  async stop(index: number): Promise<void> {
+    await this.run(this.at(index).stop())
+    this.#running.delete(this.ids[index] ?? '')
+  }
+
+  resume(index: number): Promise<void> {
+    return this.run(this.#start(index))
+  }
+
+  /** Lets time pass until the promise settles. */
+  async run<T>(promise: Promise<T>): Promise<T> {
+    let isSettled = false
+    const mark = () => {
+      isSettled = true
+    }
+    promise.then(mark, mark)
+    for (let step = 0; step < 6_000 && !isSettled; step++) await this.pass(10)
+    if (!isSettled) throw new Error('it has not settled within a minute')
+    return promise
+  }
+
+  async all<T>(chunks: AsyncIterable<readonly T[]>): Promise<T[]> {
+    return (await this.run(Array.fromAsync(chunks))).flat()
+  }
+
+  async pass(ms: number): Promise<void> {
+    for (let left = ms; left > 0; left -= 100) {
+      await this.clock.advance(Math.min(left, 100))
+      // Stores take real turns of the event loop.
+      for (let i = 0; i < 4; i++) await settle()
+    }
+  }
+
+  async #start(index: number): Promise<void> {
+    const self = this.ids[index] ?? ''
+    const { raft, ...stores } = this.disks[index] ?? disks()
+    const edges = {
+      ...stores,
+      self,
+      version: '1.1.6',
+      clock: this.clock,
+      random: new SeededRandom(index + 1),
+      logger: this.logger,
+      raftStorage: new MemoryStorage(raft),
+      raftTransport: this.#network.transport(self),
+      pubsub: {
+        publish: async (_: string, data: Uint8Array) => {
+          for (const [peer, receive] of this.#subscribers) if (peer !== self) receive(data, self)
+        },
+        subscribe: (_: string, receive: (data: Uint8Array, from: PeerId) => void) =>
+          void this.#subscribers.set(self, receive),
+      },
+      metricCodec: jsonMetrics,
+      remote: createRemotePeers(this.#client(self)),
+      addresses: { addressesOf: () => [], learn: async () => {}, forget: async () => {} },
+      host: { addresses: () => [], bandwidth: () => new Map() },
+      isConnected: (peer: PeerId) => this.#running.has(peer),
+      clusterId: () => undefined,
+    }
+    const servers = this.ids.map((id) => ({ id, suffrage: 'voter' as const }))
+    const peer = await composePeer(edges, this.#settings, { servers })
+    this.#running.set(self, peer)
+    await peer.start()
+    await peer.consensus.readBarrier()
+    await peer.startTasks()
+  }
+
+  #client(from: PeerId): PeerClient {
+    const handler = (peer: PeerId, name: string): Handler => {
+      const local = this.#running.get(peer)?.local
+      if (local === undefined || this.blocked.has(name))
+        throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
+      const handlers: Record<string, unknown> = rpcHandlers(() => local)
+      return handlers[name] as Handler
+    }
+    const context = ({ signal = new AbortController().signal }: AbortOptions = {}) => ({ from, signal })
+    return {
+      call: async (peer, name, arg, options) => handler(peer, name)(arg, context(options)),
+      async *stream(peer, name, args, options) {
+        yield* handler(peer, name)(each(args), context(options))
+      },
+      isOurs: () => true,
+    }
+  }
+}
+
+export async function* each<T>(items: AsyncIterable<T> | Iterable<T>): AsyncGenerator<T> {
+  yield* items
+}

@@ -1,0 +1,249 @@
+import { type BulkChange, type CidText, nanosOf, type Pin, pinOf } from '@cluster/interface'
+import { describe, expect, it } from 'vitest'
+import { isPart, withNeeds } from '../../src/part-needs.ts'
+import { cidOf } from '../support/cids.ts'
+import { addOptions, file, upload } from '../support/uploads.ts'
+import { each, Peers } from './peers.ts'
+
+const [a, b, c] = [cidOf('a'), cidOf('b'), cidOf('c')]
+const alice = { by: { user: 'alice ü', address: '10.0.0.1' } }
+const MINUTE = 60_000
+
+const pinset = (peers: Peers, at = 0): Promise<Pin[]> => peers.all(peers.at(at).state.list())
+const inIpfs = (peers: Peers, at = 0): CidText[] => [...peers.ipfs(at).pinned.keys()].sort()
+const backupOf = async (peers: Peers) => (await peers.run(Array.fromAsync(peers.at(0).cluster.backup()))).join('')
+const restore = (peers: Peers, backup: string, options = {}) =>
+  peers.all(peers.at(0).cluster.restore(each([Buffer.from(backup)]), options))
+const undo = (peers: Peers, operation: string, at = 0) => peers.all(peers.at(at).cluster.undo(operation))
+
+async function pin(peers: Peers, ...cids: CidText[]): Promise<void> {
+  for (const cid of cids) await peers.run(peers.at(0).cluster.pin(pinOf(cid, { name: 'first' })))
+  await peers.pass(500)
+}
+
+/** Returns the id of the operation. */
+async function removeInBulk(peers: Peers, cids: readonly CidText[], options = {}): Promise<string> {
+  const changes = cids.map((cid): BulkChange => ({ type: 'unpin', cid }))
+  const steps = await peers.all(peers.at(0).cluster.bulk(each(changes), options))
+  expect(steps.map(({ error }) => error)).toEqual(cids.map(() => ''))
+  await peers.pass(500)
+  return steps[0]?.operation ?? ''
+}
+
+/** Files with more chunks share the shards of those with fewer. */
+async function addSharded(peers: Peers, chunks: number): Promise<CidText> {
+  const content = Buffer.concat(Array.from({ length: chunks }, (_, i) => Buffer.alloc(400, i)))
+  const options = addOptions({ shard: true, shardSize: 1_500n, chunker: 'size-400', rawLeaves: true })
+  const added = await peers.run(Array.fromAsync(peers.at(0).cluster.add(upload(file('f', content)), options)))
+  await peers.pass(500)
+  return added.findLast(({ name }) => name === 'f')?.cid ?? ''
+}
+
+describe('the history', () => {
+  it('has each unpin and overwrite with the former pin, the user and the time, the same on every peer', async () => {
+    const peers = await Peers.start(3)
+    await pin(peers, a, b, c)
+    const [formerA, formerB] = [await peers.at(0).state.get(a), await peers.at(0).state.get(b)]
+    const from = peers.clock.now()
+    await peers.run(peers.at(1).cluster.unpin(a, alice))
+    await peers.run(peers.at(2).cluster.pin(pinOf(b, { name: 'second' }), alice))
+    await peers.run(peers.at(2).cluster.pin(pinOf(c, { name: 'first' }), alice))
+    await peers.run(peers.at(2).cluster.pin(pinOf(c, { name: 'anonymous' })))
+    const entries = await peers.all(peers.at(0).cluster.history())
+    expect(entries).toMatchObject([
+      { change: 'overwrite', command: 'pin', user: '', pin: { cid: c } },
+      { change: 'overwrite', command: 'pin', user: 'alice ü', pin: formerB },
+      {
+        change: 'unpin',
+        command: 'unpin',
+        user: 'alice ü',
+        pin: formerA,
+        time: expect.closeTo(from, -2),
+        heldUntil: undefined,
+      },
+    ])
+    for (const at of [1, 2]) expect(await peers.all(peers.at(at).cluster.history())).toEqual(entries)
+    expect(await peers.all(peers.at(0).cluster.history({ cid: a }))).toEqual(entries.slice(-1))
+  })
+
+  it('drops entries after the retention', async () => {
+    const peers = await Peers.start(1, { retentionMs: MINUTE, gracePeriodMs: 0 })
+    await pin(peers, a)
+    const operation = await removeInBulk(peers, [a])
+    expect(await peers.run(peers.at(0).cluster.operations())).toMatchObject([{ operation, unpinned: 1 }])
+    await peers.pass(2 * MINUTE)
+    await expect(undo(peers, operation)).rejects.toMatchObject({ code: 'OPERATION_NOT_FOUND' })
+  })
+
+  it('keeps to its size, and an undo of what is left does not pass for complete', async () => {
+    const peers = await Peers.start(1, { maxBytes: 200 })
+    await pin(peers, a, b, c)
+    const operation = await removeInBulk(peers, [a, b, c])
+    await peers.pass(MINUTE)
+    await expect(undo(peers, operation)).rejects.toMatchObject({ code: 'HISTORY_INCOMPLETE' })
+    expect(await pinset(peers)).toHaveLength(1)
+  })
+
+  it('reaches a peer that catches up through a snapshot, which unpins nothing until then', async () => {
+    const peers = await Peers.start(3)
+    await pin(peers, a, b)
+    await peers.stop(2)
+    const operation = await removeInBulk(peers, [a])
+    await peers.run(peers.at(0).cluster.unpin(b))
+    // The others take snapshots, and drop their logs.
+    await peers.pass(30_000)
+    peers.blocked.add('Cluster.History')
+    await peers.resume(2)
+    await peers.pass(5_000)
+    expect(inIpfs(peers, 2)).toEqual([a, b].sort())
+    await expect(undo(peers, operation, 2)).rejects.toMatchObject({ code: 'HISTORY_INCOMPLETE' })
+    peers.blocked.clear()
+    await peers.pass(3_000)
+    expect(inIpfs(peers, 2)).toEqual([a])
+    expect(await undo(peers, operation, 2)).toMatchObject([{ cid: a, change: 'add', error: '' }])
+  })
+})
+
+describe('the grace period', () => {
+  it('holds the content of a bulk removal, also across a restart, but not that of a single unpin', async () => {
+    const peers = await Peers.start(1, { gracePeriodMs: 2 * MINUTE })
+    await pin(peers, a, b)
+    await removeInBulk(peers, [a])
+    await peers.run(peers.at(0).cluster.unpin(b))
+    await peers.stop(0)
+    await peers.resume(0)
+    await peers.all(peers.at(0).cluster.recoverAll())
+    await peers.pass(MINUTE)
+    expect(inIpfs(peers)).toEqual([a])
+    await peers.pass(MINUTE + 2_000)
+    expect(inIpfs(peers)).toEqual([])
+  })
+
+  it('is skipped or ended by a purge, which names a peer that has not confirmed it', async () => {
+    const peers = await Peers.start(3)
+    await pin(peers, a, b, c)
+    await removeInBulk(peers, [a], { purges: true })
+    const operation = await removeInBulk(peers, [b])
+    await removeInBulk(peers, [c])
+    expect(inIpfs(peers, 1)).toEqual([b, c].sort())
+    await peers.stop(2)
+    const purged = await peers.run(peers.at(0).cluster.purge({ operation }))
+    expect([inIpfs(peers, 0), inIpfs(peers, 1)]).toEqual([[c], [c]])
+    expect(purged.filter(({ error }) => error !== '')).toMatchObject([{ peer: peers.ids[2] }])
+  })
+
+  it('ends when the CID is pinned again, so that a single unpin frees it', async () => {
+    const peers = await Peers.start(1)
+    await pin(peers, a)
+    await undo(peers, await removeInBulk(peers, [a]))
+    await peers.run(peers.at(0).cluster.unpin(a))
+    await peers.pass(500)
+    expect(inIpfs(peers)).toEqual([])
+  })
+
+  it('covers content that IPFS had not pinned yet', async () => {
+    const peers = await Peers.start(1)
+    peers.ipfs(0).away = true
+    await pin(peers, a)
+    await removeInBulk(peers, [a])
+    peers.ipfs(0).away = false
+    await peers.pass(20_000)
+    expect(inIpfs(peers)).toEqual([a])
+  })
+
+  it('is named by a peer that is short of space', async () => {
+    const peers = await Peers.start(1)
+    const root = await addSharded(peers, 6)
+    await removeInBulk(peers, [root])
+    peers.ipfs(0).repo = { repoSize: 10_000n, storageMax: 10_000n }
+    await peers.pass(MINUTE)
+    const held = /about [\d.]+ k?B in \d+ removed pins is held for undo.*history --purge/
+    expect(peers.at(0).cluster.alerts()).toContainEqual(expect.objectContaining({ value: expect.stringMatching(held) }))
+    const request = pinOf(a, { replicationFactorMin: 1, replicationFactorMax: 1 })
+    await expect(peers.run(peers.at(0).cluster.pin(request))).rejects.toMatchObject({
+      data: { refused: [{ why: expect.stringMatching(held) }] },
+    })
+  })
+})
+
+describe('undo', () => {
+  it('brings back what a restore removed and overwrote, with all options and peers', async () => {
+    const peers = await Peers.start(3)
+    await pin(peers, a)
+    const backup = await backupOf(peers)
+    const options = { metadata: { k: 'v' }, expireAt: nanosOf(peers.clock.now() + 100 * MINUTE) }
+    await peers.run(peers.at(0).cluster.pin(pinOf(a, { ...options, name: 'newer' })))
+    await peers.run(peers.at(0).cluster.pin(pinOf(b, { ...options, replicationFactorMin: 1, replicationFactorMax: 2 })))
+    await peers.run(peers.at(0).cluster.pin(pinOf(c, { mode: 'direct' })))
+    const before = await pinset(peers)
+    const operation = (await restore(peers, backup, { removesOthers: true }))[0]?.operation ?? ''
+    expect(await pinset(peers)).toHaveLength(1)
+    await undo(peers, operation, 1)
+    expect(await pinset(peers, 1)).toEqual(before)
+    expect(await undo(peers, operation)).toEqual([])
+  })
+
+  it('brings back shards that another root had kept in the pinset, and that have gone with it since', async () => {
+    const peers = await Peers.start(1)
+    const first = await addSharded(peers, 6)
+    const before = (await pinset(peers)).map(({ cid }) => cid)
+    const second = await addSharded(peers, 9)
+    const operation = await removeInBulk(peers, [first])
+    await peers.run(peers.at(0).cluster.unpin(second))
+    await peers.pass(500)
+    expect(await pinset(peers)).toEqual([])
+    expect(inIpfs(peers)).toEqual(expect.arrayContaining(before.filter((cid) => cid !== first)))
+    expect((await undo(peers, operation)).filter(({ error }) => error !== '')).toEqual([])
+    expect((await pinset(peers)).map(({ cid }) => cid)).toEqual(before)
+  })
+})
+
+describe('a bulk change', () => {
+  it('adds nothing from a backup whose checksum is wrong, however long it is', async () => {
+    const peers = await Peers.start(1)
+    const pins = Array.from({ length: 200 }, (_, i): BulkChange => ({ type: 'pin', pin: pinOf(cidOf(`${i}`)) }))
+    await peers.all(peers.at(0).cluster.bulk(each(pins)))
+    const lines = (await backupOf(peers)).split('\n')
+    const other = await Peers.start(1)
+    await expect(restore(other, lines.toSpliced(150, 1).join('\n'))).rejects.toMatchObject({ code: 'BACKUP_DAMAGED' })
+    expect(await pinset(other)).toEqual([])
+  })
+
+  it('removes nothing if an addition fails, or if the plan has grown', async () => {
+    const peers = await Peers.start(1)
+    await pin(peers, a, b)
+    const { cluster } = peers.at(0)
+    const unpin: BulkChange = { type: 'unpin', cid: b }
+    const steps = await peers.all(cluster.bulk(each([unpin, { type: 'pin', pin: pinOf(a, { mode: 'direct' }) }])))
+    expect(steps[1]).toMatchObject({ cid: b, error: 'not removed, because 1 pin of the input failed' })
+    const grown = peers.all(cluster.bulk(each([unpin]), { maxRemovals: 0 }))
+    await expect(grown).rejects.toMatchObject({ code: 'TOO_MANY_REMOVALS' })
+    expect(await pinset(peers)).toHaveLength(2)
+  })
+
+  it('keeps pins in a smaller cluster as under-replicated, as its dry run says, or lowers their factors', async () => {
+    const large = await Peers.start(3)
+    await large.run(large.at(0).cluster.pin(pinOf(a, { replicationFactorMin: 3, replicationFactorMax: 3 })))
+    const backup = await backupOf(large)
+    const small = await Peers.start(1)
+    const step = { cid: a, change: 'add', error: '', isUnderReplicated: true }
+    expect(await restore(small, backup, { isDryRun: true })).toMatchObject([step])
+    expect(await restore(small, backup)).toMatchObject([step])
+    expect(await pinset(small)).toMatchObject([{ replicationFactorMin: 3, allocations: [small.ids[0]] }])
+    await restore(small, backup, { replicationMax: 1 })
+    expect(await pinset(small)).toMatchObject([{ replicationFactorMin: 1, replicationFactorMax: 1 }])
+  })
+
+  it('restores every shard from a backup that was taken before the add had marked them', async () => {
+    const peers = await Peers.start(1)
+    await addSharded(peers, 9)
+    for (const part of (await pinset(peers)).filter(isPart)) {
+      const unmarked = withNeeds(part, part, { isRooted: false, adds: ['an-add'] })
+      await peers.run(peers.at(0).consensus.logPin(unmarked))
+    }
+    const text = await backupOf(peers)
+    const other = await Peers.start(1)
+    await restore(other, text)
+    expect((await pinset(other)).map(({ cid }) => cid)).toEqual((await pinset(peers)).map(({ cid }) => cid))
+  })
+})
