@@ -103,7 +103,7 @@ const isKey = (cid: CidText): boolean => {
   return version === 1 && codec === LIBP2P_KEY
 }
 
-function checkPin({ clock }: ClusterParts, pin: Pin, existing: Pin | undefined): Pin {
+function checkPin({ clock, history }: ClusterParts, pin: Pin, existing: Pin | undefined): Pin {
   if (isKey(pin.cid)) throw refuse(`${pin.cid} is the key of an IPNS name, not content: pin /ipns/KEY`)
   if (isPast(pin.expireAt, clock)) throw refuse('pin.ExpireAt set before current time')
   if (existing !== undefined && existing.type !== pin.type)
@@ -116,6 +116,12 @@ function checkPin({ clock }: ClusterParts, pin: Pin, existing: Pin | undefined):
     throw refuse(
       `cannot repin a CID which is already pinned in recursive mode (new pin is pinned as ${modeOfDepth(pin.maxDepth)}).` +
         ' Unpin it first.',
+    )
+  const held = pin.maxDepth === 0 && existing === undefined ? history.holds.get(pin.cid) : undefined
+  if (held !== undefined && held.maxDepth !== 0)
+    throw refuse(
+      `a direct pin would drop the content of ${pin.cid}, which is held for undo.` +
+        ` Free it first: ipfs-cluster-ctl history --purge --operation ${held.operation}`,
     )
   const fault = typeFault(pin)
   if (fault !== undefined) throw refuse(fault)

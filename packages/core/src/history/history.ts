@@ -168,9 +168,12 @@ export class History implements StateJournal {
   fill(entry: StoredEntry, heldMs: number): void {
     const { index, operation } = entry
     if (this.#unwritten.get(index) === undefined && this.#level.getSync(entryKey(index)) === undefined) this.#put(entry)
-    const { cid, maxDepth } = formerPin(entry)
+    const { cid, type, maxDepth } = formerPin(entry)
     const until = Math.round(this.#deps.clock.now() + Math.min(heldMs, this.#deps.settings.gracePeriodMs))
-    if (heldMs > 0 && (this.holds.get(cid)?.index ?? 0) < index)
+    if (heldMs === 0) return
+    if (type === PinType.meta && until > (this.#meta.sharded?.until ?? 0))
+      this.#meta.sharded = { operation: operation.id, until }
+    if ((this.holds.get(cid)?.index ?? 0) < index)
       this.holds.set(cid, { index, operation: operation.id, until, maxDepth })
   }
 
@@ -252,12 +255,13 @@ export class History implements StateJournal {
     const { gracePeriodMs } = this.#deps.settings
     const { index, operation, recordedAt } = entry
     const meta = this.#meta
-    if (gracePeriodMs === 0 || (!operation.hasGrace && meta.sharded === undefined)) return
+    if (gracePeriodMs === 0) return
     const pin = formerPin(entry, cid)
-    const own = operation.hasGrace ? { operation: operation.id, until: recordedAt + gracePeriodMs } : undefined
-    if (own !== undefined && pin.type === PinType.meta) meta.sharded = own
+    const own = { operation: operation.id, until: recordedAt + gracePeriodMs }
+    if (operation.hasGrace && pin.type === PinType.meta) meta.sharded = own
     // Held content may share this shard: it stayed in the pinset then, because another root needed it.
-    const grace = own ?? (isPart(pin) ? meta.sharded : undefined)
+    const shared = meta.gap === undefined ? meta.sharded : own
+    const grace = operation.hasGrace ? own : isPart(pin) ? shared : undefined
     if (grace === undefined) return
     this.holds.set(cid, { ...grace, index, maxDepth: pin.maxDepth })
     this.#onChange()

@@ -141,6 +141,32 @@ describe('the grace period', () => {
     expect(inIpfs(peers)).toEqual([])
   })
 
+  it('refuses a direct pin, which would drop held content', async () => {
+    const peers = await Peers.start(1)
+    await pin(peers, a)
+    const operation = await removeInBulk(peers, [a])
+    await expect(peers.run(peers.at(0).cluster.pin(pinOf(a, { mode: 'direct' })))).rejects.toThrow(operation)
+  })
+
+  it.each([true, false])(
+    'covers shared shards on a peer that got a snapshot (history fetched: %s)',
+    async (isFetched) => {
+      const peers = await Peers.start(3)
+      const [first, second] = [await addSharded(peers, 6), await addSharded(peers, 9)]
+      const before = inIpfs(peers, 2)
+      await peers.stop(2)
+      await removeInBulk(peers, [first])
+      await peers.pass(30_000)
+      if (!isFetched) peers.blocked.add('Cluster.History')
+      await peers.resume(2)
+      await peers.pass(3_000)
+      await peers.run(peers.at(0).cluster.unpin(second))
+      peers.blocked.clear()
+      await peers.pass(3_000)
+      expect(inIpfs(peers, 2)).toEqual(before)
+    },
+  )
+
   it('covers content that IPFS had not pinned yet', async () => {
     const peers = await Peers.start(1)
     peers.ipfs(0).away = true
