@@ -204,7 +204,8 @@ export async function composePeer(
   const comparison = new PinsetComparison({
     ...edges,
     members: () => membership.peers(),
-    majority: { voters: () => membership.voters(), onDiverged: (found) => quarantine.enter(found) },
+    majority: { voters: () => membership.voters(), onDiverged: (...found) => quarantine.enter(...found) },
+    raft,
     state,
     logger: logger.child('cluster'),
   })

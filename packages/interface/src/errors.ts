@@ -288,7 +288,7 @@ export const ERRORS: ErrorTable = {
   PINSET_DIVERGED: {
     text: ({ index, majority, file }) =>
       `the pinset of this peer has diverged: after log entry ${index} it differs from that of the majority (${majority.join(', ')}), so this peer is out of service. ` +
-      `${file === undefined ? 'Its pins are not saved yet' : `Its pins are saved in ${file}`}. To merge them: stop this peer, run ` +
+      `${file === undefined ? 'Its pins are not saved in a file' : `Its pins are saved in ${file}`}. To merge them: stop this peer, run ` +
       `${file === undefined ? '`ipfs-cluster-service state export --file pins.json` and ' : ''}\`ipfs-cluster-service state cleanup\`, ` +
       `start it with \`daemon --bootstrap\` and the address of a member, then run \`ipfs-cluster-ctl pin import ${file ?? 'pins.json'}\``,
     fix: 'use another peer until then; docs/operations/two-histories.md has the details',

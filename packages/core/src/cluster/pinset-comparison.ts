@@ -8,6 +8,7 @@ import {
   type PinsetDivergence,
   type Startable,
 } from '@cluster/interface'
+import type { RaftStatus } from '@cluster/raft'
 import type { PinsetPoint } from '../rpc/methods.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { PinState } from '../state/pin-state.ts'
@@ -19,7 +20,11 @@ export interface PinsetComparisonParts {
   readonly self: PeerId
   readonly members: () => readonly PeerId[]
   /** `onDiverged` is called when a majority of the voters has one pinset, and this peer another. */
-  readonly majority?: { voters(): readonly PeerId[]; onDiverged(divergence: PinsetDivergence): void }
+  readonly majority?: {
+    voters(): readonly PeerId[]
+    onDiverged(divergence: PinsetDivergence, savesPins?: boolean): void
+  }
+  readonly raft?: { status(): Pick<RaftStatus, 'term' | 'leader' | 'lastTerm'> }
   readonly remote: Pick<RemotePeers, 'comparePinset'>
   readonly state: Pick<PinState, 'appliedIndex' | 'digestAt'>
   readonly clock: Clock
@@ -92,7 +97,9 @@ export class PinsetComparison implements Startable {
     const wasKnown = this.#found.has(from)
     const differs = this.#judge(from, theirs, this.#parts.clock.monotonic())
     if (differs && !wasKnown && this.#isStarted && this.#parts.members().includes(from)) this.#loop.trigger()
-    return this.#pointAt(Math.min(theirs.index, this.#parts.state.appliedIndex()))
+    const point = this.#pointAt(Math.min(theirs.index, this.#parts.state.appliedIndex()))
+    const status = this.#parts.raft?.status()
+    return status?.leader === undefined ? point : { ...point, ledTerm: status.term }
   }
 
   #pointAt(index: number): PinsetPoint {
@@ -101,12 +108,18 @@ export class PinsetComparison implements Startable {
   }
 
   async #askMembers(signal: AbortSignal): Promise<void> {
-    const { self, members, majority, remote, state, clock } = this.#parts
+    const { self, members, majority, raft, remote, state, clock } = this.#parts
     this.#forget()
     const ours = this.#pointAt(state.appliedIndex())
-    if (ours.index === 0) return
+    const lastTerm = raft?.status().lastTerm ?? 0
+    if (ours.index === 0 && lastTerm === 0) return
+    const rolledBack = new Set<PeerId>()
     const ask = async (peer: PeerId, options: { signal: AbortSignal }): Promise<number | undefined> => {
       const theirs = await remote.comparePinset(peer, ours, options)
+      const { index, ledTerm = lastTerm } = theirs
+      // After a crash the earlier digests are gone. But a majority took part in the term of our last log entry, so no
+      // majority can have a leader in an earlier term, unless its disks were rolled back.
+      if (ledTerm < lastTerm && (index === 0 || state.digestAt(index) === undefined)) rolledBack.add(peer)
       if (!this.#judge(peer, theirs)) return undefined
       // A peer that is behind cannot compare our latest digest. So it is told an earlier one.
       if (theirs.index < ours.index) await remote.comparePinset(peer, this.#pointAt(theirs.index), options)
@@ -117,7 +130,7 @@ export class PinsetComparison implements Startable {
     const pending = new Set(voters.filter((peer) => peer !== self))
     const differing = new Map<PeerId, number>()
     const reportIfSettled = () => {
-      if (differing.size + pending.size <= voters.length / 2) this.#compared.resolve()
+      if (differing.size + rolledBack.size + pending.size <= voters.length / 2) this.#compared.resolve()
     }
     reportIfSettled()
     // A peer that has not answered is asked again the next time. Go peers never answer this.
@@ -128,6 +141,9 @@ export class PinsetComparison implements Startable {
         differing.set(answer.peer, answer.value)
         if (differing.size > voters.length / 2) await this.#findMajority(differing, voters.length, signal)
       }
+      const behind = voters.filter((peer) => rolledBack.has(peer)).sort()
+      // The pinset may lack what is only in the log after a crash, so it is left to `state export`.
+      if (behind.length > voters.length / 2) majority?.onDiverged({ index: ours.index, majority: behind }, false)
       reportIfSettled()
     }
   }

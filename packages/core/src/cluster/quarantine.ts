@@ -66,7 +66,8 @@ export class Quarantine {
     const { quarantine, raftGate, clock } = this.#deps
     const known = await quarantine?.read()
     if (known !== undefined) {
-      this.enter(known)
+      // A save that was cut off is left to `state export`: after a crash, the pinset may lack what is only in the log.
+      this.enter(known, false)
       await this.#entering
       return
     }
@@ -84,7 +85,7 @@ export class Quarantine {
   }
 
   /** Takes effect at once. The pins are saved in the background. */
-  enter(divergence: PinsetDivergence): void {
+  enter(divergence: PinsetDivergence, savesPins = true): void {
     if (this.#divergence !== undefined || this.#stop.signal.aborted) return
     const { raftGate, stopWork, membership } = this.#deps
     this.#divergence = divergence
@@ -97,15 +98,16 @@ export class Quarantine {
     this.#entering = Promise.all([
       raftGate.close().catch(logged('stop the transport of raft')),
       stopWork().catch(logged('stop the work of this peer')),
-      this.#save(divergence).catch(logged('save the pins of this peer')).then(announce),
+      this.#save(divergence, savesPins).catch(logged('save the pins of this peer')).then(announce),
     ])
   }
 
-  async #save(divergence: PinsetDivergence): Promise<void> {
+  async #save(divergence: PinsetDivergence, savesPins: boolean): Promise<void> {
     const { quarantine, state, clusterId, clock } = this.#deps
     if (quarantine === undefined || divergence.file !== undefined) return
     // The note comes first: it is small, and keeps this peer out of service after a crash.
     await quarantine.write(divergence)
+    if (!savesPins) return
     const facts = { cluster: clusterId() ?? null, time: new Date(clock.now()).toISOString() }
     const backup = async function* (signal: AbortSignal) {
       yield* backupText(await state.view(), facts, { signal })

@@ -35,8 +35,14 @@ export const AT_ANY_TIME = Number.MAX_SAFE_INTEGER
 export interface PinsetPoint {
   readonly index: number
   readonly digest: string
+  /** In a reply: the raft term, if the peer follows a leader in it or leads. Otherwise 0. */
+  readonly ledTerm?: number
 }
-const pinsetPoint: Codec<PinsetPoint> = struct('ugorji', { index: field('i', uint()), digest: field('d', text()) })
+const pinsetPoint: Codec<PinsetPoint> = mapped(
+  struct('ugorji', { index: field('i', uint()), digest: field('d', text()), ledTerm: own('t', uint()) }),
+  ({ ledTerm, ...point }) => (ledTerm === 0 ? point : { ...point, ledTerm }),
+  (point) => ({ ledTerm: 0, ...point }),
+)
 
 /** The argument is an id, a CID, a number, or nothing. */
 const small = { argBytesMax: 1_024 }

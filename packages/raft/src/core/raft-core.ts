@@ -118,6 +118,7 @@ export class RaftCore {
       commit: log.commit,
       applied: log.applied,
       snapshotIndex: state.snapshotIndex,
+      lastTerm: state.log.lastTerm,
       configuration: membership.latest,
       configurationIndex: membership.latestIndex,
       committedConfiguration: membership.committed,

@@ -280,6 +280,8 @@ export interface RaftStatus {
   readonly commit: Index
   readonly applied: Index
   readonly snapshotIndex: Index
+  /** The term of the entry at `lastIndex`. */
+  readonly lastTerm: Term
   readonly configuration: Configuration
   readonly configurationIndex: Index
   /** Only needed to decide whether a removed peer stops. */
