@@ -27,7 +27,11 @@ async function addFiles(peer: Peer): Promise<Map<string, string>> {
 /** Every pin with all its options, shards included. Sizes are left out: peers measure them in the background. */
 async function pinsetOf(peer: Peer): Promise<Record<string, unknown>> {
   const text = await (await fetch(`${peer.restUrl}/allocations?filter=all&consistent=true`)).text()
-  const pins = text.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]))
+  // Each write of a shard gives it a new version.
+  const pins = text
+    .replace(/version=\S+ former=\S+ /g, '')
+    .split('\n')
+    .flatMap((line) => (line === '' ? [] : [JSON.parse(line)]))
   return Object.fromEntries(pins.map(({ size: _, ...pin }) => [pin.cid, pin]))
 }
 

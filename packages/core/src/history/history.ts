@@ -6,7 +6,6 @@ import {
   errorText,
   type Logger,
   type Pin,
-  PinType,
   pinOf,
 } from '@cluster/interface'
 import * as z from 'zod'
@@ -33,8 +32,6 @@ const Meta = z.object({
   gap: z.object({ after: z.number(), through: z.number() }).optional(),
   /** The latest operations of several entries that have lost some of them to the limits. */
   truncated: z.array(z.string()),
-  /** The latest grace period of sharded content. */
-  sharded: z.object({ operation: z.string(), until: z.number() }).optional(),
 })
 type Meta = z.infer<typeof Meta>
 
@@ -170,11 +167,8 @@ export class History implements StateJournal {
     if (this.#unwritten.get(index) === undefined && this.#level.getSync(entryKey(index)) === undefined) this.#put(entry)
     const { cid, type, maxDepth } = formerPin(entry)
     const until = Math.round(this.#deps.clock.now() + Math.min(heldMs, this.#deps.settings.gracePeriodMs))
-    if (heldMs === 0) return
-    if (type === PinType.meta && until > (this.#meta.sharded?.until ?? 0))
-      this.#meta.sharded = { operation: operation.id, until }
-    if ((this.holds.get(cid)?.index ?? 0) < index)
-      this.holds.set(cid, { index, operation: operation.id, until, maxDepth })
+    if (heldMs > 0 && (this.holds.get(cid)?.index ?? 0) < index)
+      this.holds.set(cid, { index, operation: operation.id, until, type, maxDepth })
   }
 
   /** Does nothing if another snapshot has widened the gap meanwhile. */
@@ -208,16 +202,24 @@ export class History implements StateJournal {
     }
   }
 
-  /** Ends the holds that match, and returns their CIDs, in chunks. */
+  /** Ends the holds that match, and returns their CIDs, in chunks. Shards that held content may share go after it. */
   async *release(matches: (hold: Hold) => boolean, options: AbortOptions): AsyncGenerator<readonly CidText[]> {
-    const meta = this.#meta
-    if (meta.sharded !== undefined && matches({ ...meta.sharded, index: 0, maxDepth: 0 })) meta.sharded = undefined
-    await this.flush()
-    for await (const chunk of this.holds.list(options)) {
-      const ended = chunk.filter(([cid, hold]) => matches(hold) && this.holds.end(cid, hold.index))
-      if (ended.length === 0) continue
+    const { holds } = this
+    for (const areParts of [false, true]) {
       await this.flush()
-      yield ended.map(([cid]) => cid)
+      for await (const chunk of holds.list(options)) {
+        const ended: CidText[] = []
+        for (const [cid, hold] of chunk) {
+          const isDue = isPart(hold) === areParts && (hold.until === 0 || matches(hold))
+          if (!isDue || holds.get(cid)?.index !== hold.index) continue
+          if (!holds.mayBeShared(hold) && holds.end(cid, hold.index)) ended.push(cid)
+          else if (hold.until !== 0) holds.set(cid, { ...hold, until: 0 })
+        }
+        await this.flush()
+        if (ended.length === 0) continue
+        this.#onChange()
+        yield ended
+      }
     }
   }
 
@@ -254,16 +256,12 @@ export class History implements StateJournal {
   #beginGrace(cid: CidText, entry: StoredEntry): void {
     const { gracePeriodMs } = this.#deps.settings
     const { index, operation, recordedAt } = entry
-    const meta = this.#meta
-    if (gracePeriodMs === 0) return
-    const pin = formerPin(entry, cid)
-    const own = { operation: operation.id, until: recordedAt + gracePeriodMs }
-    if (operation.hasGrace && pin.type === PinType.meta) meta.sharded = own
-    // Held content may share this shard: it stayed in the pinset then, because another root needed it.
-    const shared = meta.gap === undefined ? meta.sharded : own
-    const grace = operation.hasGrace ? own : isPart(pin) ? shared : undefined
-    if (grace === undefined) return
-    this.holds.set(cid, { ...grace, index, maxDepth: pin.maxDepth })
+    const { type, maxDepth } = formerPin(entry, cid)
+    // A gap may hide a held root.
+    const mayBeShared = this.holds.mayBeShared({ type, index }) || (isPart({ type }) && this.#meta.gap !== undefined)
+    if (gracePeriodMs === 0 || !(operation.hasGrace || mayBeShared)) return
+    const until = operation.hasGrace ? recordedAt + gracePeriodMs : 0
+    this.holds.set(cid, { index, operation: operation.id, until, type, maxDepth })
     this.#onChange()
   }
 

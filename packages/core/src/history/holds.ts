@@ -1,5 +1,6 @@
-import type { AbortOptions, CidText } from '@cluster/interface'
+import { type AbortOptions, type CidText, type Pin, PinType } from '@cluster/interface'
 import { CidSet } from '../cid-set.ts'
+import { isPart } from '../part-needs.ts'
 import type { Level } from '../state/stores.ts'
 import { bufferOf } from './entry.ts'
 
@@ -8,8 +9,9 @@ export interface Hold {
   /** The log index of the unpin. */
   readonly index: number
   readonly operation: string
-  /** Unix milliseconds. */
+  /** Unix milliseconds. 0 for a shard that is held only because held content may share it. */
   readonly until: number
+  readonly type: Pin['type']
   readonly maxDepth: number
 }
 
@@ -19,8 +21,9 @@ const CHUNK = 500
 const keyOf = (cid: CidText): Uint8Array => Buffer.from(`h${cid}`, 'latin1')
 
 function decode(value: Uint8Array): Hold {
-  const [index, operation = '', until, maxDepth] = bufferOf(value).toString('latin1').split(' ')
-  return { index: Number(index), operation, until: Number(until), maxDepth: Number(maxDepth) }
+  const [index, operation = '', until, maxDepth, code] = bufferOf(value).toString('latin1').split(' ')
+  const type = Object.values(PinType).find((known) => known === Number(code)) ?? PinType.data
+  return { index: Number(index), operation, until: Number(until), maxDepth: Number(maxDepth), type }
 }
 
 /** The CIDs in their grace period. `History` writes the changes together with its entries. */
@@ -28,6 +31,8 @@ export class Holds {
   readonly #level: Level
   /** Every CID that has a hold, and some that had one. It spares each pin a lookup. */
   readonly #known = new CidSet()
+  /** The held roots of sharded content, with the log index of their unpin. */
+  readonly #roots = new Map<CidText, number>()
   /** Undefined deletes the hold. */
   readonly #unwritten = new Map<CidText, Hold | undefined>()
 
@@ -37,7 +42,7 @@ export class Holds {
 
   static async open(level: Level): Promise<Holds> {
     const holds = new Holds(level)
-    for await (const chunk of holds.list()) for (const [cid] of chunk) holds.#known.add(cid)
+    for await (const chunk of holds.list()) for (const [cid, hold] of chunk) holds.#note(cid, hold)
     return holds
   }
 
@@ -53,14 +58,28 @@ export class Holds {
   }
 
   set(cid: CidText, hold: Hold): void {
-    this.#known.add(cid)
+    this.#note(cid, hold)
     this.#unwritten.set(cid, hold)
+  }
+
+  /**
+   * Whether held content may need this shard. Roots share shards: one that was unpinned earlier has left it in the
+   * pinset if another root needed it then.
+   */
+  mayBeShared(hold: Pick<Hold, 'type' | 'index'>): boolean {
+    return isPart(hold) && this.#roots.values().some((index) => index < hold.index)
+  }
+
+  #note(cid: CidText, { type, index }: Hold): void {
+    this.#known.add(cid)
+    if (type === PinType.meta) this.#roots.set(cid, index)
   }
 
   /** Ends the hold of a CID, unless it is from a later log entry than `index`. Returns whether it did. */
   end(cid: CidText, index: number): boolean {
     const hold = this.get(cid)
     if (hold === undefined || hold.index > index) return false
+    this.#roots.delete(cid)
     this.#unwritten.set(cid, undefined)
     return true
   }
@@ -70,7 +89,11 @@ export class Holds {
     const changes = [...this.#unwritten]
     for (const [cid, hold] of changes) {
       if (hold === undefined) batch.del(keyOf(cid))
-      else batch.put(keyOf(cid), Buffer.from(`${hold.index} ${hold.operation} ${hold.until} ${hold.maxDepth}`))
+      else
+        batch.put(
+          keyOf(cid),
+          Buffer.from(`${hold.index} ${hold.operation} ${hold.until} ${hold.maxDepth} ${hold.type}`),
+        )
     }
     return () => {
       for (const [cid, hold] of changes) if (this.#unwritten.get(cid) === hold) this.#unwritten.delete(cid)

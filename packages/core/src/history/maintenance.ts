@@ -74,8 +74,9 @@ export class HistoryMaintenance implements Startable {
     await history.flush()
     for await (const chunk of history.holds.list(options)) {
       const pins: Pin[] = []
-      for (const [cid, { until, maxDepth }] of chunk) {
-        nextExpiry = Math.min(nextExpiry, until)
+      for (const [cid, hold] of chunk) {
+        const { until, maxDepth } = hold
+        if (!history.holds.mayBeShared(hold)) nextExpiry = Math.min(nextExpiry, until)
         if (await tracker.released.isInIpfs(cid)) pins.push({ ...pinOf(cid), maxDepth })
       }
       const sizes = await capacity.sizes.known.cached(pins)

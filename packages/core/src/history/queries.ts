@@ -71,5 +71,11 @@ export async function listOperations(
 function infoOf({ history }: ClusterParts, { index, operation }: StoredEntry, { cid }: Pin): OperationInfo {
   const hold = history.holds.get(cid)
   const { id, command, user, time } = operation
-  return { operation: id, command, user, time, heldUntil: hold?.index === index ? hold.until : undefined }
+  return {
+    operation: id,
+    command,
+    user,
+    time,
+    heldUntil: hold?.index === index && hold.until > 0 ? hold.until : undefined,
+  }
 }

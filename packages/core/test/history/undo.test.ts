@@ -167,6 +167,20 @@ describe('the grace period', () => {
     },
   )
 
+  it('keeps shared shards when a later operation is purged, and frees them with the last root', async () => {
+    const peers = await Peers.start(1)
+    const first = await addSharded(peers, 6)
+    const needed = inIpfs(peers)
+    const second = await addSharded(peers, 9)
+    const earlier = await removeInBulk(peers, [first])
+    await peers.run(peers.at(0).cluster.purge({ operation: await removeInBulk(peers, [second]) }))
+    await peers.pass(5_000)
+    expect(inIpfs(peers)).toEqual(expect.arrayContaining(needed))
+    await undo(peers, earlier)
+    await peers.pass(5_000)
+    expect(inIpfs(peers)).toEqual(needed)
+  })
+
   it('covers content that IPFS had not pinned yet', async () => {
     const peers = await Peers.start(1)
     peers.ipfs(0).away = true
