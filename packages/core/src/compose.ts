@@ -255,6 +255,7 @@ export async function composePeer(
       ...(comparison.differences.length > 0 && { differsFrom: comparison.differences }),
       ...(quarantine.divergence && { ready: false, diverged: quarantine.divergence }),
     }),
+    divergence: () => quarantine.divergence,
     stateAge: () => freshness.now(),
     clock,
     random,

@@ -66,6 +66,8 @@ it('after copies of all folders are restored, the peer that differs is out of se
     expect(code).not.toBe(0)
   }
   expect(c.log).toContain(advice)
+  expect((await c.ctl('ipfs', 'gc', '--local')).code).not.toBe(0)
+  expect((await a.service(['upgrade-check'])).stdout).toContain('2 of 3 are up')
   since.push(...(await pinSome(b, 'meanwhile', 1)))
   expect((await a.ctl('peers', 'rm', '--force', b.id)).code).not.toBe(0)
 
@@ -76,6 +78,7 @@ it('after copies of all folders are restored, the peer that differs is out of se
   await start(a, b)
 
   expect(await c.stop()).toBe(0)
+  expect((await c.service(['state', 'verify'])).stdout).toContain(advice)
   expect((await c.service(['state', 'cleanup'], {}, 'y\n')).code).toBe(0)
   c.start({ args: ['--bootstrap', a.address] })
   await c.ready()

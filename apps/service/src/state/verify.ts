@@ -1,5 +1,5 @@
 import { rm } from 'node:fs/promises'
-import { differencesOf, levelStores, PinState, RaftFolder } from '@cluster/core'
+import { differencesOf, divergedError, levelStores, PinState, quarantineFiles, RaftFolder } from '@cluster/core'
 import {
   type CidText,
   errorText,
@@ -47,6 +47,8 @@ export async function* verifyState(peer: LoadedPeer, configFolder: string, logge
     state = await PinState.open({ stores: { ...stores, open }, clock: systemClock, logger })
     if (losses.length > 0) yield warn('pinset', `it was damaged: ${losses.join('; ')}`, BUILT_ANEW)
     else yield await compared(folder, { storage, entries, snapshot, state, logger })
+    const divergence = await quarantineFiles(folder.path).read()
+    if (divergence !== undefined) yield failed('pinset', divergedError(divergence))
     yield await ipfsFinding(peer, state, configFolder, logger)
   } catch (err) {
     yield failed('data', err)

@@ -12,7 +12,6 @@ import {
 import { tellBulkChange } from '../cluster/log-lines.ts'
 import type { ClusterParts } from '../cluster/parts.ts'
 import { catchUp, planPin, refuseFollower, storedPin } from '../cluster/pin.ts'
-import { refuseDiverged } from '../cluster/quarantine.ts'
 import { unpinRoot } from '../cluster/unpin.ts'
 import { formatOperation, newOperation } from '../history/operation.ts'
 import { Plan, type Step } from './plan.ts'
@@ -41,7 +40,6 @@ export async function* applyBulkChange(
 ): AsyncGenerator<readonly RestoredPin[]> {
   const { history, clock } = parts
   refuseFollower(parts)
-  refuseDiverged(parts.peerStatus().diverged)
   await catchUp(parts, options)
   const shards = new ShardCheck(parts, request.mayLackShards ? undefined : parts.stateAge().appliedIndex)
   await using plan = await Plan.create(history.stores)

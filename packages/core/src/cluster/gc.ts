@@ -14,6 +14,7 @@ import { mayBeTopOnly, pinWhole } from './cluster-dag.ts'
 import { decodePing } from './identity.ts'
 import type { ClusterParts } from './parts.ts'
 import { catchUp } from './pin.ts'
+import { refuseDiverged } from './quarantine.ts'
 import type { LocalOption } from './status.ts'
 
 /** So many CIDs are named at most. A million in one answer would hold up both peers for seconds. */
@@ -49,6 +50,7 @@ export async function collectGarbage(parts: ClusterParts, options: LocalOption =
  */
 export async function collectLocalGarbage(parts: ClusterParts, options: CollectOptions = {}): Promise<RepoGc> {
   const { self, identity, tracker, ipfs } = parts
+  refuseDiverged(parts.divergence())
   const resume = await tracker.pause({ untilIdle: ipfs.pinsHoldUpGc, ...options })
   const keys: GcKey[] = []
   let more = 0

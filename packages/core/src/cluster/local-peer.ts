@@ -34,7 +34,7 @@ export const localPeerOf = (cluster: Cluster, parts: ClusterParts, asLeader: Lea
       cluster.removeFor(removed, { ...options, by: { user: undefined, address: from } }),
     async *replicaReport(request, options) {
       // So the others count it as unreachable, both for replicas and for the quorum.
-      refuseDiverged(parts.peerStatus().diverged)
+      refuseDiverged(parts.divergence())
       yield* parts.replicas.reporter.report(request, options)
     },
     version: async () => ({ version: cluster.version() }),

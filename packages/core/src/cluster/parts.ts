@@ -86,6 +86,8 @@ export interface ClusterParts {
   host: HostInfo
   comparison: PinsetComparison
   peerStatus: () => PeerStatus
+  /** Set while this peer is out of service because its pinset differs from the majority's. */
+  divergence: () => PeerStatus['diverged']
   stateAge: () => StateAge
   clock: Clock
   /** For deadlines that cost data: it does not follow a clock that was set ahead at once. */

@@ -2,6 +2,7 @@ import { type AbortOptions, errorText, isClusterError, type PeerId, type PeerInf
 import { within } from '@cluster/runtime'
 import { askAll, PEER_LIMIT_MS } from './fan-out.ts'
 import type { ClusterParts } from './parts.ts'
+import { divergedError } from './quarantine.ts'
 
 export const RPC_PROTOCOL = '/ipfscluster/1.0/rpc'
 
@@ -10,6 +11,7 @@ export async function ownInfo(parts: ClusterParts, options: AbortOptions = {}): 
   const members = consensus.peers()
   const ipfs = await identity.askIpfs()
   options.signal?.throwIfAborted()
+  const diverged = parts.divergence()
   return {
     id: self,
     addresses: host.addresses(),
@@ -18,7 +20,7 @@ export async function ownInfo(parts: ClusterParts, options: AbortOptions = {}): 
     version,
     commit: '',
     rpcProtocolVersion: RPC_PROTOCOL,
-    error: '',
+    error: diverged === undefined ? '' : divergedError(diverged).message,
     ipfs,
     peername: identity.current.peername,
   }

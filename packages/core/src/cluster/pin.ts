@@ -20,11 +20,14 @@ import { allocatePin } from './allocation.ts'
 import { replicationFault } from './config.ts'
 import { tellPin } from './log-lines.ts'
 import type { ClusterParts } from './parts.ts'
+import { refuseDiverged } from './quarantine.ts'
 import { isPast, now } from './time.ts'
 
 export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterError('PIN_INVALID', { why })
 
-export const refuseFollower = ({ settings }: ClusterParts): void => {
+/** Every change of the cluster begins here. A diverged peer refuses it, too. */
+export const refuseFollower = ({ settings, divergence }: ClusterParts): void => {
+  refuseDiverged(divergence())
   if (settings.followerMode) throw new ClusterError('FOLLOWER_MODE', {})
 }
 

@@ -20,7 +20,7 @@ const OPERATIONS_LIMIT = 100
 
 /** Resolves when the history has everything that was acknowledged before the call. Throws HISTORY_INCOMPLETE. */
 export async function completeHistory(parts: ClusterParts, options: AbortOptions): Promise<void> {
-  refuseDiverged(parts.peerStatus().diverged)
+  refuseDiverged(parts.divergence())
   await catchUp(parts, options)
   if (await fillGap(parts, options)) return
   throw new ClusterError('HISTORY_INCOMPLETE', { why: 'this peer is still fetching it from the others' })

@@ -15,11 +15,11 @@ export const lacksHistory = (err: unknown): boolean =>
 
 /** The next entries of a range, for a peer that has a gap. */
 export async function historyPage(
-  { history, clock, stateAge, peerStatus }: ClusterParts,
+  { history, clock, stateAge, divergence }: ClusterParts,
   { after, through }: HistoryRequest,
   options: AbortOptions,
 ): Promise<HistoryPage> {
-  refuseDiverged(peerStatus().diverged)
+  refuseDiverged(divergence())
   const isComplete = history.isCompleteAfter(after) && stateAge().appliedIndex >= through
   const entries: HistoryPage['entries'][number][] = []
   let bytes = 0

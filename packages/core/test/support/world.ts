@@ -287,6 +287,7 @@ export class World {
         leaderContactMs: 0,
         cluster: 'c1',
       }),
+      divergence: () => undefined,
       stateAge: () => ({ appliedIndex: 1, ageMs: 0 }),
       clock,
       random: new SeededRandom(1),
