@@ -37,7 +37,7 @@ async function pinsetOf(peer: Peer): Promise<Record<string, unknown>> {
 
 /** The content, if this Kubo has all of it. */
 async function contentIn(kubo: Kubo, cid: string): Promise<string | undefined> {
-  const response = await fetch(`${kubo.url}/api/v0/cat?offline=true&arg=${cid}`, { method: 'POST' })
+  const response = await fetch(`${kubo.url}/cat?offline=true&arg=${cid}`, { method: 'POST' })
   const text = await response.text()
   return response.ok ? text : undefined
 }
