@@ -1,5 +1,5 @@
 import { ClusterError, type Startable, type StateChange } from '@cluster/interface'
-import { type Configuration, RaftNode } from '@cluster/raft'
+import { type Configuration, RaftNode, type Request } from '@cluster/raft'
 import { AddHolds } from './adder/add-holds.ts'
 import { BlockIntake } from './adder/block-intake.ts'
 import { adoptionTasks } from './adoption/adoption.ts'
@@ -95,7 +95,9 @@ export async function composePeer(
   const closeState = () => state.close().finally(() => history.close())
   const isRestart = state.appliedIndex() > 0
   const raftGate = new TransportGate(edges.raftTransport)
-  const watch = new CommitWatch(raftGate.transport, edges.admits)
+  // The gate lets no request through before `comparison` exists.
+  const admits = (request: Request): boolean => !comparison.distrusts(request.from) && (edges.admits?.(request) ?? true)
+  const watch = new CommitWatch(raftGate.transport, admits)
   const raft = new RaftNode(
     {
       storage: edges.raftStorage,
@@ -201,7 +203,7 @@ export async function composePeer(
   })
   const changes = new ChangeFeed({ state, catchUp: (options) => consensus.readBarrier(options) })
   const quarantine = new Quarantine({ ...edges, state, raftGate, membership, stopWork: () => stopWork() })
-  const comparison = new PinsetComparison({
+  const comparison: PinsetComparison = new PinsetComparison({
     ...edges,
     members: () => membership.peers(),
     majority: { voters: () => membership.voters(), onDiverged: (...found) => quarantine.enter(...found) },

@@ -88,6 +88,16 @@ export class PinsetComparison implements Startable {
     return [...this.#found.values()].map(({ peer, index }) => ({ peer, index }))
   }
 
+  /**
+   * Whether raft must ignore a peer: it differs, and the other voters may still be a majority. Otherwise it could win
+   * this peer's vote before the deciding peers are up.
+   */
+  distrusts(peer: PeerId): boolean {
+    if (!this.#found.has(peer)) return false
+    const voters = this.#parts.majority?.voters() ?? []
+    return voters.filter((voter) => !this.#found.has(voter)).length > voters.length / 2
+  }
+
   get alerts(): readonly Alert[] {
     return [...this.#found.values()].map(({ alert }) => alert)
   }

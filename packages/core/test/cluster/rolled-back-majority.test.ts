@@ -43,3 +43,20 @@ it.each([
 ])('it has not if %s', async (_, ledTerms) => {
   expect(await divergenceWith(ledTerms)).toBeUndefined()
 })
+
+it.each([
+  [['self', 'a', 'b'], true],
+  [['self', 'a'], false],
+])('among the voters %j, raft ignores a peer that differs: %s', (voters, isIgnored) => {
+  const comparison = new PinsetComparison({
+    self: 'self',
+    members: () => voters,
+    majority: { voters: () => voters, onDiverged: () => {} },
+    remote: { comparePinset: async (_, ours) => ours },
+    state: { appliedIndex: () => 5, digestAt: () => 'ours' },
+    clock: new VirtualClock(),
+    logger: new MemoryLogger(),
+  })
+  comparison.answer('a', { index: 5, digest: 'theirs' })
+  expect([comparison.distrusts('a'), comparison.distrusts('b')]).toEqual([isIgnored, false])
+})
