@@ -36,7 +36,9 @@ export async function runRestore(command: RestoreCommand): Promise<void> {
   await withStoppedPeer(session, say, async (peer) => {
     const summary = await during('reading the backup', () => preview(command, peer, backup))
     output.write(`the backup of ${time} has ${pins} pins${summary.join('\n')}\n`)
-    if (isDryRun || !(session.force || (await confirm(command)))) return
+    if (isDryRun) return
+    if (!(session.force || (await confirm(command))))
+      throw new UsageError('not confirmed: nothing was restored. In a script, add --force')
     const count = await during('restoring state', () =>
       replaceState(peer, [peer.identity.id], recordsOf(backup, factors), logger),
     )
