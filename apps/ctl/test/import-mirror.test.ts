@@ -4,15 +4,13 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type BulkChange, ClusterError, type HistoryApi, pinOf, type RestoredPin } from '@cluster/interface'
+import { Readable } from 'node:stream'
+import { type BulkChange, ClusterError, type HistoryApi, PinType, pinOf, type RestoredPin } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { sealed } from '@cluster/runtime/backup'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { terminalConfirm } from '../src/confirm.ts'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'
-
-vi.mock('../src/confirm.ts', () => ({ terminalConfirm: vi.fn() }))
 
 const cidOf = (n: number): string => cidFromBytes(Buffer.from([1, 0x55, 0x12, 32, ...Buffer.alloc(31), n]))
 const CIDS = Array.from({ length: 50 }, (_, n) => cidOf(n))
@@ -150,6 +148,13 @@ it.each([
   ])
 })
 
+it('--mirror keeps sharded content whose cluster DAG a Kubo lists, since Kubo never lists the root', async () => {
+  const { api, mirror, pinned } = await startTarget([A])
+  api.pinset.set(C, { ...pinOf(C), ...ONE, type: PinType.meta, reference: A })
+  expect(await mirror('--from=kubo', await kubo([A], [A]))).toMatchObject({ code: 0 })
+  expect(pinned()).toEqual([A, C])
+})
+
 it('--mirror sends its plan as one operation, and says how to undo it', async () => {
   const { api, mirror } = await startTarget([B, C])
   const got: { changes?: readonly BulkChange[]; options?: unknown } = {}
@@ -182,17 +187,24 @@ it('--mirror sends its plan as one operation, and says how to undo it', async ()
 })
 
 it('on a terminal, --mirror asks before a plan with removals', async () => {
-  const confirm = vi.fn(async (_question: string) => false)
-  vi.mocked(terminalConfirm).mockReturnValue(confirm)
-  onTestFinished(() => void vi.mocked(terminalConfirm).mockReset())
+  const answers = ['n', 'y']
+  const terminal = () => Object.assign(Readable.from([`${answers[0]}\n`]), { isTTY: true })
+  const stdin = vi.spyOn(process, 'stdin', 'get').mockImplementation(terminal as never)
+  const { isTTY } = process.stderr
+  process.stderr.isTTY = true
+  onTestFinished(() => {
+    stdin.mockRestore()
+    process.stderr.isTTY = isTTY
+  })
   const { mirror, pinned } = await startTarget([C])
-  expect(await mirror(fileWith(`${A}\n`))).toMatchObject({ code: 1, stderr: expect.stringContaining(`- ${C}`) })
+  const declined = await mirror(fileWith(`${A}\n`))
+  expect(declined).toMatchObject({ code: 1, stderr: expect.stringContaining(`- ${C}`) })
+  expect(declined.stderr).toContain('Pin or change 1, and unpin 1? [y/N]')
   expect(pinned()).toEqual([C])
   expect(await mirror('--dry-run', fileWith(`${A}\n`))).toMatchObject({ code: 0 })
   expect(await mirror(fileWith(`${A}\n${C}\n`))).toMatchObject({ code: 0 })
   expect(await mirror('--yes', fileWith(`${A}\n`))).toMatchObject({ code: 0 })
-  expect(confirm.mock.calls).toEqual([['Pin or change 1, and unpin 1?']])
-  confirm.mockResolvedValue(true)
+  answers.shift()
   await mirror(fileWith(`${B}\n`))
   expect(pinned()).toEqual([B])
 })

@@ -91,7 +91,8 @@ export async function planMirror(deps: PlanDeps): Promise<MirrorPlan> {
   // The source may have been read before it had loaded its pins.
   if (listed.size === 0) return keepAll('it has no pins, so that none is removed here')
   if (!isReadable) return keepAll('not all is readable, so that no pin is removed here')
-  const removals = await Array.fromAsync(target.others(listed))
+  // IPFS lists the cluster DAG and the shards of sharded content, but not its root.
+  const removals = (await Array.fromAsync(target.others(listed))).filter(({ reference = '' }) => !listed.has(reference))
   const doubt = removals.length > 0 && source.has ? await contradiction(source.has, removals, listed) : undefined
   return doubt === undefined ? { pins, removals, listed } : keepAll(`${doubt}. No pin is removed here`)
 }
