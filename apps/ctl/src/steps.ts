@@ -1,7 +1,7 @@
 import type { RestoredPin } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { Ended, EXIT } from './client-error.ts'
-import { adviceLines, NOT_RECORDED, restoredText, type StepCounts, undoHint } from './format/restored.ts'
+import { adviceLines, NOT_RECORDED, restoredText, type StepCounts, undoHint, unheldWarning } from './format/restored.ts'
 import type { Output } from './output.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
@@ -13,9 +13,15 @@ export class Tally {
   /** An operation that only adds pins is not in the history. */
   isUndoable = false
   hasSteps = false
+  /** The leader keeps no history. */
+  lacksUndo = false
+  /** Removals whose content is on peers that keep no history. */
+  unheld = 0
 
   add({ change, what, error, operation, isUnderReplicated }: RestoredPin): void {
     this.hasSteps = true
+    this.unheld += Number(change === 'remove' && what === 'no grace period')
+    this.lacksUndo ||= change === 'remove' && what === 'no undo'
     this.operation ??= operation
     this.isUndoable ||= change === 'change' || change === 'remove'
     if (error !== '') this.counts.failed++
@@ -75,7 +81,9 @@ export async function printSteps(
   }
   const { counts } = tally
   const operation = tally.isUndoable ? tally.operation : undefined
-  if (!isDryRun && counts.remove > 0 && operation === undefined) process.stderr.write(`${NOT_RECORDED}\n`)
+  if (tally.lacksUndo || (!isDryRun && counts.remove > 0 && operation === undefined))
+    process.stderr.write(`${NOT_RECORDED}\n`)
+  if (tally.unheld > 0) process.stderr.write(`${unheldWarning(tally.unheld)}\n`)
   if (out.isJson) out.json(JSON.stringify({ ...counts, operation }))
   else out.line([summary(counts), ...adviceLines(counts), ...(operation ? [undoHint(operation)] : [])].join('\n'))
   if (counts.failed > 0) throw new Ended(EXIT.client)

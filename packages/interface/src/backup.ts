@@ -61,7 +61,10 @@ export interface RestoredPin {
   readonly name: string
   /** `keep`: nothing is done, because the pin is not in the backup or has expired. */
   readonly change: 'add' | 'change' | 'remove' | 'keep'
-  /** For a change the keys that differ, separated by commas. `expired` for a pin that has expired. Otherwise empty. */
+  /**
+   * For a change the keys that differ, separated by commas. `expired` for a pin that has expired, and `no undo` for
+   * a removal that the leader cannot record, or `no grace period` if its peers cannot hold its content. Otherwise empty.
+   */
   readonly what: string
   /** Why the change has failed. Empty if it has succeeded. */
   readonly error: string

@@ -6,7 +6,7 @@ import { openRereadable, type Rereadable } from '@cluster/runtime/rereadable'
 import { ClientError } from '../client-error.ts'
 import { type Confirm, terminalConfirm } from '../confirm.ts'
 import { countOf } from '../format/human.ts'
-import { adviceLines, restoredText, restoreSummary } from '../format/restored.ts'
+import { adviceLines, restoredText, restoreSummary, unheldWarning } from '../format/restored.ts'
 import { allVisible, visible } from '../format/visible.ts'
 import { printSteps, Tally } from '../steps.ts'
 import { isUnknownRoute, needingRoute } from '../unknown-route.ts'
@@ -131,7 +131,9 @@ async function confirmRemovals(
     if (removals > LISTED) lines.push(`and ${removals - LISTED} more: --dry-run lists all`)
     lines.push(restoreSummary(facts, tally.counts, true), ...adviceLines(tally.counts))
     if (!hasHistory) lines.push('The contacted peer keeps no history: this cannot be undone.')
+    else if (tally.lacksUndo) lines.push('The leader keeps no history: this cannot be undone.')
     else if (options.purges) lines.push('With --purge, garbage collection may delete their content at once.')
+    if (tally.unheld > 0) lines.push(unheldWarning(tally.unheld))
     process.stderr.write(`${lines.join('\n')}\n`)
     if (!(await confirm(`Remove ${countOf(removals, 'pin')}?`)))
       throw new ClientError('', 'cancelled: nothing was changed')

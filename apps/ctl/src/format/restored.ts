@@ -41,7 +41,10 @@ export const adviceLines = ({ expired, under_replicated: underReplicated }: Step
 ]
 
 export const NOT_RECORDED =
-  'warning: this peer or the leader keeps no history, so there is no undo and no grace period for what was unpinned'
+  'warning: this peer or the leader keeps no history, so there is no undo and no grace period for what is unpinned'
+
+export const unheldWarning = (pins: number): string =>
+  `warning: no grace period for ${countOf(pins, 'pin')}: the content is on Go peers or earlier releases, which free it at once`
 
 export const undoHint = (operation: string): string =>
   `To bring back the removed and changed pins: ipfs-cluster-ctl undo ${visible(operation)}`

@@ -2,7 +2,7 @@ import type { CidText, Pin } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { ClientError } from '../client-error.ts'
 import type { Confirm } from '../confirm.ts'
-import { NOT_RECORDED, undoHint } from '../format/restored.ts'
+import { NOT_RECORDED, undoHint, unheldWarning } from '../format/restored.ts'
 import { guarded, inParallel } from './calls.ts'
 import { changesOf, type MirrorPlan, type MirrorSource, type PlannedPin, planMirror } from './mirror-plan.ts'
 import type { Progress } from './progress.ts'
@@ -96,11 +96,12 @@ export class Mirror {
     const { client, purges, tell } = this.#deps
     const options = { command: 'mirror', purges, maxRemovals: plan.removals.length }
     let operation: string | undefined
-    let [steps, pinSteps] = [0, 0]
+    let [steps, pinSteps, unheld] = [0, 0, 0]
     try {
       for await (const { cid, change, error, ...step } of client.bulk(changesOf(plan), options)) {
         const planned = plan.pins.get(cid)
         steps++
+        if (change === 'remove' && step.what === 'no grace period') unheld++
         if (planned !== undefined) pinSteps += 1 + planned.merged
         if (error !== '') progress.fail(planned?.at ?? THE_CLUSTER, cid, error)
         else if (change === 'keep') progress.count('expired')
@@ -119,6 +120,7 @@ export class Mirror {
     } finally {
       if (operation !== undefined) tell(undoHint(operation))
       else if (progress.tally.unpinned > 0) tell(NOT_RECORDED)
+      if (unheld > 0) tell(unheldWarning(unheld))
     }
     // The server does not report a pin that needed no change.
     progress.count('unchanged', plan.pins.values().reduce((sum, { merged }) => sum + 1 + merged, 0) - pinSteps)

@@ -4,6 +4,8 @@ import {
   ClusterError,
   errorText,
   isClusterError,
+  isEverywhere,
+  type PeerId,
   type Pin,
   PinType,
   type RestoredPin,
@@ -14,6 +16,7 @@ import type { ClusterParts } from '../cluster/parts.ts'
 import { catchUp, planPin, refuseFollower, storedPin } from '../cluster/pin.ts'
 import { unpinRoot } from '../cluster/unpin.ts'
 import { formatOperation, newOperation } from '../history/operation.ts'
+import { peersWithoutHistory } from '../history/sync.ts'
 import { Plan, type Step } from './plan.ts'
 import { restorePin } from './restore-pin.ts'
 import { ShardCheck } from './shard-check.ts'
@@ -48,6 +51,7 @@ export async function* applyBulkChange(
   if (maxRemovals !== undefined && removals > maxRemovals)
     throw new ClusterError('TOO_MANY_REMOVALS', { removals, max: maxRemovals })
 
+  const withoutHistory = removals === 0 ? [] : await peersWithoutHistory(parts, options)
   const operation = newOperation(clock, request.command, { ...options, hasGrace: !purges })
   const writes = { ...options, isDryRun, operation: formatOperation(operation) }
   const counts = { add: 0, change: 0, remove: 0, keep: 0, failed: 0 }
@@ -56,10 +60,12 @@ export async function* applyBulkChange(
     const outcomes = await Promise.all(steps.map((step) => outcomeOf(() => run(step), options)))
     // Through a Go leader, the writes lose their operation. Then there is none to undo.
     isRecorded ||= history.hasRecorded(operation.id)
-    return steps.map(({ pin: { cid, name }, change, what }, i): RestoredPin => {
+    return steps.map(({ pin, change, what }, i): RestoredPin => {
+      const { cid, name } = pin
       const outcome = outcomes[i] ?? { error: '' }
       counts[outcome.error === '' ? change : 'failed']++
-      return { cid, name, change, what, ...outcome, ...(isRecorded && { operation: operation.id }) }
+      const note = change === 'remove' ? removalNote(parts, pin, withoutHistory) : what
+      return { cid, name, change, what: note, ...outcome, ...(isRecorded && { operation: operation.id }) }
     })
   }
   try {
@@ -75,6 +81,13 @@ export async function* applyBulkChange(
   } finally {
     if (!isDryRun) tellBulkChange(parts, request.command, { operation: operation.id, ...counts }, options)
   }
+}
+
+/** A leader without a history drops the operation of a write. Any peer without one frees content at once. */
+function removalNote({ consensus }: ClusterParts, pin: Pin, withoutHistory: readonly PeerId[]): string {
+  if (withoutHistory.includes(consensus.leader() ?? '')) return 'no undo'
+  if (withoutHistory.length === 0 || isEverywhere(pin)) return ''
+  return pin.allocations.every((peer) => withoutHistory.includes(peer)) ? 'no grace period' : ''
 }
 
 async function outcomeOf(run: () => Promise<Partial<Outcome>>, { signal }: ChangeOptions): Promise<Outcome> {
@@ -107,8 +120,10 @@ async function addPin(
 }
 
 async function removePin(parts: ClusterParts, { cid }: Pin, options: StepOptions): Promise<Partial<Outcome>> {
+  // Once begun, it is not aborted: that would leave a root without some of its shards.
+  const { signal: _, ...uninterrupted } = options
   try {
-    if (!options.isDryRun) await unpinRoot(parts, await storedPin(parts, cid, options), options)
+    if (!options.isDryRun) await unpinRoot(parts, await storedPin(parts, cid, options), uninterrupted)
   } catch (err) {
     // Somebody else has unpinned it since the plan was made.
     if (!isClusterError(err, 'PIN_NOT_FOUND')) throw err

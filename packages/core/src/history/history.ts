@@ -6,6 +6,7 @@ import {
   errorText,
   type Logger,
   type Pin,
+  PinType,
   pinOf,
 } from '@cluster/interface'
 import * as z from 'zod'
@@ -171,6 +172,15 @@ export class History implements StateJournal {
       this.holds.set(cid, { index, operation: operation.id, until, type, maxDepth })
   }
 
+  /** Holds a CID that a snapshot up to `index` has removed. Returns false if it is held already. */
+  holdUnexplained(cid: CidText, index: number): boolean {
+    const { clock, settings } = this.#deps
+    if (this.holds.get(cid) !== undefined) return false
+    const until = Math.round(clock.now() + settings.gracePeriodMs)
+    this.holds.set(cid, { index, operation: 'snapshot', until, type: PinType.data, maxDepth: -1 })
+    return true
+  }
+
   /** Does nothing if another snapshot has widened the gap meanwhile. */
   async closeGap(through: number, { isComplete, truncated }: { isComplete: boolean; truncated: readonly string[] }) {
     const meta = this.#meta
@@ -180,6 +190,7 @@ export class History implements StateJournal {
     for (const operation of truncated) this.#truncate(operation)
     this.#isMetaChanged = true
     await this.flush()
+    this.#onChange()
   }
 
   get truncated(): readonly string[] {

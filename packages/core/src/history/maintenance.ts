@@ -50,7 +50,7 @@ export class HistoryMaintenance implements Startable {
     if (now >= this.#nextExpiry) {
       for await (const cids of history.release(({ until }) => until <= now, options)) {
         capacity.sizes.forget(cids)
-        await tracker.released.unpin(cids, options).catch(() => signal.throwIfAborted())
+        await tracker.released.unpin(cids)
       }
     }
     const dropped = await history.prune(now, options)

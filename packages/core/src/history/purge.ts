@@ -45,7 +45,8 @@ export async function purgeHere(
   let pins = 0
   for await (const cids of history.release((hold) => (operation ?? hold.operation) === hold.operation, options)) {
     capacity.sizes.forget(cids)
-    pins += await tracker.released.unpin(cids, options)
+    pins += await tracker.released.unpin(cids)
   }
+  await tracker.released.whenUnpinned(options)
   return pins
 }

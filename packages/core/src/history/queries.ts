@@ -55,13 +55,15 @@ export async function listOperations(
       const later = found.get(entry.operation.id)
       if (later === undefined && found.size >= limit) continue
       const pin = formerPin(entry)
-      if (isPart(pin)) continue
+      // A bulk removal that was cut off may have unpinned only shards. It is listed, so that it can be undone.
+      if (isPart(pin) && !entry.operation.hasGrace) continue
+      const change = isPart(pin) ? undefined : entry.change
       const info = infoOf(parts, entry, pin)
       found.set(info.operation, {
         ...info,
         heldUntil: later?.heldUntil ?? info.heldUntil,
-        unpinned: (later?.unpinned ?? 0) + Number(entry.change === 'unpin'),
-        overwritten: (later?.overwritten ?? 0) + Number(entry.change === 'overwrite'),
+        unpinned: (later?.unpinned ?? 0) + Number(change === 'unpin'),
+        overwritten: (later?.overwritten ?? 0) + Number(change === 'overwrite'),
       })
     }
   }

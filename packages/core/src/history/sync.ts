@@ -1,17 +1,30 @@
-import { type AbortOptions, isClusterError, type PeerId } from '@cluster/interface'
+import { type AbortOptions, type CidText, isClusterError, type PeerId } from '@cluster/interface'
 import { NOT_FOUND } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
-import { PEER_LIMIT_MS } from '../cluster/fan-out.ts'
+import { CidSet } from '../cid-set.ts'
+import { askAll, PEER_LIMIT_MS } from '../cluster/fan-out.ts'
 import type { ClusterParts } from '../cluster/parts.ts'
 import { refuseDiverged } from '../cluster/quarantine.ts'
 import type { HistoryPage, HistoryRequest } from '../rpc/history.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, formerPin } from './entry.ts'
 
 const PAGE_BYTES = 1 << 20
+const PROBE_LIMIT_MS = 2_000
+const LOGGED_MAX = 1_000
 
 /** Whether the error is that of a Go peer or an earlier release, which do not know the methods. */
 export const lacksHistory = (err: unknown): boolean =>
   isClusterError(err, 'RPC_NOT_AUTHORIZED') || (isClusterError(err, 'RPC_FAILED') && err.data.why.includes(NOT_FOUND))
+
+/** The members that are Go peers or earlier releases. A member that does not answer in time is not among them. */
+export async function peersWithoutHistory(parts: ClusterParts, options: AbortOptions): Promise<readonly PeerId[]> {
+  const { consensus, remote, clock, self } = parts
+  const lacks = (peer: PeerId, to: AbortOptions) =>
+    remote.history(peer, { after: 0, through: 0 }, to).then(() => false, lacksHistory)
+  const others = consensus.peers().filter((peer) => peer !== self)
+  const answers = await Array.fromAsync(askAll(others, lacks, { ...options, clock, limitMs: PROBE_LIMIT_MS }))
+  return answers.filter((answer) => 'value' in answer && answer.value).map(({ peer }) => peer)
+}
 
 /** The next entries of a range, for a peer that has a gap. */
 export async function historyPage(
@@ -63,8 +76,30 @@ export async function fillGap(parts: ClusterParts, options: AbortOptions): Promi
       else logger.debug('cannot fetch the history', { peer, err })
     }
   }
+  if (isComplete && gap.after > 0) await holdUnexplained(parts, gap.through, options)
   if (isComplete || 2 * answers > members.length) await history.closeGap(gap.through, { isComplete, truncated })
   return history.gap === undefined
+}
+
+/**
+ * A snapshot may come from a peer with another history, if disks were rolled back and the pinsets could not be
+ * compared. Then it removes pins that nobody has unpinned.
+ */
+async function holdUnexplained(parts: ClusterParts, index: number, options: AbortOptions): Promise<void> {
+  const { history, tracker, logger } = parts
+  const unpinned = new CidSet()
+  for await (const chunk of history.entries(options))
+    for (const entry of chunk) if (entry.change === 'unpin') unpinned.add(formerPin(entry).cid)
+  const found = { pins: 0, cids: [] as CidText[] }
+  for await (const cid of tracker.released.unwanted(options)) {
+    if (unpinned.has(cid) || !history.holdUnexplained(cid, index)) continue
+    if (++found.pins <= LOGGED_MAX) found.cids.push(cid)
+  }
+  unpinned.clear()
+  if (found.pins === 0) return
+  const text =
+    'a snapshot has removed pins that the history has no unpin for: their content is held for the grace period'
+  logger.error(`${text}. Pin them again, unless they were unpinned before history_retention`, found)
 }
 
 async function fetchFrom(

@@ -32,23 +32,36 @@ export class ReleasedPins {
     return isPinMark(await this.#parts.ledger.get(cid))
   }
 
-  /** Returns how many of the CIDs IPFS had. Throws IPFS_FAILED if an unpin has failed; the tracker retries it. */
-  async unpin(cids: readonly CidText[], { signal }: AbortOptions): Promise<number> {
-    const { state, clock, ipfs } = this.#parts
-    const queued: CidText[] = []
+  /** The CIDs that the cluster has pinned in IPFS, and that are not in the pinset. */
+  async *unwanted(options: AbortOptions): AsyncGenerator<CidText> {
+    const { ledger, state } = this.#parts
+    for await (const chunk of ledger.list(options))
+      for (const [cid, mark] of chunk) if (isPinMark(mark) && (await state.get(cid)) === undefined) yield cid
+  }
+
+  /** Queues the unpins, and returns how many of the CIDs IPFS has. */
+  async unpin(cids: readonly CidText[]): Promise<number> {
+    const { state, ipfs } = this.#parts
+    let queued = 0
     for (const cid of ipfs.keepsPins ? [] : cids) {
       if (!(await this.isInIpfs(cid)) || (await state.get(cid)) !== undefined) continue
       this.#operations.want(cid, undefined)
-      queued.push(cid)
+      queued++
     }
     this.#tracker.wake()
-    for (const cid of queued) {
+    return queued
+  }
+
+  /** Resolves when IPFS has only held CIDs beyond the pinset. Throws IPFS_FAILED; the tracker retries by itself. */
+  async whenUnpinned(options: AbortOptions): Promise<void> {
+    const { clock, isHeld } = this.#parts
+    for await (const cid of this.unwanted(options)) {
+      if (isHeld?.(cid)) continue
       for (let run = this.#operations.get(cid); run?.kind === 'unpin'; run = this.#operations.get(cid)) {
         if (run.phase === 'error' || this.#tracker.away() !== undefined)
           throw new ClusterError('IPFS_FAILED', { why: `cannot unpin ${cid} yet: ${run.error || 'IPFS is down'}` })
-        await pause(clock, POLL_MS, signal)
+        await pause(clock, POLL_MS, options.signal)
       }
     }
-    return queued.length
   }
 }

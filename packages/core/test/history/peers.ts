@@ -31,6 +31,8 @@ export class Peers {
   readonly disks: readonly ReturnType<typeof disks>[]
   /** Calls of these methods fail as if the peer were unreachable. */
   readonly blocked = new Set<string>()
+  /** Calls of these methods fail as they do with a Go peer. */
+  readonly unknown = new Set<string>()
   readonly #network = new MemoryNetwork()
   readonly #running = new Map<PeerId, ComposedPeer>()
   readonly #subscribers = new Map<PeerId, (data: Uint8Array, from: PeerId) => void>()
@@ -142,6 +144,7 @@ export class Peers {
       const local = this.#running.get(peer)?.local
       if (local === undefined || this.blocked.has(name))
         throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] })
+      if (this.unknown.has(name)) throw new ClusterError('RPC_NOT_AUTHORIZED', { method: name })
       const handlers: Record<string, unknown> = rpcHandlers(() => local)
       return handlers[name] as Handler
     }

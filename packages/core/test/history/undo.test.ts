@@ -132,6 +132,28 @@ describe('the grace period', () => {
     expect(purged.filter(({ error }) => error !== '')).toMatchObject([{ peer: peers.ids[2] }])
   })
 
+  it('is not reported as purged while IPFS is down, however often that is asked', async () => {
+    const peers = await Peers.start(1)
+    await pin(peers, a)
+    await removeInBulk(peers, [a])
+    peers.ipfs(0).away = true
+    for (const _ of [1, 2]) expect((await peers.run(peers.at(0).cluster.purge()))[0]?.error).toContain('cannot unpin')
+  })
+
+  it('covers a pin that a snapshot removes although nobody has unpinned it', async () => {
+    const peers = await Peers.start(3)
+    await pin(peers, a)
+    await peers.stop(2)
+    // As if this peer had acknowledged the pin in another history.
+    await peers.disks[2]?.ledger.set(b, 'held')
+    await peers.ipfs(2).pin(pinOf(b))
+    await peers.run(peers.at(0).cluster.unpin(a))
+    await peers.pass(30_000)
+    await peers.resume(2)
+    await peers.pass(3_000)
+    expect(inIpfs(peers, 2)).toEqual([b])
+  })
+
   it('ends when the CID is pinned again, so that a single unpin frees it', async () => {
     const peers = await Peers.start(1)
     await pin(peers, a)
@@ -247,6 +269,26 @@ describe('a bulk change', () => {
     const other = await Peers.start(1)
     await expect(restore(other, lines.toSpliced(150, 1).join('\n'))).rejects.toMatchObject({ code: 'BACKUP_DAMAGED' })
     expect(await pinset(other)).toEqual([])
+  })
+
+  it('says in its plan if the leader cannot record it', async () => {
+    const peers = await Peers.start(3)
+    await pin(peers, a)
+    const { cluster } = peers.at(peers.at(0).raft.isLeader ? 1 : 0)
+    const plan = () => peers.all(cluster.bulk(each<BulkChange>([{ type: 'unpin', cid: a }]), { isDryRun: true }))
+    expect(await plan()).toMatchObject([{ what: '' }])
+    peers.unknown.add('Cluster.History')
+    expect(await plan()).toMatchObject([{ what: 'no undo' }])
+  })
+
+  it('finishes the removal of a sharded pin when it is interrupted', async () => {
+    const peers = await Peers.start(1)
+    const root = await addSharded(peers, 9)
+    const control = new AbortController()
+    peers.at(0).state.onChange(() => control.abort())
+    const steps = peers.at(0).cluster.bulk(each<BulkChange>([{ type: 'unpin', cid: root }]), { signal: control.signal })
+    await peers.all(steps)
+    expect(await pinset(peers)).toEqual([])
   })
 
   it('removes nothing if an addition fails, or if the plan has grown', async () => {
