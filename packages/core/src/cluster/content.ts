@@ -6,7 +6,7 @@ import {
   errorText,
   isClusterError,
 } from '@cluster/interface'
-import { within } from '@cluster/runtime'
+import { unlessAborted, within } from '@cluster/runtime'
 import { exporter, type UnixFSDirectoryEntry, type UnixFSEntry, walkPath } from 'ipfs-unixfs-exporter'
 import { CID } from 'multiformats/cid'
 import type { ClusterParts } from './parts.ts'
@@ -24,9 +24,40 @@ type Parts = Pick<ClusterParts, 'ipfs' | 'clock'>
 export async function fileAt(parts: Parts, path: string, options: AbortOptions = {}): Promise<ContentFile> {
   const found = await find(parts, path, options)
   if (!('content' in found)) throw new ClusterError('IPFS_FAILED', { why: `${path} is no file` })
-  const read = () => found.content({ blockReadConcurrency: AHEAD, ...options })
-  return { ...entryOf(found), read: () => clearly(path, read()) }
+  return { ...entryOf(found), read: () => clearly(path, contentOf(parts, found.cid, options)) }
 }
+
+/**
+ * The library does not handle the rejections of blocks that it reads ahead, which would end the process. So it is not
+ * told of a failure or an abort: its read just never ends, and the error goes straight to the reader.
+ */
+async function* contentOf(parts: Parts, cid: UnixFSEntry['cid'], options: AbortOptions): AsyncGenerator<Uint8Array> {
+  const control = new AbortController()
+  const signal = AbortSignal.any([control.signal, ...(options.signal ? [options.signal] : [])])
+  const blocks = {
+    async *get(wanted: { readonly bytes: Uint8Array }): AsyncGenerator<Uint8Array> {
+      yield await blockOf(parts, wanted, { signal }).catch((err: unknown) => {
+        control.abort(err)
+        return new Promise<never>(() => {})
+      })
+    },
+  }
+  try {
+    const file = await unlessAborted(exporter(cid, blocks), signal)
+    if (!('content' in file)) return
+    const chunks = file.content({ blockReadConcurrency: AHEAD })[Symbol.asyncIterator]()
+    for (;;) {
+      const next = await unlessAborted(chunks.next(), signal)
+      if (next.done) return
+      yield next.value
+    }
+  } finally {
+    control.abort()
+  }
+}
+
+const blockOf = ({ ipfs, clock }: Parts, cid: { readonly bytes: Uint8Array }, options: AbortOptions) =>
+  within(clock, BLOCK_MS, options, (to) => ipfs.blockGet(CID.decode(cid.bytes).toString(), to))
 
 /** The entries of the folder at a path. For a file, the only entry is the file itself. */
 export async function* entriesAt(
@@ -63,13 +94,12 @@ const entryOf = (found: UnixFSEntry): ContentEntry => ({
   isFolder: found.type === 'directory',
 })
 
-async function find({ ipfs, clock }: Parts, path: string, options: AbortOptions): Promise<UnixFSEntry> {
+async function find(parts: Parts, path: string, options: AbortOptions): Promise<UnixFSEntry> {
   const [, namespace, ...rest] = path.split('/')
-  const place = namespace === 'ipns' ? await ipfs.resolve(path, options) : rest.join('/')
+  const place = namespace === 'ipns' ? await parts.ipfs.resolve(path, options) : rest.join('/')
   const blocks = {
     async *get(cid: { readonly bytes: Uint8Array }): AsyncGenerator<Uint8Array> {
-      const text = CID.decode(cid.bytes).toString()
-      yield await within(clock, BLOCK_MS, options, (to) => ipfs.blockGet(text, to))
+      yield await blockOf(parts, cid, options)
     },
   }
   try {

@@ -1,4 +1,5 @@
 import type { AddSource } from '@cluster/interface'
+import { settle } from '@cluster/testkit'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { addOptions, collect, file, upload } from '../support/uploads.ts'
 import { World } from '../support/world.ts'
@@ -44,4 +45,21 @@ it('what was added can be read, file by file', async () => {
 it('a folder is no file, and what is not there is an error', async () => {
   for (const path of ['', '/sub', '/other', '/ü #1.txt/other'])
     await expect(world.first.cluster.fileAt(`/ipfs/${root}${path}`)).rejects.toMatchObject({ code: 'IPFS_FAILED' })
+})
+
+// Vitest fails the run on an unhandled rejection, which would end a peer.
+it.each(['the reader aborts', 'a block fails'])('only the read of a deep file fails if %s', async (fault) => {
+  const { cluster, ipfs } = world.first
+  const content = Array.from({ length: 40_000 }, (_, i) => i).join(' ')
+  const added = await collect(cluster.add(upload(file('deep', content)), addOptions({ chunker: 'size-200' })))
+  const control = new AbortController()
+  const { read: chunks } = await cluster.fileAt(`/ipfs/${added.at(-1)?.cid}`, { signal: control.signal })
+  const reading = async () => {
+    for await (const _ of chunks()) {
+      if (fault === 'the reader aborts') control.abort()
+      ipfs.away = true
+    }
+  }
+  await expect(reading()).rejects.toMatchObject({ name: 'ClusterError' })
+  await settle()
 })
