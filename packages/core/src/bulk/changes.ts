@@ -6,7 +6,7 @@ import {
   type RestoredPin,
 } from '@cluster/interface'
 import type { ClusterParts } from '../cluster/parts.ts'
-import { isCommand } from '../history/operation.ts'
+import { isCommand, SINGLE_COMMANDS } from '../history/operation.ts'
 import { isPart } from '../part-needs.ts'
 import { differingKeys } from '../state/pinset-difference.ts'
 import { applyBulkChange } from './apply.ts'
@@ -37,7 +37,7 @@ export function applyChanges(
         for (const { pin } of removals)
           if (plan.has('pins', pin.cid)) throw refuse(`${pin.cid} is both pinned and unpinned: send one of the two`)
   }
-  return applyBulkChange(parts, { command, plan }, options)
+  return applyBulkChange(parts, { command: SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command, plan }, options)
 }
 
 async function stepsOf({ state }: ClusterParts, change: BulkChange): Promise<readonly Step[]> {

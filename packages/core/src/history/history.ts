@@ -15,6 +15,7 @@ import type { StateJournal, Write } from '../state/plan.ts'
 import type { Level } from '../state/stores.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, entryOf, formerPin, type StoredEntry } from './entry.ts'
 import { type Hold, Holds } from './holds.ts'
+import { SINGLE_COMMANDS } from './operation.ts'
 import type { HistorySettings } from './settings.ts'
 import type { HistoryStores } from './stores.ts'
 
@@ -246,7 +247,7 @@ export class History implements StateJournal {
         early += Number(!isOld)
         this.#unwritten.set(entry.index, undefined)
         meta.bytes = Math.max(meta.bytes - encodeEntry(entry).length, 0)
-        if (!SINGLE.has(entry.operation.command)) this.#truncate(entry.operation.id)
+        if (!SINGLE_COMMANDS.has(entry.operation.command)) this.#truncate(entry.operation.id)
       }
       await this.flush()
     }
@@ -297,6 +298,3 @@ export class History implements StateJournal {
     }
   }
 }
-
-/** Commands that change one pin. For sharded content, `undo` finds missing parts by itself. */
-const SINGLE: ReadonlySet<string> = new Set(['pin', 'unpin', 'expire', 'replace'])

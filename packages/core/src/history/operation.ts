@@ -18,6 +18,9 @@ const TEXT_MAX = 255
 const COMMAND = /^[a-z][a-z0-9-]{0,31}$/
 const TEXT = /^([0-9a-f]{12}) ([a-z][a-z0-9-]{0,31}) (\d{1,15}) ([01]) (\S*)$/
 
+/** Commands that change one pin. For sharded content, `undo` finds missing parts by itself. */
+export const SINGLE_COMMANDS: ReadonlySet<string> = new Set(['pin', 'unpin', 'expire', 'replace'])
+
 export const isCommand = (text: string): boolean => COMMAND.test(text)
 
 export const newOperation = (

@@ -78,7 +78,7 @@ describe('the history', () => {
   it('keeps to its size, and an undo of what is left does not pass for complete', async () => {
     const peers = await Peers.start(1, { maxBytes: 200 })
     await pin(peers, a, b, c)
-    const operation = await removeInBulk(peers, [a, b, c])
+    const operation = await removeInBulk(peers, [a, b, c], { command: 'unpin' })
     await peers.pass(MINUTE)
     await expect(undo(peers, operation)).rejects.toMatchObject({ code: 'HISTORY_INCOMPLETE' })
     expect(await pinset(peers)).toHaveLength(1)
