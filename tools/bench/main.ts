@@ -10,6 +10,7 @@ const BENCHES: Readonly<Record<string, readonly string[]>> = {
   starvation: ['tests/e2e/bench/starvation.ts'],
   loop: ['tests/e2e/bench/loop.ts'],
   health: ['tests/e2e/bench/health.ts'],
+  history: ['tests/e2e/bench/history.ts'],
   raft: ['packages/raft/bench/main.ts'],
   pins: [
     'tests/e2e/bench/pinning.ts',

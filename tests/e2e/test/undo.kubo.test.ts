@@ -4,6 +4,7 @@ import { Kubo } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
+import { runCommand } from '../src/command.ts'
 import type { Peer } from '../src/peer.ts'
 import { addText } from '../src/pins.ts'
 
@@ -116,7 +117,16 @@ it('a restore of the wrong backup is undone after garbage collection', { timeout
   files.delete(single[0])
   await expectFreed(new Map([single]))
 
-  await b.ctlOk('history', '--purge', '--operation', await restore())
+  // It waits until Kubo has unpinned everything, which takes minutes for a large pinset.
+  const purge = [
+    '--host',
+    `/ip4/127.0.0.1/tcp/${b.setup.ports.rest}`,
+    'history',
+    '--purge',
+    '--operation',
+    await restore(),
+  ]
+  expect(await runCommand(b.programs.ctl, purge, { timeoutMs: WAIT_MS })).toMatchObject({ code: 0 })
   await expectFreed(files)
   expect(await readable(kept)).toBe(1)
 })
