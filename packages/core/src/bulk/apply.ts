@@ -41,7 +41,7 @@ export async function* applyBulkChange(
   request: BulkRequest,
   { isDryRun = false, purges = false, maxRemovals, ...options }: BulkOptions & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
-  const { history, clock } = parts
+  const { history } = parts
   refuseFollower(parts)
   await catchUp(parts, options)
   const shards = new ShardCheck(parts, request.mayLackShards ? undefined : parts.stateAge().appliedIndex)
@@ -52,7 +52,7 @@ export async function* applyBulkChange(
     throw new ClusterError('TOO_MANY_REMOVALS', { removals, max: maxRemovals })
 
   const withoutHistory = removals === 0 ? [] : await peersWithoutHistory(parts, options)
-  const operation = newOperation(clock, request.command, { ...options, hasGrace: !purges })
+  const operation = newOperation(parts, request.command, { ...options, hasGrace: !purges })
   const writes = { ...options, isDryRun, operation: formatOperation(operation) }
   const counts = { add: 0, change: 0, remove: 0, keep: 0, failed: 0 }
   let isRecorded = false

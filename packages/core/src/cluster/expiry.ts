@@ -71,7 +71,7 @@ export async function unpinExpired(
         return isExpired
       }
       try {
-        await unpinRoot(parts, root, asOperation(parts.clock, 'expire', { signal, isWanted }))
+        await unpinRoot(parts, root, asOperation(parts, 'expire', { signal, isWanted }))
         if (isExpired) tellUnpin(parts, root, { why: 'expired' })
       } catch (err) {
         signal.throwIfAborted()

@@ -43,8 +43,8 @@ export async function pinCid(parts: ClusterParts, request: Pin, options: ChangeO
 }
 
 /** Without a user, the history can tell everything from the pin itself. */
-export const asPinOperation = ({ clock }: ClusterParts, options: ChangeOptions): WriteOptions =>
-  options.by?.user === undefined ? options : asOperation(clock, 'pin', options)
+const asPinOperation = (parts: ClusterParts, options: ChangeOptions): WriteOptions =>
+  options.by?.user === undefined ? options : asOperation(parts, 'pin', options)
 
 /**
  * Checks a request to pin, and gives the pin that it would make, with the defaults of the cluster and with allocations.

@@ -45,7 +45,7 @@ export async function replacePin(
       const stored = await state.get(from)
       return stored && withSuccessor(stored, pin.cid)
     },
-    asOperation(parts.clock, 'replace', options),
+    asOperation(parts, 'replace', options),
   )
   return pin
 }
@@ -93,7 +93,7 @@ async function settle(parts: ClusterParts, pin: Pin, mayGo: boolean, options: Ab
   }
   if (mayGo) {
     const isWanted = async (to: AbortOptions) => (await marked(to)) !== undefined
-    await unpinRoot(parts, pin, { ...asOperation(parts.clock, 'replace', options), isWanted })
+    await unpinRoot(parts, pin, { ...asOperation(parts, 'replace', options), isWanted })
     tellUnpin(parts, pin, { why: `replaced by ${by}` })
   } else if ((await state.get(by)) === undefined) {
     await consensus.logPin(async (to) => {

@@ -25,7 +25,7 @@ const SEARCH_MS = 60_000
 export async function unpinCid(parts: ClusterParts, cid: CidText, options: ChangeOptions = {}): Promise<Pin> {
   refuseFollower(parts)
   const pin = await storedPin(parts, cid, options)
-  await unpinRoot(parts, pin, asOperation(parts.clock, 'unpin', options))
+  await unpinRoot(parts, pin, asOperation(parts, 'unpin', options))
   tellUnpin(parts, pin, options)
   return pin
 }

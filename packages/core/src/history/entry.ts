@@ -1,9 +1,8 @@
-import { hash } from 'node:crypto'
 import { type CidText, millisOf, type Pin } from '@cluster/interface'
 import { decodePinRecord } from '../state/pin-record.ts'
 import { differingKeys } from '../state/pinset-difference.ts'
 import type { Write } from '../state/plan.ts'
-import { formatOperation, ID_BYTES, type Operation, parseOperation } from './operation.ts'
+import { formatOperation, type Operation, operationId, parseOperation } from './operation.ts'
 
 /** What one log entry has unpinned or overwritten. */
 export interface StoredEntry {
@@ -49,7 +48,7 @@ export function entryOf(write: Write, record: Uint8Array, now: number): StoredEn
   if (pin !== undefined && differingKeys(pin, decodePinRecord(record, cid)).length === 0) return undefined
   // Go peers and earlier releases name no operation. Every peer derives the same id for their writes.
   const operation = parseOperation(write.operation ?? '') ?? {
-    id: hash('sha1', `${term} ${index} ${cid}`).slice(0, 2 * ID_BYTES),
+    id: operationId(term, index, cid),
     command: pin === undefined ? 'unpin' : 'pin',
     user: '',
     time: pin?.timestamp === undefined ? now : Math.max(Math.round(millisOf(pin.timestamp)), 0),

@@ -66,6 +66,7 @@ export class History implements StateJournal {
   #writing = Promise.resolve()
   readonly #recent = new Set<string>()
   #onChange = () => {}
+  #serial = 0
 
   private constructor(deps: HistoryDeps, level: Level, meta: Meta, holds: Holds) {
     this.#deps = deps
@@ -99,6 +100,11 @@ export class History implements StateJournal {
   /** Called when there is a new gap, or the holds have changed. */
   onChange(listener: () => void): void {
     this.#onChange = listener
+  }
+
+  /** Tells apart the operations that this peer begins in one millisecond. */
+  nextSerial(): number {
+    return this.#serial++
   }
 
   get gap(): Meta['gap'] {

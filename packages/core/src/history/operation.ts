@@ -1,5 +1,5 @@
-import { randomBytes } from 'node:crypto'
-import type { ChangeOptions, Clock } from '@cluster/interface'
+import { hash } from 'node:crypto'
+import type { ChangeOptions, Clock, PeerId } from '@cluster/interface'
 
 /** One request that may unpin or overwrite pins. Its log entries carry it, so that every peer records the same. */
 export interface Operation {
@@ -12,7 +12,6 @@ export interface Operation {
   readonly hasGrace: boolean
 }
 
-export const ID_BYTES = 6
 /** The value of a tag in a log entry is at most 255 printable ASCII characters (docs/go/raft.md#commands). */
 const TEXT_MAX = 255
 const COMMAND = /^[a-z][a-z0-9-]{0,31}$/
@@ -23,17 +22,24 @@ export const SINGLE_COMMANDS: ReadonlySet<string> = new Set(['pin', 'unpin', 'ex
 
 export const isCommand = (text: string): boolean => COMMAND.test(text)
 
-export const newOperation = (
-  clock: Pick<Clock, 'now'>,
+export interface OperationDeps {
+  readonly self: PeerId
+  readonly clock: Pick<Clock, 'now'>
+  readonly history: { nextSerial(): number }
+}
+
+/** The id of the operation that these values identify. */
+export const operationId = (...values: readonly (string | number)[]): string =>
+  hash('sha1', values.join(' ')).slice(0, 12)
+
+export function newOperation(
+  { self, clock, history }: OperationDeps,
   command: string,
   { by, hasGrace = false }: { readonly hasGrace?: boolean } & ChangeOptions = {},
-): Operation => ({
-  id: randomBytes(ID_BYTES).toString('hex'),
-  command,
-  user: by?.user ?? '',
-  time: Math.round(clock.now()),
-  hasGrace,
-})
+): Operation {
+  const time = Math.round(clock.now())
+  return { id: operationId(self, time, history.nextSerial()), command, user: by?.user ?? '', time, hasGrace }
+}
 
 /** A user name that does not fit is truncated. */
 export function formatOperation({ id, command, time, hasGrace, user }: Operation): string {
@@ -59,10 +65,10 @@ export function parseOperation(text: string): Operation | undefined {
 
 /** The options for the writes of a new operation. */
 export const asOperation = <T extends ChangeOptions>(
-  clock: Pick<Clock, 'now'>,
+  deps: OperationDeps,
   command: string,
   options: T,
 ): T & { readonly operation: string } => ({
   ...options,
-  operation: formatOperation(newOperation(clock, command, options)),
+  operation: formatOperation(newOperation(deps, command, options)),
 })
