@@ -20,12 +20,10 @@ const CHUNK = `10000\r\n${' '.repeat(0x10000)}\r\n`
 /** Sends chunks for as long as the server takes them. */
 const sendWithoutEnd = async (socket: Socket): Promise<void> => {
   while (!socket.destroyed && socket.writable) {
-    if (!socket.write(CHUNK)) await Promise.race([once(socket, 'drain'), once(socket, 'close')])
+    // The server may close the connection once it has answered.
+    if (!socket.write(CHUNK)) await Promise.race([once(socket, 'drain'), once(socket, 'close')]).catch(() => undefined)
   }
 }
-
-/** These take options in a body, and refuse one that is too long. `token` and `login` need a user. */
-const REFUSED = new Set(['peerAdd', 'bulk', 'pin', 'pinPath', 'plan', 'planPath', 'token', 'login'])
 
 describe('a body without end does not hold the answer back', () => {
   // An upload and a backup are read for as long as they come: they are not kept in memory.
@@ -41,7 +39,10 @@ describe('a body without end does not hold the answer back', () => {
       socket.write(`${method} ${path} HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n`)
       const sending = sendWithoutEnd(socket)
       await eventually(() => answer.includes('\r\n\r\n'), { intervalMs: 5 })
-      expect(answer).toMatch(REFUSED.has(name) ? /^HTTP\/1.1 40[01] / : /^HTTP\/1.1 20[04] /)
+      // A write must not overlook an option in its body, so it refuses one that is too long to check.
+      expect(answer).toMatch(
+        route.method !== 'GET' || name.startsWith('plan') ? /^HTTP\/1.1 40[01] / : /^HTTP\/1.1 20[04] /,
+      )
       socket.destroy()
       await sending
     })
