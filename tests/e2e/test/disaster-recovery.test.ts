@@ -77,6 +77,7 @@ it('a sole peer doubts a clock that has jumped while it was off, and says when i
   const peer = await cluster.addPeer()
   const raft = join(peer.setup.folder, 'raft')
   await cluster.startFixed()
+  await within(20_000, [peer], async () => void (await readFile(join(raft, 'clock.json'))))
   await peer.stop()
   const { now } = JSON.parse(await readFile(join(raft, 'clock.json'), 'utf8'))
   await writeFile(join(raft, 'clock.json'), JSON.stringify({ now: now - 86_400_000 }))
