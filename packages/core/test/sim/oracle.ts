@@ -8,8 +8,11 @@ import type { World } from './world.ts'
  * and need not know of a pin or a replica that is this new.
  */
 const RACE_MS = 15_000
-/** A removal that does not wait cannot warn of a pin that is written between its last survey and its own commit. */
-const LAST_WORD_MS = 1_000
+/**
+ * A removal that does not wait cannot warn of a pin that is written between its last survey and its own commit. On a
+ * slow link that is three round trips: the survey, the leader's check of the quorum, and the commit.
+ */
+const LAST_WORD_MS = 1_500
 
 /** What the operator knows of a pin. */
 export interface Content {
