@@ -95,7 +95,8 @@ export class PinsetComparison implements Startable {
   distrusts(peer: PeerId): boolean {
     if (!this.#found.has(peer)) return false
     const voters = this.#parts.majority?.voters() ?? []
-    return voters.filter((voter) => !this.#found.has(voter)).length > voters.length / 2
+    // A leader that is no voter here must be heard: raft stops a peer whose own log contradicts it.
+    return voters.includes(peer) && voters.filter((voter) => !this.#found.has(voter)).length > voters.length / 2
   }
 
   get alerts(): readonly Alert[] {

@@ -47,6 +47,7 @@ it.each([
 it.each([
   [['self', 'a', 'b'], true],
   [['self', 'a'], false],
+  [['self'], false],
 ])('among the voters %j, raft ignores a peer that differs: %s', (voters, isIgnored) => {
   const comparison = new PinsetComparison({
     self: 'self',
