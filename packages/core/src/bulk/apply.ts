@@ -125,7 +125,7 @@ async function removePin(parts: ClusterParts, { cid }: Pin, options: StepOptions
   try {
     if (!options.isDryRun) await unpinRoot(parts, await storedPin(parts, cid, options), uninterrupted)
   } catch (err) {
-    // Somebody else has unpinned it since the plan was made.
+    // A concurrent request has unpinned it since the plan was made.
     if (!isClusterError(err, 'PIN_NOT_FOUND')) throw err
   }
   return {}
