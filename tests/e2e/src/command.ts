@@ -61,7 +61,11 @@ export function startCommand(
   child.stderr.setEncoding('utf8').on('data', (chunk) => {
     stderr += chunk
   })
-  child.stdin.end(stdin ?? '')
+  // A command may exit without reading its input. Its exit code and output are the result.
+  child.stdin.on('error', (err: NodeJS.ErrnoException) => {
+    if (err.code !== 'EPIPE') throw err
+  })
+  child.stdin.end(stdin)
   const ended = once(child, 'close').then(([code]) => ({ code, stdout, stderr }))
   return {
     ended,
