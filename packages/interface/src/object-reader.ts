@@ -12,6 +12,8 @@ const BETWEEN = new Set([9, 10, 13, 32, 44, 91, 93, 0xef, 0xbb, 0xbf])
 const SUSPECT = /[\0\ufffd]/
 /** Bytes. No pin is this large. */
 const OBJECT_MAX = 16 * 1024 * 1024
+/** A parsed value can take 30 times the memory of its text, so the number of values in an object is limited too. */
+const VALUES_MAX = 256 * 1024
 /** Characters. Locating a syntax error parses the text many times, so it is not done for longer ones. */
 const DIAGNOSED_MAX = 64 * 1024
 
@@ -100,7 +102,8 @@ export class ObjectReader {
 
   #readLine(): unknown {
     const end = this.#hasLines && this.#scan === undefined ? this.#bytes.indexOf(NEWLINE, this.#at) : -1
-    if (end < 0) return undefined
+    // A shorter line cannot have too many values.
+    if (end < 0 || end - this.#at > VALUES_MAX) return undefined
     try {
       const value = this.#parse(this.#text(end))
       if (value === null) return undefined
@@ -116,9 +119,11 @@ export class ObjectReader {
     this.#scan ??= new ObjectScan()
     const stop = this.#scan.resume(this.#bytes, this.#at)
     if (stop === undefined && !this.#ended && length <= OBJECT_MAX) return undefined
+    const { values } = this.#scan
     this.#scan = undefined
     try {
       if (stop === undefined && length > OBJECT_MAX) throw new RangeError(`an object of more than ${OBJECT_MAX} bytes`)
+      if (values > VALUES_MAX) throw new RangeError(`an object with more than ${VALUES_MAX} keys and values`)
       return parsed(this.#text(stop?.at ?? this.#bytes.length))
     } finally {
       // An object that was cut off has no end. The lines after its first one may be whole objects again.

@@ -17,6 +17,12 @@ export class ObjectScan {
   /** The last byte outside of strings that is not white space. */
   #previous = 0
   #hasLineEnd = false
+  #values = 0
+
+  /** An upper bound on the nested values scanned so far. */
+  get values(): number {
+    return this.#values
+  }
 
   /** `from` is where the object starts in `bytes`. Returns undefined if more bytes are needed. */
   resume(bytes: Uint8Array, from: number): ScanStop | undefined {
@@ -30,7 +36,8 @@ export class ObjectScan {
         if (byte === BACKSLASH) at++
         else if (byte === QUOTE) this.#inText = false
       } else if (byte > SPACE) {
-        if (byte === QUOTE) this.#inText = true
+        if (byte === COMMA || byte === COLON || byte === OPEN_ARRAY) this.#values++
+        else if (byte === QUOTE) this.#inText = true
         else if (byte === CLOSE && --this.#depth === 0) return { at: at + 1, isEnd: true }
         else if (byte === OPEN && !this.#opens()) return { at: at + 1, isEnd: false }
         this.#previous = byte

@@ -72,6 +72,22 @@ test('an object without an end is not collected for ever', () => {
   expect(fill).toThrow(/more than 16777216 bytes/)
 })
 
+test.each([
+  ['in one line', `{"a":[${'{},'.repeat(300_000)}{}]}\n`],
+  ['over many lines', `{"a":[${'{},\n'.repeat(300_000)}{}]}\n`],
+  ['nested', `{"a":${'['.repeat(300_000)}${']'.repeat(300_000)}}\n`],
+])('an object with too many values %s is refused before it is parsed', (_name, text) => {
+  const parse = vi.spyOn(JSON, 'parse')
+  onTestFinished(() => parse.mockRestore())
+  expect(() => read(text)).toThrow('an object with more than 262144 keys and values')
+  expect(parse.mock.calls.filter(([parsed]) => parsed.length > 100)).toEqual([])
+})
+
+test('a large object with few values is read, whatever its strings contain', () => {
+  const metadata = Object.fromEntries(Array.from({ length: 10_000 }, (_, n) => [`key ${n}`, '[,:'.repeat(30)]))
+  expect(read(`${JSON.stringify({ metadata })}\n{}\n`).map(({ value }) => value)).toEqual([{ metadata }, {}])
+})
+
 test('every object comes out as it went in, however it was written and cut', () => {
   const objects = fc.array(fc.dictionary(fc.string(), fc.jsonValue()), { maxLength: 5 })
   const indent = fc.constantFrom(undefined, 2, '\t')
