@@ -7,52 +7,55 @@ import { postAll } from './load.ts'
 import { timed } from './process-figures.ts'
 
 /**
- * Pin throughput on three peers, in alternating rounds with another build of the service.
- * `pnpm bench history --against SERVICE [--pins N] [--rounds N]`. Needs a build.
+ * Pin throughput of two three-peer clusters, one of them with another build of the service. They get their load in short
+ * alternating rounds, so that changes in the speed of the machine affect both alike.
+ * `pnpm bench history --against SERVICE [--pins N] [--rounds N]`, with N pins per round. Needs a build.
  */
 const { values } = parseArgs({
   options: {
     against: { type: 'string' },
-    pins: { type: 'string', default: '20000' },
-    rounds: { type: 'string', default: '7' },
+    pins: { type: 'string', default: '2000' },
+    rounds: { type: 'string', default: '30' },
   },
 })
 if (values.against === undefined) throw new Error('--against needs the path of another ipfs-cluster-service')
 const PINS = Number(values.pins)
 const CLIENTS = 64
 
-/** Pins a second: new ones, and ones that overwrite the options of a pin. */
-async function throughput(service: string | undefined): Promise<readonly [number, number]> {
-  using fakes = await startFakeKubos(3)
-  await using cluster = await TestCluster.create()
+await using running = new AsyncDisposableStack()
+
+/** Starts a cluster, and returns a function that gives the milliseconds for one round of pins. */
+async function startCluster(service: string | undefined): Promise<(round: number, name: string) => Promise<number>> {
+  const fakes = running.use(await startFakeKubos(3))
+  const cluster = running.use(await TestCluster.create())
   for (const api of fakes.apis)
     await cluster.addPeer({ ipfs: { kubo: api }, ...(service && { programs: { service, ctl: '' } }) })
   await cluster.startFixed()
   const { leader } = JSON.parse(await (await fetch(`${cluster.peers[0]?.restUrl}/health/ready`)).text())
   const url = cluster.peers.find(({ id }) => id === leader)?.restUrl
-  const pinAll = async (name: string) => {
-    const urls = Array.from({ length: PINS }, (_, n) => `${url}/pins/${cidOf(`pin ${n}`)}?name=${name}`)
+  return async (round, name) => {
+    const urls = Array.from({ length: PINS }, (_, n) => `${url}/pins/${cidOf(`pin ${round} ${n}`)}?name=${name}`)
     const { ms } = await timed(() => postAll(urls, CLIENTS))
     await eventually(async () => (await (await fetch(`${url}/pins?filter=queued,pinning`)).text()) === '', {
       timeoutMs: 120_000,
     })
-    return (PINS / ms) * 1000
+    return ms
   }
-  return [await pinAll('first'), await pinAll('second')]
 }
 
-const ratios: [number[], number[]] = [[], []]
-for (let round = 0; round < Number(values.rounds); round++) {
-  const order = round % 2 === 0 ? [undefined, values.against] : [values.against, undefined]
-  const results = new Map<string | undefined, readonly [number, number]>()
-  for (const service of order) results.set(service, await throughput(service))
-  const [ours = [], theirs = []] = [results.get(undefined), results.get(values.against)]
-  for (const [i, list] of ratios.entries()) list.push((ours[i] ?? 0) / (theirs[i] ?? 1))
-  console.log(
-    `round ${round + 1}: ${ours.map(Math.round).join(' and ')} against ${theirs.map(Math.round).join(' and ')}`,
-  )
-}
-for (const [i, name] of ['new pins', 'overwrites'].entries()) {
-  const sorted = (ratios[i] ?? []).toSorted((a, b) => a - b).map((ratio) => ratio.toFixed(2))
-  console.log(`${name}: median ratio ${sorted[sorted.length >> 1]}, from ${sorted[0]} to ${sorted.at(-1)}`)
+const rounds = Number(values.rounds)
+const clusters = [await startCluster(undefined), await startCluster(values.against)]
+// The second pass changes the name of every pin.
+for (const name of ['new', 'overwritten']) {
+  const ratios: number[] = []
+  for (let round = 0; round < rounds; round++) {
+    const times = new Map<unknown, number>()
+    for (const pinRound of round % 2 === 0 ? clusters : clusters.toReversed())
+      times.set(pinRound, await pinRound(round, name))
+    const [ours = Number.NaN, theirs = Number.NaN] = clusters.map((cluster) => times.get(cluster))
+    ratios.push(theirs / ours)
+  }
+  ratios.sort((a, b) => a - b)
+  const [low, median, high] = [0.25, 0.5, 0.75].map((share) => ratios[Math.floor(share * rounds)]?.toFixed(2))
+  console.log(`${name} pins: median throughput ratio ${median}, quartiles ${low} and ${high}`)
 }
