@@ -4,24 +4,12 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Readable } from 'node:stream'
 import { ClusterError, type Purged, pinOf, type RestoredPin, type RestoreOptions } from '@cluster/interface'
 import { sealed } from '@cluster/runtime/backup'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
-
-/** Puts the commands of this test on a terminal whose user always gives this answer. */
-function answering(answer: string): void {
-  const typed = () => Object.assign(Readable.from([`${answer}\n`]), { isTTY: true })
-  const stdin = vi.spyOn(process, 'stdin', 'get').mockImplementation(typed as never)
-  const { isTTY } = process.stderr
-  process.stderr.isTTY = true
-  onTestFinished(() => {
-    stdin.mockRestore()
-    process.stderr.isTTY = isTTY
-  })
-}
+import { answering } from './terminal.ts'
 
 const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const TIME = Date.parse('2026-12-20T10:00:00Z')

@@ -4,13 +4,13 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Readable } from 'node:stream'
 import { type BulkChange, ClusterError, type HistoryApi, PinType, pinOf, type RestoredPin } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { sealed } from '@cluster/runtime/backup'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'
+import { answering } from './terminal.ts'
 
 const cidOf = (n: number): string => cidFromBytes(Buffer.from([1, 0x55, 0x12, 32, ...Buffer.alloc(31), n]))
 const CIDS = Array.from({ length: 50 }, (_, n) => cidOf(n))
@@ -187,15 +187,7 @@ it('--mirror sends its plan as one operation, and says how to undo it', async ()
 })
 
 it('on a terminal, --mirror asks before a plan with removals', async () => {
-  const answers = ['n', 'y']
-  const terminal = () => Object.assign(Readable.from([`${answers[0]}\n`]), { isTTY: true })
-  const stdin = vi.spyOn(process, 'stdin', 'get').mockImplementation(terminal as never)
-  const { isTTY } = process.stderr
-  process.stderr.isTTY = true
-  onTestFinished(() => {
-    stdin.mockRestore()
-    process.stderr.isTTY = isTTY
-  })
+  answering('n', 'y')
   const { mirror, pinned } = await startTarget([C])
   const declined = await mirror(fileWith(`${A}\n`))
   expect(declined).toMatchObject({ code: 1, stderr: expect.stringContaining(`- ${C}`) })
@@ -204,7 +196,6 @@ it('on a terminal, --mirror asks before a plan with removals', async () => {
   expect(await mirror('--dry-run', fileWith(`${A}\n`))).toMatchObject({ code: 0 })
   expect(await mirror(fileWith(`${A}\n${C}\n`))).toMatchObject({ code: 0 })
   expect(await mirror('--yes', fileWith(`${A}\n`))).toMatchObject({ code: 0 })
-  answers.shift()
   await mirror(fileWith(`${B}\n`))
   expect(pinned()).toEqual([B])
 })

@@ -1,5 +1,6 @@
 import {
   type BlockedPins,
+  type ClusterApi,
   type ClusterOverview,
   type PeerCheck,
   type PinsetCheck,
@@ -92,7 +93,9 @@ export const OVERVIEW: ClusterOverview = {
 }
 
 /** A cluster in which every route has something to say. */
-export const busyCluster = async (): Promise<FakeClusterApi> => {
+type BusyCluster = FakeClusterApi & Required<Pick<ClusterApi, 'restore' | 'history' | 'operations' | 'undo' | 'purge'>>
+
+export const busyCluster = async (): Promise<BusyCluster> => {
   const api = fakeApi({ others: [fakePeer(OTHER, 'two')] })
   await api.pin(pinOf(CID, { name: 'n', metadata: { k: 'v' }, expireAt: 2_051_319_845_000_000_001n }))
   const pin = api.pinset.get(CID)
@@ -141,8 +144,8 @@ export const busyCluster = async (): Promise<FakeClusterApi> => {
     async *restore(backup: AsyncIterable<Uint8Array>) {
       for await (const _ of backup);
       yield [
-        { cid: CID, name: 'a "name"', change: 'change', what: 'name', error: '' },
-        { cid: CID, name: '', change: 'keep', what: '', error: 'an <error>' },
+        { cid: CID, name: 'a "name"', change: 'change' as const, what: 'name', error: '' },
+        { cid: CID, name: '', change: 'keep' as const, what: '', error: 'an <error>' },
       ]
     },
     async *bulk(changes: AsyncIterable<unknown>) {
@@ -151,8 +154,8 @@ export const busyCluster = async (): Promise<FakeClusterApi> => {
     },
     async *history() {
       yield [
-        { ...OPERATION, change: 'unpin', pin },
-        { ...OPERATION, heldUntil: undefined, change: 'overwrite', pin },
+        { ...OPERATION, change: 'unpin' as const, pin },
+        { ...OPERATION, heldUntil: undefined, change: 'overwrite' as const, pin },
       ]
     },
     operations: async () => [{ ...OPERATION, unpinned: 2 ** 40, overwritten: 1 }],

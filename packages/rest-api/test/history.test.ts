@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { type BulkChange, type ClusterApi, ClusterError, PinType, pinOf } from '@cluster/interface'
+import { type BulkChange, ClusterError, PinType, pinOf } from '@cluster/interface'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createClient as createBrowserClient } from '../src/client/browser.ts'
 import { createClient } from '../src/client/index.ts'
@@ -139,7 +139,7 @@ describe('a restore', () => {
 
   test('reaches the cluster with all options', async () => {
     const api = await busyCluster()
-    const restore = vi.spyOn(api as unknown as Required<ClusterApi>, 'restore')
+    const restore = vi.spyOn(api, 'restore')
     const options = { removesOthers: true, purges: true, maxRemovals: 7, replicationMin: -1, replicationMax: 2 }
     await Array.fromAsync(createClient({ host: (await startServer(api)).url }).restore(backup(), options))
     expect(restore.mock.calls[0]?.[1]).toMatchObject(options)
@@ -176,7 +176,7 @@ describe('a restore', () => {
 
 describe('the history', () => {
   async function historyPeer() {
-    const api = (await busyCluster()) as unknown as Required<ClusterApi>
+    const api = await busyCluster()
     const { url, port } = await startServer(api)
     return { api, port, client: createClient({ host: url }) }
   }

@@ -1,0 +1,23 @@
+import { Readable } from 'node:stream'
+import { onTestFinished, vi } from 'vitest'
+
+/** Runs the commands of this test on a terminal whose user gives these answers in turn, and then repeats the last. */
+export function answering(...answers: string[]): void {
+  const typed = () =>
+    Object.assign(
+      new Readable({
+        read() {
+          this.push(`${answers.length > 1 ? answers.shift() : answers[0]}\n`)
+          this.push(null)
+        },
+      }),
+      { isTTY: true },
+    )
+  const stdin = vi.spyOn(process, 'stdin', 'get').mockImplementation(typed as never)
+  const { isTTY } = process.stderr
+  process.stderr.isTTY = true
+  onTestFinished(() => {
+    stdin.mockRestore()
+    process.stderr.isTTY = isTTY
+  })
+}
