@@ -202,11 +202,11 @@ export async function composePeer(
     logger: logger.child('monitor'),
   })
   const changes = new ChangeFeed({ state, catchUp: (options) => consensus.readBarrier(options) })
-  const quarantine = new Quarantine({ ...edges, state, raftGate, membership, stopWork: () => stopWork() })
+  const quarantine = new Quarantine({ ...edges, state, raft, raftGate, membership, stopWork: () => stopWork() })
   const comparison: PinsetComparison = new PinsetComparison({
     ...edges,
     members: () => membership.peers(),
-    majority: { voters: () => membership.voters(), onDiverged: (...found) => quarantine.enter(...found) },
+    majority: { voters: () => membership.voters(), onDiverged: (found) => quarantine.enter(found) },
     raft,
     state,
     logger: logger.child('cluster'),

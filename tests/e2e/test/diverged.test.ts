@@ -1,4 +1,4 @@
-import { cp, rm } from 'node:fs/promises'
+import { cp, readFile, rm } from 'node:fs/promises'
 import { expect, it } from 'vitest'
 import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
@@ -11,6 +11,22 @@ async function pinSome(peer: Peer, name: string, count: number): Promise<string[
   const cids = Array.from({ length: count }, (_, n) => cidOf(`${name} ${n}`))
   for (const cid of cids) await pin(peer, cid)
   return cids
+}
+
+async function copy(peer: Peer): Promise<void> {
+  await peer.stop()
+  await cp(peer.setup.folder, `${peer.setup.folder}.copy`, { recursive: true })
+}
+
+async function rollBack(peer: Peer): Promise<void> {
+  await peer.kill()
+  await rm(peer.setup.folder, { recursive: true })
+  await cp(`${peer.setup.folder}.copy`, peer.setup.folder, { recursive: true })
+}
+
+function start(...peers: Peer[]): Promise<unknown> {
+  for (const peer of peers) peer.start()
+  return Promise.all(peers.map((peer) => peer.ready()))
 }
 
 /** Returns the file in which the peer has saved its pins. */
@@ -30,14 +46,6 @@ it('after copies of all folders are restored, the peer that differs is out of se
   const [a, b, c] = await cluster.addPeers(3, NO_IPFS)
   if (!a || !b || !c) throw new Error('three peers')
   const { peers } = cluster
-  const copy = async (peer: Peer) => {
-    await peer.stop()
-    await cp(peer.setup.folder, `${peer.setup.folder}.copy`, { recursive: true })
-  }
-  const start = (...some: Peer[]) => {
-    for (const peer of some) peer.start()
-    return Promise.all(some.map((peer) => peer.ready()))
-  }
   await cluster.startFixed()
   const early = await pinSome(a, 'early', 3)
   await Promise.all([a, b].map(copy))
@@ -45,11 +53,7 @@ it('after copies of all folders are restored, the peer that differs is out of se
   await c.ready()
   const onlyInNewest = await pinSome(c, 'late', 3)
   await copy(c)
-  for (const peer of peers) {
-    await peer.kill()
-    await rm(peer.setup.folder, { recursive: true })
-    await cp(`${peer.setup.folder}.copy`, peer.setup.folder, { recursive: true })
-  }
+  for (const peer of peers) await rollBack(peer)
   await start(a, b)
   const since = await pinSome(a, 'since', 6)
 
@@ -84,4 +88,37 @@ it('after copies of all folders are restored, the peer that differs is out of se
   await c.ready()
   await c.ctlOk('pin', 'import', file)
   for (const peer of peers) await expectPins(peer, [...early, ...onlyInNewest, ...since], '?consistent=true')
+})
+
+it('a diverged peer that starts first does not win the vote of the next one', async () => {
+  await using cluster = await TestCluster.create()
+  const [a, b, c] = await cluster.addPeers(3, NO_IPFS)
+  if (!a || !b || !c) throw new Error('three peers')
+  const stop = (...peers: Peer[]) => Promise.all(peers.map((peer) => peer.stop()))
+  await cluster.startFixed()
+  const early = await pinSome(a, 'early', 3)
+  for (const peer of cluster.peers) await expectPins(peer, early, '?consistent=true')
+  await Promise.all([copy(a), copy(b), c.stop()])
+  // Each election raises the term, so that the log of c is the most recent one.
+  await start(a, b, c)
+  await stop(a, b, c)
+  await start(a, b, c)
+  const late = await pinSome(c, 'late', 12)
+  await expectPins(c, [...early, ...late], '?consistent=true')
+  await stop(a, b, c)
+  await Promise.all([a, b].map(rollBack))
+  await start(a, b)
+  const kept = [...early, ...(await pinSome(a, 'since', 3))]
+  for (const peer of [a, b]) await expectPins(peer, kept, '?consistent=true')
+  await stop(a, b)
+
+  a.log = ''
+  c.start()
+  a.start()
+  await within(15_000, [a, c], async () => expect(a.log).toContain('had different pins'))
+  await start(b)
+  const saved = await readFile(await untilOutOfService(c), 'utf8')
+  expect(late.filter((cid) => !saved.includes(cid))).toEqual([])
+  await a.ready()
+  for (const peer of [a, b]) await expectPins(peer, kept, '?consistent=true')
 })

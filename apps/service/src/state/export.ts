@@ -1,14 +1,5 @@
-import {
-  decodeLogOp,
-  encodePinRecord,
-  exportPins,
-  keyOfRecord,
-  lastApplied,
-  levelStores,
-  PinState,
-  RaftFolder,
-} from '@cluster/core'
-import { type CidText, isClusterError, type Logger, type PeerId } from '@cluster/interface'
+import { exportPins, lastApplied, levelStores, PinState, RaftFolder, withLogTail } from '@cluster/core'
+import { isClusterError, type Logger, type PeerId } from '@cluster/interface'
 import { type Entry, EntryType, FileStorage, type Index, type RaftStorage, type SnapshotMeta } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
@@ -46,7 +37,7 @@ export async function* exportedLines(
     try {
       if (snapshot !== undefined && snapshot.index > state.appliedIndex()) await restore(state, storage, snapshot)
       await applyUntil(committed, state, entries)
-      yield* exportPins(withLogTail(state, entries, logger))
+      yield* exportPins(withLogTail(state.records(), state.appliedIndex(), entries, logger))
     } finally {
       await state.close()
     }
@@ -79,49 +70,3 @@ async function applyUntil(committed: Index, state: PinState, entries: readonly E
   for (let at = 0; at < missing.length; at += APPLIED_AT_ONCE)
     await state.apply(missing.slice(at, at + APPLIED_AT_ONCE))
 }
-
-/**
- * Yields the state together with the pins from the end of the log that are not in it, in the order of the pinset. A stopped peer does not know whether
- * these are committed. An export must have every pin that was acknowledged, and one too many does no harm. For the same
- * reason, unpins at the end of the log are ignored.
- */
-async function* withLogTail(
-  state: PinState,
-  entries: readonly Entry[],
-  logger: Logger,
-): AsyncGenerator<readonly Uint8Array[]> {
-  const pins = new Map<CidText, Uint8Array>()
-  for (const { index, type, data } of entries) {
-    if (index <= state.appliedIndex() || type !== EntryType.command) continue
-    try {
-      const { type: operation, pin } = decodeLogOp(data)
-      if (operation === 'pin') pins.set(pin.cid, encodePinRecord(pin))
-    } catch (err) {
-      // The state also ignores such entries when it applies them.
-      logger.warn('a log entry was ignored: it is no pin or unpin', { index, err })
-    }
-  }
-  if (pins.size === 0) return yield* state.records()
-  const tail = [...pins.values()].sort(byKey)
-  let at = 0
-  for await (const records of state.records()) {
-    const merged: Uint8Array[] = []
-    for (const record of records) {
-      let order = -1
-      for (let next = tail[at]; next !== undefined; next = tail[++at]) {
-        order = byKey(record, next)
-        if (order < 0) break
-        merged.push(next)
-        // The pin from the log is newer, and replaces the stored pin.
-        if (order === 0) break
-      }
-      if (order === 0) at++
-      else merged.push(record)
-    }
-    yield merged
-  }
-  yield tail.slice(at)
-}
-
-/** The order of the pinset, which backups need. */
-const byKey = (a: Uint8Array, b: Uint8Array): number => Buffer.compare(keyOfRecord(a), keyOfRecord(b))

@@ -22,7 +22,7 @@ export interface PinsetComparisonParts {
   /** `onDiverged` is called when a majority of the voters has one pinset, and this peer another. */
   readonly majority?: {
     voters(): readonly PeerId[]
-    onDiverged(divergence: PinsetDivergence, savesPins?: boolean): void
+    onDiverged(divergence: PinsetDivergence): void
   }
   readonly raft?: { status(): Pick<RaftStatus, 'term' | 'leader' | 'lastTerm'> }
   readonly remote: Pick<RemotePeers, 'comparePinset'>
@@ -56,13 +56,22 @@ export class PinsetComparison implements Startable {
   readonly #loop: Loop
   readonly #found = new Map<PeerId, Found>()
   readonly #compared = Promise.withResolvers<void>()
+  readonly #admitted = new Set<PeerId>()
+  readonly #awaitingComparison = new Set<PeerId>()
   #isStarted = false
 
   constructor(parts: PinsetComparisonParts) {
     this.#parts = parts
     const { clock, logger } = parts
     const run = async (signal: AbortSignal) => {
-      await this.#askMembers(signal).finally(this.#compared.resolve)
+      const awaiting = [...this.#awaitingComparison]
+      await this.#askMembers(signal).finally(() => {
+        this.#compared.resolve()
+        for (const peer of awaiting) {
+          this.#awaitingComparison.delete(peer)
+          this.#admitted.add(peer)
+        }
+      })
       return parts.members().some((peer) => this.#found.has(peer)) ? DIFFERING_INTERVAL_MS : undefined
     }
     this.#loop = new Loop({ name: 'comparing pinsets', intervalMs: INTERVAL_MS, clock, logger, run })
@@ -89,14 +98,22 @@ export class PinsetComparison implements Startable {
   }
 
   /**
-   * Whether raft must ignore a peer: it differs, and the other voters may still be a majority. Otherwise it could win
-   * this peer's vote before the deciding peers are up.
+   * Whether raft must ignore a request of a voter while pinsets differ. A voter that differs is ignored as long as the
+   * others may still be a majority, or it could win this peer's vote before the deciding peers are up. A voter that is
+   * not known to agree is ignored until the next comparison ends, which may show that this peer has diverged.
    */
   distrusts(peer: PeerId): boolean {
-    if (!this.#found.has(peer)) return false
+    if (this.#found.size === 0) return false
     const voters = this.#parts.majority?.voters() ?? []
     // A leader that is no voter here must be heard: raft stops a peer whose own log contradicts it.
-    return voters.includes(peer) && voters.filter((voter) => !this.#found.has(voter)).length > voters.length / 2
+    if (!voters.includes(peer)) return false
+    const undisputed = voters.filter((voter) => !this.#found.has(voter)).length
+    if (this.#found.has(peer) && undisputed > voters.length / 2) return true
+    if (undisputed === voters.length || this.#admitted.has(peer)) return false
+    if (this.#awaitingComparison.has(peer)) return true
+    this.#awaitingComparison.add(peer)
+    this.#loop.trigger()
+    return true
   }
 
   get alerts(): readonly Alert[] {
@@ -153,8 +170,7 @@ export class PinsetComparison implements Startable {
         if (differing.size > voters.length / 2) await this.#findMajority(differing, voters.length, signal)
       }
       const behind = voters.filter((peer) => rolledBack.has(peer)).sort()
-      // The pinset may lack what is only in the log after a crash, so it is left to `state export`.
-      if (behind.length > voters.length / 2) majority?.onDiverged({ index: ours.index, majority: behind }, false)
+      if (behind.length > voters.length / 2) majority?.onDiverged({ index: ours.index, majority: behind })
       reportIfSettled()
     }
   }
@@ -181,6 +197,7 @@ export class PinsetComparison implements Startable {
     if (ours === undefined) return false
     const known = this.#found.get(peer)
     if (ours === digest) {
+      this.#admitted.add(peer)
       if (this.#found.delete(peer)) logger.info('the pinset of a peer is that of this one again', { peer, index })
       return false
     }
@@ -189,6 +206,7 @@ export class PinsetComparison implements Startable {
       known?.alert ?? alertOf({ name: 'two_histories', peer, value: `other pins behind log entry ${index}` }, clock)
     this.#found.set(peer, { peer, index, alert, askedAt: askedAt ?? known?.askedAt ?? Number.NEGATIVE_INFINITY })
     if (known === undefined) {
+      this.#admitted.delete(peer)
       const { message, fix } = new ClusterError('PINSETS_DIFFER', { peer: self, other: peer, index })
       logger.error(`${message}. ${fix}`)
     }
@@ -198,6 +216,7 @@ export class PinsetComparison implements Startable {
   #forget(): void {
     const { members, clock } = this.#parts
     const current = new Set(members())
+    for (const peer of this.#admitted) if (!current.has(peer)) this.#admitted.delete(peer)
     const since = clock.monotonic() - FORGOTTEN_MS
     for (const { peer, askedAt } of this.#found.values())
       if (!current.has(peer) && askedAt < since) this.#found.delete(peer)

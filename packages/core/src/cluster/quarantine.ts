@@ -1,7 +1,9 @@
 import { type Clock, ClusterError, type Logger, type PinsetDivergence, type Timer } from '@cluster/interface'
+import type { RaftNode } from '@cluster/raft'
 import type { Membership } from '../consensus/membership.ts'
 import type { TransportGate } from '../consensus/transport-gate.ts'
 import { backupText } from '../state/backup-text.ts'
+import { withLogTail } from '../state/log-tail.ts'
 import type { PinState } from '../state/pin-state.ts'
 
 /** After a start, raft waits this long at most for the first comparison of the pinsets. */
@@ -19,7 +21,8 @@ export interface QuarantineStore {
 export interface QuarantineDeps {
   /** Without it no pins are saved, and a restart finds the divergence anew. */
   readonly quarantine?: QuarantineStore | undefined
-  readonly state: Pick<PinState, 'view'>
+  readonly state: Pick<PinState, 'view' | 'appliedIndex'>
+  readonly raft: Pick<RaftNode, 'entriesAfter'>
   readonly raftGate: TransportGate
   readonly membership: Pick<Membership, 'stop'>
   /** Stops everything that acts on the pinset. */
@@ -66,8 +69,7 @@ export class Quarantine {
     const { quarantine, raftGate, clock } = this.#deps
     const known = await quarantine?.read()
     if (known !== undefined) {
-      // A save that was cut off is left to `state export`: after a crash, the pinset may lack what is only in the log.
-      this.enter(known, false)
+      this.enter(known)
       await this.#entering
       return
     }
@@ -85,7 +87,7 @@ export class Quarantine {
   }
 
   /** Takes effect at once. The pins are saved in the background. */
-  enter(divergence: PinsetDivergence, savesPins = true): void {
+  enter(divergence: PinsetDivergence): void {
     if (this.#divergence !== undefined || this.#stop.signal.aborted) return
     const { raftGate, stopWork, membership } = this.#deps
     this.#divergence = divergence
@@ -98,19 +100,23 @@ export class Quarantine {
     this.#entering = Promise.all([
       raftGate.close().catch(logged('stop the transport of raft')),
       stopWork().catch(logged('stop the work of this peer')),
-      this.#save(divergence, savesPins).catch(logged('save the pins of this peer')).then(announce),
+      this.#save(divergence).catch(logged('save the pins of this peer')).then(announce),
     ])
   }
 
-  async #save(divergence: PinsetDivergence, savesPins: boolean): Promise<void> {
-    const { quarantine, state, clusterId, clock } = this.#deps
+  async #save(divergence: PinsetDivergence): Promise<void> {
+    const { quarantine, state, raft, clusterId, clock } = this.#deps
     if (quarantine === undefined || divergence.file !== undefined) return
     // The note comes first: it is small, and keeps this peer out of service after a crash.
     await quarantine.write(divergence)
-    if (!savesPins) return
+    const logger = this.#logger
     const facts = { cluster: clusterId() ?? null, time: new Date(clock.now()).toISOString() }
     const backup = async function* (signal: AbortSignal) {
-      yield* backupText(await state.view(), facts, { signal })
+      // After a crash, acknowledged pins may be only in the log.
+      const tail = raft.entriesAfter(state.appliedIndex())
+      const view = await state.view()
+      const records = () => withLogTail(view.records({ signal }), view.index, tail, logger)
+      yield* backupText({ ...view, records }, facts, { signal })
     }
     const saved = { ...divergence, file: await quarantine.savePins(backup(this.#stop.signal), facts.time) }
     await quarantine.write(saved)

@@ -1,19 +1,19 @@
 import type { PinsetDivergence } from '@cluster/interface'
 import { MemoryLogger, VirtualClock } from '@cluster/testkit'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { PinsetComparison } from '../../src/cluster/pinset-comparison.ts'
 
 /** What a peer concludes after a crash, with only its latest digest and a last log entry of term 9. */
 async function divergenceWith(ledTerms: Readonly<Record<string, number | undefined>>) {
-  let found: [PinsetDivergence, boolean | undefined] | undefined
+  let found: PinsetDivergence | undefined
   const voters = () => ['self', ...Object.keys(ledTerms)]
   const comparison = new PinsetComparison({
     self: 'self',
     members: voters,
     majority: {
       voters,
-      onDiverged: (divergence, savesPins) => {
-        found = [divergence, savesPins]
+      onDiverged: (divergence) => {
+        found = divergence
       },
     },
     raft: { status: () => ({ term: 9, lastTerm: 9, leader: undefined }) },
@@ -33,7 +33,7 @@ async function divergenceWith(ledTerms: Readonly<Record<string, number | undefin
 }
 
 it('a peer has diverged if a majority has a leader in a term before its last log entry', async () => {
-  expect(await divergenceWith({ a: 5, b: 5 })).toEqual([{ index: 68, majority: ['a', 'b'] }, false])
+  expect(await divergenceWith({ a: 5, b: 5 })).toEqual({ index: 68, majority: ['a', 'b'] })
 })
 
 it.each([
@@ -44,20 +44,43 @@ it.each([
   expect(await divergenceWith(ledTerms)).toBeUndefined()
 })
 
-it.each([
-  [['self', 'a', 'b'], true],
-  [['self', 'a'], false],
-  [['self'], false],
-])('among the voters %j, raft ignores a peer that differs: %s', (voters, isIgnored) => {
+/** The pinset of `a` differs. The peers in `agreeing` have the same as this one, and the others do not answer. */
+async function afterFindingDifference(voters: readonly string[], agreeing: readonly string[] = []) {
+  const clock = new VirtualClock()
   const comparison = new PinsetComparison({
     self: 'self',
     members: () => voters,
     majority: { voters: () => voters, onDiverged: () => {} },
-    remote: { comparePinset: async (_, ours) => ours },
+    remote: {
+      async comparePinset(peer, ours) {
+        if (peer === 'a') return { ...ours, digest: 'theirs' }
+        if (agreeing.includes(peer)) return ours
+        throw new Error('unknown method')
+      },
+    },
     state: { appliedIndex: () => 5, digestAt: () => 'ours' },
-    clock: new VirtualClock(),
+    clock,
     logger: new MemoryLogger(),
   })
+  onTestFinished(() => comparison.stop())
+  await comparison.startAndCompare()
   comparison.answer('a', { index: 5, digest: 'theirs' })
-  expect([comparison.distrusts('a'), comparison.distrusts('b')]).toEqual([isIgnored, false])
+  await clock.advance(100)
+  return { clock, ignored: () => ['a', 'b'].filter((peer) => comparison.distrusts(peer)) }
+}
+
+it.each([
+  [['self', 'a', 'b'], ['a', 'b'], ['a']],
+  [['self', 'a'], ['a'], []],
+  [['self'], [], []],
+])('among the voters %j, raft ignores %j until the next comparison, and then %j', async (voters, before, after) => {
+  const { clock, ignored } = await afterFindingDifference(voters)
+  expect(ignored()).toEqual(before)
+  await clock.advance(100)
+  expect(ignored()).toEqual(after)
+})
+
+it('raft never ignores a voter that is known to agree', async () => {
+  const { ignored } = await afterFindingDifference(['self', 'a', 'b'], ['b'])
+  expect(ignored()).toEqual(['a'])
 })

@@ -16,6 +16,7 @@ import { changeMembers, propose, read, transfer } from './requests.ts'
 import { onPeerResponse, onUnreachable } from './responses.ts'
 import { isAnswer, RaftState } from './state.ts'
 import type {
+  Entry,
   Index,
   Message,
   PeerProgress,
@@ -102,6 +103,12 @@ export class RaftCore {
     const { id, role, leader, membership, electionTicks, electionTimeout } = this.#state
     const follows = role.name === 'follower' && leader !== undefined && !membership.isSoleVoter(id)
     return follows ? Math.max(0, electionTimeout - electionTicks - 1) : 0
+  }
+
+  /** The entries after `index` that the log still has, committed or not. */
+  entriesAfter(index: Index): readonly Entry[] {
+    const { log } = this.#state
+    return log.slice(Math.max(index, log.baseIndex) + 1, log.length, Number.POSITIVE_INFINITY)
   }
 
   status(): RaftStatus {

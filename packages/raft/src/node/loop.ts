@@ -156,6 +156,8 @@ export class Loop {
     return this.#ticks.next()
   }
 
+  entriesAfter: RaftCore['entriesAfter'] = (index) => this.#core.entriesAfter(index)
+
   status(): RaftStatus {
     if (!this.#ended) this.#ticks.catchUp()
     return this.#core.status()

@@ -8,7 +8,7 @@ import {
 } from '@cluster/interface'
 import { keepRunning, silentLogger, systemClock, systemRandom } from '@cluster/runtime'
 import { coreConfig, type RaftConfig, type RaftConfigInput, raftConfig } from '../config.ts'
-import type { ConfChange, Configuration, Index, NodeId, RaftInitialState, RaftStatus } from '../core/types.ts'
+import type { ConfChange, Configuration, Entry, Index, NodeId, RaftInitialState, RaftStatus } from '../core/types.ts'
 import type { ApplyResult, RaftStorage, RaftTransport, StateMachine } from '../ports.ts'
 import { MemoryStorage } from '../storage/memory-storage.ts'
 import { MemoryNetwork } from '../transport/memory.ts'
@@ -198,6 +198,11 @@ export class RaftNode implements Startable {
   status(): RaftStatus & { readonly leaderContactMs: number } {
     const status = this.#running().status()
     return { ...status, leaderContactMs: status.ticksSinceLeader * this.#config.tickMs }
+  }
+
+  /** The entries after `index` that the log still has. They may be uncommitted, so this is for recovery only. */
+  entriesAfter(index: Index): readonly Entry[] {
+    return this.#running().entriesAfter(index)
   }
 
   /** Called after each change of role, leader, term, configuration or applied index. Returns what ends it. */

@@ -1,0 +1,51 @@
+import type { CidText, Logger } from '@cluster/interface'
+import { type Entry, EntryType, type Index } from '@cluster/raft'
+import { decodeLogOp } from './log-op.ts'
+import { encodePinRecord, keyOfRecord } from './pin-record.ts'
+
+/**
+ * Merges the stored pins with those of the log entries after `applied`, in the order of the pinset. A peer without a
+ * leader cannot know whether these entries are committed. An export must have every acknowledged pin, and an extra one
+ * does no harm, so their unpins are ignored.
+ */
+export async function* withLogTail(
+  stored: AsyncIterable<readonly Uint8Array[]>,
+  applied: Index,
+  entries: readonly Entry[],
+  logger: Logger,
+): AsyncGenerator<readonly Uint8Array[]> {
+  const pins = new Map<CidText, Uint8Array>()
+  for (const { index, type, data } of entries) {
+    if (index <= applied || type !== EntryType.command) continue
+    try {
+      const { type: operation, pin } = decodeLogOp(data)
+      if (operation === 'pin') pins.set(pin.cid, encodePinRecord(pin))
+    } catch (err) {
+      // The state also ignores such entries when it applies them.
+      logger.warn('a log entry was ignored: it is no pin or unpin', { index, err })
+    }
+  }
+  if (pins.size === 0) return yield* stored
+  const tail = [...pins.values()].sort(byKey)
+  let at = 0
+  for await (const records of stored) {
+    const merged: Uint8Array[] = []
+    for (const record of records) {
+      let order = -1
+      for (let next = tail[at]; next !== undefined; next = tail[++at]) {
+        order = byKey(record, next)
+        if (order < 0) break
+        merged.push(next)
+        // The pin from the log is newer, and replaces the stored pin.
+        if (order === 0) break
+      }
+      if (order === 0) at++
+      else merged.push(record)
+    }
+    yield merged
+  }
+  yield tail.slice(at)
+}
+
+/** The order of the pinset, which backups need. */
+const byKey = (a: Uint8Array, b: Uint8Array): number => Buffer.compare(keyOfRecord(a), keyOfRecord(b))

@@ -1,0 +1,55 @@
+import { type PinsetDivergence, pinOf } from '@cluster/interface'
+import { EntryType, MemoryNetwork } from '@cluster/raft'
+import { MemoryLogger, VirtualClock } from '@cluster/testkit'
+import { expect, it, onTestFinished } from 'vitest'
+import { Quarantine } from '../../src/cluster/quarantine.ts'
+import { TransportGate } from '../../src/consensus/transport-gate.ts'
+import { pinsOfBackup } from '../../src/state/backup-text.ts'
+import { encodeLogOp } from '../../src/state/log-op.ts'
+import { memoryStores } from '../../src/state/memory-stores.ts'
+import { PinState } from '../../src/state/pin-state.ts'
+
+const APPLIED = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
+const ONLY_IN_LOG = 'QmP63DkAFEnDYNjDYBpyNDfttu1fvUw99x1brscPzpqmmq'
+const DIVERGENCE = { index: 1, majority: ['a', 'b'] }
+
+const entry = (index: number, type: 'pin' | 'unpin', cid: string) => ({
+  index,
+  term: 1,
+  type: EntryType.command,
+  data: encodeLogOp({ type, pin: pinOf(cid) }),
+})
+
+it('a peer that crashed before it saved its pins saves them at the next start, with those that are only in its log', async () => {
+  const [clock, logger] = [new VirtualClock(), new MemoryLogger()]
+  const log = [entry(1, 'pin', APPLIED), entry(2, 'pin', ONLY_IN_LOG), entry(3, 'unpin', APPLIED)]
+  const state = await PinState.open({ stores: memoryStores(), clock, logger })
+  onTestFinished(() => state.close())
+  await state.apply(log.slice(0, 1))
+  let note: PinsetDivergence = DIVERGENCE
+  let saved = ''
+  const quarantine = new Quarantine({
+    quarantine: {
+      read: async () => note,
+      async write(divergence) {
+        note = divergence
+      },
+      async savePins(backup) {
+        saved = (await Array.fromAsync(backup)).join('')
+        return 'saved.json'
+      },
+    },
+    state,
+    raft: { entriesAfter: (index) => log.slice(index) },
+    raftGate: new TransportGate(new MemoryNetwork().transport('self')),
+    membership: { stop() {} },
+    async stopWork() {},
+    clusterId: () => undefined,
+    clock,
+    logger,
+  })
+  await quarantine.start(async () => {})
+  expect(note).toEqual({ ...DIVERGENCE, file: 'saved.json' })
+  const pins = await Array.fromAsync(pinsOfBackup(ReadableStream.from([Buffer.from(saved)]), 'saved.json'))
+  expect(pins.flat().map(({ cid }) => cid)).toEqual([ONLY_IN_LOG, APPLIED])
+})
