@@ -99,7 +99,8 @@ export const busyCluster = async (): Promise<BusyCluster> => {
   const api = fakeApi({ others: [fakePeer(OTHER, 'two')] })
   await api.pin(pinOf(CID, { name: 'n', metadata: { k: 'v' }, expireAt: 2_051_319_845_000_000_001n }))
   const pin = api.pinset.get(CID)
-  if (pin !== undefined) api.pinset.set(CID, { ...pin, size: 2 ** 50 })
+  if (pin === undefined) throw new Error('the mock has lost its pin')
+  api.pinset.set(CID, { ...pin, size: 2 ** 50 })
   api.replicas.set(CID, { confirmed: 1, required: 2 })
   api.standing = { ...api.standing, replicas: { underReplicated: 3, unavailable: 1 }, scarcePins: 3 }
   const status = (await api.status(CID)).peerMap.get(OTHER)
