@@ -1,7 +1,8 @@
-import { nearest } from '@cluster/cli'
+import { closestMatch } from '@cluster/cli'
 import {
   type CidText,
   cidIn,
+  cidTypoHint,
   contentPath,
   hasV0Form,
   isPathNamespace,
@@ -9,7 +10,6 @@ import {
   type PeerId,
   type PinMode,
   parseGoDuration,
-  slipInCid,
   type UnixNanos,
 } from '@cluster/interface'
 import type { SelectionOptions } from '@cluster/rest-api/client'
@@ -26,7 +26,7 @@ const PEER = /^(1[1-9A-HJ-NP-Za-km-z]{40,}|[bkz][a-zA-Z0-9]{40,})$/
 const MULTIBASE = /^[079fFvVtTbBcChkKzZmMuU]/
 function whyNoCid(text: string): string {
   if (text.length < 2) return 'invalid cid: cid too short'
-  const slip = slipInCid(text)
+  const slip = cidTypoHint(text)
   if (slip !== undefined) return `invalid cid: ${slip}`
   if (!MULTIBASE.test(text)) return 'invalid cid: selected encoding not supported'
   return `invalid cid: ${JSON.stringify(text)} is not the text of a CID`
@@ -99,7 +99,7 @@ export function metadataArgument(pairs: readonly string[]): Readonly<Record<stri
 export function modeArgument(text: string): PinMode {
   const mode = text.trim().toLowerCase()
   if (mode === 'direct') return mode
-  if (nearest(mode, ['direct']) === undefined) return 'recursive'
+  if (closestMatch(mode, ['direct']) === undefined) return 'recursive'
   throw new ClientError('parsing mode', `${JSON.stringify(text)}: did you mean direct?`)
 }
 

@@ -1,6 +1,6 @@
 import {
   FlagError,
-  HelpAsked,
+  HelpRequested,
   hideSecrets,
   type Invocation,
   PLUGINS_TOPIC,
@@ -96,7 +96,7 @@ async function report(err: unknown, program: Program, topic: string | undefined)
     if (err.message !== '') process.stderr.write(`error: ${err.message}\n`)
     return err.exitCode
   }
-  if (err instanceof HelpAsked) {
+  if (err instanceof HelpRequested) {
     process.stdout.write(await programHelp(program, topic))
     return EXIT.ok
   }

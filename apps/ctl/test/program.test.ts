@@ -535,6 +535,7 @@ it('commands lists them all', async () => {
       'peers rm',
       'peers drain',
       'peers maintenance',
+      'peers admin-state',
       'peers upkeep',
       'add',
       'pin',

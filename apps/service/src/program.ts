@@ -1,6 +1,6 @@
 import {
   FlagError,
-  HelpAsked,
+  HelpRequested,
   hideSecrets,
   PLUGINS_TOPIC,
   PluginExit,
@@ -88,7 +88,7 @@ async function run(program: Program, id: string, words: readonly string[]): Prom
     const code = await runCommand(command, words, pjson, program)
     return typeof code === 'number' ? code : EXIT.ok
   } catch (err) {
-    if (!(err instanceof HelpAsked)) throw err
+    if (!(err instanceof HelpRequested)) throw err
     process.stdout.write(await programHelp(program, id))
     return EXIT.ok
   }

@@ -166,9 +166,7 @@ describe('doctor', () => {
     const { code, about } = await doctor(folder)
     expect(code).toBe(1)
     expect(about('history')).toEqual([
-      expect.stringMatching(
-        `^FAIL  history: ${SELF} and OTHER had different pins behind log entry 7.*two-histories.md`,
-      ),
+      expect.stringMatching(`^FAIL  history: ${SELF} and OTHER had different pins behind log entry 7.*split-brain.md`),
     ])
     server.closeAllConnections()
     await new Promise((resolve) => server.close(resolve))

@@ -1,10 +1,10 @@
 import { ClusterError, type PeerId } from '@cluster/interface'
-import type { LogStanding, Request } from '@cluster/raft'
+import type { LogStatus, Request } from '@cluster/raft'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
 import { Entrance } from '../src/peer/entrance.ts'
 import type { JoinRemote } from '../src/peer/join.ts'
-import { Standings } from '../src/peer/standings.ts'
+import { LogStatuses } from '../src/peer/log-statuses.ts'
 import { infoOf } from './peer-info.ts'
 
 const signal = new AbortController().signal
@@ -33,15 +33,15 @@ function before({ members, isOurs, leader }: Cluster, isToldToJoin = true) {
       return infoOf(added)
     },
   }
-  const word = (): LogStanding => ({
+  const word = (): LogStatus => ({
     ...{ log: 'member', group: 'one', isNew: false },
     members: listed.map((id) => ({ id, suffrage: 'voter' })),
   })
-  const askStanding = async () => {
+  const requestLogStatus = async () => {
     if (!isOurs) throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Consensus.Standing' })
     return word()
   }
-  const standings = new Standings({ askStanding, remote })
+  const standings = new LogStatuses({ requestLogStatus, remote })
   standings.say(() => ({ ...word(), log: 'lost' }))
   const network = { book: { addressesOf: () => [] } }
   const clock = new VirtualClock()
@@ -52,8 +52,8 @@ function before({ members, isOurs, leader }: Cluster, isToldToJoin = true) {
     clusterId: 'one',
     cluster: new Set(members),
   }
-  const parts = { self: 'x', network, remote, clock, logger: new MemoryLogger(), standings }
-  return { entrance: new Entrance(parts, target, { isToldToJoin }), calls, clock }
+  const deps = { self: 'x', network, remote, clock, logger: new MemoryLogger(), standings }
+  return { entrance: new Entrance(deps, target, { isToldToJoin }), calls, clock }
 }
 
 const heartbeat = (from: PeerId, group?: string): Request => ({

@@ -1,14 +1,14 @@
-import type { LogStanding } from '@cluster/raft'
+import type { LogStatus } from '@cluster/raft'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
 import { adviceOf, ImpasseWatch } from '../src/peer/impasse.ts'
-import { Standings } from '../src/peer/standings.ts'
+import { LogStatuses } from '../src/peer/log-statuses.ts'
 
 const members = ['a', 'b', 'c'].map((id) => ({ id, suffrage: 'voter' }) as const)
-const word = (log: LogStanding['log'], group: string | undefined = 'one'): LogStanding => ({
+const word = (log: LogStatus['log'], group: string | undefined = 'one'): LogStatus => ({
   ...{ log, group, members, isNew: false },
 })
-const advice = (self: string, words: Record<string, LogStanding>) => adviceOf(self, new Map(Object.entries(words)))
+const advice = (self: string, words: Record<string, LogStatus>) => adviceOf(self, new Map(Object.entries(words)))
 
 describe('without a leader', () => {
   test('nothing is to be decided while those that are silent may have the log', () => {
@@ -26,7 +26,7 @@ describe('without a leader', () => {
 
   test('several that are left go on together', () => {
     const five = ['a', 'b', 'c', 'd', 'e'].map((id) => ({ id, suffrage: 'voter' }) as const)
-    const of = (log: LogStanding['log']) => ({ ...word(log), members: five })
+    const of = (log: LogStatus['log']) => ({ ...word(log), members: five })
     const text = advice('a', { a: of('member'), b: of('member'), c: of('lost'), d: of('lost'), e: of('lost') })
     expect(text).toContain('on a `ipfs-cluster-service state recover --peers b --readmit c,d,e`')
     expect(text).toContain('on b `ipfs-cluster-service state recover --peers a --readmit c,d,e`')
@@ -36,7 +36,7 @@ describe('without a leader', () => {
 
   test('who may have newer pins is to be started first', () => {
     const five = ['a', 'b', 'c', 'd', 'e'].map((id) => ({ id, suffrage: 'voter' }) as const)
-    const of = (log: LogStanding['log']) => ({ ...word(log), members: five })
+    const of = (log: LogStatus['log']) => ({ ...word(log), members: five })
     const text = advice('a', { a: of('member'), c: of('lost'), d: of('lost'), e: of('lost') })
     expect(text).toContain('b cannot be asked, and may have pins that the others lack: start them first')
     expect(text).toContain('on a `ipfs-cluster-service state recover --readmit c,d,e`')
@@ -57,7 +57,7 @@ test('the advice comes when the others have answered, again after a minute, and 
   const clock = new VirtualClock()
   const logger = new MemoryLogger()
   const remote = { id: () => Promise.reject(new Error('not asked')) }
-  const standings = new Standings({ askStanding: async () => word('lost'), remote })
+  const standings = new LogStatuses({ requestLogStatus: async () => word('lost'), remote })
   const own = () => word('member')
   standings.say(own)
   let leader: string | undefined

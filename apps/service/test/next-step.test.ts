@@ -1,7 +1,7 @@
 import { ClusterError } from '@cluster/interface'
 import { describe, expect, it } from 'vitest'
 import type { Target } from '../src/peer/join.ts'
-import { type DiskFacts, type JoinOrder, nextStep, type StartFacts } from '../src/peer/next-step.ts'
+import { type DiskFacts, type JoinOrder, nextStep, type StartInput } from '../src/peer/next-step.ts'
 
 // Ids that addresses can have. This peer is A.
 const A = '12D3KooWQcJtDGpmFM4EnUWEV4A2aLxEMjYzDTN9k9NkQtCo2CAj'
@@ -32,7 +32,7 @@ const reply = (clusterPeers: string[], clusterId?: string): Target => ({
 })
 const silence = new ClusterError('PEER_UNREACHABLE', { peer: B, attempts: [] })
 
-type Case = [title: string, facts: Partial<StartFacts>, step: object]
+type Case = [title: string, facts: Partial<StartInput>, step: object]
 const check = (cases: readonly Case[]) =>
   it.each(cases)('%s', (_title, facts, step) => {
     expect(nextStep({ self: A, disk: EMPTY, order: undefined, initPeerset: [], ...facts })).toMatchObject(step)

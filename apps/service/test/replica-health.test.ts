@@ -1,5 +1,5 @@
 import { pinOf, TrackerStatus } from '@cluster/interface'
-import { FAKE_PEER_ID, FakeClusterApi, fakeStanding, VirtualClock } from '@cluster/testkit'
+import { FAKE_PEER_ID, FakeClusterApi, fakeReadyStatus, VirtualClock } from '@cluster/testkit'
 import { Registry } from 'prom-client'
 import { expect, it } from 'vitest'
 import { findingLine } from '../src/doctor/finding.ts'
@@ -25,7 +25,7 @@ it('the replica gauges have no sample before the first count, and then the count
     [3, 1],
     [0, 0],
   ] as const) {
-    cluster.standing = { ...fakeStanding, replicas: { underReplicated, unavailable } }
+    cluster.standing = { ...fakeReadyStatus, replicas: { underReplicated, unavailable } }
     expect(await samples(names)).toEqual([
       `ipfscluster_pins_under_replicated ${underReplicated}`,
       `ipfscluster_pins_unavailable ${unavailable}`,
@@ -52,6 +52,6 @@ it.each([
   [{ underReplicated: 2, unavailable: 0 }, [/^WARN .* 2 pins under-replicated, .* --under-replicated/]],
   [{ underReplicated: 2, unavailable: 1 }, [/^WARN .* 2 pins under-/, /^WARN .* 1 pin unavailable, .* --unavailable/]],
 ])('doctor reports the replica counts %j', (replicas, lines) => {
-  const findings = replicaFindings({ ...fakeStanding, ...(replicas && { replicas }) })
+  const findings = replicaFindings({ ...fakeReadyStatus, ...(replicas && { replicas }) })
   expect(findings.map(findingLine)).toEqual(lines.map((line) => expect.stringMatching(line)))
 })

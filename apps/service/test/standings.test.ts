@@ -1,12 +1,12 @@
-import type { LogStanding } from '@cluster/raft'
+import type { LogStatus } from '@cluster/raft'
 import { expect, it } from 'vitest'
-import { Standings } from '../src/peer/standings.ts'
+import { LogStatuses } from '../src/peer/log-statuses.ts'
 
-const word: LogStanding = { log: 'none', group: undefined, members: [], isNew: false }
+const word: LogStatus = { log: 'none', group: undefined, members: [], isNew: false }
 
 it('keeps what others say only as long as it is to be decided how this peer starts', () => {
-  const standings = new Standings({
-    askStanding: async () => word,
+  const standings = new LogStatuses({
+    requestLogStatus: async () => word,
     remote: { id: () => Promise.reject(new Error('not asked')) },
   })
   expect(() => standings.tell('a', word)).toThrow('starting')

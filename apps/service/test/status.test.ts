@@ -35,7 +35,7 @@ it('a status line says cluster, role, leader, peers, lag and IPFS', () => {
 it('a status line begins with other histories, and where to read what to do', () => {
   const differsFrom = [{ peer: 'C', index: 3 }]
   expect(statusLine({ ...facts, status: { ...facts.status, differsFrom } })).toMatch(
-    /^READY; TWO HISTORIES: other pins than C, see docs\/operations\/two-histories\.md; cluster abc;/,
+    /^READY; TWO HISTORIES: other pins than C, see docs\/operations\/split-brain\.md; cluster abc;/,
   )
 })
 

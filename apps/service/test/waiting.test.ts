@@ -6,8 +6,8 @@ it('a start that waits for days says it at once, and then more and more seldom',
   const clock = new VirtualClock()
   const logger = new MemoryLogger()
   const missing = ['b', 'c']
-  const parts = { clock, logger, members: () => ['a', 'b', 'c'], missing: () => missing, lastFailure: () => [] }
-  const report = new WaitingReport(parts)
+  const deps = { clock, logger, members: () => ['a', 'b', 'c'], missing: () => missing, lastFailure: () => [] }
+  const report = new WaitingReport(deps)
   report.onWaiting({ for: 'leader', missing })
   expect(logger.lines).toHaveLength(1)
   await clock.advance(60_000)

@@ -3,7 +3,7 @@ import {
   FlagError,
   Flags,
   GoCommand,
-  HelpAsked,
+  HelpRequested,
   helpText,
   type ProgramHelp,
   readCommandLine,
@@ -47,7 +47,7 @@ export async function main(words: readonly string[]): Promise<string> {
     return String(await runCommand(Greet, asked.words, pjson))
   } catch (err) {
     if (err instanceof FlagError) return `Incorrect Usage: ${err.message}\n`
-    if (err instanceof HelpAsked) return helpText(program, asked.id)
+    if (err instanceof HelpRequested) return helpText(program, asked.id)
     throw err
   }
 }

@@ -1,5 +1,5 @@
+import { closestMatch } from './closest-match.ts'
 import { type FlagShapes, flagNames, flagWord, isFlag, readFlag } from './go-flags.ts'
-import { nearest } from './nearest.ts'
 import { UnknownCommand } from './usage-error.ts'
 
 export type Invocation =
@@ -83,6 +83,6 @@ function unknownCommand(names: readonly string[], { commands }: Grammar): Unknow
     .map((command) => command.split(':'))
     .filter((path) => before.every((name, level) => path[level] === name))
     .map((path) => path[before.length] ?? '')
-  const like = nearest(names.at(-1) ?? '', places)
+  const like = closestMatch(names.at(-1) ?? '', places)
   return new UnknownCommand(names, like === undefined ? undefined : [...before, like].join(' '))
 }

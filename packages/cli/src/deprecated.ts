@@ -1,5 +1,9 @@
 /** Internals that the first release exported. They stay importable, but should not be used: they may change. */
 
+export {
+  /** @deprecated Use `closestMatch`. */
+  closestMatch as nearest,
+} from './closest-match.ts'
 export type {
   /** @deprecated An internal. */
   Grammar,
@@ -12,3 +16,7 @@ export {
   /** @deprecated An internal. */
   type Shell,
 } from './completion.ts'
+export {
+  /** @deprecated Use `HelpRequested`. */
+  HelpRequested as HelpAsked,
+} from './usage-error.ts'

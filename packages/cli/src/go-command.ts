@@ -2,7 +2,7 @@ import type { Interfaces } from '@oclif/core'
 import { Command } from '@oclif/core/command'
 import { type FlagNames, flagNames, type GivenFlag, readWords } from './go-flags.ts'
 import type { Program } from './plugin-host.ts'
-import { FlagError, HelpAsked } from './usage-error.ts'
+import { FlagError, HelpRequested } from './usage-error.ts'
 
 type FlagDefinition = Interfaces.Flag<unknown>
 type FlagDefinitions = Readonly<Record<string, FlagDefinition>>
@@ -41,7 +41,7 @@ export abstract class GoCommand extends Command {
 
   /**
    * If a flag of the command and a global one have the same letter, that of the command is used. Throws FlagError,
-   * HelpAsked.
+   * HelpRequested.
    */
   protected override async parse<
     F extends Interfaces.OutputFlags<FlagDefinitions>,
@@ -54,7 +54,7 @@ export abstract class GoCommand extends Command {
     const { flags = {}, baseFlags = {}, args: expected = {} } = options ?? {}
     const names: FlagNames = flagNames(flags, baseFlags)
     const { given, args } = readWords(argv, names)
-    if (given.some(({ name }) => name === 'help')) throw new HelpAsked()
+    if (given.some(({ name }) => name === 'help')) throw new HelpRequested()
     this.parsed = true
     const result = {
       argv: args,

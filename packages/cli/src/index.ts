@@ -19,6 +19,7 @@
  * ```
  */
 
+export { closestMatch } from './closest-match.ts'
 export { type Invocation, readCommandLine } from './command-line.ts'
 export { completionCommand } from './completion-command.ts'
 export * from './deprecated.ts'
@@ -26,10 +27,9 @@ export { GoCommand } from './go-command.ts'
 export type { FlagShape, FlagShapes } from './go-flags.ts'
 export { type CommandHelp, helpText, type ProgramHelp } from './help.ts'
 export { watchOutput } from './lost-output.ts'
-export { nearest } from './nearest.ts'
 export { Args, Flags } from './oclif.ts'
 export { PLUGINS_TOPIC, pluginCommands } from './plugin-commands.ts'
 export { homeFolder, type PluginHost, type Program, pluginFolder, readProgramLine, withPlugins } from './plugin-host.ts'
 export { type CommandClass, type ProgramPackage, programHelp, runCommand } from './run-command.ts'
 export { hideSecrets, readSecretFiles } from './secrets.ts'
-export { FlagError, HelpAsked, PluginExit, UnknownCommand, UsageError } from './usage-error.ts'
+export { FlagError, HelpRequested, PluginExit, UnknownCommand, UsageError } from './usage-error.ts'

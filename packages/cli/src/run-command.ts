@@ -4,7 +4,7 @@ import { GoCommand } from './go-command.ts'
 import { helpText } from './help.ts'
 import type { Program } from './plugin-host.ts'
 import type { PluginCommand } from './plugins.ts'
-import { HelpAsked, PluginExit } from './usage-error.ts'
+import { HelpRequested, PluginExit } from './usage-error.ts'
 
 /** The class of a command: a GoCommand, or any other command of oclif. */
 export type CommandClass = typeof Command
@@ -39,7 +39,7 @@ export async function runCommand(
     const instance: unknown = Reflect.construct(Class, [argv, config])
     if (instance instanceof GoCommand) return instance.execute(program)
     // The program shows the help.
-    if (argv.some((word) => word === '--help' || word === '-h')) throw new HelpAsked()
+    if (argv.some((word) => word === '--help' || word === '-h')) throw new HelpRequested()
     return Reflect.apply(Class.run, Class, [argv, config])
   }
   if (program?.config === undefined) return run()

@@ -27,8 +27,8 @@ export class UnknownCommand extends UsageError {
 }
 
 /** Thrown when `--help` is among the words of a command, so that the program shows the help. */
-export class HelpAsked extends Error {
-  override readonly name = 'HelpAsked'
+export class HelpRequested extends Error {
+  override readonly name = 'HelpRequested'
 }
 
 /** A command or a hook of a plugin has ended the program. There may be no text. */

@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { FlagError, GoCommand, HelpAsked, runCommand } from '../src/index.ts'
+import { FlagError, GoCommand, HelpRequested, runCommand } from '../src/index.ts'
 
 /** Shows what it was given. */
 class Probe extends GoCommand {
@@ -65,7 +65,7 @@ describe('the words of a command', () => {
   })
 
   it.each(['-h', '--help', 'a -help --nosuch'])('%s asks for help', async (line) => {
-    await expect(run(line)).rejects.toThrow(HelpAsked)
+    await expect(run(line)).rejects.toThrow(HelpRequested)
   })
 
   it('leave a variable its say', async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { helpText, nearest, type ProgramHelp } from '../src/index.ts'
+import { closestMatch, helpText, type ProgramHelp } from '../src/index.ts'
 
 const program: ProgramHelp = {
   name: 'probe',
@@ -86,6 +86,6 @@ describe('the nearest name', () => {
     ['unpined', 'unpinned'],
     ['zzz', undefined],
   ])('of %s is %s', (word, name) => {
-    expect(nearest(word, ['pinned', 'pinning', 'unpinned'])).toBe(name)
+    expect(closestMatch(word, ['pinned', 'pinning', 'unpinned'])).toBe(name)
   })
 })

@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
   Flags,
   GoCommand,
-  HelpAsked,
+  HelpRequested,
   homeFolder,
   type PluginHost,
   type Program,
@@ -132,7 +132,7 @@ describe('commands of plugins', () => {
   it('are those of a table, and need know nothing of the program', async () => {
     const result = await run(['two', 'words', 'a', '-b'], plainHost())
     expect(result).toMatchObject({ result: { args: { first: 'a' }, flags: { b: true } } })
-    await expect(run(['two', 'words', '--help'], plainHost())).rejects.toThrow(HelpAsked)
+    await expect(run(['two', 'words', '--help'], plainHost())).rejects.toThrow(HelpRequested)
   })
 
   it('are the longest that fit the words', async () => {

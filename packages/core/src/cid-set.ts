@@ -1,5 +1,5 @@
 import type { CidText } from '@cluster/interface'
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import { PRINT_WORDS, printOf } from './cid-print.ts'
 import { giveBack, withOwnPages } from './own-pages.ts'
 
@@ -114,6 +114,6 @@ function free({ buffer }: Uint32Array<ArrayBuffer>): void {
 async function freeInTurns(parts: readonly Uint32Array<ArrayBuffer>[]): Promise<void> {
   for (const slots of parts.filter(({ buffer }) => buffer.resizable)) {
     free(slots)
-    await nextTurn()
+    await yieldToEventLoop()
   }
 }

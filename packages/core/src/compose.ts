@@ -6,15 +6,16 @@ import { adoptionTasks } from './adoption/adoption.ts'
 import { BalancedAllocator } from './allocator/balanced.ts'
 import { InFlight } from './allocator/in-flight.ts'
 import { Capacity } from './capacity/capacity.ts'
+import { AdminStates } from './cluster/admin-states.ts'
 import { Cluster } from './cluster/cluster.ts'
 import type { LiveSettings } from './cluster/config.ts'
 import { copiesFrom } from './cluster/copies.ts'
+import type { ClusterDeps } from './cluster/deps.ts'
 import { gatedTracker } from './cluster/gated-tracker.ts'
 import { collectUnattended } from './cluster/gc.ts'
 import { OwnIdentity } from './cluster/identity.ts'
 import { localPeerOf } from './cluster/local-peer.ts'
 import { pingLifetimeMs } from './cluster/metrics-push.ts'
-import type { ClusterParts } from './cluster/parts.ts'
 import { PinsetComparison } from './cluster/pinset-comparison.ts'
 import { Quarantine, refuseDiverged } from './cluster/quarantine.ts'
 import { RemovalWatch } from './cluster/removal-watch.ts'
@@ -22,7 +23,6 @@ import { sourcesOf } from './cluster/sources.ts'
 import { SteadyClock } from './cluster/steady-clock.ts'
 import { SwarmLinks } from './cluster/swarms.ts'
 import { Troubles } from './cluster/troubles.ts'
-import { Upkeep } from './cluster/upkeep.ts'
 import { CommitWatch } from './consensus/commit-watch.ts'
 import { Freshness } from './consensus/freshness.ts'
 import { GatedState } from './consensus/gated-state.ts'
@@ -37,7 +37,7 @@ import type { TagsConfig } from './informer/config.ts'
 import { informersOf, ttlsOf } from './informer/informers.ts'
 import { TagsInformer } from './informer/tags.ts'
 import { PubSubMonitor } from './monitor/monitor.ts'
-import type { PeerEdges, PeerSettings } from './peer-edges.ts'
+import type { PeerAdapters, PeerSettings } from './peer-adapters.ts'
 import { roleOf } from './reconciler/reconciler.ts'
 import { ReplicaObserver } from './replicas/observer.ts'
 import type { LocalPeer } from './rpc/remote-peers.ts'
@@ -49,7 +49,7 @@ import { TracedPins } from './tracker/traced-pins.ts'
 /** On a peer that has just started, reads wait so many milliseconds until it has caught up. Then they are refused. */
 const READ_WAIT_MS = 5_000
 
-export type { PeerEdges, PeerSettings }
+export type { PeerAdapters, PeerSettings }
 
 /** A peer that was put together. It takes part in raft already, and answers requests as far as it can. */
 export interface ComposedPeer extends Startable {
@@ -74,19 +74,19 @@ export interface ComposedPeer extends Startable {
  * of these servers. A peer with a log goes on with that. Throws DATA_DAMAGED, DISK_FAILED, WRONG_CLUSTER.
  */
 export async function composePeer(
-  edges: PeerEdges,
+  adapters: PeerAdapters,
   settings: PeerSettings,
   bootstrap: Configuration | undefined,
 ): Promise<ComposedPeer> {
-  const { self, clock, random, logger, tracing } = edges
+  const { self, clock, random, logger, tracing } = adapters
   const traced = tracing && new TracedPins(tracing)
   const storage = { clock, logger: logger.child('dsstate') }
   const history = await History.open({
     ...storage,
-    stores: edges.history ?? memoryHistoryStores(),
+    stores: adapters.history ?? memoryHistoryStores(),
     settings: settings.cluster.history ?? defaultHistorySettings,
   })
-  const state = await PinState.open({ ...storage, stores: edges.stateStores, journal: history }).catch(
+  const state = await PinState.open({ ...storage, stores: adapters.stateStores, journal: history }).catch(
     async (err: unknown) => {
       await history.close()
       throw err
@@ -94,13 +94,14 @@ export async function composePeer(
   )
   const closeState = () => state.close().finally(() => history.close())
   const isRestart = state.appliedIndex() > 0
-  const raftGate = new TransportGate(edges.raftTransport)
+  const raftGate = new TransportGate(adapters.raftTransport)
   // The gate lets no request through before `comparison` exists.
-  const admits = (request: Request): boolean => !comparison.distrusts(request.from) && (edges.admits?.(request) ?? true)
+  const admits = (request: Request): boolean =>
+    !comparison.distrusts(request.from) && (adapters.admits?.(request) ?? true)
   const watch = new CommitWatch(raftGate.transport, admits)
   const raft = new RaftNode(
     {
-      storage: edges.raftStorage,
+      storage: adapters.raftStorage,
       transport: watch.transport,
       stateMachine: traced?.state(state) ?? state,
       clock,
@@ -110,49 +111,49 @@ export async function composePeer(
     { ...settings.raft, id: self },
   )
   try {
-    await edges.ledger.start()
+    await adapters.ledger.start()
     if (bootstrap !== undefined) await raft.bootstrap(bootstrap)
     await raft.start()
   } catch (err) {
     // The first error is thrown. Errors of stopping are ignored, since only a part has started.
     await raft.stop().catch(() => undefined)
-    await edges.ledger.stop().catch(() => undefined)
+    await adapters.ledger.stop().catch(() => undefined)
     await closeState()
     throw err
   }
 
-  const membership = new Membership({ raft, watch, isConnected: edges.isConnected, logger: logger.child('raft') })
+  const membership = new Membership({ raft, watch, isConnected: adapters.isConnected, logger: logger.child('raft') })
   const freshness = new Freshness({ raft, watch, clock })
   const consensus = new RaftConsensus({
     raft,
     membership,
     state,
-    remote: edges.remote,
+    remote: adapters.remote,
     clock,
     logger: logger.child('raft'),
     tracing,
-    onCommit: edges.onCommit,
+    onCommit: adapters.onCommit,
     waitForLeaderMs: settings.waitForLeaderMs,
     retryDelayMs: settings.retryDelayMs,
     commitRetries: settings.commitRetries,
   })
-  const upkeep = new Upkeep({
-    store: edges.upkeep,
+  const adminStates = new AdminStates({
+    store: adapters.upkeep ?? adapters.adminStates,
     members: () => membership.peers(),
     clock,
     logger: logger.child('cluster'),
   })
-  await upkeep.load()
-  const steadyClock = new SteadyClock(clock, logger.child('cluster'), edges.trustedTime)
+  await adminStates.load()
+  const steadyClock = new SteadyClock(clock, logger.child('cluster'), adapters.trustedTime)
   await steadyClock.load()
   const capacity: Capacity = new Capacity({
-    ...edges,
+    ...adapters,
     state,
     config: settings.disk,
     isHeld: (cid) => history.isHeld(cid),
     metrics: (name) => monitor.latest(name),
     isBusy: (cid) => tracker.isBusy(cid),
-    collect: (options) => collectUnattended(parts, options),
+    collect: (options) => collectUnattended(deps, options),
     logger: logger.child('diskinfo'),
   })
   const ipfs = traced?.ipfs(capacity.ipfs) ?? capacity.ipfs
@@ -162,15 +163,15 @@ export async function composePeer(
     identity: () => identity.current,
     state,
     ipfs,
-    ledger: edges.ledger,
+    ledger: adapters.ledger,
     clock,
     logger: logger.child('pintracker'),
     config: settings.tracker,
     isHeld: (cid) => history.isHeld(cid),
     heldPin: (cid) => history.heldPin(cid),
     handover: (pin, options) => replicas.guard.confirm(pin, { ...options, dropping: [self] }),
-    sources: sourcesOf({ self, members: () => membership.peers(), remote: edges.remote, clock }),
-    copiesOf: copiesFrom({ self, members: () => membership.peers(), remote: edges.remote, clock }),
+    sources: sourcesOf({ self, members: () => membership.peers(), remote: adapters.remote, clock }),
+    copiesOf: copiesFrom({ self, members: () => membership.peers(), remote: adapters.remote, clock }),
     onHold: (...hold) => holds.begin(...hold),
     onDone: (cid) => {
       holds.done(cid)
@@ -181,30 +182,30 @@ export async function composePeer(
   const holds = new AddHolds({
     self,
     ipfs,
-    ledger: edges.ledger,
+    ledger: adapters.ledger,
     state,
     isBusy: (cid) => tracker.isBusy(cid),
     clock,
     logger: logger.child('pintracker'),
   })
-  const adoption = adoptionTasks(edges, { state, tracker, members: () => membership.peers() })
-  const informers = informersOf(settings, { ...edges, tracker, onSpace: (space) => capacity.measured(space) })
+  const adoption = adoptionTasks(adapters, { state, tracker, members: () => membership.peers() })
+  const informers = informersOf(settings, { ...adapters, tracker, onSpace: (space) => capacity.measured(space) })
   const monitor = new PubSubMonitor({
     self,
     members: () => membership.peers(),
-    pubsub: edges.pubsub,
-    codec: edges.metricCodec,
+    pubsub: adapters.pubsub,
+    codec: adapters.metricCodec,
     checkIntervalMs: settings.monitorCheckIntervalMs,
     ttlMs: ttlsOf(informers, pingLifetimeMs(settings.cluster.monitorPingIntervalMs)),
-    isConnected: edges.isConnected,
-    isExcused: (peer) => upkeep.isExcused(peer),
+    isConnected: adapters.isConnected,
+    isExcused: (peer) => adminStates.isExcused(peer),
     clock,
     logger: logger.child('monitor'),
   })
   const changes = new ChangeFeed({ state, catchUp: (options) => consensus.readBarrier(options) })
-  const quarantine = new Quarantine({ ...edges, state, raft, raftGate, membership, stopWork: () => stopWork() })
+  const quarantine = new Quarantine({ ...adapters, state, raft, raftGate, membership, stopWork: () => stopWork() })
   const comparison: PinsetComparison = new PinsetComparison({
-    ...edges,
+    ...adapters,
     members: () => membership.peers(),
     majority: { voters: () => membership.voters(), onDiverged: (found) => quarantine.enter(found) },
     raft,
@@ -214,19 +215,19 @@ export async function composePeer(
   const gate = new ReadGate({ membership, clock, waitMs: READ_WAIT_MS, divergence: () => quarantine.divergence })
   const gatedState = new GatedState(state, gate)
   const replicas: ReplicaObserver = new ReplicaObserver({
-    ...edges,
+    ...adapters,
     members: () => membership.peers(),
     state: gatedState,
     log: state,
     tracker,
-    upkeep,
+    adminStates,
     ipfsId: () => identity.current.ipfsId,
-    role: () => roleOf(parts.settings),
+    role: () => roleOf(deps.settings),
   })
-  const isLeaving = () => upkeep.has('leave', self) || !membership.isMember(self)
-  const parts: ClusterParts = {
+  const isLeaving = () => adminStates.has('leave', self) || !membership.isMember(self)
+  const deps: ClusterDeps = {
     self,
-    version: edges.version,
+    version: adapters.version,
     // A copy, since `configure` changes it.
     settings: { ...settings.cluster },
     identity,
@@ -247,13 +248,13 @@ export async function composePeer(
     capacity,
     askedInVain: new Map(),
     informers,
-    remote: edges.remote,
-    addresses: edges.addresses,
-    host: edges.host,
+    remote: adapters.remote,
+    addresses: adapters.addresses,
+    host: adapters.host,
     comparison,
     peerStatus: () => ({
       ...membership.status(),
-      cluster: edges.clusterId(),
+      cluster: adapters.clusterId(),
       ...(comparison.differences.length > 0 && { differsFrom: comparison.differences }),
       ...(quarantine.divergence && { ready: false, diverged: quarantine.divergence }),
     }),
@@ -263,25 +264,25 @@ export async function composePeer(
     random,
     logger: logger.child('cluster'),
     troubles: new Troubles(logger.child('cluster')),
-    upkeep,
+    adminStates,
     steadyClock,
     replicas,
   }
-  const cluster = new Cluster(parts)
-  const local = localPeerOf(cluster, parts, consensus.asLeader)
+  const cluster = new Cluster(deps)
+  const local = localPeerOf(cluster, deps, consensus.asLeader)
   const links = new SwarmLinks({
     self,
     ipfs,
     monitor,
     members: () => membership.peers(),
-    addresses: edges.addresses,
+    addresses: adapters.addresses,
     intervalMs: settings.connectSwarmsIntervalMs,
     onConnected: () => tracker.searchAgain(),
     clock,
     logger: logger.child('ipfshttp'),
   })
   const removal = new RemovalWatch({
-    ...edges,
+    ...adapters,
     membership,
     intervalMs: settings.cluster.peerWatchIntervalMs,
     logger: logger.child('cluster'),
@@ -310,8 +311,8 @@ export async function composePeer(
     for (const task of tasks.reverse()) await task.stop()
     await capacity.stop()
     await monitor.stop()
-    await upkeep.stop()
-    await edges.ledger.stop()
+    await adminStates.stop()
+    await adapters.ledger.stop()
     await closeState()
   }
   let stopping: Promise<void> | undefined

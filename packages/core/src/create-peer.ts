@@ -5,15 +5,15 @@ import { CLUSTER_RPC_PROTOCOL, metricCodec, RpcClient } from '@cluster/rpc'
 import { silentLogger, systemClock, systemRandom } from '@cluster/runtime'
 import type { Libp2p } from '@libp2p/interface'
 import { LevelSizeStore } from './capacity/level-size-store.ts'
+import { adminStateFile } from './cluster/admin-state-file.ts'
 import type { ClusterSettings } from './cluster/config.ts'
 import { quarantineFiles } from './cluster/quarantine-files.ts'
 import { trustedTimeFile } from './cluster/trusted-time-file.ts'
-import { upkeepFile } from './cluster/upkeep-file.ts'
-import { type ComposedPeer, composePeer, type PeerEdges, type PeerSettings } from './compose.ts'
+import { type ComposedPeer, composePeer, type PeerAdapters, type PeerSettings } from './compose.ts'
 import { RaftFolder } from './consensus/raft-folder.ts'
 import { defaultSettings } from './default-settings.ts'
 import { levelHistoryStores } from './history/stores.ts'
-import { libp2pEdges } from './libp2p-edges.ts'
+import { libp2pAdapters } from './libp2p-edges.ts'
 import { peerMethods } from './rpc/methods.ts'
 import { createRemotePeers } from './rpc/rpc-remote-peers.ts'
 import { levelStores } from './state/level-stores.ts'
@@ -25,7 +25,7 @@ import { MemoryLedger } from './tracker/memory-ledger.ts'
 const ALONE = '12D3KooWFjHyoJwExwWbdcrenpFxmqxurWAvWdKMQ5nwFTnzmg2m'
 
 /** Everything but `ipfs` has a default. Further edges of the peer, such as `clock` or `logger`, can be given, too. */
-export interface PeerOptions extends Partial<Omit<PeerEdges, 'ipfs'>> {
+export interface PeerOptions extends Partial<Omit<PeerAdapters, 'ipfs'>> {
   /** Holds the content. It is started and stopped with the peer. */
   readonly ipfs: IpfsConnector
   /** Keeps the pinset. Without a folder the peer forgets it when it stops. */
@@ -39,6 +39,8 @@ export interface PeerOptions extends Partial<Omit<PeerEdges, 'ipfs'>> {
    * The peers that found the cluster, the same list on each of them. By default it is this peer alone. With an empty list
    * the peer waits until a member calls `cluster.peerAdd` with its id. A peer that has a log goes on with that.
    */
+  readonly initPeerset?: readonly PeerId[]
+  /** @deprecated Use `initPeerset`. */
   readonly founders?: readonly PeerId[]
   readonly settings?: Partial<Omit<PeerSettings, 'cluster'>> & { readonly cluster?: Partial<ClusterSettings> }
 }
@@ -48,13 +50,13 @@ export interface PeerOptions extends Partial<Omit<PeerEdges, 'ipfs'>> {
  * process running until it is stopped.
  */
 export async function createPeer(options: PeerOptions): Promise<ComposedPeer> {
-  const { ipfs, folder, libp2p, founders, settings, ...given } = options
+  const { ipfs, folder, libp2p, founders, initPeerset = founders, settings, ...given } = options
   const { clock = systemClock, random = systemRandom, logger = silentLogger } = given
-  const network = libp2p && libp2pEdges(libp2p, { clock, logger })
-  const edges = network?.edges ?? loneEdges(clock)
-  const self = given.self ?? edges.self
+  const network = libp2p && libp2pAdapters(libp2p, { clock, logger })
+  const adapters = network?.adapters ?? standaloneAdapters(clock)
+  const self = given.self ?? adapters.self
   const stored = folder === undefined ? inMemory() : await inFolder(folder, { self, clock, logger })
-  const voters = (founders ?? [self]).map((id) => ({ id, suffrage: 'voter' as const }))
+  const voters = (initPeerset ?? [self]).map((id) => ({ id, suffrage: 'voter' as const }))
   // The timers of the clock do not keep a process running.
   const alive = setInterval(() => undefined, 2 ** 30)
   const stops = [() => ipfs.stop()]
@@ -78,7 +80,7 @@ export async function createPeer(options: PeerOptions): Promise<ComposedPeer> {
         pubsub: { publish: async () => {}, subscribe: () => {} },
         metricCodec: { encode: (metric) => metricCodec.encode(metric), decode: (data) => metricCodec.decode(data) },
         clusterId: () => undefined,
-        ...edges,
+        ...adapters,
         ...stored,
         ...given,
         clock,
@@ -105,7 +107,7 @@ export async function createPeer(options: PeerOptions): Promise<ComposedPeer> {
 
 const inMemory = () => ({ raftStorage: new MemoryStorage(), stateStores: memoryStores(), ledger: new MemoryLedger() })
 
-async function inFolder(path: string, { self, clock, logger }: Pick<PeerEdges, 'self' | 'clock' | 'logger'>) {
+async function inFolder(path: string, { self, clock, logger }: Pick<PeerAdapters, 'self' | 'clock' | 'logger'>) {
   const folder = new RaftFolder(join(path, 'raft'))
   await folder.create()
   return {
@@ -115,12 +117,12 @@ async function inFolder(path: string, { self, clock, logger }: Pick<PeerEdges, '
     history: levelHistoryStores(folder.historyPath),
     sizes: new LevelSizeStore(folder.sizesPath, { clock, logger: logger.child('diskinfo') }),
     trustedTime: trustedTimeFile(folder.path),
-    upkeep: upkeepFile(folder.path),
+    adminStates: adminStateFile(folder.path),
     quarantine: quarantineFiles(folder.path),
   }
 }
 
-function loneEdges(clock: PeerEdges['clock']) {
+function standaloneAdapters(clock: PeerAdapters['clock']) {
   const openStream = (peer: PeerId) => Promise.reject(new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] }))
   const client = new RpcClient({ methods: peerMethods, protocol: CLUSTER_RPC_PROTOCOL, openStream, clock })
   return {

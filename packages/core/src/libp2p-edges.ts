@@ -3,22 +3,22 @@ import { AddressBook } from '@cluster/peerstore'
 import { Libp2pTransport } from '@cluster/raft'
 import { CLUSTER_RPC_PROTOCOL, RpcClient, RpcServer, streamOpener } from '@cluster/rpc'
 import type { Libp2p } from '@libp2p/interface'
-import type { ComposedPeer, PeerEdges } from './compose.ts'
+import type { ComposedPeer, PeerAdapters } from './compose.ts'
 import { peerMethods } from './rpc/methods.ts'
 import { rpcHandlers } from './rpc/rpc-handlers.ts'
 import { createRemotePeers } from './rpc/rpc-remote-peers.ts'
 
-type NetworkEdges = Pick<PeerEdges, 'self' | 'raftTransport' | 'remote' | 'addresses' | 'host' | 'isConnected'>
+type NetworkAdapters = Pick<PeerAdapters, 'self' | 'raftTransport' | 'remote' | 'addresses' | 'host' | 'isConnected'>
 
-export interface Libp2pEdges {
-  readonly edges: NetworkEdges
+export interface Libp2pAdapters {
+  readonly adapters: NetworkAdapters
   /** Answers other peers. Calls that change the cluster are for members only. */
   serve(peer: ComposedPeer): Promise<void>
   stop(): Promise<void>
 }
 
 /** Connects a peer with others through a libp2p node, which the caller starts and stops. */
-export function libp2pEdges(libp2p: Libp2p, { clock, logger }: { clock: Clock; logger: Logger }): Libp2pEdges {
+export function libp2pAdapters(libp2p: Libp2p, { clock, logger }: { clock: Clock; logger: Logger }): Libp2pAdapters {
   const self = libp2p.peerId.toString()
   const book = new AddressBook({ file: undefined, self, logger })
   const openStream = streamOpener({ libp2p, addressesOf: (peer) => book.addressesOf(peer) })
@@ -26,7 +26,7 @@ export function libp2pEdges(libp2p: Libp2p, { clock, logger }: { clock: Clock; l
   const protocol = CLUSTER_RPC_PROTOCOL
   let server: RpcServer<typeof methods> | undefined
   return {
-    edges: {
+    adapters: {
       self,
       raftTransport: new Libp2pTransport({ libp2p, openStream, clock, logger: logger.child('raftlib') }),
       remote: createRemotePeers(new RpcClient({ methods, protocol, openStream, clock })),

@@ -1,5 +1,5 @@
 import type { CidText, Clock, Logger, Timer } from '@cluster/interface'
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 
 export interface WriteBufferOptions<V> {
   readonly clock: Clock
@@ -67,7 +67,7 @@ export class WriteBuffer<V> {
    * with them.
    */
   flush(): Promise<void> {
-    this.#next ??= this.#current.then(nextTurn).then(() => this.#writeNow())
+    this.#next ??= this.#current.then(yieldToEventLoop).then(() => this.#writeNow())
     return this.#next
   }
 

@@ -1,4 +1,4 @@
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import { describe, expect, it } from 'vitest'
 import { CidSet } from '../src/cid-set.ts'
 import { cidOf } from './support/cids.ts'
@@ -29,7 +29,7 @@ describe('a set of CIDs', () => {
     for (const text of texts) set.add(text)
     set.clear()
     for (const text of texts) set.add(text)
-    for (let turn = 0; turn < 300; turn++) await nextTurn()
+    for (let turn = 0; turn < 300; turn++) await yieldToEventLoop()
     expect(texts.filter((text) => !set.has(text))).toEqual([])
   })
 

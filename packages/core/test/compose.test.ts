@@ -20,7 +20,7 @@ const openStream = () => Promise.reject(new Error('there is no other peer'))
 const client = new RpcClient({ methods: peerMethods, protocol: CLUSTER_RPC_PROTOCOL, openStream, clock })
 
 async function compose(voters: readonly string[]): Promise<ComposedPeer> {
-  const edges = {
+  const adapters = {
     self,
     version: '1.1.6',
     clock,
@@ -39,7 +39,9 @@ async function compose(voters: readonly string[]): Promise<ComposedPeer> {
     isConnected: () => false,
     clusterId: () => undefined,
   }
-  const peer = await composePeer(edges, defaultSettings, { servers: voters.map((id) => ({ id, suffrage: 'voter' })) })
+  const peer = await composePeer(adapters, defaultSettings, {
+    servers: voters.map((id) => ({ id, suffrage: 'voter' })),
+  })
   onTestFinished(async () => {
     const stopped = peer.stop()
     for (let i = 0; i < 10; i++) await clock.advance(1_000)

@@ -60,10 +60,12 @@ it('two peers found a cluster over libp2p, and a third one joins it', async () =
     [ben, cleo],
   ] as const)
     await from.dial(to.getMultiaddrs())
-  const founders = ids.slice(0, 2)
-  const peers = await Promise.all([anna, ben].map((libp2p) => createPeer({ ipfs: new FakeIpfs(), libp2p, founders })))
+  const initPeerset = ids.slice(0, 2)
+  const peers = await Promise.all(
+    [anna, ben].map((libp2p) => createPeer({ ipfs: new FakeIpfs(), libp2p, initPeerset })),
+  )
   const [first] = peers
-  const third = createPeer({ ipfs: new FakeIpfs(), libp2p: cleo, founders: [] })
+  const third = createPeer({ ipfs: new FakeIpfs(), libp2p: cleo, initPeerset: [] })
   onTestFinished(async () => void (await Promise.all([...peers, await third].map((peer) => peer.stop()))))
 
   await first?.cluster.pin(pinOf(cidOf('a')))

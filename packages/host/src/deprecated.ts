@@ -1,10 +1,22 @@
 /** Former names that the first release exported. They stay importable, but should not be used. */
 
 export type {
-  /** @deprecated Use `HostParts`. */
-  HostParts as HostDeps,
+  /** @deprecated Use `HostDeps`. */
+  HostDeps as HostParts,
 } from './host.ts'
+export {
+  /** @deprecated Use `onDuplicateIdentity`. */
+  onDuplicateIdentity as onTwin,
+} from './instances.ts'
 export type {
-  /** @deprecated Use `MdnsParts`. */
-  MdnsParts as MdnsDeps,
+  /** @deprecated Use `MdnsDeps`. */
+  MdnsDeps as MdnsParts,
 } from './mdns.ts'
+export {
+  /** @deprecated Use `fastNoise`. */
+  fastNoise as thriftyNoise,
+} from './noise-crypto.ts'
+export {
+  /** @deprecated Use `pacedYamux`. */
+  pacedYamux as thriftyYamux,
+} from './yamux/index.ts'

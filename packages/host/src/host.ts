@@ -2,11 +2,11 @@ import {
   ClusterError,
   errorText,
   type Logger,
+  logListenAddresses,
   type MultiaddrText,
-  neverItself,
-  tellListening,
+  selfDialGater,
 } from '@cluster/interface'
-import { AddressBook, seenAt, throughMapping, usableFrom, withPeerId } from '@cluster/peerstore'
+import { AddressBook, seenAt, usableFrom, withPeerId, withPortMapping } from '@cluster/peerstore'
 import { silentLogger } from '@cluster/runtime'
 import { type GossipSub, gossipsub } from '@libp2p/gossipsub'
 import { type Identify, identify, identifyPush } from '@libp2p/identify'
@@ -25,11 +25,11 @@ import { gossipOptions } from './gossip.ts'
 import { watchInstances } from './instances.ts'
 import { libp2pLogger } from './libp2p-logger.ts'
 import { noticeMoves } from './moved.ts'
-import { thriftyNoise } from './noise-crypto.ts'
+import { fastNoise } from './noise-crypto.ts'
 import { privateNetwork } from './private-network.ts'
 import { renewGossip } from './renew-gossip.ts'
 import { strangerReport } from './stranger-report.ts'
-import { thriftyYamux } from './yamux/index.ts'
+import { pacedYamux } from './yamux/index.ts'
 
 export type HostServices = {
   identify: Identify
@@ -40,7 +40,7 @@ export type HostServices = {
 }
 export type Host = Libp2p<HostServices>
 
-export interface HostParts {
+export interface HostDeps {
   privateKey: PrivateKey
   /** Default: an empty one in memory. */
   book?: AddressBook
@@ -63,10 +63,10 @@ const EARLY_STREAMS_MAX = 1_000
  * The libp2p host of a cluster peer, not started yet. Register the protocol handlers before `start`: a Go peer
  * remembers the protocols that identify has told it (docs/go/network.md#identify). `start` throws PORT_IN_USE.
  */
-export async function createHost(parts: HostParts, settings: Partial<HostConfig> = {}): Promise<Host> {
+export async function createHost(deps: HostDeps, settings: Partial<HostConfig> = {}): Promise<Host> {
   const config = { ...defaultHostConfig, ...settings }
-  const { privateKey, logger = silentLogger, agentVersion = 'ipfs-cluster-typescript' } = parts
-  const book = parts.book ?? new AddressBook({ self: peerIdFromPrivateKey(privateKey).toString(), logger })
+  const { privateKey, logger = silentLogger, agentVersion = 'ipfs-cluster-typescript' } = deps
+  const book = deps.book ?? new AddressBook({ self: peerIdFromPrivateKey(privateKey).toString(), logger })
   const host: Host = await createLibp2p({
     start: false,
     privateKey,
@@ -77,12 +77,12 @@ export async function createHost(parts: HostParts, settings: Partial<HostConfig>
       announceFilter: announceFilter(config.noAnnounce),
     },
     transports: [tcp()],
-    ...withMetrics(parts.bandwidth),
+    ...withMetrics(deps.bandwidth),
     ...(config.secret ? { connectionProtector: protectorOf(config.secret, logger) } : {}),
-    connectionEncrypters: [thriftyNoise()],
-    streamMuxers: [thriftyYamux({ maxEarlyStreams: EARLY_STREAMS_MAX })],
-    ...(parts.dns ? { dns: parts.dns } : {}),
-    connectionGater: neverItself(() => host.getMultiaddrs()),
+    connectionEncrypters: [fastNoise()],
+    streamMuxers: [pacedYamux({ maxEarlyStreams: EARLY_STREAMS_MAX })],
+    ...(deps.dns ? { dns: deps.dns } : {}),
+    connectionGater: selfDialGater(() => host.getMultiaddrs()),
     connectionManager: {
       // Many peers on one machine, or behind one NAT, may start at the same moment. There may also be connections that
       // send nothing, which are pending for ten seconds.
@@ -96,7 +96,7 @@ export async function createHost(parts: HostParts, settings: Partial<HostConfig>
     },
     logger: libp2pLogger(logger.child('libp2p')),
     services: {
-      tellListening,
+      logListenAddresses,
       identify: identify({ maxInboundStreams: 8, maxOutboundStreams: 8 }),
       identifyPush: identifyPush({ maxInboundStreams: 8, maxOutboundStreams: 8 }),
       ping: ping({ maxInboundStreams: 8, maxOutboundStreams: 8 }),
@@ -163,7 +163,7 @@ function learnFrom(
   const usable = usableFrom(all, connectedAt)
   if (usable.length === 0) return
   const seen = seenAt(book.addressesOf(peer), usable, connectedAt)
-  const guessed = result.connection.direction === 'inbound' ? throughMapping(usable, [connectedAt]) : []
+  const guessed = result.connection.direction === 'inbound' ? withPortMapping(usable, [connectedAt]) : []
   book.replace(peer, [...seen, ...guessed, ...usable]).catch((err: unknown) => logger.error(errorText(err)))
   if (guessed.length === 0) return
   // The DHT tells others the addresses that libp2p has stored.

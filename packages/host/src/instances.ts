@@ -123,7 +123,10 @@ async function tellTwin(connection: Connection, place: string): Promise<void> {
  * `place` says where that process runs. Any peer with the secret can say so: it is for the listener to know whether `from`
  * is a member. Call this before the host starts.
  */
-export async function onTwin(host: Libp2p, listener: (place: string, from: string) => void): Promise<void> {
+export async function onDuplicateIdentity(
+  host: Libp2p,
+  listener: (place: string, from: string) => void,
+): Promise<void> {
   const read = async (stream: Stream, from: string): Promise<void> => {
     let place = ''
     for await (const chunk of stream) {

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { networkInterfaces } from 'node:os'
 import { errorText, type Logger, type MultiaddrText, type PeerId, type Startable } from '@cluster/interface'
-import { fromOutside } from '@cluster/peerstore'
+import { withoutLoopback } from '@cluster/peerstore'
 import multicastDns from 'multicast-dns'
 
 /** The service that Go peers look for (docs/go/network.md#mdns). */
@@ -19,7 +19,7 @@ const ANSWER_INTERVAL_MS = 1_000
 /** A text in DNS has at most 255 bytes. Longer addresses are left out. */
 const TXT_BYTES_MAX = 255
 
-export interface MdnsParts {
+export interface MdnsDeps {
   self: PeerId
   /** The addresses of this peer, each with /p2p/<self> at its end. */
   addresses: () => readonly MultiaddrText[]
@@ -35,7 +35,7 @@ export interface MdnsParts {
  * connect if they have the secret.
  */
 export class MdnsDiscovery implements Startable {
-  readonly #parts: MdnsParts
+  readonly #deps: MdnsDeps
   /** Random, as in Go, where this name has 32 to 63 characters. */
   readonly #instance = randomBytes(20).toString('hex')
   #mdns: multicastDns.MulticastDNS | undefined
@@ -44,12 +44,12 @@ export class MdnsDiscovery implements Startable {
   /** Set while an answer has to wait. */
   #late: NodeJS.Timeout | undefined
 
-  constructor(parts: MdnsParts) {
-    this.#parts = parts
+  constructor(deps: MdnsDeps) {
+    this.#deps = deps
   }
 
   async start(): Promise<void> {
-    const { logger, openNetwork = openLocalNetwork } = this.#parts
+    const { logger, openNetwork = openLocalNetwork } = this.#deps
     const mdns = openNetwork()
     this.#mdns = mdns
     // Some networks have no multicast, for example in containers. This is no reason to stop: peers can be found by
@@ -97,8 +97,8 @@ export class MdnsDiscovery implements Startable {
 
   #tell(): void {
     this.#answeredMs = performance.now()
-    const addresses = this.#parts.addresses().filter((address) => /^\/ip[46]\/[^/]+\/tcp\/\d+\/p2p\//.test(address))
-    const [first] = fromOutside(addresses)
+    const addresses = this.#deps.addresses().filter((address) => /^\/ip[46]\/[^/]+\/tcp\/\d+\/p2p\//.test(address))
+    const [first] = withoutLoopback(addresses)
     if (first === undefined) return
     const instance = `${this.#instance}.${SERVICE}`
     const host = `${this.#instance}.local`
@@ -125,11 +125,9 @@ export class MdnsDiscovery implements Startable {
     )
     // Anybody may answer, so that only IP addresses are accepted. Names would be kept for ever, and would replace the
     // IP addresses in the peerstore file.
-    const others = found.filter(
-      (address) => /^\/ip[46]\/.*\/p2p\//.test(address) && !address.endsWith(this.#parts.self),
-    )
+    const others = found.filter((address) => /^\/ip[46]\/.*\/p2p\//.test(address) && !address.endsWith(this.#deps.self))
     // Loopback addresses are only used if the peer has no other address: they may be those of another machine.
-    if (others.length > 0) this.#parts.onPeer(fromOutside(others))
+    if (others.length > 0) this.#deps.onPeer(withoutLoopback(others))
   }
 }
 

@@ -93,4 +93,4 @@ export const noiseCrypto: ICryptoInterface = {
 }
 
 /** libp2p-noise with this cryptography. */
-export const thriftyNoise = (): ReturnType<typeof noise> => noise({ crypto: noiseCrypto })
+export const fastNoise = (): ReturnType<typeof noise> => noise({ crypto: noiseCrypto })

@@ -9,7 +9,7 @@ import {
   defaultPubSubConfig,
   type Host,
   type HostConfig,
-  type HostParts,
+  type HostDeps,
   startHost,
 } from '../src/index.ts'
 
@@ -28,7 +28,7 @@ export const SECRET = new Uint8Array(32).fill(7)
 export interface TestPeerExtras {
   privateKey?: PrivateKey
   agentVersion?: string
-  dns?: HostParts['dns']
+  dns?: HostDeps['dns']
   /** Of what keeps members connected. */
   clock?: Clock
 }

@@ -1,7 +1,7 @@
 import { eventually } from '@cluster/testkit'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { describe, expect, it } from 'vitest'
-import { instanceAgent, onTwin } from '../src/index.ts'
+import { instanceAgent, onDuplicateIdentity } from '../src/index.ts'
 import { startPeer, type TestPeer } from './hosts.ts'
 
 const AGENT = 'ipfs-cluster-typescript/1.2.3'
@@ -29,8 +29,8 @@ describe('two processes with one identity', () => {
     await using copy = await startPeer({}, { privateKey, agentVersion: instanceAgent(AGENT, now) })
     await using one = await startPeer({}, { privateKey, agentVersion: instanceAgent(AGENT, now - 60_000) })
     const told: string[] = []
-    await onTwin(copy.host, (place) => told.push(`copy ${place}`))
-    await onTwin(one.host, (place) => told.push(`one ${place}`))
+    await onDuplicateIdentity(copy.host, (place) => told.push(`copy ${place}`))
+    await onDuplicateIdentity(one.host, (place) => told.push(`one ${place}`))
     for (const peer of [copy, one]) await peer.book.learn(member.addresses())
     await copy.connections.connect(member.id)
     await one.connections.connect(member.id)

@@ -17,7 +17,7 @@ import {
   RST,
   SYN,
 } from '../src/yamux/frames.ts'
-import { thriftyYamux } from '../src/yamux/index.ts'
+import { pacedYamux } from '../src/yamux/index.ts'
 import { Outbox } from '../src/yamux/outbox.ts'
 import { FIRST_WINDOW, Windows } from '../src/yamux/windows.ts'
 import { drained } from './counted-stream.ts'
@@ -140,9 +140,9 @@ describe('a window', () => {
 })
 
 it.each([
-  ['to another', thriftyYamux, thriftyYamux],
-  ['to the plain library', thriftyYamux, yamux],
-  ['from the plain library', yamux, thriftyYamux],
+  ['to another', pacedYamux, pacedYamux],
+  ['to the plain library', pacedYamux, yamux],
+  ['from the plain library', yamux, pacedYamux],
 ])('streams arrive whole %s, also if their reader pauses and the connection is closed at once', async (_, from, to) => {
   const [near, far] = multiaddrConnectionPair()
   const [sender, receiver] = [from()().createStreamMuxer(near), to()().createStreamMuxer(far)]

@@ -5,7 +5,7 @@ const PLACE = /^(?:\[([^\]]+)\]|([\w.:-]+?))(?::|\/tcp\/|\/)(\d+)(\/p2p\/\w+)?\/
  * The error text for a wrong multiaddress: `why`, and the correct form if that can be guessed. People write
  * `0.0.0.0:9094`, `http://ipfs:5001`, `/ip4/ipfs/tcp/5001` and `/ip4/127.0.0.1/9094`.
  */
-export function slipInAddress(text: string, why: string): string {
+export function addressTypoHint(text: string, why: string): string {
   const [, inBrackets, plain = '', port, peer = ''] = PLACE.exec(text.replace(SCHEME, '')) ?? []
   if (port === undefined) return why
   const host = inBrackets ?? plain

@@ -1,7 +1,7 @@
 import type { CidText } from './pin.ts'
 
 /** What a backup says about itself in its last line, `{"backup":{…}}`. The lines before it are pins. */
-export interface BackupFacts {
+export interface BackupTrailer {
   readonly format: typeof BACKUP_FORMAT
   /** The identity of the cluster; `null` where Go peers have founded it. */
   readonly cluster: string | null
@@ -17,9 +17,9 @@ export interface BackupFacts {
 export const BACKUP_FORMAT = 1
 
 /** Undefined for a line that is a pin. Throws if a newer version has written the backup. */
-export const backupFactsOf = (line: unknown): BackupFacts | undefined => {
+export const backupTrailerOf = (line: unknown): BackupTrailer | undefined => {
   if (typeof line !== 'object' || line === null || !('backup' in line)) return undefined
-  const facts = line.backup as Partial<Record<keyof BackupFacts, unknown>> | null // each key is checked below
+  const facts = line.backup as Partial<Record<keyof BackupTrailer, unknown>> | null // each key is checked below
   const { format, cluster, index, pins, time, sha256 } = facts ?? {}
   if (typeof format === 'number' && format > BACKUP_FORMAT)
     throw new TypeError(

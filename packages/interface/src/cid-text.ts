@@ -16,7 +16,7 @@ const V0_LAST = 'QmfZy5bvk7a3DQAjCbGNtmrPXWkyVvPrdnZMyBZ5q5ieKG'
 export const hasV0Form = (text: string): boolean => V0.test(text)
 
 /** True for most CIDs in their canonical form. False means that the text must be decoded to find out, which is slow. */
-export const isUsualCid = (text: string): text is CidText =>
+export const isCommonCid = (text: string): text is CidText =>
   USUAL_V1.test(text) || (hasV0Form(text) && text >= V0_FIRST && text <= V0_LAST)
 
 /** White space, and invisible characters, which come along when text is copied from a page. */
@@ -52,7 +52,7 @@ export function contentPath(written: string): string | undefined {
 
 /** The CID in a text that somebody has copied, such as the URL of a gateway. A text without a CID is returned as it is. */
 export function cidIn(written: string): string {
-  if (isUsualCid(written)) return written
+  if (isCommonCid(written)) return written
   const [, cid] = /^\/ipfs\/([^/]+)\/?$/.exec(contentPath(written) ?? '') ?? []
   return cid ?? written
 }
@@ -72,7 +72,7 @@ const visible = (character: string): string =>
     : JSON.stringify(character)
 
 /** What is wrong with a text that looks like a CID but cannot be decoded. Undefined if that is not clear. */
-export function slipInCid(text: string): string | undefined {
+export function cidTypoHint(text: string): string | undefined {
   if (text.length < LENGTH_MIN) return undefined
   const isV0 = text.startsWith('Qm')
   if (/^Qm/i.test(text) && !isV0 && (text === text.toUpperCase() || text === text.toLowerCase()))

@@ -269,7 +269,7 @@ export const ERRORS: ErrorTable = {
   TWO_HISTORIES: {
     text: ({ index, leader }) =>
       `this peer and the cluster that ${leader} leads have different pins since log entry ${index}: both were acknowledged, so neither side is thrown away`,
-    fix: 'bring the pins of this peer over as docs/operations/two-histories.md says: `state export`, `state cleanup`, join, `ipfs-cluster-ctl pin import`',
+    fix: 'bring the pins of this peer over as docs/operations/split-brain.md says: `state export`, `state cleanup`, join, `ipfs-cluster-ctl pin import`',
   },
   NEWER_DATA: {
     text: ({ folder, version, format, known }) =>
@@ -283,7 +283,7 @@ export const ERRORS: ErrorTable = {
   PINSETS_DIFFER: {
     text: ({ peer, other, index }) =>
       `${peer} and ${other} had different pins behind log entry ${index}: the cluster has come apart, and has two histories`,
-    fix: 'if one of them was moved to another cluster, run `ipfs-cluster-ctl peers rm` for it in the old one; otherwise lead the cluster back to one, with the pins of both: docs/operations/two-histories.md says how',
+    fix: 'if one of them was moved to another cluster, run `ipfs-cluster-ctl peers rm` for it in the old one; otherwise lead the cluster back to one, with the pins of both: docs/operations/split-brain.md says how',
   },
   PINSET_DIVERGED: {
     text: ({ index, majority, file }) =>
@@ -291,7 +291,7 @@ export const ERRORS: ErrorTable = {
       `${file === undefined ? 'Its pins are not saved in a file' : `Its pins are saved in ${file}`}. To merge them: stop this peer, run ` +
       `${file === undefined ? '`ipfs-cluster-service state export --file pins.json` and ' : ''}\`ipfs-cluster-service state cleanup\`, ` +
       `start it with \`daemon --bootstrap\` and the address of a member, then run \`ipfs-cluster-ctl pin import ${file ?? 'pins.json'}\``,
-    fix: 'use another peer until then; docs/operations/two-histories.md has the details',
+    fix: 'use another peer until then; docs/operations/split-brain.md has the details',
   },
   INTERNAL: {
     text: ({ why }) => why,

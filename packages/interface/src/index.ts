@@ -13,18 +13,28 @@
 
 import './node-version.ts'
 
-export { isLoopback, slipInAddress } from './address-text.ts'
+export { addressTypoHint, isLoopback } from './address-text.ts'
+export type { AdminApi, DrainOptions } from './admin.ts'
 export {
   BACKUP_FORMAT,
-  type BackupFacts,
+  type BackupTrailer,
   type BulkOptions,
-  backupFactsOf,
+  backupTrailerOf,
   type RestoredPin,
   type RestoreOptions,
 } from './backup.ts'
-export { cidIn, contentPath, hasV0Form, isPathNamespace, isUsualCid, PATH_NAMESPACES, slipInCid } from './cid-text.ts'
+export {
+  cidIn,
+  cidTypoHint,
+  contentPath,
+  hasV0Form,
+  isCommonCid,
+  isPathNamespace,
+  PATH_NAMESPACES,
+} from './cid-text.ts'
 export type { ConfigChange, ConfigReload, ConfigValue } from './config-reload.ts'
 export type { ContentEntry, ContentFile } from './content.ts'
+export * from './deprecated.ts'
 export { formatGoDuration, parseGoDuration } from './duration.ts'
 export { goDuration, positiveDuration } from './duration-codec.ts'
 export { ERROR_DATA } from './error-data.ts'
@@ -50,9 +60,9 @@ export type {
   OperationSummary,
   Purged,
 } from './history.ts'
-export { faultOfJson } from './json-fault.ts'
+export { diagnoseJsonError } from './json-fault.ts'
 export { isObject } from './json-object.ts'
-export { isAmong, neverItself, tellListening } from './listening.ts'
+export { isAmong, logListenAddresses, selfDialGater } from './listening.ts'
 export { ObjectReader } from './object-reader.ts'
 export type { ClusterOverview, MetricHistory, PeerOverview, PeerWork } from './overview.ts'
 export {
@@ -63,12 +73,12 @@ export {
   type IpfsId,
   type Metric,
   PEER_ROLES,
+  type PeerAdminState,
   type PeerDrain,
   type PeerInfo,
   type PeerRemoval,
   type PeerRole,
   type PeerShare,
-  type PeerUpkeep,
   type PingValue,
   type Rebalance,
   type RepoGc,
@@ -110,7 +120,6 @@ export type {
   ClusterApi,
   ConnectOptions,
   Consensus,
-  CopiesOf,
   DecidePin,
   HoldNode,
   Informer,
@@ -126,12 +135,13 @@ export type {
   PinTracker,
   ReadBack,
   ReadBackOptions,
+  ReplicaSource,
   StateChange,
   StateReader,
   UnpinOptions,
   WriteOptions,
 } from './ports.ts'
-export { standingOf, successorOf, withSuccessor } from './replacement.ts'
+export { replicationStatusOf, successorOf, withSuccessor } from './replacement.ts'
 export {
   type BlockedPins,
   isUnderReplicated,
@@ -145,13 +155,13 @@ export {
 } from './replicas.ts'
 export type {
   AbortOptions,
-  Asker,
   ChangeOptions,
   Clock,
   LogFields,
   Logger,
   LogLevels,
   Random,
+  Requester,
   Startable,
   Timer,
   Tracing,
@@ -167,7 +177,6 @@ export {
   type StatusFilter,
   TrackerStatus,
 } from './status.ts'
-export { decodeLoosely, decodeText, notUtf8, Utf8Stream } from './text.ts'
+export { decodeLossy, decodeText, notUtf8, Utf8Stream } from './text.ts'
 export { formatTime, isUnsetTime, millisOf, nanosOf, parseTime } from './time.ts'
-export type { DrainOptions, UpkeepApi } from './upkeep.ts'
 export type { PinFault, PinsetCheck, VerifyOptions } from './verify.ts'

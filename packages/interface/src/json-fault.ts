@@ -56,7 +56,7 @@ function slipAt(text: string, offset: number, message: string): { what: string; 
 }
 
 /** Where `JSON.parse` stopped with this error, and the mistake that people make there, if it is one of the common ones. */
-export function faultOfJson(text: string, err: unknown): { offset: number; mistake: string | undefined } {
+export function diagnoseJsonError(text: string, err: unknown): { offset: number; mistake: string | undefined } {
   const message = errorText(err)
   const offset = offsetOf(text, message)
   const slip = slipAt(text, offset, message)

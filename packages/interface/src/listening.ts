@@ -7,7 +7,7 @@ interface AddressManager<Address extends { type: string; verified: boolean }> {
  * A service for a libp2p host. With it the host tells others all addresses that it listens on. Without it, libp2p 3
  * does not tell public ones before AutoNAT has confirmed them, and AutoNAT asks unknown hosts on the internet.
  */
-export function tellListening<Address extends { type: string; verified: boolean }>({
+export function logListenAddresses<Address extends { type: string; verified: boolean }>({
   addressManager,
 }: {
   addressManager: AddressManager<Address>
@@ -29,6 +29,6 @@ export const isAmong = (addresses: readonly { toString(): string }[], address: {
  * also one of this host, such as loopback or the address that every container has. Only this host itself would answer
  * there.
  */
-export const neverItself = (own: () => readonly { toString(): string }[]) => ({
+export const selfDialGater = (own: () => readonly { toString(): string }[]) => ({
   denyDialMultiaddr: (address: { toString(): string }): boolean => isAmong(own(), address),
 })

@@ -1,4 +1,4 @@
-import { faultOfJson } from './json-fault.ts'
+import { diagnoseJsonError } from './json-fault.ts'
 import { ObjectScan } from './object-scan.ts'
 import { notUtf8, Utf8Stream } from './text.ts'
 
@@ -154,7 +154,7 @@ const parsed = (text: string): unknown => {
     return JSON.parse(text)
   } catch (err) {
     if (text.length > DIAGNOSED_MAX) throw err
-    const { mistake } = faultOfJson(text, err)
+    const { mistake } = diagnoseJsonError(text, err)
     throw mistake === undefined ? err : new SyntaxError(`no JSON: ${mistake}`, { cause: err })
   }
 }

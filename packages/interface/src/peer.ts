@@ -47,7 +47,7 @@ export interface PeerDrain {
 }
 
 /** Whether a peer is drained or in maintenance. */
-export interface PeerUpkeep {
+export interface PeerAdminState {
   peer: PeerId
   /** The peer gets no new pins. */
   isDrained: boolean

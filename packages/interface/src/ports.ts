@@ -1,3 +1,4 @@
+import type { AdminApi } from './admin.ts'
 import type { ContentEntry, ContentFile } from './content.ts'
 import type { PinExplanation } from './explain.ts'
 import type { HistoryApi } from './history.ts'
@@ -20,7 +21,6 @@ import type { CidText, MultiaddrText, PeerId, Pin, PinOptions, SizedPin } from '
 import type { ReplicaApi } from './replicas.ts'
 import type { AbortOptions, ChangeOptions, Startable } from './runtime.ts'
 import type { GlobalPinInfo, IpfsPinStatus, PinInfo, StatusFilter } from './status.ts'
-import type { UpkeepApi } from './upkeep.ts'
 import type { PinsetCheck, VerifyOptions } from './verify.ts'
 
 /** Where a list of pins begins. */
@@ -127,13 +127,13 @@ export interface PinLocalOptions extends AbortOptions {
 /**
  * Gets copies of a block from other peers, one after the other. There are several, because a copy may be damaged, too.
  */
-export type CopiesOf = (cid: CidText, options: { signal: AbortSignal }) => AsyncIterable<Uint8Array>
+export type ReplicaSource = (cid: CidText, options: { signal: AbortSignal }) => AsyncIterable<Uint8Array>
 
 export interface ReadBackOptions extends PinCallOptions {
   /** Reads every block. Otherwise it reads one random path from the root down. */
   readonly isWhole?: boolean
   /** Gives copies of missing and damaged blocks, which are then stored again. */
-  readonly copiesOf?: CopiesOf
+  readonly copiesOf?: ReplicaSource
 }
 
 /** The result of reading the blocks of a pin from the disk. */
@@ -141,6 +141,8 @@ export interface ReadBack {
   blocks: number
   bytes: number
   /** Blocks that were missing or damaged, and are repaired. */
+  repaired?: number
+  /** @deprecated Use `repaired`. */
   mended: number
   /** Blocks that are still missing or damaged. `why` is about the first one. */
   bad: number
@@ -309,7 +311,7 @@ export interface AddedOutput {
 }
 
 /** Everything that the APIs offer to users: the use cases of a cluster peer. Only this port is known to `rest-api`. */
-export interface ClusterApi extends UpkeepApi, OperatorApi, ReplicaApi, HistoryApi {
+export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryApi {
   id(options?: AbortOptions): Promise<PeerInfo>
   version(): string
   peerStatus(): PeerStatus

@@ -32,7 +32,7 @@ const HOPELESS: ReadonlySet<TrackerStatus> = new Set([
  * Whether enough peers hold a pin. `fault` is set if that cannot happen any more, and says why. A pin on every peer
  * must be held by all peers that answer.
  */
-export function standingOf(pin: Pin, { peerMap }: GlobalPinInfo): { isHeld: boolean; fault?: string } {
+export function replicationStatusOf(pin: Pin, { peerMap }: GlobalPinInfo): { isHeld: boolean; fault?: string } {
   const peers = [...peerMap.values()].filter(({ status }) => status !== TrackerStatus.remote)
   const answering = peers.filter(({ status }) => status !== TrackerStatus.clusterError)
   const needed = isEverywhere(pin) ? answering.length : Math.min(pin.replicationFactorMin, pin.allocations.length)

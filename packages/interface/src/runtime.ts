@@ -5,7 +5,7 @@ export interface AbortOptions {
 }
 
 /** Who has asked for a change. This is only for the log. */
-export interface Asker {
+export interface Requester {
   /** Undefined where an API has no users. */
   readonly user: string | undefined
   /** The IP address from which the request came, or the id of a peer. */
@@ -13,7 +13,7 @@ export interface Asker {
 }
 
 export interface ChangeOptions extends AbortOptions {
-  readonly by?: Asker
+  readonly by?: Requester
 }
 
 /** Parts are started once, in the order in which they depend on each other, and stopped once, in the opposite order. */

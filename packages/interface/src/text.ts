@@ -34,7 +34,7 @@ export function decodeText(bytes: Uint8Array): string {
 }
 
 /** As `decodeText`, but wrong bytes are decoded as `\ufffd`, without an error. */
-export const decodeLoosely = (bytes: Uint8Array): string => new TextDecoder(encodingOf(bytes)).decode(bytes)
+export const decodeLossy = (bytes: Uint8Array): string => new TextDecoder(encodingOf(bytes)).decode(bytes)
 
 function lineOfFault(bytes: Uint8Array): number {
   let line = 1

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { cidIn, contentPath, isUsualCid, slipInCid } from '../src/cid-text.ts'
+import { cidIn, cidTypoHint, contentPath, isCommonCid } from '../src/cid-text.ts'
 
 const V0 = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const V1 = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
@@ -77,6 +77,6 @@ it.each([
   ['QmNo', undefined],
   ['a-long-name-of-something-else', undefined],
 ])('of %s is said: %s', (text, slip) => {
-  expect(slipInCid(text)).toBe(slip)
-  expect(isUsualCid(text)).toBe(false)
+  expect(cidTypoHint(text)).toBe(slip)
+  expect(isCommonCid(text)).toBe(false)
 })

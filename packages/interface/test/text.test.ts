@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { decodeLoosely, decodeText, Utf8Stream } from '../src/text.ts'
+import { decodeLossy, decodeText, Utf8Stream } from '../src/text.ts'
 
 const utf16be = (text: string) => Buffer.from(text, 'utf16le').swap16()
 
@@ -16,7 +16,7 @@ describe('the text of a file', () => {
     ['UTF-16, big-endian, without a mark', utf16be(text)],
   ])('is read from %s', (_name, bytes) => {
     expect(decodeText(bytes)).toBe(text)
-    expect(decodeLoosely(bytes)).toBe(text)
+    expect(decodeLossy(bytes)).toBe(text)
   })
 
   it('is refused in other encodings, with line and cause', () => {
@@ -27,7 +27,7 @@ describe('the text of a file', () => {
     for (const archive of [gzipSync(text), Buffer.from('PK\x03\x04'), Buffer.from('PK\x03\x04abc')])
       expect(() => decodeText(archive)).toThrow('it is compressed: unpack it first')
     expect(() => decodeText(Buffer.from('fffe7b007d', 'hex'))).toThrow('the text is damaged UTF-16LE')
-    expect(decodeLoosely(Buffer.from('caf\xe9', 'latin1'))).toBe('caf\ufffd')
+    expect(decodeLossy(Buffer.from('caf\xe9', 'latin1'))).toBe('caf\ufffd')
   })
 })
 

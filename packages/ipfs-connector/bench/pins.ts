@@ -16,7 +16,7 @@ import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 
 const PINS = 10_000
-const parts = { clock: systemClock, log: new MemoryLogger() }
+const deps = { clock: systemClock, log: new MemoryLogger() }
 
 const blockOf = (data: Uint8Array): Block => {
   const cid = CID.createV1(0x55, create(0x12, createHash('sha256').update(data).digest())).toString()
@@ -43,10 +43,10 @@ const pinAll = (connector: IpfsConnector, blocks: readonly Block[], atATime: num
 
 const child = fork(join(import.meta.dirname, 'fake-kubo.ts'), { execArgv: ['--conditions=@cluster/source'] })
 const [address] = await once(child, 'message')
-const kubo = new KuboConnector({ config: ipfsHttpConfig.parse({ node_multiaddress: address }), ...parts })
+const kubo = new KuboConnector({ config: ipfsHttpConfig.parse({ node_multiaddress: address }), ...deps })
 const folder = await mkdtemp(join(tmpdir(), 'bench-embedded-'))
 const config = embeddedConfig.parse({ folder, listen_multiaddresses: ['/ip4/127.0.0.1/tcp/0'] })
-const embedded = new EmbeddedConnector({ config, ...parts })
+const embedded = new EmbeddedConnector({ config, ...deps })
 await embedded.start()
 
 for (const atATime of [10, 100]) {

@@ -1,4 +1,4 @@
-import { goDuration, slipInAddress } from '@cluster/interface'
+import { addressTypoHint, goDuration } from '@cluster/interface'
 import * as z from 'zod'
 import { endpointOf } from './kubo/endpoint.ts'
 
@@ -11,7 +11,7 @@ export const ipfsHttpConfig = z.strictObject({
     .string()
     .refine((text) => endpointOf(text) !== undefined, {
       error: ({ input }) =>
-        `error parsing ipfs_node_multiaddress: ${slipInAddress(String(input), `${JSON.stringify(input)} is no tcp or unix address`)}`,
+        `error parsing ipfs_node_multiaddress: ${addressTypoHint(String(input), `${JSON.stringify(input)} is no tcp or unix address`)}`,
     })
     .describe(
       'Where its RPC listens: `/ip4`, `/ip6` or `/dns` with `/tcp`, or `/unix/PATH`. `/https` at the end: over TLS.',

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import type { Block, CopiesOf } from '@cluster/interface'
+import type { Block, ReplicaSource } from '@cluster/interface'
 import * as dagCbor from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
@@ -21,7 +21,7 @@ export const joseOver = (below: Block): Block =>
     }),
   )
 
-export const copiesFrom = (blocks: readonly Block[]): CopiesOf =>
+export const copiesFrom = (blocks: readonly Block[]): ReplicaSource =>
   async function* (cid) {
     for (const block of blocks) if (block.cid === cid) yield block.data
   }

@@ -56,7 +56,14 @@ describe('content that cannot be checked is neither intact nor damaged', () => {
     const block = blockOf(CODECS.gitRaw, DATA)
     const { fake, kubo } = await kuboWith(block)
     const direct = { cid: block.cid, maxDepth: 0 }
-    expect(await kubo.readBack(direct, whole)).toEqual({ blocks: 1, bytes: 10, mended: 0, bad: 0, why: '' })
+    expect(await kubo.readBack(direct, whole)).toEqual({
+      blocks: 1,
+      bytes: 10,
+      repaired: 0,
+      mended: 0,
+      bad: 0,
+      why: '',
+    })
     fake.repo.damage(block.cid)
     expect(await kubo.readBack(direct, whole)).toMatchObject({ bad: 1, hasCorruptBlock: true })
   })
@@ -77,7 +84,7 @@ describe('a repair in Kubo', () => {
     const { fake, kubo } = await kuboWith(...blocks)
     for (const { cid } of leaves) fake.repo.damage(cid)
     const found = await kubo.readBack(pinOf(root), { ...whole, copiesOf: copiesFrom(blocks) })
-    expect(found).toMatchObject({ mended: 200, bad: 0 })
+    expect(found).toMatchObject({ repaired: 200, bad: 0 })
     expect(Object.fromEntries(fake.counts)).toEqual({ 'block/get': 401, 'dag/import': 1 })
   })
 
@@ -98,7 +105,7 @@ describe('a repair in Kubo', () => {
       why: expect.stringContaining('input/output'),
     })
     expect(await kubo.readBack(pinOf(block.cid), { copiesOf: copiesFrom([block]) })).toMatchObject({
-      mended: 1,
+      repaired: 1,
       bad: 0,
     })
   })
@@ -108,8 +115,8 @@ describe('a repair in Kubo', () => {
     const { fake, kubo } = await kuboWith(block)
     fake.repo.damage(block.cid)
     fake.fail('dag/import', kuboError('read-only file system'))
-    const { bad, mended, why } = await kubo.readBack(pinOf(block.cid), { copiesOf: copiesFrom([block]) })
-    expect({ bad, mended }).toEqual({ bad: 1, mended: 0 })
+    const { bad, repaired, why } = await kubo.readBack(pinOf(block.cid), { copiesOf: copiesFrom([block]) })
+    expect({ bad, repaired }).toEqual({ bad: 1, repaired: 0 })
     expect(why).toMatch(/read-only file system.*is writable/)
   })
 
@@ -158,7 +165,7 @@ describe('the embedded node', () => {
     expect(await Array.fromAsync(target.repoGc())).toEqual([])
     expect(await target.pinLsCid(pinOf(root.cid))).toBe(IpfsPinStatus.recursive)
     const found = await target.readBack(pinOf(root.cid), whole)
-    expect(found).toEqual({ blocks: 6, bytes: expect.any(Number), mended: 0, bad: 0, why: '' })
+    expect(found).toEqual({ blocks: 6, bytes: expect.any(Number), repaired: 0, mended: 0, bad: 0, why: '' })
   })
 
   it('replaces a truncated root and a zeroed leaf although its repository is full', async () => {
@@ -178,7 +185,7 @@ describe('the embedded node', () => {
 
     const after = await startNode(folder, config)
     const found = await after.readBack(pinOf(root.cid), { ...whole, copiesOf: copiesFrom([leaf, root]) })
-    expect(found).toMatchObject({ mended: 2, bad: 0 })
+    expect(found).toMatchObject({ repaired: 2, bad: 0 })
     expect(await after.readBack(pinOf(root.cid), whole)).toMatchObject({ blocks: 2, bad: 0 })
   })
 })

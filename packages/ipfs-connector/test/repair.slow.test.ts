@@ -1,6 +1,6 @@
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Block, type CopiesOf, type HoldNode, pinOf } from '@cluster/interface'
+import { type Block, type HoldNode, pinOf, type ReplicaSource } from '@cluster/interface'
 import { ipfsHttpConfig, KuboConnector } from '@cluster/ipfs-connector'
 import { node, rawBlock, stream, tree } from '@cluster/ipfs-connector/testing'
 import { eventually, Kubo, kuboMissing } from '@cluster/testkit'
@@ -44,7 +44,8 @@ async function open(config: Record<string, object>) {
       return root
     },
     check: (root: string) => kubo.readBack(pinOf(root), { isWhole: true, ...soon() }),
-    repair: (root: string, copiesOf: CopiesOf) => kubo.readBack(pinOf(root), { isWhole: true, copiesOf, ...soon() }),
+    repair: (root: string, copiesOf: ReplicaSource) =>
+      kubo.readBack(pinOf(root), { isWhole: true, copiesOf, ...soon() }),
     pins: async () => (await call('pin/ls?type=recursive&names=true&stream=true')).split('\n').toSorted(),
     async close() {
       await kubo.stop()
@@ -94,7 +95,7 @@ if (missing !== undefined) {
       const before = await pins()
       await daemon.damage(content[which].cid, change)
       expect(await check(root)).toMatchObject({ bad: 1, why: expect.stringContaining(content[which].cid) })
-      expect(await repair(root, copiesFrom(content.blocks))).toMatchObject({ blocks: 5, mended: 1, bad: 0 })
+      expect(await repair(root, copiesFrom(content.blocks))).toMatchObject({ blocks: 5, repaired: 1, bad: 0 })
       expect(await readFile(daemon.fileOf(content[which].cid))).toEqual(Buffer.from(content[which].data))
       expect(await pins()).toEqual(before)
     })
@@ -106,11 +107,11 @@ if (missing !== undefined) {
       await daemon.damage(root, emptied)
       await call('repo/gc')
       // Garbage is also collected after the children were stored.
-      const copiesOf: CopiesOf = async function* (cid, options) {
+      const copiesOf: ReplicaSource = async function* (cid, options) {
         await call('repo/gc')
         yield* copiesFrom(blocks)(cid, options)
       }
-      expect(await repair(root, copiesOf)).toMatchObject({ mended: 4, bad: 0 })
+      expect(await repair(root, copiesOf)).toMatchObject({ repaired: 4, bad: 0 })
       await call('repo/gc')
       expect(await check(root)).toMatchObject({ blocks: 4, bad: 0 })
     })
@@ -147,10 +148,10 @@ if (missing !== undefined) {
       const { daemon, check, repair, call } = shared
       const data = Buffer.from(`hashed with ${hash} ${length}`)
       const cid: string = JSON.parse(await call(`block/put?pin=true&mhtype=${hash}&mhlen=${length}`, data)).Key
-      expect(await check(cid)).toEqual({ blocks: 1, bytes: data.length, mended: 0, bad: 0, why: '' })
+      expect(await check(cid)).toEqual({ blocks: 1, bytes: data.length, repaired: 0, mended: 0, bad: 0, why: '' })
       await daemon.damage(cid)
       expect(await check(cid)).toMatchObject({ bad: 1 })
-      expect(await repair(cid, copiesFrom([{ cid, data }]))).toMatchObject({ mended: 1, bad: 0 })
+      expect(await repair(cid, copiesFrom([{ cid, data }]))).toMatchObject({ repaired: 1, bad: 0 })
       expect(await readFile(daemon.fileOf(cid))).toEqual(data)
     })
 
@@ -166,10 +167,17 @@ if (missing !== undefined) {
       const leaf = rawBlock(`below ${what}`)
       const root = await pinned(leaf, over(leaf))
       expect(await call(`refs?arg=${root}`)).toContain(leaf.cid)
-      expect(await check(root)).toEqual({ blocks: 2, bytes: expect.any(Number), mended: 0, bad: 0, why: '' })
+      expect(await check(root)).toEqual({
+        blocks: 2,
+        bytes: expect.any(Number),
+        repaired: 0,
+        mended: 0,
+        bad: 0,
+        why: '',
+      })
       await rm(daemon.fileOf(leaf.cid))
       expect(await check(root)).toMatchObject({ bad: 1, why: `block ${leaf.cid} is missing` })
-      expect(await repair(root, copiesFrom([leaf]))).toMatchObject({ mended: 1, bad: 0 })
+      expect(await repair(root, copiesFrom([leaf]))).toMatchObject({ repaired: 1, bad: 0 })
     })
 
     it('keeps a damaged block of which nobody has a copy, and unpins it at once', async () => {
@@ -179,7 +187,7 @@ if (missing !== undefined) {
       await daemon.damage(root, wrongLink)
       await daemon.damage(content.pb.cid, zeroed)
       const found = await repair(root, copiesFrom([]))
-      expect(found).toMatchObject({ mended: 0, bad: 1, why: expect.stringContaining('no peer has an intact copy') })
+      expect(found).toMatchObject({ repaired: 0, bad: 1, why: expect.stringContaining('no peer has an intact copy') })
       expect(await readFile(daemon.fileOf(root))).toEqual(wrongLink(Buffer.from(content.root.data)))
       expect(await kubo.ownerOf(root, soon())).toBe('cluster')
       await kubo.unpin(root, soon())
@@ -233,7 +241,7 @@ if (missing !== undefined) {
       }
     }
     const [result] = await Promise.all([repaired, others()])
-    expect(result).toMatchObject({ mended: 100, bad: 0 })
+    expect(result).toMatchObject({ repaired: 100, bad: 0 })
     ended.abort()
     expect(await waiting).toBe('ended')
   })
@@ -247,7 +255,7 @@ if (missing !== undefined) {
     await daemon.damage(raw.cid)
     expect(await check(root)).toMatchObject({ bad: 1, why: `block ${raw.cid} has other bytes than were stored` })
     await expect(kubo.blockGet(raw.cid, { isOffline: true })).rejects.toMatchObject({ code: 'CONTENT_NOT_HERE' })
-    expect(await repair(root, copiesFrom(blocks))).toMatchObject({ mended: 1, bad: 0 })
+    expect(await repair(root, copiesFrom(blocks))).toMatchObject({ repaired: 1, bad: 0 })
     expect(await check(root)).toMatchObject({ blocks: 5, bad: 0 })
   })
 
@@ -258,7 +266,7 @@ if (missing !== undefined) {
     const { blocks, pb } = mixed('bloom')
     const root = await pinned(...blocks)
     await daemon.damage(pb.cid, zeroed)
-    expect(await repair(root, copiesFrom(blocks))).toMatchObject({ mended: 1, bad: 0 })
+    expect(await repair(root, copiesFrom(blocks))).toMatchObject({ repaired: 1, bad: 0 })
   })
 
   it.each([
@@ -274,12 +282,12 @@ if (missing !== undefined) {
     ]
     for (const remedy of remedies) {
       await daemon.damage(pb.cid, zeroed)
-      const { bad, mended, why } = await repair(root, copiesFrom(blocks))
-      expect({ bad, mended }).toEqual({ bad: 1, mended: 0 })
+      const { bad, repaired, why } = await repair(root, copiesFrom(blocks))
+      expect({ bad, repaired }).toEqual({ bad: 1, repaired: 0 })
       expect(why).toContain(`Datastore.${key}`)
       expect(why).toContain(`ipfs-cluster-ctl recover ${root}`)
       await remedy(why)
-      expect(await repair(root, copiesFrom(blocks))).toMatchObject({ mended: 1, bad: 0 })
+      expect(await repair(root, copiesFrom(blocks))).toMatchObject({ repaired: 1, bad: 0 })
       expect(await check(root)).toMatchObject({ blocks: 5, bad: 0 })
     }
   })

@@ -37,7 +37,7 @@ export interface ConnectionsConfig {
 
 export const defaultConnectionsConfig: ConnectionsConfig = { dialTimeoutMs: 3_000, retryMinMs: 100, retryMaxMs: 5_000 }
 
-export interface ConnectionsParts {
+export interface ConnectionsDeps {
   libp2p: Libp2p
   book: AddressBook
   clock: Clock
@@ -72,7 +72,7 @@ const WARN_AFTER_MS = 10_000
  * dials the known addresses, or asks the DHT for addresses. It remembers why the last attempt has failed.
  */
 export class PeerConnections implements Startable {
-  readonly #parts: ConnectionsParts
+  readonly #deps: ConnectionsDeps
   readonly #config: ConnectionsConfig
   readonly #kept = new Map<PeerId, Kept>()
   readonly #dialing = new Map<PeerId, Promise<Connection>>()
@@ -83,16 +83,16 @@ export class PeerConnections implements Startable {
   readonly #stopping = new AbortController()
   readonly #foreign: ForeignProtocols
 
-  constructor(parts: ConnectionsParts, config: ConnectionsConfig) {
-    this.#foreign = new ForeignProtocols(parts)
-    this.#parts = parts
+  constructor(deps: ConnectionsDeps, config: ConnectionsConfig) {
+    this.#foreign = new ForeignProtocols(deps)
+    this.#deps = deps
     this.#config = config
-    parts.book.onLearned((peer) => this.#retryNow(peer))
+    deps.book.onLearned((peer) => this.#retryNow(peer))
   }
 
   async start(): Promise<void> {
     this.#started = true
-    const { libp2p } = this.#parts
+    const { libp2p } = this.#deps
     libp2p.addEventListener('peer:disconnect', this.#onDisconnect)
     libp2p.addEventListener('peer:connect', this.#onConnect)
     for (const peer of this.#kept.keys()) this.#retryNow(peer)
@@ -100,7 +100,7 @@ export class PeerConnections implements Startable {
 
   async stop(): Promise<void> {
     this.#started = false
-    const { libp2p } = this.#parts
+    const { libp2p } = this.#deps
     libp2p.removeEventListener('peer:disconnect', this.#onDisconnect)
     libp2p.removeEventListener('peer:connect', this.#onConnect)
     for (const { timer } of this.#kept.values()) timer?.cancel()
@@ -111,7 +111,7 @@ export class PeerConnections implements Startable {
 
   /** Sets the peers that are kept connected. */
   keep(peers: readonly PeerId[]): void {
-    const wanted = new Set(peers.filter((peer) => peer !== this.#parts.libp2p.peerId.toString()))
+    const wanted = new Set(peers.filter((peer) => peer !== this.#deps.libp2p.peerId.toString()))
     for (const [peer, { timer }] of this.#kept) {
       if (wanted.has(peer)) continue
       timer?.cancel()
@@ -184,7 +184,7 @@ export class PeerConnections implements Startable {
    * open.
    */
   #connection(peer: PeerId): Connection | undefined {
-    return this.#parts.libp2p.getConnections(peerIdFromString(peer)).findLast(({ status }) => status === 'open')
+    return this.#deps.libp2p.getConnections(peerIdFromString(peer)).findLast(({ status }) => status === 'open')
   }
 
   async #dial(peer: PeerId): Promise<Connection> {
@@ -199,14 +199,14 @@ export class PeerConnections implements Startable {
 
   async #dialAll(peer: PeerId): Promise<Connection> {
     const attempts: DialAttempt[] = []
-    const known = await this.#dialEach(peer, () => this.#parts.book.addressesOf(peer), attempts)
+    const known = await this.#dialEach(peer, () => this.#deps.book.addressesOf(peer), attempts)
     const found = known === undefined ? await this.#findInDht(peer) : []
     const connection = known ?? (await this.#dialEach(peer, () => found, attempts))
     if (connection !== undefined) {
       this.#failures.delete(peer)
       return connection
     }
-    const own = [...this.#parts.book.addressesOf(peer), ...found].filter((address) => this.#isOwn(address))
+    const own = [...this.#deps.book.addressesOf(peer), ...found].filter((address) => this.#isOwn(address))
     if (attempts.length === 0) attempts.push(...own.map((address) => ({ address, error: IS_OWN })))
     this.#failures.set(peer, attempts)
     throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [...attempts] })
@@ -227,8 +227,8 @@ export class PeerConnections implements Startable {
       const timeoutMs = this.#config.dialTimeoutMs * (address.startsWith('/dnsaddr/') ? ADDRESSES_OF_NAME : 1)
       const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(timeoutMs)])
       try {
-        const connection = await this.#parts.libp2p.dial(multiaddr(address), { signal })
-        this.#parts.book.prefer(peer, address)
+        const connection = await this.#deps.libp2p.dial(multiaddr(address), { signal })
+        this.#deps.book.prefer(peer, address)
         return connection
       } catch (err) {
         if (this.#stopping.signal.aborted) throw new ClusterError('STOPPED', {})
@@ -240,12 +240,12 @@ export class PeerConnections implements Startable {
 
   /** libp2p refuses own addresses, too, but its error does not say why. */
   #isOwn(address: MultiaddrText): boolean {
-    return isAmong(this.#parts.libp2p.getMultiaddrs(), address)
+    return isAmong(this.#deps.libp2p.getMultiaddrs(), address)
   }
 
   /** Asks only peers that are connected already. */
   async #findInDht(peer: PeerId): Promise<readonly MultiaddrText[]> {
-    const { libp2p, logger } = this.#parts
+    const { libp2p, logger } = this.#deps
     if (libp2p.getConnections().length === 0) return []
     try {
       const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(this.#config.dialTimeoutMs)])
@@ -266,21 +266,21 @@ export class PeerConnections implements Startable {
     if (connection?.direction === 'inbound') this.#awaited.get(peer)?.(connection)
     const kept = this.#kept.get(peer)
     if (kept === undefined) return
-    kept.sinceMs = this.#parts.clock.monotonic()
+    kept.sinceMs = this.#deps.clock.monotonic()
     kept.timer?.cancel()
     kept.timer = undefined
     if (kept.awaySinceMs === undefined) return
     const after = formatGoDuration(Math.round(kept.sinceMs - kept.awaySinceMs))
     kept.awaySinceMs = undefined
     kept.isWarnedOf = false
-    this.#parts.logger.info(`connected to ${peer}`, { after })
+    this.#deps.logger.info(`connected to ${peer}`, { after })
   }
 
   readonly #onDisconnect = (event: CustomEvent<Libp2pPeerId>): void => {
     const peer = event.detail.toString()
     const kept = this.#kept.get(peer)
     if (kept === undefined || !this.#started) return
-    const { clock, logger } = this.#parts
+    const { clock, logger } = this.#deps
     if (clock.monotonic() - kept.sinceMs >= this.#config.retryMaxMs) {
       this.#retryNow(peer)
       return
@@ -300,7 +300,7 @@ export class PeerConnections implements Startable {
 
   #schedule(peer: PeerId, kept: Kept, delayMs: number): void {
     kept.timer?.cancel()
-    kept.timer = this.#parts.clock.schedule(delayMs, () => {
+    kept.timer = this.#deps.clock.schedule(delayMs, () => {
       kept.timer = undefined
       if (this.#kept.get(peer) !== kept || this.isConnected(peer)) return
       this.connect(peer).catch((err: unknown) => this.#failed(peer, kept, err))
@@ -310,7 +310,7 @@ export class PeerConnections implements Startable {
   #failed(peer: PeerId, kept: Kept, err: unknown): void {
     if (!this.#started || this.#kept.get(peer) !== kept) return
     this.#retryLater(peer, kept)
-    const { clock, logger } = this.#parts
+    const { clock, logger } = this.#deps
     const now = clock.monotonic()
     if (kept.awaySinceMs === undefined) {
       kept.awaySinceMs = now
@@ -326,7 +326,7 @@ export class PeerConnections implements Startable {
     const { retryMinMs, retryMaxMs } = this.#config
     const wait = Math.min(retryMaxMs, retryMinMs * 2 ** Math.min(kept.failures - 1, 16))
     // The random part keeps two peers from dialing each other at the same moments again and again.
-    this.#schedule(peer, kept, wait * (0.75 + this.#parts.random.next() / 2))
+    this.#schedule(peer, kept, wait * (0.75 + this.#deps.random.next() / 2))
   }
 }
 

@@ -1,4 +1,4 @@
-import { decodeLoosely, errorText, type MultiaddrText, type PeerId, slipInAddress } from '@cluster/interface'
+import { addressTypoHint, decodeLossy, errorText, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 
@@ -24,7 +24,7 @@ const addressOf = (text: string): Multiaddr => {
   try {
     return multiaddr(text)
   } catch (err) {
-    throw new Error(slipInAddress(text, errorText(err)), { cause: err })
+    throw new Error(addressTypoHint(text, errorText(err)), { cause: err })
   }
 }
 
@@ -50,7 +50,7 @@ export function parsePeerAddress(written: string): PeerAddress {
 const textOf = (content: string | Uint8Array): string | BadLine => {
   if (typeof content === 'string') return content
   try {
-    return decodeLoosely(content)
+    return decodeLossy(content)
   } catch (err) {
     return { line: 1, text: 'the whole file', why: errorText(err) }
   }
@@ -79,7 +79,7 @@ export function parsePeerstore(content: string | Uint8Array): { addresses: PeerA
   const items = text.split(/\r\n|\r|\n/).flatMap((line, index) => itemsOf(line).map((item) => [index, item] as const))
   for (const [index, line] of items) {
     try {
-      if (!line.startsWith('/')) throw new Error(slipInAddress(line, 'it does not begin with /'))
+      if (!line.startsWith('/')) throw new Error(addressTypoHint(line, 'it does not begin with /'))
       if (line.includes('\ufffd')) throw new Error('it is not in UTF-8')
       addresses.push(parsePeerAddress(line))
     } catch (err) {

@@ -6,7 +6,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 const START_MS = 5_000
 const PEERS_MAX = 1_000
 
-export interface ForeignProtocolsParts {
+export interface ForeignProtocolsDeps {
   libp2p: Pick<Libp2p, 'peerStore'>
   clock: Clock
   logger: Logger
@@ -14,11 +14,11 @@ export interface ForeignProtocolsParts {
 
 /** Finds peers that answer but do not support a protocol: they have another mode or version, or are no cluster peers. */
 export class ForeignProtocols {
-  readonly #parts: ForeignProtocolsParts
+  readonly #deps: ForeignProtocolsDeps
   readonly #since = new Map<string, { startedMs: number; isSaid: boolean }>()
 
-  constructor(parts: ForeignProtocolsParts) {
-    this.#parts = parts
+  constructor(deps: ForeignProtocolsDeps) {
+    this.#deps = deps
   }
 
   spoke(peer: PeerId, protocol: string): void {
@@ -27,7 +27,7 @@ export class ForeignProtocols {
 
   /** Gives the text for the error of a call. If the problem lasts, logs it once, too. */
   async refused(peer: PeerId, protocol: string): Promise<string> {
-    const { clock, logger } = this.#parts
+    const { clock, logger } = this.#deps
     const agent = await this.#agentOf(peer)
     const text =
       `it answers, but does not speak ${protocol}: it is still starting, or is no peer ` +
@@ -44,7 +44,7 @@ export class ForeignProtocols {
 
   async #agentOf(peer: PeerId): Promise<string | undefined> {
     try {
-      const { metadata } = await this.#parts.libp2p.peerStore.get(peerIdFromString(peer))
+      const { metadata } = await this.#deps.libp2p.peerStore.get(peerIdFromString(peer))
       const agent = metadata.get('AgentVersion')
       return agent === undefined ? undefined : new TextDecoder().decode(agent)
     } catch {

@@ -17,7 +17,7 @@ export { isLoopback } from '@cluster/interface'
 export { AddressBook, type AddressBookOptions } from './address-book.ts'
 export {
   type ConnectionsConfig,
-  type ConnectionsParts,
+  type ConnectionsDeps,
   type DialAttempt,
   defaultConnectionsConfig,
   PeerConnections,
@@ -33,4 +33,4 @@ export {
   parsePeerAddress,
   parsePeerstore,
 } from './file-format.ts'
-export { fromOutside, seenAt, throughMapping, usableFrom, withPeerId } from './own-addresses.ts'
+export { seenAt, usableFrom, withoutLoopback, withPeerId, withPortMapping } from './own-addresses.ts'

@@ -15,7 +15,7 @@ export const usableFrom = (
   isLoopback(connectedAt) ? addresses : addresses.filter((address) => !isLoopback(address))
 
 /** The addresses of a peer without loopback ones. If it has only these, they are kept. */
-export function fromOutside(addresses: readonly MultiaddrText[]): readonly MultiaddrText[] {
+export function withoutLoopback(addresses: readonly MultiaddrText[]): readonly MultiaddrText[] {
   const others = addresses.filter((address) => !isLoopback(address))
   return others.length > 0 ? others : addresses
 }
@@ -27,7 +27,7 @@ const machineOf = (address: MultiaddrText): string | undefined => /^\/ip[46]\/[^
  * others see it at another IP address (`seen`). This combines that address with the ports of the peer, since mostly the
  * port is the same outside.
  */
-export function throughMapping(
+export function withPortMapping(
   told: readonly MultiaddrText[],
   seen: readonly MultiaddrText[],
 ): readonly MultiaddrText[] {

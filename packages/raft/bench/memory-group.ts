@@ -12,8 +12,8 @@ async function startGroup(folder: string): Promise<RaftNode[]> {
   const nodes = ids.map((id) => {
     const storage = new FileStorage({ folder: join(folder, id), nodeId: id, logger: silentLogger })
     const surroundings = { clock: systemClock, random: systemRandom, logger: silentLogger }
-    const parts = { storage, transport: network.transport(id), stateMachine: new Counter(), ...surroundings }
-    return new RaftNode(parts, { id })
+    const deps = { storage, transport: network.transport(id), stateMachine: new Counter(), ...surroundings }
+    return new RaftNode(deps, { id })
   })
   for (const node of nodes) {
     await node.bootstrap({ servers: ids.map((id) => ({ id, suffrage: 'voter' })) })

@@ -1,7 +1,7 @@
 /*
  * One node of the groups of several processes, told what to do over IPC by its parent (peer-process.ts).
  */
-import { privateNetwork, thriftyNoise, thriftyYamux } from '@cluster/host'
+import { fastNoise, pacedYamux, privateNetwork } from '@cluster/host'
 import { FileStorage, Libp2pTransport, RaftNode, silentLogger, systemClock, systemRandom } from '@cluster/raft'
 import { privateKeyFromProtobuf } from '@libp2p/crypto/keys'
 import { tcp } from '@libp2p/tcp'
@@ -19,8 +19,8 @@ const libp2p = await createLibp2p({
   addresses: { listen: [`/ip4/127.0.0.1/tcp/${setup.port}`] },
   transports: [tcp()],
   connectionProtector: privateNetwork(Buffer.alloc(32, 'ab', 'hex')),
-  connectionEncrypters: [thriftyNoise()],
-  streamMuxers: [thriftyYamux()],
+  connectionEncrypters: [fastNoise()],
+  streamMuxers: [pacedYamux()],
   connectionManager: { inboundConnectionThreshold: 1_000, reconnectRetries: 0 },
 })
 const id = libp2p.peerId.toString()

@@ -57,8 +57,8 @@ const network = new MemoryNetwork()
 const nodes = ids.map((id) => {
   const map = new ReplicatedMap()
   const surroundings = { clock: systemClock, random: systemRandom, logger: silentLogger }
-  const parts = { storage: new MemoryStorage(), transport: network.transport(id), stateMachine: map, ...surroundings }
-  return { id, map, raft: new RaftNode(parts, { id }) }
+  const deps = { storage: new MemoryStorage(), transport: network.transport(id), stateMachine: map, ...surroundings }
+  return { id, map, raft: new RaftNode(deps, { id }) }
 })
 
 // Each node of a new group writes the same first entry; after a restart `bootstrap` does nothing.

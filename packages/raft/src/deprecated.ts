@@ -19,6 +19,30 @@ export type {
   TraceEvent,
 } from './core/types.ts'
 export type {
-  /** @deprecated Use `Libp2pTransportParts`. */
-  Libp2pTransportParts as Libp2pTransportDeps,
+  /** @deprecated Use `RaftNodeDeps`. */
+  RaftNodeDeps as RaftNodeParts,
+} from './node/raft-node.ts'
+export type {
+  /** @deprecated Use `StartInput`. */
+  StartInput as StartFacts,
+} from './start/decide.ts'
+export type {
+  /** @deprecated Use `LogAvailability`. */
+  LogAvailability as Outlook,
+} from './start/log-availability.ts'
+export {
+  /** @deprecated Use `logAvailabilityOf`. */
+  logAvailabilityOf as outlookOf,
+} from './start/log-availability.ts'
+export type {
+  /** @deprecated Use `LogStatus`. */
+  LogStatus as LogStanding,
+} from './start/standing.ts'
+export {
+  /** @deprecated Use `newerLogStatus`. */
+  newerLogStatus as laterWord,
+} from './start/standing.ts'
+export type {
+  /** @deprecated Use `Libp2pTransportDeps`. */
+  Libp2pTransportDeps as Libp2pTransportParts,
 } from './transport/libp2p.ts'

@@ -48,7 +48,7 @@ export * from './deprecated.ts'
 export { MemoryState } from './memory-state.ts'
 export { recover } from './node/bootstrap.ts'
 export type { RaftChange } from './node/changes.ts'
-export { RaftNode, type RaftNodeOptions, type RaftNodeParts } from './node/raft-node.ts'
+export { RaftNode, type RaftNodeDeps, type RaftNodeOptions } from './node/raft-node.ts'
 export { quorumRefusal } from './node/removing.ts'
 export type {
   ApplyResult,
@@ -66,16 +66,16 @@ export type {
   StateMachine,
   StorageWrite,
 } from './ports.ts'
-export { decideStart, type StartFacts, type StartStep } from './start/decide.ts'
-export { type Outlook, outlookOf } from './start/outlook.ts'
-export { type LogStanding, laterWord } from './start/standing.ts'
+export { decideStart, type StartInput, type StartStep } from './start/decide.ts'
+export { type LogAvailability, logAvailabilityOf } from './start/log-availability.ts'
+export { type LogStatus, newerLogStatus } from './start/standing.ts'
 export { FileStorage, type FileStorageOptions } from './storage/file-storage.ts'
 export type { FileSystem, OpenFile } from './storage/file-system.ts'
 export { MemoryDisk, MemoryStorage } from './storage/memory-storage.ts'
 export {
   Libp2pTransport,
+  type Libp2pTransportDeps,
   type Libp2pTransportLimits,
-  type Libp2pTransportParts,
   RAFT_PROTOCOL,
 } from './transport/libp2p.ts'
 export { MemoryNetwork, type MemoryNetworkOptions, MemoryTransport } from './transport/memory.ts'

@@ -13,10 +13,11 @@
  * ```
  */
 
+export * from './deprecated.ts'
 export { type RestApiConfig, restApiConfig } from './http/config.ts'
 export { errorStatus } from './http/error-status.ts'
-export { type Answered, lenientPaths } from './http/fastify-handler.ts'
+export { lenientPaths, type RequestRecord } from './http/fastify-handler.ts'
 export type { HttpService } from './http/http-service.ts'
 export type { ApiOptions } from './http/plugin-options.ts'
 export { restApi } from './rest/plugin.ts'
-export { createRestServer, type RestServer, type RestServerOptions, type RestServerParts } from './rest/server.ts'
+export { createRestServer, type RestServer, type RestServerDeps, type RestServerOptions } from './rest/server.ts'

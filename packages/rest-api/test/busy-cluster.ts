@@ -8,7 +8,7 @@ import {
   type RestoredPin,
   TrackerStatus,
 } from '@cluster/interface'
-import { FAKE_PEER_ID, type FakeClusterApi, fakePeer, fakeStanding } from '@cluster/testkit'
+import { FAKE_PEER_ID, type FakeClusterApi, fakePeer, fakeReadyStatus } from '@cluster/testkit'
 import type { Route } from '../src/contract/route.ts'
 import type { RawRequest } from './raw-request.ts'
 import { fakeApi } from './server-for-test.ts'
@@ -80,7 +80,7 @@ export const OVERVIEW: ClusterOverview = {
   scarcePins: 3,
   peers: [
     {
-      ...{ peer: FAKE_PEER_ID, peername: 'a "name" <&>', version: '1.1.6', error: '', status: fakeStanding },
+      ...{ peer: FAKE_PEER_ID, peername: 'a "name" <&>', version: '1.1.6', error: '', status: fakeReadyStatus },
       ...{ ipfsError: 'refused', usedBytes: 2n ** 60n, freeBytes: 1n },
       dashboards: ['http://127.0.0.1:9094/ui/'],
       work: { queued: 1, pinning: 2, failed: 3, unpinning: 4, oldest: 1_767_225_600_000_000_000n },
@@ -185,7 +185,7 @@ export const busyCluster = async (): Promise<BusyCluster> => {
     peerCheck: async () => PEER_CHECK,
     async peerUndrain() {},
     async peerMaintenance() {},
-    upkeep: () => [
+    adminStates: () => [
       { peer: OTHER, isDrained: true, isLeaving: true, maintenanceUntil: undefined },
       { peer: OTHER, isDrained: false, maintenanceUntil: 2_051_319_845_000 },
     ],

@@ -12,13 +12,13 @@ const chunked = async function* (bytes: Uint8Array, sizes: () => number): AsyncI
 }
 
 const read = async (text: string | Uint8Array, boundary = 'b', sizes: () => number = () => 1 << 16) => {
-  const parts: { headers: Record<string, string>; body: string }[] = []
+  const deps: { headers: Record<string, string>; body: string }[] = []
   for await (const { headers, body } of parseMultipart(chunked(Buffer.from(text), sizes), boundary)) {
     const chunks: Uint8Array[] = []
     for await (const chunk of body) chunks.push(Buffer.from(chunk))
-    parts.push({ headers: Object.fromEntries(headers), body: Buffer.concat(chunks).toString('latin1') })
+    deps.push({ headers: Object.fromEntries(headers), body: Buffer.concat(chunks).toString('latin1') })
   }
-  return parts
+  return deps
 }
 
 const part = (body: string, header = 'X: y') => `${header}\r\n\r\n${body}\r\n`

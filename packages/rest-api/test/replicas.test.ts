@@ -29,7 +29,7 @@ test('what holds up a removal, a drain or a rebalance reaches the client', async
   ])
   expect(await Array.fromAsync(client.peerDrain(OTHER))).toMatchObject([{ stuck: BLOCKED }])
   expect(await Array.fromAsync(client.rebalance())).toMatchObject([{ stuck: BLOCKED }])
-  expect((await Array.fromAsync(client.upkeep())).map(({ isLeaving }) => isLeaving)).toEqual([true, undefined])
+  expect((await Array.fromAsync(client.adminStates())).map(({ isLeaving }) => isLeaving)).toEqual([true, undefined])
 })
 
 test('under-replicated pins do not make a peer unready', async () => {

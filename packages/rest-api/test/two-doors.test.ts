@@ -45,7 +45,16 @@ type Door = Omit<
   | 'metricHistory'
   | ('peerCheck' | 'replicaHealth')
   | ('logLevels' | 'setLogLevels')
-  | ('peerDrain' | 'peerUndrain' | 'peerMaintenance' | 'endMaintenance' | 'upkeep' | 'rebalance' | 'rebalanceStop')
+  | (
+      | 'peerDrain'
+      | 'peerUndrain'
+      | 'peerMaintenance'
+      | 'endMaintenance'
+      | 'adminStates'
+      | 'upkeep'
+      | 'rebalance'
+      | 'rebalanceStop'
+    )
 >
 
 async function* flat<T>(lists: AsyncIterable<readonly T[]>): AsyncIterable<T> {

@@ -1,6 +1,6 @@
 import { errorText } from '@cluster/interface'
 import { array, bytes, type CodecOf, field, int, nullable, optional, struct, text, uint } from '@cluster/msgpack'
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import { type UnaryMethod, unary } from './methods.ts'
 import { type Failure, failureOf, serverFailure } from './remote-error.ts'
 
@@ -52,7 +52,7 @@ export async function* outcomesOf(
   for (const [index, arg] of args.entries()) void outcomeOf(method, index, arg, handle).then(add)
   for (let left = args.length; left > 0; ) {
     await woken.promise
-    if (ready.length < left) await nextTurn()
+    if (ready.length < left) await yieldToEventLoop()
     left -= ready.length
     woken = Promise.withResolvers()
     yield ready.splice(0)

@@ -6,10 +6,10 @@ import { keptProtocol } from './header.ts'
 import { KeptStreams } from './kept-streams.ts'
 import type { ArgOf, Methods, ReplyOf, StreamingMethod, StreamingName, UnaryMethod, UnaryName } from './methods.ts'
 import { type CallMeans, type CallOptions, OutgoingCall } from './outgoing-call.ts'
-import { type Patience, patienceOf } from './patience.ts'
 import { AT_ONCE, Slots } from './slots.ts'
+import { patienceOf, type StreamTimeouts } from './timeouts.ts'
 
-export interface RpcClientParts<M extends Methods> {
+export interface RpcClientDeps<M extends Methods> {
   readonly methods: M
   readonly protocol: string
   readonly openStream: OpenStream
@@ -31,10 +31,10 @@ export interface RpcClientParts<M extends Methods> {
  * - The ClusterError that the other peer has thrown, or RPC_FAILED with the text of any other error.
  */
 export class RpcClient<M extends Methods> {
-  readonly #parts: RpcClientParts<M> & { readonly clock: Clock }
-  readonly #patience: Patience
+  readonly #deps: RpcClientDeps<M> & { readonly clock: Clock }
+  readonly #patience: StreamTimeouts
   /** Whether a peer is known to be a TypeScript peer, which has methods that Go peers do not have. */
-  readonly isOurs = (peer: PeerId): boolean => this.#parts.speaks?.(peer, keptProtocol(this.#parts.protocol)) ?? false
+  readonly isOurs = (peer: PeerId): boolean => this.#deps.speaks?.(peer, keptProtocol(this.#deps.protocol)) ?? false
   /** Long lists and uploads have their own slots, so that other calls do not wait for them. */
   readonly #slots = {
     unary: new Slots(AT_ONCE.unary, this.isOurs),
@@ -44,11 +44,11 @@ export class RpcClient<M extends Methods> {
   readonly #unary: CallMeans
   readonly #batches: BatchSender
 
-  constructor(parts: RpcClientParts<M>, patience: Partial<Patience> = {}) {
-    this.#parts = { clock: systemClock, ...parts }
+  constructor(deps: RpcClientDeps<M>, patience: Partial<StreamTimeouts> = {}) {
+    this.#deps = { clock: systemClock, ...deps }
     this.#patience = patienceOf(patience)
-    this.#unary = { ...this.#means(this.#slots.unary), kept: new KeptStreams(this.#parts.clock) }
-    this.#batches = new BatchSender(this.#parts.clock, this.#openUnary)
+    this.#unary = { ...this.#means(this.#slots.unary), kept: new KeptStreams(this.#deps.clock) }
+    this.#batches = new BatchSender(this.#deps.clock, this.#openUnary)
   }
 
   async call<K extends UnaryName<M>>(
@@ -58,7 +58,7 @@ export class RpcClient<M extends Methods> {
     options: CallOptions = {},
   ): Promise<ReplyOf<M[K]>> {
     // TypeScript does not infer that `K` is a unary method with these types.
-    const method = this.#parts.methods[name] as UnaryMethod<ArgOf<M[K]>, ReplyOf<M[K]>>
+    const method = this.#deps.methods[name] as UnaryMethod<ArgOf<M[K]>, ReplyOf<M[K]>>
     const isBatched = method.isBatched && options.timeoutMs === undefined && this.isOurs(peer)
     if (isBatched) return this.#batches.call({ peer, name, method }, arg, options)
     return (await this.#openUnary(peer, name, options)).unary(method, arg)
@@ -71,7 +71,7 @@ export class RpcClient<M extends Methods> {
     args: AsyncIterable<ArgOf<M[K]>> | Iterable<ArgOf<M[K]>>,
     options: CallOptions = {},
   ): AsyncGenerator<ReplyOf<M[K]>, void, undefined> {
-    const method = this.#parts.methods[name] as StreamingMethod<ArgOf<M[K]>, ReplyOf<M[K]>>
+    const method = this.#deps.methods[name] as StreamingMethod<ArgOf<M[K]>, ReplyOf<M[K]>>
     // An upload has arguments that come with time. The arguments for a list are already there.
     const slots = Symbol.asyncIterator in args ? this.#slots.upload : this.#slots.list
     const open = () => OutgoingCall.open(this.#means(slots), peer, name, options)
@@ -82,7 +82,7 @@ export class RpcClient<M extends Methods> {
     OutgoingCall.open(this.#unary, peer, name, options)
 
   #means(slots: Slots): CallMeans {
-    const { protocol, openStream, clock } = this.#parts
+    const { protocol, openStream, clock } = this.#deps
     return { protocol, openStream, isOurs: this.isOurs, clock, slots, patience: this.#patience, kept: undefined }
   }
 }

@@ -21,8 +21,8 @@ export {
   snapshotKey,
 } from '@cluster/interface/forms'
 export type {
-  /** @deprecated Use `RpcClientParts`. */
-  RpcClientParts as RpcClientDeps,
+  /** @deprecated Use `RpcClientDeps`. */
+  RpcClientDeps as RpcClientParts,
 } from './client.ts'
 export {
   /** @deprecated An internal. */
@@ -51,10 +51,14 @@ export {
   versionCodec,
 } from './cluster-types.ts'
 export type {
-  /** @deprecated Use `StreamOpenerParts`. */
-  StreamOpenerParts as StreamOpenerDeps,
+  /** @deprecated Use `StreamOpenerDeps`. */
+  StreamOpenerDeps as StreamOpenerParts,
 } from './open-stream.ts'
 export type {
-  /** @deprecated Use `RpcServerParts`. */
-  RpcServerParts as RpcServerDeps,
+  /** @deprecated Use `RpcServerDeps`. */
+  RpcServerDeps as RpcServerParts,
 } from './server.ts'
+export type {
+  /** @deprecated Use `StreamTimeouts`. */
+  StreamTimeouts as Patience,
+} from './timeouts.ts'

@@ -27,7 +27,7 @@
  * ```
  */
 
-export { RpcClient, type RpcClientParts } from './client.ts'
+export { RpcClient, type RpcClientDeps } from './client.ts'
 export { CLUSTER_RPC_PROTOCOL, type ClusterMethods, clusterMethods } from './cluster-methods.ts'
 export { metricCodec, pinCodec, pinFields, pinInfoListCodec } from './cluster-types.ts'
 export * from './deprecated.ts'
@@ -53,9 +53,9 @@ export {
   type UnaryName,
   unary,
 } from './methods.ts'
-export { type StreamOpenerParts, streamOpener } from './open-stream.ts'
+export { type StreamOpenerDeps, streamOpener } from './open-stream.ts'
 export type { CallOptions } from './outgoing-call.ts'
-export type { Patience } from './patience.ts'
 export { NOT_FOUND } from './remote-error.ts'
 export { cid, maybeCid, maybePeerId, multiaddr, peerId, requiredCid, requiredPeerId, time } from './scalars.ts'
-export { RpcServer, type RpcServerParts } from './server.ts'
+export { RpcServer, type RpcServerDeps } from './server.ts'
+export type { StreamTimeouts } from './timeouts.ts'

@@ -5,7 +5,7 @@ import type { Connection, PeerId as LibP2PPeerId, Libp2p, Stream } from '@libp2p
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 
-export interface StreamOpenerParts {
+export interface StreamOpenerDeps {
   readonly libp2p: Pick<Libp2p, 'dialProtocol' | 'getConnections' | 'peerStore'>
   /** Further addresses, which libp2p may not know. */
   readonly addressesOf?: (peer: PeerId) => readonly MultiaddrText[]
@@ -17,8 +17,8 @@ interface Attempt {
 }
 
 /** Opens streams with libp2p. Throws PEER_UNREACHABLE with the error of each address. */
-export const streamOpener = (parts: StreamOpenerParts): OpenStream => {
-  const { libp2p } = parts
+export const streamOpener = (deps: StreamOpenerDeps): OpenStream => {
+  const { libp2p } = deps
   /**
    * Until the other side is ready, a new connection accepts only ten streams, and resets all others. So the first
    * stream to a peer is opened alone, and the others wait for it. `first` has that attempt, which resolves with its
@@ -36,8 +36,8 @@ export const streamOpener = (parts: StreamOpenerParts): OpenStream => {
       // The peer cannot be reached. If all calls that waited tried again one after the other, the last would wait very long.
       if (isClusterError(failure, 'PEER_UNREACHABLE') && libp2p.getConnections(id).length === 0) throw failure
     }
-    if (isProven()) return open(parts, id, protocol, signal)
-    const opening = open(parts, id, protocol, signal)
+    if (isProven()) return open(deps, id, protocol, signal)
+    const opening = open(deps, id, protocol, signal)
     first.set(
       peer,
       opening.then(
@@ -64,7 +64,7 @@ const idOf = (peer: PeerId): LibP2PPeerId => {
 }
 
 const open = async (
-  { libp2p, addressesOf }: StreamOpenerParts,
+  { libp2p, addressesOf }: StreamOpenerDeps,
   id: LibP2PPeerId,
   protocol: string,
   signal: AbortSignal,

@@ -14,9 +14,9 @@ import type { Stream } from '@libp2p/interface'
 import { keptProtocol, type ResponseHeader, responseCodec, serviceIdCodec } from './header.ts'
 import { Channel, type KeptStreams } from './kept-streams.ts'
 import type { StreamingMethod, UnaryMethod } from './methods.ts'
-import { finish, type Patience } from './patience.ts'
 import { remoteError } from './remote-error.ts'
 import type { Slots } from './slots.ts'
+import { finish, type StreamTimeouts } from './timeouts.ts'
 
 export interface CallOptions extends AbortOptions {
   /** Milliseconds for the whole call, or for each reply of a streaming call. Default: no limit. */
@@ -31,7 +31,7 @@ export interface CallMeans {
   readonly isOurs: (peer: PeerId) => boolean
   readonly clock: Clock
   readonly slots: Slots
-  readonly patience: Patience
+  readonly patience: StreamTimeouts
   /** Set for unary calls, whose stream can be used again. */
   readonly kept: KeptStreams | undefined
 }

@@ -6,10 +6,10 @@ import type { Connection, Libp2p, Stream } from '@libp2p/interface'
 import { BATCH_MARK, batchMethod, outcomesOf } from './batch.ts'
 import { keptProtocol, type ResponseHeader, responseCodec, SERVICE_ID_BYTES_MAX, serviceIdCodec } from './header.ts'
 import type { CallContext, Handlers, Method, Methods, StreamingMethod, UnaryMethod } from './methods.ts'
-import { finish, type Patience, patienceOf } from './patience.ts'
 import { type Failure, failureOf, NOT_FOUND, notAuthorized, serverFailure } from './remote-error.ts'
+import { finish, patienceOf, type StreamTimeouts } from './timeouts.ts'
 
-export interface RpcServerParts<M extends Methods> {
+export interface RpcServerDeps<M extends Methods> {
   readonly libp2p: Pick<Libp2p, 'handle' | 'unhandle'>
   readonly protocol: string
   readonly methods: M
@@ -29,16 +29,16 @@ type StreamingHandler = (args: AsyncIterable<unknown>, context: CallContext) => 
 
 /** Serves one call on each stream (docs/go/rpc.md#streams), or with `keptProtocol` many, one after the other. */
 export class RpcServer<M extends Methods> {
-  readonly #parts: Required<RpcServerParts<M>>
-  readonly #patience: Patience
+  readonly #deps: Required<RpcServerDeps<M>>
+  readonly #patience: StreamTimeouts
   readonly #services: ReadonlySet<string>
   readonly #streams = new Map<Stream, Promise<void>>()
   #openCalls = 0
 
-  constructor(parts: RpcServerParts<M>, patience: Partial<Patience> = {}) {
-    this.#parts = { isTrusted: () => false, clock: systemClock, logger: silentLogger, ...parts }
+  constructor(deps: RpcServerDeps<M>, patience: Partial<StreamTimeouts> = {}) {
+    this.#deps = { isTrusted: () => false, clock: systemClock, logger: silentLogger, ...deps }
     this.#patience = patienceOf(patience)
-    this.#services = new Set(Object.keys(parts.methods).map((name) => name.slice(0, name.indexOf('.'))))
+    this.#services = new Set(Object.keys(deps.methods).map((name) => name.slice(0, name.indexOf('.'))))
   }
 
   /** The number of calls that are being served. */
@@ -47,13 +47,13 @@ export class RpcServer<M extends Methods> {
   }
 
   async start(): Promise<void> {
-    const { libp2p, protocol } = this.#parts
+    const { libp2p, protocol } = this.#deps
     await libp2p.handle([protocol, keptProtocol(protocol)], this.#serve, STREAM_LIMITS)
   }
 
   /** Stops serving, and cancels all calls. */
   async stop(): Promise<void> {
-    const { libp2p, protocol } = this.#parts
+    const { libp2p, protocol } = this.#deps
     await libp2p.unhandle([protocol, keptProtocol(protocol)])
     for (const stream of this.#streams.keys()) stream.abort(new Error('the server has stopped'))
     await Promise.all(this.#streams.values())
@@ -63,14 +63,14 @@ export class RpcServer<M extends Methods> {
     const from = connection.remotePeer.toString()
     const calls = this.#serveStream(stream, from).catch((err: unknown) => {
       stream.abort(asError(err))
-      this.#parts.logger.debug('a call was broken off', { peer: from, why: errorText(err) })
+      this.#deps.logger.debug('a call was broken off', { peer: from, why: errorText(err) })
     })
     this.#streams.set(stream, calls)
     void calls.finally(() => this.#streams.delete(stream))
   }
 
   async #serveStream(stream: Stream, from: PeerId): Promise<void> {
-    const { clock, protocol } = this.#parts
+    const { clock, protocol } = this.#deps
     const reader = new StreamReader(stream, { maxValueBytes: SERVICE_ID_BYTES_MAX * 2 })
     const writer = new FrameWriter(stream)
     const isKept = stream.protocol === keptProtocol(protocol)
@@ -91,7 +91,7 @@ export class RpcServer<M extends Methods> {
 
   /** Serves the next call. True if the stream can be used for another one. */
   async #answer(ends: Ends, from: PeerId): Promise<boolean> {
-    const { clock } = this.#parts
+    const { clock } = this.#deps
     const { stream, reader } = ends
     const id = reader.isReady()
       ? reader.readNow(serviceIdCodec)
@@ -99,7 +99,7 @@ export class RpcServer<M extends Methods> {
     const call = new Call(ends, id, this.#patience, clock)
     const isBatch = id.method.endsWith(BATCH_MARK)
     const name = `${id.service}.${isBatch ? id.method.slice(0, -BATCH_MARK.length) : id.method}`
-    const method = Object.hasOwn(this.#parts.methods, name) ? this.#parts.methods[name] : undefined
+    const method = Object.hasOwn(this.#deps.methods, name) ? this.#deps.methods[name] : undefined
     try {
       if (method === undefined || (isBatch && !(method.kind === 'unary' && method.isBatched))) {
         const isService = this.#services.has(id.service)
@@ -111,7 +111,7 @@ export class RpcServer<M extends Methods> {
       if (refusal !== undefined) return await call.fail(refusal)
       const context = { from, signal: call.signal }
       // `Handlers<M>` ensures that there is a handler of the right type for each method. TypeScript cannot infer it here.
-      const handler = (this.#parts.handlers as Record<string, unknown>)[name]
+      const handler = (this.#deps.handlers as Record<string, unknown>)[name]
       if (method.kind === 'unary')
         return await call[isBatch ? 'batch' : 'unary'](method, handler as UnaryHandler, context)
       return await call.streaming(method, handler as StreamingHandler, context)
@@ -123,7 +123,7 @@ export class RpcServer<M extends Methods> {
   async #refusalOf(name: string, { access }: Method, from: PeerId): Promise<Failure | undefined> {
     if (access === 'open') return undefined
     try {
-      return (await this.#parts.isTrusted(from)) ? undefined : notAuthorized(name)
+      return (await this.#deps.isTrusted(from)) ? undefined : notAuthorized(name)
     } catch (err) {
       return failureOf(err)
     }
@@ -145,14 +145,14 @@ class Call {
   readonly #service: ResponseHeader['service']
   /** The encoded header of replies without an error. */
   readonly #success: Uint8Array
-  readonly #patience: Patience
+  readonly #patience: StreamTimeouts
   readonly #clock: Clock
   readonly #cancelled = new AbortController()
   /** Milliseconds that the caller may take to receive a reply. */
   #replyMs: number
   #onGone: (reason: Error) => void = () => {}
 
-  constructor(ends: Ends, service: ResponseHeader['service'], patience: Patience, clock: Clock) {
+  constructor(ends: Ends, service: ResponseHeader['service'], patience: StreamTimeouts, clock: Clock) {
     this.#ends = ends
     this.#service = service
     this.#success = responseCodec.encode({ service, ...SUCCESS })

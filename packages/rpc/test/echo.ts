@@ -7,9 +7,9 @@ import {
   closed,
   defineMethods,
   type Handlers,
-  type Patience,
   RpcClient,
   RpcServer,
+  type StreamTimeouts,
   streaming,
   streamOpener,
   unary,
@@ -86,7 +86,7 @@ export interface Echo {
 }
 
 export interface EchoOptions {
-  patience?: Partial<Patience>
+  patience?: Partial<StreamTimeouts>
   isTrusted?: boolean
   /** One unary call after the other goes over a stream. */
   isKept?: boolean

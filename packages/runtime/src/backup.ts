@@ -1,5 +1,12 @@
 import { createHash } from 'node:crypto'
-import { BACKUP_FORMAT, type BackupFacts, backupFactsOf, ClusterError, errorText, Utf8Stream } from '@cluster/interface'
+import {
+  BACKUP_FORMAT,
+  type BackupTrailer,
+  backupTrailerOf,
+  ClusterError,
+  errorText,
+  Utf8Stream,
+} from '@cluster/interface'
 
 /** Bytes. No pin is this large. */
 const LINE_MAX = 16 * 1024 * 1024
@@ -12,7 +19,7 @@ const BYTE_ORDER_MARK = /^\xef\xbb\xbf/
 /** Passes whole lines with pins on, and puts one at their end that says what they are. */
 export async function* sealed(
   lines: AsyncIterable<string>,
-  facts: Omit<BackupFacts, 'format' | 'pins' | 'sha256'>,
+  facts: Omit<BackupTrailer, 'format' | 'pins' | 'sha256'>,
 ): AsyncGenerator<string> {
   const hash = createHash('sha256')
   let pins = 0
@@ -21,7 +28,7 @@ export async function* sealed(
     for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) pins++
     yield text
   }
-  const backup: BackupFacts = { format: BACKUP_FORMAT, ...facts, pins, sha256: hash.digest('hex') }
+  const backup: BackupTrailer = { format: BACKUP_FORMAT, ...facts, pins, sha256: hash.digest('hex') }
   yield `${JSON.stringify({ backup })}\n`
 }
 
@@ -33,7 +40,7 @@ export async function* sealed(
 export async function* checked(
   backup: AsyncIterable<Uint8Array>,
   file: string,
-): AsyncGenerator<Uint8Array, BackupFacts> {
+): AsyncGenerator<Uint8Array, BackupTrailer> {
   const utf8 = new Utf8Stream()
   const sum = new LineSum()
   const add = (read: () => Uint8Array): void => {
@@ -95,7 +102,7 @@ class LineSum {
   }
 }
 
-function factsIn(line: string, file: string): BackupFacts {
+function factsIn(line: string, file: string): BackupTrailer {
   let value: unknown
   try {
     value = JSON.parse(line)
@@ -103,7 +110,7 @@ function factsIn(line: string, file: string): BackupFacts {
     // It is cut off within a line.
   }
   try {
-    const facts = backupFactsOf(value)
+    const facts = backupTrailerOf(value)
     if (facts !== undefined) return facts
   } catch (err) {
     throw new ClusterError('BACKUP_DAMAGED', { file, why: errorText(err) }, { cause: err })
@@ -112,7 +119,7 @@ function factsIn(line: string, file: string): BackupFacts {
 }
 
 /** Reads a whole backup. Throws BACKUP_DAMAGED. */
-export async function checkBackup(backup: AsyncIterable<Uint8Array>, file: string): Promise<BackupFacts> {
+export async function checkBackup(backup: AsyncIterable<Uint8Array>, file: string): Promise<BackupTrailer> {
   const reading = checked(backup, file)
   for (;;) {
     const { done, value } = await reading.next()

@@ -72,7 +72,7 @@ export class Deadline implements Disposable {
 }
 
 /** The error of a call that has reached its limit. */
-export const noAnswerWithin = (ms: number): Error => new Error(`no answer within ${ms / 1000}s`)
+export const timedOutAfter = (ms: number): Error => new Error(`no answer within ${ms / 1000}s`)
 
 /** Runs a call with a limit in milliseconds, even if it ignores its signal. The error at the limit says how long it was. */
 export async function within<T>(
@@ -84,7 +84,7 @@ export async function within<T>(
   signal?.throwIfAborted()
   using deadline = new Deadline(clock, limitMs, {
     signal,
-    expired: () => noAnswerWithin(limitMs),
+    expired: () => timedOutAfter(limitMs),
   })
   return await unlessAborted(call({ signal: deadline.signal }), deadline.signal)
 }

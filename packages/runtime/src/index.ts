@@ -10,10 +10,11 @@
  * ```
  */
 
-export { asError, nextTurn, pause, unlessAborted, untilAborted } from './abort.ts'
+export { asError, pause, unlessAborted, untilAborted, yieldToEventLoop } from './abort.ts'
 export { type BatchedCall, Batches, type RunBatch } from './batches.ts'
 export { systemClock } from './clock.ts'
-export { Deadline, type DeadlineOptions, noAnswerWithin, within, withinOrAbort } from './deadline.ts'
+export { Deadline, type DeadlineOptions, timedOutAfter, within, withinOrAbort } from './deadline.ts'
+export * from './deprecated.ts'
 export { keepRunning } from './keep-running.ts'
 export { oneByOne } from './one-by-one.ts'
 export { silentLogger, systemRandom } from './surroundings.ts'

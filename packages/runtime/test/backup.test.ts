@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib'
-import type { BackupFacts } from '@cluster/interface'
+import type { BackupTrailer } from '@cluster/interface'
 import { checkBackup, checked, sealed } from '@cluster/runtime/backup'
 import fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -28,7 +28,7 @@ it('a backup is read as it was written, in whatever pieces it comes', async () =
   await fc.assert(
     fc.asyncProperty(texts, fc.array(fc.nat(500)), async (lines, places) => {
       const bytes = await backupOf(lines)
-      let facts: BackupFacts | undefined
+      let facts: BackupTrailer | undefined
       const reading = async function* () {
         facts = yield* checked(from(cutAt(bytes, places)), 'b')
       }

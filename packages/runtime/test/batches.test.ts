@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type BatchedCall, Batches, nextTurn } from '../src/index.ts'
+import { type BatchedCall, Batches, yieldToEventLoop } from '../src/index.ts'
 
 /** Batches that the test settles. */
 function held(max = 10) {
@@ -11,9 +11,9 @@ function held(max = 10) {
 test('the calls of one turn share batches of a limited size, and later calls do not wait for them', async () => {
   const { batches, args } = held(2)
   for (const n of [1, 2, 3]) void batches.call(n)
-  await nextTurn()
+  await yieldToEventLoop()
   void batches.call(4)
-  await nextTurn()
+  await yieldToEventLoop()
   expect(args()).toEqual([[1, 2], [3], [4]])
 })
 
@@ -36,7 +36,7 @@ test('a call that is cancelled before its batch begins is left out', async () =>
   control.abort(new Error('gone'))
   await expect(cancelled).rejects.toThrow('gone')
   await expect(batches.call(3, control)).rejects.toThrow('gone')
-  await nextTurn()
+  await yieldToEventLoop()
   expect(args()).toEqual([[2]])
 })
 
@@ -44,7 +44,7 @@ test('a batch goes on when a caller leaves, and is cancelled when the others hav
   const { batches, begun } = held()
   const control = new AbortController()
   const [leaving, staying] = [batches.call(1, control), batches.call(2)]
-  await nextTurn()
+  await yieldToEventLoop()
   control.abort(new Error('gone'))
   await expect(leaving).rejects.toThrow('gone')
   expect(begun[0]?.signal.aborted).toBe(false)

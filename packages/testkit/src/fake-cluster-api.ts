@@ -41,7 +41,7 @@ import {
   fakeGraph,
   fakePeer,
   fakePeerStatus,
-  fakeStanding,
+  fakeReadyStatus,
   wholeSeconds,
 } from './fake-peer.ts'
 import { allocated, isSelected, updated } from './fake-pins.ts'
@@ -80,7 +80,7 @@ export class FakeClusterApi implements ClusterApi {
   added: (add: RecordedAdd) => Iterable<AddedOutput> = () => []
   /** The CIDs of IPFS paths. */
   readonly paths = new Map<string, CidText>()
-  standing: PeerStatus = fakeStanding
+  standing: PeerStatus = fakeReadyStatus
   age: StateAge = { appliedIndex: 1, ageMs: 0 }
   readonly #changes = new FakeChanges()
   readonly #clock: Clock

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { errorText, isUsualCid } from '@cluster/interface'
+import { errorText, isCommonCid } from '@cluster/interface'
 import { CarBlockIterator } from '@ipld/car'
 import type { CID } from 'multiformats/cid'
 import type { FakeFault, FakeKubo } from './fake-kubo.ts'
@@ -115,7 +115,7 @@ export class FakeKuboCommands {
     const told = args.get('names') === 'true' && this.#minor >= (cids.length === 0 ? 26 : 38)
     const nameOf = (cid: string) => (told ? pinNames.get(cid) || undefined : undefined)
     for (const arg of cids.length === 0 ? pins.candidates(type) : cids) {
-      const Cid = cids.length === 0 || isUsualCid(arg) ? arg : textOf(parse(arg))
+      const Cid = cids.length === 0 || isCommonCid(arg) ? arg : textOf(parse(arg))
       const Type = pins.get(Cid)
       if (Type !== undefined && (type === 'all' || Type === type)) yield { Cid, Type, Name: nameOf(Cid) }
       // A text: benchmarks ask for each new pin, and the stack of an Error would take longer than the answer.

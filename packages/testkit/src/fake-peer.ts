@@ -62,7 +62,7 @@ export const fakePeerStatus = (peer: PeerInfo, pin: Pin | undefined, now: bigint
 })
 
 /** The status of a peer that is alone and has no problems. */
-export const fakeStanding: PeerStatus = {
+export const fakeReadyStatus: PeerStatus = {
   ready: true,
   role: 'leader',
   leader: FAKE_PEER_ID,

@@ -61,7 +61,7 @@ export async function runRounds(name: ScenarioName, options: RoundsOptions): Pro
 }
 
 async function runOn(
-  parts: Pick<Stage, 'test' | 'random'>,
+  deps: Pick<Stage, 'test' | 'random'>,
   scenario: Scenario,
   options: RoundsOptions,
   before: Outcome,
@@ -75,7 +75,7 @@ async function runOn(
   let { rounds, tally } = before
   let failure: unknown
   try {
-    const round = await scenario({ ...parts, watch })
+    const round = await scenario({ ...deps, watch })
     const end = Math.min(options.rounds, rounds + ROUNDS_PER_CLUSTER)
     while (rounds < end) {
       await round()
@@ -85,7 +85,7 @@ async function runOn(
     failure = err
   }
   for (const cluster of watched) tally = addTally(tally, await cluster.close())
-  for (const { restarts } of parts.test.peers) tally = addTally(tally, { ...NOTHING, restarts })
+  for (const { restarts } of deps.test.peers) tally = addTally(tally, { ...NOTHING, restarts })
   const isGood = failure === undefined && isSound(tally)
-  return { rounds, tally, failure, logs: isGood ? undefined : await parts.test.keepLogs() }
+  return { rounds, tally, failure, logs: isGood ? undefined : await deps.test.keepLogs() }
 }

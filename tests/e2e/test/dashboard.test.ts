@@ -305,22 +305,22 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     const holders = async () =>
       ((await (await ask(`/allocations/${cid}`)).json()) as { allocations: string[] }).allocations
     const [holder = ''] = await holders()
-    const upkeep = async () => (await ask('/peers/upkeep')).text()
+    const adminStates = async () => (await ask('/peers/admin-state')).text()
     await open(`peers/${holder}`)
     await press('Drain')
     await see(/pins? moves? to other peers/)
     expect(await faults()).toEqual([])
-    expect(await upkeep()).toBe('')
+    expect(await adminStates()).toBe('')
     await page.getByRole('dialog').getByRole('button', { name: 'Drain' }).click()
     await see(/is drained\./)
-    expect(await upkeep()).toContain(holder)
+    expect(await adminStates()).toContain(holder)
     expect(await holders()).not.toContain(holder)
     await page.getByRole('dialog').locator('footer button').click()
     await open('peers')
     await page.getByRole('row').filter({ hasText: 'draining' }).getByRole('link').click()
     await press('Give it pins again')
     await page.getByRole('button', { name: 'Give it pins again' }).waitFor({ state: 'detached' })
-    expect(await upkeep()).toBe('')
+    expect(await adminStates()).toBe('')
   })
 
   it('shows stuck pins of a removal, and does not take a broken stream for success', async () => {

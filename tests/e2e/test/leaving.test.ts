@@ -40,7 +40,7 @@ it('a removal finishes by itself after Ctrl-C, a restart and a leader change, an
   await within(20_000, peers, async () => expect(followers).toContain(await leaderOf(follower)))
   leader.start()
   await leader.ready()
-  for (const peer of peers) expect(await peer.ctlOk('peers', 'upkeep')).toContain(`${leaving.peer.id} | leaving`)
+  for (const peer of peers) expect(await peer.ctlOk('peers', 'admin-state')).toContain(`${leaving.peer.id} | leaving`)
   expect(missingIn([leaving], cids)).toEqual([])
 
   for (const { gate } of [asked, other]) gate.open()
@@ -52,10 +52,10 @@ it('a removal finishes by itself after Ctrl-C, a restart and a leader change, an
   leaving.peer.start({ args: ['--bootstrap', asked.peer.address] })
   await leaving.peer.ready()
   for (const peer of peers) await within(20_000, peers, () => expectMetrics(peer, peers))
-  for (const peer of peers) expect(await peer.ctlOk('peers', 'upkeep')).not.toContain(leaving.peer.id)
+  for (const peer of peers) expect(await peer.ctlOk('peers', 'admin-state')).not.toContain(leaving.peer.id)
   await addFiles(['after its return'], leaving)
   await asked.peer.ctlOk('peers', 'drain', leaving.peer.id)
-  expect(await asked.peer.ctlOk('peers', 'upkeep')).toContain(`${leaving.peer.id} | drained`)
+  expect(await asked.peer.ctlOk('peers', 'admin-state')).toContain(`${leaving.peer.id} | drained`)
   expect(await membersOf(asked.peer)).toContain(leaving.peer.id)
   expect(leaving.peer.running).toBe(true)
 })
@@ -151,7 +151,7 @@ it('the upkeep.json of the previous release still drains a peer, and keeps anoth
   for (const peer of peers) peer.start()
   await Promise.all(peers.map((peer) => peer.ready()))
 
-  const notes = await kept.peer.ctlOk('peers', 'upkeep')
+  const notes = await kept.peer.ctlOk('peers', 'admin-state')
   expect(notes).toContain(`${drained.peer.id} | drained`)
   expect(notes).toContain(`${kept.peer.id} | in maintenance until`)
   // The drain was interrupted before it had moved anything. It goes on without a command.
@@ -161,5 +161,5 @@ it('the upkeep.json of the previous release still drains a peer, and keeps anoth
   })
   expect(await membersOf(kept.peer)).toContain(drained.peer.id)
   await kept.peer.ctlOk('peers', 'drain', '--undo', drained.peer.id)
-  expect(await kept.peer.ctlOk('peers', 'upkeep')).not.toContain(drained.peer.id)
+  expect(await kept.peer.ctlOk('peers', 'admin-state')).not.toContain(drained.peer.id)
 })

@@ -33,7 +33,7 @@ it('with one of three peers dead, a running one is neither removed nor leaves; t
   await b.ready()
   const cid = cidOf('after the refusals')
   await pin(a, cid)
-  expect(await a.ctlOk('peers', 'upkeep')).not.toContain(b.id)
+  expect(await a.ctlOk('peers', 'admin-state')).not.toContain(b.id)
 
   await a.ctlOk('peers', 'rm', dead.id)
   await a.ctlOk('peers', 'rm', '--force', b.id)

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { Args } from '@cluster/cli'
-import { type BackupFacts, errorText, isClusterError } from '@cluster/interface'
+import { type BackupTrailer, errorText, isClusterError } from '@cluster/interface'
 import { checked } from '@cluster/runtime/backup'
 import { writeStream } from '@cluster/runtime/files'
 import { ClientError } from '../client-error.ts'
@@ -25,7 +25,7 @@ It does not contain the content: that stays in IPFS.
     const { file } = args
     if (file === undefined) throw new ClientError('', 'need a file, or - for the standard output')
     const { client, out } = await this.session(flags)
-    let facts: BackupFacts | undefined
+    let facts: BackupTrailer | undefined
     const content = async function* () {
       facts = yield* checked(client.backup(), 'what the peer has sent')
     }

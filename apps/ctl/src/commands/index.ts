@@ -14,12 +14,12 @@ import { History } from './history.ts'
 import { Id } from './id.ts'
 import { IpfsGc } from './ipfs/gc.ts'
 import { LogLevel } from './log/level.ts'
+import { PeersAdminState, PeersUpkeep } from './peers/admin-state.ts'
 import { PeersCheck } from './peers/check.ts'
 import { PeersDrain } from './peers/drain.ts'
 import { PeersLs } from './peers/ls.ts'
 import { PeersMaintenance } from './peers/maintenance.ts'
 import { PeersRm } from './peers/rm.ts'
-import { PeersUpkeep } from './peers/upkeep.ts'
 import { PinAdd } from './pin/add.ts'
 import { PinExplain } from './pin/explain.ts'
 import { PinImport } from './pin/import.ts'
@@ -42,6 +42,7 @@ export const COMMANDS = {
   'peers:rm': PeersRm,
   'peers:drain': PeersDrain,
   'peers:maintenance': PeersMaintenance,
+  'peers:admin-state': PeersAdminState,
   'peers:upkeep': PeersUpkeep,
   add: Add,
   'pin:add': PinAdd,

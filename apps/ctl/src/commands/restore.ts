@@ -1,5 +1,5 @@
 import { Args, Flags } from '@cluster/cli'
-import { type BackupFacts, errorText, type RestoreOptions } from '@cluster/interface'
+import { type BackupTrailer, errorText, type RestoreOptions } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { checkBackup } from '@cluster/runtime/backup'
 import { openRereadable, type Rereadable } from '@cluster/runtime/rereadable'
@@ -79,7 +79,7 @@ function unreadable(err: unknown): never {
   throw new ClientError('reading the backup', errorText(err))
 }
 
-async function warnOfOtherCluster(client: RestClient, facts: BackupFacts): Promise<void> {
+async function warnOfOtherCluster(client: RestClient, facts: BackupTrailer): Promise<void> {
   const status = await client.ready().catch((err: unknown) => {
     if (isUnknownRoute(err)) return undefined
     throw err
@@ -107,7 +107,7 @@ async function keepsHistory(client: RestClient): Promise<boolean> {
 interface Request {
   readonly client: RestClient
   readonly input: Rereadable
-  readonly facts: BackupFacts
+  readonly facts: BackupTrailer
   readonly options: RestoreOptions
 }
 

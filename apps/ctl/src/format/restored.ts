@@ -1,4 +1,4 @@
-import type { BackupFacts, RestoredPin } from '@cluster/interface'
+import type { BackupTrailer, RestoredPin } from '@cluster/interface'
 import { countOf } from './human.ts'
 import { visible } from './visible.ts'
 
@@ -10,7 +10,7 @@ export type StepCounts = Record<RestoredPin['change'] | 'failed' | 'expired' | '
 
 const ifAny = (count: number, text: string): readonly string[] => (count === 0 ? [] : [text])
 
-export function restoreSummary({ time, pins }: BackupFacts, counts: StepCounts, isDryRun: boolean): string {
+export function restoreSummary({ time, pins }: BackupTrailer, counts: StepCounts, isDryRun: boolean): string {
   const { add, change, remove, keep, failed } = counts
   const toBe = isDryRun ? 'to be ' : ''
   return [

@@ -7,8 +7,8 @@ import {
   type Metric,
   millisOf,
   nanosOf,
+  type PeerAdminState,
   type PeerInfo,
-  type PeerUpkeep,
   PIN_TYPE_NAMES,
   type Rebalance,
   type RepoGc,
@@ -95,7 +95,7 @@ export function bandwidthText(protocols: ReadonlyMap<string, Bandwidth>): string
     .join('\n')
 }
 
-export const upkeepText = ({ peer, isDrained, isLeaving, maintenanceUntil }: PeerUpkeep): string =>
+export const adminStateText = ({ peer, isDrained, isLeaving, maintenanceUntil }: PeerAdminState): string =>
   [
     peer,
     ...(isLeaving ? ['leaving: it is removed when other peers hold its pins'] : []),

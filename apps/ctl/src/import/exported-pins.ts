@@ -1,4 +1,4 @@
-import { backupFactsOf, errorText, ObjectReader, type Pin, pinReader } from '@cluster/interface'
+import { backupTrailerOf, errorText, ObjectReader, type Pin, pinReader } from '@cluster/interface'
 import { canonicalCid } from '@cluster/interface/forms'
 import { cidArgument, peerArgument } from '../arguments.ts'
 
@@ -42,7 +42,7 @@ function* objectsIn<T>(reader: ObjectReader, read: (value: unknown) => T): Gener
       value = reader.next()
       if (value === undefined) return
       // The last line of a backup is no pin.
-      if (backupFactsOf(value) !== undefined) continue
+      if (backupTrailerOf(value) !== undefined) continue
       next = { at: `line ${reader.line}`, value: read(value) }
     } catch (err) {
       // The error quotes the text, which may have several lines.

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream'
-import { errorText, notUtf8, type Pin, slipInCid } from '@cluster/interface'
+import { cidTypoHint, errorText, notUtf8, type Pin } from '@cluster/interface'
 import { parse } from 'csv-parse'
 import { cidArgument } from '../arguments.ts'
 import { type Read, toPin } from './exported-pins.ts'
@@ -21,7 +21,7 @@ export const isCid = (cell: string): boolean => {
 }
 
 /** Also true for a row whose CID is damaged: it must not be taken for titles. */
-const isPin = (row: readonly string[]): boolean => row.some((cell) => isCid(cell) || slipInCid(cell) !== undefined)
+const isPin = (row: readonly string[]): boolean => row.some((cell) => isCid(cell) || cidTypoHint(cell) !== undefined)
 
 /** The character between the cells. Spreadsheets use the delimiter of their locale, and `ipfs pin ls` a space. */
 function delimiterOf(start: string): string {

@@ -1,5 +1,5 @@
 import { errorText } from '@cluster/interface'
-import { createNodeTransport, parseHost, type TransportAnswer } from '@cluster/rest-api/client'
+import { createNodeTransport, parseHost, type TransportResponse } from '@cluster/rest-api/client'
 import { ClientError } from '../client-error.ts'
 
 /** Without a limit, a host that has vanished would hold the import forever. */
@@ -67,7 +67,7 @@ export class Place {
     }
   }
 
-  async #send(method: string, path: string, signal: AbortSignal): Promise<TransportAnswer> {
+  async #send(method: string, path: string, signal: AbortSignal): Promise<TransportResponse> {
     const endpoint = parseHost(this.#address)
     if (endpoint.libp2p !== undefined) throw this.fail('name the address of its HTTP API, without /p2p')
     const answer = await this.#transport({ endpoint, method, path, headers: this.#headers, signal })

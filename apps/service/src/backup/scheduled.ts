@@ -24,7 +24,7 @@ export interface BackupSettings {
   readonly isPinned: boolean
 }
 
-export interface BackupParts {
+export interface BackupDeps {
   readonly cluster: Pick<ClusterApi, 'backup' | 'add'>
   readonly settings: BackupSettings
   readonly clock: Clock
@@ -41,14 +41,14 @@ const AGAIN_MS = 10 * 60_000
 
 /** Runs `keepBackups`, and restarts it when the settings change. */
 export class ScheduledBackups {
-  readonly #parts: Omit<BackupParts, 'settings'>
+  readonly #deps: Omit<BackupDeps, 'settings'>
   readonly #signal: AbortSignal
   #settings: BackupSettings | undefined
   #former = new AbortController()
 
   /** The backups end when `signal` fires. */
-  constructor(parts: Omit<BackupParts, 'settings'>, signal: AbortSignal) {
-    this.#parts = parts
+  constructor(deps: Omit<BackupDeps, 'settings'>, signal: AbortSignal) {
+    this.#deps = deps
     this.#signal = signal
   }
 
@@ -57,7 +57,7 @@ export class ScheduledBackups {
     this.#settings = settings
     this.#former.abort()
     this.#former = new AbortController()
-    void keepBackups({ ...this.#parts, settings }, AbortSignal.any([this.#signal, this.#former.signal]))
+    void keepBackups({ ...this.#deps, settings }, AbortSignal.any([this.#signal, this.#former.signal]))
   }
 }
 
@@ -65,8 +65,8 @@ export class ScheduledBackups {
  * Saves the pinset at each interval, until `signal` fires. The interval counts from the latest file, also after a
  * restart.
  */
-export async function keepBackups(parts: BackupParts, signal: AbortSignal): Promise<void> {
-  const { settings, clock, logger } = parts
+export async function keepBackups(deps: BackupDeps, signal: AbortSignal): Promise<void> {
+  const { settings, clock, logger } = deps
   const { intervalMs, folder } = settings
   if (intervalMs === 0) return
   while (!signal.aborted) {
@@ -75,7 +75,7 @@ export async function keepBackups(parts: BackupParts, signal: AbortSignal): Prom
       const dueMs = latest === undefined ? 0 : timeOf(latest) + intervalMs - clock.now()
       // If the clock was set back, the latest backup seems to come from the future.
       if (dueMs > 0) await pause(clock, Math.min(dueMs, intervalMs), signal)
-      if (!signal.aborted) await saveNow(parts, signal)
+      if (!signal.aborted) await saveNow(deps, signal)
     } catch (err) {
       if (signal.aborted) return
       logger.error('the pinset was not backed up, which is tried again', { folder, err })
@@ -94,8 +94,8 @@ async function backupsIn(folder: string): Promise<readonly string[]> {
     .reverse()
 }
 
-async function saveNow(parts: BackupParts, signal: AbortSignal): Promise<void> {
-  const { cluster, settings, clock, logger } = parts
+async function saveNow(deps: BackupDeps, signal: AbortSignal): Promise<void> {
+  const { cluster, settings, clock, logger } = deps
   const { folder, keep, isPinned } = settings
   if (cluster.backup === undefined) throw new ClusterError('BAD_REQUEST', { why: 'this cluster makes no backups' })
   const file = join(folder, nameOf(clock.now()))
@@ -104,11 +104,11 @@ async function saveNow(parts: BackupParts, signal: AbortSignal): Promise<void> {
   // Files that a wrong clock has dated in the future must not displace the new one.
   const older = (await backupsIn(folder)).filter((name) => name < basename(file))
   for (const name of older.slice(keep - 1)) await rm(join(folder, name))
-  if (isPinned) logger.info('the backup is pinned in the cluster', { cid: await pinFile(parts, file, signal) })
+  if (isPinned) logger.info('the backup is pinned in the cluster', { cid: await pinFile(deps, file, signal) })
 }
 
 /** The pin expires when the file goes, too. */
-async function pinFile({ cluster, settings, clock }: BackupParts, file: string, signal: AbortSignal): Promise<CidText> {
+async function pinFile({ cluster, settings, clock }: BackupDeps, file: string, signal: AbortSignal): Promise<CidText> {
   const { intervalMs, keep } = settings
   const options: AddOptions = {
     ...defaultPinOptions(),

@@ -1,4 +1,4 @@
-import { decodeText, errorText, escapeAsGo, faultOfJson } from '@cluster/interface'
+import { decodeText, diagnoseJsonError, errorText, escapeAsGo } from '@cluster/interface'
 import { isObject, type Json, type JsonObject } from './walk.ts'
 
 /** The text is not JSON. The message has the line and the column, which start at 1. */
@@ -19,7 +19,7 @@ export function parseJsonObject(content: string | Uint8Array): JsonObject {
   try {
     value = JSON.parse(text)
   } catch (err) {
-    const { offset, mistake } = faultOfJson(text, err)
+    const { offset, mistake } = diagnoseJsonError(text, err)
     // The message of V8 quotes the text around the error, which may contain a secret.
     const plain = errorText(err).replace(/,? (?:\.\.\.)?".*$/s, '')
     const why = mistake ?? plain.replace(/ (?:in JSON )?at position .*$/s, '')

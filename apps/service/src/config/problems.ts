@@ -1,4 +1,4 @@
-import { nearest } from '@cluster/cli'
+import { closestMatch } from '@cluster/cli'
 import type * as z from 'zod'
 import { serviceSchema } from './schema.ts'
 import { bare, isObject, type Json, type JsonObject, shapeOf, valueAt } from './walk.ts'
@@ -74,7 +74,7 @@ export function problemTexts(
     if (issue.code === 'unrecognized_keys') {
       const known = Object.keys((schema && shapeOf(schema)) ?? {})
       return issue.keys.map((key) => {
-        const like = nearest(key, known)
+        const like = closestMatch(key, known)
         const hint = like === undefined ? `known keys: ${known.join(', ')}` : `did you mean "${like}"?`
         return `${[...issue.path, key].join('.')}: unknown key (${hint})`
       })

@@ -1,5 +1,5 @@
 import querystring from 'node:querystring'
-import { ClusterError, decodeLoosely, errorText, formatGoDuration } from '@cluster/interface'
+import { ClusterError, decodeLossy, errorText, formatGoDuration } from '@cluster/interface'
 
 /** Milliseconds. This is short, because a peer that waits here does not react to signals. */
 const TIMEOUT_MS = 30_000
@@ -32,7 +32,7 @@ export async function fetchSource(source: string, timeoutMs = TIMEOUT_MS): Promi
   })
   const body = new Uint8Array(whole)
   if (answer.status < 300) return body
-  const why = `unsuccessful request (${answer.status}): ${decodeLoosely(body).trim().slice(0, 200)}`
+  const why = `unsuccessful request (${answer.status}): ${decodeLossy(body).trim().slice(0, 200)}`
   throw answer.status >= 500
     ? new ClusterError('CONFIG_UNREACHABLE', { url, why })
     : new ClusterError('CONFIG_INVALID', { file: url, problems: [why] })

@@ -1,4 +1,4 @@
-import { nearest } from '@cluster/cli'
+import { closestMatch } from '@cluster/cli'
 import { type Environment, VARIABLES } from './environment.ts'
 
 /** Other variables of this program, which do not stand for a key of the file. */
@@ -30,7 +30,7 @@ const KEY_LENGTH_MIN = 8
 /** Finds a key that contains `written`, with or without its last letter, or that differs from it in only a few letters. */
 const likeIn = (keys: readonly string[], written: string): string | undefined =>
   keys.find((key) => key.includes(written.length > 4 ? written.slice(0, -1) : written)) ??
-  nearest(written, keys, Math.floor(written.length / 4))
+  closestMatch(written, keys, Math.floor(written.length / 4))
 
 /** The right name for a wrong one. Undefined if the variable may belong to another program. */
 function fixFor(name: string): string | undefined {
@@ -50,8 +50,8 @@ function fixFor(name: string): string | undefined {
   const key = words.at(-1) ?? ''
   const withKey = [...VARIABLES.keys()].filter((known) => known.endsWith(key))
   const like =
-    (key.length >= KEY_LENGTH_MIN ? nearest(name, withKey, name.length) : undefined) ??
-    MEANT.get(nearest(text, MEANT.keys(), Math.max(1, Math.floor(text.length / 5))) ?? '')
+    (key.length >= KEY_LENGTH_MIN ? closestMatch(name, withKey, name.length) : undefined) ??
+    MEANT.get(closestMatch(text, MEANT.keys(), Math.max(1, Math.floor(text.length / 5))) ?? '')
   return like && `write ${like}`
 }
 

@@ -1,7 +1,7 @@
 import type { ComposedPeer } from '@cluster/core'
 import type { Host } from '@cluster/host'
 import { type IpfsConnector, PEER_ROLES } from '@cluster/interface'
-import type { Answered } from '@cluster/rest-api'
+import type { RequestRecord } from '@cluster/rest-api'
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client'
 import { countedIpfs, type IpfsCounts } from './counted-ipfs.ts'
 import { registerPinGauges } from './pin-gauges.ts'
@@ -35,7 +35,7 @@ export class PeerMetrics {
     return this.#registry.contentType
   }
 
-  readonly answered = (api: string, { method, route, status, seconds }: Answered): void =>
+  readonly answered = (api: string, { method, route, status, seconds }: RequestRecord): void =>
     this.#answers.observe({ api, method, route, status: String(status) }, seconds)
 
   readonly committed = (ms: number): void => this.#commits.observe(ms / 1_000)

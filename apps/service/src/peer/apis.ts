@@ -11,7 +11,7 @@ import {
   type MultiaddrText,
   type Tracing,
 } from '@cluster/interface'
-import { type Answered, createRestServer, type HttpService, type RestServer } from '@cluster/rest-api'
+import { createRestServer, type HttpService, type RequestRecord, type RestServer } from '@cluster/rest-api'
 import { createApiHost, serveLibp2p } from '@cluster/rest-api/libp2p'
 import { createPinningService } from '@cluster/rest-api/pinning-service'
 import { createIpfsProxy } from '@cluster/rest-api/proxy'
@@ -22,7 +22,7 @@ import { ownIps } from '../reachable.ts'
 import { dashboardUrls } from './dashboard-urls.ts'
 import { Stops } from './stops.ts'
 
-export interface ApiParts {
+export interface ApiDeps {
   config: ServiceConfig
   configFolder: string
   clock: Clock
@@ -36,14 +36,14 @@ type OnStop = (stop: () => Promise<void>) => void
 
 /** Runs the APIs that have a section in the configuration. */
 export class Apis {
-  readonly #parts: ApiParts
+  readonly #deps: ApiDeps
   readonly #stops = new Stops()
   readonly #servers = new Map<'restapi' | 'pinsvcapi', RestServer>()
   #attach: ((connection: Duplex) => void) | undefined
   #dashboards: readonly string[] = []
 
-  constructor(parts: ApiParts) {
-    this.#parts = parts
+  constructor(deps: ApiDeps) {
+    this.#deps = deps
   }
 
   /** The URLs of the dashboard. Empty if the dashboard is switched off. */
@@ -55,7 +55,7 @@ export class Apis {
    * Offers the REST API on the libp2p host of the peer, unless it has its own host. Call this before the host starts.
    */
   async offerOn(host: Host): Promise<void> {
-    const { config, clock } = this.#parts
+    const { config, clock } = this.#deps
     const { restapi } = config.api
     if (restapi === undefined || restapi.libp2p_listen_multiaddress.length > 0) return
     const answer = (connection: Duplex) => {
@@ -70,7 +70,7 @@ export class Apis {
    * since some APIs may have started.
    */
   async start(api: ClusterApi, own: readonly MultiaddrText[]): Promise<void> {
-    const { config, configFolder, clock, logger, metrics, tracing } = this.#parts
+    const { config, configFolder, clock, logger, metrics, tracing } = this.#deps
     const onStop = this.#stops.add
     const { restapi, ipfsproxy, pinsvcapi } = config.api
     const options = { folder: configFolder }
@@ -79,7 +79,7 @@ export class Apis {
       clock,
       logger: logger.child(facility),
       tracing,
-      onAnswer: metrics && ((answer: Answered) => metrics.answered(facility, answer)),
+      onAnswer: metrics && ((answer: RequestRecord) => metrics.answered(facility, answer)),
     })
     if (ipfsproxy !== undefined) {
       const daemon = config.ipfs_connector.embedded === undefined
@@ -139,7 +139,7 @@ export class Apis {
     own: readonly MultiaddrText[],
     onStop: OnStop,
   ): Promise<void> {
-    const { clock, logger } = this.#parts
+    const { clock, logger } = this.#deps
     const title = name.toUpperCase()
     const scheme = section.basic_auth_credentials === null ? 'HTTP' : 'HTTP - authenticated'
     for (const address of service.addresses) logger.child(name).info(`${title} (${scheme}): ${address}`)

@@ -1,7 +1,7 @@
 import type { Clock, PeerId, Timer } from '@cluster/interface'
 import type { StartStep } from '@cluster/raft'
+import type { LogStatuses } from './log-statuses.ts'
 import type { Network } from './network.ts'
-import type { Standings } from './standings.ts'
 
 /** Milliseconds between two checks which peers can be asked. New connections and answers are noticed at once. */
 const LOOK_MS = 200
@@ -11,8 +11,8 @@ const AGAIN_MS = 2_000
 /** The final decisions for a peer without a log. `go-on` is only for peers with a log, and `ask` is not final. */
 export type Decided = Exclude<StartStep, { type: 'ask' | 'go-on' }>
 
-export interface AskingParts {
-  readonly standings: Standings
+export interface AskingDeps {
+  readonly standings: LogStatuses
   readonly network: Pick<Network, 'host' | 'connections'>
   readonly clock: Clock
   readonly signal: AbortSignal
@@ -20,7 +20,7 @@ export interface AskingParts {
 
 /** Asks other peers about their logs until `decide` gives a final decision. Rejects with the reason of the signal. */
 export async function askUntilDecided(
-  { standings, network, clock, signal }: AskingParts,
+  { standings, network, clock, signal }: AskingDeps,
   decide: () => StartStep,
 ): Promise<Decided> {
   const decided = Promise.withResolvers<Decided>()

@@ -69,7 +69,7 @@ async function meetMembers(
   }
 }
 
-export const joinParts = ({ options, network, rpc }: Base) => ({
+export const joinDeps = ({ options, network, rpc }: Base) => ({
   self: options.identity.id,
   network,
   remote: rpc.remote,
@@ -83,13 +83,13 @@ async function enter(
   entrance: Entrance,
   { ready, signal }: { ready: Promise<void>; signal: AbortSignal },
 ): Promise<void> {
-  const parts = joinParts(base)
+  const deps = joinDeps(base)
   const ended = new AbortController()
   const either = AbortSignal.any([signal, ended.signal])
   // Both continue to wait for `ready` when they are done. If one of them fails, the start fails.
   const again = entrance.askAgainIfNeeded(either)
-  const listed = expectMembership(parts, entrance.target, {
-    isMember: () => membership.isMember(parts.self),
+  const listed = expectMembership(deps, entrance.target, {
+    isMember: () => membership.isMember(deps.self),
     isAsking: () => entrance.isAsking,
     signal: either,
   })
@@ -109,7 +109,7 @@ async function missed(
   { signal, onMissedRemoval }: Readiness,
 ): Promise<void> {
   const isToJoin = base.options.bootstrap.length > 0
-  const end = await missedRemoval(joinParts(base), found, { ...ownViewOf(peer, signal), isToJoin })
+  const end = await missedRemoval(joinDeps(base), found, { ...ownViewOf(peer, signal), isToJoin })
   if (end !== undefined) onMissedRemoval(end)
 }
 

@@ -1,8 +1,8 @@
 import { isClusterError, type PeerId } from '@cluster/interface'
 import type { Configuration, Request } from '@cluster/raft'
 import { pause } from '@cluster/runtime'
-import { type AskParts, askToJoin, RETRY_MS, type Target } from './join.ts'
-import type { Standings } from './standings.ts'
+import { type AskDeps, askToJoin, RETRY_MS, type Target } from './join.ts'
+import type { LogStatuses } from './log-statuses.ts'
 
 const ANSWER_MS = 30_000
 
@@ -16,7 +16,7 @@ const ANSWER_MS = 30_000
  */
 export class Entrance {
   readonly target: Target
-  readonly #parts: AskParts & { readonly standings: Standings }
+  readonly #deps: AskDeps & { readonly standings: LogStatuses }
   readonly #isToldToJoin: boolean
   readonly #knocked = Promise.withResolvers<PeerId>()
   /** Whether messages of leaders without a group are accepted, too. */
@@ -24,11 +24,11 @@ export class Entrance {
   #isAsking = true
 
   constructor(
-    parts: AskParts & { readonly standings: Standings },
+    deps: AskDeps & { readonly standings: LogStatuses },
     target: Target,
     { isToldToJoin }: { isToldToJoin: boolean },
   ) {
-    this.#parts = parts
+    this.#deps = deps
     this.target = target
     this.#isToldToJoin = isToldToJoin
   }
@@ -36,7 +36,7 @@ export class Entrance {
   /** The peerset of the cluster, if it lists this peer already. */
   get lists(): Configuration | undefined {
     const { clusterPeers } = this.target.info
-    if (!clusterPeers.includes(this.#parts.self)) return undefined
+    if (!clusterPeers.includes(this.#deps.self)) return undefined
     return { servers: clusterPeers.map((id) => ({ id, suffrage: 'voter' })) }
   }
 
@@ -58,7 +58,7 @@ export class Entrance {
 
   /** Resolves when the cluster has accepted this peer, or if its leader will do so by itself. Throws JOIN_REFUSED. */
   async ask(signal: AbortSignal): Promise<void> {
-    const { self, standings, logger } = this.#parts
+    const { self, standings, logger } = this.#deps
     const { peer, info } = this.target
     // If the target does not answer now, its earlier answer is used.
     const answer = await standings.ask(peer, signal).catch((err: unknown): undefined => {
@@ -68,14 +68,14 @@ export class Entrance {
     const isListed = answer?.word.members.some(({ id }) => id === self) ?? info.clusterPeers.includes(self)
     if (!isListed) this.#isOpenToAll = true
     if (isListed && answer?.isOurs === false) await this.#enterAnew(peer, signal)
-    else if (this.#isToldToJoin) await askToJoin(this.#parts, this.target, signal)
+    else if (this.#isToldToJoin) await askToJoin(this.#deps, this.target, signal)
     this.#isAsking = false
   }
 
   /** Waits for a message of a leader without a group, and joins anew then. Otherwise never resolves. Throws JOIN_REFUSED. */
   async askAgainIfNeeded(signal: AbortSignal): Promise<void> {
     const leader = await this.#knocked.promise
-    this.#parts.logger.info(`the leader ${leader} cannot tell that the log of this peer is lost`)
+    this.#deps.logger.info(`the leader ${leader} cannot tell that the log of this peer is lost`)
     await this.#enterAnew(leader, signal)
   }
 
@@ -83,13 +83,13 @@ export class Entrance {
     this.#isAsking = true
     await this.#leave(first, signal)
     this.#isOpenToAll = true
-    await askToJoin(this.#parts, this.target, signal)
+    await askToJoin(this.#deps, this.target, signal)
     this.#isAsking = false
   }
 
   /** Removes this peer from the peerset. If more than half of the members refuse the call, they do not list it any more. */
   async #leave(first: PeerId, signal: AbortSignal): Promise<void> {
-    const { self, remote, clock, logger } = this.#parts
+    const { self, remote, clock, logger } = this.#deps
     const members = [...new Set([first, ...this.target.cluster])].filter((peer) => peer !== self)
     const refusing = new Set<PeerId>()
     let leader: PeerId | undefined

@@ -41,9 +41,9 @@ export async function createIpfs(
   const manyChanges = new Listeners()
   const doubt = new Listeners()
   const events = { onManyChanges: manyChanges.add, onDoubt: doubt.add }
-  const edges = { clock, log: logger, onManyChanges: manyChanges.tell, onDoubt: doubt.tell }
+  const adapters = { clock, log: logger, onManyChanges: manyChanges.tell, onDoubt: doubt.tell }
   if (ipfshttp !== undefined) {
-    const connector = new KuboConnector({ config: ipfshttp, ...edges })
+    const connector = new KuboConnector({ config: ipfshttp, ...adapters })
     const freeBytes = (options?: AbortOptions) => connector.freeBytes(options)
     const whenUnneeded = async () => {}
     return { connector, address: ipfshttp.node_multiaddress, freeBytes, whenUnneeded, ...events }
@@ -63,7 +63,7 @@ export async function createIpfs(
       announce_multiaddresses: announce_multiaddress,
       storage_max: `${storage_max}B`,
     },
-    ...edges,
+    ...adapters,
   })
   return {
     connector,

@@ -23,7 +23,7 @@ const ANSWER_MS = 30_000
 /** The calls that are needed to join. */
 export type JoinRemote = Pick<RemotePeers, 'id' | 'clusterId' | 'peerAdd' | 'rmPeer'>
 
-export interface AskParts {
+export interface AskDeps {
   self: PeerId
   network: { readonly book: Pick<AddressBook, 'addressesOf'> }
   remote: JoinRemote
@@ -31,7 +31,7 @@ export interface AskParts {
   logger: Logger
 }
 
-export interface JoinParts extends AskParts {
+export interface JoinDeps extends AskDeps {
   network: Network
 }
 
@@ -55,11 +55,11 @@ export const othersAmong = (addresses: readonly MultiaddrText[], self: PeerId): 
  * PEER_UNREACHABLE with the last error of each address if none has answered within `timeoutMs`. 0 means no limit.
  */
 export async function contactTarget(
-  parts: JoinParts,
+  deps: JoinDeps,
   addresses: readonly MultiaddrText[],
   { timeoutMs, signal }: { timeoutMs: number; signal: AbortSignal },
 ): Promise<Target> {
-  const { network, remote, clock, logger } = parts
+  const { network, remote, clock, logger } = deps
   const started = clock.monotonic()
   // The addresses are kept in memory even if the file cannot be written.
   const learn = (found: readonly MultiaddrText[]) =>
@@ -128,7 +128,7 @@ function causeOf(err: unknown, address: MultiaddrText): string {
  * peer is a member, this is not enough: it may be about an earlier membership. Throws JOIN_REFUSED.
  */
 export async function askToJoin(
-  { self, network, remote, clock, logger }: AskParts,
+  { self, network, remote, clock, logger }: AskDeps,
   target: Target,
   signal: AbortSignal,
 ): Promise<void> {
@@ -163,7 +163,7 @@ export async function askToJoin(
  * old. So a majority must agree: what a majority has in its logs is committed.
  */
 export async function wasRemoved(
-  { self, remote, clock, logger }: JoinParts,
+  { self, remote, clock, logger }: JoinDeps,
   cluster: ReadonlySet<PeerId>,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -186,7 +186,7 @@ export async function wasRemoved(
  * while `isAsking`.
  */
 export async function expectMembership(
-  { self, remote, clock }: JoinParts,
+  { self, remote, clock }: JoinDeps,
   { peer, address, cluster }: Target,
   {
     isMember,

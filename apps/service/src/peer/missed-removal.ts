@@ -1,6 +1,6 @@
 import type { ComposedPeer, PinsetPoint, RemotePeers } from '@cluster/core'
 import { ClusterError, isClusterError, type PeerId } from '@cluster/interface'
-import { clusterIdOf, isNamesake, type JoinParts, wasRemoved } from './join.ts'
+import { clusterIdOf, isNamesake, type JoinDeps, wasRemoved } from './join.ts'
 import type { Mismatch } from './peerset-check.ts'
 
 /** What the log of this peer says. */
@@ -21,8 +21,8 @@ export const ownViewOf = ({ membership, raft, state }: ComposedPeer, signal: Abo
   return { members: membership.peers(), group: raft.status().group, pinset, signal }
 }
 
-export interface RemovalParts extends JoinParts {
-  remote: JoinParts['remote'] & Pick<RemotePeers, 'comparePinset'>
+export interface RemovalDeps extends JoinDeps {
+  remote: JoinDeps['remote'] & Pick<RemotePeers, 'comparePinset'>
 }
 
 export interface MissedRemoval extends OwnView {
@@ -37,18 +37,18 @@ export interface MissedRemoval extends OwnView {
  * `--bootstrap`, but reached no member at first, it has started as a member: then the next start joins the cluster.
  */
 export async function missedRemoval(
-  parts: RemovalParts,
+  deps: RemovalDeps,
   mismatch: Mismatch,
   { isToJoin, ...own }: MissedRemoval,
 ): Promise<ClusterError | undefined> {
   const { peer, isListed, address } = mismatch
   if (isListed) return undefined
-  parts.logger.warn(
+  deps.logger.warn(
     `${peer} says that this peer was removed from the cluster. To join again: daemon --bootstrap ${address}; ` +
       'the old state is kept, renamed',
   )
-  if (!isToJoin) return (await isRemoved(parts, mismatch, own)) ? new ClusterError('REMOVED', {}) : undefined
-  if (!(await wasRemoved(parts, othersOf(mismatch, own), own.signal))) return undefined
+  if (!isToJoin) return (await isRemoved(deps, mismatch, own)) ? new ClusterError('REMOVED', {}) : undefined
+  if (!(await wasRemoved(deps, othersOf(mismatch, own), own.signal))) return undefined
   const why = 'it was removed from the cluster before this start; the next one joins it again'
   return new ClusterError('JOIN_REFUSED', { address, why })
 }
@@ -58,11 +58,11 @@ export async function missedRemoval(
  * of this peer may still get its majority back. A member that is back at an old copy of its folder does not know which
  * peers have joined since.
  */
-export async function isRemoved(parts: RemovalParts, mismatch: Mismatch, own: OwnView): Promise<boolean> {
+export async function isRemoved(deps: RemovalDeps, mismatch: Mismatch, own: OwnView): Promise<boolean> {
   const { signal, group } = own
-  if (!isNamesake(group, await clusterIdOf(parts.remote, mismatch.peer, signal))) return false
-  if ((await differenceFrom(parts, mismatch.peer, own)) !== undefined) return false
-  return wasRemoved(parts, othersOf(mismatch, own), signal)
+  if (!isNamesake(group, await clusterIdOf(deps.remote, mismatch.peer, signal))) return false
+  if ((await differenceFrom(deps, mismatch.peer, own)) !== undefined) return false
+  return wasRemoved(deps, othersOf(mismatch, own), signal)
 }
 
 const othersOf = ({ onlyHere, onlyThere }: Mismatch, { members }: OwnView): ReadonlySet<PeerId> =>
@@ -73,7 +73,7 @@ const othersOf = ({ onlyHere, onlyThere }: Mismatch, { members }: OwnView): Read
  * of this peer, so the two can compare their digests. Go peers have no digests.
  */
 export async function differenceFrom(
-  { remote }: Pick<RemovalParts, 'remote'>,
+  { remote }: Pick<RemovalDeps, 'remote'>,
   peer: PeerId,
   { pinset, signal }: Pick<OwnView, 'pinset' | 'signal'>,
 ): Promise<number | undefined> {

@@ -41,8 +41,8 @@ export class Network {
     this.host = host
     this.book = book
     this.bandwidth = bandwidth
-    const parts = { libp2p: host, book, clock, random, logger: logger.child('pstoremgr') }
-    this.connections = new PeerConnections(parts, { ...defaultConnectionsConfig, dialTimeoutMs: config.dialTimeoutMs })
+    const deps = { libp2p: host, book, clock, random, logger: logger.child('pstoremgr') }
+    this.connections = new PeerConnections(deps, { ...defaultConnectionsConfig, dialTimeoutMs: config.dialTimeoutMs })
     host.addEventListener('peer:identify', ({ detail }) => {
       this.#protocols.set(detail.peerId.toString(), detail.protocols)
     })
@@ -62,14 +62,14 @@ export class Network {
     const book = new AddressBook({ file: options.peerstore, self: identity.id, logger: logger.child('pstoremgr') })
     await book.load(options.permanent)
     const bandwidth = new BandwidthCounter(() => options.clock.monotonic())
-    const parts = {
+    const deps = {
       privateKey: identity.privateKey,
       book,
       logger,
       agentVersion: instanceAgent(agentVersion, options.clock.now()),
       bandwidth,
     }
-    return new Network(options, await createHost(parts, config), book, bandwidth)
+    return new Network(options, await createHost(deps, config), book, bandwidth)
   }
 
   /** Throws PORT_IN_USE, CONFIG_INVALID. */

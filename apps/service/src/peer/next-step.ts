@@ -5,7 +5,7 @@ import { isNamesake, type Target } from './join.ts'
 import type { LogContent } from './own-log.ts'
 
 /** The input of `nextStep`. Facts that only other peers know are added when these peers have answered. */
-export interface StartFacts {
+export interface StartInput {
   readonly self: PeerId
   readonly disk: DiskFacts
   /** Set if the peer was told to join a cluster. */
@@ -89,10 +89,10 @@ export interface Join {
 }
 
 /** Decides how a peer starts, or what it has to ask first. It changes nothing itself. */
-export const nextStep = (facts: StartFacts): Question | Decision =>
+export const nextStep = (facts: StartInput): Question | Decision =>
   facts.order === undefined ? byItself(facts) : toldToJoin(facts, facts.order)
 
-function byItself({ self, disk, initPeerset, withoutLog }: StartFacts): Question | Decision {
+function byItself({ self, disk, initPeerset, withoutLog }: StartInput): Question | Decision {
   if (disk.isGo) return goData(disk)
   if (disk.log === 'member') return { type: 'go-on' }
   if (disk.log === 'founding' && isMeant(disk.members, initPeerset, self)) return { type: 'found-again' }
@@ -111,7 +111,7 @@ function isMeant(members: readonly PeerId[], initPeerset: readonly string[], sel
 }
 
 function toldToJoin(
-  facts: StartFacts,
+  facts: StartInput,
   { addresses, isResumed, isRepeated, joinedThrough }: JoinOrder,
 ): Question | Decision {
   const { self, disk, briefReply, reply, wasRemoved, differsSince } = facts
@@ -186,7 +186,7 @@ const isFromEarlierJoin = (ours: readonly PeerId[], { peer, info }: Target, self
  */
 const RECOVERED =
   'its cluster was recovered, and expects this peer without its log, which is here. Keep its pins with `state export`, then run ' +
-  '`state cleanup`: docs/operations/two-histories.md says how to bring them over'
+  '`state cleanup`: docs/operations/split-brain.md says how to bring them over'
 
 const STAY: Decision = { type: 'stay', silent: [] }
 const refuse = (error: ClusterError): Decision => ({ type: 'refuse', error })

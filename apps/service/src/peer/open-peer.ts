@@ -3,11 +3,11 @@ import { isClusterError, type MultiaddrText, type PeerId } from '@cluster/interf
 import type { Configuration } from '@cluster/raft'
 import { Entrance } from './entrance.ts'
 import { contactTarget, othersAmong, type Target, wasRemoved } from './join.ts'
-import { differenceFrom, type RemovalParts } from './missed-removal.ts'
-import { type Decision, nextStep, type Reply, type StartFacts } from './next-step.ts'
+import type { LogStatuses } from './log-statuses.ts'
+import { differenceFrom, type RemovalDeps } from './missed-removal.ts'
+import { type Decision, nextStep, type Reply, type StartInput } from './next-step.ts'
 import { contentOf, type LogContent, OwnLog } from './own-log.ts'
 import { pinsetOnDisk } from './own-pinset.ts'
-import type { Standings } from './standings.ts'
 import { askWhoHasLog, configurationOf, GOING_ON } from './without-log.ts'
 
 /**
@@ -29,11 +29,11 @@ export interface Opening {
   readonly entrance?: Entrance
 }
 
-export interface OpenParts extends RemovalParts {
+export interface OpenDeps extends RemovalDeps {
   folder: RaftFolder
   settings: PeerSettings
   backupsRotate: number
-  standings: Standings
+  standings: LogStatuses
   initPeerset: readonly string[]
   /** The peers in the peerstore file. */
   companions: readonly PeerId[]
@@ -67,11 +67,11 @@ export interface OpenedPeer {
  * - A peer that was removed or has left does not found its own cluster either. It throws REMOVED each time when
  *   something like systemd starts it again.
  */
-export async function openPeer(parts: OpenParts): Promise<OpenedPeer> {
-  const log = new OwnLog({ folder: parts.folder.path, nodeId: parts.self, logger: parts.logger.child('raft') })
+export async function openPeer(deps: OpenDeps): Promise<OpenedPeer> {
+  const log = new OwnLog({ folder: deps.folder.path, nodeId: deps.self, logger: deps.logger.child('raft') })
   try {
-    const facts = await factsHere(parts, log)
-    return await carryOut(await decide(parts, log, facts), parts, log, facts)
+    const facts = await factsHere(deps, log)
+    return await carryOut(await decide(deps, log, facts), deps, log, facts)
   } catch (err) {
     await log.close()
     throw err
@@ -79,9 +79,9 @@ export async function openPeer(parts: OpenParts): Promise<OpenedPeer> {
 }
 
 /** Collects the facts from the disk and from the flags. */
-async function factsHere(parts: OpenParts, log: OwnLog): Promise<StartFacts> {
-  const { self, folder, standings, logger, initPeerset } = parts
-  const asked = othersAmong(parts.bootstrap, self)
+async function factsHere(deps: OpenDeps, log: OwnLog): Promise<StartInput> {
+  const { self, folder, standings, logger, initPeerset } = deps
+  const asked = othersAmong(deps.bootstrap, self)
   const isResumed = asked.length === 0
   const note = await folder.joinIntent().catch((err: unknown): undefined => {
     // With the flag, a damaged note does not matter: it is written again.
@@ -111,32 +111,32 @@ async function factsHere(parts: OpenParts, log: OwnLog): Promise<StartFacts> {
 }
 
 /** Asks others until it is clear how this peer starts. */
-async function decide(parts: OpenParts, log: OwnLog, known: StartFacts): Promise<Decision> {
-  const { folder, settings, signal } = parts
+async function decide(deps: OpenDeps, log: OwnLog, known: StartInput): Promise<Decision> {
+  const { folder, settings, signal } = deps
   for (let facts = known; ; ) {
     const step = nextStep(facts)
     switch (step.type) {
       case 'ask-target-briefly':
-        facts = { ...facts, briefReply: await replyOf(parts, step.addresses, MEMBER_ANSWER_MS) }
+        facts = { ...facts, briefReply: await replyOf(deps, step.addresses, MEMBER_ANSWER_MS) }
         break
       case 'ask-target': {
         // Asking changes nothing on any peer, so that it can begin before the disk has written the note.
-        const asking = replyOf(parts, step.addresses, settings.waitForLeaderMs)
+        const asking = replyOf(deps, step.addresses, settings.waitForLeaderMs)
         const [reply] = await Promise.all([asking, folder.rememberJoin(step.addresses)])
         facts = { ...facts, reply }
         break
       }
       case 'ask-whether-removed': {
         const { peer, cluster } = step.target
-        const isOut = await wasRemoved(parts, cluster, signal)
-        const pinset = isOut ? await pinsetOnDisk(parts) : undefined
-        const differsSince = await differenceFrom(parts, peer, { pinset, signal })
+        const isOut = await wasRemoved(deps, cluster, signal)
+        const pinset = isOut ? await pinsetOnDisk(deps) : undefined
+        const differsSince = await differenceFrom(deps, peer, { pinset, signal })
         facts = { ...facts, wasRemoved: isOut, differsSince }
         break
       }
       case 'ask-who-has-a-log':
-        await putEmptyLogAway(parts, log, facts.disk)
-        facts = { ...facts, withoutLog: await askWhoHasLog(parts, facts.disk.members) }
+        await putEmptyLogAway(deps, log, facts.disk)
+        facts = { ...facts, withoutLog: await askWhoHasLog(deps, facts.disk.members) }
         break
       default:
         return step
@@ -145,8 +145,8 @@ async function decide(parts: OpenParts, log: OwnLog, known: StartFacts): Promise
 }
 
 /** Prepares the folder for the decision, and opens the log. */
-async function carryOut(decision: Decision, parts: OpenParts, log: OwnLog, { disk }: StartFacts): Promise<OpenedPeer> {
-  const { folder, logger, wire } = parts
+async function carryOut(decision: Decision, deps: OpenDeps, log: OwnLog, { disk }: StartInput): Promise<OpenedPeer> {
+  const { folder, logger, wire } = deps
   const raftLogger = logger.child('raft')
   switch (decision.type) {
     case 'refuse':
@@ -155,7 +155,7 @@ async function carryOut(decision: Decision, parts: OpenParts, log: OwnLog, { dis
     case 'go-on': {
       const peer = await wire({ log })
       raftLogger.info('existing Raft state found! raft.InitPeerset will be ignored')
-      warnOfStrangers(peer, parts)
+      warnOfStrangers(peer, deps)
       return { peer, ...MEMBER }
     }
 
@@ -170,7 +170,7 @@ async function carryOut(decision: Decision, parts: OpenParts, log: OwnLog, { dis
 
     case 'found-again': {
       const voters = disk.members
-      if (parts.initPeerset.length === 0 && voters.length > 1) raftLogger.warn(GOING_ON)
+      if (deps.initPeerset.length === 0 && voters.length > 1) raftLogger.warn(GOING_ON)
       // In earlier releases, the id of the cluster was made from the list. Now the first leader makes it.
       await folder.disown()
       const peer = await wire({ log })
@@ -188,7 +188,7 @@ async function carryOut(decision: Decision, parts: OpenParts, log: OwnLog, { dis
 
     case 'come-back': {
       await folder.disown()
-      const entrance = new Entrance(parts, decision.target, { isToldToJoin: false })
+      const entrance = new Entrance(deps, decision.target, { isToldToJoin: false })
       return { peer: await wire({ log, entrance }), ...MEMBER, entrance }
     }
 
@@ -198,13 +198,13 @@ async function carryOut(decision: Decision, parts: OpenParts, log: OwnLog, { dis
       if (isLossNews) logger.warn(lossText(target))
       // An empty log is not backed up: it is useless, and could replace an older backup.
       if (!keepsLog && (!isEmpty || disk.isGo)) {
-        const replaced = await folder.replace(parts.backupsRotate)
+        const replaced = await folder.replace(deps.backupsRotate)
         if (replaced !== undefined)
           logger.info(`cleaning and backing up Raft data folder (${folder.path}): the old state is in ${replaced}`)
       }
       if (isEmpty) await folder.disown()
       await folder.markJoined(addresses)
-      const entrance = new Entrance(parts, target, { isToldToJoin: true })
+      const entrance = new Entrance(deps, target, { isToldToJoin: true })
       const peer = await wire({ log, entrance })
       logger.info('peer is ready to join a cluster')
       return { peer, ...MEMBER, entrance }
@@ -213,15 +213,15 @@ async function carryOut(decision: Decision, parts: OpenParts, log: OwnLog, { dis
 }
 
 /** Asks the peers at these addresses until one answers. Gives the error if none does. */
-const replyOf = (parts: OpenParts, addresses: readonly MultiaddrText[], timeoutMs: number): Promise<Reply> =>
-  contactTarget(parts, addresses, { timeoutMs, signal: parts.signal }).catch((err: unknown) => {
+const replyOf = (deps: OpenDeps, addresses: readonly MultiaddrText[], timeoutMs: number): Promise<Reply> =>
+  contactTarget(deps, addresses, { timeoutMs, signal: deps.signal }).catch((err: unknown) => {
     if (isClusterError(err, 'PEER_UNREACHABLE')) return err
     throw err
   })
 
 /** Nothing was ever written on such a log, but raft would not found a cluster on it either. */
 async function putEmptyLogAway(
-  { folder, logger, backupsRotate }: OpenParts,
+  { folder, logger, backupsRotate }: OpenDeps,
   log: OwnLog,
   { log: kind, hasTermOnly }: LogContent,
 ): Promise<void> {
@@ -242,7 +242,7 @@ const lossText = ({ address }: Target): string =>
  * Warns of peers in `init_peerset` that are not members. The log decides the peerset, but the operator expected these
  * peers.
  */
-function warnOfStrangers({ raft }: ComposedPeer, { self, initPeerset, folder, logger }: OpenParts): void {
+function warnOfStrangers({ raft }: ComposedPeer, { self, initPeerset, folder, logger }: OpenDeps): void {
   const members = raft.status().configuration.servers.map(({ id }) => id)
   const strangers = initialVoters(initPeerset, self).filter((id) => !members.includes(id))
   if (strangers.length === 0) return

@@ -2,7 +2,7 @@ import { levelStores, PinState, type PinsetPoint, type RaftFolder } from '@clust
 import type { Clock, Logger } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
 
-interface Parts {
+interface Deps {
   readonly folder: RaftFolder
   readonly clock: Clock
   readonly logger: Logger
@@ -10,7 +10,7 @@ interface Parts {
 }
 
 /** The digest of the pinset as it is on disk, while no peer runs on it. Undefined if it cannot be told. */
-export async function pinsetOnDisk({ folder, clock, logger, signal }: Parts): Promise<PinsetPoint | undefined> {
+export async function pinsetOnDisk({ folder, clock, logger, signal }: Deps): Promise<PinsetPoint | undefined> {
   const state = await PinState.open({ stores: levelStores(folder.statePath), clock, logger })
   try {
     const index = state.appliedIndex()

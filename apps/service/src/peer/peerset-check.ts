@@ -4,7 +4,7 @@ import type { Clock, ErrorData, Logger, MultiaddrText, PeerId, Timer } from '@cl
 const INTERVAL_MS = 500
 const ANSWER_MS = 5_000
 
-export interface PeersetCheckParts {
+export interface PeersetCheckDeps {
   self: PeerId
   remote: Pick<RemotePeers, 'id'>
   members: () => readonly PeerId[]
@@ -27,14 +27,14 @@ export type Mismatch = ErrorData<'PEERSET_MISMATCH'>
  * - This peer was removed while it was off. Nobody else tells it.
  */
 export class PeersetCheck {
-  readonly #parts: PeersetCheckParts
+  readonly #deps: PeersetCheckDeps
   /** The peers that were asked. Those without an answer are removed, so that they are asked again. */
   readonly #asked = new Map<PeerId, Promise<void>>()
   readonly #stop = new AbortController()
   #timer: Timer | undefined
 
-  constructor(parts: PeersetCheckParts) {
-    this.#parts = parts
+  constructor(deps: PeersetCheckDeps) {
+    this.#deps = deps
     this.#look()
   }
 
@@ -51,17 +51,17 @@ export class PeersetCheck {
 
   #look(): void {
     this.#askAll()
-    this.#timer = this.#parts.clock.schedule(INTERVAL_MS, () => this.#look())
+    this.#timer = this.#deps.clock.schedule(INTERVAL_MS, () => this.#look())
   }
 
   #askAll(): void {
-    const { self, members, isConnected } = this.#parts
+    const { self, members, isConnected } = this.#deps
     for (const peer of members())
       if (peer !== self && !this.#asked.has(peer) && isConnected(peer)) this.#asked.set(peer, this.#ask(peer))
   }
 
   async #ask(peer: PeerId): Promise<void> {
-    const { remote, logger } = this.#parts
+    const { remote, logger } = this.#deps
     try {
       const signal = AbortSignal.any([this.#stop.signal, AbortSignal.timeout(ANSWER_MS)])
       const { clusterPeers } = await remote.id(peer, { signal })
@@ -74,7 +74,7 @@ export class PeersetCheck {
   }
 
   #compare(peer: PeerId, theirs: readonly PeerId[]): void {
-    const { self, members, addressesOf, onMismatch } = this.#parts
+    const { self, members, addressesOf, onMismatch } = this.#deps
     const ours = members()
     // Equal peersets are fine only if they have this peer. Its log may have the entry of its own removal.
     const isListed = theirs.includes(self)

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { type PeerSettings, RaftFolder } from '@cluster/core'
-import { onTwin } from '@cluster/host'
+import { onDuplicateIdentity } from '@cluster/host'
 import { hostConfigOf } from '@cluster/host/section'
 import { errorText, type PeerId, type Tracing } from '@cluster/interface'
 import { parsePeerstore } from '@cluster/peerstore'
@@ -13,11 +13,11 @@ import type { PeerMetrics } from '../metrics/peer-metrics.ts'
 import { Apis } from './apis.ts'
 import { createIpfs, type Ipfs } from './ipfs.ts'
 import { LastIndexes } from './last-index.ts'
+import { LogStatuses } from './log-statuses.ts'
 import { Network } from './network.ts'
 import { createRpc, type Rpc } from './rpc.ts'
 import type { RunPeerOptions } from './run-peer.ts'
 import { peerSettings, peerstorePath, raftFolderPath } from './settings.ts'
-import { Standings } from './standings.ts'
 
 export type OnStop = (stop: () => Promise<unknown>) => void
 
@@ -28,7 +28,7 @@ export interface Base {
   folder: RaftFolder
   network: Network
   rpc: Rpc
-  standings: Standings
+  standings: LogStatuses
   lastIndexes: LastIndexes
   /** The peers in the peerstore file. */
   companions: readonly PeerId[]
@@ -65,7 +65,7 @@ export async function prepare(options: RunPeerOptions, signal: AbortSignal, onSt
   const companions = await companionsIn(peerstorePath(configFolder, config), identity.id)
   // Peers from the local network must not get into the file: the next start would take them for members.
   await network.book.setMembers(companions).catch((err: unknown) => logger.error(errorText(err)))
-  const rpc = createRpc(network, { clock, logger, tellStanding: (from, theirs) => standings.tell(from, theirs) })
+  const rpc = createRpc(network, { clock, logger, handleLogStatus: (from, theirs) => standings.tell(from, theirs) })
   onStop(() => rpc.stop())
   const transport = new Libp2pTransport({
     libp2p: network.host,
@@ -75,7 +75,7 @@ export async function prepare(options: RunPeerOptions, signal: AbortSignal, onSt
   })
   onStop(() => transport.stop())
   const lastIndexes = new LastIndexes(identity.id, transport)
-  const standings = new Standings({ ...rpc, lastIndexOf: (peer) => lastIndexes.ask(peer) })
+  const standings = new LogStatuses({ ...rpc, lastIndexOf: (peer) => lastIndexes.ask(peer) })
   const metrics = await metricsOf(options, onStop)
   const tracing = await tracingOf(options, onStop)
   const apis = new Apis({ config, configFolder, clock, logger, metrics, tracing })
@@ -87,7 +87,12 @@ export async function prepare(options: RunPeerOptions, signal: AbortSignal, onSt
     if (known.members.length === 0 || known.members.includes(from)) twin.resolve(place)
   }
   // Register all protocols before the first connection: Go remembers what the first identify says.
-  await Promise.all([rpc.offer(), transport.offer(), apis.offerOn(network.host), onTwin(network.host, hearOfTwin)])
+  await Promise.all([
+    rpc.offer(),
+    transport.offer(),
+    apis.offerOn(network.host),
+    onDuplicateIdentity(network.host, hearOfTwin),
+  ])
   signal.throwIfAborted()
   await network.start()
   logger.child('cluster').info(`IPFS Cluster v${pjson.version} listening on: ${network.addresses().join(' ')}`)

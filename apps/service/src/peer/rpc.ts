@@ -1,13 +1,13 @@
 import {
-  type AskStanding,
-  askStanding,
   createRemotePeers,
   type LocalPeer,
+  type LogStatusHandler,
   type MetricCodec,
   peerMethods,
   type RemotePeers,
+  type RequestLogStatus,
+  requestLogStatus,
   rpcHandlers,
-  type TellStanding,
 } from '@cluster/core'
 import { type Clock, ClusterError, type Logger, type PeerId } from '@cluster/interface'
 import { CLUSTER_RPC_PROTOCOL, metricCodec, RpcClient, RpcServer } from '@cluster/rpc'
@@ -15,7 +15,7 @@ import type { Network } from './network.ts'
 
 export interface Rpc {
   readonly remote: RemotePeers
-  readonly askStanding: AskStanding
+  readonly requestLogStatus: RequestLogStatus
   readonly metricCodec: MetricCodec
   /** Starts to answer other peers. All calls get the error STARTING. */
   offer(): Promise<void>
@@ -27,7 +27,7 @@ export interface Rpc {
 /** Creates the RPC client and server of a peer. */
 export function createRpc(
   network: Network,
-  { clock, logger, tellStanding }: { clock: Clock; logger: Logger; tellStanding?: TellStanding },
+  { clock, logger, handleLogStatus }: { clock: Clock; logger: Logger; handleLogStatus?: LogStatusHandler },
 ): Rpc {
   const client = new RpcClient({
     methods: peerMethods,
@@ -45,14 +45,14 @@ export function createRpc(
     libp2p: network.host,
     protocol: CLUSTER_RPC_PROTOCOL,
     methods: peerMethods,
-    handlers: rpcHandlers(() => served().local, tellStanding),
+    handlers: rpcHandlers(() => served().local, handleLogStatus),
     isTrusted: (peer) => served().isMember(peer),
     clock,
     logger: logger.child('p2p-gorpc'),
   })
   return {
     remote: createRemotePeers(client),
-    askStanding: askStanding(client),
+    requestLogStatus: requestLogStatus(client),
     metricCodec: {
       encode: (metric) => metricCodec.encode(metric),
       decode: (data) => metricCodec.decode(data),

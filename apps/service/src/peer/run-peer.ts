@@ -11,10 +11,10 @@ import { followName } from './follow-name.ts'
 import { ImpasseWatch } from './impasse.ts'
 import { reportIpfs } from './ipfs.ts'
 import { lateApi } from './late-api.ts'
+import { logStatusOf } from './log-statuses.ts'
 import { type OpenedPeer, openPeer } from './open-peer.ts'
 import { type Base, type OnStop, prepare } from './prepare-peer.ts'
 import { peerSettings } from './settings.ts'
-import { standingOf } from './standings.ts'
 import { Stops } from './stops.ts'
 import { unheardRemoval } from './unheard-removal.ts'
 import { wirePeer } from './wire-peer.ts'
@@ -194,7 +194,7 @@ class Running implements RunningPeer {
     look(peer.raft.status().configuration)
     onStop(followName(this.#base, peer, entrance?.target.clusterId))
     const waits = entrance?.lists
-    const own = () => standingOf(peer.raft.status(), { isNew: isFounder, waits })
+    const own = () => logStatusOf(peer.raft.status(), { isNew: isFounder, waits })
     standings.say(own)
     standings.decided()
     const watch = new ImpasseWatch({
@@ -228,8 +228,8 @@ class Running implements RunningPeer {
     options.logger.child('raft').info(`Current Raft Leader: ${peer.membership.leader()}`)
     logger.info(peersText(peer.membership.peers().filter((id) => id !== identity.id)))
     logger.info('** IPFS Cluster is READY **')
-    const backupParts = { cluster: peer.cluster, clock: options.clock, logger }
-    this.#backups = new ScheduledBackups(backupParts, this.#stopping.signal)
+    const backupDeps = { cluster: peer.cluster, clock: options.clock, logger }
+    this.#backups = new ScheduledBackups(backupDeps, this.#stopping.signal)
     this.#backups.configure(backupSettingsOf((options.live?.config ?? options.config).cluster))
     unheardRemoval(this.#base, peer, this.#stopping.signal).then(
       () => this.#removed(() => peer.membership.leader() === undefined),

@@ -1,7 +1,7 @@
 import type { ComposedPeer } from '@cluster/core'
 import { errorText } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
-import { checkPeerset, joinParts } from './become-ready.ts'
+import { checkPeerset, joinDeps } from './become-ready.ts'
 import { isRemoved, ownViewOf } from './missed-removal.ts'
 import type { Mismatch } from './peerset-check.ts'
 import type { Base } from './prepare-peer.ts'
@@ -31,7 +31,7 @@ async function isUnlisted(base: Base, peer: ComposedPeer, signal: AbortSignal): 
   const unlisted = found.find(({ isListed }) => !isListed)
   if (unlisted === undefined) return false
   try {
-    return await isRemoved(joinParts(base), unlisted, ownViewOf(peer, signal))
+    return await isRemoved(joinDeps(base), unlisted, ownViewOf(peer, signal))
   } catch (err) {
     signal.throwIfAborted()
     base.options.logger.child('cluster').debug('the members do not say whether this peer was removed', {

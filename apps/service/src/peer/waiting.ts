@@ -21,7 +21,7 @@ interface WordWaiting {
   readonly isSure: boolean
 }
 
-export interface WaitingReportParts {
+export interface WaitingReportDeps {
   clock: Clock
   logger: Logger
   members: () => readonly PeerId[]
@@ -31,7 +31,7 @@ export interface WaitingReportParts {
 
 /** Logs which peers a start waits for, with the last dial error of each address: at each new cause, and at intervals. */
 export class WaitingReport {
-  readonly #parts: WaitingReportParts
+  readonly #deps: WaitingReportDeps
   #waiting: StartWaiting | undefined
   #timer: Timer | undefined
   #last = ''
@@ -39,8 +39,8 @@ export class WaitingReport {
   /** Monotonic milliseconds. */
   #repeatAt = 0
 
-  constructor(parts: WaitingReportParts) {
-    this.#parts = parts
+  constructor(deps: WaitingReportDeps) {
+    this.#deps = deps
     this.#schedule()
   }
 
@@ -54,7 +54,7 @@ export class WaitingReport {
   }
 
   #schedule(): void {
-    this.#timer = this.#parts.clock.schedule(REPEAT_MS, () => {
+    this.#timer = this.#deps.clock.schedule(REPEAT_MS, () => {
       this.#say()
       this.#schedule()
     })
@@ -63,7 +63,7 @@ export class WaitingReport {
   #say(): void {
     if (this.#waiting === undefined) return
     const text = this.#text(this.#waiting)
-    const { clock, logger } = this.#parts
+    const { clock, logger } = this.#deps
     const now = clock.monotonic()
     const isNews = text !== this.#last
     if (!isNews && (this.#waiting.for === 'log' || now < this.#repeatAt)) return
@@ -102,19 +102,19 @@ export class WaitingReport {
 
   #leaderText(): string {
     const up = `waiting for a leader: ${this.#upText()}`
-    return this.#parts.missing().length === 0 ? `${up}, an election is under way` : `${up}. ${this.missingText()}`
+    return this.#deps.missing().length === 0 ? `${up}, an election is under way` : `${up}. ${this.missingText()}`
   }
 
   #upText(): string {
-    const all = this.#parts.members().length
-    return `${all - this.#parts.missing().length} of ${all} peers are up`
+    const all = this.#deps.members().length
+    return `${all - this.#deps.missing().length} of ${all} peers are up`
   }
 
   /** Names each missing peer, with the reason why it cannot be reached. */
   missingText(): string {
-    return this.#parts
+    return this.#deps
       .missing()
-      .map((peer) => `Missing ${peer} (${failureText(this.#parts.lastFailure(peer))})`)
+      .map((peer) => `Missing ${peer} (${failureText(this.#deps.lastFailure(peer))})`)
       .join('. ')
   }
 }

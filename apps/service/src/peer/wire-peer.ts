@@ -1,4 +1,5 @@
 import {
+  adminStateFile,
   adoptionStore,
   type ComposedPeer,
   composePeer,
@@ -8,7 +9,6 @@ import {
   levelStores,
   quarantineFiles,
   trustedTimeFile,
-  upkeepFile,
 } from '@cluster/core'
 import { HostPubSub } from '@cluster/host'
 import { errorText } from '@cluster/interface'
@@ -32,7 +32,7 @@ export async function wirePeer(base: Base, { log, bootstrap, entrance }: Opening
   base.clusterId = await folder.clusterId().catch((err: unknown): undefined => {
     logger.child('cluster').warn(errorText(err))
   })
-  const edges = {
+  const adapters = {
     self: identity.id,
     version: pjson.version,
     clock,
@@ -64,13 +64,13 @@ export async function wirePeer(base: Base, { log, bootstrap, entrance }: Opening
     sizes: new LevelSizeStore(folder.sizesPath, { clock, logger: logger.child('diskinfo') }),
     adoption: adoptionStore(folder, { clock, logger: logger.child('pintracker') }),
     trustedTime: trustedTimeFile(folder.path),
-    upkeep: upkeepFile(folder.path),
+    adminStates: adminStateFile(folder.path),
     quarantine: quarantineFiles(folder.path),
     tracing: base.tracing,
     onCommit: base.metrics?.committed,
   }
   const raft = { ...settings.raft, ...(base.clusterId !== undefined && { group: base.clusterId }) }
-  peer = await composePeer(edges, { ...settings, raft }, bootstrap)
+  peer = await composePeer(adapters, { ...settings, raft }, bootstrap)
   followMembers(peer, network, logger)
   base.metrics?.follow(peer, network.host)
   return peer

@@ -1,10 +1,10 @@
-import { initialVoters, type StartNote } from '@cluster/core'
+import { initialVoters, type StartRecord } from '@cluster/core'
 import { ClusterError, errorText, type PeerId } from '@cluster/interface'
-import { type Configuration, decideStart, type LogStanding, type StartStep } from '@cluster/raft'
+import { type Configuration, decideStart, type LogStatus, type StartStep } from '@cluster/raft'
 import { askUntilDecided, type Decided } from './asking.ts'
 import type { Target } from './join.ts'
 import type { WithoutLog } from './next-step.ts'
-import type { OpenParts } from './open-peer.ts'
+import type { OpenDeps } from './open-peer.ts'
 import { startTips } from './tips.ts'
 import { WaitingReport } from './waiting.ts'
 
@@ -16,44 +16,44 @@ const PATIENCE = 1 / 3
 /** Milliseconds. A shorter wait is not logged. */
 const SILENT_MS = 1_000
 
-const NO_NOTE: StartNote = { peerset: [], members: [], isAnew: false }
+const NO_NOTE: StartRecord = { peerset: [], members: [], isAnew: false }
 
 /**
  * Asks other peers whether they have a log. If none has, this peer founds a cluster. If a cluster lists this peer, it
  * has lost its log, and comes back to that cluster. `former` are the members of an earlier first start that has failed.
  * Throws PEERSET_MISMATCH, LOG_MISSING, NO_LEADER.
  */
-export async function askWhoHasLog(parts: OpenParts, former: readonly PeerId[]): Promise<WithoutLog> {
-  const plan = await planOf(parts, former)
+export async function askWhoHasLog(deps: OpenDeps, former: readonly PeerId[]): Promise<WithoutLog> {
+  const plan = await planOf(deps, former)
   const isAlone = plan.list.length + plan.known.length === 1
-  if (isAlone && plan.note.hadLog) parts.logger.error(emptyStartText(parts.folder.path))
-  const decided = isAlone ? ({ type: 'found', list: plan.list } as const) : await decideWithOthers(parts, plan)
+  if (isAlone && plan.note.hadLog) deps.logger.error(emptyStartText(deps.folder.path))
+  const decided = isAlone ? ({ type: 'found', list: plan.list } as const) : await decideWithOthers(deps, plan)
   switch (decided.type) {
     case 'found':
       return { type: 'found', voters: decided.list }
     case 'return':
-      return { type: 'come-back', target: await rememberLoss(parts, plan, decided.through) }
+      return { type: 'come-back', target: await rememberLoss(deps, plan, decided.through) }
     case 'refuse':
       // That peer must hear of the other list, too, before this one ends.
-      await parts.standings.ask(decided.by, parts.signal).catch((err: unknown) => {
-        parts.logger.debug(`cannot tell ${decided.by} what this peer would found`, { err })
+      await deps.standings.ask(decided.by, deps.signal).catch((err: unknown) => {
+        deps.logger.debug(`cannot tell ${decided.by} what this peer would found`, { err })
       })
-      throw refusalBy(decided.by, parts, plan)
+      throw refusalBy(decided.by, deps, plan)
   }
 }
 
 /** What a peer without a log knows before it asks others. */
 interface Plan {
   readonly startedMs: number
-  readonly note: StartNote
+  readonly note: StartRecord
   /** The peers with which this peer would found a cluster. */
   readonly list: readonly PeerId[]
   /** Other peers that may have been in a cluster with this peer. */
   readonly known: readonly PeerId[]
 }
 
-async function planOf(parts: OpenParts, former: readonly PeerId[]): Promise<Plan> {
-  const { self, clock, folder, logger, initPeerset, companions } = parts
+async function planOf(deps: OpenDeps, former: readonly PeerId[]): Promise<Plan> {
+  const { self, clock, folder, logger, initPeerset, companions } = deps
   const note = (await folder.startNote()) ?? NO_NOTE
   if (initPeerset.length === 0 && note.peerset.length > 0) logger.child('raft').warn(GOING_ON)
   const list = initialVoters(initPeerset.length > 0 ? initPeerset : note.peerset, self)
@@ -68,13 +68,13 @@ async function planOf(parts: OpenParts, former: readonly PeerId[]): Promise<Plan
  * Asks other peers about their logs until it is clear how this peer must start. Throws NO_LEADER or LOG_MISSING if too
  * few of them have answered within wait_for_leader_timeout.
  */
-async function decideWithOthers(parts: OpenParts, plan: Plan): Promise<Decided> {
-  const { self, clock, logger, network, settings, standings } = parts
+async function decideWithOthers(deps: OpenDeps, plan: Plan): Promise<Decided> {
+  const { self, clock, logger, network, settings, standings } = deps
   const { startedMs, note, list, known } = plan
   const disk = note.members.length > 0 ? 'lost' : 'none'
   const { hadLog = false } = note
   const { servers: members } = configurationOf(disk === 'lost' ? note.members : list)
-  standings.say((): LogStanding => ({ log: disk, group: undefined, members, isNew: false }))
+  standings.say((): LogStatus => ({ log: disk, group: undefined, members, isNew: false }))
   const all = [...list, ...known]
   network.connections.keep(all)
   // Keep only these peers in the peerstore file. Others from the local network would look like former members at the
@@ -115,7 +115,7 @@ async function decideWithOthers(parts: OpenParts, plan: Plan): Promise<Decided> 
   const isBounded = waitForLeaderMs > 0 && disk === 'none'
   const timer = isBounded ? clock.schedule(waitForLeaderMs, onLate) : undefined
   try {
-    const signal = AbortSignal.any([parts.signal, late.signal])
+    const signal = AbortSignal.any([deps.signal, late.signal])
     return await askUntilDecided({ standings, network, clock, signal }, look)
   } finally {
     timer?.cancel()
@@ -124,8 +124,8 @@ async function decideWithOthers(parts: OpenParts, plan: Plan): Promise<Decided> 
 }
 
 /** Writes down that a cluster lists this peer. Gives the member to come back through. */
-async function rememberLoss(parts: OpenParts, { note }: Plan, through: readonly PeerId[]): Promise<Target> {
-  const { self, network, folder, logger, standings } = parts
+async function rememberLoss(deps: OpenDeps, { note }: Plan, through: readonly PeerId[]): Promise<Target> {
+  const { self, network, folder, logger, standings } = deps
   const words = through.flatMap((peer) => standings.heard.get(peer) ?? [])
   const [{ members, group } = { members: [], group: undefined }] = words
   const [peer = self] = through
@@ -139,7 +139,7 @@ async function rememberLoss(parts: OpenParts, { note }: Plan, through: readonly 
 }
 
 /** The error if `peer` already has a cluster, or would found one with another peerset. */
-function refusalBy(peer: PeerId, { self, network, standings }: OpenParts, { list }: Plan): ClusterError {
+function refusalBy(peer: PeerId, { self, network, standings }: OpenDeps, { list }: Plan): ClusterError {
   const address = network.book.addressesOf(peer)[0] ?? `/p2p/${peer}`
   const { log, members = [] } = standings.heard.get(peer) ?? {}
   if (log === 'member' && list.length === 1)

@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import {
-  alsoAsSnapshot,
   importPins,
   initialVoters,
   lastApplied,
@@ -9,6 +8,7 @@ import {
   type PinOverrides,
   PinState,
   RaftFolder,
+  teeToSnapshot,
 } from '@cluster/core'
 import { ClusterError, type ErrorData, isClusterError, type Logger, type PeerId } from '@cluster/interface'
 import { FileStorage, type Index, type SnapshotMeta } from '@cluster/raft'
@@ -133,7 +133,7 @@ async function buildState(
     try {
       await state.replaceWith(
         meta.index,
-        alsoAsSnapshot(pins, (bytes) => sink.write(bytes)),
+        teeToSnapshot(pins, (bytes) => sink.write(bytes)),
       )
     } catch (err) {
       await sink.abort()

@@ -85,7 +85,7 @@ export function statusLine({ status, self, peers }: StatusFacts): string {
 }
 
 const differenceText = (others: readonly PinsetDifference[]): string =>
-  `TWO HISTORIES: other pins than ${others.map(({ peer }) => peer).join(', ')}, see docs/operations/two-histories.md`
+  `TWO HISTORIES: other pins than ${others.map(({ peer }) => peer).join(', ')}, see docs/operations/split-brain.md`
 
 function ipfsText(self: PeerInfo | undefined): string {
   if (self === undefined) return 'IPFS unknown'

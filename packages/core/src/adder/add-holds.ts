@@ -10,7 +10,7 @@ import {
   type Startable,
   type StateReader,
 } from '@cluster/interface'
-import { Deadline, nextTurn, pause, unlessAborted } from '@cluster/runtime'
+import { Deadline, pause, unlessAborted, yieldToEventLoop } from '@cluster/runtime'
 import { decode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { isHeldMark, type PinLedger } from '../tracker/ledger.ts'
@@ -24,7 +24,7 @@ const LOOKS_IN_A_TURN = 200
 /** Requests to IPFS at the same time. */
 const AT_ONCE = 4
 
-export interface AddHoldsParts {
+export interface AddHoldsDeps {
   readonly self: PeerId
   readonly ipfs: Pick<IpfsConnector, 'unpin' | 'blockGet'>
   readonly ledger: PinLedger
@@ -41,7 +41,7 @@ export interface AddHoldsParts {
  * when the add has failed (docs/content.md).
  */
 export class AddHolds implements Startable {
-  readonly #parts: AddHoldsParts
+  readonly #deps: AddHoldsDeps
   /** The work for each node that is held. It does not reject. */
   readonly #held = new Map<CidText, Promise<void>>()
   /** What to call when the tracker is done with a CID. */
@@ -52,14 +52,14 @@ export class AddHolds implements Startable {
   #requests = 0
   #looks = 0
 
-  constructor(parts: AddHoldsParts) {
-    this.#parts = parts
+  constructor(deps: AddHoldsDeps) {
+    this.#deps = deps
   }
 
   /** Call this before IPFS pins the nodes. It notes them in the ledger, so that they are also found after a crash. */
   readonly begin: NonNullable<BlockPutOptions['onHold']> = async (nodes, requestEnded) => {
     for (const { cid, links } of nodes) this.#held.set(cid, this.#hold(cid, links, requestEnded))
-    await Promise.all(nodes.map(({ cid }) => this.#parts.ledger.set(cid, 'adding')))
+    await Promise.all(nodes.map(({ cid }) => this.#deps.ledger.set(cid, 'adding')))
   }
 
   /** Call this when nothing is left to do in IPFS about a CID. */
@@ -69,7 +69,7 @@ export class AddHolds implements Startable {
 
   /** Continues with the nodes that an earlier run of this peer has pinned. */
   async start(): Promise<void> {
-    for await (const entries of this.#parts.ledger.list({ signal: this.#stopped.signal }))
+    for await (const entries of this.#deps.ledger.list({ signal: this.#stopped.signal }))
       for (const [cid, mark] of entries)
         if (mark === 'adding' && !this.#held.has(cid)) this.#held.set(cid, this.#hold(cid))
   }
@@ -81,7 +81,7 @@ export class AddHolds implements Startable {
 
   /** `links` are unknown after a restart of this peer: then they are read from the node. */
   async #hold(cid: CidText, links?: readonly CidText[], requestEnded = Promise.resolve()): Promise<void> {
-    const { ipfs, ledger, clock, logger } = this.#parts
+    const { ipfs, ledger, clock, logger } = this.#deps
     const { signal } = this.#stopped
     // A stop only ends the wait. The node stays in the ledger, and the next start goes on with it.
     const unlessStopped = (err: unknown) => {
@@ -112,16 +112,16 @@ export class AddHolds implements Startable {
       // It listens before it looks, so that it misses nothing.
       using done = this.#listen(cid, pinFollows.hasPassed ? this.#stopped.signal : pinFollows.signal)
       const isDue = pinFollows.hasPassed || (await this.#isPinned(cid))
-      if (isDue && !this.#parts.isBusy(cid)) break
+      if (isDue && !this.#deps.isBusy(cid)) break
       await done.promise
     }
     // A node can have thousands of links.
-    if (++this.#looks % LOOKS_IN_A_TURN === 0) await nextTurn()
+    if (++this.#looks % LOOKS_IN_A_TURN === 0) await yieldToEventLoop()
   }
 
   /** False if only other peers are to pin the content: they may still be fetching it from here. */
   async #isPinned(cid: CidText): Promise<boolean> {
-    const { self, state, ledger } = this.#parts
+    const { self, state, ledger } = this.#deps
     const pin = await state.get(cid)
     return pin !== undefined && pinnedHere(pin, self) && isHeldMark(await ledger.get(cid))
   }
@@ -154,7 +154,7 @@ export class AddHolds implements Startable {
   /** Empty if the node was never stored. */
   async #linksOf(cid: CidText, { signal }: AbortOptions): Promise<readonly CidText[]> {
     try {
-      const node: unknown = decode(await this.#parts.ipfs.blockGet(cid, { isOffline: true, ...(signal && { signal }) }))
+      const node: unknown = decode(await this.#deps.ipfs.blockGet(cid, { isOffline: true, ...(signal && { signal }) }))
       const links = typeof node === 'object' && node !== null && 'links' in node ? node.links : undefined
       return Array.isArray(links) ? links.flatMap((link) => CID.asCID(link)?.toString() ?? []) : []
     } catch (err) {

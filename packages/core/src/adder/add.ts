@@ -2,14 +2,14 @@ import {
   type AddedOutput,
   type AddOptions,
   type AddSource,
-  type Asker,
   type ChangeOptions,
   ClusterError,
+  type Requester,
 } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { tellPin } from '../cluster/log-lines.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
 import { pinCid, refuseFollower } from '../cluster/pin.ts'
 import { BlockSpread, type SendBlocks } from './block-spread.ts'
 import { importCar } from './car.ts'
@@ -36,7 +36,7 @@ const refuse = (why: string): never => {
 
 /** Adds files. Their blocks are sent to all allocated peers while the upload goes on, and the root is pinned at the end. */
 export async function* add(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   sources: AsyncIterable<AddSource>,
   addOptions: AddOptions,
   options: ChangeOptions = {},
@@ -47,7 +47,7 @@ export async function* add(
   if (cidVersion === 0 && hasher.code !== 0x12)
     refuse(`invalid cid: invalid v0 prefix: with ${addOptions.hashFunction}, cid-version has to be 1`)
   const chunker = parseChunker(addOptions.chunker)
-  yield* run(parts, addOptions, options, async (put, emit) => {
+  yield* run(deps, addOptions, options, async (put, emit) => {
     const make = new NodeMaker(hasher, cidVersion, put)
     const roots = await importSources({ make, chunker, options: addOptions, emit }, sources)
     if (roots.length === 0) refuse('nothing to add: the upload is empty')
@@ -57,14 +57,14 @@ export async function* add(
 
 /** Adds the blocks of a CAR as they are, and pins its root. The caller sets the `name` in the output. */
 export async function* addCar(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   car: AsyncIterable<Uint8Array>,
   addOptions: AddOptions,
   options: ChangeOptions = {},
 ): AsyncIterable<AddedOutput> {
   refuseUnsupported(addOptions)
   if (addOptions.wrap) refuse('cannot wrap a CAR file upload')
-  yield* run(parts, addOptions, options, async (put, emit) => {
+  yield* run(deps, addOptions, options, async (put, emit) => {
     // When the last block of a stream is pinned, the other peers know that the pin is written. So the root has to be
     // the last one. For a shard that is so in any case.
     const output = await importCar(car, put, { isRootLast: !addOptions.shard })
@@ -78,7 +78,7 @@ function refuseUnsupported({ noCopy }: AddOptions): void {
 }
 
 async function* run(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   addOptions: AddOptions,
   { signal, by }: ChangeOptions,
   importAll: Import,
@@ -87,7 +87,7 @@ async function* run(
   const joined = signal === undefined ? control.signal : AbortSignal.any([control.signal, signal])
   const outputs = new Channel<AddedOutput>(OUTPUTS_MAX)
   joined.addEventListener('abort', () => outputs.close(joined.reason), { once: true })
-  const job = { parts, addOptions, signal: joined, by, importAll, emit: (output: AddedOutput) => outputs.push(output) }
+  const job = { deps, addOptions, signal: joined, by, importAll, emit: (output: AddedOutput) => outputs.push(output) }
   const done = held(job).then(
     () => outputs.close(),
     (err: unknown) => outputs.close(err ?? new Error('failed')),
@@ -101,17 +101,17 @@ async function* run(
 }
 
 interface Job {
-  parts: ClusterParts
+  deps: ClusterDeps
   addOptions: AddOptions
   signal: AbortSignal
-  by: Asker | undefined
+  by: Requester | undefined
   importAll: Import
   emit: (output: AddedOutput) => Promise<void>
 }
 
 /** Keeps garbage collection waiting until the pin is committed, or the add has failed. */
 async function held(job: Job): Promise<void> {
-  const release = await job.parts.intake.hold({ signal: job.signal })
+  const release = await job.deps.intake.hold({ signal: job.signal })
   try {
     await (job.addOptions.shard ? storeShards(job) : storeWhole(job))
   } finally {
@@ -119,9 +119,9 @@ async function held(job: Job): Promise<void> {
   }
 }
 
-async function storeWhole({ parts, addOptions, signal, by, importAll, emit }: Job): Promise<void> {
-  const { destinations, allocations, pinFor } = await placementOf(parts, addOptions, { signal })
-  const spread = new BlockSpread(destinations, { ...parts, send: sender(parts), signal })
+async function storeWhole({ deps, addOptions, signal, by, importAll, emit }: Job): Promise<void> {
+  const { destinations, allocations, pinFor } = await placementOf(deps, addOptions, { signal })
+  const spread = new BlockSpread(destinations, { ...deps, send: sender(deps), signal })
   try {
     const put: Put = async (cid, data) => {
       signal.throwIfAborted()
@@ -131,8 +131,8 @@ async function storeWhole({ parts, addOptions, signal, by, importAll, emit }: Jo
     await spread.finish()
     if (addOptions.noPin) return
     for (const { cid, size } of roots) {
-      const pin = await pinCid(parts, pinFor(cid), { signal, ...(by && { by }) })
-      if (size !== undefined) parts.capacity.sizes.known.record(pin, size)
+      const pin = await pinCid(deps, pinFor(cid), { signal, ...(by && { by }) })
+      if (size !== undefined) deps.capacity.sizes.known.record(pin, size)
     }
     spread.checkMembers()
   } catch (err) {
@@ -141,9 +141,9 @@ async function storeWhole({ parts, addOptions, signal, by, importAll, emit }: Jo
   }
 }
 
-async function storeShards({ parts, addOptions, signal, by, importAll, emit }: Job): Promise<void> {
-  refuseFollower(parts)
-  const sharder = new Sharder({ parts, addOptions, send: sender(parts), emit, signal })
+async function storeShards({ deps, addOptions, signal, by, importAll, emit }: Job): Promise<void> {
+  refuseFollower(deps)
+  const sharder = new Sharder({ deps, addOptions, send: sender(deps), emit, signal })
   try {
     const put: Put = async (cid, data) => {
       signal.throwIfAborted()
@@ -155,8 +155,8 @@ async function storeShards({ parts, addOptions, signal, by, importAll, emit }: J
       refuse('sharded adding takes one entry: wrap several in a directory')
     else {
       const pin = await sharder.finish(root.cid)
-      if (root.size !== undefined) parts.capacity.sizes.known.record(pin, root.size)
-      tellPin(parts, pin, by === undefined ? {} : { by })
+      if (root.size !== undefined) deps.capacity.sizes.known.record(pin, root.size)
+      tellPin(deps, pin, by === undefined ? {} : { by })
     }
   } catch (err) {
     await sharder.undo(err)
@@ -165,7 +165,7 @@ async function storeShards({ parts, addOptions, signal, by, importAll, emit }: J
 }
 
 const sender =
-  ({ self, intake, remote }: ClusterParts): SendBlocks =>
+  ({ self, intake, remote }: ClusterDeps): SendBlocks =>
   (peer, blocks, signal) =>
     peer === self ? intake.put(blocks, { signal }) : remote.blockStream(peer, blocks, { signal })
 

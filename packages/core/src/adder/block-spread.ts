@@ -7,7 +7,7 @@ import {
   type PeerId,
   type Timer,
 } from '@cluster/interface'
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import type { Troubles } from '../cluster/troubles.ts'
 import { Channel } from './channel.ts'
 
@@ -39,7 +39,7 @@ interface Destination {
   movedAt: number
 }
 
-export interface SpreadParts {
+export interface SpreadDeps {
   send: SendBlocks
   signal: AbortSignal
   clock: Clock
@@ -55,14 +55,14 @@ export class BlockSpread {
   readonly #destinations: readonly Destination[]
   readonly #recent: string[] = []
   readonly #clock: Clock
-  readonly #consensus: SpreadParts['consensus']
+  readonly #consensus: SpreadDeps['consensus']
   /** The destinations for which the upload waits. */
   readonly #awaited = new Set<Destination>()
   #timer: Timer
   #count = 0
   #turnAt: number
 
-  constructor(peers: readonly PeerId[], { send, signal, clock, troubles, consensus }: SpreadParts) {
+  constructor(peers: readonly PeerId[], { send, signal, clock, troubles, consensus }: SpreadDeps) {
     this.#consensus = consensus
     this.#clock = clock
     this.#turnAt = clock.monotonic()
@@ -94,7 +94,7 @@ export class BlockSpread {
     this.#checkAlive()
     this.#count++
     if (this.#clock.monotonic() - this.#turnAt >= TURN_MS) {
-      await nextTurn()
+      await yieldToEventLoop()
       this.#turnAt = this.#clock.monotonic()
     }
     await this.#all(({ channel }) => channel.push(block))

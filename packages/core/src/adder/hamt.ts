@@ -1,5 +1,5 @@
 import { ClusterError } from '@cluster/interface'
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import { murmur3128 } from '@multiformats/murmur3'
 import { UnixFS } from 'ipfs-unixfs'
 import type { NamedLink, Node, NodeMaker } from './nodes.ts'
@@ -21,7 +21,7 @@ export async function hamtDirectory(make: NodeMaker, entries: readonly NamedLink
   const hashed: Hashed[] = []
   for (const entry of entries) {
     hashed.push({ ...entry, hash: await hashOf(entry.name) })
-    if (hashed.length % NAMES_PER_TURN === 0) await nextTurn()
+    if (hashed.length % NAMES_PER_TURN === 0) await yieldToEventLoop()
   }
   return shard(make, hashed, 0)
 }

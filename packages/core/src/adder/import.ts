@@ -12,7 +12,7 @@ const PROGRESS_STEP = 262_144
 /** No real upload has more levels of directories. Each level takes a block, and a line of the answer. */
 const LEVELS_MAX = 1_000
 
-export interface ImportParts {
+export interface ImportDeps {
   make: NodeMaker
   chunker: Chunker
   options: Pick<AddOptions, 'wrap' | 'progress' | 'layout' | 'rawLeaves'>
@@ -24,14 +24,14 @@ export interface ImportParts {
  * Makes the DAGs of an upload. Emits a line for each file when it is done, and then for the directories, children
  * first. Gives the root of each top-level entry, or of the directory that wraps them.
  */
-export async function importSources(parts: ImportParts, sources: AsyncIterable<AddSource>): Promise<readonly Node[]> {
-  let { wrap } = parts.options
+export async function importSources(deps: ImportDeps, sources: AsyncIterable<AddSource>): Promise<readonly Node[]> {
+  let { wrap } = deps.options
   const roots: Node[] = []
   let tree = new DirectoryTree()
   let top: string | undefined
   const finishTop = async () => {
     if (top === undefined || tree.isEmpty) return
-    roots.push(await closeTree(parts, tree, top))
+    roots.push(await closeTree(deps, tree, top))
     tree = new DirectoryTree()
   }
   for await (const source of sources) {
@@ -46,13 +46,13 @@ export async function importSources(parts: ImportParts, sources: AsyncIterable<A
       tree.addDirectory(path)
       continue
     }
-    const node = await importEntry(parts, source, wrap ? path : path.slice(1))
+    const node = await importEntry(deps, source, wrap ? path : path.slice(1))
     // An entry without a name, such as a field of a form, gets its CID as name, as in Kubo.
     if (inTree) tree.add(path.length === 0 ? [cidFromBytes(node.cid.bytes)] : path, node)
     else roots.push(node)
-    await parts.emit({ name: path.join('/'), cid: cidFromBytes(node.cid.bytes), bytes: undefined, size: node.size })
+    await deps.emit({ name: path.join('/'), cid: cidFromBytes(node.cid.bytes), bytes: undefined, size: node.size })
   }
-  if (wrap) roots.push(await closeTree(parts, tree, ''))
+  if (wrap) roots.push(await closeTree(deps, tree, ''))
   else await finishTop()
   return roots
 }
@@ -69,7 +69,7 @@ function componentsOf(path: string): readonly string[] {
 }
 
 /** Emits a line for each directory. Gives the directory with the path `root`. */
-async function closeTree({ make, emit }: ImportParts, tree: DirectoryTree, root: string): Promise<Node> {
+async function closeTree({ make, emit }: ImportDeps, tree: DirectoryTree, root: string): Promise<Node> {
   for await (const { path, node } of tree.close(make)) {
     const isRoot = path === root
     // The tree itself is above the top-level directories, and is not part of the upload.
@@ -82,21 +82,21 @@ async function closeTree({ make, emit }: ImportParts, tree: DirectoryTree, root:
 
 /** `below` is the path of the entry in its top-level entry, for lines about progress. */
 function importEntry(
-  parts: ImportParts,
+  deps: ImportDeps,
   source: Exclude<AddSource, { type: 'directory' }>,
   below: readonly string[],
 ): Promise<Node> {
-  const { make, chunker, options } = parts
+  const { make, chunker, options } = deps
   if (source.type === 'symlink')
     return make.unixFs(new UnixFS({ type: 'symlink', data: new TextEncoder().encode(source.target) }))
-  const content = options.progress ? counted(parts, source.content, below.join('/')) : source.content
+  const content = options.progress ? counted(deps, source.content, below.join('/')) : source.content
   const layout = options.layout === 'trickle' ? trickle : balanced
   return layout(chunker(content), make, options.rawLeaves)
 }
 
 /** Emits how much of a file was read, at each step and at its end. */
 async function* counted(
-  { emit }: ImportParts,
+  { emit }: ImportDeps,
   content: AsyncIterable<Uint8Array>,
   name: string,
 ): AsyncIterable<Uint8Array> {

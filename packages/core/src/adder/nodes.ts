@@ -1,4 +1,4 @@
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import { encode } from '@ipld/dag-pb'
 import type { UnixFS } from 'ipfs-unixfs'
 import { varint } from 'multiformats'
@@ -66,7 +66,7 @@ export class NodeMaker {
       parts.push(
         encode({ Links: some.map(({ name, node }) => ({ Hash: node.cid, Name: name, Tsize: Number(node.size) })) }),
       )
-      if (links.length > LINKS_IN_A_TURN) await nextTurn()
+      if (links.length > LINKS_IN_A_TURN) await yieldToEventLoop()
     }
     const block = Buffer.concat([...parts, encode({ Data: data.marshal(), Links: [] })])
     const cid = await this.#putDagPb(block)

@@ -1,18 +1,18 @@
 import type { AbortOptions, CidText, Pin } from '@cluster/interface'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { beginAdd, changePart, type PartChange } from '../cluster/part-changes.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
 import { planPin } from '../cluster/pin.ts'
 import { needsOf, withNeeds } from '../part-needs.ts'
 
 /** The pins of the parts of one sharded add. While the add runs, each of them says in the pinset that this add needs it. */
 export class PartPins {
-  readonly #parts: ClusterParts
+  readonly #deps: ClusterDeps
   readonly #add: ReturnType<typeof beginAdd>
   readonly #pins = new Map<CidText, Pin>()
 
-  constructor(parts: ClusterParts) {
-    this.#parts = parts
-    this.#add = beginAdd(parts)
+  constructor(deps: ClusterDeps) {
+    this.#deps = deps
+    this.#add = beginAdd(deps)
   }
 
   get cids(): readonly CidText[] {
@@ -22,13 +22,13 @@ export class PartPins {
   async pin(request: Pin, options: AbortOptions): Promise<void> {
     const { name } = this.#add
     const join = async (stored: Pin | undefined, to: AbortOptions): Promise<PartChange> => {
-      const { pin } = await planPin(this.#parts, request, to)
+      const { pin } = await planPin(this.#deps, request, to)
       this.#pins.set(pin.cid, pin)
       const { isRooted, adds } = needsOf(stored)
       const needs = { isRooted, adds: [...adds.filter((add) => add !== name), name] }
       return { type: 'pin', pin: withNeeds(this.#withCopiesOf(stored, pin), stored, needs) }
     }
-    await changePart(this.#parts, request.cid, join, options)
+    await changePart(this.#deps, request.cid, join, options)
   }
 
   /**
@@ -37,13 +37,13 @@ export class PartPins {
    * unpinned.
    */
   async release(root: Pin | undefined, options: AbortOptions): Promise<void> {
-    const { state } = this.#parts
+    const { state } = this.#deps
     for (const [cid, pin] of this.#pins) {
       const leave = async (stored: Pin | undefined): Promise<PartChange> => {
         const isRooted = root !== undefined && (await state.get(root.cid))?.reference === root.reference
         return isRooted ? this.#given(pin, stored) : this.#left(stored)
       }
-      await changePart(this.#parts, cid, leave, options)
+      await changePart(this.#deps, cid, leave, options)
       this.#pins.delete(cid)
     }
   }
@@ -61,7 +61,7 @@ export class PartPins {
     const { replicationFactorMin, replicationFactorMax } = stored
     if (replicationFactorMax < 0) return { ...pin, replicationFactorMin, replicationFactorMax, allocations: [] }
     const max = Math.max(pin.replicationFactorMax, replicationFactorMax)
-    const members = new Set(this.#parts.consensus.peers())
+    const members = new Set(this.#deps.consensus.peers())
     const before = stored.allocations.filter((peer) => members.has(peer))
     return {
       ...pin,

@@ -1,7 +1,7 @@
 import { type AbortOptions, type AddOptions, type PeerId, type Pin, type PinOptions, pinOf } from '@cluster/interface'
 import { allocatePin } from '../cluster/allocation.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { livePeers } from '../cluster/liveness.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
 import { refuseFollower, withFactors } from '../cluster/pin.ts'
 
 /** The peers that get the blocks of an add, and the pin of its root. */
@@ -15,16 +15,16 @@ export interface Placement {
 
 /** Is called before the first byte is read, so that nothing is stored that cannot be pinned. */
 export async function placementOf(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   addOptions: AddOptions,
   options: AbortOptions,
 ): Promise<Placement> {
-  refuseFollower(parts)
-  const { self, inFlight } = parts
-  const pin = withFactors(parts, pinOf('', pinOptionsOf(addOptions)))
+  refuseFollower(deps)
+  const { self, inFlight } = deps
+  const pin = withFactors(deps, pinOf('', pinOptionsOf(addOptions)))
   const everywhere = pin.replicationFactorMin < 0
   const size = addOptions.sizeHint
-  const chosen = everywhere ? takersOf(parts) : await allocatePin(parts, pin, [], { ...options, size })
+  const chosen = everywhere ? takersOf(deps) : await allocatePin(deps, pin, [], { ...options, size })
   // A local add is stored here alone. If the user has named other peers, this one comes last, and the reconciler drops it
   // when they hold the pin.
   const others = addOptions.userAllocations.length === 0 ? chosen.slice(0, -1) : chosen
@@ -38,8 +38,8 @@ export async function placementOf(
 }
 
 /** A leaving peer stores no uploads. */
-const takersOf = (parts: ClusterParts): readonly PeerId[] =>
-  livePeers(parts).filter((peer) => !parts.upkeep.has('leave', peer))
+const takersOf = (deps: ClusterDeps): readonly PeerId[] =>
+  livePeers(deps).filter((peer) => !deps.adminStates.has('leave', peer))
 
 /** The options of the pin of an add. It is always recursive, and never an update. */
 export const pinOptionsOf = (options: AddOptions): PinOptions => ({

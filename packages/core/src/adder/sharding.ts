@@ -15,7 +15,7 @@ import { within } from '@cluster/runtime'
 import { encode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { CidSet } from '../cid-set.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { catchUp, planPin } from '../cluster/pin.ts'
 import { unpinParts } from '../cluster/unpin.ts'
 import { BlockSpread, type SendBlocks } from './block-spread.ts'
@@ -38,8 +38,8 @@ interface Shard {
   size: bigint
 }
 
-interface ShardParts {
-  parts: ClusterParts
+interface ShardDeps {
+  deps: ClusterDeps
   addOptions: AddOptions
   send: SendBlocks
   emit: Emit
@@ -51,7 +51,7 @@ interface ShardParts {
  * links to all its blocks, which is pinned. The cluster DAG links to all shards, and the pin of the root is a meta pin.
  */
 export class Sharder {
-  readonly #parts: ShardParts
+  readonly #deps: ShardDeps
   readonly #limit: bigint
   readonly #seen = new CidSet()
   readonly #done: CID[] = []
@@ -60,10 +60,10 @@ export class Sharder {
   #total = 0n
   #current: Shard | undefined
 
-  constructor(parts: ShardParts) {
-    this.#parts = parts
-    this.#pins = new PartPins(parts.parts)
-    this.#limit = parts.addOptions.shardSize > 0n ? parts.addOptions.shardSize : DEFAULT_SHARD_SIZE
+  constructor(deps: ShardDeps) {
+    this.#deps = deps
+    this.#pins = new PartPins(deps.deps)
+    this.#limit = deps.addOptions.shardSize > 0n ? deps.addOptions.shardSize : DEFAULT_SHARD_SIZE
   }
 
   /** The peers that get the current shard. */
@@ -92,10 +92,10 @@ export class Sharder {
 
   /** Closes the last shard, and pins the cluster DAG and the root, which it gives. */
   async finish(root: CidText): Promise<Pin> {
-    const { parts, addOptions, emit, signal } = this.#parts
+    const { deps, addOptions, emit, signal } = this.#deps
     if (this.#current !== undefined) await this.#flush(this.#current)
     const { root: dag, blocks } = linkNodes(this.#done)
-    await parts.intake.put(each(blocks), { signal })
+    await deps.intake.put(each(blocks), { signal })
     const name = `${addOptions.name}-clusterDAG`
     const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1 }
     const options = { ...pinOptionsOf(addOptions), userAllocations: [] }
@@ -115,26 +115,26 @@ export class Sharder {
 
   /** Pins the root. Gives the pin that it replaces, if that has another cluster DAG. */
   async #pinRoot(root: Pin): Promise<Pin | undefined> {
-    const { parts, signal } = this.#parts
+    const { deps, signal } = this.#deps
     let former: Pin | undefined
     const write = async (to: AbortOptions): Promise<Pin> => {
-      await catchUp(parts, to)
-      const stored = await parts.state.get(root.cid)
+      await catchUp(deps, to)
+      const stored = await deps.state.get(root.cid)
       // If the answer to an earlier try was lost, the stored pin may be the one of this add.
       if (stored?.reference !== root.reference) former = stored
-      return (await planPin(parts, root, to)).pin
+      return (await planPin(deps, root, to)).pin
     }
-    await parts.consensus.logPin(write, { signal })
+    await deps.consensus.logPin(write, { signal })
     return former
   }
 
   /** If the same content had other shards before, no root needs them now, and they are unpinned. */
   async #unpinFormer(meta: Pin): Promise<void> {
-    const { parts, signal } = this.#parts
+    const { deps, signal } = this.#deps
     try {
-      await unpinParts(parts, meta, { signal })
+      await unpinParts(deps, meta, { signal })
     } catch (err) {
-      parts.logger.error('former shards of what was added again stay pinned', { cid: meta.cid, err })
+      deps.logger.error('former shards of what was added again stay pinned', { cid: meta.cid, err })
     }
   }
 
@@ -144,7 +144,7 @@ export class Sharder {
    */
   async undo(why: unknown): Promise<void> {
     this.#current?.spread.abandon(why)
-    const { clock, logger } = this.#parts.parts
+    const { clock, logger } = this.#deps.deps
     try {
       // The answer to the last write may have been lost. If the root is pinned, the parts stay.
       await within(clock, UNDO_LIMIT_MS, {}, (options) => this.#pins.release(this.#root, options))
@@ -155,17 +155,17 @@ export class Sharder {
   }
 
   async #open(): Promise<Shard> {
-    const { parts, addOptions, send, signal } = this.#parts
+    const { deps, addOptions, send, signal } = this.#deps
     const left = (addOptions.sizeHint ?? 0) - Number(this.#total)
     const sizeHint = left > 0 ? Math.min(left, Number(this.#limit)) : undefined
-    const placement = await placementOf(parts, { ...addOptions, sizeHint }, { signal })
-    const spread = new BlockSpread(placement.destinations, { ...parts, send, signal })
+    const placement = await placementOf(deps, { ...addOptions, sizeHint }, { signal })
+    const spread = new BlockSpread(placement.destinations, { ...deps, send, signal })
     this.#current = { placement, spread, links: [], size: 0n }
     return this.#current
   }
 
   async #flush({ placement, spread, links, size }: Shard): Promise<void> {
-    const { addOptions, emit, signal } = this.#parts
+    const { addOptions, emit, signal } = this.#deps
     const { root, blocks } = linkNodes(links)
     for (const block of blocks) await spread.put(block)
     await spread.finish()

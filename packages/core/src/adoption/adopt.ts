@@ -7,7 +7,7 @@ import {
   PinType,
   type StateReader,
 } from '@cluster/interface'
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import { CidSet } from '../cid-set.ts'
 import { isPinMark, type PinLedger } from '../tracker/ledger.ts'
 import { OwnPins } from '../tracker/own-pins.ts'
@@ -79,7 +79,7 @@ async function* candidates(deps: AdoptDeps, { former, signal }: AdoptOptions): A
     for await (const { cid, status } of list) {
       named.add(cid)
       yield { cid, status, mark: 'held' }
-      if (++seen % PINS_IN_A_TURN === 0) await nextTurn()
+      if (++seen % PINS_IN_A_TURN === 0) await yieldToEventLoop()
     }
     if (former === undefined || ipfs.ownerOf === undefined) return
     const own = new OwnPins({ ledger: former.ledger, ipfs })

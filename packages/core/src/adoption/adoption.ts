@@ -159,12 +159,12 @@ export class Adoption implements Startable {
 }
 
 type Composed = Pick<AdoptionDeps, 'state' | 'tracker'> & { readonly members: () => readonly PeerId[] }
-type Edges = Omit<AdoptionDeps, keyof Composed | 'others' | 'store'> & { readonly adoption?: AdoptionStore }
+type Adapters = Omit<AdoptionDeps, keyof Composed | 'others' | 'store'> & { readonly adoption?: AdoptionStore }
 
 /** The task of a peer, if it has a store for it. */
-export function adoptionTasks(edges: Edges, { state, tracker, members }: Composed): readonly Startable[] {
-  const { self, adoption: store, logger } = edges
+export function adoptionTasks(adapters: Adapters, { state, tracker, members }: Composed): readonly Startable[] {
+  const { self, adoption: store, logger } = adapters
   if (store === undefined) return []
   const others = () => members().filter((peer) => peer !== self)
-  return [new Adoption({ ...edges, store, state, tracker, others, logger: logger.child('pintracker') })]
+  return [new Adoption({ ...adapters, store, state, tracker, others, logger: logger.child('pintracker') })]
 }

@@ -11,8 +11,8 @@ import {
   type RestoredPin,
   type WriteOptions,
 } from '@cluster/interface'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { tellBulkChange } from '../cluster/log-lines.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
 import { catchUp, planPin, refuseFollower, storedPin } from '../cluster/pin.ts'
 import { unpinRoot } from '../cluster/unpin.ts'
 import { formatOperation, newOperation } from '../history/operation.ts'
@@ -37,22 +37,22 @@ type Outcome = Pick<RestoredPin, 'error' | 'isUnderReplicated'>
  * removals last. It removes nothing if an addition has failed. It may be repeated after an interruption.
  */
 export async function* applyBulkChange(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   request: BulkRequest,
   { isDryRun = false, purges = false, maxRemovals, ...options }: BulkOptions & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
-  const { history } = parts
-  refuseFollower(parts)
-  await catchUp(parts, options)
-  const shards = new ShardCheck(parts, request.mayLackShards ? undefined : parts.stateAge().appliedIndex)
+  const { history } = deps
+  refuseFollower(deps)
+  await catchUp(deps, options)
+  const shards = new ShardCheck(deps, request.mayLackShards ? undefined : deps.stateAge().appliedIndex)
   await using plan = await Plan.create(history.stores)
   await request.plan(plan)
   const removals = (await plan.count('removals')) + (await plan.count('sharded removals'))
   if (maxRemovals !== undefined && removals > maxRemovals)
     throw new ClusterError('TOO_MANY_REMOVALS', { removals, max: maxRemovals })
 
-  const withoutHistory = removals === 0 ? [] : await peersWithoutHistory(parts, options)
-  const operation = newOperation(parts, request.command, { ...options, hasGrace: !purges })
+  const withoutHistory = removals === 0 ? [] : await peersWithoutHistory(deps, options)
+  const operation = newOperation(deps, request.command, { ...options, hasGrace: !purges })
   const writes = { ...options, isDryRun, operation: formatOperation(operation) }
   const counts = { add: 0, change: 0, remove: 0, keep: 0, failed: 0 }
   let isRecorded = false
@@ -64,27 +64,27 @@ export async function* applyBulkChange(
       const { cid, name } = pin
       const outcome = outcomes[i] ?? { error: '' }
       counts[outcome.error === '' ? change : 'failed']++
-      const note = change === 'remove' ? removalNote(parts, pin, withoutHistory) : what
+      const note = change === 'remove' ? removalNote(deps, pin, withoutHistory) : what
       return { cid, name, change, what: note, ...outcome, ...(isRecorded && { operation: operation.id }) }
     })
   }
   try {
     for (const phase of ['parts', 'pins'] as const)
       for await (const steps of plan.steps(phase, options))
-        yield await apply(steps, (step) => addPin(parts, step, shards, writes))
+        yield await apply(steps, (step) => addPin(deps, step, shards, writes))
     for await (const steps of plan.steps('kept', options)) yield await apply(steps, async () => ({}))
     const { failed } = counts
     const error = `not removed, because ${failed} ${failed === 1 ? 'pin' : 'pins'} of the input failed`
     for (const phase of ['removals', 'sharded removals'] as const)
       for await (const steps of plan.steps(phase, options))
-        yield await apply(steps, async ({ pin }) => (failed > 0 ? { error } : removePin(parts, pin, writes)))
+        yield await apply(steps, async ({ pin }) => (failed > 0 ? { error } : removePin(deps, pin, writes)))
   } finally {
-    if (!isDryRun) tellBulkChange(parts, request.command, { operation: operation.id, ...counts }, options)
+    if (!isDryRun) tellBulkChange(deps, request.command, { operation: operation.id, ...counts }, options)
   }
 }
 
 /** A leader without a history drops the operation of a write. Any peer without one frees content at once. */
-function removalNote({ consensus }: ClusterParts, pin: Pin, withoutHistory: readonly PeerId[]): string {
+function removalNote({ consensus }: ClusterDeps, pin: Pin, withoutHistory: readonly PeerId[]): string {
   if (withoutHistory.includes(consensus.leader() ?? '')) return 'no undo'
   if (withoutHistory.length === 0 || isEverywhere(pin)) return ''
   return pin.allocations.every((peer) => withoutHistory.includes(peer)) ? 'no grace period' : ''
@@ -102,28 +102,28 @@ async function outcomeOf(run: () => Promise<Partial<Outcome>>, { signal }: Chang
 type StepOptions = WriteOptions & { readonly isDryRun: boolean }
 
 async function addPin(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   step: Step,
   shards: ShardCheck,
   options: StepOptions,
 ): Promise<Partial<Outcome>> {
   if (!('isRequest' in step && step.isRequest)) {
-    const isUnderReplicated = await restorePin(parts, step.pin, options)
+    const isUnderReplicated = await restorePin(deps, step.pin, options)
     if (step.pin.type === PinType.meta && !options.isDryRun) await shards.complete(step.pin, options)
     return isUnderReplicated ? { isUnderReplicated } : {}
   }
-  const { pin, gained, size } = await planPin(parts, step.pin, options)
+  const { pin, gained, size } = await planPin(deps, step.pin, options)
   if (options.isDryRun) return {}
-  parts.inFlight.add(gained, size)
-  await parts.consensus.logPin(pin, options)
+  deps.inFlight.add(gained, size)
+  await deps.consensus.logPin(pin, options)
   return {}
 }
 
-async function removePin(parts: ClusterParts, { cid }: Pin, options: StepOptions): Promise<Partial<Outcome>> {
+async function removePin(deps: ClusterDeps, { cid }: Pin, options: StepOptions): Promise<Partial<Outcome>> {
   // Once begun, it is not aborted: that would leave a root without some of its shards.
   const { signal: _, ...uninterrupted } = options
   try {
-    if (!options.isDryRun) await unpinRoot(parts, await storedPin(parts, cid, options), uninterrupted)
+    if (!options.isDryRun) await unpinRoot(deps, await storedPin(deps, cid, options), uninterrupted)
   } catch (err) {
     // A concurrent request has unpinned it since the plan was made.
     if (!isClusterError(err, 'PIN_NOT_FOUND')) throw err

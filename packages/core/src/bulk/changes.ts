@@ -5,7 +5,7 @@ import {
   ClusterError,
   type RestoredPin,
 } from '@cluster/interface'
-import type { ClusterParts } from '../cluster/parts.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { isCommand, SINGLE_COMMANDS } from '../history/operation.ts'
 import { isPart } from '../part-needs.ts'
 import { differingKeys } from '../state/pinset-difference.ts'
@@ -18,7 +18,7 @@ const refuse = (why: string) => new ClusterError('BAD_REQUEST', { why })
 
 /** Applies a client's list of pins and unpins as one operation. */
 export function applyChanges(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   changes: AsyncIterable<BulkChange>,
   { command = 'bulk', ...options }: { readonly command?: string } & BulkOptions & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
@@ -27,7 +27,7 @@ export function applyChanges(
       throw refuse(`invalid command ${JSON.stringify(command)}: use up to 32 lowercase letters, digits and hyphens`)
     let steps: Step[] = []
     for await (const change of changes) {
-      if (steps.push(...(await stepsOf(parts, change))) < CHUNK) continue
+      if (steps.push(...(await stepsOf(deps, change))) < CHUNK) continue
       await plan.add(steps)
       steps = []
     }
@@ -37,10 +37,10 @@ export function applyChanges(
         for (const { pin } of removals)
           if (plan.has('pins', pin.cid)) throw refuse(`${pin.cid} is both pinned and unpinned: send one of the two`)
   }
-  return applyBulkChange(parts, { command: SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command, plan }, options)
+  return applyBulkChange(deps, { command: SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command, plan }, options)
 }
 
-async function stepsOf({ state }: ClusterParts, change: BulkChange): Promise<readonly Step[]> {
+async function stepsOf({ state }: ClusterDeps, change: BulkChange): Promise<readonly Step[]> {
   const stored = await state.get(change.type === 'pin' ? change.pin.cid : change.cid)
   if (change.type === 'unpin') return stored === undefined ? [] : [{ change: 'remove', pin: stored, what: '' }]
   const { pin } = change

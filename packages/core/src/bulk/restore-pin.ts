@@ -1,6 +1,6 @@
 import { isClusterError, type Pin, PinType, type WriteOptions } from '@cluster/interface'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { changePart } from '../cluster/part-changes.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
 import { planPin } from '../cluster/pin.ts'
 import { isPart, needsOf, withNeeds } from '../part-needs.ts'
 
@@ -9,11 +9,11 @@ import { isPart, needsOf, withNeeds } from '../part-needs.ts'
  * lose a pin: it keeps its replication factors, and the result says that it is under-replicated.
  */
 export async function restorePin(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   former: Pin,
   { isDryRun = false, ...options }: WriteOptions & { readonly isDryRun?: boolean },
 ): Promise<boolean> {
-  const { state, consensus, inFlight } = parts
+  const { state, consensus, inFlight } = deps
   const { cid, pinUpdate, timestamp, replicationFactorMin: min, replicationFactorMax: max } = former
   const members = consensus.peers()
   const stored = await state.get(cid)
@@ -26,9 +26,9 @@ export async function restorePin(
     allocations: isPreset ? preferred : [],
     userAllocations: preferred,
   }
-  const { pin, gained } = await planPin(parts, request, options).catch((err: unknown) => {
+  const { pin, gained } = await planPin(deps, request, options).catch((err: unknown) => {
     if (!isClusterError(err, 'NOT_ENOUGH_PEERS') || min <= 1) throw err
-    return planPin(parts, { ...request, replicationFactorMin: 1, allocations: preferred }, options)
+    return planPin(deps, { ...request, replicationFactorMin: 1, allocations: preferred }, options)
   })
   const restored = { ...pin, ...(min > 0 && { replicationFactorMin: min }), pinUpdate, timestamp }
   const isUnderReplicated = pin.type !== PinType.meta && pin.allocations.length < restored.replicationFactorMin
@@ -37,7 +37,7 @@ export async function restorePin(
   if (!isPart(pin)) await consensus.logPin(restored, options)
   else {
     const rooted = (now: Pin | undefined) => withNeeds(now ?? restored, now, { ...needsOf(now), isRooted: true })
-    await changePart(parts, cid, (now) => ({ type: 'pin', pin: rooted(now) }), options)
+    await changePart(deps, cid, (now) => ({ type: 'pin', pin: rooted(now) }), options)
   }
   return isUnderReplicated
 }

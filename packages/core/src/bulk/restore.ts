@@ -8,7 +8,7 @@ import {
   type RestoredPin,
   type RestoreOptions,
 } from '@cluster/interface'
-import type { ClusterParts } from '../cluster/parts.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { catchUp } from '../cluster/pin.ts'
 import { isPart, needsOf, withNeeds } from '../part-needs.ts'
 import { backupText, pinsOfBackup } from '../state/backup-text.ts'
@@ -20,27 +20,27 @@ import { stepsToRestore } from './former-pin.ts'
 import type { Plan, Step } from './plan.ts'
 
 /** The text of a backup of everything that was acknowledged before the call. */
-export async function* backupOf(parts: ClusterParts, options: AbortOptions = {}): AsyncGenerator<string> {
-  await catchUp(parts, options)
-  const time = new Date(parts.clock.now()).toISOString()
-  yield* backupText(await parts.view(options), { cluster: parts.peerStatus().cluster ?? null, time }, options)
+export async function* backupOf(deps: ClusterDeps, options: AbortOptions = {}): AsyncGenerator<string> {
+  await catchUp(deps, options)
+  const time = new Date(deps.clock.now()).toISOString()
+  yield* backupText(await deps.view(options), { cluster: deps.peerStatus().cluster ?? null, time }, options)
 }
 
 /** Restores the pinset from a backup, and reports each difference. */
 export function restorePins(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   backup: AsyncIterable<Uint8Array>,
   options: RestoreOptions & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
   return applyBulkChange(
-    parts,
-    { command: 'restore', plan: (plan) => planRestore(parts, backup, plan, options) },
+    deps,
+    { command: 'restore', plan: (plan) => planRestore(deps, backup, plan, options) },
     options,
   )
 }
 
 async function planRestore(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   backup: AsyncIterable<Uint8Array>,
   plan: Plan,
   options: RestoreOptions & AbortOptions,
@@ -58,10 +58,10 @@ async function planRestore(
       yield pins
     }
   }
-  const view = await parts.view(options)
+  const view = await deps.view(options)
   try {
     for await (const differences of differencesOf(pinsOf(view, options), wanted()))
-      await plan.add(differences.flatMap((difference) => stepsOf(parts, difference, options)))
+      await plan.add(differences.flatMap((difference) => stepsOf(deps, difference, options)))
   } finally {
     await view.close()
   }
@@ -71,7 +71,7 @@ async function planRestore(
   for (const part of unrooted) {
     if (!needsOf(part).adds.some((add) => complete.has(add))) continue
     const rooted = withNeeds(part, undefined, { isRooted: true, adds: [] })
-    await plan.add(stepsToRestore(rooted, await parts.state.get(part.cid), parts.clock))
+    await plan.add(stepsToRestore(rooted, await deps.state.get(part.cid), deps.clock))
   }
 }
 
@@ -82,7 +82,7 @@ async function* pinsOf(view: PinsetView, { signal }: AbortOptions): AsyncGenerat
   for await (const records of view.records(options)) yield records.map((record) => decodePinRecord(record))
 }
 
-function stepsOf({ clock }: ClusterParts, { stored, wanted }: Difference, options: RestoreOptions): readonly Step[] {
+function stepsOf({ clock }: ClusterDeps, { stored, wanted }: Difference, options: RestoreOptions): readonly Step[] {
   if (wanted !== undefined) return isUnrooted(wanted) ? [] : stepsToRestore(wanted, stored, clock)
   // The parts of sharded content go with its root.
   if (stored === undefined || isPart(stored)) return []

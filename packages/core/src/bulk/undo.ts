@@ -1,5 +1,5 @@
 import { type ChangeOptions, ClusterError, type RestoredPin } from '@cluster/interface'
-import type { ClusterParts } from '../cluster/parts.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { listHistory } from '../history/queries.ts'
 import { isPart, withNeeds } from '../part-needs.ts'
 import { applyBulkChange } from './apply.ts'
@@ -8,15 +8,15 @@ import type { Plan } from './plan.ts'
 
 /** Brings back the pins that an operation unpinned or overwrote. Throws OPERATION_NOT_FOUND, HISTORY_INCOMPLETE. */
 export async function* undoOperation(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   operation: string,
   options: { readonly isDryRun?: boolean } & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
-  const { state, history, clock } = parts
+  const { state, history, clock } = deps
   const plan = async (steps: Plan): Promise<void> => {
     let isFound = false
     // Newest first, so that the oldest version of a pin ends up in the plan.
-    for await (const entries of listHistory(parts, { ...options, operation })) {
+    for await (const entries of listHistory(deps, { ...options, operation })) {
       isFound = true
       const planned = entries.map(async ({ pin }) => {
         const former = isPart(pin) ? withNeeds(pin, undefined, { isRooted: true, adds: [] }) : pin
@@ -26,7 +26,7 @@ export async function* undoOperation(
     }
     if (!isFound) throw new ClusterError('OPERATION_NOT_FOUND', { operation })
   }
-  yield* applyBulkChange(parts, { command: 'undo', plan, mayLackShards: true }, options)
+  yield* applyBulkChange(deps, { command: 'undo', plan, mayLackShards: true }, options)
   if (history.isTruncated(operation))
     throw new ClusterError('HISTORY_INCOMPLETE', {
       why: `the oldest entries of operation ${operation} were dropped, so not all of its pins are back`,

@@ -1,7 +1,7 @@
 import { type AbortOptions, errorText, isClusterError, type Metric, type PeerId, type Pin } from '@cluster/interface'
 import { allocate } from '../allocator/allocate.ts'
 import { formatBytes } from '../capacity/space.ts'
-import type { ClusterParts } from './parts.ts'
+import type { ClusterDeps } from './deps.ts'
 
 /** Milliseconds to wait for metrics of members that answer, before a pin is refused for lack of peers. */
 const FRESH_METRICS_WAIT_MS = 5_000
@@ -15,16 +15,16 @@ type Excluded = ReadonlyMap<PeerId, string>
  * are first asked for them: right after a restart no peer has published any yet.
  */
 export async function allocatePin(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   pin: Pin,
   current: readonly PeerId[],
   { size, ...options }: { size?: number | undefined } & AbortOptions = {},
 ): Promise<readonly PeerId[]> {
   try {
-    return allocateBySize(parts, pin, current, size, new Map())
+    return allocateBySize(deps, pin, current, size, new Map())
   } catch (err) {
     if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
-    return allocateBySize(parts, pin, current, size, await freshMetrics(parts, options))
+    return allocateBySize(deps, pin, current, size, await freshMetrics(deps, options))
   }
 }
 
@@ -33,32 +33,32 @@ export async function allocatePin(
  * pending bytes are ignored, and then the size. Current peers and those that the user named are not refused for it.
  */
 function allocateBySize(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   pin: Pin,
   current: readonly PeerId[],
   size: number | undefined,
   excluded: Excluded,
 ): readonly PeerId[] {
-  if (size === undefined) return allocateNow(parts, pin, current, excluded)
+  if (size === undefined) return allocateNow(deps, pin, current, excluded)
   const lacking = (isPendingCounted: boolean) =>
-    [...withoutRoom(parts, size, { isPendingCounted })].filter(
+    [...withoutRoom(deps, size, { isPendingCounted })].filter(
       ([peer]) => !current.includes(peer) && !pin.userAllocations.includes(peer),
     )
   const tooSmall = new Map(lacking(false))
   for (const refused of [lacking(true), tooSmall]) {
     try {
-      return allocateNow(parts, pin, current, new Map([...refused, ...excluded]))
+      return allocateNow(deps, pin, current, new Map([...refused, ...excluded]))
     } catch (err) {
       if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
     }
   }
-  const withRoom = parts.consensus.peers().filter((peer) => !tooSmall.has(peer))
-  return allocateNow(parts, { ...pin, userAllocations: withRoom }, current, excluded)
+  const withRoom = deps.consensus.peers().filter((peer) => !tooSmall.has(peer))
+  return allocateNow(deps, { ...pin, userAllocations: withRoom }, current, excluded)
 }
 
 /** The same, only with metrics that are known already. `excluded` are peers that must not be chosen, with the reason. */
 export function allocateNow(
-  { allocator, monitor, consensus, inFlight, capacity, settings, upkeep }: ClusterParts,
+  { allocator, monitor, consensus, inFlight, capacity, settings, adminStates }: ClusterDeps,
   pin: Pin,
   current: readonly PeerId[],
   excluded: Excluded = new Map(),
@@ -72,7 +72,7 @@ export function allocateNow(
     ? new Map(members.map((peer) => [peer, 'it is trusted, and pin_only_on_untrusted_peers is set']))
     : new Map([
         ...full.map((peer) => [peer, `it is full${capacity.members.heldNote(peer)}`] as const),
-        ...upkeep.peers('drain').map((peer) => [peer, 'it is drained'] as const),
+        ...adminStates.peers('drain').map((peer) => [peer, 'it is drained'] as const),
         ...excluded,
       ])
   return allocate(
@@ -103,20 +103,20 @@ export interface CandidateRequest {
  * NOT_ENOUGH_PEERS, with a reason for each member, if there is none.
  */
 export function candidatesFor(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   pin: Pin,
   { count, excluded, size }: CandidateRequest,
 ): readonly PeerId[] {
   const refused = new Map([
-    ...(size === undefined ? [] : withoutRoom(parts, size, { isPendingCounted: true })),
+    ...(size === undefined ? [] : withoutRoom(deps, size, { isPendingCounted: true })),
     ...excluded,
   ])
-  return allocateNow(parts, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], refused)
+  return allocateNow(deps, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], refused)
 }
 
 /** The members that have no room for `size` bytes, with the reason. */
 function withoutRoom(
-  { capacity, inFlight }: ClusterParts,
+  { capacity, inFlight }: ClusterDeps,
   size: number,
   { isPendingCounted }: { isPendingCounted: boolean },
 ): Excluded {
@@ -135,12 +135,12 @@ function withoutRoom(
  * Gives the unreachable members, with the reason.
  */
 export async function freshMetrics(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   { signal }: AbortOptions,
   excluded: Excluded = new Map(),
 ): Promise<Excluded> {
-  const { allocator, monitor, consensus, remote, self, askedInVain, clock, logger, upkeep, capacity } = parts
-  const drained = upkeep.peers('drain')
+  const { allocator, monitor, consensus, remote, self, askedInVain, clock, logger, adminStates, capacity } = deps
+  const drained = adminStates.peers('drain')
   const lacking = () =>
     consensus.peers().filter((peer) => {
       if (excluded.has(peer) || drained.includes(peer) || capacity.isFull(peer)) return false

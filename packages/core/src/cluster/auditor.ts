@@ -1,6 +1,6 @@
 import { type AbortOptions, type CidText, IpfsPinStatus, type Pin, TrackerStatus } from '@cluster/interface'
 import { pinnedHere } from '../tracker/pinned-here.ts'
-import type { ClusterParts } from './parts.ts'
+import type { ClusterDeps } from './deps.ts'
 
 export const AUDIT_INTERVAL_MS = 60_000
 /** Each pin is looked at once a week. */
@@ -11,23 +11,23 @@ const RUNS_PER_ROUND = (7 * 24 * 60 * 60 * 1_000) / AUDIT_INTERVAL_MS
  * it.
  */
 export class Auditor {
-  readonly #parts: ClusterParts
+  readonly #deps: ClusterDeps
   #after: CidText | undefined
   #isFirst = true
 
-  constructor(parts: ClusterParts) {
-    this.#parts = parts
+  constructor(deps: ClusterDeps) {
+    this.#deps = deps
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { ipfs } = this.#parts
+    const { ipfs } = this.#deps
     if (ipfs.readBack === undefined) return
     for (const pin of await this.#next({ signal })) await this.#lookAt(pin, { signal })
   }
 
   /** The first run begins at a random pin. Otherwise a peer that is often restarted would only look at the first ones. */
   async #next(options: AbortOptions): Promise<readonly Pin[]> {
-    const { state, self, random } = this.#parts
+    const { state, self, random } = this.#deps
     const wanted = Math.ceil(state.count / RUNS_PER_ROUND)
     let skipped = this.#isFirst ? Math.floor(random.next() * state.count) : 0
     this.#isFirst = false
@@ -46,7 +46,7 @@ export class Auditor {
   }
 
   async #lookAt(pin: Pin, options: AbortOptions): Promise<void> {
-    const { ipfs, tracker, logger } = this.#parts
+    const { ipfs, tracker, logger } = this.#deps
     const { cid } = pin
     // Before the read, since a pin that is under way lacks blocks, too. The status is no guide: it may be queued again.
     const held = await ipfs.pinLsCid(pin, options)

@@ -4,29 +4,29 @@ import { decode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
 import { isIpfsAway } from '../ipfs-away.ts'
 import { needsOf, tellsNeeds, withNeeds } from '../part-needs.ts'
+import type { ClusterDeps } from './deps.ts'
 import { changePart } from './part-changes.ts'
-import type { ClusterParts } from './parts.ts'
 
 /** Milliseconds for reading a cluster DAG. That is enough, since the IPFS daemons of all peers pin it. */
 export const READ_MS = 10_000
 /** How many cluster DAGs are read at the same time. Garbage collection waits for these reads, also if a DAG is lost. */
 const READS_AT_ONCE = 32
 
-type Readers = Pick<ClusterParts, 'ipfs' | 'state'>
+type Readers = Pick<ClusterDeps, 'ipfs' | 'state'>
 
 /** The parts that belong to a meta pin: its shards, and then the nodes of its cluster DAG, which is read from IPFS. */
 export async function partsOf(
-  parts: Readers,
+  deps: Readers,
   { reference }: Pick<Pin, 'reference'>,
   options: AbortOptions,
 ): Promise<readonly CidText[]> {
   if (reference === undefined) return []
-  const links = await linksOf(parts, reference, options)
-  const nodes = await nodesAmong(parts, reference, links, options)
+  const links = await linksOf(deps, reference, options)
+  const nodes = await nodesAmong(deps, reference, links, options)
   if (nodes.length === 0) return [...links, reference]
   const found: CidText[] = []
   for (const link of links)
-    found.push(...(nodes.includes(link) ? await partsOf(parts, { reference: link }, options) : [link]))
+    found.push(...(nodes.includes(link) ? await partsOf(deps, { reference: link }, options) : [link]))
   return [...found, reference]
 }
 
@@ -40,30 +40,28 @@ export const mayBeTopOnly = (pin: Pin): boolean => pin.type === PinType.clusterD
  * Pins the other nodes of these cluster DAGs. Otherwise garbage collection would remove them, and the shards could not
  * be found any more. Then the top node gets a note of its needs, which shows that all nodes are pinned.
  */
-export async function pinWhole(parts: ClusterParts, tops: readonly Pin[], options: AbortOptions): Promise<void> {
+export async function pinWhole(deps: ClusterDeps, tops: readonly Pin[], options: AbortOptions): Promise<void> {
   for (let at = 0; at < tops.length; at += READS_AT_ONCE) {
     const some = tops.slice(at, at + READS_AT_ONCE)
-    const read = await Promise.all(some.map((top) => nodesBelow(parts, top, options)))
+    const read = await Promise.all(some.map((top) => nodesBelow(deps, top, options)))
     for (const [i, { cid }] of some.entries()) {
       const nodes = read[i]
       if (nodes === undefined) continue
-      for (const node of nodes) await pinNode(parts, node, cid, options)
-      await pinNode(parts, cid, cid, options)
+      for (const node of nodes) await pinNode(deps, node, cid, options)
+      await pinNode(deps, cid, cid, options)
     }
   }
 }
 
 /** Undefined if the top node cannot be read. */
 async function nodesBelow(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   { cid, reference: root }: Pin,
   options: AbortOptions,
 ): Promise<readonly CidText[] | undefined> {
-  const { clock, logger } = parts
+  const { clock, logger } = deps
   try {
-    return await within(clock, READ_MS, options, async (to) =>
-      nodesAmong(parts, cid, await linksOf(parts, cid, to), to),
-    )
+    return await within(clock, READ_MS, options, async (to) => nodesAmong(deps, cid, await linksOf(deps, cid, to), to))
   } catch (err) {
     options.signal?.throwIfAborted()
     if (isIpfsAway(err)) throw err
@@ -73,12 +71,12 @@ async function nodesBelow(
 }
 
 /** Notes in the pin of a node that a root needs it. Changes nothing if the top node is not pinned any more. */
-async function pinNode(parts: ClusterParts, node: CidText, top: CidText, options: AbortOptions): Promise<void> {
+async function pinNode(deps: ClusterDeps, node: CidText, top: CidText, options: AbortOptions): Promise<void> {
   await changePart(
-    parts,
+    deps,
     node,
     async (stored) => {
-      const pin = await parts.state.get(top)
+      const pin = await deps.state.get(top)
       const needs = needsOf(stored)
       if (pin === undefined || (stored !== undefined && tellsNeeds(stored) && needs.isRooted)) return undefined
       return { type: 'pin', pin: withNeeds(stored ?? { ...pin, cid: node }, stored, { ...needs, isRooted: true }) }
@@ -92,12 +90,12 @@ async function pinNode(parts: ClusterParts, node: CidText, top: CidText, options
  * no room for all shards.
  */
 async function nodesAmong(
-  parts: Readers,
+  deps: Readers,
   node: CidText,
   links: readonly CidText[],
   options: AbortOptions,
 ): Promise<readonly CidText[]> {
-  const { state } = parts
+  const { state } = deps
   const isShard = async (cid: CidText): Promise<boolean> => (await state.get(cid))?.type === PinType.shard
   const nodes: CidText[] = []
   const unknown: CidText[] = []
@@ -111,7 +109,7 @@ async function nodesAmong(
   const pin = await state.get(node)
   if (pin === undefined || !mayBeTopOnly(pin)) return nodes
   for (const link of unknown)
-    for (const below of await linksOf(parts, link, options)) {
+    for (const below of await linksOf(deps, link, options)) {
       if (!(await isShard(below))) continue
       nodes.push(link)
       break

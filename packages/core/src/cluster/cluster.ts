@@ -17,6 +17,7 @@ import type {
   GlobalPinInfo,
   Metric,
   MetricHistory,
+  PeerAdminState,
   PeerCheck,
   PeerDrain,
   PeerId,
@@ -24,7 +25,6 @@ import type {
   PeerOverview,
   PeerRemoval,
   PeerStatus,
-  PeerUpkeep,
   Pin,
   PinExplanation,
   PinListOptions,
@@ -52,15 +52,16 @@ import { purgeAll } from '../history/purge.ts'
 import { listHistory, listOperations } from '../history/queries.ts'
 import { MetricHistories } from '../monitor/history.ts'
 import { withReplicas, withReplicasIfUnder } from '../replicas/pin-count.ts'
+import { WHOLE_CLUSTER } from './admin-states.ts'
 import { AlertLog, newestFirst } from './alerts.ts'
 import type { LiveSettings } from './config.ts'
+import type { ClusterDeps } from './deps.ts'
 import { drainPeer, mustBeMember } from './drain.ts'
 import { explainPin } from './explain.ts'
 import { collectGarbage } from './gc.ts'
 import { connectGraph } from './graph.ts'
-import { tellPeerRequest, tellUpkeep } from './log-lines.ts'
+import { logAdminState, tellPeerRequest } from './log-lines.ts'
 import { Overview } from './overview.ts'
-import type { ClusterParts } from './parts.ts'
 import { checkPeer } from './peer-check.ts'
 import { addPeer, allPeers, ownInfo } from './peers.ts'
 import { pinCid, pinPath, planPin, refuseFollower } from './pin.ts'
@@ -73,25 +74,24 @@ import { totalRepoStat } from './repo-stat.ts'
 import { type LocalOption, recoverAll, recoverCid, statusAll, statusOfCid } from './status.ts'
 import { Tasks } from './tasks.ts'
 import { unpinCid, unpinPath } from './unpin.ts'
-import { WHOLE_CLUSTER } from './upkeep.ts'
 import { verifyAll } from './verify.ts'
 
 type Api = Required<ClusterApi>
 
 /** The API of a cluster peer. Each use case is in a file of its own. */
 export class Cluster implements ClusterApi, Startable {
-  readonly #parts: ClusterParts
+  readonly #deps: ClusterDeps
   readonly #alerts = new AlertLog()
   readonly #metricHistories = new MetricHistories()
   readonly #overview: Overview
   readonly #tasks: Tasks
 
-  constructor(parts: ClusterParts) {
-    this.#parts = parts
-    this.#tasks = new Tasks(parts)
-    this.#overview = new Overview(parts)
-    parts.monitor.onAlert((alert) => this.#alerts.add(alert))
-    parts.monitor.onMetric((metric) => this.#metricHistories.take(metric))
+  constructor(deps: ClusterDeps) {
+    this.#deps = deps
+    this.#tasks = new Tasks(deps)
+    this.#overview = new Overview(deps)
+    deps.monitor.onAlert((alert) => this.#alerts.add(alert))
+    deps.monitor.onMetric((metric) => this.#metricHistories.take(metric))
   }
 
   /** Starts the background work. It does not fail if one of the tasks does. */
@@ -114,17 +114,17 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   id(options?: AbortOptions): Promise<PeerInfo> {
-    return ownInfo(this.#parts, options)
+    return ownInfo(this.#deps, options)
   }
 
   version(): string {
-    return this.#parts.version
+    return this.#deps.version
   }
 
   peerStatus(): PeerStatus {
     const replicas = this.#tasks.health.counts
     const deprecated = replicas?.underReplicated ? { scarcePins: replicas.underReplicated } : {}
-    return { ...this.#parts.peerStatus(), ...(replicas && { replicas }), ...deprecated }
+    return { ...this.#deps.peerStatus(), ...(replicas && { replicas }), ...deprecated }
   }
 
   replicaHealth(options?: AbortOptions): Promise<ReplicaHealth> {
@@ -132,56 +132,56 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   peerCheck(peer: PeerId, options?: AbortOptions): Promise<PeerCheck> {
-    return checkPeer(this.#parts, peer, options)
+    return checkPeer(this.#deps, peer, options)
   }
 
   stateAge(): StateAge {
-    return this.#parts.stateAge()
+    return this.#deps.stateAge()
   }
 
   readBarrier(options?: AbortOptions): Promise<void> {
-    return this.#parts.consensus.readBarrier(options)
+    return this.#deps.consensus.readBarrier(options)
   }
 
   peers(options?: AbortOptions): AsyncIterable<PeerInfo> {
-    return allPeers(this.#parts, options)
+    return allPeers(this.#deps, options)
   }
 
   async peerAdd(peer: PeerId, options?: ChangeOptions): Promise<PeerInfo> {
-    refuseFollower(this.#parts)
-    tellPeerRequest(this.#parts, 'add', peer, options ?? {})
-    return addPeer(this.#parts, peer, options)
+    refuseFollower(this.#deps)
+    tellPeerRequest(this.#deps, 'add', peer, options ?? {})
+    return addPeer(this.#deps, peer, options)
   }
 
   async peerRemove(peer: PeerId, options?: ChangeOptions): Promise<void> {
-    refuseFollower(this.#parts)
+    refuseFollower(this.#deps)
     return this.removeFor(peer, options ?? {})
   }
 
   /** The same for another member, which this peer serves even in follower mode. */
   removeFor(peer: PeerId, options: ChangeOptions): Promise<void> {
-    tellPeerRequest(this.#parts, 'remove', peer, options)
-    return removePeer(this.#parts, this.#tasks.reconciler, peer, options)
+    tellPeerRequest(this.#deps, 'remove', peer, options)
+    return removePeer(this.#deps, this.#tasks.reconciler, peer, options)
   }
 
   /** Leaves the cluster as soon as the others hold this peer's pins. If the signal fires first, the peer stays. */
   leave(options: AbortOptions): Promise<void> {
-    return leaveOrStay(this.#parts, this.#tasks.reconciler, options)
+    return leaveOrStay(this.#deps, this.#tasks.reconciler, options)
   }
 
   async *peerRemoval(
     peer: PeerId,
     options?: { isForced?: boolean } & ChangeOptions,
   ): AsyncIterable<readonly PeerRemoval[]> {
-    refuseFollower(this.#parts)
-    tellPeerRequest(this.#parts, 'remove', peer, options ?? {})
-    yield* removalOf(this.#parts, this.#tasks.reconciler, peer, options)
+    refuseFollower(this.#deps)
+    tellPeerRequest(this.#deps, 'remove', peer, options ?? {})
+    yield* removalOf(this.#deps, this.#tasks.reconciler, peer, options)
   }
 
   async *peerDrain(peer: PeerId, options?: DrainOptions & ChangeOptions): AsyncIterable<readonly PeerDrain[]> {
-    refuseFollower(this.#parts)
-    if (!options?.isDryRun) tellPeerRequest(this.#parts, 'drain', peer, options ?? {})
-    yield* drainPeer(this.#parts, peer, options)
+    refuseFollower(this.#deps)
+    if (!options?.isDryRun) tellPeerRequest(this.#deps, 'drain', peer, options ?? {})
+    yield* drainPeer(this.#deps, peer, options)
   }
 
   peerUndrain(peer: PeerId, options?: ChangeOptions): Promise<void> {
@@ -189,158 +189,164 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   peerMaintenance(peer: PeerId, forMs: number, options?: ChangeOptions): Promise<void> {
-    return this.#say('maintenance', peer, forMs > 0 ? this.#parts.clock.now() + forMs : 0, options)
+    return this.#say('maintenance', peer, forMs > 0 ? this.#deps.clock.now() + forMs : 0, options)
   }
 
   async #say(what: 'drain' | 'maintenance', peer: PeerId, until: number, options: ChangeOptions = {}): Promise<void> {
-    refuseFollower(this.#parts)
-    mustBeMember(this.#parts, peer)
-    tellUpkeep(this.#parts, what, { peer, until }, options)
+    refuseFollower(this.#deps)
+    mustBeMember(this.#deps, peer)
+    logAdminState(this.#deps, what, { peer, until }, options)
     // A removal builds on the drain, and ends with it.
-    if (what === 'drain' && this.#parts.upkeep.has('leave', peer)) await this.#parts.upkeep.say('leave', peer, 0)
-    await this.#parts.upkeep.say(what, peer, until)
+    if (what === 'drain' && this.#deps.adminStates.has('leave', peer))
+      await this.#deps.adminStates.say('leave', peer, 0)
+    await this.#deps.adminStates.say(what, peer, until)
   }
 
-  upkeep(): readonly PeerUpkeep[] {
-    return this.#parts.upkeep.list()
+  adminStates(): readonly PeerAdminState[] {
+    return this.#deps.adminStates.list()
+  }
+
+  /** @deprecated Use `adminStates`. */
+  upkeep(): readonly PeerAdminState[] {
+    return this.adminStates()
   }
 
   async *rebalance(
     options?: { isDryRun?: boolean; perSecond?: number } & ChangeOptions,
   ): AsyncIterable<readonly Rebalance[]> {
-    refuseFollower(this.#parts)
-    yield* rebalance(this.#parts, options)
+    refuseFollower(this.#deps)
+    yield* rebalance(this.#deps, options)
   }
 
   async rebalanceStop(): Promise<void> {
-    refuseFollower(this.#parts)
-    await this.#parts.upkeep.say('rebalance', WHOLE_CLUSTER, 0, { isCancelled: true })
+    refuseFollower(this.#deps)
+    await this.#deps.adminStates.say('rebalance', WHOLE_CLUSTER, 0, { isCancelled: true })
   }
 
   pin(pin: Pin, options?: ChangeOptions): Promise<Pin> {
-    return pinCid(this.#parts, pin, options)
+    return pinCid(this.#deps, pin, options)
   }
 
   async pinDryRun(pin: Pin, options?: AbortOptions): Promise<Pin> {
-    return (await planPin(this.#parts, pin, options)).pin
+    return (await planPin(this.#deps, pin, options)).pin
   }
 
   async pinPathDryRun(path: string, pinOptions: PinOptions, options?: AbortOptions): Promise<Pin> {
-    return this.pinDryRun(pinOf(await this.#parts.ipfs.resolve(path, options), pinOptions), options)
+    return this.pinDryRun(pinOf(await this.#deps.ipfs.resolve(path, options), pinOptions), options)
   }
 
   pinPath(path: string, pinOptions: PinOptions, options?: ChangeOptions): Promise<Pin> {
-    return pinPath(this.#parts, path, pinOptions, options)
+    return pinPath(this.#deps, path, pinOptions, options)
   }
 
   replace(from: CidText, pin: Pin, options?: ChangeOptions): Promise<Pin> {
-    return replacePin(this.#parts, from, pin, options)
+    return replacePin(this.#deps, from, pin, options)
   }
 
   unpin(cid: CidText, options?: ChangeOptions): Promise<Pin> {
-    return unpinCid(this.#parts, cid, options)
+    return unpinCid(this.#deps, cid, options)
   }
 
   unpinPath(path: string, options?: ChangeOptions): Promise<Pin> {
-    return unpinPath(this.#parts, path, options)
+    return unpinPath(this.#deps, path, options)
   }
 
   async *pins(filter: number, options: PinListOptions = {}): AsyncIterable<readonly SizedPin[]> {
     const isUnhealthyOnly = options.isUnderReplicated || options.isUnavailable || options.isScarce
-    for await (const chunk of isUnhealthyOnly ? this.#tasks.health.list(options) : this.#parts.state.list(options)) {
+    for await (const chunk of isUnhealthyOnly ? this.#tasks.health.list(options) : this.#deps.state.list(options)) {
       const matching = chunk.filter(({ type }) => filter === 0 || (type & filter) !== 0)
-      if (matching.length > 0) yield await this.#parts.capacity.sizes.ofPins(matching)
+      if (matching.length > 0) yield await this.#deps.capacity.sizes.ofPins(matching)
     }
   }
 
   changes(options?: { since?: number } & AbortOptions): AsyncIterable<readonly StateChange[]> {
-    refuseDiverged(this.#parts.peerStatus().diverged)
-    return this.#parts.changes.read(options)
+    refuseDiverged(this.#deps.peerStatus().diverged)
+    return this.#deps.changes.read(options)
   }
 
   async pinGet(cid: CidText, _options?: AbortOptions): Promise<SizedPin> {
-    const pin = await this.#parts.state.get(cid)
+    const pin = await this.#deps.state.get(cid)
     if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
-    return this.#parts.capacity.sizes.ofPin(pin)
+    return this.#deps.capacity.sizes.ofPin(pin)
   }
 
   backup(options?: AbortOptions): AsyncIterable<string> {
-    return backupOf(this.#parts, options)
+    return backupOf(this.#deps, options)
   }
 
   restore(
     backup: AsyncIterable<Uint8Array>,
     options?: RestoreOptions & ChangeOptions,
   ): AsyncIterable<readonly RestoredPin[]> {
-    return restorePins(this.#parts, backup, options)
+    return restorePins(this.#deps, backup, options)
   }
 
-  readonly bulk: Api['bulk'] = (changes, options) => applyChanges(this.#parts, changes, options)
-  readonly history: Api['history'] = (options) => listHistory(this.#parts, options)
-  readonly operations: Api['operations'] = (options) => listOperations(this.#parts, options)
-  readonly undo: Api['undo'] = (operation, options) => undoOperation(this.#parts, operation, options)
-  readonly purge: Api['purge'] = (options) => purgeAll(this.#parts, options)
+  readonly bulk: Api['bulk'] = (changes, options) => applyChanges(this.#deps, changes, options)
+  readonly history: Api['history'] = (options) => listHistory(this.#deps, options)
+  readonly operations: Api['operations'] = (options) => listOperations(this.#deps, options)
+  readonly undo: Api['undo'] = (operation, options) => undoOperation(this.#deps, operation, options)
+  readonly purge: Api['purge'] = (options) => purgeAll(this.#deps, options)
 
   async status(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
-    const info = await this.#parts.capacity.sizes.ofStatus(await statusOfCid(this.#parts, cid, options))
-    return options.local ? info : withReplicas(this.#parts, this.#tasks.health, info, options)
+    const info = await this.#deps.capacity.sizes.ofStatus(await statusOfCid(this.#deps, cid, options))
+    return options.local ? info : withReplicas(this.#deps, this.#tasks.health, info, options)
   }
 
   statusAll(filter: StatusFilter, options: LocalOption = {}): AsyncIterable<readonly GlobalPinInfo[]> {
-    const lists = this.#parts.capacity.sizes.ofStatuses(statusAll(this.#parts, filter, options))
-    return options.local ? lists : withReplicasIfUnder(this.#parts, this.#tasks.health, lists)
+    const lists = this.#deps.capacity.sizes.ofStatuses(statusAll(this.#deps, filter, options))
+    return options.local ? lists : withReplicasIfUnder(this.#deps, this.#tasks.health, lists)
   }
 
   async recover(cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
-    if (!options.local && !this.#parts.settings.followerMode) await this.#tasks.reconciler.repair(cid, options)
-    return recoverCid(this.#parts, cid, options)
+    if (!options.local && !this.#deps.settings.followerMode) await this.#tasks.reconciler.repair(cid, options)
+    return recoverCid(this.#deps, cid, options)
   }
 
   async *recoverAll(options: LocalOption = {}): AsyncIterable<readonly GlobalPinInfo[]> {
-    if (!options.local && !this.#parts.settings.followerMode) await evictLostPeers(this.#parts, options)
-    yield* recoverAll(this.#parts, options)
+    if (!options.local && !this.#deps.settings.followerMode) await evictLostPeers(this.#deps, options)
+    yield* recoverAll(this.#deps, options)
   }
 
   explain(cid: CidText, options?: AbortOptions): Promise<PinExplanation> {
-    return explainPin(this.#parts, cid, options)
+    return explainPin(this.#deps, cid, options)
   }
 
   verify(options?: VerifyOptions & AbortOptions): AsyncIterable<readonly PinsetCheck[]> {
-    return verifyAll(this.#parts, options)
+    return verifyAll(this.#deps, options)
   }
 
   add(sources: AsyncIterable<AddSource>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput> {
-    return add(this.#parts, sources, addOptions, options)
+    return add(this.#deps, sources, addOptions, options)
   }
 
   addCar(car: AsyncIterable<Uint8Array>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput> {
-    return addCar(this.#parts, car, addOptions, options)
+    return addCar(this.#deps, car, addOptions, options)
   }
 
   async repoGc(options?: LocalOption): Promise<readonly RepoGc[]> {
-    if (!options?.local) refuseFollower(this.#parts)
-    return collectGarbage(this.#parts, options)
+    if (!options?.local) refuseFollower(this.#deps)
+    return collectGarbage(this.#deps, options)
   }
 
   repoStat(options?: AbortOptions): Promise<RepoStat> {
-    return totalRepoStat(this.#parts, options)
+    return totalRepoStat(this.#deps, options)
   }
 
   resolve(path: string, options?: AbortOptions): Promise<CidText> {
-    return this.#parts.ipfs.resolve(path, options)
+    return this.#deps.ipfs.resolve(path, options)
   }
 
   async fileAt(path: string, options?: AbortOptions): Promise<ContentFile> {
     // Only who asks for content pays for the library that reads it.
-    return (await import('./content.ts')).fileAt(this.#parts, path, options)
+    return (await import('./content.ts')).fileAt(this.#deps, path, options)
   }
 
   async *entriesAt(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]> {
-    yield* (await import('./content.ts')).entriesAt(this.#parts, path, options)
+    yield* (await import('./content.ts')).entriesAt(this.#deps, path, options)
   }
 
   connectGraph(options?: AbortOptions): Promise<ConnectGraph> {
-    return connectGraph(this.#parts, options)
+    return connectGraph(this.#deps, options)
   }
 
   overview(options?: AbortOptions): Promise<ClusterOverview> {
@@ -353,37 +359,37 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   async peerLog(peer: PeerId, options?: AbortOptions): Promise<readonly string[]> {
-    const { self, host, remote } = this.#parts
+    const { self, host, remote } = this.#deps
     return peer === self ? (host.log?.() ?? []) : remote.log(peer, options)
   }
 
   async peerConfig(peer: PeerId, options?: AbortOptions): Promise<readonly ConfigValue[]> {
-    const { self, host, remote } = this.#parts
+    const { self, host, remote } = this.#deps
     return peer === self ? (host.config?.() ?? []) : remote.config(peer, options)
   }
 
   metricHistory(name: string): readonly MetricHistory[] {
-    return this.#metricHistories.of(name, this.#parts.consensus.peers())
+    return this.#metricHistories.of(name, this.#deps.consensus.peers())
   }
 
   alerts(): readonly Alert[] {
     const alerts = [
-      ...this.#parts.comparison.alerts,
+      ...this.#deps.comparison.alerts,
       ...this.#tasks.health.alerts,
-      ...this.#parts.capacity.members.alerts,
+      ...this.#deps.capacity.members.alerts,
     ]
     return alerts.length === 0 ? this.#alerts.latest : newestFirst([...alerts, ...this.#alerts.latest])
   }
 
   bandwidth(): ReadonlyMap<string, Bandwidth> {
-    return this.#parts.host.bandwidth()
+    return this.#deps.host.bandwidth()
   }
 
   metrics(name: string): readonly Metric[] {
-    return this.#parts.monitor.latest(name)
+    return this.#deps.monitor.latest(name)
   }
 
   metricNames(): readonly string[] {
-    return this.#parts.monitor.names()
+    return this.#deps.monitor.names()
   }
 }

@@ -9,7 +9,7 @@ import {
 import { unlessAborted, within } from '@cluster/runtime'
 import { exporter, type UnixFSDirectoryEntry, type UnixFSEntry, walkPath } from 'ipfs-unixfs-exporter'
 import { CID } from 'multiformats/cid'
-import type { ClusterParts } from './parts.ts'
+import type { ClusterDeps } from './deps.ts'
 
 /** The time limit for one block, since it may be that no IPFS node has the block. */
 const BLOCK_MS = 30_000
@@ -18,25 +18,25 @@ const AHEAD = 8
 /** Entries of one step of a list. */
 const CHUNK = 20
 
-type Parts = Pick<ClusterParts, 'ipfs' | 'clock'>
+type Deps = Pick<ClusterDeps, 'ipfs' | 'clock'>
 
 /** The file at a path. Throws IPFS_FAILED if there is none, and if it is a folder. */
-export async function fileAt(parts: Parts, path: string, options: AbortOptions = {}): Promise<ContentFile> {
-  const found = await find(parts, path, options)
+export async function fileAt(deps: Deps, path: string, options: AbortOptions = {}): Promise<ContentFile> {
+  const found = await find(deps, path, options)
   if (!('content' in found)) throw new ClusterError('IPFS_FAILED', { why: `${path} is no file` })
-  return { ...entryOf(found), read: () => clearly(path, contentOf(parts, found.cid, options)) }
+  return { ...entryOf(found), read: () => clearly(path, contentOf(deps, found.cid, options)) }
 }
 
 /**
  * The library does not handle the rejections of blocks that it reads ahead, which would end the process. So it is not
  * told of a failure or an abort: its read just never ends, and the error goes straight to the reader.
  */
-async function* contentOf(parts: Parts, cid: UnixFSEntry['cid'], options: AbortOptions): AsyncGenerator<Uint8Array> {
+async function* contentOf(deps: Deps, cid: UnixFSEntry['cid'], options: AbortOptions): AsyncGenerator<Uint8Array> {
   const control = new AbortController()
   const signal = AbortSignal.any([control.signal, ...(options.signal ? [options.signal] : [])])
   const blocks = {
     async *get(wanted: { readonly bytes: Uint8Array }): AsyncGenerator<Uint8Array> {
-      yield await blockOf(parts, wanted, { signal }).catch((err: unknown) => {
+      yield await blockOf(deps, wanted, { signal }).catch((err: unknown) => {
         control.abort(err)
         return new Promise<never>(() => {})
       })
@@ -56,16 +56,16 @@ async function* contentOf(parts: Parts, cid: UnixFSEntry['cid'], options: AbortO
   }
 }
 
-const blockOf = ({ ipfs, clock }: Parts, cid: { readonly bytes: Uint8Array }, options: AbortOptions) =>
+const blockOf = ({ ipfs, clock }: Deps, cid: { readonly bytes: Uint8Array }, options: AbortOptions) =>
   within(clock, BLOCK_MS, options, (to) => ipfs.blockGet(CID.decode(cid.bytes).toString(), to))
 
 /** The entries of the folder at a path. For a file, the only entry is the file itself. */
 export async function* entriesAt(
-  parts: Parts,
+  deps: Deps,
   path: string,
   options: AbortOptions = {},
 ): AsyncIterable<readonly ContentEntry[]> {
-  const found = await find(parts, path, options)
+  const found = await find(deps, path, options)
   if (found.type !== 'directory') {
     yield [entryOf(found)]
     return
@@ -73,7 +73,7 @@ export async function* entriesAt(
   let links: UnixFSDirectoryEntry[] = []
   // Only the first block of a file or folder says which of them it is, and how long a file is.
   const look = async ({ cid, name, size }: UnixFSDirectoryEntry): Promise<ContentEntry> => {
-    const entry = entryOf(await find(parts, `/ipfs/${cid}`, options))
+    const entry = entryOf(await find(deps, `/ipfs/${cid}`, options))
     return { ...entry, name, size: entry.isFolder ? size : entry.size }
   }
   for await (const link of clearly(path, found.entries(options))) {
@@ -94,12 +94,12 @@ const entryOf = (found: UnixFSEntry): ContentEntry => ({
   isFolder: found.type === 'directory',
 })
 
-async function find(parts: Parts, path: string, options: AbortOptions): Promise<UnixFSEntry> {
+async function find(deps: Deps, path: string, options: AbortOptions): Promise<UnixFSEntry> {
   const [, namespace, ...rest] = path.split('/')
-  const place = namespace === 'ipns' ? await parts.ipfs.resolve(path, options) : rest.join('/')
+  const place = namespace === 'ipns' ? await deps.ipfs.resolve(path, options) : rest.join('/')
   const blocks = {
     async *get(cid: { readonly bytes: Uint8Array }): AsyncGenerator<Uint8Array> {
-      yield await blockOf(parts, cid, options)
+      yield await blockOf(deps, cid, options)
     },
   }
   try {

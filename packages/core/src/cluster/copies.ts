@@ -1,10 +1,10 @@
-import { type Clock, type CopiesOf, isAllocatedTo, type PeerId, type Pin } from '@cluster/interface'
+import { type Clock, isAllocatedTo, type PeerId, type Pin, type ReplicaSource } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 
 const BLOCK_LIMIT_MS = 10_000
 
-export interface CopiesParts {
+export interface CopiesDeps {
   self: PeerId
   members: () => readonly PeerId[]
   remote: Pick<RemotePeers, 'blockGet'>
@@ -13,8 +13,8 @@ export interface CopiesParts {
 
 /** Gets blocks of a pin from other peers. The peers that the pin is allocated to are asked first. */
 export const copiesFrom =
-  ({ self, members, remote, clock }: CopiesParts) =>
-  (pin: Pin): CopiesOf => {
+  ({ self, members, remote, clock }: CopiesDeps) =>
+  (pin: Pin): ReplicaSource => {
     const others = members().filter((peer) => peer !== self)
     const asked = new Set([...others.filter((peer) => isAllocatedTo(pin, peer)), ...others])
     return async function* (cid, options) {

@@ -7,9 +7,9 @@ import {
   verifiedSurvey,
 } from '../reconciler/departure.ts'
 import type { Survey } from '../replicas/survey.ts'
-import type { ClusterParts } from './parts.ts'
+import { FOR_GOOD } from './admin-states.ts'
+import type { ClusterDeps } from './deps.ts'
 import { catchUp } from './pin.ts'
-import { FOR_GOOD } from './upkeep.ts'
 import { looks } from './watch.ts'
 
 /**
@@ -17,17 +17,17 @@ import { looks } from './watch.ts'
  * is interrupted. With `isDryRun` nothing changes. Throws NOT_A_MEMBER, PEER_NEEDED, CANCELLED, DISK_FAILED.
  */
 export async function* drainPeer(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   peer: PeerId,
   { isForced = false, isDryRun = false, ...options }: DrainOptions & AbortOptions = {},
 ): AsyncIterable<readonly PeerDrain[]> {
-  const { upkeep, replicas } = parts
-  mustBeMember(parts, peer)
+  const { adminStates, replicas } = deps
+  mustBeMember(deps, peer)
   const assess = async (surveying: Promise<Survey>, how: DepartureOptions) => {
     using survey = await surveying
     // A survey knows nothing of a peer that has left, and would call its drain complete.
     if (!survey.reports.has(peer)) throw new ClusterError('NOT_A_MEMBER', { peer })
-    return await assessDeparture(parts, survey, peer, { ...options, ...how, skipsShort: isForced })
+    return await assessDeparture(deps, survey, peer, { ...options, ...how, skipsShort: isForced })
   }
   const first = await assess(replicas.survey(options), { readsAll: true })
   const { everywhere } = first
@@ -35,22 +35,22 @@ export async function* drainPeer(
     yield [{ moved: 0, pending: Math.max(0, first.allocated - first.short.count), ...shortageOf(first), everywhere }]
     return
   }
-  if (!isForced && !upkeep.has('drain', peer)) mustNotBeNeeded(peer, first)
-  await upkeep.say('drain', peer, FOR_GOOD)
+  if (!isForced && !adminStates.has('drain', peer)) mustNotBeNeeded(peer, first)
+  await adminStates.say('drain', peer, FOR_GOOD)
 
   const progress = new DepartureProgress(first)
-  for await (const _ of looks(parts, options)) {
-    mustBeMember(parts, peer)
-    if (!upkeep.has('drain', peer)) throw new ClusterError('CANCELLED', { what: `the drain of ${peer}` })
+  for await (const _ of looks(deps, options)) {
+    mustBeMember(deps, peer)
+    if (!adminStates.has('drain', peer)) throw new ClusterError('CANCELLED', { what: `the drain of ${peer}` })
     const isDone = async (departure: Departure) =>
-      departure.movable === 0 && (await settles(parts, peer, departure, options))
+      departure.movable === 0 && (await settles(deps, peer, departure, options))
     let departure = await assess(replicas.survey(options), {})
     // Without a leader no move is written, and this would wait in silence.
-    if (departure.movable > 0) await catchUp(parts, options)
+    if (departure.movable > 0) await catchUp(deps, options)
     yield [{ ...progress.of(departure), everywhere }]
     if (!(await isDone(departure))) continue
-    departure = await assess(verifiedSurvey(parts, options), { readsAll: true })
-    if (!(await isDone(departure)) || !upkeep.has('drain', peer)) continue
+    departure = await assess(verifiedSurvey(deps, options), { readsAll: true })
+    if (!(await isDone(departure)) || !adminStates.has('drain', peer)) continue
     yield [{ ...progress.of(departure), pending: 0, everywhere }]
     return
   }
@@ -89,6 +89,6 @@ export function mustNotBeNeeded(peer: PeerId, { short }: Departure): void {
     throw new ClusterError('PEER_NEEDED', { peer, pins: short.count, cid: first.cid, why: first.why })
 }
 
-export function mustBeMember({ consensus }: ClusterParts, peer: PeerId): void {
+export function mustBeMember({ consensus }: ClusterDeps, peer: PeerId): void {
   if (!consensus.peers().includes(peer)) throw new ClusterError('NOT_A_MEMBER', { peer })
 }

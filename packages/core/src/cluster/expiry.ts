@@ -12,11 +12,11 @@ import {
 import { asOperation } from '../history/operation.ts'
 import { Closest } from './closest.ts'
 import { mayBeTopOnly, pinWhole } from './cluster-dag.ts'
+import type { ClusterDeps } from './deps.ts'
 import { doersOf } from './liveness.ts'
 import { tellUnpin } from './log-lines.ts'
 import { pingLifetimeMs } from './metrics-push.ts'
 import { hasKilledAdd } from './part-changes.ts'
-import type { ClusterParts } from './parts.ts'
 import { catchUp } from './pin.ts'
 import { unpinReplaced } from './replacement.ts'
 import { isPast } from './time.ts'
@@ -29,11 +29,11 @@ import { endKilledAdds, unpinRoot } from './unpin.ts'
  * whole.
  */
 export async function unpinExpired(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   signal: AbortSignal,
-  clock: Pick<Clock, 'now'> = parts.clock,
+  clock: Pick<Clock, 'now'> = deps.clock,
 ): Promise<void> {
-  const { state, consensus, settings, self, logger } = parts
+  const { state, consensus, settings, self, logger } = deps
   if (settings.followerMode) return
   const closest = new Closest()
   const killed: Pin[] = []
@@ -43,21 +43,21 @@ export async function unpinExpired(
   const isOurs = ({ cid, expireAt, type }: Pin): boolean => {
     const root = type === PinType.data || type === PinType.meta
     if (!root || expireAt === undefined || !isPast(expireAt, clock)) return false
-    const agreeing = peersPast(expireAt, parts)
+    const agreeing = peersPast(expireAt, deps)
     if (2 * agreeing.length <= consensus.peers().length) {
       disputed++
       return false
     }
-    return closest.isClosest(self, cid, doersOf('expiry', agreeing, parts))
+    return closest.isClosest(self, cid, doersOf('expiry', agreeing, deps))
   }
   /** The pin as it is now. If this peer lags behind, a user may have pinned it again meanwhile. */
   const stillOurs = async (cid: CidText, options: AbortOptions): Promise<Pin | undefined> => {
-    await catchUp(parts, options)
+    await catchUp(deps, options)
     const pin = await state.get(cid)
     return pin !== undefined && isOurs(pin) ? pin : undefined
   }
   for await (const chunk of state.list({ signal })) {
-    killed.push(...chunk.filter((pin) => hasKilledAdd(parts, pin)))
+    killed.push(...chunk.filter((pin) => hasKilledAdd(deps, pin)))
     replaced.push(...chunk.filter((pin) => successorOf(pin) !== undefined))
     tops.push(...chunk.filter(mayBeTopOnly))
     for (const { cid } of chunk.filter(isOurs)) {
@@ -71,8 +71,8 @@ export async function unpinExpired(
         return isExpired
       }
       try {
-        await unpinRoot(parts, root, asOperation(parts, 'expire', { signal, isWanted }))
-        if (isExpired) tellUnpin(parts, root, { why: 'expired' })
+        await unpinRoot(deps, root, asOperation(deps, 'expire', { signal, isWanted }))
+        if (isExpired) tellUnpin(deps, root, { why: 'expired' })
       } catch (err) {
         signal.throwIfAborted()
         logger.error('cannot unpin what has expired', { cid, err })
@@ -80,22 +80,22 @@ export async function unpinExpired(
     }
   }
   try {
-    await endKilledAdds(parts, killed, { signal })
+    await endKilledAdds(deps, killed, { signal })
   } catch (err) {
     signal.throwIfAborted()
     logger.error('cannot unpin the parts of adds whose peers were killed', { pins: killed.length, err })
   }
-  await unpinReplaced(parts, replaced, { signal })
+  await unpinReplaced(deps, replaced, { signal })
   // Right after a start this only means that this peer has not heard from the others yet.
   if (disputed > 0)
     logger.info('pins have expired by the clock of this peer, but not by those of most members: they stay', {
       pins: disputed,
     })
-  await pinWhole(parts, tops, { signal })
+  await pinWhole(deps, tops, { signal })
 }
 
 /** This peer, and the members whose own clocks were past `time` when they sent their last ping. */
-function peersPast(time: UnixNanos, { consensus, monitor, self, settings }: ClusterParts): readonly PeerId[] {
+function peersPast(time: UnixNanos, { consensus, monitor, self, settings }: ClusterDeps): readonly PeerId[] {
   // A ping has the time at which it expires.
   const lifetime = nanosOf(pingLifetimeMs(settings.monitorPingIntervalMs))
   const past = new Set(monitor.latest('ping').flatMap(({ peer, expire }) => (expire - lifetime >= time ? [peer] : [])))

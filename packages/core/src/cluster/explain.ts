@@ -17,8 +17,8 @@ import {
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import type { LocalExplanation } from '../rpc/pin-explanation.ts'
+import type { ClusterDeps } from './deps.ts'
 import { askAll } from './fan-out.ts'
-import type { ClusterParts } from './parts.ts'
 import { statusOnAll } from './status.ts'
 
 /** Milliseconds to wait for IPFS. After that the explanation is sent without IPFS, before the asking peer gives up. */
@@ -38,28 +38,24 @@ const PEER_LEFT: Cause = {
 }
 
 /** Tells for each peer why a pin has its status there. If something is wrong, it names the most likely cause. */
-export async function explainPin(
-  parts: ClusterParts,
-  cid: CidText,
-  options: AbortOptions = {},
-): Promise<PinExplanation> {
+export async function explainPin(deps: ClusterDeps, cid: CidText, options: AbortOptions = {}): Promise<PinExplanation> {
   const [pin, { peerMap }, explanations] = await Promise.all([
-    parts.state.get(cid),
-    statusOnAll(parts, cid, options),
-    wordsOf(parts, cid, options),
+    deps.state.get(cid),
+    statusOnAll(deps, cid, options),
+    wordsOf(deps, cid, options),
   ])
-  const members = new Set(parts.consensus.peers())
+  const members = new Set(deps.consensus.peers())
   const peers = [...peerMap].map(([peer, status]) => {
     const local = explanations.get(peer)
     const differs = local !== undefined && local.cause === '' && local.inPinset !== (pin !== undefined)
-    const known = differs ? PINSETS_DIFFER : (local ?? causeOf(parts, status, undefined))
+    const known = differs ? PINSETS_DIFFER : (local ?? causeOf(deps, status, undefined))
     const { cause, fix } = members.has(peer) ? known : PEER_LEFT
     return {
       peer,
       peername: status.peername,
       allocated:
         pin !== undefined && pin.type !== PinType.meta && (isEverywhere(pin) || pin.allocations.includes(peer)),
-      allocation: pin === undefined ? 'it is not in the pinset' : allocationOf(parts, pin, peer),
+      allocation: pin === undefined ? 'it is not in the pinset' : allocationOf(deps, pin, peer),
       status: status.status,
       error: status.error,
       inPinset: local?.inPinset,
@@ -74,26 +70,26 @@ export async function explainPin(
 
 /** Explains the status of a pin on this peer. */
 export async function explainHere(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   cid: CidText,
   options: AbortOptions = {},
 ): Promise<LocalExplanation> {
-  const { state, clock } = parts
+  const { state, clock } = deps
   const pin = await state.get(cid)
   const patiently = <T>(ask: (to: AbortOptions) => Promise<T>): Promise<T> => within(clock, IPFS_LIMIT_MS, options, ask)
   const unknown = (err: unknown): Status => ({ status: TrackerStatus.clusterError, error: errorText(err) })
   const [ipfs, status, tracker] = await Promise.all([
-    patiently((to) => heldAs(parts, cid, pin, to)).catch(errorText),
-    patiently<Status>((to) => parts.tracker.status(cid, to)).catch(unknown),
-    parts.tracker.explain(cid),
+    patiently((to) => heldAs(deps, cid, pin, to)).catch(errorText),
+    patiently<Status>((to) => deps.tracker.status(cid, to)).catch(unknown),
+    deps.tracker.explain(cid),
   ])
   options.signal?.throwIfAborted()
-  return { inPinset: pin !== undefined, ipfs, tracker, ...causeOf(parts, status, tracker) }
+  return { inPinset: pin !== undefined, ipfs, tracker, ...causeOf(deps, status, tracker) }
 }
 
 /** IPFS is asked for one kind of pin at a time. */
 async function heldAs(
-  { ipfs }: ClusterParts,
+  { ipfs }: ClusterDeps,
   cid: CidText,
   pin: Pin | undefined,
   options: AbortOptions,
@@ -108,14 +104,14 @@ async function heldAs(
 
 /** Asks each peer to explain its status of the pin. Peers that do not answer are left out. */
 async function wordsOf(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   cid: CidText,
   options: AbortOptions,
 ): Promise<ReadonlyMap<PeerId, LocalExplanation>> {
-  const { self, remote, clock, settings, consensus } = parts
+  const { self, remote, clock, settings, consensus } = deps
   const peers = settings.followerMode ? [self] : consensus.peers()
   const ask = (peer: PeerId, to: AbortOptions) =>
-    peer === self ? explainHere(parts, cid, to) : remote.explain(peer, cid, to)
+    peer === self ? explainHere(deps, cid, to) : remote.explain(peer, cid, to)
   const explanations = new Map<PeerId, LocalExplanation>()
   // Go peers never answer this call. Of a peer without an answer, only the status is known.
   for await (const answer of askAll(peers, ask, { clock, ...options }))
@@ -123,7 +119,7 @@ async function wordsOf(
   return explanations
 }
 
-function allocationOf({ allocator, monitor, consensus }: ClusterParts, pin: Pin, peer: PeerId): string {
+function allocationOf({ allocator, monitor, consensus }: ClusterDeps, pin: Pin, peer: PeerId): string {
   if (pin.type === PinType.meta) return 'a meta pin is in the pinset only: its shards are pinned'
   if (isEverywhere(pin)) return 'its replication factor is -1: every peer pins it'
   if (pin.allocations.includes(peer))
@@ -133,9 +129,9 @@ function allocationOf({ allocator, monitor, consensus }: ClusterParts, pin: Pin,
   return missing.length === 0 ? chosen : `${chosen}; it publishes no valid ${missing.join(', ')} and cannot be chosen`
 }
 
-function causeOf(parts: ClusterParts, { status, error }: Status, tracked: TrackerExplanation | undefined): Cause {
+function causeOf(deps: ClusterDeps, { status, error }: Status, tracked: TrackerExplanation | undefined): Cause {
   if (tracked !== undefined) {
-    const waiting = waitingFor(parts, tracked, status)
+    const waiting = waitingFor(deps, tracked, status)
     if (waiting !== undefined) return waiting
   }
   switch (status) {
@@ -161,7 +157,7 @@ function causeOf(parts: ClusterParts, { status, error }: Status, tracked: Tracke
 
 /** What the work on this peer waits for; undefined if the status says everything. */
 function waitingFor(
-  { clock, monitor, self }: ClusterParts,
+  { clock, monitor, self }: ClusterDeps,
   { ipfsAway, paused, operation }: TrackerExplanation,
   status: TrackerStatus,
 ): Cause | undefined {

@@ -1,5 +1,5 @@
 import { type AbortOptions, type Clock, isClusterError, type PeerId } from '@cluster/interface'
-import { Deadline, noAnswerWithin } from '@cluster/runtime'
+import { Deadline, timedOutAfter } from '@cluster/runtime'
 
 /** Milliseconds that one peer may take to answer a question of a fan-out. */
 export const PEER_LIMIT_MS = 15_000
@@ -14,7 +14,7 @@ export async function* askAll<T>(
 ): AsyncIterable<Answer<T>> {
   if (peers.length === 0) return
   // All peers share one deadline: a signal for each would take more processor time than the question.
-  const deadline = new Deadline(clock, limitMs, { signal, expired: () => noAnswerWithin(limitMs) })
+  const deadline = new Deadline(clock, limitMs, { signal, expired: () => timedOutAfter(limitMs) })
   const options = { signal: deadline.signal }
   const open = new Map(peers.entries())
   const answers: Answer<T>[] = []

@@ -1,5 +1,5 @@
 import type { ReadGate } from '../consensus/read-gate.ts'
-import type { ControlledTracker } from './parts.ts'
+import type { ControlledTracker } from './deps.ts'
 
 /**
  * The tracker for requests of users and other peers. Statuses follow from the pinset, so they wait for the read gate,

@@ -1,7 +1,7 @@
 import type { AbortOptions, ConnectGraph, PeerId, PeerInfo } from '@cluster/interface'
 import { within } from '@cluster/runtime'
+import type { ClusterDeps } from './deps.ts'
 import { askAll, PEER_LIMIT_MS } from './fan-out.ts'
-import type { ClusterParts } from './parts.ts'
 import { allPeers } from './peers.ts'
 
 /** Each peer that is asked asks all others, and may wait the full time for a peer that hangs. */
@@ -13,14 +13,14 @@ interface Links {
 }
 
 /** The connections between the peers, as each member sees them (docs/go/cluster.md#connections). */
-export async function connectGraph(parts: ClusterParts, options: AbortOptions = {}): Promise<ConnectGraph> {
-  const { self, consensus, clock } = parts
+export async function connectGraph(deps: ClusterDeps, options: AbortOptions = {}): Promise<ConnectGraph> {
+  const { self, consensus, clock } = deps
   const members = consensus.peers()
   const idToPeername = new Map<PeerId, string>()
   const ipfsLinks = new Map<PeerId, readonly PeerId[]>()
   const clusterLinks = new Map<PeerId, readonly PeerId[]>(members.map((peer) => [peer, []]))
   const clusterToIpfs = new Map<PeerId, PeerId>()
-  const ask = (peer: PeerId, to: AbortOptions) => linksOf(parts, peer, to)
+  const ask = (peer: PeerId, to: AbortOptions) => linksOf(deps, peer, to)
   for await (const answer of askAll(members, ask, { clock, limitMs: LIMIT_MS, ...options })) {
     if (!('value' in answer)) continue
     const { peer, value } = answer
@@ -39,11 +39,11 @@ export async function connectGraph(parts: ClusterParts, options: AbortOptions = 
   return { clusterId: self, idToPeername, ipfsLinks, clusterLinks, clusterTrustLinks, clusterToIpfs }
 }
 
-async function linksOf(parts: ClusterParts, peer: PeerId, options: AbortOptions): Promise<Links> {
-  const { self, remote, ipfs, clock } = parts
+async function linksOf(deps: ClusterDeps, peer: PeerId, options: AbortOptions): Promise<Links> {
+  const { self, remote, ipfs, clock } = deps
   const swarm = within(clock, PEER_LIMIT_MS, options, (to) =>
     peer === self ? ipfs.swarmPeers(to) : remote.swarmPeers(peer, to),
   ).catch(() => [])
-  const peers = await Array.fromAsync(peer === self ? allPeers(parts, options) : remote.peers(peer, options))
+  const peers = await Array.fromAsync(peer === self ? allPeers(deps, options) : remote.peers(peer, options))
   return { peers, swarm: await swarm }
 }

@@ -1,10 +1,10 @@
 import type { PeerId } from '@cluster/interface'
 import type { ClusterSettings } from './config.ts'
+import type { ClusterDeps } from './deps.ts'
 import { decodePing } from './identity.ts'
-import type { ClusterParts } from './parts.ts'
 
 /** The members that live: this peer, and those with a valid ping. */
-export const livePeers = ({ consensus, monitor, self }: ClusterParts): readonly PeerId[] => {
+export const livePeers = ({ consensus, monitor, self }: ClusterDeps): readonly PeerId[] => {
   const heard = new Set(monitor.latest('ping').map(({ peer }) => peer))
   return consensus.peers().filter((peer) => peer === self || heard.has(peer))
 }
@@ -19,5 +19,5 @@ export const tasksLeft = ({ followerMode, disableRepinning }: ClusterSettings): 
 ]
 
 /** The peers that take part in a task. */
-export const doersOf = (task: Task, peers: readonly PeerId[], { monitor }: ClusterParts): readonly PeerId[] =>
+export const doersOf = (task: Task, peers: readonly PeerId[], { monitor }: ClusterDeps): readonly PeerId[] =>
   peers.filter((peer) => !decodePing(monitor.latestOf('ping', peer)?.value).leavesToOthers.includes(task))

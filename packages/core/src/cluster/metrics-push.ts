@@ -9,11 +9,11 @@ import {
   type Startable,
 } from '@cluster/interface'
 import type { Capacity } from '../capacity/capacity.ts'
+import type { AdminStates } from './admin-states.ts'
 import { encodePing, type OwnIdentity } from './identity.ts'
 import { Loop } from './loop.ts'
-import type { Upkeep } from './upkeep.ts'
 
-export interface MetricsPushParts {
+export interface MetricsPushDeps {
   self: PeerId
   identity: OwnIdentity
   informers: readonly Informer[]
@@ -23,7 +23,7 @@ export interface MetricsPushParts {
   leavesToOthers: () => readonly string[]
   /** Whether the last replica report of this peer was empty. */
   isInSync: () => boolean
-  upkeep: Upkeep
+  adminStates: AdminStates
   capacity: Pick<Capacity, 'own'>
   clock: Clock
   logger: Logger
@@ -44,14 +44,14 @@ export class MetricsPush implements Startable {
   #toldInSync = false
   #requestedAt = Number.NEGATIVE_INFINITY
 
-  constructor(parts: MetricsPushParts) {
-    const { identity, informers, pingIntervalMs, monitor, clock, logger } = parts
+  constructor(deps: MetricsPushDeps) {
+    const { identity, informers, pingIntervalMs, monitor, clock, logger } = deps
     this.#clock = clock
     const loop = (name: string, intervalMs: number, run: (signal: AbortSignal) => Promise<number | undefined>) =>
       new Loop({ name, intervalMs, clock, logger, run })
     const ping = loop('ping', pingIntervalMs, async () => {
-      this.#toldInSync = parts.isInSync()
-      await monitor.publish(pingMetric(parts))
+      this.#toldInSync = deps.isInSync()
+      await monitor.publish(pingMetric(deps))
       return undefined
     })
     this.#refresh = loop('refresh of the IPFS id', pingIntervalMs, async (signal) => {
@@ -61,11 +61,11 @@ export class MetricsPush implements Startable {
       return undefined
     })
     const informing = informers.map((informer) =>
-      loop(`metrics ${informer.names.join()}`, informer.ttlMs / 2, (signal) => inform(informer, parts, signal)),
+      loop(`metrics ${informer.names.join()}`, informer.ttlMs / 2, (signal) => inform(informer, deps, signal)),
     )
     this.#ping = ping
     this.#pushes = [ping, ...informing]
-    parts.capacity.own.onNews(() => this.again())
+    deps.capacity.own.onNews(() => this.again())
   }
 
   async start(): Promise<void> {
@@ -103,16 +103,16 @@ const pingMetric = ({
   identity,
   leavesToOthers,
   isInSync,
-  upkeep,
+  adminStates,
   capacity,
   clock,
   pingIntervalMs,
-}: MetricsPushParts): Metric => ({
+}: MetricsPushDeps): Metric => ({
   name: 'ping',
   peer: self,
   value: encodePing(identity.current, {
     leavesToOthers: leavesToOthers(),
-    upkeep: upkeep.notes,
+    upkeep: adminStates.notes,
     isInSync: isInSync(),
     space: capacity.own.report(),
   }),
@@ -129,12 +129,12 @@ const pingMetric = ({
  */
 async function inform(
   informer: Informer,
-  { self, upkeep, monitor, logger }: MetricsPushParts,
+  { self, adminStates, monitor, logger }: MetricsPushDeps,
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const metrics = await informer.metrics({ signal })
   try {
-    const isDrained = upkeep.peers('drain').includes(self)
+    const isDrained = adminStates.peers('drain').includes(self)
     for (const metric of metrics)
       if (metric.valid) await (isDrained ? monitor.receive(metric) : monitor.publish(metric))
     return undefined

@@ -10,9 +10,9 @@ import {
 import { within } from '@cluster/runtime'
 import { measureSpace, type Space } from '../capacity/space.ts'
 import { peerStateOf } from '../reconciler/planner.ts'
+import type { ClusterDeps } from './deps.ts'
 import { askAll } from './fan-out.ts'
 import { decodePing } from './identity.ts'
-import type { ClusterParts } from './parts.ts'
 import { Recent } from './recent.ts'
 
 /** Milliseconds that a peer may take. An overview has to be there at once, also when a peer hangs. */
@@ -25,20 +25,20 @@ const WORK_MS = 1_000
 
 /** Tells how the cluster is, without a look at the single pins. */
 export class Overview {
-  readonly #parts: ClusterParts
+  readonly #deps: ClusterDeps
   readonly #work: Recent<PeerWork>
   readonly #space: Recent<Space>
 
-  constructor(parts: ClusterParts) {
-    const { tracker, ipfs, clock } = parts
-    this.#parts = parts
+  constructor(deps: ClusterDeps) {
+    const { tracker, ipfs, clock } = deps
+    this.#deps = deps
     this.#work = new Recent(clock, WORK_MS, () => tracker.work())
     this.#space = new Recent(clock, SPACE_MS, () => measureSpace({ ipfs }, undefined, {}))
   }
 
   /** The overview of this peer. */
   async here(status: PeerOverview['status'], options: AbortOptions = {}): Promise<PeerOverview> {
-    const { self, version, identity, clock, capacity, host } = this.#parts
+    const { self, version, identity, clock, capacity, host } = this.#deps
     const soon = <T>(ask: () => Promise<T>) => within(clock, IPFS_MS, options, ask)
     const [ipfsError, measured, work] = await Promise.all([
       soon(() => identity.askIpfs()).then(({ error }) => error, errorText),
@@ -64,7 +64,7 @@ export class Overview {
   }
 
   async all(status: PeerOverview['status'], options: AbortOptions = {}): Promise<ClusterOverview> {
-    const { self, consensus, remote, clock, state } = this.#parts
+    const { self, consensus, remote, clock, state } = this.#deps
     const askOther = async (peer: PeerId, to: AbortOptions): Promise<PeerOverview> => {
       try {
         return { ...(await remote.overview(peer, to)), peer, error: '' }
@@ -79,7 +79,7 @@ export class Overview {
       found.set(answer.peer, 'value' in answer ? answer.value : this.#silent(answer.peer, errorText(answer.error)))
     const peers = members.map((peer) => ({
       ...(found.get(peer) ?? this.#silent(peer, 'it does not answer this peer')),
-      state: peerStateOf(this.#parts, peer),
+      state: peerStateOf(this.#deps, peer),
     }))
     return {
       pins: state.count,
@@ -92,13 +92,13 @@ export class Overview {
   /** For a peer without the overview call: asks only for its identity. */
   async #plain(peer: PeerId, err: unknown, options: AbortOptions): Promise<PeerOverview> {
     if (!isClusterError(err, 'RPC_FAILED') && !isClusterError(err, 'RPC_NOT_AUTHORIZED')) throw err
-    const { peername, version, error, ipfs } = await this.#parts.remote.id(peer, options)
+    const { peername, version, error, ipfs } = await this.#deps.remote.id(peer, options)
     return { ...this.#silent(peer, error), peername, version, ipfsError: ipfs.error }
   }
 
   /** The name is from the last ping. */
   #silent(peer: PeerId, error: string): PeerOverview {
-    const { peerName } = decodePing(this.#parts.monitor.latestOf('ping', peer)?.value)
+    const { peerName } = decodePing(this.#deps.monitor.latestOf('ping', peer)?.value)
     const nothing = { status: undefined, work: undefined, usedBytes: undefined, freeBytes: undefined, dashboards: [] }
     return { peer, peername: peerName, version: '', error, ipfsError: '', ...nothing }
   }

@@ -1,6 +1,6 @@
 import type { AbortOptions, CidText, PeerId, Pin, WriteOptions } from '@cluster/interface'
 import { needsOf } from '../part-needs.ts'
-import type { ClusterParts } from './parts.ts'
+import type { ClusterDeps } from './deps.ts'
 import { catchUp } from './pin.ts'
 
 /** The adds that run in this process. */
@@ -8,7 +8,7 @@ const running = new Set<string>()
 let count = 0
 
 /** The name of a new add, and the function that ends it. */
-export function beginAdd({ self, clock }: ClusterParts): { name: string; end: () => void } {
+export function beginAdd({ self, clock }: ClusterDeps): { name: string; end: () => void } {
   const name = `${self}/${clock.now()}-${++count}`
   running.add(name)
   return { name, end: () => void running.delete(name) }
@@ -21,11 +21,11 @@ const mayRun = (add: string, self: PeerId, members: readonly PeerId[]): boolean 
 }
 
 /** The running adds that need a part. Killed adds are left out. */
-export const liveAddsOf = ({ self, consensus }: ClusterParts, part: Pin): readonly string[] =>
+export const liveAddsOf = ({ self, consensus }: ClusterDeps, part: Pin): readonly string[] =>
   needsOf(part).adds.filter((add) => mayRun(add, self, consensus.peers()))
 
-export const hasKilledAdd = (parts: ClusterParts, part: Pin): boolean =>
-  liveAddsOf(parts, part).length < needsOf(part).adds.length
+export const hasKilledAdd = (deps: ClusterDeps, part: Pin): boolean =>
+  liveAddsOf(deps, part).length < needsOf(part).adds.length
 
 /** What to do with the pin of a part; undefined if it stays as it is. */
 export type PartChange = { readonly type: 'pin' | 'unpin'; readonly pin: Pin } | undefined
@@ -33,17 +33,17 @@ type Decide = (stored: Pin | undefined, options: AbortOptions) => PartChange | P
 
 /** Changes the pin of a part. Before each try, `decide` gets the pin as it is, and gives the change. */
 export async function changePart(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   cid: CidText,
   decide: Decide,
   options: WriteOptions,
 ): Promise<void> {
-  const { consensus, state } = parts
+  const { consensus, state } = deps
   let next: 'pin' | 'unpin' | undefined = 'pin'
   while (next !== undefined) {
     const type: 'pin' | 'unpin' = next
     const write = async (to: AbortOptions): Promise<Pin | undefined> => {
-      await catchUp(parts, to)
+      await catchUp(deps, to)
       const change = await decide(await state.get(cid), to)
       next = change?.type === type ? undefined : change?.type
       return change?.type === type ? change.pin : undefined

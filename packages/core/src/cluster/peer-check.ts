@@ -1,19 +1,19 @@
 import type { AbortOptions, BlockedPins, PeerCheck, PeerId, Verdict } from '@cluster/interface'
 import { assessDeparture } from '../reconciler/departure.ts'
 import { quorumObstacle } from '../reconciler/obstacles.ts'
+import type { ClusterDeps } from './deps.ts'
 import { mustBeMember } from './drain.ts'
-import type { ClusterParts } from './parts.ts'
 import { catchUp } from './pin.ts'
 
 /** Whether a peer can be stopped now, and whether its disk can be wiped. Changes nothing. Throws NOT_A_MEMBER. */
-export async function checkPeer(parts: ClusterParts, peer: PeerId, options: AbortOptions = {}): Promise<PeerCheck> {
-  mustBeMember(parts, peer)
-  await catchUp(parts, options)
-  using survey = await parts.replicas.survey({ ...options, isVerified: true })
-  const { lastReplicas, uncovered } = await assessDeparture(parts, survey, peer, { ...options, readsAll: true })
+export async function checkPeer(deps: ClusterDeps, peer: PeerId, options: AbortOptions = {}): Promise<PeerCheck> {
+  mustBeMember(deps, peer)
+  await catchUp(deps, options)
+  using survey = await deps.replicas.survey({ ...options, isVerified: true })
+  const { lastReplicas, uncovered } = await assessDeparture(deps, survey, peer, { ...options, readsAll: true })
   // A survey knows nothing of a peer that has left. Any other that joins or leaves meanwhile changes the quorum.
-  mustBeMember(parts, peer)
-  if (parts.consensus.peers().join() !== [...survey.reports.keys()].join()) return checkPeer(parts, peer, options)
+  mustBeMember(deps, peer)
+  if (deps.consensus.peers().join() !== [...survey.reports.keys()].join()) return checkPeer(deps, peer, options)
   const quorum = quorumObstacle(survey, peer)
   const verdict = (pins: BlockedPins, what: string): Verdict => {
     const counted = pins.count === 0 ? undefined : `${pins.count} ${pins.count === 1 ? 'pin' : 'pins'} ${what}`

@@ -4,7 +4,7 @@ import {
   type CidText,
   ClusterError,
   isClusterError,
-  isUsualCid,
+  isCommonCid,
   modeOfDepth,
   type PeerId,
   PIN_TYPE_NAMES,
@@ -18,33 +18,33 @@ import { cidToBytes, LIBP2P_KEY } from '@cluster/interface/forms'
 import { asOperation } from '../history/operation.ts'
 import { allocatePin } from './allocation.ts'
 import { replicationFault } from './config.ts'
+import type { ClusterDeps } from './deps.ts'
 import { tellPin } from './log-lines.ts'
-import type { ClusterParts } from './parts.ts'
 import { refuseDiverged } from './quarantine.ts'
 import { isPast, now } from './time.ts'
 
 export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterError('PIN_INVALID', { why })
 
 /** Every change of the cluster begins here. A diverged peer refuses it, too. */
-export const refuseFollower = ({ settings, divergence }: ClusterParts): void => {
+export const refuseFollower = ({ settings, divergence }: ClusterDeps): void => {
   refuseDiverged(divergence())
   if (settings.followerMode) throw new ClusterError('FOLLOWER_MODE', {})
 }
 
 /** Pins, or pins again with other options (docs/go/cluster.md#pinning). Gives the pin as it was submitted. */
-export async function pinCid(parts: ClusterParts, request: Pin, options: ChangeOptions = {}): Promise<Pin> {
-  const { consensus, inFlight, capacity } = parts
-  const { pin, gained, size } = await planPin(parts, request, options)
+export async function pinCid(deps: ClusterDeps, request: Pin, options: ChangeOptions = {}): Promise<Pin> {
+  const { consensus, inFlight, capacity } = deps
+  const { pin, gained, size } = await planPin(deps, request, options)
   inFlight.add(gained, size)
-  await consensus.logPin(pin, asPinOperation(parts, options))
+  await consensus.logPin(pin, asPinOperation(deps, options))
   if (size !== undefined) capacity.sizes.known.record(pin, size)
-  tellPin(parts, pin, options)
+  tellPin(deps, pin, options)
   return pin
 }
 
 /** Without a user, the history can tell everything from the pin itself. */
-const asPinOperation = (parts: ClusterParts, options: ChangeOptions): WriteOptions =>
-  options.by?.user === undefined ? options : asOperation(parts, 'pin', options)
+const asPinOperation = (deps: ClusterDeps, options: ChangeOptions): WriteOptions =>
+  options.by?.user === undefined ? options : asOperation(deps, 'pin', options)
 
 /**
  * Checks a request to pin, and gives the pin that it would make, with the defaults of the cluster and with allocations.
@@ -52,28 +52,28 @@ const asPinOperation = (parts: ClusterParts, options: ChangeOptions): WriteOptio
  * as before, since every peer then looks at it again.
  */
 export async function planPin(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   request: Pin,
   options: AbortOptions = {},
 ): Promise<{ pin: Pin; gained: readonly PeerId[]; size?: number | undefined }> {
-  refuseFollower(parts)
+  refuseFollower(deps)
   if (request.cid === '') throw refuse('bad pin object')
   const from = request.pinUpdate === request.cid ? undefined : request.pinUpdate
   // An update keeps options of the old pin, so this peer must know the latest ones.
-  if (from !== undefined) await catchUp(parts, options)
-  const existing = await parts.state.get(request.cid)
-  const wanted = from === undefined ? request : await updatedPin(parts, from, request, existing)
-  const pin = checkPin(parts, withFactors(parts, wanted), existing)
-  const timestamp = now(parts.clock)
+  if (from !== undefined) await catchUp(deps, options)
+  const existing = await deps.state.get(request.cid)
+  const wanted = from === undefined ? request : await updatedPin(deps, from, request, existing)
+  const pin = checkPin(deps, withFactors(deps, wanted), existing)
+  const timestamp = now(deps.clock)
   const everywhere = pin.replicationFactorMin < 0
   if (everywhere || pin.type === PinType.meta) return { pin: { ...pin, timestamp }, gained: [] }
   // The peers of an upload were chosen when it began. One of them may have been removed since.
-  const members = new Set(parts.consensus.peers())
+  const members = new Set(deps.consensus.peers())
   const preset = pin.allocations.filter((peer) => members.has(peer))
   if (preset.length > 0 && preset.length === pin.allocations.length) return { pin: { ...pin, timestamp }, gained: [] }
   const before = preset.length > 0 ? preset : (existing?.allocations ?? [])
-  const size = await parts.capacity.sizes.peek(pin, options)
-  const allocations = await allocatePin(parts, pin, before, { ...options, size }).catch((err: unknown) => {
+  const size = await deps.capacity.sizes.peek(pin, options)
+  const allocations = await allocatePin(deps, pin, before, { ...options, size }).catch((err: unknown) => {
     // If there are too few peers for another copy, the upload must not fail: its content is stored already.
     if (preset.length > 0 && isClusterError(err, 'NOT_ENOUGH_PEERS')) return pin.allocations
     throw err
@@ -83,7 +83,7 @@ export async function planPin(
 }
 
 /** Replaces a replication factor of 0 by the default of this cluster, and not by the factor that the pin had before. */
-export function withFactors({ settings }: ClusterParts, pin: Pin): Pin {
+export function withFactors({ settings }: ClusterDeps, pin: Pin): Pin {
   const min = pin.replicationFactorMin === 0 ? settings.replicationFactorMin : pin.replicationFactorMin
   const max = pin.replicationFactorMax === 0 ? settings.replicationFactorMax : pin.replicationFactorMax
   const fault = replicationFault(min, max)
@@ -101,12 +101,12 @@ export function withFactors({ settings }: ClusterParts, pin: Pin): Pin {
 
 /** Whether a CID is the key of an IPNS name. IPFS never finds content for it, so that a pin would be tried for ever. */
 const isKey = (cid: CidText): boolean => {
-  if (isUsualCid(cid)) return false
+  if (isCommonCid(cid)) return false
   const [version, codec] = cidToBytes(cid)
   return version === 1 && codec === LIBP2P_KEY
 }
 
-function checkPin({ clock, history }: ClusterParts, pin: Pin, existing: Pin | undefined): Pin {
+function checkPin({ clock, history }: ClusterDeps, pin: Pin, existing: Pin | undefined): Pin {
   if (isKey(pin.cid)) throw refuse(`${pin.cid} is the key of an IPNS name, not content: pin /ipns/KEY`)
   if (isPast(pin.expireAt, clock)) throw refuse('pin.ExpireAt set before current time')
   if (existing !== undefined && existing.type !== pin.type)
@@ -153,7 +153,7 @@ function typeFault({ type, reference, maxDepth, allocations }: Pin): string | un
  * Resolves when the state has everything that was acknowledged before the call. With a Go leader this is not possible,
  * and it resolves at once.
  */
-export async function catchUp({ consensus }: ClusterParts, options: AbortOptions): Promise<void> {
+export async function catchUp({ consensus }: ClusterDeps, options: AbortOptions): Promise<void> {
   try {
     await consensus.readBarrier(options)
   } catch (err) {
@@ -165,11 +165,11 @@ export async function catchUp({ consensus }: ClusterParts, options: AbortOptions
  * The stored pin for a CID. If there is none, this peer catches up and looks again: a client may pin and then unpin
  * through a follower before that has the pin. Throws PIN_NOT_FOUND.
  */
-export async function storedPin(parts: ClusterParts, cid: CidText, options: AbortOptions): Promise<Pin> {
-  const { state } = parts
+export async function storedPin(deps: ClusterDeps, cid: CidText, options: AbortOptions): Promise<Pin> {
+  const { state } = deps
   const known = await state.get(cid)
   if (known !== undefined) return known
-  await catchUp(parts, options)
+  await catchUp(deps, options)
   const pin = await state.get(cid)
   if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
   return pin
@@ -179,8 +179,8 @@ export async function storedPin(parts: ClusterParts, cid: CidText, options: Abor
  * The pin for an update. It has the options of the pin of `from`, which stays pinned (docs/go/cluster.md#updating). If
  * the CID has a pin already (`existing`) that lasts longer, is deeper or has more copies, this is kept.
  */
-async function updatedPin(parts: ClusterParts, from: CidText, request: Pin, existing: Pin | undefined): Promise<Pin> {
-  const { state, clock } = parts
+async function updatedPin(deps: ClusterDeps, from: CidText, request: Pin, existing: Pin | undefined): Promise<Pin> {
+  const { state, clock } = deps
   const old = await state.get(from)
   if (old === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid: from })
   if (old.type !== PinType.data) throw refuse('this pin type cannot be updated')
@@ -217,10 +217,10 @@ export function moreOf(existing: Pin, updated: Pin): Partial<Pin> {
 const maxOf = (a: bigint, b: bigint): bigint => (a > b ? a : b)
 
 export async function pinPath(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   path: string,
   pinOptions: PinOptions,
   options: ChangeOptions = {},
 ): Promise<Pin> {
-  return pinCid(parts, pinOf(await parts.ipfs.resolve(path, options), pinOptions), options)
+  return pinCid(deps, pinOf(await deps.ipfs.resolve(path, options), pinOptions), options)
 }

@@ -16,7 +16,7 @@ import { alertOf } from './alerts.ts'
 import { askAll } from './fan-out.ts'
 import { Loop } from './loop.ts'
 
-export interface PinsetComparisonParts {
+export interface PinsetComparisonDeps {
   readonly self: PeerId
   readonly members: () => readonly PeerId[]
   /** `onDiverged` is called when a majority of the voters has one pinset, and this peer another. */
@@ -46,13 +46,13 @@ interface Found extends PinsetDifference {
 }
 
 /**
- * Notices two histories (docs/operations/two-histories.md). Peers with the same log have the same pins after each
+ * Notices two histories (docs/operations/split-brain.md). Peers with the same log have the same pins after each
  * entry. So each peer compares the digest of its pinset with that of all members, every minute. A peer also compares
  * when it is asked by a peer that it does not count as a member. So both sides notice it when each goes on without the
  * other.
  */
 export class PinsetComparison implements Startable {
-  readonly #parts: PinsetComparisonParts
+  readonly #deps: PinsetComparisonDeps
   readonly #loop: Loop
   readonly #found = new Map<PeerId, Found>()
   readonly #compared = Promise.withResolvers<void>()
@@ -60,9 +60,9 @@ export class PinsetComparison implements Startable {
   readonly #awaitingComparison = new Set<PeerId>()
   #isStarted = false
 
-  constructor(parts: PinsetComparisonParts) {
-    this.#parts = parts
-    const { clock, logger } = parts
+  constructor(deps: PinsetComparisonDeps) {
+    this.#deps = deps
+    const { clock, logger } = deps
     const run = async (signal: AbortSignal) => {
       const awaiting = [...this.#awaitingComparison]
       await this.#askMembers(signal).finally(() => {
@@ -72,7 +72,7 @@ export class PinsetComparison implements Startable {
           this.#admitted.add(peer)
         }
       })
-      return parts.members().some((peer) => this.#found.has(peer)) ? DIFFERING_INTERVAL_MS : undefined
+      return deps.members().some((peer) => this.#found.has(peer)) ? DIFFERING_INTERVAL_MS : undefined
     }
     this.#loop = new Loop({ name: 'comparing pinsets', intervalMs: INTERVAL_MS, clock, logger, run })
   }
@@ -104,7 +104,7 @@ export class PinsetComparison implements Startable {
    */
   distrusts(peer: PeerId): boolean {
     if (this.#found.size === 0) return false
-    const voters = this.#parts.majority?.voters() ?? []
+    const voters = this.#deps.majority?.voters() ?? []
     // A leader that is no voter here must be heard: raft stops a peer whose own log contradicts it.
     if (!voters.includes(peer)) return false
     const undisputed = voters.filter((voter) => !this.#found.has(voter)).length
@@ -123,20 +123,20 @@ export class PinsetComparison implements Startable {
   /** Answers another peer with the digest after the same entry, or after the last one here if that is earlier. */
   answer(from: PeerId, theirs: PinsetPoint): PinsetPoint {
     const wasKnown = this.#found.has(from)
-    const differs = this.#judge(from, theirs, this.#parts.clock.monotonic())
-    if (differs && !wasKnown && this.#isStarted && this.#parts.members().includes(from)) this.#loop.trigger()
-    const point = this.#pointAt(Math.min(theirs.index, this.#parts.state.appliedIndex()))
-    const status = this.#parts.raft?.status()
+    const differs = this.#judge(from, theirs, this.#deps.clock.monotonic())
+    if (differs && !wasKnown && this.#isStarted && this.#deps.members().includes(from)) this.#loop.trigger()
+    const point = this.#pointAt(Math.min(theirs.index, this.#deps.state.appliedIndex()))
+    const status = this.#deps.raft?.status()
     return status?.leader === undefined ? point : { ...point, ledTerm: status.term }
   }
 
   #pointAt(index: number): PinsetPoint {
-    const digest = this.#parts.state.digestAt(index)
+    const digest = this.#deps.state.digestAt(index)
     return digest === undefined ? { index: 0, digest: '' } : { index, digest }
   }
 
   async #askMembers(signal: AbortSignal): Promise<void> {
-    const { self, members, majority, raft, remote, state, clock } = this.#parts
+    const { self, members, majority, raft, remote, state, clock } = this.#deps
     this.#forget()
     const ours = this.#pointAt(state.appliedIndex())
     const lastTerm = raft?.status().lastTerm ?? 0
@@ -177,7 +177,7 @@ export class PinsetComparison implements Startable {
 
   /** Peers that differ from this one may differ from each other, too. So all are asked about one log entry. */
   async #findMajority(differing: ReadonlyMap<PeerId, number>, voters: number, signal: AbortSignal): Promise<void> {
-    const { remote, majority, clock } = this.#parts
+    const { remote, majority, clock } = this.#deps
     const ours = this.#pointAt(Math.min(...differing.values()))
     if (ours.index === 0) return
     const byDigest = new Map<string, readonly PeerId[]>()
@@ -192,7 +192,7 @@ export class PinsetComparison implements Startable {
 
   /** Whether the digest of another peer shows that it has other pins. */
   #judge(peer: PeerId, { index, digest }: PinsetPoint, askedAt?: number): boolean {
-    const { self, state, clock, logger } = this.#parts
+    const { self, state, clock, logger } = this.#deps
     const ours = index === 0 ? undefined : state.digestAt(index)
     if (ours === undefined) return false
     const known = this.#found.get(peer)
@@ -214,7 +214,7 @@ export class PinsetComparison implements Startable {
   }
 
   #forget(): void {
-    const { members, clock } = this.#parts
+    const { members, clock } = this.#deps
     const current = new Set(members())
     for (const peer of this.#admitted) if (!current.has(peer)) this.#admitted.delete(peer)
     const since = clock.monotonic() - FORGOTTEN_MS

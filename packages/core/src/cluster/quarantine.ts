@@ -41,7 +41,7 @@ export const divergedError = (divergence: PinsetDivergence): ClusterError =>
   new ClusterError('PINSET_DIVERGED', { ...divergence, majority: [...divergence.majority] })
 
 /**
- * Takes a peer out of service whose pinset differs from that of the majority (docs/operations/two-histories.md). It is
+ * Takes a peer out of service whose pinset differs from that of the majority (docs/operations/split-brain.md). It is
  * cut off from raft, so it neither votes, leads nor sends a snapshot, and no leader overwrites its pins.
  */
 export class Quarantine {

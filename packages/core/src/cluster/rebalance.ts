@@ -12,10 +12,10 @@ import { factorsOf } from '../reconciler/plan.ts'
 import { REBALANCE_PER_SECOND, REPLAN_MS } from '../reconciler/rebalancer.ts'
 import { isExpectedBack, pinsPerPeer, planRebalance } from '../reconciler/rebalancing.ts'
 import { confirmedOf } from '../replicas/observed.ts'
-import type { ClusterParts } from './parts.ts'
+import { FOR_GOOD, WHOLE_CLUSTER } from './admin-states.ts'
+import type { ClusterDeps } from './deps.ts'
 import { catchUp } from './pin.ts'
 import { now } from './time.ts'
-import { FOR_GOOD, WHOLE_CLUSTER } from './upkeep.ts'
 import { looks } from './watch.ts'
 
 export interface RebalanceOptions extends AbortOptions {
@@ -30,27 +30,27 @@ export interface RebalanceOptions extends AbortOptions {
  * reconciler goes on if this is interrupted.
  */
 export async function* rebalance(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   { isDryRun = false, perSecond = REBALANCE_PER_SECOND, ...options }: RebalanceOptions = {},
 ): AsyncIterable<readonly Rebalance[]> {
-  const { upkeep, clock } = parts
-  await catchUp(parts, options)
+  const { adminStates, clock } = deps
+  await catchUp(deps, options)
   const startedAt = now(clock)
-  const { count, peers } = await plan(parts, options)
+  const { count, peers } = await plan(deps, options)
   if (isDryRun || count > 0) yield [{ moved: 0, left: count, peers }]
   if (isDryRun) return
-  if (count > 0) await upkeep.say('rebalance', WHOLE_CLUSTER, FOR_GOOD, { perSecond })
+  if (count > 0) await adminStates.say('rebalance', WHOLE_CLUSTER, FOR_GOOD, { perSecond })
 
   const gainers = peers.filter(({ pins, planned }) => planned > pins)
   const givers = peers.flatMap(({ peer, pins, planned }) => (planned < pins ? [peer] : []))
   let last = { moved: 0, at: clock.monotonic(), unfit: new PinTally().result }
-  for await (const _ of looks(parts, options)) {
-    const isMoving = upkeep.has('rebalance', WHOLE_CLUSTER)
-    const isCancelled = upkeep.notes.some((note) => note.what === 'rebalance' && note.isCancelled)
+  for await (const _ of looks(deps, options)) {
+    const isMoving = adminStates.has('rebalance', WHOLE_CLUSTER)
+    const isCancelled = adminStates.notes.some((note) => note.what === 'rebalance' && note.isCancelled)
     if (count > 0 && isCancelled) throw new ClusterError('CANCELLED', { what: 'the rebalance' })
-    await catchUp(parts, options)
+    await catchUp(deps, options)
     const pinsNow = await pinsPerPeer(
-      parts,
+      deps,
       gainers.map(({ peer }) => peer),
       options,
     )
@@ -58,30 +58,30 @@ export async function* rebalance(
     const moved = Math.min(count, gained)
     if (!isMoving || moved !== last.moved) last = { moved, at: clock.monotonic(), unfit: new PinTally().result }
     else if (clock.monotonic() - last.at >= REPLAN_MS)
-      last = { moved, unfit: (await plan(parts, { ...options, checksRoom: true })).stuck, at: clock.monotonic() }
-    const { copying, stuck } = await transfersOf(parts, { startedAt, givers }, new PinTally(last.unfit), options)
+      last = { moved, unfit: (await plan(deps, { ...options, checksRoom: true })).stuck, at: clock.monotonic() }
+    const { copying, stuck } = await transfersOf(deps, { startedAt, givers }, new PinTally(last.unfit), options)
     const left = (isMoving ? Math.max(1, count - moved) : 0) + copying
     yield [{ moved, left, peers, ...(stuck.count > 0 && { stuck }) }]
     if (left === 0) return
   }
 }
 
-async function plan(parts: ClusterParts, options: AbortOptions & { checksRoom?: boolean }) {
-  using survey = await parts.replicas.survey(options)
-  return await planRebalance(parts, survey, options)
+async function plan(deps: ClusterDeps, options: AbortOptions & { checksRoom?: boolean }) {
+  using survey = await deps.replicas.survey(options)
+  return await planRebalance(deps, survey, options)
 }
 
 /** The older pins that a peer holds and another one has yet to confirm. */
 async function transfersOf(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   { startedAt, givers }: { startedAt: UnixNanos; givers: readonly PeerId[] },
   stuck: PinTally,
   options: AbortOptions,
 ) {
-  using survey = await parts.replicas.survey(options)
+  using survey = await deps.replicas.survey(options)
   // A peer that is down cannot say which pins it retains for their new peers.
   const isSourceDown = [...survey.reports.values()].some(
-    ({ peer, confirms }) => !confirms && (givers.includes(peer) || isExpectedBack(parts, peer)),
+    ({ peer, confirms }) => !confirms && (givers.includes(peer) || isExpectedBack(deps, peer)),
   )
   let copying = 0
   for await (const chunk of survey.exceptions()) {

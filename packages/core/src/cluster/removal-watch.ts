@@ -4,7 +4,7 @@ import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { askAll } from './fan-out.ts'
 import { Loop } from './loop.ts'
 
-export interface RemovalWatchParts {
+export interface RemovalWatchDeps {
   readonly self: PeerId
   readonly membership: Pick<Membership, 'successors' | 'confirmRemoved'>
   readonly remote: Pick<RemotePeers, 'id'>
@@ -19,12 +19,12 @@ export interface RemovalWatchParts {
  * majority of the new peerset has is committed.
  */
 export class RemovalWatch implements Startable {
-  readonly #parts: RemovalWatchParts
+  readonly #deps: RemovalWatchDeps
   readonly #loop: Loop
 
-  constructor(parts: RemovalWatchParts) {
-    this.#parts = parts
-    const { intervalMs, clock, logger } = parts
+  constructor(deps: RemovalWatchDeps) {
+    this.#deps = deps
+    const { intervalMs, clock, logger } = deps
     const run = async (signal: AbortSignal) => void (await this.#look(signal))
     this.#loop = new Loop({ name: 'asking whether this peer was removed', intervalMs, clock, logger, run })
   }
@@ -38,7 +38,7 @@ export class RemovalWatch implements Startable {
   }
 
   async #look(signal: AbortSignal): Promise<void> {
-    const { self, membership, remote, clock } = this.#parts
+    const { self, membership, remote, clock } = this.#deps
     const others = membership.successors()
     let without = 0
     for await (const answer of askAll(others, (peer, call) => remote.id(peer, call), { clock, signal })) {

@@ -3,10 +3,10 @@ import { assessDeparture, type Departure, type DepartureOptions } from '../recon
 import { expel } from '../reconciler/leave.ts'
 import { removalRefusal } from '../reconciler/obstacles.ts'
 import type { Reconciler } from '../reconciler/reconciler.ts'
+import { FOR_GOOD } from './admin-states.ts'
+import type { ClusterDeps } from './deps.ts'
 import { DepartureProgress, mustNotBeNeeded } from './drain.ts'
-import type { ClusterParts } from './parts.ts'
 import { catchUp } from './pin.ts'
-import { FOR_GOOD } from './upkeep.ts'
 import { looks } from './watch.ts'
 
 /** A forced removal waits no longer for the next pin to get its new peer. The reconciler goes on afterwards. */
@@ -25,15 +25,15 @@ export interface RemovalOptions extends AbortOptions {
 
 /** For the calls of Go, which report no progress. */
 export async function removePeer(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   reconciler: Reconciler,
   peer: PeerId,
   options: AbortOptions = {},
 ): Promise<void> {
-  for await (const [progress] of removalOf(parts, reconciler, peer, { ...options, isLenient: true })) {
+  for await (const [progress] of removalOf(deps, reconciler, peer, { ...options, isLenient: true })) {
     const last = progress?.lastReplicas
     if (last?.count && !progress?.isRemoved)
-      parts.logger.warn('the peer that is removed may have the last replica of pins', { peer, ...last })
+      deps.logger.warn('the peer that is removed may have the last replica of pins', { peer, ...last })
   }
 }
 
@@ -43,64 +43,64 @@ export async function removePeer(
  * QUORUM_NEEDED, CANCELLED.
  */
 export async function* removalOf(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   reconciler: Reconciler,
   peer: PeerId,
   { isForced = false, isLenient = false, ...options }: RemovalOptions = {},
 ): AsyncIterable<readonly PeerRemoval[]> {
-  const { consensus, upkeep, logger } = parts
+  const { consensus, adminStates, logger } = deps
   if (consensus.peers().length === 1 && consensus.peers()[0] === peer) throw new ClusterError('LAST_PEER', {})
   const how = { ...options, isLenient }
-  await catchUp(parts, options)
+  await catchUp(deps, options)
   if (!consensus.peers().includes(peer)) {
     // A former member may still have notes and addresses here.
-    await expel(parts, peer, options)
+    await expel(deps, peer, options)
     logger.warn('the peer to remove is not a member', { peer })
     yield [{ isRemoved: true, wasMember: false, moved: 0, pending: 0, short: 0, why: '' }]
     return
   }
-  const first = await look(parts, peer, { ...how, readsAll: true })
+  const first = await look(deps, peer, { ...how, readsAll: true })
   const isAbrupt = isForced || !first.isReachable
   // A graceful removal that is under way waits for what it lacks, and this call only watches it.
-  const isWatching = !isAbrupt && upkeep.has('leave', peer)
+  const isWatching = !isAbrupt && adminStates.has('leave', peer)
   if (!isWatching && first.refusal !== undefined) throw first.refusal
   if (!isWatching && !isAbrupt && !isLenient) mustNotBeNeeded(peer, first.departure)
-  const unsaid = NOTES.filter((what) => !upkeep.has(what, peer))
+  const unsaid = NOTES.filter((what) => !adminStates.has(what, peer))
   try {
-    yield* depart(parts, reconciler, peer, { first, isAbrupt, isLenient, ...options })
+    yield* depart(deps, reconciler, peer, { first, isAbrupt, isLenient, ...options })
   } catch (err) {
     // Otherwise the peer would leave as soon as the quorum allows it, although the caller was told that it stays.
-    if (isClusterError(err, 'QUORUM_NEEDED')) await withdraw(parts, peer, unsaid)
+    if (isClusterError(err, 'QUORUM_NEEDED')) await withdraw(deps, peer, unsaid)
     throw err
   }
 }
 
-async function withdraw({ upkeep }: ClusterParts, peer: PeerId, notes: readonly (typeof NOTES)[number][]) {
-  for (const what of notes.toReversed()) if (upkeep.has(what, peer)) await upkeep.say(what, peer, 0)
+async function withdraw({ adminStates }: ClusterDeps, peer: PeerId, notes: readonly (typeof NOTES)[number][]) {
+  for (const what of notes.toReversed()) if (adminStates.has(what, peer)) await adminStates.say(what, peer, 0)
 }
 
 async function* depart(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   { left }: Reconciler,
   peer: PeerId,
   { first, isAbrupt, isLenient, ...options }: { first: Look; isAbrupt: boolean; isLenient: boolean } & AbortOptions,
 ): AsyncIterable<readonly PeerRemoval[]> {
-  const { upkeep, self } = parts
+  const { adminStates, self } = deps
   const how = { ...options, isLenient }
   const progress = new DepartureProgress(first.departure)
   let warning = isAbrupt ? { lastReplicas: first.departure.lastReplicas } : {}
   if (isAbrupt) yield [{ ...progress.of(first.departure), moved: 0, isRemoved: false, ...warning }]
 
-  for (const what of NOTES) await upkeep.say(what, peer, FOR_GOOD, { isLenient })
+  for (const what of NOTES) await adminStates.say(what, peer, FOR_GOOD, { isLenient })
   if (!first.isReachable) {
     // This survey exchanges the notes. So of two removals at once, at least one does not count on the other peer.
-    await catchUp(parts, options)
-    const { departure } = await look(parts, peer, { ...how, readsAll: true })
+    await catchUp(deps, options)
+    const { departure } = await look(deps, peer, { ...how, readsAll: true })
     warning = { lastReplicas: departure.lastReplicas }
     yield [{ ...progress.of(departure), isRemoved: false, ...warning }]
-    await expel(parts, peer, options)
+    await expel(deps, peer, options)
   }
-  const steps = isAbrupt ? abruptly(parts, peer, how) : gracefully(parts, peer, how)
+  const steps = isAbrupt ? abruptly(deps, peer, how) : gracefully(deps, peer, how)
   for await (const { departure, waitingFor } of peer === self ? until(left, steps) : steps) {
     const isRemoved = !first.isReachable
     // Pins may have arrived since the first warning, or the other holders may be leaving by now.
@@ -113,14 +113,14 @@ async function* depart(
 }
 
 /** For a peer that leaves when it is stopped. If it cannot leave in time, it remains a member as it was. */
-export async function leaveOrStay(parts: ClusterParts, reconciler: Reconciler, options: AbortOptions): Promise<void> {
-  const { self, upkeep } = parts
-  const unsaid = NOTES.filter((what) => !upkeep.has(what, self))
+export async function leaveOrStay(deps: ClusterDeps, reconciler: Reconciler, options: AbortOptions): Promise<void> {
+  const { self, adminStates } = deps
+  const unsaid = NOTES.filter((what) => !adminStates.has(what, self))
   let last: PeerRemoval | undefined
   try {
-    for await ([last] of removalOf(parts, reconciler, self, { ...options, isLenient: true }));
+    for await ([last] of removalOf(deps, reconciler, self, { ...options, isLenient: true }));
   } catch (err) {
-    await withdraw(parts, self, unsaid)
+    await withdraw(deps, self, unsaid)
     if (last === undefined || !options.signal?.aborted) throw err
     const why = last.waitingFor ?? `the others have not confirmed ${last.pending} of its pins in time`
     throw new ClusterError(
@@ -139,46 +139,46 @@ interface Look {
   readonly waitingFor: string | undefined
 }
 
-async function look(parts: ClusterParts, peer: PeerId, options: DepartureOptions): Promise<Look> {
-  using survey = await parts.replicas.survey(options)
-  const departure = await assessDeparture(parts, survey, peer, options)
+async function look(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): Promise<Look> {
+  using survey = await deps.replicas.survey(options)
+  const departure = await assessDeparture(deps, survey, peer, options)
   const report = survey.reports.get(peer)
   const silence = report?.confirms === false ? `${peer} confirms no replicas: ${report.error}` : undefined
-  const refusal = removalRefusal(parts.consensus, survey, peer)
+  const refusal = removalRefusal(deps.consensus, survey, peer)
   return { departure, isReachable: report?.isReachable === true, refusal, waitingFor: refusal?.message ?? silence }
 }
 
-async function* gracefully(parts: ClusterParts, peer: PeerId, options: DepartureOptions): AsyncIterable<Look> {
-  const { consensus, upkeep, clock } = parts
+async function* gracefully(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): AsyncIterable<Look> {
+  const { consensus, adminStates, clock } = deps
   let busyAt = clock.monotonic()
-  for await (const _ of looks(parts, options)) {
+  for await (const _ of looks(deps, options)) {
     if (consensus.peers().includes(peer)) {
-      const seen = await look(parts, peer, options)
+      const seen = await look(deps, peer, options)
       if (seen.departure.uncovered.count + seen.departure.movable > 0) busyAt = clock.monotonic()
       const lastStep = clock.monotonic() - busyAt >= LAST_STEP_NOTICE_MS ? LAST_STEP : undefined
       yield { ...seen, waitingFor: seen.waitingFor ?? lastStep }
     }
     // This peer stops when it has left, so it learns of its own removal from the reconciler.
-    if (peer === parts.self && !consensus.peers().includes(peer)) continue
+    if (peer === deps.self && !consensus.peers().includes(peer)) continue
     // The peerset may have changed in an entry that is not committed yet.
-    await catchUp(parts, options)
-    if (!consensus.peers().includes(peer)) return await expel(parts, peer, options)
-    if (!upkeep.has('leave', peer)) throw new ClusterError('CANCELLED', { what: `the removal of ${peer}` })
+    await catchUp(deps, options)
+    if (!consensus.peers().includes(peer)) return await expel(deps, peer, options)
+    if (!adminStates.has('leave', peer)) throw new ClusterError('CANCELLED', { what: `the removal of ${peer}` })
   }
 }
 
 /** Waits only until the pins have their new peers, as far as there are any. */
-async function* abruptly(parts: ClusterParts, peer: PeerId, options: DepartureOptions): AsyncIterable<Look> {
+async function* abruptly(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): AsyncIterable<Look> {
   let fewest = { movable: Number.POSITIVE_INFINITY, at: 0 }
-  for await (const _ of looks(parts, options)) {
-    const seen = await look(parts, peer, options)
+  for await (const _ of looks(deps, options)) {
+    const seen = await look(deps, peer, options)
     const { departure, refusal } = seen
     if (refusal !== undefined) throw refusal
     yield { ...seen, waitingFor: undefined }
-    const now = parts.clock.monotonic()
+    const now = deps.clock.monotonic()
     if (departure.movable < fewest.movable) fewest = { movable: departure.movable, at: now }
-    if (departure.movable === 0 || now - fewest.at >= NO_PROGRESS_MS) return await expel(parts, peer, options)
-    await catchUp(parts, options)
+    if (departure.movable === 0 || now - fewest.at >= NO_PROGRESS_MS) return await expel(deps, peer, options)
+    await catchUp(deps, options)
   }
 }
 

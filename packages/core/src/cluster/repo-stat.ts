@@ -1,13 +1,13 @@
 import type { AbortOptions, PeerId, RepoStat } from '@cluster/interface'
 import { within } from '@cluster/runtime'
+import type { ClusterDeps } from './deps.ts'
 import { PEER_LIMIT_MS } from './fan-out.ts'
-import type { ClusterParts } from './parts.ts'
 
 const TELL_SPACE = 'tell the size of its IPFS repository, and is left out of the total'
 
 /** The repositories of all members together. Members that cannot be asked do not count. */
-export async function totalRepoStat(parts: ClusterParts, options: AbortOptions = {}): Promise<RepoStat> {
-  const { self, consensus, remote, ipfs, clock, troubles } = parts
+export async function totalRepoStat(deps: ClusterDeps, options: AbortOptions = {}): Promise<RepoStat> {
+  const { self, consensus, remote, ipfs, clock, troubles } = deps
   const statOf = async (peer: PeerId): Promise<RepoStat> => {
     try {
       const stat = await within(clock, PEER_LIMIT_MS, options, (to) =>

@@ -14,9 +14,9 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { partsOf } from './cluster-dag.ts'
+import type { ClusterDeps } from './deps.ts'
 import { askAll } from './fan-out.ts'
 import { decodePing } from './identity.ts'
-import type { ClusterParts } from './parts.ts'
 import { mergeStatuses, type StatusStream } from './status-merge.ts'
 import { now } from './time.ts'
 
@@ -41,62 +41,58 @@ const allocatedTo: Asked = (pin, members) => {
 }
 
 /** The status of one CID on all peers (docs/go/cluster.md#status). Peers that it is not allocated to are not asked. */
-export async function statusOfCid(
-  parts: ClusterParts,
-  cid: CidText,
-  options: LocalOption = {},
-): Promise<GlobalPinInfo> {
-  if (options.local) return globalOf([await parts.tracker.status(cid, options)])
-  return gather(parts, cid, { ...options, asked: allocatedTo, ask: askStatus(parts, cid) })
+export async function statusOfCid(deps: ClusterDeps, cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
+  if (options.local) return globalOf([await deps.tracker.status(cid, options)])
+  return gather(deps, cid, { ...options, asked: allocatedTo, ask: askStatus(deps, cid) })
 }
 
 /** The same, but all peers are asked: a peer without an allocation may still have the pin, and be about to drop it. */
-export function statusOnAll(parts: ClusterParts, cid: CidText, options: AbortOptions = {}): Promise<GlobalPinInfo> {
+export function statusOnAll(deps: ClusterDeps, cid: CidText, options: AbortOptions = {}): Promise<GlobalPinInfo> {
   const asked: Asked = (pin, members) => [...new Set([...members, ...allocatedTo(pin, members)])]
-  return gather(parts, cid, { ...options, asked, ask: askStatus(parts, cid) })
+  return gather(deps, cid, { ...options, asked, ask: askStatus(deps, cid) })
 }
 
 const askStatus =
-  ({ tracker, remote, self }: ClusterParts, cid: CidText): Question['ask'] =>
+  ({ tracker, remote, self }: ClusterDeps, cid: CidText): Question['ask'] =>
   (peer, to) =>
     peer === self ? tracker.status(cid, to) : remote.status(peer, cid, to)
 
 /** Lets peers try again what has failed or is missing. Returns the statuses after that. */
-export async function recoverCid(parts: ClusterParts, cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
-  const { tracker, remote, self } = parts
-  if (options.local) return globalOf([await recoverLocal(parts, cid, options)])
+export async function recoverCid(deps: ClusterDeps, cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
+  const { tracker, remote, self } = deps
+  if (options.local) return globalOf([await recoverLocal(deps, cid, options)])
   // If the CID is not in the pinset, an unpin may have failed. Only the peers know that, so all are asked.
   const asked: Asked = (pin, members) => (pin === undefined ? members : allocatedTo(pin, members))
   const ask = (peer: PeerId, to: AbortOptions) =>
     peer === self ? tracker.recover(cid, to) : remote.recover(peer, cid, to)
-  return gather(parts, cid, { ...options, asked, ask })
+  return gather(deps, cid, { ...options, asked, ask })
 }
 
 /**
  * The same on this peer alone. With a meta pin its parts are recovered. A CID that is not in the pinset is an error, as
  * in Go, unless this peer still has to unpin it.
  */
-export async function recoverLocal(parts: ClusterParts, cid: CidText, options: AbortOptions = {}): Promise<PinInfo> {
-  const { state, tracker } = parts
+export async function recoverLocal(deps: ClusterDeps, cid: CidText, options: AbortOptions = {}): Promise<PinInfo> {
+  const { state, tracker } = deps
   const pin = await state.get(cid)
   if (pin?.type === PinType.meta)
-    for (const part of await partsOf(parts, pin, options)) await tracker.recover(part, options)
+    for (const part of await partsOf(deps, pin, options)) await tracker.recover(part, options)
   const info = await tracker.recover(cid, options)
   if (pin === undefined && info.status === TrackerStatus.unpinned) throw new ClusterError('PIN_NOT_FOUND', { cid })
   return info
 }
 
-async function gather(parts: ClusterParts, cid: CidText, { asked, ask, ...options }: Question): Promise<GlobalPinInfo> {
-  const { state, consensus, self, settings, clock } = parts
+async function gather(deps: ClusterDeps, cid: CidText, { asked, ask, ...options }: Question): Promise<GlobalPinInfo> {
+  const { state, consensus, self, settings, clock } = deps
   const pin = await state.get(cid)
   const members = settings.followerMode ? [self] : consensus.peers()
   const peers = settings.followerMode ? members : asked(pin, members)
   const infos = members
     .filter((peer) => !peers.includes(peer))
-    .map((peer) => statusFor(parts, peer, cid, pin, { status: statusElsewhere(pin) }))
+    .map((peer) => statusFor(deps, peer, cid, pin, { status: statusElsewhere(pin) }))
   for await (const answer of askAll(peers, ask, { clock, ...options })) {
     if ('value' in answer) infos.push(answer.value)
-    else infos.push(unreachable(parts, answer.peer, cid, pin, answer.error))
+    else infos.push(unreachable(deps, answer.peer, cid, pin, answer.error))
   }
   if (pin === undefined) return { ...globalOf(infos), cid, created: now(clock) }
   return { ...globalOf(infos), cid, name: pin.name }
@@ -110,33 +106,33 @@ const statusElsewhere = (pin: Pin | undefined): TrackerStatus => {
 
 /** The statuses of all pins on all peers. A peer that does not answer has `cluster_error` for its own pins. */
 export function statusAll(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   filter: StatusFilter,
   options: LocalOption = {},
 ): AsyncIterable<readonly GlobalPinInfo[]> {
-  const { remote, tracker, self } = parts
-  return gatherAll(parts, { ...options, filter, idleMs: STATUS_IDLE_MS }, (peer, to) =>
+  const { remote, tracker, self } = deps
+  return gatherAll(deps, { ...options, filter, idleMs: STATUS_IDLE_MS }, (peer, to) =>
     peer === self ? tracker.statusAll(filter, to) : remote.statusAll(peer, filter, to),
   )
 }
 
 /** Lets all peers try again what has failed or is missing. Gives only the pins that were queued again. */
 export async function* recoverAll(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   options: LocalOption = {},
 ): AsyncIterable<readonly GlobalPinInfo[]> {
-  const { remote, tracker, self } = parts
-  yield* gatherAll(parts, { ...options, filter: 0, idleMs: RECOVER_IDLE_MS }, (peer, to) =>
+  const { remote, tracker, self } = deps
+  yield* gatherAll(deps, { ...options, filter: 0, idleMs: RECOVER_IDLE_MS }, (peer, to) =>
     peer === self ? tracker.recoverAll(to) : remote.recoverAllLocal(peer, to),
   )
 }
 
 async function* gatherAll(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   options: LocalOption & { filter: StatusFilter; idleMs: number },
   ask: StatusStream,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
-  const { self, consensus, settings, state, clock, troubles } = parts
+  const { self, consensus, settings, state, clock, troubles } = deps
   const { filter } = options
   if (options.local || settings.followerMode) {
     for await (const infos of ask(self, options)) yield infos.map((info) => globalOf([info]))
@@ -150,20 +146,20 @@ async function* gatherAll(
       const pin = await state.get(cid)
       if (pin !== undefined && !isEverywhere(pin) && !pin.allocations.includes(peer)) {
         const remoteMatches = filter === 0 || (filter & TrackerStatus.remote) !== 0
-        return remoteMatches ? statusFor(parts, peer, cid, pin, { status: TrackerStatus.remote }) : undefined
+        return remoteMatches ? statusFor(deps, peer, cid, pin, { status: TrackerStatus.remote }) : undefined
       }
-      return unreachable(parts, peer, cid, pin, err)
+      return unreachable(deps, peer, cid, pin, err)
     },
     onFailure: (peer, err) => troubles.met(peer, 'tell its statuses', err),
   })
 }
 
-const unreachable = (parts: ClusterParts, peer: PeerId, cid: CidText, pin: Pin | undefined, err: unknown): PinInfo =>
-  statusFor(parts, peer, cid, pin, { status: TrackerStatus.clusterError, error: errorText(err) })
+const unreachable = (deps: ClusterDeps, peer: PeerId, cid: CidText, pin: Pin | undefined, err: unknown): PinInfo =>
+  statusFor(deps, peer, cid, pin, { status: TrackerStatus.clusterError, error: errorText(err) })
 
 /** A status that this peer tells for another one. Names and addresses are from its last ping. */
 function statusFor(
-  { monitor, clock }: ClusterParts,
+  { monitor, clock }: ClusterDeps,
   peer: PeerId,
   cid: CidText,
   pin: Pin | undefined,

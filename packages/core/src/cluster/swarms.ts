@@ -1,10 +1,10 @@
 import type { Clock, IpfsConnector, Logger, Metric, PeerAddresses, PeerId, Startable } from '@cluster/interface'
-import { fromOutside, throughMapping } from '@cluster/peerstore'
+import { withoutLoopback, withPortMapping } from '@cluster/peerstore'
 import type { PubSubMonitor } from '../monitor/monitor.ts'
 import { decodePing } from './identity.ts'
 import { Loop } from './loop.ts'
 
-export interface SwarmLinksParts {
+export interface SwarmLinksDeps {
   self: PeerId
   ipfs: Pick<IpfsConnector, 'connectSwarms' | 'swarmPeers' | 'askedPeers'>
   monitor: Pick<PubSubMonitor, 'latest' | 'onMetric'>
@@ -25,14 +25,14 @@ export interface SwarmLinksParts {
  * is connected at once.
  */
 export class SwarmLinks implements Startable {
-  readonly #parts: SwarmLinksParts
+  readonly #deps: SwarmLinksDeps
   readonly #loop: Loop
   readonly #seen = new Map<PeerId, string>()
   #unsubscribe: (() => void) | undefined
 
-  constructor(parts: SwarmLinksParts) {
-    this.#parts = parts
-    const { intervalMs, clock, logger } = parts
+  constructor(deps: SwarmLinksDeps) {
+    this.#deps = deps
+    const { intervalMs, clock, logger } = deps
     const run = async (signal: AbortSignal) => {
       await this.#connectMissing(signal)
       return undefined
@@ -41,8 +41,8 @@ export class SwarmLinks implements Startable {
   }
 
   async start(): Promise<void> {
-    if (this.#parts.intervalMs === 0) return
-    this.#unsubscribe = this.#parts.monitor.onMetric((metric) => this.#heard(metric))
+    if (this.#deps.intervalMs === 0) return
+    this.#unsubscribe = this.#deps.monitor.onMetric((metric) => this.#heard(metric))
     await this.#loop.start()
   }
 
@@ -56,17 +56,17 @@ export class SwarmLinks implements Startable {
    * content.
    */
   connectNow(): void {
-    if (this.#parts.intervalMs > 0) this.#loop.trigger()
+    if (this.#deps.intervalMs > 0) this.#loop.trigger()
   }
 
   #heard({ name, peer, value }: Metric): void {
-    if (name !== 'ping' || peer === this.#parts.self || this.#seen.get(peer) === value) return
+    if (name !== 'ping' || peer === this.#deps.self || this.#seen.get(peer) === value) return
     this.#seen.set(peer, value)
     this.#loop.trigger()
   }
 
   async #connectMissing(signal: AbortSignal): Promise<void> {
-    const { ipfs, monitor, members, addresses, self, onConnected } = this.#parts
+    const { ipfs, monitor, members, addresses, self, onConnected } = this.#deps
     const current = new Set(members())
     for (const peer of this.#seen.keys()) if (!current.has(peer)) this.#seen.delete(peer)
     const pings = monitor.latest('ping').filter(({ peer }) => peer !== self)
@@ -78,7 +78,7 @@ export class SwarmLinks implements Startable {
       if (ipfsId === undefined || connected.has(ipfsId)) return []
       const told = ipfsAddresses.map((address) => (address.includes('/p2p/') ? address : `${address}/p2p/${ipfsId}`))
       // The IPFS node is on the machine of its cluster peer. So the addresses of that peer help to reach it.
-      return [...fromOutside(told), ...throughMapping(told, addresses.addressesOf(peer))]
+      return [...withoutLoopback(told), ...withPortMapping(told, addresses.addressesOf(peer))]
     })
     if (found.length === 0) return
     await ipfs.connectSwarms(found, { signal, isLasting: true })

@@ -4,54 +4,54 @@ import { Reconciler } from '../reconciler/reconciler.ts'
 import { HealthMonitor } from '../replicas/health.ts'
 import { AUDIT_INTERVAL_MS, Auditor } from './auditor.ts'
 import { type IntervalKey, LIVE_SETTINGS, type LiveSettings } from './config.ts'
+import type { ClusterDeps } from './deps.ts'
 import { unpinExpired } from './expiry.ts'
 import { decodePing } from './identity.ts'
 import { tasksLeft } from './liveness.ts'
 import { Loop } from './loop.ts'
 import { MetricsPush } from './metrics-push.ts'
-import type { ClusterParts } from './parts.ts'
 
 /** The background work of a peer. */
 export class Tasks implements Startable {
   readonly push: MetricsPush
   readonly health: HealthMonitor
   readonly reconciler: Reconciler
-  readonly #parts: ClusterParts
+  readonly #deps: ClusterDeps
   readonly #all: readonly Startable[]
   /** The tasks whose interval may change. */
   readonly #timed: readonly { readonly key: IntervalKey; readonly task: Loop }[]
   #isRunning = false
 
-  constructor(parts: ClusterParts) {
-    this.#parts = parts
-    const { settings, clock, logger, tracker, replicas } = parts
+  constructor(deps: ClusterDeps) {
+    this.#deps = deps
+    const { settings, clock, logger, tracker, replicas } = deps
     this.push = new MetricsPush({
-      ...parts,
+      ...deps,
       pingIntervalMs: settings.monitorPingIntervalMs,
       leavesToOthers: () => tasksLeft(settings),
       isInSync: () => replicas.reporter.isInSync,
     })
-    this.reconciler = new Reconciler(parts)
-    this.health = new HealthMonitor(parts, () => this.reconciler.wake({ isUrgent: false }))
+    this.reconciler = new Reconciler(deps)
+    this.health = new HealthMonitor(deps, () => this.reconciler.wake({ isUrgent: false }))
     const loop = (name: string, intervalMs: number | (() => number), run: (signal: AbortSignal) => Promise<void>) =>
       new Loop({ name, intervalMs, clock, logger, run: async (signal) => void (await run(signal)) })
     const timed = (name: string, key: IntervalKey, run: (signal: AbortSignal) => Promise<void>) => ({
       key,
       task: loop(name, () => settings[key], run),
     })
-    const auditor = new Auditor(parts)
+    const auditor = new Auditor(deps)
     this.#timed = [
       timed('recover', 'pinRecoverIntervalMs', (signal) => drain(tracker.recoverAll({ signal }))),
-      timed('expiry', 'stateSyncIntervalMs', (signal) => unpinExpired(parts, signal, parts.steadyClock)),
+      timed('expiry', 'stateSyncIntervalMs', (signal) => unpinExpired(deps, signal, deps.steadyClock)),
     ]
     this.#all = [
       replicas.reporter,
       this.push,
-      parts.capacity,
-      parts.comparison,
+      deps.capacity,
+      deps.comparison,
       ...this.#timed.map(({ task }) => task),
       loop('verify', AUDIT_INTERVAL_MS, (signal) => auditor.run(signal)),
-      new HistoryMaintenance(parts),
+      new HistoryMaintenance(deps),
       this.reconciler,
       this.health,
     ]
@@ -70,7 +70,7 @@ export class Tasks implements Startable {
 
   /** A task whose interval has changed runs now. */
   configure(next: LiveSettings): void {
-    const { settings } = this.#parts
+    const { settings } = this.#deps
     const due = this.#timed.filter(({ key }) => next[key] !== settings[key])
     for (const key of LIVE_SETTINGS) Object.assign(settings, { [key]: next[key] })
     if (!this.#isRunning) return
@@ -81,17 +81,17 @@ export class Tasks implements Startable {
   }
 
   #listen(): void {
-    const { self, monitor, consensus, upkeep, replicas, capacity } = this.#parts
+    const { self, monitor, consensus, adminStates, replicas, capacity } = this.#deps
     monitor.onMetric((metric) => capacity.members.observe(metric))
     monitor.onMetric(({ name, peer, value }) => {
       if (name !== 'ping' || peer === self || !consensus.peers().includes(peer)) return
       const ping = decodePing(value)
-      upkeep.hear(ping.upkeep)
+      adminStates.hear(ping.upkeep)
       const report = replicas.reports.get(peer)
       const isNews = report?.kind === 'current' && report.isInSync !== (ping.isInSync === true)
       if (report === undefined || isNews) this.health.soon()
     })
-    upkeep.onNews(() => {
+    adminStates.onNews(() => {
       // The others hear of it at once, and of the metrics of a peer that is not drained any more.
       this.push.again()
       if (this.#isRunning) this.reconciler.wake({ isUrgent: true })

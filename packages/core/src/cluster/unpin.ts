@@ -13,20 +13,20 @@ import { asOperation } from '../history/operation.ts'
 import { isIpfsAway } from '../ipfs-away.ts'
 import { isPart, type Needs, needsOf, versionOf, withNeeds } from '../part-needs.ts'
 import { mayBeTopOnly, partsOf, pinWhole, READ_MS } from './cluster-dag.ts'
+import type { ClusterDeps } from './deps.ts'
 import { tellUnpin } from './log-lines.ts'
 import { changePart, hasKilledAdd, liveAddsOf, type PartChange } from './part-changes.ts'
-import type { ClusterParts } from './parts.ts'
 import { catchUp, refuseFollower, storedPin } from './pin.ts'
 
 /** Milliseconds for reading a cluster DAG. After that it counts as lost. */
 const SEARCH_MS = 60_000
 
 /** Unpins a CID, and gives the pin that it had. For a meta pin, its shards and its cluster DAG are unpinned, too. */
-export async function unpinCid(parts: ClusterParts, cid: CidText, options: ChangeOptions = {}): Promise<Pin> {
-  refuseFollower(parts)
-  const pin = await storedPin(parts, cid, options)
-  await unpinRoot(parts, pin, asOperation(parts, 'unpin', options))
-  tellUnpin(parts, pin, options)
+export async function unpinCid(deps: ClusterDeps, cid: CidText, options: ChangeOptions = {}): Promise<Pin> {
+  refuseFollower(deps)
+  const pin = await storedPin(deps, cid, options)
+  await unpinRoot(deps, pin, asOperation(deps, 'unpin', options))
+  tellUnpin(deps, pin, options)
   return pin
 }
 
@@ -36,49 +36,49 @@ export interface UnpinOptions extends WriteOptions {
 }
 
 /** Unpins the parts first. If this is interrupted, the root is still there, and only the root leads to the parts. */
-export async function unpinRoot(parts: ClusterParts, pin: Pin, options: UnpinOptions): Promise<void> {
+export async function unpinRoot(deps: ClusterDeps, pin: Pin, options: UnpinOptions): Promise<void> {
   if (isPart(pin)) {
     const what = pin.type === PinType.shard ? 'a shard' : 'a Cluster DAG'
     throw new ClusterError('PIN_INVALID', {
       why: `cannot unpin ${what} directly. Unpin content root CID instead`,
     })
   }
-  if (pin.type === PinType.meta) await unpinParts(parts, pin, options)
+  if (pin.type === PinType.meta) await unpinParts(deps, pin, options)
   const { isWanted } = options
   // The request of a user is done in any case, even if others have written the pin meanwhile.
   const write = isWanted === undefined ? pin : async (to: AbortOptions) => ((await isWanted(to)) ? pin : undefined)
-  await parts.consensus.logUnpin(write, options)
+  await deps.consensus.logUnpin(write, options)
 }
 
 const always = async (): Promise<boolean> => true
 
-export async function unpinPath(parts: ClusterParts, path: string, options: ChangeOptions = {}): Promise<Pin> {
-  return unpinCid(parts, await parts.ipfs.resolve(path, options), options)
+export async function unpinPath(deps: ClusterDeps, path: string, options: ChangeOptions = {}): Promise<Pin> {
+  return unpinCid(deps, await deps.ipfs.resolve(path, options), options)
 }
 
 /** Unpins the parts of a meta pin, except parts that other roots or running adds need. */
-export async function unpinParts(parts: ClusterParts, meta: Pin, options: UnpinOptions): Promise<void> {
-  const dag = meta.reference === undefined ? undefined : await parts.state.get(meta.reference)
+export async function unpinParts(deps: ClusterDeps, meta: Pin, options: UnpinOptions): Promise<void> {
+  const dag = meta.reference === undefined ? undefined : await deps.state.get(meta.reference)
   // If this is interrupted, the whole cluster DAG is needed to find the other shards.
-  if (dag !== undefined && mayBeTopOnly(dag)) await pinWhole(parts, [dag], options)
-  const own = await ownParts(parts, meta, options)
-  if (own.isLost) await settleParts(parts, [own.reference], { ...options, rootsNeed: async () => new Set() })
-  else await settleParts(parts, own.cids, { ...options, rootsNeed: () => partsOfRoots(parts, options, meta) })
+  if (dag !== undefined && mayBeTopOnly(dag)) await pinWhole(deps, [dag], options)
+  const own = await ownDeps(deps, meta, options)
+  if (own.isLost) await settleParts(deps, [own.reference], { ...options, rootsNeed: async () => new Set() })
+  else await settleParts(deps, own.cids, { ...options, rootsNeed: () => partsOfRoots(deps, options, meta) })
 }
 
 /**
  * Cleans up after adds whose peer was killed. Their parts are unpinned, unless a root needs them: the add may have
  * pinned its root before.
  */
-export async function endKilledAdds(parts: ClusterParts, pins: readonly Pin[], options: AbortOptions): Promise<void> {
-  const cids = pins.filter((pin) => hasKilledAdd(parts, pin)).map(({ cid }) => cid)
+export async function endKilledAdds(deps: ClusterDeps, pins: readonly Pin[], options: AbortOptions): Promise<void> {
+  const cids = pins.filter((pin) => hasKilledAdd(deps, pin)).map(({ cid }) => cid)
   const rootsNeed = async () => {
-    const rooted = await partsOfRoots(parts, options)
+    const rooted = await partsOfRoots(deps, options)
     // Go peers pin the shards before the root, too, so a shard may be waiting for its root.
     const before = pins.filter((pin) => needsOf(pin).isRooted).map(({ cid }) => cid)
     return new Set([...rooted, ...before])
   }
-  await settleParts(parts, cids, { ...options, rootsNeed })
+  await settleParts(deps, cids, { ...options, rootsNeed })
 }
 
 interface SettleOptions extends UnpinOptions {
@@ -90,18 +90,18 @@ interface SettleOptions extends UnpinOptions {
  * Unpins the parts that no root and no running add needs. If a part has changed since the roots were read, it is looked
  * at again.
  */
-async function settleParts(parts: ClusterParts, cids: readonly CidText[], options: SettleOptions): Promise<void> {
+async function settleParts(deps: ClusterDeps, cids: readonly CidText[], options: SettleOptions): Promise<void> {
   const { isWanted = always, rootsNeed } = options
   let left = cids
   while (left.length > 0) {
-    await catchUp(parts, options)
+    await catchUp(deps, options)
     const seen = new Map<CidText, Pin>()
     for (const cid of left) {
-      const part = await parts.state.get(cid)
+      const part = await deps.state.get(cid)
       if (part !== undefined) seen.set(cid, part)
     }
     // This must come before the roots are read. If an add is killed later, it may have pinned its root meanwhile.
-    const adds = new Map([...seen].map(([cid, part]) => [cid, liveAddsOf(parts, part)]))
+    const adds = new Map([...seen].map(([cid, part]) => [cid, liveAddsOf(deps, part)]))
     const rooted = await rootsNeed()
     const changed: CidText[] = []
     for (const [cid, part] of seen) {
@@ -114,7 +114,7 @@ async function settleParts(parts: ClusterParts, cids: readonly CidText[], option
         const isNeeded = needs.isRooted || needs.adds.length > 0
         return { type: isNeeded ? 'pin' : 'unpin', pin: withNeeds(stored, stored, needs) }
       }
-      await changePart(parts, cid, decide, options)
+      await changePart(deps, cid, decide, options)
     }
     left = changed
   }
@@ -124,17 +124,17 @@ async function settleParts(parts: ClusterParts, cids: readonly CidText[], option
 const stateOf = (part: Pin): string => `${versionOf(part)} ${part.timestamp}`
 const areSame = (a: Needs, b: Needs): boolean => a.isRooted === b.isRooted && a.adds.length === b.adds.length
 
-type OwnParts = { isLost: false; cids: readonly CidText[] } | { isLost: true; reference: CidText }
+type OwnDeps = { isLost: false; cids: readonly CidText[] } | { isLost: true; reference: CidText }
 
 /**
  * Finds the parts of a meta pin. If the cluster DAG is lost, this says so: then the root can still be unpinned, but its
  * shards cannot be found.
  */
-async function ownParts(parts: ClusterParts, meta: Pin, options: AbortOptions): Promise<OwnParts> {
-  const { ipfs, clock, logger } = parts
+async function ownDeps(deps: ClusterDeps, meta: Pin, options: AbortOptions): Promise<OwnDeps> {
+  const { ipfs, clock, logger } = deps
   const { cid, reference } = meta
   try {
-    return { isLost: false, cids: await within(clock, SEARCH_MS, options, (to) => partsOf(parts, meta, to)) }
+    return { isLost: false, cids: await within(clock, SEARCH_MS, options, (to) => partsOf(deps, meta, to)) }
   } catch (err) {
     options.signal?.throwIfAborted()
     // If IPFS does not answer, it may still have the cluster DAG.
@@ -152,13 +152,13 @@ async function ownParts(parts: ClusterParts, meta: Pin, options: AbortOptions): 
  * All parts that the roots need, except those of `except`. Different versions of the same data can share shards. If the
  * cluster DAG of a root cannot be read, this throws, since that root could need any part.
  */
-async function partsOfRoots(parts: ClusterParts, options: AbortOptions, except?: Pin): Promise<ReadonlySet<CidText>> {
+async function partsOfRoots(deps: ClusterDeps, options: AbortOptions, except?: Pin): Promise<ReadonlySet<CidText>> {
   const found = new Set<CidText>()
-  await catchUp(parts, options)
-  for await (const chunk of parts.state.list(options)) {
+  await catchUp(deps, options)
+  for await (const chunk of deps.state.list(options)) {
     for (const pin of chunk) {
       if (pin.type !== PinType.meta || (pin.cid === except?.cid && pin.reference === except.reference)) continue
-      const read = within(parts.clock, READ_MS, options, (to) => partsOf(parts, pin, to))
+      const read = within(deps.clock, READ_MS, options, (to) => partsOf(deps, pin, to))
       const cids = await read.catch((err: unknown) => {
         options.signal?.throwIfAborted()
         if (isIpfsAway(err)) throw err

@@ -15,9 +15,9 @@ import {
 } from '@cluster/interface'
 import { isIpfsAway } from '../ipfs-away.ts'
 import { partsOf } from './cluster-dag.ts'
+import type { ClusterDeps } from './deps.ts'
 import { askAll } from './fan-out.ts'
 import { decodePing } from './identity.ts'
-import type { ClusterParts } from './parts.ts'
 
 /** Unless all blocks are asked for, some blocks of so many random pins are read. */
 const SAMPLES = 1_000
@@ -32,10 +32,10 @@ const LIMIT_MS = 7 * 24 * 60 * 60 * 1_000
 
 /** Lets all peers check their pins at the same time. Gives one result for each, in the order of their answers. */
 export async function* verifyAll(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   { local = false, signal, ...wanted }: VerifyOptions & AbortOptions = {},
 ): AsyncIterable<readonly PinsetCheck[]> {
-  const { self, consensus, remote, monitor, clock, state } = parts
+  const { self, consensus, remote, monitor, clock, state } = deps
   const { cid } = wanted
   if (cid !== undefined && (await state.get(cid)) === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
   const unanswered = (peer: PeerId, err: unknown): PinsetCheck => {
@@ -45,7 +45,7 @@ export async function* verifyAll(
   }
   const ask = async (peer: PeerId, to: AbortOptions): Promise<PinsetCheck> => {
     try {
-      return await (peer === self ? verifyHere(parts, wanted, to) : remote.verifyLocal(peer, wanted, to))
+      return await (peer === self ? verifyHere(deps, wanted, to) : remote.verifyLocal(peer, wanted, to))
     } catch (err) {
       to.signal?.throwIfAborted()
       return unanswered(peer, err)
@@ -72,11 +72,11 @@ const nothingYet = (peer: PeerId, peername: string): PinsetCheck => ({
 
 /** Compares the pins of this peer with what its IPFS has, and starts repairs. */
 export async function verifyHere(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   { cid, isWhole = false }: VerifyOptions,
   options: AbortOptions = {},
 ): Promise<PinsetCheck> {
-  const { self, identity, state, tracker, random } = parts
+  const { self, identity, state, tracker, random } = deps
   const check = nothingYet(self, identity.current.peername)
   const faults: PinFault[] = []
   const notChecked = { count: 0, examples: [] as PinFault[] }
@@ -86,7 +86,7 @@ export async function verifyHere(
     if (!WANTED.has(info.status)) return
     check.pins++
     if (PENDING.has(info.status)) check.pending++
-    const finding = await findingOf(parts, info, {
+    const finding = await findingOf(deps, info, {
       isRead: isRead(),
       isWhole: isWhole || cid !== undefined,
       check,
@@ -100,7 +100,7 @@ export async function verifyHere(
     else check.more++
   }
   try {
-    const infos = cid === undefined ? tracker.statusAll(0, options) : statusesOf(parts, cid, options)
+    const infos = cid === undefined ? tracker.statusAll(0, options) : statusesOf(deps, cid, options)
     await eachOf(infos, PARALLEL, look)
   } catch (err) {
     options.signal?.throwIfAborted()
@@ -118,15 +118,11 @@ const WANTED = new Set<TrackerStatus>([
 ])
 
 /** The statuses of one pin. For sharded content these are the statuses of its parts. */
-async function* statusesOf(
-  parts: ClusterParts,
-  cid: CidText,
-  options: AbortOptions,
-): AsyncIterable<readonly PinInfo[]> {
-  const pin = await parts.state.get(cid)
+async function* statusesOf(deps: ClusterDeps, cid: CidText, options: AbortOptions): AsyncIterable<readonly PinInfo[]> {
+  const pin = await deps.state.get(cid)
   if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
-  const cids = pin.type === PinType.meta ? await partsOf(parts, pin, options) : [cid]
-  for (const each of cids) yield [await parts.tracker.status(each, options)]
+  const cids = pin.type === PinType.meta ? await partsOf(deps, pin, options) : [cid]
+  for (const each of cids) yield [await deps.tracker.status(each, options)]
 }
 
 interface Look {
@@ -142,14 +138,10 @@ interface Finding {
 }
 
 /** What is wrong with a pin, or why that is not known; undefined if nothing was found. */
-async function findingOf(
-  parts: ClusterParts,
-  { cid, status, error }: PinInfo,
-  look: Look,
-): Promise<Finding | undefined> {
-  const { tracker } = parts
+async function findingOf(deps: ClusterDeps, { cid, status, error }: PinInfo, look: Look): Promise<Finding | undefined> {
+  const { tracker } = deps
   const hasFailed = status === TrackerStatus.unexpectedlyUnpinned || status === TrackerStatus.pinError
-  const found = hasFailed || status === TrackerStatus.pinned ? await readPin(parts, cid, look) : undefined
+  const found = hasFailed || status === TrackerStatus.pinned ? await readPin(deps, cid, look) : undefined
   if (hasFailed) {
     // IPFS does not fetch a block that it has, so a corrupt one would make every attempt fail.
     if (typeof found === 'object' && found.hasCorruptBlock) await tracker.mend(cid)
@@ -166,7 +158,7 @@ async function findingOf(
 
 /** Returns what was read, or why reading has failed. Undefined if the pin is not among those to read. */
 async function readPin(
-  { state, ipfs }: ClusterParts,
+  { state, ipfs }: ClusterDeps,
   cid: CidText,
   { isRead, isWhole, check, options }: Look,
 ): Promise<ReadBack | string | undefined> {

@@ -5,7 +5,7 @@ import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { Membership } from './membership.ts'
 import { whileLeads } from './while-leads.ts'
 
-export interface ConsistentReadParts {
+export interface ConsistentReadDeps {
   readonly raft: Pick<RaftNode, 'id' | 'appliedIndex' | 'readIndex' | 'waitApplied' | 'nextTick'>
   readonly membership: Pick<Membership, 'leader' | 'onLook' | 'whenLeader' | 'missing'>
   readonly remote: Pick<RemotePeers, 'readIndex'>
@@ -23,12 +23,12 @@ const UNKNOWN: readonly string[] = ['RPC_NOT_AUTHORIZED', 'RPC_FAILED']
  * Resolves when this peer has applied everything that was acknowledged before the call: what is read after that is
  * linearizable (raft dissertation 6.4). Throws NO_LEADER, CATCHING_UP, NO_CONSISTENT_READ.
  */
-export async function readBarrier(parts: ConsistentReadParts, options: AbortOptions = {}): Promise<void> {
-  const { raft, membership, clock, waitForLeaderMs } = parts
+export async function readBarrier(deps: ConsistentReadDeps, options: AbortOptions = {}): Promise<void> {
+  const { raft, membership, clock, waitForLeaderMs } = deps
   const deadline = new Deadline(clock, waitForLeaderMs, options)
   let target: number | undefined
   try {
-    target = await leaderIndex(parts, deadline)
+    target = await leaderIndex(deps, deadline)
     await raft.waitApplied(target, deadline)
   } catch (err) {
     if (!deadline.hasPassed || options.signal?.aborted || isClusterError(err)) throw err
@@ -41,12 +41,12 @@ export async function readBarrier(parts: ConsistentReadParts, options: AbortOpti
   }
 }
 
-async function leaderIndex(parts: ConsistentReadParts, deadline: Deadline): Promise<number> {
-  const { raft, membership } = parts
+async function leaderIndex(deps: ConsistentReadDeps, deadline: Deadline): Promise<number> {
+  const { raft, membership } = deps
   for (;;) {
     const leader = await membership.whenLeader(deadline)
     try {
-      return await indexOf(parts, leader, deadline)
+      return await indexOf(deps, leader, deadline)
     } catch (err) {
       if (!isOneOf(err, AGAIN)) throw err
       await raft.nextTick(deadline)
@@ -54,8 +54,8 @@ async function leaderIndex(parts: ConsistentReadParts, deadline: Deadline): Prom
   }
 }
 
-async function indexOf(parts: ConsistentReadParts, leader: PeerId, options: AbortOptions): Promise<number> {
-  const { raft, remote, membership } = parts
+async function indexOf(deps: ConsistentReadDeps, leader: PeerId, options: AbortOptions): Promise<number> {
+  const { raft, remote, membership } = deps
   if (leader === raft.id) return ownReadIndex(raft, options)
   try {
     return await whileLeads(membership, leader, options, (asked) => remote.readIndex(leader, asked))

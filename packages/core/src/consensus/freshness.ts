@@ -2,7 +2,7 @@ import type { Clock, StateAge } from '@cluster/interface'
 import type { Index, RaftNode, Term } from '@cluster/raft'
 import type { CommitWatch } from './commit-watch.ts'
 
-export interface FreshnessParts {
+export interface FreshnessDeps {
   readonly raft: Pick<RaftNode, 'isLeader' | 'appliedIndex' | 'onChange' | 'status'>
   readonly watch: CommitWatch
   readonly clock: Clock
@@ -13,7 +13,7 @@ export interface FreshnessParts {
  * that is cut off, or whose disk is full, it grows.
  */
 export class Freshness {
-  readonly #parts: FreshnessParts
+  readonly #deps: FreshnessDeps
   readonly #unsubscribe: readonly (() => void)[]
   /** When this peer last had everything that was committed, as monotonic time. */
   #freshAt: number | undefined
@@ -22,9 +22,9 @@ export class Freshness {
   /** Since when this peer leads. Its pinset has no age once it has applied what was in its log then. */
   #lead: { readonly term: Term; readonly from: Index } | undefined
 
-  constructor(parts: FreshnessParts) {
-    this.#parts = parts
-    const { raft, watch, clock } = parts
+  constructor(deps: FreshnessDeps) {
+    this.#deps = deps
+    const { raft, watch, clock } = deps
     this.#unsubscribe = [
       watch.onCommit((index) => this.#heard(index)),
       raft.onChange(({ role, term }) => {
@@ -37,7 +37,7 @@ export class Freshness {
   }
 
   now(): StateAge {
-    const { raft, clock } = this.#parts
+    const { raft, clock } = this.#deps
     const { appliedIndex } = raft
     if (this.#isFreshLeader()) return { appliedIndex, ageMs: 0 }
     this.#settle()
@@ -49,17 +49,17 @@ export class Freshness {
   }
 
   #isFreshLeader(): boolean {
-    return this.#lead !== undefined && this.#parts.raft.appliedIndex >= this.#lead.from
+    return this.#lead !== undefined && this.#deps.raft.appliedIndex >= this.#lead.from
   }
 
   #heard(index: Index): void {
     this.#settle()
-    this.#pending ??= { index, at: this.#parts.clock.monotonic() }
+    this.#pending ??= { index, at: this.#deps.clock.monotonic() }
     this.#settle()
   }
 
   #settle(): void {
-    if (this.#pending === undefined || this.#parts.raft.appliedIndex < this.#pending.index) return
+    if (this.#pending === undefined || this.#deps.raft.appliedIndex < this.#pending.index) return
     this.#freshAt = this.#pending.at
     this.#pending = undefined
   }

@@ -21,7 +21,7 @@ export type Waiting =
   /** The leader makes it a voter when it keeps up. */
   | { readonly for: 'vote' }
 
-export interface MembershipParts {
+export interface MembershipDeps {
   readonly raft: Pick<RaftNode, 'id' | 'status' | 'leader' | 'appliedIndex' | 'onChange' | 'readIndex' | 'waitApplied'>
   readonly watch: CommitWatch
   /** Whether there is a connection to a peer now. */
@@ -31,7 +31,7 @@ export interface MembershipParts {
 
 /** Who belongs to the cluster, who leads it, and whether this peer is ready. */
 export class Membership {
-  readonly #parts: MembershipParts
+  readonly #deps: MembershipDeps
   readonly #stop = new AbortController()
   readonly #looks = new Set<() => void>()
   readonly #unsubscribe: (() => void)[]
@@ -45,16 +45,16 @@ export class Membership {
   #isRemoved = false
 
   /** The raft node must have been started. */
-  constructor(parts: MembershipParts) {
-    this.#parts = parts
+  constructor(deps: MembershipDeps) {
+    this.#deps = deps
     this.#unsubscribe = [
-      parts.raft.onChange(({ configuration }) => this.#look(configuration)),
-      parts.watch.onHeard(() => this.#look(this.#configuration)),
+      deps.raft.onChange(({ configuration }) => this.#look(configuration)),
+      deps.watch.onHeard(() => this.#look(this.#configuration)),
     ]
-    this.#look(parts.raft.status().configuration)
+    this.#look(deps.raft.status().configuration)
     // A leader that has joined while this peer was away counts when raft follows it. Without a peerset, any leader
     // counts.
-    parts.watch.heed((from) => this.isMember(from) || this.leader() === from || this.peers().length === 0)
+    deps.watch.heed((from) => this.isMember(from) || this.leader() === from || this.peers().length === 0)
   }
 
   /** Voters and non-voters of the latest configuration, sorted. */
@@ -71,17 +71,17 @@ export class Membership {
   }
 
   leader(): PeerId | undefined {
-    return this.#parts.raft.leader
+    return this.#deps.raft.leader
   }
 
   /** Members that are not connected now. */
   missing(): readonly PeerId[] {
-    const { raft, isConnected } = this.#parts
+    const { raft, isConnected } = this.#deps
     return this.peers().filter((peer) => peer !== raft.id && !isConnected(peer))
   }
 
   status(): Omit<PeerStatus, 'cluster'> {
-    const { raft } = this.#parts
+    const { raft } = this.#deps
     const stopped = {
       role: 'follower',
       leader: undefined,
@@ -156,23 +156,23 @@ export class Membership {
       onWaiting?.(now)
       await this.until(() => (waiting() === undefined ? true : undefined), options)
     }
-    await wait(() => (this.isMember(this.#parts.raft.id) ? undefined : { for: 'membership' }))
+    await wait(() => (this.isMember(this.#deps.raft.id) ? undefined : { for: 'membership' }))
     await wait(() => (this.leader() === undefined ? { for: 'leader', missing: this.missing() } : undefined))
     await this.whenCaughtUp({ ...options, ...(onWaiting && { onWaiting }) })
-    await wait(() => (this.#suffrageOf(this.#parts.raft.id) === 'voter' ? undefined : { for: 'vote' }))
+    await wait(() => (this.#suffrageOf(this.#deps.raft.id) === 'voter' ? undefined : { for: 'vote' }))
     this.#isReady = true
   }
 
   /** Whether everything is applied that was committed when this process began. */
   get isCaughtUp(): boolean {
-    return this.#target !== undefined && this.#parts.raft.appliedIndex >= this.#target
+    return this.#target !== undefined && this.#deps.raft.appliedIndex >= this.#target
   }
 
   /** Throws CATCHING_UP while a read here could miss what was acknowledged before this process began. */
   assertCaughtUp(): void {
     if (this.isCaughtUp) return
-    const { applied, lastIndex } = this.#parts.raft.status()
-    const target = this.#target ?? Math.max(this.#parts.watch.highest, lastIndex)
+    const { applied, lastIndex } = this.#deps.raft.status()
+    const target = this.#target ?? Math.max(this.#deps.watch.highest, lastIndex)
     throw new ClusterError('CATCHING_UP', { applied, target })
   }
 
@@ -181,7 +181,7 @@ export class Membership {
     onWaiting,
   }: AbortOptions & { onWaiting?: (waiting: Waiting) => void } = {}): Promise<void> {
     const options = signal === undefined ? {} : { signal }
-    const { raft } = this.#parts
+    const { raft } = this.#deps
     while (this.#target === undefined) {
       const leader = await this.whenLeader(options)
       if (this.#target !== undefined) break
@@ -208,7 +208,7 @@ export class Membership {
    * hears no leader. Empty otherwise. These voters can tell it.
    */
   successors(): readonly PeerId[] {
-    const { raft } = this.#parts
+    const { raft } = this.#deps
     if (!this.#wasMember || this.isMember(raft.id) || this.leader() !== undefined) return []
     return (this.#configuration?.servers ?? []).filter(({ suffrage }) => suffrage === 'voter').map(({ id }) => id)
   }
@@ -232,27 +232,27 @@ export class Membership {
 
   /** Takes the goal from what the first leader of this process says. What leaders say later includes later writes. */
   #takeHeardTarget(): void {
-    const { raft, watch } = this.#parts
+    const { raft, watch } = this.#deps
     if (this.#target !== undefined || watch.heard === undefined || watch.heard.from !== raft.leader) return
     this.#target = watch.heard.index
   }
 
   /** A leader has everything when it has done a consistent read. */
   async #takeOwnTarget(options: AbortOptions): Promise<void> {
-    const { raft } = this.#parts
+    const { raft } = this.#deps
     try {
       await raft.readIndex(options)
       this.#target ??= raft.appliedIndex
     } catch (err) {
       options.signal?.throwIfAborted()
-      this.#parts.logger.debug('lost the leadership before the first read', { err })
+      this.#deps.logger.debug('lost the leadership before the first read', { err })
       await this.until(() => (raft.leader === raft.id ? undefined : true), options)
     }
   }
 
   /** While entries are still missing, one of them may add this peer again. So its removal does not count yet. */
   #checkRemoved(configuration: Configuration | undefined): void {
-    const { raft, watch } = this.#parts
+    const { raft, watch } = this.#deps
     const isNew = configuration !== this.#configuration
     if (isNew) this.#peers = (configuration?.servers ?? []).map(({ id }) => id).sort()
     this.#configuration = configuration
@@ -279,7 +279,7 @@ export class Membership {
   /** Undefined if the node has stopped. */
   #raftStatus(): ReturnType<RaftNode['status']> | undefined {
     try {
-      return this.#parts.raft.status()
+      return this.#deps.raft.status()
     } catch (err) {
       if (isClusterError(err)) return undefined
       throw err

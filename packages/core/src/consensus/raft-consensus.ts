@@ -27,7 +27,7 @@ import { Promotion } from './promotion.ts'
 import { ShownHere } from './shown-here.ts'
 import { whileLeads } from './while-leads.ts'
 
-export interface RaftConsensusParts {
+export interface RaftConsensusDeps {
   readonly raft: RaftNode
   readonly membership: Membership
   readonly state: Pick<PinState, 'get' | 'onChange'>
@@ -75,25 +75,25 @@ const LEADER_ENDS = ['STOPPED', 'DISK_FAILED'] as const
  * leader changes, or cannot be reached, it tries again, until `waitForLeaderMs` has passed.
  */
 export class RaftConsensus implements Consensus {
-  readonly #parts: RaftConsensusParts
+  readonly #deps: RaftConsensusDeps
   readonly #promotion: Promotion
   readonly #partWrites: PartWrites
   readonly #latest: LatestWrites
   readonly #shown: ShownHere
   readonly asLeader: LeaderService
 
-  constructor(parts: RaftConsensusParts) {
-    this.#parts = parts
-    this.#promotion = new Promotion(parts.raft, parts.logger)
-    this.#partWrites = new PartWrites(parts.raft, parts.state)
-    this.#latest = new LatestWrites(parts.raft)
-    this.#shown = new ShownHere(parts.state, parts.clock)
+  constructor(deps: RaftConsensusDeps) {
+    this.#deps = deps
+    this.#promotion = new Promotion(deps.raft, deps.logger)
+    this.#partWrites = new PartWrites(deps.raft, deps.state)
+    this.#latest = new LatestWrites(deps.raft)
+    this.#shown = new ShownHere(deps.state, deps.clock)
     this.asLeader = {
       logPin: (pin, options) => this.#commitForAnother({ type: 'pin', pin }, options),
       logUnpin: (pin, options) => this.#commitForAnother({ type: 'unpin', pin }, options),
       addPeer: (peer, options) => this.#admit(peer, options),
       rmPeer: (peer, options) => this.#expel(peer, options),
-      readIndex: (options) => ownReadIndex(parts.raft, options),
+      readIndex: (options) => ownReadIndex(deps.raft, options),
     }
   }
 
@@ -106,7 +106,7 @@ export class RaftConsensus implements Consensus {
   }
 
   addPeer(peer: PeerId, options?: AbortOptions): Promise<void> {
-    const { remote } = this.#parts
+    const { remote } = this.#deps
     return this.#write(
       {
         here: (call) => this.asLeader.addPeer(peer, call),
@@ -117,7 +117,7 @@ export class RaftConsensus implements Consensus {
   }
 
   rmPeer(peer: PeerId, options?: AbortOptions): Promise<void> {
-    const { remote } = this.#parts
+    const { remote } = this.#deps
     return this.#write(
       {
         here: (call) => this.asLeader.rmPeer(peer, call),
@@ -128,26 +128,26 @@ export class RaftConsensus implements Consensus {
   }
 
   readBarrier(options?: AbortOptions): Promise<void> {
-    return readBarrier(this.#parts, options)
+    return readBarrier(this.#deps, options)
   }
 
   peers(): readonly PeerId[] {
-    return this.#parts.membership.peers()
+    return this.#deps.membership.peers()
   }
 
   voters(): readonly PeerId[] {
-    return this.#parts.membership.voters()
+    return this.#deps.membership.voters()
   }
 
   leader(): PeerId | undefined {
-    return this.#parts.membership.leader()
+    return this.#deps.membership.leader()
   }
 
   /** To be called before the raft node is stopped. */
   stop(): void {
     this.#promotion.stop()
     this.#shown.stop()
-    this.#parts.membership.stop()
+    this.#deps.membership.stop()
   }
 
   #log(type: 'pin' | 'unpin', pin: Pin | DecidePin, options: WriteOptions | undefined): Promise<void> {
@@ -156,7 +156,7 @@ export class RaftConsensus implements Consensus {
 
   /** `run` gets what others need to go on with the trace. Undefined if this is not traced. */
   #step(name: string, parent: string | undefined, run: (trace: string | undefined) => Promise<void>): Promise<void> {
-    const { tracing } = this.#parts
+    const { tracing } = this.#deps
     if (tracing === undefined) return run(undefined)
     return tracing.step(name, () => run(tracing.current()), { parent })
   }
@@ -167,7 +167,7 @@ export class RaftConsensus implements Consensus {
     trace: string | undefined,
     options?: WriteOptions,
   ): Promise<void> {
-    const { remote } = this.#parts
+    const { remote } = this.#deps
     const operation = options?.operation
     const method = type === 'pin' ? 'logPin' : 'logUnpin'
     const writeOf = (decided: Pin, decidedAt?: number): Write => ({
@@ -179,7 +179,7 @@ export class RaftConsensus implements Consensus {
     })
     if (typeof pin !== 'function') return this.#write(writeOf(pin), options)
     return this.#write(async (call) => {
-      const decidedAt = this.#parts.raft.appliedIndex
+      const decidedAt = this.#deps.raft.appliedIndex
       const decided = await pin(call)
       return decided && writeOf(decided, decidedAt)
     }, options)
@@ -193,7 +193,7 @@ export class RaftConsensus implements Consensus {
     next: Write | ((options: AbortOptions) => Promise<Write | undefined>),
     options: AbortOptions = {},
   ): Promise<void> {
-    const { raft, membership, clock, waitForLeaderMs, commitRetries } = this.#parts
+    const { raft, membership, clock, waitForLeaderMs, commitRetries } = this.#deps
     const deadline = new Deadline(clock, waitForLeaderMs, options)
     const call = { signal: deadline.signal }
     const answers: unknown[] = []
@@ -236,7 +236,7 @@ export class RaftConsensus implements Consensus {
 
   /** Waits until there is another leader, or the delay is over. */
   async #pause(tried: PeerId, { signal }: { signal: AbortSignal }): Promise<void> {
-    const { clock, membership, retryDelayMs } = this.#parts
+    const { clock, membership, retryDelayMs } = this.#deps
     const delay = new Deadline(clock, retryDelayMs, { signal })
     try {
       await membership.until(() => {
@@ -273,7 +273,7 @@ export class RaftConsensus implements Consensus {
     if (answer !== undefined) return answer
     if (options.signal?.aborted) return options.signal.reason
     if (!deadline.signal.aborted || isClusterError(err, 'STOPPED')) return err
-    const { membership } = this.#parts
+    const { membership } = this.#deps
     if (membership.leader() !== undefined && failure !== undefined) return failure
     const missing = [...membership.missing()]
     return new ClusterError('NO_LEADER', { waitedMs: Math.round(deadline.elapsedMs), missing }, { cause: failure })
@@ -287,7 +287,7 @@ export class RaftConsensus implements Consensus {
     await this.#step('raft: commit', options.trace, (trace) =>
       this.#commit({ type: op.type, pin: op.pin, trace, operation: options.operation }, options),
     )
-    this.#parts.raft.announceCommit(options.from)
+    this.#deps.raft.announceCommit(options.from)
   }
 
   async #commit(op: LogOp, options: LogOptions): Promise<void> {
@@ -299,10 +299,10 @@ export class RaftConsensus implements Consensus {
   }
 
   async #propose(op: LogOp, options: AbortOptions = {}): Promise<void> {
-    const { clock, onCommit } = this.#parts
+    const { clock, onCommit } = this.#deps
     const from = clock.monotonic()
     const outcome = await this.#latest.note(op.pin.cid, async () => {
-      const [result] = await this.#parts.raft.propose(commandOf(op), options)
+      const [result] = await this.#deps.raft.propose(commandOf(op), options)
       // The results come from `PinState`, which is the state machine.
       return result as ApplyOutcome
     })
@@ -324,7 +324,7 @@ export class RaftConsensus implements Consensus {
    * committed.
    */
   async #change(change: ConfChange, isDone: (isMember: boolean) => boolean, options: AbortOptions): Promise<void> {
-    const { raft } = this.#parts
+    const { raft } = this.#deps
     for (;;) {
       const { role, configuration, committedConfiguration } = raft.status()
       if (role !== 'leader') throw new ClusterError('NOT_LEADER', leaderData(raft.leader))

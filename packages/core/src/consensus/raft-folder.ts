@@ -27,7 +27,7 @@ const Beginning = z.strictObject({
 })
 
 /** A note of a peer that has no log yet, or has lost it. */
-export interface StartNote {
+export interface StartRecord {
   /** The peers with which it is to found a cluster. */
   readonly peerset: readonly PeerId[]
   /** The members of a cluster that lists this peer. It has lost its log, and must not found a cluster. */
@@ -161,11 +161,11 @@ export class RaftFolder {
   }
 
   /** Throws DATA_DAMAGED. */
-  async startNote(): Promise<StartNote | undefined> {
+  async startNote(): Promise<StartRecord | undefined> {
     return readJson(this.#startFile, Beginning)
   }
 
-  async writeStartNote({ peerset, members, isAnew, hadLog }: StartNote): Promise<void> {
+  async writeStartNote({ peerset, members, isAnew, hadLog }: StartRecord): Promise<void> {
     const note = {
       format: 1,
       peerset: [...peerset],

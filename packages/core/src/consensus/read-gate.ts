@@ -3,7 +3,7 @@ import { Deadline } from '@cluster/runtime'
 import { refuseDiverged } from '../cluster/quarantine.ts'
 import type { Membership } from './membership.ts'
 
-export interface ReadGateParts {
+export interface ReadGateDeps {
   readonly membership: Pick<Membership, 'isCaughtUp' | 'whenCaughtUp' | 'assertCaughtUp'>
   /** Set when this peer is out of service. Then all reads are refused. */
   readonly divergence?: () => PinsetDivergence | undefined
@@ -18,20 +18,20 @@ export interface ReadGateParts {
  * exist.
  */
 export class ReadGate {
-  readonly #parts: ReadGateParts
+  readonly #deps: ReadGateDeps
 
-  constructor(parts: ReadGateParts) {
-    this.#parts = parts
+  constructor(deps: ReadGateDeps) {
+    this.#deps = deps
   }
 
   get isOpen(): boolean {
-    return this.#parts.membership.isCaughtUp && this.#parts.divergence?.() === undefined
+    return this.#deps.membership.isCaughtUp && this.#deps.divergence?.() === undefined
   }
 
   async pass({ signal }: AbortOptions = {}): Promise<void> {
-    const { membership, clock, waitMs } = this.#parts
+    const { membership, clock, waitMs } = this.#deps
     if (this.isOpen) return
-    refuseDiverged(this.#parts.divergence?.())
+    refuseDiverged(this.#deps.divergence?.())
     const deadline = new Deadline(clock, waitMs, signal === undefined ? {} : { signal })
     try {
       await membership.whenCaughtUp(deadline)

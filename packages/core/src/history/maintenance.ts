@@ -1,7 +1,7 @@
 import { type AbortOptions, type Pin, pinOf, type Startable } from '@cluster/interface'
 import { sizeFromRoot } from '../capacity/root-size.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { Loop } from '../cluster/loop.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
 import { fillGap } from './sync.ts'
 
 const INTERVAL_MS = 60_000
@@ -10,7 +10,7 @@ const SOON_MS = 1_000
 
 /** Fills gaps of the history, ends grace periods, enforces the limits, and measures how much content is held. */
 export class HistoryMaintenance implements Startable {
-  readonly #parts: ClusterParts
+  readonly #deps: ClusterDeps
   readonly #loop: Loop
   #hasChanged = true
   #isRunning = false
@@ -18,9 +18,9 @@ export class HistoryMaintenance implements Startable {
   #nextExpiry = 0
   #pausedUntil = 0
 
-  constructor(parts: ClusterParts) {
-    const { clock, logger, history } = parts
-    this.#parts = parts
+  constructor(deps: ClusterDeps) {
+    const { clock, logger, history } = deps
+    this.#deps = deps
     this.#loop = new Loop({ name: 'history', intervalMs: INTERVAL_MS, clock, logger, run: (s) => this.#run(s) })
     history.onChange(() => {
       this.#hadGap ||= history.gap !== undefined
@@ -31,7 +31,7 @@ export class HistoryMaintenance implements Startable {
 
   start(): Promise<void> {
     this.#isRunning = true
-    this.#hadGap ||= this.#parts.history.gap !== undefined
+    this.#hadGap ||= this.#deps.history.gap !== undefined
     return this.#loop.start()
   }
 
@@ -40,9 +40,9 @@ export class HistoryMaintenance implements Startable {
   }
 
   async #run(signal: AbortSignal): Promise<number | undefined> {
-    const { history, tracker, capacity, clock, steadyClock, logger } = this.#parts
+    const { history, tracker, capacity, clock, steadyClock, logger } = this.#deps
     const options = { signal }
-    if (!(await fillGap(this.#parts, options))) return SOON_MS
+    if (!(await fillGap(this.#deps, options))) return SOON_MS
     // The tracker has left every unpinned CID alone during the gap.
     if (this.#hadGap) await tracker.released.unpinAll(options)
     this.#hadGap = history.gap !== undefined
@@ -66,7 +66,7 @@ export class HistoryMaintenance implements Startable {
   }
 
   async #measure(options: AbortOptions): Promise<void> {
-    const { history, tracker, capacity } = this.#parts
+    const { history, tracker, capacity } = this.#deps
     this.#hasChanged = false
     const held = { pins: 0, bytes: 0 }
     let nextExpiry = Number.POSITIVE_INFINITY
@@ -89,7 +89,7 @@ export class HistoryMaintenance implements Startable {
 
   /** 0 if the root block cannot be read or does not tell: the total is an estimate. */
   async #sizeFromRoot(pin: Pin, options: AbortOptions): Promise<number> {
-    const { ipfs, capacity } = this.#parts
+    const { ipfs, capacity } = this.#deps
     const root = await ipfs.blockGet(pin.cid, { ...options, isOffline: true }).catch(() => undefined)
     options.signal?.throwIfAborted()
     const size = root && sizeFromRoot(pin.cid, pin.maxDepth, root)

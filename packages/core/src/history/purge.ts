@@ -1,7 +1,7 @@
 import { type AbortOptions, type ChangeOptions, ClusterError, errorText, type Purged } from '@cluster/interface'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { askAll } from '../cluster/fan-out.ts'
 import { tellPurge } from '../cluster/log-lines.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
 import { refuseFollower } from '../cluster/pin.ts'
 import { completeHistory, listHistory } from './queries.ts'
 import { lacksHistory } from './sync.ts'
@@ -11,15 +11,15 @@ const PURGE_LIMIT_MS = 3_600_000
 
 /** Ends the grace period of one operation, or of all, on every peer. Go peers and earlier releases hold nothing. */
 export async function purgeAll(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   { operation, ...options }: { operation?: string | undefined } & ChangeOptions = {},
 ): Promise<readonly Purged[]> {
-  const { self, consensus, remote, clock } = parts
-  refuseFollower(parts)
-  if (operation !== undefined) await mustExist(parts, operation, options)
-  tellPurge(parts, operation, options)
+  const { self, consensus, remote, clock } = deps
+  refuseFollower(deps)
+  if (operation !== undefined) await mustExist(deps, operation, options)
+  tellPurge(deps, operation, options)
   const ask = (peer: string, to: AbortOptions) =>
-    peer === self ? purgeHere(parts, operation, to) : remote.purge(peer, operation, to)
+    peer === self ? purgeHere(deps, operation, to) : remote.purge(peer, operation, to)
   const results: Purged[] = []
   for await (const answer of askAll(consensus.peers(), ask, { ...options, clock, limitMs: PURGE_LIMIT_MS })) {
     const { peer } = answer
@@ -29,19 +29,19 @@ export async function purgeAll(
   return results.sort((a, b) => (a.peer < b.peer ? -1 : 1))
 }
 
-async function mustExist(parts: ClusterParts, operation: string, options: AbortOptions): Promise<void> {
-  for await (const _ of listHistory(parts, { ...options, operation })) return
+async function mustExist(deps: ClusterDeps, operation: string, options: AbortOptions): Promise<void> {
+  for await (const _ of listHistory(deps, { ...options, operation })) return
   throw new ClusterError('OPERATION_NOT_FOUND', { operation })
 }
 
 /** Resolves when IPFS has unpinned the content, so that garbage collection frees it. Returns the number of CIDs. */
 export async function purgeHere(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   operation: string | undefined,
   options: AbortOptions,
 ): Promise<number> {
-  const { history, tracker, capacity } = parts
-  await completeHistory(parts, options)
+  const { history, tracker, capacity } = deps
+  await completeHistory(deps, options)
   let pins = 0
   for await (const cids of history.release((hold) => (operation ?? hold.operation) === hold.operation, options)) {
     capacity.sizes.forget(cids)

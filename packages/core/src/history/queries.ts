@@ -8,7 +8,7 @@ import {
   type Pin,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import type { ClusterParts } from '../cluster/parts.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { catchUp } from '../cluster/pin.ts'
 import { refuseDiverged } from '../cluster/quarantine.ts'
 import { isPart } from '../part-needs.ts'
@@ -19,38 +19,38 @@ import { fillGap } from './sync.ts'
 const OPERATIONS_LIMIT = 100
 
 /** Resolves when the history has everything that was acknowledged before the call. Throws HISTORY_INCOMPLETE. */
-export async function completeHistory(parts: ClusterParts, options: AbortOptions): Promise<void> {
-  refuseDiverged(parts.divergence())
-  await catchUp(parts, options)
-  if (await fillGap(parts, options)) return
+export async function completeHistory(deps: ClusterDeps, options: AbortOptions): Promise<void> {
+  refuseDiverged(deps.divergence())
+  await catchUp(deps, options)
+  if (await fillGap(deps, options)) return
   throw new ClusterError('HISTORY_INCOMPLETE', { why: 'this peer is still fetching it from the others' })
 }
 
 export async function* listHistory(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   { cid, operation, ...options }: HistoryFilter & AbortOptions = {},
 ): AsyncGenerator<readonly HistoryEntry[]> {
-  await completeHistory(parts, options)
+  await completeHistory(deps, options)
   const key = cid === undefined ? undefined : cidToBytes(cid)
   const matches = (entry: StoredEntry) =>
     (operation === undefined || entry.operation.id === operation) &&
     (key === undefined || Buffer.compare(keyOfRecord(entry.record), key) === 0)
-  for await (const chunk of parts.history.entries({ ...options, isNewestFirst: true })) {
+  for await (const chunk of deps.history.entries({ ...options, isNewestFirst: true })) {
     const found = chunk.filter(matches).map((entry) => {
       const pin = formerPin(entry)
-      return { ...infoOf(parts, entry, pin), change: entry.change, pin }
+      return { ...infoOf(deps, entry, pin), change: entry.change, pin }
     })
     if (found.length > 0) yield found
   }
 }
 
 export async function listOperations(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   { limit = OPERATIONS_LIMIT, ...options }: { limit?: number } & AbortOptions = {},
 ): Promise<readonly OperationSummary[]> {
-  await completeHistory(parts, options)
+  await completeHistory(deps, options)
   const found = new Map<string, OperationSummary>()
-  for await (const chunk of parts.history.entries({ ...options, isNewestFirst: true })) {
+  for await (const chunk of deps.history.entries({ ...options, isNewestFirst: true })) {
     for (const entry of chunk) {
       const later = found.get(entry.operation.id)
       if (later === undefined && found.size >= limit) continue
@@ -58,7 +58,7 @@ export async function listOperations(
       // A bulk removal that was cut off may have unpinned only shards. It is listed, so that it can be undone.
       if (isPart(pin) && !entry.operation.hasGrace) continue
       const change = isPart(pin) ? undefined : entry.change
-      const info = infoOf(parts, entry, pin)
+      const info = infoOf(deps, entry, pin)
       found.set(info.operation, {
         ...info,
         heldUntil: later?.heldUntil ?? info.heldUntil,
@@ -70,7 +70,7 @@ export async function listOperations(
   return [...found.values()]
 }
 
-function infoOf({ history }: ClusterParts, { index, operation }: StoredEntry, { cid }: Pin): OperationInfo {
+function infoOf({ history }: ClusterDeps, { index, operation }: StoredEntry, { cid }: Pin): OperationInfo {
   const hold = history.holds.get(cid)
   const { id, command, user, time } = operation
   return {

@@ -2,8 +2,8 @@ import { type AbortOptions, type CidText, isClusterError, type PeerId } from '@c
 import { NOT_FOUND } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
 import { CidSet } from '../cid-set.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { askAll, PEER_LIMIT_MS } from '../cluster/fan-out.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
 import { refuseDiverged } from '../cluster/quarantine.ts'
 import type { HistoryPage, HistoryRequest } from '../rpc/history.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, formerPin } from './entry.ts'
@@ -17,8 +17,8 @@ export const lacksHistory = (err: unknown): boolean =>
   isClusterError(err, 'RPC_NOT_AUTHORIZED') || (isClusterError(err, 'RPC_FAILED') && err.data.why.includes(NOT_FOUND))
 
 /** The members that are Go peers or earlier releases. A member that does not answer in time is not among them. */
-export async function peersWithoutHistory(parts: ClusterParts, options: AbortOptions): Promise<readonly PeerId[]> {
-  const { consensus, remote, clock, self } = parts
+export async function peersWithoutHistory(deps: ClusterDeps, options: AbortOptions): Promise<readonly PeerId[]> {
+  const { consensus, remote, clock, self } = deps
   const lacks = (peer: PeerId, to: AbortOptions) =>
     remote.history(peer, { after: 0, through: 0 }, to).then(() => false, lacksHistory)
   const others = consensus.peers().filter((peer) => peer !== self)
@@ -28,7 +28,7 @@ export async function peersWithoutHistory(parts: ClusterParts, options: AbortOpt
 
 /** The next entries of a range, for a peer that has a gap. */
 export async function historyPage(
-  { history, clock, stateAge, divergence }: ClusterParts,
+  { history, clock, stateAge, divergence }: ClusterDeps,
   { after, through }: HistoryRequest,
   options: AbortOptions,
 ): Promise<HistoryPage> {
@@ -53,8 +53,8 @@ export async function historyPage(
  * Fetches the entries that a snapshot has skipped. The gap closes when one member has all of them, or a majority has
  * sent what it has. Returns false if it is still open.
  */
-export async function fillGap(parts: ClusterParts, options: AbortOptions): Promise<boolean> {
-  const { history, consensus, self, logger } = parts
+export async function fillGap(deps: ClusterDeps, options: AbortOptions): Promise<boolean> {
+  const { history, consensus, self, logger } = deps
   const { gap } = history
   if (gap === undefined) return true
   const members = consensus.peers()
@@ -65,7 +65,7 @@ export async function fillGap(parts: ClusterParts, options: AbortOptions): Promi
   let isComplete = false
   for (const peer of others) {
     try {
-      const last = await fetchFrom(parts, peer, gap, options)
+      const last = await fetchFrom(deps, peer, gap, options)
       truncated.push(...last.truncated)
       isComplete = last.isComplete
       if (isComplete) break
@@ -76,7 +76,7 @@ export async function fillGap(parts: ClusterParts, options: AbortOptions): Promi
       else logger.debug('cannot fetch the history', { peer, err })
     }
   }
-  if (isComplete && gap.after > 0) await holdUnexplained(parts, gap.through, options)
+  if (isComplete && gap.after > 0) await holdUnexplained(deps, gap.through, options)
   if (isComplete || 2 * answers > members.length) await history.closeGap(gap.through, { isComplete, truncated })
   return history.gap === undefined
 }
@@ -85,8 +85,8 @@ export async function fillGap(parts: ClusterParts, options: AbortOptions): Promi
  * A snapshot may come from a peer with another history, if disks were rolled back and the pinsets could not be
  * compared. Then it removes pins that nobody has unpinned.
  */
-async function holdUnexplained(parts: ClusterParts, index: number, options: AbortOptions): Promise<void> {
-  const { history, tracker, logger } = parts
+async function holdUnexplained(deps: ClusterDeps, index: number, options: AbortOptions): Promise<void> {
+  const { history, tracker, logger } = deps
   const unpinned = new CidSet()
   for await (const chunk of history.entries(options))
     for (const entry of chunk) if (entry.change === 'unpin') unpinned.add(formerPin(entry).cid)
@@ -103,7 +103,7 @@ async function holdUnexplained(parts: ClusterParts, index: number, options: Abor
 }
 
 async function fetchFrom(
-  { history, remote, clock }: ClusterParts,
+  { history, remote, clock }: ClusterDeps,
   peer: PeerId,
   { after: first, through }: HistoryRequest,
   options: AbortOptions,

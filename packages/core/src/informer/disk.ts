@@ -2,12 +2,12 @@ import type { AbortOptions, Informer, Logger, Metric } from '@cluster/interface'
 import { isFull, measureSpace, type Space, type SpaceDeps } from '../capacity/space.ts'
 import { isIpfsAway } from '../ipfs-away.ts'
 import type { DiskConfig } from './config.ts'
-import { type InformerParts, metricOf } from './metric.ts'
+import { type InformerDeps, metricOf } from './metric.ts'
 
 /** A weight is a signed integer of 64 bits. The space of a repository without a limit would not fit into it. */
 const WEIGHT_MAX = 2n ** 63n - 1n
 
-export interface DiskInformerParts extends InformerParts, SpaceDeps {
+export interface DiskInformerDeps extends InformerDeps, SpaceDeps {
   /** Called with each measurement of the free space. */
   onSpace?: (space: Space) => void
   logger: Logger
@@ -17,33 +17,33 @@ export interface DiskInformerParts extends InformerParts, SpaceDeps {
 export class DiskInformer implements Informer {
   readonly names: readonly string[]
   readonly ttlMs: number
-  readonly #parts: DiskInformerParts
+  readonly #deps: DiskInformerDeps
   readonly #reserveBytes: number | undefined
   #failed = false
   #full = false
 
-  constructor(config: DiskConfig, parts: DiskInformerParts) {
+  constructor(config: DiskConfig, deps: DiskInformerDeps) {
     this.names = [config.metric_type]
     this.ttlMs = config.metric_ttl
     this.#reserveBytes = config.reserve_bytes
-    this.#parts = parts
+    this.#deps = deps
   }
 
   async metrics(options: AbortOptions = {}): Promise<readonly Metric[]> {
     const [name = ''] = this.names
     const measured = await this.#measure(name, options)
-    return [metricOf(this.#parts, name, this.ttlMs, measured)]
+    return [metricOf(this.#deps, name, this.ttlMs, measured)]
   }
 
   async #measure(name: string, options: AbortOptions): Promise<{ value: string; weight: bigint } | undefined> {
-    const { ipfs, onSpace, logger } = this.#parts
+    const { ipfs, onSpace, logger } = this.#deps
     try {
       if (name === 'reposize') {
         const { repoSize } = await ipfs.repoStat(options)
         this.#failed = false
         return { value: String(repoSize), weight: -repoSize }
       }
-      const space = await measureSpace(this.#parts, this.#reserveBytes, options)
+      const space = await measureSpace(this.#deps, this.#reserveBytes, options)
       const { free } = space
       this.#failed = false
       onSpace?.(space)

@@ -1,6 +1,6 @@
 import type { Informer, PinTracker } from '@cluster/interface'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from './config.ts'
-import { DiskInformer, type DiskInformerParts } from './disk.ts'
+import { DiskInformer, type DiskInformerDeps } from './disk.ts'
 import { PinQueueInformer } from './pin-queue.ts'
 import { TagsInformer } from './tags.ts'
 
@@ -13,7 +13,7 @@ interface InformerSettings {
 /** The informers that the settings enable. */
 export function informersOf(
   { disk, tags, pinQueue }: InformerSettings,
-  deps: DiskInformerParts & { tracker: Pick<PinTracker, 'pinQueueSize'> },
+  deps: DiskInformerDeps & { tracker: Pick<PinTracker, 'pinQueueSize'> },
 ): Informer[] {
   const informers: Informer[] = []
   if (disk) informers.push(new DiskInformer(disk, { ...deps, logger: deps.logger.child('diskinfo') }))

@@ -1,13 +1,13 @@
 import { type Clock, type Metric, nanosOf, type PeerId } from '@cluster/interface'
 
-export interface InformerParts {
+export interface InformerDeps {
   self: PeerId
   clock: Clock
 }
 
 /** A metric of this peer. Without a value it is not valid. */
 export const metricOf = (
-  { self, clock }: InformerParts,
+  { self, clock }: InformerDeps,
   name: string,
   ttlMs: number,
   of: { value: string; weight?: bigint; partitionable?: boolean } | undefined,

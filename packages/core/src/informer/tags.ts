@@ -1,17 +1,17 @@
 import type { Informer, Metric } from '@cluster/interface'
 import type { TagsConfig } from './config.ts'
-import { type InformerParts, metricOf } from './metric.ts'
+import { type InformerDeps, metricOf } from './metric.ts'
 
 /** The tags of this peer, by which the allocator spreads pins over groups of peers. */
 export class TagsInformer implements Informer {
   readonly ttlMs: number
   #tags: TagsConfig['tags']
-  readonly #parts: InformerParts
+  readonly #deps: InformerDeps
 
-  constructor(config: TagsConfig, parts: InformerParts) {
+  constructor(config: TagsConfig, deps: InformerDeps) {
     this.ttlMs = config.metric_ttl
     this.#tags = config.tags
-    this.#parts = parts
+    this.#deps = deps
   }
 
   get names(): readonly string[] {
@@ -26,7 +26,7 @@ export class TagsInformer implements Informer {
 
   async metrics(): Promise<readonly Metric[]> {
     const tags = Object.entries(this.#tags)
-    if (tags.length === 0) return [metricOf(this.#parts, 'tag:none', this.ttlMs, undefined)]
-    return tags.map(([tag, value]) => metricOf(this.#parts, `tag:${tag}`, this.ttlMs, { value, partitionable: true }))
+    if (tags.length === 0) return [metricOf(this.#deps, 'tag:none', this.ttlMs, undefined)]
+    return tags.map(([tag, value]) => metricOf(this.#deps, `tag:${tag}`, this.ttlMs, { value, partitionable: true }))
   }
 }

@@ -1,7 +1,7 @@
 import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError, errorText } from '@cluster/interface'
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import { logRecords } from './log-file.ts'
 import { liveFiles } from './manifest.ts'
 import { tableBlocks } from './table-file.ts'
@@ -90,6 +90,6 @@ const inTurns = async <T, R>(work: Generator<T, R>, sizeOf: (item: T) => number)
     done += sizeOf(next.value)
     if (done < BYTES_AT_ONCE) continue
     done = 0
-    await nextTurn()
+    await yieldToEventLoop()
   }
 }

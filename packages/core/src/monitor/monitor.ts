@@ -31,7 +31,7 @@ export interface MetricCodec {
   decode(data: Uint8Array): Metric
 }
 
-export interface MonitorParts {
+export interface MonitorDeps {
   self: PeerId
   members: () => readonly PeerId[]
   pubsub: PubSub
@@ -49,7 +49,7 @@ export interface MonitorParts {
 
 /** Publishes metrics, and keeps the latest ones of all peers. Gives an alert when a metric of a member has expired. */
 export class PubSubMonitor implements Monitor {
-  readonly #parts: MonitorParts
+  readonly #deps: MonitorDeps
   readonly #store = new MetricStore()
   readonly #metricListeners = new Set<(metric: Metric) => void>()
   readonly #alertListeners = new Set<(alert: Alert) => void>()
@@ -58,12 +58,12 @@ export class PubSubMonitor implements Monitor {
   readonly #silent = new Map<PeerId, number>()
   #timer: Timer | undefined
 
-  constructor(parts: MonitorParts) {
-    this.#parts = parts
+  constructor(deps: MonitorDeps) {
+    this.#deps = deps
   }
 
   async start(): Promise<void> {
-    this.#parts.pubsub.subscribe(METRICS_TOPIC, (data, from) => this.#message(data, from))
+    this.#deps.pubsub.subscribe(METRICS_TOPIC, (data, from) => this.#message(data, from))
     this.#schedule()
   }
 
@@ -72,7 +72,7 @@ export class PubSubMonitor implements Monitor {
   }
 
   receive(metric: Metric): void {
-    const { clock, ttlMs, logger, self } = this.#parts
+    const { clock, ttlMs, logger, self } = this.#deps
     const { name, peer } = metric
     if (!this.#hasRoomFor(metric)) return
     const arrivedAt = clock.monotonic()
@@ -95,7 +95,7 @@ export class PubSubMonitor implements Monitor {
   }
 
   async publish(metric: Metric): Promise<void> {
-    const { pubsub, codec, logger } = this.#parts
+    const { pubsub, codec, logger } = this.#deps
     if (!metric.valid) {
       logger.warn('a metric that is not valid is not published', { name: metric.name })
       return
@@ -105,9 +105,9 @@ export class PubSubMonitor implements Monitor {
   }
 
   latest(name: string): readonly Metric[] {
-    const now = this.#parts.clock.monotonic()
+    const now = this.#deps.clock.monotonic()
     const good: Metric[] = []
-    for (const peer of [...this.#parts.members()].sort()) {
+    for (const peer of [...this.#deps.members()].sort()) {
       const stored = this.#store.get(name, peer)
       if (stored?.metric.valid && stored.lapsesAt > now) good.push(stored.metric)
     }
@@ -134,7 +134,7 @@ export class PubSubMonitor implements Monitor {
   #message(data: Uint8Array, from: PeerId): void {
     try {
       if (data.length > MESSAGE_MAX) throw new Error(`${data.length} bytes`)
-      const metric = this.#parts.codec.decode(withoutOldPrefix(data))
+      const metric = this.#deps.codec.decode(withoutOldPrefix(data))
       // A peer can put any peer id into a metric. Only the metrics that a peer sends about itself count.
       if (metric.peer !== from) throw new Error(`a metric of ${metric.peer}, signed by ${from}`)
       this.receive(metric)
@@ -145,13 +145,13 @@ export class PubSubMonitor implements Monitor {
 
   /** Limits metrics of peers that are no members: with the secret, anybody could send them from any number of ids. */
   #hasRoomFor({ name, peer }: Metric): boolean {
-    const members = new Set(this.#parts.members())
+    const members = new Set(this.#deps.members())
     if (members.has(peer) || this.#store.get(name, peer) !== undefined) return true
     return this.#store.countWithout(members) < STRANGE_MAX
   }
 
   #schedule(): void {
-    const { clock, checkIntervalMs } = this.#parts
+    const { clock, checkIntervalMs } = this.#deps
     const from = clock.monotonic()
     this.#timer = clock.schedule(checkIntervalMs, () => {
       // If this process or machine was stopped for a while, it has received no metrics meanwhile.
@@ -164,7 +164,7 @@ export class PubSubMonitor implements Monitor {
 
   /** Gives one alert for each failure, however long it lasts. Forgets peers that have left. */
   #check(): void {
-    const { clock, members, isExcused } = this.#parts
+    const { clock, members, isExcused } = this.#deps
     const now = clock.monotonic()
     const current = new Set(members())
     for (const peer of this.#store.peers()) {
@@ -180,7 +180,7 @@ export class PubSubMonitor implements Monitor {
   }
 
   #alert(peer: PeerId, lapsed: readonly { metric: Metric; alerted: boolean }[]): void {
-    const { clock, logger, isConnected } = this.#parts
+    const { clock, logger, isConnected } = this.#deps
     for (const stored of lapsed) {
       stored.alerted = true
       const alert = { ...stored.metric, triggeredAt: nanosOf(clock.now()) }
@@ -197,7 +197,7 @@ export class PubSubMonitor implements Monitor {
   }
 
   #heard({ peer }: Metric): void {
-    const { clock, logger } = this.#parts
+    const { clock, logger } = this.#deps
     const since = this.#silent.get(peer)
     if (since === undefined || [...this.#store.of(peer)].some(({ alerted }) => alerted)) return
     this.#silent.delete(peer)
@@ -205,7 +205,7 @@ export class PubSubMonitor implements Monitor {
   }
 
   #warn(key: string, text: string, fields: Record<string, unknown>): void {
-    const { clock, logger } = this.#parts
+    const { clock, logger } = this.#deps
     const now = clock.monotonic()
     const last = this.#warned.get(key)
     if (last !== undefined && now - last < WARN_PAUSE_MS) return

@@ -8,7 +8,7 @@ import {
   type Pin,
 } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
-import type { ClusterParts } from '../cluster/parts.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { catchUp } from '../cluster/pin.ts'
 import { isCovered } from '../replicas/guard.ts'
 import { isConfirmed, mayHold, type ObservedPin } from '../replicas/observed.ts'
@@ -56,17 +56,17 @@ export interface Departure {
 }
 
 export async function assessDeparture(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   survey: Survey,
   peer: PeerId,
   { readsAll = false, skipsShort = false, isLenient = false, ...options }: DepartureOptions,
 ): Promise<Departure> {
-  const { replicas, upkeep } = parts
+  const { replicas, adminStates } = deps
   const { guard } = replicas
-  const planner = new Planner(parts, survey)
-  const isThere = (other: PeerId) => survey.reports.get(other)?.isReachable || upkeep.has('maintenance', other)
+  const planner = new Planner(deps, survey)
+  const isThere = (other: PeerId) => survey.reports.get(other)?.isReachable || adminStates.has('maintenance', other)
   // A peer may have left since it reported its replicas.
-  const isGoing = (other: PeerId) => upkeep.has('leave', other) || !parts.consensus.peers().includes(other)
+  const isGoing = (other: PeerId) => adminStates.has('leave', other) || !deps.consensus.peers().includes(other)
   const others = guard.staying(peer).filter(isThere).length
   const counts = { allocated: 0, unplaced: 0, movable: 0, everywhere: 0 }
   const [short, uncovered, stuck, last] = [new PinTally(), new PinTally(), new PinTally(), new PinTally()]
@@ -105,7 +105,7 @@ export async function assessDeparture(
   }
   // The assessments that decide read all pins; the others only show progress.
   const max = readsAll ? Number.POSITIVE_INFINITY : SOURCES_SHOWN
-  const unreported = new UnreportedContent(parts, survey.reports.get(peer), max)
+  const unreported = new UnreportedContent(deps, survey.reports.get(peer), max)
   for await (const chunk of readsAll ? survey.all() : survey.exceptions())
     await Promise.all((await unreported.mark(chunk, options)).map(assess))
   return {
@@ -127,19 +127,19 @@ const otherHolders = ({ replicas }: ObservedPin, peer: PeerId): readonly PeerId[
   [...replicas].flatMap(([other, state]) => (other !== peer && isConfirmed(state) ? [other] : []))
 
 /** A survey of the latest pinset, in which every member has compared it with the pins of its IPFS. */
-export async function verifiedSurvey(parts: ClusterParts, options: AbortOptions): Promise<Survey> {
-  await catchUp(parts, options)
-  return parts.replicas.survey({ ...options, isVerified: true })
+export async function verifiedSurvey(deps: ClusterDeps, options: AbortOptions): Promise<Survey> {
+  await catchUp(deps, options)
+  return deps.replicas.survey({ ...options, isVerified: true })
 }
 
 /** Whether the uncovered pins of an assessment are covered now, or after a moment. */
 export async function settles(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   peer: PeerId,
   { uncovered, waiting, stuck }: Departure,
   options: DepartureOptions,
 ): Promise<boolean> {
-  const { state, replicas, clock } = parts
+  const { state, replicas, clock } = deps
   if (uncovered.count > waiting.length || stuck.count > 0) return false
   const isOpen = async (pin: Pin | undefined) =>
     pin !== undefined && !isCovered(await replicas.guard.confirm(pin, { ...options, without: peer }))

@@ -1,14 +1,14 @@
 import { type AbortOptions, type CidText, errorText, isClusterError, type PeerId } from '@cluster/interface'
-import type { ClusterParts } from '../cluster/parts.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import type { Survey } from '../replicas/survey.ts'
 import { assessDeparture, settles, verifiedSurvey } from './departure.ts'
 import { removalRefusal } from './obstacles.ts'
 
 /** Takes a peer out of the peerset, whatever it holds. Throws QUORUM_NEEDED. */
-export async function expel(parts: ClusterParts, peer: PeerId, options: AbortOptions): Promise<void> {
-  const { consensus, addresses, upkeep, logger } = parts
+export async function expel(deps: ClusterDeps, peer: PeerId, options: AbortOptions): Promise<void> {
+  const { consensus, addresses, adminStates, logger } = deps
   await consensus.rmPeer(peer, options)
-  upkeep.closeNotesOf((other) => other === peer)
+  adminStates.closeNotesOf((other) => other === peer)
   // The peer is removed even if the peerstore cannot be written.
   await addresses.forget(peer).catch((err: unknown) => logger.error(errorText(err)))
 }
@@ -17,37 +17,37 @@ export async function expel(parts: ClusterParts, peer: PeerId, options: AbortOpt
  * Removes a leaving peer if the cluster can do without it, and returns whether it has. Our peers do this for themselves,
  * since only they can keep new content from arriving between the last check and the removal.
  */
-export async function tryLeave(parts: ClusterParts, peer: PeerId, options: AbortOptions): Promise<boolean> {
-  const { self, replicas, tracker, upkeep } = parts
+export async function tryLeave(deps: ClusterDeps, peer: PeerId, options: AbortOptions): Promise<boolean> {
+  const { self, replicas, tracker, adminStates } = deps
   const isReady = async (surveying: Promise<Survey>, readsAll: boolean) => {
     using survey = await surveying
-    if (!survey.reports.has(peer) || removalRefusal(parts.consensus, survey, peer) !== undefined) return false
-    const how = { ...options, readsAll, isLenient: upkeep.get('leave', peer)?.isLenient === true }
-    const departure = await assessDeparture(parts, survey, peer, how)
+    if (!survey.reports.has(peer) || removalRefusal(deps.consensus, survey, peer) !== undefined) return false
+    const how = { ...options, readsAll, isLenient: adminStates.get('leave', peer)?.isLenient === true }
+    const departure = await assessDeparture(deps, survey, peer, how)
     // A peer that is reachable stays until its pins have their new peers, so that it can serve as their source.
     if (departure.movable > 0 && survey.reports.get(peer)?.isReachable) return false
-    return (await settles(parts, peer, departure, how)) && upkeep.has('leave', peer)
+    return (await settles(deps, peer, departure, how)) && adminStates.has('leave', peer)
   }
   if (!(await isReady(replicas.survey(options), false))) return false
 
-  if (peer === self && !(await uploadsEnd(parts, options))) return false
+  if (peer === self && !(await uploadsEnd(deps, options))) return false
   // A replica that this peer confirmed during the last check could be the only one.
   const resume = peer === self ? await tracker.pause({ untilIdle: false, ...options }) : undefined
   using _ = { [Symbol.dispose]: () => resume?.() }
-  if (!(await isReady(verifiedSurvey(parts, options), true))) return false
+  if (!(await isReady(verifiedSurvey(deps, options), true))) return false
   try {
     // Without the signal: the removal stops this peer, which must not turn its success into an error.
-    await expel(parts, peer, peer === self ? {} : options)
+    await expel(deps, peer, peer === self ? {} : options)
     return true
   } catch (err) {
     if (!isClusterError(err, 'QUORUM_NEEDED')) throw err
-    parts.troubles.met(peer, 'leave the cluster yet', err)
+    deps.troubles.met(peer, 'leave the cluster yet', err)
     return false
   }
 }
 
 /** A leaving peer takes no new uploads. Returns false if earlier ones are still on their way into the pinset. */
-async function uploadsEnd({ intake, state, changes, stateAge }: ClusterParts, options: AbortOptions): Promise<boolean> {
+async function uploadsEnd({ intake, state, changes, stateAge }: ClusterDeps, options: AbortOptions): Promise<boolean> {
   const untilPinned = async (cid: CidText, { signal }: { signal: AbortSignal }) => {
     const since = stateAge().appliedIndex
     if ((await state.get(cid)) !== undefined) return

@@ -1,21 +1,21 @@
 import { type AbortOptions, errorText, isClusterError, type PeerId, type PeerState } from '@cluster/interface'
 import { candidatesFor } from '../cluster/allocation.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { isCovered } from '../replicas/guard.ts'
 import type { ObservedPin } from '../replicas/observed.ts'
 import type { Survey } from '../replicas/survey.ts'
 import { type Desired, type Disposition, type Plan, plan } from './plan.ts'
 
-export function peerStateOf({ upkeep, capacity }: ClusterParts, peer: PeerId): PeerState {
-  if (upkeep.has('leave', peer)) return 'leaving'
-  if (upkeep.has('drain', peer)) return 'draining'
-  if (upkeep.has('maintenance', peer)) return 'maintenance'
+export function peerStateOf({ adminStates, capacity }: ClusterDeps, peer: PeerId): PeerState {
+  if (adminStates.has('leave', peer)) return 'leaving'
+  if (adminStates.has('drain', peer)) return 'draining'
+  if (adminStates.has('maintenance', peer)) return 'maintenance'
   return capacity.isFull(peer) ? 'full' : 'active'
 }
 
 /** Supplies `plan` with the desired state at the time of one survey. */
 export class Planner {
-  readonly #parts: ClusterParts
+  readonly #deps: ClusterDeps
   readonly #survey: Survey
   readonly #evictsAll: boolean
   readonly #dispositions = new Map<PeerId, Disposition>()
@@ -23,17 +23,17 @@ export class Planner {
   readonly #chosen = new Map<string, ReturnType<Desired['choose']>>()
 
   /** With `evictsAll`, every unreachable or removed peer is replaced, whatever the grace period and the settings. */
-  constructor(parts: ClusterParts, survey: Survey, { evictsAll = false } = {}) {
-    this.#parts = parts
+  constructor(deps: ClusterDeps, survey: Survey, { evictsAll = false } = {}) {
+    this.#deps = deps
     this.#survey = survey
     this.#evictsAll = evictsAll
   }
 
   /** Equal for two planners that plan the same, provided that no pin lacks a target and no peer is awaited. */
   get fingerprint(): string {
-    const { upkeep, settings } = this.#parts
+    const { adminStates, settings } = this.#deps
     const dispositions = [...this.#survey.reports.keys()].map((peer) => this.#dispositionOf(peer))
-    return [this.#survey.fingerprint, dispositions, upkeep.peers('evict'), settings.disableRepinning].join(' ')
+    return [this.#survey.fingerprint, dispositions, adminStates.peers('evict'), settings.disableRepinning].join(' ')
   }
 
   /** Whether any pin has been refused a target, which may change with the metrics of the peers. */
@@ -60,14 +60,14 @@ export class Planner {
   async final(observed: ObservedPin, options: AbortOptions, use?: (plan: Plan, size?: number) => void): Promise<Plan> {
     const draft = this.draft(observed)
     if (!draft.move?.added.length) return draft
-    const size = await this.#parts.capacity.sizeOf(observed.pin, options)
+    const size = await this.#deps.capacity.sizeOf(observed.pin, options)
     const sized = this.#plan(observed, this.#choose(size))
     use?.(sized, size)
     return sized
   }
 
   #plan(observed: ObservedPin, choose: Desired['choose']): Plan {
-    const { guard } = this.#parts.replicas
+    const { guard } = this.#deps.replicas
     return plan(observed, {
       dispositionOf: (peer) => this.#dispositionOf(peer),
       choose,
@@ -80,7 +80,7 @@ export class Planner {
       const excluded = new Map(taken.map((peer) => [peer, 'the pin is allocated to it already']))
       for (const { peer, confirms, error } of this.#survey.reports.values()) if (!confirms) excluded.set(peer, error)
       try {
-        return candidatesFor(this.#parts, pin, { count, excluded, size })
+        return candidatesFor(this.#deps, pin, { count, excluded, size })
       } catch (err) {
         if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
         return { why: errorText(err) }
@@ -95,8 +95,8 @@ export class Planner {
   }
 
   #decide(peer: PeerId): Disposition {
-    const { settings, upkeep, replicas, consensus } = this.#parts
-    const isEvicted = upkeep.has('evict', peer)
+    const { settings, adminStates, replicas, consensus } = this.#deps
+    const isEvicted = adminStates.has('evict', peer)
     const report = this.#survey.reports.get(peer)
     if (report === undefined) {
       // It may have joined since the survey.
@@ -107,7 +107,7 @@ export class Planner {
       this.#awaited.add(peer)
       return 'active'
     }
-    const state = peerStateOf(this.#parts, peer)
+    const state = peerStateOf(this.#deps, peer)
     if (report.confirms || (state !== 'active' && state !== 'full')) return state
     if (isEvicted || (this.#evictsAll && !report.isReachable)) return 'failed'
     return !settings.disableRepinning && (replicas.silenceOf(peer) ?? 0) >= settings.repinGraceMs ? 'failed' : state

@@ -1,8 +1,8 @@
 import type { AbortOptions, PeerId } from '@cluster/interface'
 import { CidSet } from '../cid-set.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
+import { WHOLE_CLUSTER } from '../cluster/admin-states.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { catchUp } from '../cluster/pin.ts'
-import { WHOLE_CLUSTER } from '../cluster/upkeep.ts'
 import type { Survey } from '../replicas/survey.ts'
 import { lackOfRoom, mustWait, planRebalance, type Transfer, transfer } from './rebalancing.ts'
 import { DUTY_CYCLE, MOVES_PER_SECOND, runMoves } from './runner.ts'
@@ -27,21 +27,21 @@ interface Round {
 
 /** Works off the rebalance that a note asks for, in rounds that are each planned from the pinset. */
 export class Rebalancer {
-  readonly #parts: ClusterParts
+  readonly #deps: ClusterDeps
   /** That of the note which the round is for. */
   #saidAt: number | undefined
   #round: Round | undefined
   /** The pins that each peer was given. One that comes back, since it did not fit after all, is not given again. */
   readonly #given = new Map<PeerId, CidSet>()
 
-  constructor(parts: ClusterParts) {
-    this.#parts = parts
+  constructor(deps: ClusterDeps) {
+    this.#deps = deps
   }
 
   async step(survey: Survey, options: AbortOptions): Promise<void> {
-    const parts = this.#parts
-    const { upkeep, logger, clock } = parts
-    const note = upkeep.get('rebalance', WHOLE_CLUSTER)
+    const deps = this.#deps
+    const { adminStates, logger, clock } = deps
+    const note = adminStates.get('rebalance', WHOLE_CLUSTER)
     if (note?.saidAt !== this.#saidAt) {
       this.#saidAt = note?.saidAt
       this.#round = undefined
@@ -49,7 +49,7 @@ export class Rebalancer {
     }
     if (note === undefined) return
     // A peer that is cut off takes itself for the coordinator. It would find nothing to move, and end the rebalance.
-    await catchUp(parts, options)
+    await catchUp(deps, options)
     if (this.#round === undefined || this.#round.queue.length === 0) {
       const checksRoom = this.#round?.lacksRoom === true
       if (checksRoom && clock.monotonic() < (this.#round?.restsUntil ?? 0)) return
@@ -58,15 +58,15 @@ export class Rebalancer {
     const round = this.#round
     await this.#advance(round, note.perSecond ?? REBALANCE_PER_SECOND, options)
     const isComplete = round.queue.length === 0 && !round.lacksRoom && (round.isLast || round.moved === 0)
-    if (!isComplete || upkeep.get('rebalance', WHOLE_CLUSTER) !== note) return
+    if (!isComplete || adminStates.get('rebalance', WHOLE_CLUSTER) !== note) return
     logger.info('the rebalance has made all its moves')
-    await upkeep.say('rebalance', WHOLE_CLUSTER, 0)
+    await adminStates.say('rebalance', WHOLE_CLUSTER, 0)
   }
 
   async #plan(survey: Survey, options: AbortOptions & { checksRoom: boolean }): Promise<Round> {
-    const { clock } = this.#parts
+    const { clock } = this.#deps
     const startedAt = clock.monotonic()
-    const { transfers, count, stuck } = await planRebalance(this.#parts, survey, options)
+    const { transfers, count, stuck } = await planRebalance(this.#deps, survey, options)
     const now = clock.monotonic()
     return {
       queue: transfers.filter(({ pin, to }) => !this.#given.get(to)?.has(pin.cid)),
@@ -80,17 +80,17 @@ export class Rebalancer {
 
   /** Makes the moves that the rate allows by now. */
   async #advance(round: Round, perSecond: number, options: AbortOptions): Promise<void> {
-    const parts = this.#parts
-    const now = parts.clock.monotonic()
+    const deps = this.#deps
+    const now = deps.clock.monotonic()
     const from = Math.max(round.usedUntil, now - SLICE_MS)
     const due = round.queue.slice(0, Math.floor(((now - from) / 1_000) * perSecond))
     round.usedUntil = from + (due.length / perSecond) * 1_000
     const postponed: Transfer[] = []
     const execute = async (next: Transfer) => {
-      const size = await parts.capacity.sizeOf(next.pin, options)
-      if (mustWait(parts, next)) postponed.push(next)
-      else if (lackOfRoom(parts, next, size) !== undefined) round.lacksRoom = true
-      else if (await transfer(parts, next, size, options)) {
+      const size = await deps.capacity.sizeOf(next.pin, options)
+      if (mustWait(deps, next)) postponed.push(next)
+      else if (lackOfRoom(deps, next, size) !== undefined) round.lacksRoom = true
+      else if (await transfer(deps, next, size, options)) {
         const given = this.#given.get(next.to) ?? new CidSet()
         this.#given.set(next.to, given)
         given.add(next.pin.cid)
@@ -98,7 +98,7 @@ export class Rebalancer {
       }
       return false
     }
-    round.moved += await runMoves(parts, due, Math.max(perSecond, MOVES_PER_SECOND), execute, options)
+    round.moved += await runMoves(deps, due, Math.max(perSecond, MOVES_PER_SECOND), execute, options)
     round.queue.splice(0, due.length)
     round.queue.push(...postponed)
   }

@@ -9,8 +9,8 @@ import {
 } from '@cluster/interface'
 import { Balance, type BalanceFacts, withOther } from '../allocator/balance.ts'
 import { candidatesFor, freshMetrics } from '../cluster/allocation.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { askAll } from '../cluster/fan-out.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
 import type { Survey } from '../replicas/survey.ts'
 import { PinTally } from './blocked-pins.ts'
 import { factorsOf } from './plan.ts'
@@ -41,11 +41,11 @@ export interface RebalancePlan {
  * `checksRoom`, which is slower, pins that do not fit are passed over in favour of others.
  */
 export async function planRebalance(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   survey: Survey,
   { checksRoom = false, ...options }: AbortOptions & { readonly checksRoom?: boolean },
 ): Promise<RebalancePlan> {
-  const balance = new Balance(await factsOf(parts, survey, options))
+  const balance = new Balance(await factsOf(deps, survey, options))
   const transfers: Transfer[] = []
   const unfit = new Map<Pin, string>()
   let count = 0
@@ -57,7 +57,7 @@ export async function planRebalance(
       const move = balance.best(allocations)
       if (move === undefined || unfit.size === EXAMINED_MAX) continue
       const isExamined = checksRoom && count < EXAMINED_MAX
-      const why = isExamined && lackOfRoom(parts, { pin, ...move }, await parts.capacity.sizeOf(pin, options))
+      const why = isExamined && lackOfRoom(deps, { pin, ...move }, await deps.capacity.sizeOf(pin, options))
       if (why) unfit.set(pin, why)
       else if (balance.move(allocations) && count++ < PLANNED_MAX) transfers.push({ pin, ...move })
     }
@@ -69,42 +69,42 @@ export async function planRebalance(
 }
 
 /** Whether a member confirms nothing, and does not count as failed yet. */
-export const isExpectedBack = ({ replicas, settings }: ClusterParts, peer: PeerId): boolean =>
+export const isExpectedBack = ({ replicas, settings }: ClusterDeps, peer: PeerId): boolean =>
   (replicas.silenceOf(peer) ?? Number.POSITIVE_INFINITY) < settings.repinGraceMs
 
 /** A move waits for a source or target that is expected back, and for the metrics of a target that has returned. */
-export function mustWait(parts: ClusterParts, { from, to }: Transfer): boolean {
-  const { replicas, allocator, monitor, capacity } = parts
-  if (isExpectedBack(parts, from)) return true
+export function mustWait(deps: ClusterDeps, { from, to }: Transfer): boolean {
+  const { replicas, allocator, monitor, capacity } = deps
+  if (isExpectedBack(deps, from)) return true
   if (!replicas.guard.staying().includes(to)) return false
-  if (replicas.silenceOf(to) !== undefined) return isExpectedBack(parts, to)
+  if (replicas.silenceOf(to) !== undefined) return isExpectedBack(deps, to)
   const hasMetrics = allocator.metricNames.every((name) => monitor.latest(name).some(({ peer }) => peer === to))
   return !hasMetrics && replicas.reports.get(to)?.kind === 'current' && !capacity.isFull(to)
 }
 
 /** Returns false if the pin has changed or its source has failed. It keeps its timestamp, so that new pins are fetched first. */
 export async function transfer(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   { pin, from, to }: Transfer,
   size: number | undefined,
   options: AbortOptions,
 ): Promise<boolean> {
-  const { replicas, inFlight } = parts
+  const { replicas, inFlight } = deps
   if (!replicas.reports.get(from)?.confirms) return false
   inFlight.add([to], size)
   const swapped = withOther(pin.allocations, from, to)
   // This release retains a replica until it is covered. Go would unpin at once, so others stay until `plan` removes them.
   const allocations = replicas.reports.get(from)?.kind === 'current' ? swapped : [...swapped, from]
-  return writeAllocations(parts, pin, { allocations }, options)
+  return writeAllocations(deps, pin, { allocations }, options)
 }
 
 /** Why the target cannot take the pin; undefined if it can. */
-export function lackOfRoom(parts: ClusterParts, { pin, to }: Transfer, size: number | undefined): string | undefined {
-  const report = parts.replicas.reports.get(to)
+export function lackOfRoom(deps: ClusterDeps, { pin, to }: Transfer, size: number | undefined): string | undefined {
+  const report = deps.replicas.reports.get(to)
   if (!report?.confirms) return `${to} confirms no replicas: ${report?.error ?? 'it is no member'}`
-  const others = parts.consensus.peers().filter((other) => other !== to)
+  const others = deps.consensus.peers().filter((other) => other !== to)
   try {
-    candidatesFor(parts, pin, { count: 1, excluded: new Map(others.map((other) => [other, 'not the target'])), size })
+    candidatesFor(deps, pin, { count: 1, excluded: new Map(others.map((other) => [other, 'not the target'])), size })
     return undefined
   } catch (err) {
     if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
@@ -114,7 +114,7 @@ export function lackOfRoom(parts: ClusterParts, { pin, to }: Transfer, size: num
 
 /** The number of pins that are allocated to each of these peers. Peers that a pin is moving away from do not count. */
 export async function pinsPerPeer(
-  { state }: ClusterParts,
+  { state }: ClusterDeps,
   peers: readonly PeerId[],
   options: AbortOptions,
 ): Promise<ReadonlyMap<PeerId, number>> {
@@ -128,17 +128,17 @@ export async function pinsPerPeer(
 }
 
 /** The peers that may get pins now, with their pins and their space. If a space is unknown, all count as equal. */
-async function factsOf(parts: ClusterParts, survey: Survey, options: AbortOptions): Promise<BalanceFacts> {
-  const { self, monitor, allocator, replicas, upkeep, remote, ipfs, clock } = parts
-  await freshMetrics(parts, options)
+async function factsOf(deps: ClusterDeps, survey: Survey, options: AbortOptions): Promise<BalanceFacts> {
+  const { self, monitor, allocator, replicas, adminStates, remote, ipfs, clock } = deps
+  await freshMetrics(deps, options)
   const levels = allocator.metricNames.map(
     (name) => new Map(monitor.latest(name).map((metric) => [metric.peer, metric])),
   )
   const peers = replicas.guard
     .staying()
-    .filter((peer) => survey.reports.get(peer)?.confirms && !upkeep.has('maintenance', peer))
+    .filter((peer) => survey.reports.get(peer)?.confirms && !adminStates.has('maintenance', peer))
     .filter((peer) => levels.every((level) => level.has(peer)))
-  const pins = await pinsPerPeer(parts, peers, options)
+  const pins = await pinsPerPeer(deps, peers, options)
   const free = new Map(monitor.latest('freespace').map(({ peer, weight }) => [peer, Number(weight)]))
   const space = new Map<PeerId, number>()
   const ask = (peer: PeerId, to: AbortOptions) => (peer === self ? ipfs.repoStat(to) : remote.repoStat(peer, to))

@@ -1,9 +1,9 @@
 import type { AbortOptions, CidText, PeerId, Startable } from '@cluster/interface'
+import { WHOLE_CLUSTER } from '../cluster/admin-states.ts'
 import { freshMetrics } from '../cluster/allocation.ts'
 import type { ClusterSettings } from '../cluster/config.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { Loop } from '../cluster/loop.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
-import { WHOLE_CLUSTER } from '../cluster/upkeep.ts'
 import type { Report } from '../replicas/report.ts'
 import type { Survey } from '../replicas/survey.ts'
 import { RECONCILER_ROLES, type ReconcilerRole } from '../rpc/replica-report.ts'
@@ -37,7 +37,7 @@ export function coordinatorOf(reports: ReadonlyMap<PeerId, Report>): PeerId | un
  * level-triggered: each pass starts from a new survey, so it may stop anywhere, and any peer can take over.
  */
 export class Reconciler implements Startable {
-  readonly #parts: ClusterParts
+  readonly #deps: ClusterDeps
   readonly #moves: Loop
   readonly #leaves: Loop
   readonly #rebalancer: Rebalancer
@@ -51,10 +51,10 @@ export class Reconciler implements Startable {
   /** The fingerprint of the last plan, if that left nothing to do. */
   #settled: string | undefined
 
-  constructor(parts: ClusterParts) {
-    this.#parts = parts
-    this.#rebalancer = new Rebalancer(parts)
-    const { clock, logger, settings } = parts
+  constructor(deps: ClusterDeps) {
+    this.#deps = deps
+    this.#rebalancer = new Rebalancer(deps)
+    const { clock, logger, settings } = deps
     const common = { intervalMs: settings.monitorPingIntervalMs, clock, logger }
     this.#moves = new Loop({ ...common, name: 'reconciling allocations', run: (signal) => this.#pass({ signal }) })
     // Apart from the moves, since a leave waits for uploads and for IPFS.
@@ -79,41 +79,41 @@ export class Reconciler implements Startable {
   wake({ isUrgent }: { isUrgent: boolean }): void {
     this.#hasWork = true
     if (isUrgent) this.#leaves.trigger()
-    if (isUrgent || this.#parts.clock.monotonic() >= this.#restsUntil) this.#moves.trigger()
+    if (isUrgent || this.#deps.clock.monotonic() >= this.#restsUntil) this.#moves.trigger()
   }
 
   /** Takes the next step for one pin now, without a grace period for its unreachable peers. */
   async repair(cid: CidText, options: AbortOptions): Promise<void> {
-    const parts = this.#parts
-    using survey = await parts.replicas.survey(options)
-    const pin = await parts.state.get(cid)
-    const planner = new Planner(parts, survey, { evictsAll: true })
+    const deps = this.#deps
+    using survey = await deps.replicas.survey(options)
+    const pin = await deps.state.get(cid)
+    const planner = new Planner(deps, survey, { evictsAll: true })
     for (const observed of await survey.observe(pin === undefined ? [] : [pin])) {
-      if (planner.draft(observed).shortage !== undefined) await freshMetrics(parts, options)
-      await reconcilePin(parts, new Planner(parts, survey, { evictsAll: true }), observed, options)
+      if (planner.draft(observed).shortage !== undefined) await freshMetrics(deps, options)
+      await reconcilePin(deps, new Planner(deps, survey, { evictsAll: true }), observed, options)
     }
   }
 
   /** Returns the pause until the next pass, if there is more to do. */
   async #pass(options: AbortOptions): Promise<number | undefined> {
-    const parts = this.#parts
-    const { self, replicas, upkeep, clock } = parts
+    const deps = this.#deps
+    const { self, replicas, adminStates, clock } = deps
     if (!this.#hasWork || coordinatorOf(replicas.reports) !== self) return undefined
     this.#hasWork = false
     using survey = await replicas.survey(options)
     if (coordinatorOf(survey.reports) !== self) return undefined
     await this.#endEvictions(survey)
-    const planner = new Planner(parts, survey)
+    const planner = new Planner(deps, survey)
     const startedAt = clock.monotonic()
     const { fingerprint } = planner
     const moves = fingerprint === this.#settled ? [] : await this.#plan(survey, planner, options)
     this.#settled = moves.length === 0 && !planner.hasRefused && planner.awaited.length === 0 ? fingerprint : undefined
     const restMs = (clock.monotonic() - startedAt) / DUTY_CYCLE
-    const reconcile = ({ observed }: Move) => reconcilePin(parts, planner, observed, options)
-    const written = await runMoves(parts, moves, MOVES_PER_SECOND, reconcile, options)
-    if (written > 0) parts.logger.info('reallocated pins', { pins: written })
+    const reconcile = ({ observed }: Move) => reconcilePin(deps, planner, observed, options)
+    const written = await runMoves(deps, moves, MOVES_PER_SECOND, reconcile, options)
+    if (written > 0) deps.logger.info('reallocated pins', { pins: written })
     await this.#rebalancer.step(survey, options)
-    this.#hasWork ||= written > 0 || upkeep.has('rebalance', WHOLE_CLUSTER)
+    this.#hasWork ||= written > 0 || adminStates.has('rebalance', WHOLE_CLUSTER)
     const pauseMs = moves.length === MOVES_PER_PASS && written > 0 ? 0 : Math.max(BUSY_INTERVAL_MS, restMs)
     this.#restsUntil = clock.monotonic() + restMs
     if (written > 0) this.#leaves.trigger()
@@ -136,10 +136,10 @@ export class Reconciler implements Startable {
     const { count, examples } = short.result
     const shortage = count === 0 ? '' : `${count}`
     if (count > 0 && shortage !== this.#shortage) {
-      this.#parts.logger.error('no peer can take a replica of some pins', { pins: count, ...examples[0] })
+      this.#deps.logger.error('no peer can take a replica of some pins', { pins: count, ...examples[0] })
       // Right after a start, members have published no metrics yet.
       const silent = [...survey.reports.values()].filter(({ confirms }) => !confirms)
-      await freshMetrics(this.#parts, options, new Map(silent.map(({ peer, error }) => [peer, error])))
+      await freshMetrics(this.#deps, options, new Map(silent.map(({ peer, error }) => [peer, error])))
     }
     this.#shortage = shortage
     this.#logAwaited(planner.awaited)
@@ -147,7 +147,7 @@ export class Reconciler implements Startable {
   }
 
   #logAwaited(peers: readonly PeerId[]): void {
-    const { logger, settings } = this.#parts
+    const { logger, settings } = this.#deps
     if (peers.length > 0 && peers.join() !== this.#awaited)
       logger.warn(
         'pins are allocated to peers that are not members. Unless those join within repin_grace_period, the pins move ' +
@@ -159,22 +159,22 @@ export class Reconciler implements Startable {
 
   /** An eviction is for one outage. The next one gets its grace period again. */
   async #endEvictions({ reports }: Survey): Promise<void> {
-    const { upkeep } = this.#parts
-    for (const peer of upkeep.peers('evict'))
-      if (reports.get(peer)?.confirms && !upkeep.has('leave', peer)) await upkeep.say('evict', peer, 0)
+    const { adminStates } = this.#deps
+    for (const peer of adminStates.peers('evict'))
+      if (reports.get(peer)?.confirms && !adminStates.has('leave', peer)) await adminStates.say('evict', peer, 0)
   }
 
   async #leave(options: AbortOptions): Promise<number | undefined> {
-    const { self, upkeep, replicas, consensus, clock } = this.#parts
-    upkeep.closeNotesOf((peer) => !consensus.peers().includes(peer))
+    const { self, adminStates, replicas, consensus, clock } = this.#deps
+    adminStates.closeNotesOf((peer) => !consensus.peers().includes(peer))
     const startedAt = clock.monotonic()
-    const leaving = upkeep.peers('leave')
+    const leaving = adminStates.peers('leave')
     const leavesByItself = (report?: Report) =>
       report === undefined || (report.isReachable && report.kind === 'current')
     const isCoordinator = coordinatorOf(replicas.reports) === self
     for (const peer of leaving) {
       if (peer !== self && (!isCoordinator || leavesByItself(replicas.reports.get(peer)))) continue
-      if (!(await tryLeave(this.#parts, peer, options)) || peer !== self) continue
+      if (!(await tryLeave(this.#deps, peer, options)) || peer !== self) continue
       this.#left.resolve()
       this.#left = Promise.withResolvers()
     }

@@ -1,6 +1,6 @@
 import { type AbortOptions, isClusterError, type Pin } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
-import type { ClusterParts } from '../cluster/parts.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { catchUp } from '../cluster/pin.ts'
 import { now } from '../cluster/time.ts'
 import { inPlaceOf } from '../part-needs.ts'
@@ -17,7 +17,7 @@ export const DUTY_CYCLE = 1 / 20
 
 /** Executes moves at a limited rate, and returns how many were written. */
 export async function runMoves<T>(
-  { clock }: ClusterParts,
+  { clock }: ClusterDeps,
   moves: readonly T[],
   perSecond: number,
   execute: (move: T) => Promise<boolean>,
@@ -33,13 +33,13 @@ export async function runMoves<T>(
 
 /** Plans the next step for a pin with its size, and executes it. Returns whether the pin was written. */
 export async function reconcilePin(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   planner: Planner,
   observed: ObservedPin,
   options: AbortOptions,
 ): Promise<boolean> {
   const { move } = await planner.final(observed, options, (plan, size) =>
-    parts.inFlight.add(plan.move?.added ?? [], size),
+    deps.inFlight.add(plan.move?.added ?? [], size),
   )
   if (move === undefined) return false
   const { pin } = observed
@@ -47,17 +47,17 @@ export async function reconcilePin(
   const dropsReplica = move.removed.some((peer) => mayHold(observed.replicas.get(peer)))
   const next = { ...pin, allocations: move.allocations }
   const mayRemove =
-    !dropsReplica || isCovered(await parts.replicas.guard.confirm(next, { ...options, dropping: move.removed }))
+    !dropsReplica || isCovered(await deps.replicas.guard.confirm(next, { ...options, dropping: move.removed }))
   if (!mayRemove && move.added.length === 0) return false
   const allocations = mayRemove ? move.allocations : [...move.allocations, ...move.removed]
   // The trackers fetch young pins first, and a repair is urgent.
-  const timestamp = move.added.length > 0 ? now(parts.clock) : pin.timestamp
-  return writeAllocations(parts, pin, { allocations, timestamp }, options)
+  const timestamp = move.added.length > 0 ? now(deps.clock) : pin.timestamp
+  return writeAllocations(deps, pin, { allocations, timestamp }, options)
 }
 
 /** Writes the pin as it is now with other allocations, unless its placement has changed since `seen` was read. */
 export async function writeAllocations(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   seen: Pin,
   changes: Pick<Move, 'allocations'> & Partial<Pick<Pin, 'timestamp'>>,
   options: AbortOptions,
@@ -65,18 +65,18 @@ export async function writeAllocations(
   let isWritten = false
   // The whole pin is written, so it has to be the latest version: otherwise a user's change would be undone.
   const decide = async (attempt: AbortOptions): Promise<Pin | undefined> => {
-    await catchUp(parts, attempt)
-    const pin = await parts.state.get(seen.cid)
+    await catchUp(deps, attempt)
+    const pin = await deps.state.get(seen.cid)
     isWritten = pin !== undefined && placementOf(pin) === placementOf(seen)
     return pin && isWritten ? inPlaceOf(pin, { ...pin, ...changes }) : undefined
   }
   try {
-    await parts.consensus.logPin(decide, options)
+    await deps.consensus.logPin(decide, options)
     return isWritten
   } catch (err) {
     // Any other error, such as a lost leader, ends the pass. Otherwise each pin would wait for it in turn.
     if (!isClusterError(err, 'PIN_INVALID')) throw err
-    parts.logger.error('cannot reallocate a pin', { cid: seen.cid, err })
+    deps.logger.error('cannot reallocate a pin', { cid: seen.cid, err })
     return false
   }
 }

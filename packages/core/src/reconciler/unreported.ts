@@ -1,7 +1,7 @@
 import { type AbortOptions, isAllocatedTo, type PeerId } from '@cluster/interface'
 import { within } from '@cluster/runtime'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { isStoredWhole } from '../cluster/gc.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
 import { confirmedOf, isAwaited, mayHold, type ObservedPin } from '../replicas/observed.ts'
 import type { Report } from '../replicas/report.ts'
 import { hasRoot } from '../tracker/root-checks.ts'
@@ -22,13 +22,13 @@ export const mayRetain = (observed: ObservedPin, peer: PeerId): boolean =>
  * retains. Go peers cannot be asked.
  */
 export class UnreportedContent {
-  readonly #parts: ClusterParts
+  readonly #deps: ClusterDeps
   readonly #report: Report | undefined
   #budget: number
 
   /** `max` limits the pins that are read block by block. */
-  constructor(parts: ClusterParts, report: Report | undefined, max: number) {
-    this.#parts = parts
+  constructor(deps: ClusterDeps, report: Report | undefined, max: number) {
+    this.#deps = deps
     this.#report = report
     this.#budget = max
   }
@@ -63,17 +63,17 @@ export class UnreportedContent {
   async #mayStore({ peer, kind }: Report, observed: ObservedPin, options: AbortOptions): Promise<boolean> {
     const { pin } = observed
     const needsAll = kind === 'current' && !isAwaited(observed, peer)
-    const parts = this.#parts
+    const deps = this.#deps
     const ask = async (to: AbortOptions) => {
-      if (peer === parts.self) return needsAll ? isStoredWhole(parts, pin, to) : hasRoot(parts.ipfs, pin.cid, to)
-      if (needsAll) return parts.remote.storesWhole(peer, pin.cid, to)
-      return (await parts.remote.blockGet(peer, pin.cid, to)).length > 0
+      if (peer === deps.self) return needsAll ? isStoredWhole(deps, pin, to) : hasRoot(deps.ipfs, pin.cid, to)
+      if (needsAll) return deps.remote.storesWhole(peer, pin.cid, to)
+      return (await deps.remote.blockGet(peer, pin.cid, to)).length > 0
     }
     try {
-      return await within(parts.clock, TIMEOUT_MS, options, ask)
+      return await within(deps.clock, TIMEOUT_MS, options, ask)
     } catch (err) {
       options.signal?.throwIfAborted()
-      parts.logger.debug('a peer does not say whether it stores a pin, so it is assumed to', { cid: pin.cid, err })
+      deps.logger.debug('a peer does not say whether it stores a pin, so it is assumed to', { cid: pin.cid, err })
       return true
     }
   }

@@ -1,7 +1,7 @@
 import { type AbortOptions, type Clock, errorText, isOneOf, TrackerStatus } from '@cluster/interface'
-import { Deadline, noAnswerWithin, unlessAborted, untilAborted } from '@cluster/runtime'
+import { Deadline, timedOutAfter, unlessAborted, untilAborted } from '@cluster/runtime'
 import { CidSet } from '../cid-set.ts'
-import type { Upkeep } from '../cluster/upkeep.ts'
+import type { AdminStates } from '../cluster/admin-states.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReportRequest } from '../rpc/replica-report.ts'
 import { type Report, stateOfStatus } from './report.ts'
@@ -21,7 +21,7 @@ export interface CollectDeps {
   /** Also answers for this peer. */
   readonly replicaReport: RemotePeers['replicaReport']
   readonly remote: Pick<RemotePeers, 'statusAll' | 'id' | 'explain'>
-  readonly upkeep: Pick<Upkeep, 'hear'>
+  readonly adminStates: Pick<AdminStates, 'hear'>
   readonly clock: Clock
 }
 
@@ -46,7 +46,7 @@ export async function collect(deps: CollectDeps, report: Report, options: Collec
   }
 }
 
-async function readReport({ replicaReport, upkeep, clock }: CollectDeps, report: Report, options: CollectOptions) {
+async function readReport({ replicaReport, adminStates, clock }: CollectDeps, report: Report, options: CollectOptions) {
   const { request, wasUnreachable } = options
   using idle = idleTimeout(clock, options)
   using first = timeout(clock, wasUnreachable ? UNREACHABLE_TIMEOUT_MS : IDLE_TIMEOUT_MS, idle)
@@ -58,7 +58,7 @@ async function readReport({ replicaReport, upkeep, clock }: CollectDeps, report:
     report.isReachable = true
     if (chunk.type === 'head') {
       report.role = chunk.role
-      upkeep.hear(chunk.notes)
+      adminStates.hear(chunk.notes)
     } else if (chunk.type === 'deviations') {
       for (const [cid, deviation] of chunk.pins) report.add(cid, deviation)
     } else {
@@ -100,7 +100,7 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
 const isRefusal = (err: unknown): boolean => isOneOf(err, ['RPC_NOT_AUTHORIZED', 'RPC_FAILED'])
 
 const timeout = (clock: Clock, ms: number, { signal }: AbortOptions): Deadline =>
-  new Deadline(clock, ms, { signal, expired: () => noAnswerWithin(ms) })
+  new Deadline(clock, ms, { signal, expired: () => timedOutAfter(ms) })
 
 const idleTimeout = (clock: Clock, options: CollectOptions): Deadline =>
   timeout(clock, options.request.isVerified ? VERIFY_TIMEOUT_MS : IDLE_TIMEOUT_MS, options)

@@ -13,12 +13,12 @@ import {
   type Timer,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
+import { WHOLE_CLUSTER } from '../cluster/admin-states.ts'
 import { alertOf } from '../cluster/alerts.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import { decodePing } from '../cluster/identity.ts'
 import { Loop } from '../cluster/loop.ts'
 import { pingLifetimeMs } from '../cluster/metrics-push.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
-import { WHOLE_CLUSTER } from '../cluster/upkeep.ts'
 import { countOf } from './observed.ts'
 import type { SurveyOptions } from './observer.ts'
 import type { Report } from './report.ts'
@@ -34,7 +34,7 @@ const WARN_AFTER_MS = 60_000
 
 /** Counts under-replicated and unavailable pins. Status, alerts, metrics and the dashboard all read these counts. */
 export class HealthMonitor implements Startable {
-  readonly #parts: ClusterParts
+  readonly #deps: ClusterDeps
   readonly #loop: Loop
   readonly #onExceptions: () => void
   #latest: Tally | undefined
@@ -47,9 +47,9 @@ export class HealthMonitor implements Startable {
   #unhealthy: { since: number; hasWarned: boolean } | undefined
 
   /** `onExceptions` is called after each survey that has found something for the reconciler to look at. */
-  constructor(parts: ClusterParts, onExceptions: () => void) {
-    const { clock, logger, settings, replicas } = parts
-    this.#parts = parts
+  constructor(deps: ClusterDeps, onExceptions: () => void) {
+    const { clock, logger, settings, replicas } = deps
+    this.#deps = deps
     this.#onExceptions = onExceptions
     const run = (signal: AbortSignal) => this.#run(signal)
     this.#loop = new Loop({ name: 'counting replicas', intervalMs: settings.monitorPingIntervalMs, clock, logger, run })
@@ -57,7 +57,7 @@ export class HealthMonitor implements Startable {
   }
 
   start(): Promise<void> {
-    this.#startedAt = this.#parts.clock.monotonic()
+    this.#startedAt = this.#deps.clock.monotonic()
     return this.#loop.start()
   }
 
@@ -78,7 +78,7 @@ export class HealthMonitor implements Startable {
 
   /** Counts again as soon as the duty cycle allows. */
   soon(): void {
-    const { clock } = this.#parts
+    const { clock } = this.#deps
     if (this.#soon !== undefined || this.#startedAt === undefined) return
     this.#intervalMs = 0
     // The delay lets a new pin arrive before it is counted.
@@ -97,9 +97,9 @@ export class HealthMonitor implements Startable {
 
   /** The under-replicated pins, or only the unavailable ones, in key order. */
   async *list({ isUnavailable = false, after, skip = 0, ...options }: PinListOptions): AsyncIterable<readonly Pin[]> {
-    const { replicas, upkeep } = this.#parts
+    const { replicas, adminStates } = this.#deps
     using survey = await replicas.survey(options.signal ? { signal: options.signal } : {})
-    const inMaintenance = upkeep.peers('maintenance')
+    const inMaintenance = adminStates.peers('maintenance')
     const isWanted = (count: ReplicaCount) => (isUnavailable ? count.confirmed === 0 : isUnderReplicated(count))
     const start = after === undefined ? undefined : cidToBytes(after)
     let skipped = 0
@@ -122,16 +122,16 @@ export class HealthMonitor implements Startable {
   }
 
   get #shortestMs(): number {
-    return Math.max(INTERVAL_MIN_MS, INTERVAL_PER_MEMBER_MS * this.#parts.consensus.peers().length)
+    return Math.max(INTERVAL_MIN_MS, INTERVAL_PER_MEMBER_MS * this.#deps.consensus.peers().length)
   }
 
   /** Returns the pause until the next survey: the ping interval if all is well, and less while the counts change. */
   async #run(signal: AbortSignal): Promise<number> {
-    const { monitor, settings, clock } = this.#parts
+    const { monitor, settings, clock } = this.#deps
     const before = this.#latest?.underReplicated
     const pings = monitor
       .latest('ping')
-      .filter(({ peer, value }) => peer !== this.#parts.self && decodePing(value).isInSync)
+      .filter(({ peer, value }) => peer !== this.#deps.self && decodePing(value).isInSync)
     const { underReplicated, isSettled } = await this.#count({ signal, inSync: new Set(pings.map(({ peer }) => peer)) })
     const backedOff = underReplicated === before ? 2 * this.#intervalMs : 0
     const wantedMs = isSettled ? Number.POSITIVE_INFINITY : Math.max(this.#shortestMs, backedOff)
@@ -140,10 +140,10 @@ export class HealthMonitor implements Startable {
   }
 
   async #count(options: SurveyOptions): Promise<ReplicaHealth & { isSettled: boolean }> {
-    const { replicas, upkeep, clock, settings } = this.#parts
+    const { replicas, adminStates, clock, settings } = this.#deps
     using survey = await replicas.survey(options)
     const startedAt = clock.monotonic()
-    const tally = await tallyOf(survey, upkeep.peers('maintenance'), this.#latest)
+    const tally = await tallyOf(survey, adminStates.peers('maintenance'), this.#latest)
     const { exceptions } = tally
     const now = clock.monotonic()
     this.#restsUntil = now + (now - startedAt) / DUTY_CYCLE
@@ -152,13 +152,14 @@ export class HealthMonitor implements Startable {
     const isStarting = now - (this.#startedAt ?? now) < pingLifetimeMs(settings.monitorPingIntervalMs)
     const isEarly = this.#latest === undefined && isStarting && tally.underReplicated > 0
     if (!isEarly || reports.every(({ confirms }) => confirms)) this.#publish(tally, reports)
-    const hasNotes = upkeep.has('rebalance', WHOLE_CLUSTER) || reports.some(({ peer }) => upkeep.has('evict', peer))
+    const hasNotes =
+      adminStates.has('rebalance', WHOLE_CLUSTER) || reports.some(({ peer }) => adminStates.has('evict', peer))
     if (exceptions > 0 || hasNotes) this.#onExceptions()
     return { ...tally, isSettled: exceptions === 0 && !reports.some(({ isBehind }) => isBehind) }
   }
 
   #publish(tally: Tally, reports: readonly Report[]): void {
-    const { self, clock, logger } = this.#parts
+    const { self, clock, logger } = this.#deps
     const { underReplicated, unavailable, example } = tally
     if (this.#latest !== tally) this.#latest?.cids.clear()
     this.#latest = tally

@@ -1,6 +1,6 @@
 import type { AbortOptions, Clock, PeerId, PinTracker, StateChange, StateReader } from '@cluster/interface'
 import { CidSet } from '../cid-set.ts'
-import type { Upkeep } from '../cluster/upkeep.ts'
+import type { AdminStates } from '../cluster/admin-states.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
 import { type CollectDeps, collect } from './collect.ts'
@@ -22,7 +22,7 @@ export interface ObserverDeps {
   readonly remote: Pick<RemotePeers, 'replicaReport' | 'statusAll' | 'status' | 'id' | 'explain'>
   readonly ipfs: ReporterDeps['ipfs']
   readonly ipfsId: () => PeerId | undefined
-  readonly upkeep: Upkeep
+  readonly adminStates: AdminStates
   readonly role: () => ReconcilerRole
   readonly isConnected: (peer: PeerId) => boolean
   readonly clock: Clock
@@ -55,16 +55,16 @@ export class ReplicaObserver {
   readonly #awaitedSince = new Map<PeerId, number>()
 
   constructor(deps: ObserverDeps) {
-    const { self, members, state, log, tracker, remote, upkeep, clock } = deps
+    const { self, members, state, log, tracker, remote, adminStates, clock } = deps
     const status: Status = (peer, cid, to) => (peer === self ? tracker.status(cid, to) : remote.status(peer, cid, to))
     const replicaReport: RemotePeers['replicaReport'] = (peer, request, to) =>
       peer === self ? this.reporter.report(request, to) : remote.replicaReport(peer, request, to)
     this.#deps = deps
     this.reporter = new Reporter({ ...deps, appliedIndex: () => log.appliedIndex() })
     const ipfsIdOf = (peer: PeerId) => (peer === self ? deps.ipfsId() : undefined) ?? this.reports.get(peer)?.ipfsId
-    this.guard = new ReplicaGuard({ members, departing: () => upkeep.peers('drain'), ipfsIdOf, status, clock })
+    this.guard = new ReplicaGuard({ members, departing: () => adminStates.peers('drain'), ipfsIdOf, status, clock })
     this.#surveyDeps = { state, suspects: new Suspects(state), status, clock }
-    this.#collectDeps = { remote, replicaReport, upkeep, clock }
+    this.#collectDeps = { remote, replicaReport, adminStates, clock }
     log.onChange((changes) => this.#apply(changes))
   }
 
@@ -98,7 +98,7 @@ export class ReplicaObserver {
 
   /** Asks all members for their reports. A member that does not answer confirms nothing. Dispose of the result. */
   async survey(options: SurveyOptions = {}): Promise<Survey> {
-    const { members, log, upkeep } = this.#deps
+    const { members, log, adminStates } = this.#deps
     const written = new CidSet()
     this.#written.add(written)
     const release = () => {
@@ -109,7 +109,7 @@ export class ReplicaObserver {
       const index = log.appliedIndex()
       const revision = this.#revision
       const all = await Promise.all(members().map((peer) => this.#reportOf(peer, index, options)))
-      const departing = upkeep.peers('drain')
+      const departing = adminStates.peers('drain')
       const rank = ({ peer }: Report) => `${departing.includes(peer)} ${peer}`
       discountSharedNodes(all.toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1)))
       const reports = new Map(all.map((report) => [report.peer, report]))
@@ -124,14 +124,14 @@ export class ReplicaObserver {
   }
 
   async #reportOf(peer: PeerId, index: number, options: SurveyOptions): Promise<Report> {
-    const { state, upkeep, isConnected } = this.#deps
+    const { state, adminStates, isConnected } = this.#deps
     const { isVerified = false, inSync, signal } = options
     const last = this.#latest.reports.get(peer)
     if (last?.isInSync && index === this.#latest.index && inSync?.has(peer) && isConnected(peer)) return last
     const report = new Report(peer, listedMaxOf(state))
     report.ipfsId = last?.ipfsId
     await collect(this.#collectDeps, report, {
-      request: { index, isVerified, notes: upkeep.notes },
+      request: { index, isVerified, notes: adminStates.notes },
       wasUnreachable: !isVerified && last?.isReachable === false,
       ...(signal && { signal }),
     })

@@ -8,21 +8,21 @@ import {
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { partsOf, READ_MS } from '../cluster/cluster-dag.ts'
-import type { ClusterParts } from '../cluster/parts.ts'
+import type { ClusterDeps } from '../cluster/deps.ts'
 import type { HealthMonitor } from './health.ts'
 import { countOf, type ReplicaState } from './observed.ts'
 import { stateOfStatus } from './report.ts'
 
 /** Adds the replica count to the status of one pin. Sharded content has the count of its weakest shard. */
 export async function withReplicas(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   health: HealthMonitor,
   info: GlobalPinInfo,
   options: AbortOptions,
 ): Promise<GlobalPinInfo> {
-  const pin = await parts.state.get(info.cid)
-  if (pin === undefined || parts.settings.followerMode) return info
-  const replicas = pin.type === PinType.meta ? await weakestShard(parts, pin, options) : countByStatus(parts, pin, info)
+  const pin = await deps.state.get(info.cid)
+  if (pin === undefined || deps.settings.followerMode) return info
+  const replicas = pin.type === PinType.meta ? await weakestShard(deps, pin, options) : countByStatus(deps, pin, info)
   if (replicas === undefined) return info
   if (replicas.confirmed < replicas.required !== health.wasUnderReplicated(info)) health.soon()
   return { ...info, replicas }
@@ -30,13 +30,13 @@ export async function withReplicas(
 
 /** Adds the replica count to the under-replicated pins of a list. Other pins cost nothing. */
 export async function* withReplicasIfUnder(
-  parts: ClusterParts,
+  deps: ClusterDeps,
   health: HealthMonitor,
   lists: AsyncIterable<readonly GlobalPinInfo[]>,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
   const counted = async (info: GlobalPinInfo): Promise<GlobalPinInfo> => {
-    const pin = health.wasUnderReplicated(info) ? await parts.state.get(info.cid) : undefined
-    const replicas = pin && countByStatus(parts, pin, info)
+    const pin = health.wasUnderReplicated(info) ? await deps.state.get(info.cid) : undefined
+    const replicas = pin && countByStatus(deps, pin, info)
     return replicas && replicas.confirmed < replicas.required ? { ...info, replicas } : info
   }
   for await (const infos of lists)
@@ -45,7 +45,7 @@ export async function* withReplicasIfUnder(
 
 /** A status says nothing about retained replicas, and a filter leaves out peers. The last survey supplies both. */
 function countByStatus(
-  { consensus, replicas, upkeep }: ClusterParts,
+  { consensus, replicas, adminStates }: ClusterDeps,
   pin: Pin,
   { peerMap }: GlobalPinInfo,
 ): ReplicaCount {
@@ -58,27 +58,27 @@ function countByStatus(
     return reported === 'unknown' && state !== 'pinned' ? reported : state
   }
   const states = new Map(consensus.peers().map((peer) => [peer, stateOf(peer)]))
-  return countOf({ pin, replicas: states }, upkeep.peers('maintenance'))
+  return countOf({ pin, replicas: states }, adminStates.peers('maintenance'))
 }
 
 /** Undefined if the cluster DAG, which lists the shards, cannot be read although a peer holds it. */
-async function weakestShard(parts: ClusterParts, meta: Pin, options: AbortOptions): Promise<ReplicaCount | undefined> {
-  const { state, replicas, upkeep, clock } = parts
+async function weakestShard(deps: ClusterDeps, meta: Pin, options: AbortOptions): Promise<ReplicaCount | undefined> {
+  const { state, replicas, adminStates, clock } = deps
   using survey = await replicas.survey(options)
   const weakest = async (cids: readonly string[]) => {
     const pins = (await Promise.all(cids.map((cid) => state.get(cid)))).filter((pin) => pin !== undefined)
     if (pins.length < cids.length) return { confirmed: 0, required: Math.max(1, meta.replicationFactorMin) }
-    const counts = (await survey.observe(pins)).map((observed) => countOf(observed, upkeep.peers('maintenance')))
+    const counts = (await survey.observe(pins)).map((observed) => countOf(observed, adminStates.peers('maintenance')))
     const isShort = (count: ReplicaCount) => Number(count.confirmed < count.required)
     return counts.sort((a, b) => isShort(b) - isShort(a) || a.confirmed - b.confirmed)[0]
   }
   const ofDag = await weakest(meta.reference === undefined ? [] : [meta.reference])
   if (ofDag?.confirmed === 0) return ofDag
   try {
-    return await weakest(await within(clock, READ_MS, options, (to) => partsOf(parts, meta, to)))
+    return await weakest(await within(clock, READ_MS, options, (to) => partsOf(deps, meta, to)))
   } catch (err) {
     options.signal?.throwIfAborted()
-    parts.logger.debug('cannot read the cluster DAG to count replicas', { cid: meta.cid, err })
+    deps.logger.debug('cannot read the cluster DAG to count replicas', { cid: meta.cid, err })
     return undefined
   }
 }

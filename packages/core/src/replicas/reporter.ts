@@ -8,8 +8,8 @@ import {
   type Startable,
 } from '@cluster/interface'
 import { pause, unlessAborted, within } from '@cluster/runtime'
+import type { AdminStates } from '../cluster/admin-states.ts'
 import { Recent } from '../cluster/recent.ts'
-import type { Upkeep } from '../cluster/upkeep.ts'
 import type { ReconcilerRole, ReportChunk, ReportRequest } from '../rpc/replica-report.ts'
 import type { StatePinTracker } from '../tracker/pin-tracker.ts'
 
@@ -25,7 +25,7 @@ const COMPARE_AGAIN_MS = 60_000
 export interface ReporterDeps {
   readonly tracker: Pick<StatePinTracker, 'deviations' | 'hasCompared' | 'verify'>
   readonly ipfs: Pick<IpfsConnector, 'id'>
-  readonly upkeep: Pick<Upkeep, 'hear' | 'notes'>
+  readonly adminStates: Pick<AdminStates, 'hear' | 'notes'>
   readonly appliedIndex: () => number
   readonly role: () => ReconcilerRole
   readonly clock: Clock
@@ -71,10 +71,10 @@ export class Reporter implements Startable {
   }
 
   async *report(request: ReportRequest, options: AbortOptions = {}): AsyncIterable<ReportChunk> {
-    const { tracker, upkeep, role, appliedIndex } = this.#deps
+    const { tracker, adminStates, role, appliedIndex } = this.#deps
     // Exchanging notes here means that of two peers departing at once, at least one learns of the other.
-    upkeep.hear(request.notes)
-    yield { type: 'head', role: role(), notes: upkeep.notes }
+    adminStates.hear(request.notes)
+    yield { type: 'head', role: role(), notes: adminStates.notes }
     const error = await this.#prepare(request, options).then(() => '', errorText)
     options.signal?.throwIfAborted()
     const isBehind = appliedIndex() < request.index

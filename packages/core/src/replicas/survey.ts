@@ -9,7 +9,7 @@ import {
   type StateReader,
 } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import type { CidSet } from '../cid-set.ts'
 import { askAll } from '../cluster/fan-out.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
@@ -81,7 +81,7 @@ export class Survey implements Disposable {
     }
     const ordered = inKeyOrder ? byKey(cids) : cids
     for (let at = 0; at < ordered.length; at += CHUNK) {
-      if (at > 0) await nextTurn()
+      if (at > 0) await yieldToEventLoop()
       this.#options.signal?.throwIfAborted()
       const pins: Pin[] = []
       for (const cid of ordered.slice(at, at + CHUNK)) {
@@ -128,7 +128,7 @@ export class Survey implements Disposable {
     for (const list of [suspects, ...lists]) {
       for (const cid of list ?? []) {
         cids.add(cid)
-        if (++seen % (16 * CHUNK) === 0) await nextTurn()
+        if (++seen % (16 * CHUNK) === 0) await yieldToEventLoop()
       }
     }
     return [...cids]

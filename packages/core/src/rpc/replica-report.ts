@@ -1,7 +1,7 @@
 import * as z from 'zod'
 import { DEVIATIONS } from '../tracker/deviations.ts'
 
-/** The notes of `cluster/upkeep.ts`, which checks each of them. */
+/** The notes of `cluster/admin-states.ts`, which checks each of them. */
 const notes = z.array(z.unknown()).readonly()
 
 const request = z.object({

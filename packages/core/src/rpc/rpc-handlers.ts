@@ -1,17 +1,17 @@
 import { ClusterError } from '@cluster/interface'
 import { answers, type Handlers } from '@cluster/rpc'
+import { decodeStanding, encodeStanding, type LogStatusHandler } from './log-status.ts'
 import { AT_ANY_TIME, type PeerMethods, peerMethods } from './methods.ts'
 import type { LocalPeer } from './remote-peers.ts'
-import { decodeStanding, encodeStanding, type TellStanding } from './standing.ts'
 
-const unknownStanding: TellStanding = () => {
+const unknownStanding: LogStatusHandler = () => {
   throw new ClusterError('STARTING', {})
 }
 
 /** Answers other peers with the functions of this one. `local` may throw while the peer still starts. */
 export function rpcHandlers(
   local: () => LocalPeer,
-  tellStanding: TellStanding = unknownStanding,
+  handleLogStatus: LogStatusHandler = unknownStanding,
 ): Handlers<PeerMethods> {
   return {
     ...answers(peerMethods, local),
@@ -46,7 +46,7 @@ export function rpcHandlers(
       const options = { ...context, trace, operation, decidedAt: decidedAt === AT_ANY_TIME ? undefined : decidedAt }
       return noReply(type === 'pin' ? local().logPin(pin, options) : local().logUnpin(pin, options))
     },
-    'Consensus.Standing': async (theirs, { from }) => encodeStanding(tellStanding(from, decodeStanding(theirs))),
+    'Consensus.Standing': async (theirs, { from }) => encodeStanding(handleLogStatus(from, decodeStanding(theirs))),
   }
 }
 

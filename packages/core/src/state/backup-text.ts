@@ -1,4 +1,4 @@
-import { type BackupFacts, ClusterError, errorText, isClusterError, type Pin } from '@cluster/interface'
+import { type BackupTrailer, ClusterError, errorText, isClusterError, type Pin } from '@cluster/interface'
 import { checked, sealed } from '@cluster/runtime/backup'
 import { decodePinRecord } from './pin-record.ts'
 import { PinTextReader, pinLines } from './pin-text.ts'
@@ -7,7 +7,7 @@ import type { PinsetView } from './pinset-view.ts'
 /** The text of a backup. Closes the view. */
 export async function* backupText(
   view: PinsetView,
-  facts: Pick<BackupFacts, 'cluster' | 'time'>,
+  facts: Pick<BackupTrailer, 'cluster' | 'time'>,
   options: Parameters<PinsetView['records']>[0],
 ): AsyncGenerator<string> {
   const lines = async function* () {

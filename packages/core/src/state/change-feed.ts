@@ -2,7 +2,7 @@ import { type AbortOptions, ClusterError, type Pin, type StateChange } from '@cl
 import type { Index } from '@cluster/raft'
 import type { PinState } from './pin-state.ts'
 
-export interface ChangeFeedParts {
+export interface ChangeFeedDeps {
   readonly state: Pick<PinState, 'onChange' | 'appliedIndex'>
   /** Resolves when the state has everything that was committed before the call. */
   readonly catchUp?: (options: AbortOptions) => Promise<void>
@@ -23,8 +23,8 @@ const BATCH = 256
  * reader that falls behind its beginning is told to read the whole pinset again.
  */
 export class ChangeFeed {
-  readonly #state: ChangeFeedParts['state']
-  readonly #catchUp: ChangeFeedParts['catchUp']
+  readonly #state: ChangeFeedDeps['state']
+  readonly #catchUp: ChangeFeedDeps['catchUp']
   readonly #changesMax: number
   readonly #sizeMax: number
   readonly #unsubscribe: () => void
@@ -37,7 +37,7 @@ export class ChangeFeed {
   readonly #waiting = new Set<() => void>()
   #isStopped = false
 
-  constructor({ state, catchUp, changesMax = CHANGES_MAX, sizeMax = SIZE_MAX }: ChangeFeedParts) {
+  constructor({ state, catchUp, changesMax = CHANGES_MAX, sizeMax = SIZE_MAX }: ChangeFeedDeps) {
     this.#state = state
     this.#catchUp = catchUp
     this.#changesMax = changesMax

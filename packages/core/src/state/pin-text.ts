@@ -1,4 +1,4 @@
-import { backupFactsOf, ClusterError, errorText, ObjectReader, type Pin, storedPinJson } from '@cluster/interface'
+import { backupTrailerOf, ClusterError, errorText, ObjectReader, type Pin, storedPinJson } from '@cluster/interface'
 import { decodePinRecord, encodePinRecord } from './pin-record.ts'
 import { parsePinLine, pinFromJson } from './read-pin-json.ts'
 
@@ -40,7 +40,7 @@ export class PinTextReader {
     const records: Uint8Array[] = []
     try {
       for (let value = this.#objects.next(); value !== undefined; value = this.#objects.next()) {
-        if (backupFactsOf(value) === undefined) records.push(encodePinRecord({ ...pinFromJson(value), ...overrides }))
+        if (backupTrailerOf(value) === undefined) records.push(encodePinRecord({ ...pinFromJson(value), ...overrides }))
       }
     } catch (err) {
       const { line, offset } = this.#objects

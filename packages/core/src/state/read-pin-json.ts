@@ -1,4 +1,4 @@
-import { type CidText, cidIn, pinReader, slipInCid } from '@cluster/interface'
+import { type CidText, cidIn, cidTypoHint, pinReader } from '@cluster/interface'
 import { canonicalCid, multiaddrToBytes, parsePeerId } from '@cluster/interface/forms'
 
 /** Reads pins as `state export` and `storedPinJson` write them (docs/go/cluster.md#pins-as-json). */
@@ -45,7 +45,7 @@ const readCid = (text: string): CidText => {
   try {
     return canonicalCid(cid)
   } catch (err) {
-    const slip = slipInCid(cid)
+    const slip = cidTypoHint(cid)
     throw slip === undefined ? err : new TypeError(slip, { cause: err })
   }
 }

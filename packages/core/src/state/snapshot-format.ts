@@ -28,7 +28,7 @@ export async function* encodeSnapshot(records: AsyncIterable<readonly Uint8Array
 }
 
 /** Gives the records as they are, and also writes them as a snapshot. */
-export async function* alsoAsSnapshot(
+export async function* teeToSnapshot(
   records: AsyncIterable<readonly Uint8Array[]>,
   write: (bytes: Uint8Array) => Promise<void>,
 ): AsyncGenerator<readonly Uint8Array[]> {

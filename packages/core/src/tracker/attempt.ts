@@ -7,10 +7,10 @@ import {
   type PinProgress,
   PinType,
 } from '@cluster/interface'
+import type { TrackerDeps } from './deps.ts'
 import { isDamagedMark, isHeldMark } from './ledger.ts'
 import { isUpdate, MOVED_SHAPE, type Operation, type Run } from './operation.ts'
 import type { OwnPins } from './own-pins.ts'
-import type { TrackerParts } from './parts.ts'
 import { pinnedHere } from './pinned-here.ts'
 import { repairBlocks } from './repair.ts'
 import type { IpfsRequest } from './request.ts'
@@ -20,7 +20,7 @@ import { noteProgress, type Outcome, type Running, unlessNotHere } from './run.t
 /** Limit for a shared request, since a large pin in it must not hold up the others. */
 const SHARED_MAX_MS = 10_000
 
-export interface AttemptParts extends TrackerParts {
+export interface AttemptDeps extends TrackerDeps {
   own: OwnPins
 }
 
@@ -29,33 +29,33 @@ export interface AttemptParts extends TrackerParts {
  * is here from garbage collection, so a failure is not the pin's.
  */
 export async function attempt(
-  parts: AttemptParts,
+  deps: AttemptDeps,
   { operation, run }: Running,
   { signal, isForGc }: { signal: AbortSignal; isForGc: boolean },
 ): Promise<Outcome> {
-  const { state, self, own } = parts
+  const { state, self, own } = deps
   try {
     const pin = await state.get(operation.cid)
     const isWanted = pin !== undefined && pinnedHere(pin, self)
-    const moved = !isWanted && operation.shape === MOVED_SHAPE ? (pin ?? parts.heldPin?.(operation.cid)) : undefined
-    if (moved !== undefined) await unlessNotHere(makePin(parts, moved, { ...run, isOffline: true }, signal))
+    const moved = !isWanted && operation.shape === MOVED_SHAPE ? (pin ?? deps.heldPin?.(operation.cid)) : undefined
+    if (moved !== undefined) await unlessNotHere(makePin(deps, moved, { ...run, isOffline: true }, signal))
     if (isWanted !== (operation.kind === 'pin')) return { type: 'outdated', pin }
     if (!isWanted) {
-      await removePin(parts, operation, run, pin, signal)
+      await removePin(deps, operation, run, pin, signal)
       return { type: 'done' }
     }
     if (operation.isDamaged) {
-      await repair(parts, pin, run, signal)
+      await repair(deps, pin, run, signal)
       await own.repaired(pin.cid)
     } else if (await own.isDamaged(pin.cid)) return { type: 'damaged' }
-    if (run.isOffline && !isForGc && isUpdate(operation) && !(await isHeld(parts, pin, signal)))
-      return { type: (await hasRoot(parts.ipfs, pin.cid, { signal })) ? 'update' : 'missing' }
-    await makePin(parts, pin, run, signal)
+    if (run.isOffline && !isForGc && isUpdate(operation) && !(await isHeld(deps, pin, signal)))
+      return { type: (await hasRoot(deps.ipfs, pin.cid, { signal })) ? 'update' : 'missing' }
+    await makePin(deps, pin, run, signal)
     // Damage may have been reported again since the repair.
     return { type: operation.isDamaged && (await own.isDamaged(pin.cid)) ? 'damaged' : 'done' }
   } catch (err) {
     if (run.hasTimedOut) {
-      const data = { cid: operation.cid, afterMs: parts.ipfs.pinTimeoutMs ?? 0 }
+      const data = { cid: operation.cid, afterMs: deps.ipfs.pinTimeoutMs ?? 0 }
       return { type: 'failed', err: new ClusterError('IPFS_NO_PROGRESS', data) }
     }
     if (run.request.isAborted) return { type: 'aborted' }
@@ -69,12 +69,12 @@ export async function attempt(
  * `waiting` tells how many more such pins are queued. Never throws.
  */
 export async function attemptTogether(
-  parts: AttemptParts,
+  deps: AttemptDeps,
   runs: readonly Running[],
   request: IpfsRequest,
   waiting: () => number,
 ): Promise<readonly Outcome[]> {
-  const { state, self, own, ipfs, clock } = parts
+  const { state, self, own, ipfs, clock } = deps
   const wanted: CidText[] = []
   const outcomes: Outcome[] = []
   const limit = clock.schedule(SHARED_MAX_MS, () => request.end())
@@ -99,24 +99,24 @@ export async function attemptTogether(
 }
 
 /** If IPFS has lost all of the pin, as on a new disk, and no member has it either, IPFS searches for it. */
-async function repair(parts: AttemptParts, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
+async function repair(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
   try {
-    await repairBlocks(parts, pin, run, signal)
+    await repairBlocks(deps, pin, run, signal)
   } catch (err) {
     if (!isClusterError(err, 'CONTENT_DAMAGED')) throw err
-    if ((await isHeld(parts, pin, signal)) || (await hasRoot(parts.ipfs, pin.cid, { signal }))) throw err
-    await makePin(parts, pin, run, signal).catch((cause: unknown) => {
+    if ((await isHeld(deps, pin, signal)) || (await hasRoot(deps.ipfs, pin.cid, { signal }))) throw err
+    await makePin(deps, pin, run, signal).catch((cause: unknown) => {
       // IPFS has a corrupt root block, and the error of the repair names the remedy.
       throw isClusterError(cause, 'IPFS_FAILED') ? err : cause
     })
-    await repairBlocks(parts, pin, run, signal)
+    await repairBlocks(deps, pin, run, signal)
   }
 }
 
-async function makePin(parts: AttemptParts, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
-  const { own, ipfs, clock } = parts
+async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
+  const { own, ipfs, clock } = deps
   const { cid } = pin
-  if (pin.maxDepth === 0) await dropRecursive(parts, cid, signal)
+  if (pin.maxDepth === 0) await dropRecursive(deps, cid, signal)
   const mark = await own.started(cid)
   signal.throwIfAborted()
   const onProgress = (progress: PinProgress) => noteProgress(run, progress, clock)
@@ -125,8 +125,8 @@ async function makePin(parts: AttemptParts, pin: Pin, run: Run, signal: AbortSig
 }
 
 /** IPFS makes no direct pin while there is a recursive one, which is still there if the pin came before the unpin ran. */
-async function dropRecursive(parts: AttemptParts, cid: CidText, signal: AbortSignal): Promise<void> {
-  const { own, ipfs, onHold } = parts
+async function dropRecursive(deps: AttemptDeps, cid: CidText, signal: AbortSignal): Promise<void> {
+  const { own, ipfs, onHold } = deps
   const status = await ipfs.pinLsCid({ cid, maxDepth: -1 }, { signal })
   if (status !== IpfsPinStatus.recursive) return
   if (!(await own.has(cid, { signal }))) throw new ClusterError('PINNED_BY_USER', { cid })
@@ -135,20 +135,20 @@ async function dropRecursive(parts: AttemptParts, cid: CidText, signal: AbortSig
 
 /** `pin` is the pin in the pinset, if other peers hold it now. */
 async function removePin(
-  parts: AttemptParts,
+  deps: AttemptDeps,
   operation: Operation,
   run: Run,
   pin: Pin | undefined,
   signal: AbortSignal,
 ): Promise<void> {
-  const { ledger, own, ipfs, handover, onHold } = parts
+  const { ledger, own, ipfs, handover, onHold } = deps
   const { cid } = operation
   const mark = await ledger.get(cid)
-  if (mark === undefined || ipfs.keepsPins || (pin === undefined && parts.isHeld?.(cid))) return
+  if (mark === undefined || ipfs.keepsPins || (pin === undefined && deps.isHeld?.(cid))) return
   // If there is no pin of the cluster, IPFS is not asked to unpin: a user may just be pinning the same.
   if (!(await own.has(cid, { signal }))) return operation.mayReappear ? undefined : own.forget(cid)
   const isKnown = isHeldMark(mark) || isDamagedMark(mark)
-  if (pin !== undefined && pin.type !== PinType.meta && (isKnown || (await isHeld(parts, pin, signal)))) {
+  if (pin !== undefined && pin.type !== PinType.meta && (isKnown || (await isHeld(deps, pin, signal)))) {
     if (!isKnown) await own.held(cid, mark)
     const { held, needed } = await handover(pin, { signal })
     if (held < needed) throw new ClusterError('COPIES_PENDING', { cid, held, needed })
@@ -156,14 +156,14 @@ async function removePin(
   await own.started(cid)
   signal.throwIfAborted()
   // Meanwhile the CID may have been pinned, and removed again in bulk.
-  if (parts.heldPin?.(cid) !== undefined && (await parts.state.get(cid)) === undefined) return
+  if (deps.heldPin?.(cid) !== undefined && (await deps.state.get(cid)) === undefined) return
   run.isUnpinning = true
   await ipfs.unpin(cid, { signal, onHold })
   if (!operation.mayReappear) await own.forget(cid)
 }
 
 /** Whether IPFS has the pin. The ledger does not know it if a pin was about to be made. */
-async function isHeld(parts: AttemptParts, pin: Pin, signal: AbortSignal): Promise<boolean> {
-  const status = await parts.ipfs.pinLsCid(pin, { signal })
+async function isHeld(deps: AttemptDeps, pin: Pin, signal: AbortSignal): Promise<boolean> {
+  const status = await deps.ipfs.pinLsCid(pin, { signal })
   return status === IpfsPinStatus.recursive || status === IpfsPinStatus.direct
 }

@@ -1,9 +1,9 @@
 import type { CidText } from '@cluster/interface'
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
+import type { TrackerDeps } from './deps.ts'
 import { isDamagedMark, isHeldMark, type PinLedger } from './ledger.ts'
 import { MOVED_SHAPE, type Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
-import type { TrackerParts } from './parts.ts'
 import { pinnedHere } from './pinned-here.ts'
 
 /**
@@ -36,7 +36,7 @@ const CHUNK = 1_000
 /** Lists the pins that deviate, in chunks. The cost depends on the operations, not on the pinset. */
 export async function* listDeviations(
   operations: Pick<Operations, 'values' | 'lost'>,
-  { ledger, state, self }: Pick<TrackerParts, 'ledger' | 'state' | 'self'>,
+  { ledger, state, self }: Pick<TrackerDeps, 'ledger' | 'state' | 'self'>,
 ): AsyncIterable<readonly (readonly [CidText, Deviation])[]> {
   let chunk: [CidText, Deviation][] = []
   let seen = 0
@@ -50,7 +50,7 @@ export async function* listDeviations(
     if (++seen % CHUNK !== 0) continue
     if (chunk.length > 0) yield chunk
     chunk = []
-    await nextTurn()
+    await yieldToEventLoop()
   }
   for (const cid of lost) {
     // A listing reads an older view of the pinset, so it may have missed a pin that is not wanted any more.
@@ -60,7 +60,7 @@ export async function* listDeviations(
     if (chunk.length < CHUNK) continue
     yield chunk
     chunk = []
-    await nextTurn()
+    await yieldToEventLoop()
   }
   if (chunk.length > 0) yield chunk
 }

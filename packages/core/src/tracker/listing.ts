@@ -16,7 +16,7 @@ import {
   type StatusFilter,
   TrackerStatus,
 } from '@cluster/interface'
-import { asError, nextTurn } from '@cluster/runtime'
+import { asError, yieldToEventLoop } from '@cluster/runtime'
 import { CidSet } from '../cid-set.ts'
 import { isDamagedMark, type PinLedger } from './ledger.ts'
 import { OPERATION_STATUSES, type Operation, statusOf } from './operation.ts'
@@ -38,7 +38,7 @@ export interface Identity {
 }
 
 /** What a listing reads. */
-export interface ListingParts {
+export interface ListingDeps {
   self: PeerId
   identity: () => Identity
   state: StateReader
@@ -53,29 +53,29 @@ export interface ListingParts {
 }
 
 /** The status of one CID on this peer (docs/go/cluster.md#status). A failure to read is a status, not an error. */
-export async function statusOfCid(parts: ListingParts, cid: CidText, options: AbortOptions): Promise<PinInfo> {
+export async function statusOfCid(deps: ListingDeps, cid: CidText, options: AbortOptions): Promise<PinInfo> {
   let pin: Pin | undefined
   try {
-    pin = await parts.state.get(cid)
+    pin = await deps.state.get(cid)
   } catch (err) {
-    return pinInfo(parts, cid, undefined, { status: TrackerStatus.clusterError, error: errorText(err) })
+    return pinInfo(deps, cid, undefined, { status: TrackerStatus.clusterError, error: errorText(err) })
   }
-  return statusOfPin(parts, cid, pin, options)
+  return statusOfPin(deps, cid, pin, options)
 }
 
 /** As `statusOfCid`, for a caller that has just read the pin of the CID. */
 export function statusOfPin(
-  parts: ListingParts,
+  deps: ListingDeps,
   cid: CidText,
   pin: Pin | undefined,
   options: AbortOptions,
 ): PinInfo | Promise<PinInfo> {
-  const operation = parts.operations.get(cid)
-  if (operation !== undefined) return ofOperation(parts, operation, pin)
-  if (pin === undefined) return pinInfo(parts, cid, undefined, { status: TrackerStatus.unpinned })
-  const elsewhere = withoutIpfs(parts, pin)
+  const operation = deps.operations.get(cid)
+  if (operation !== undefined) return ofOperation(deps, operation, pin)
+  if (pin === undefined) return pinInfo(deps, cid, undefined, { status: TrackerStatus.unpinned })
+  const elsewhere = withoutIpfs(deps, pin)
   if (elsewhere !== undefined) return elsewhere
-  return byAskingIpfs(parts, pin, options)
+  return byAskingIpfs(deps, pin, options)
 }
 
 /**
@@ -85,12 +85,12 @@ export function statusOfPin(
  * small pinset needs no list.
  */
 export async function* listStatuses(
-  parts: ListingParts,
+  deps: ListingDeps,
   filter: StatusFilter,
   options: AbortOptions,
 ): AsyncIterable<readonly PinInfo[]> {
-  if (await isOfOperations(parts, filter, options)) {
-    yield* listOperations(parts, filter, () => true)
+  if (await isOfOperations(deps, filter, options)) {
+    yield* listOperations(deps, filter, () => true)
     return
   }
   const needsIpfs =
@@ -99,17 +99,17 @@ export async function* listStatuses(
   let list: HeldList | undefined
   let asked = 0
   try {
-    for await (const chunk of parts.state.list(options)) {
+    for await (const chunk of deps.state.list(options)) {
       let infos: PinInfo[] = []
       for (const pin of chunk) {
-        let info = ofPin(parts, pin, list)
-        if (info?.status === TrackerStatus.pinned && !parts.knowsDamage()) info = (await ofDamaged(parts, pin)) ?? info
+        let info = ofPin(deps, pin, list)
+        if (info?.status === TrackerStatus.pinned && !deps.knowsDamage()) info = (await ofDamaged(deps, pin)) ?? info
         if (info === undefined && needsIpfs) {
           // The caller gets what is known before IPFS is asked.
           if (infos.length > 0) yield infos
           infos = []
-          if (asked++ === ASKED_BEFORE_LIST) list = new HeldList(parts, options)
-          info = await byAskingIpfs(parts, pin, options)
+          if (asked++ === ASKED_BEFORE_LIST) list = new HeldList(deps, options)
+          info = await byAskingIpfs(deps, pin, options)
         }
         if (info !== undefined && matchesFilter(info.status, filter)) infos.push(info)
       }
@@ -120,14 +120,14 @@ export async function* listStatuses(
   }
   // The pinset does not have the CIDs of unpins any more.
   if ((filter & OPERATION_STATUSES) !== 0 || filter === 0)
-    yield* listOperations(parts, filter, (operation) => operation.kind === 'unpin')
+    yield* listOperations(deps, filter, (operation) => operation.kind === 'unpin')
 }
 
 /**
  * Whether only operations can match the filter. A pin without one can only be `cluster_error` while IPFS does not
  * answer. That is found out with one question, instead of one for each pin.
  */
-async function isOfOperations({ ipfs }: ListingParts, filter: StatusFilter, options: AbortOptions): Promise<boolean> {
+async function isOfOperations({ ipfs }: ListingDeps, filter: StatusFilter, options: AbortOptions): Promise<boolean> {
   const rest = filter & ~OPERATION_STATUSES
   if (filter === 0 || (rest & ~TrackerStatus.clusterError) !== 0) return false
   if (rest === 0) return true
@@ -139,16 +139,16 @@ async function isOfOperations({ ipfs }: ListingParts, filter: StatusFilter, opti
 }
 
 async function* listOperations(
-  parts: ListingParts,
+  deps: ListingDeps,
   filter: StatusFilter,
   includes: (operation: Operation) => boolean,
 ): AsyncIterable<readonly PinInfo[]> {
   let seen = 0
-  for (const operation of parts.operations.values()) {
+  for (const operation of deps.operations.values()) {
     // There may be a million that the filter leaves out.
-    if (++seen % OPERATIONS_IN_A_TURN === 0) await nextTurn()
+    if (++seen % OPERATIONS_IN_A_TURN === 0) await yieldToEventLoop()
     if (!includes(operation) || !matchesFilter(statusOf(operation), filter)) continue
-    yield [ofOperation(parts, operation, await parts.state.get(operation.cid))]
+    yield [ofOperation(deps, operation, await deps.state.get(operation.cid))]
   }
 }
 
@@ -157,9 +157,9 @@ class HeldList {
   held: Held | undefined
   readonly #control = new AbortController()
 
-  constructor(parts: ListingParts, { signal }: AbortOptions) {
+  constructor(deps: ListingDeps, { signal }: AbortOptions) {
     const joined = signal === undefined ? this.#control.signal : AbortSignal.any([signal, this.#control.signal])
-    heldByIpfs(parts, { signal: joined }).then(
+    heldByIpfs(deps, { signal: joined }).then(
       (held) => {
         if (joined.aborted) held.release()
         else this.held = held
@@ -176,52 +176,52 @@ class HeldList {
 }
 
 /** The status of a pin, if it is known without asking IPFS for it. */
-const ofPin = (parts: ListingParts, pin: Pin, list: HeldList | undefined): PinInfo | undefined => {
-  const operation = parts.operations.get(pin.cid)
-  if (operation !== undefined) return ofOperation(parts, operation, pin)
-  const elsewhere = withoutIpfs(parts, pin)
+const ofPin = (deps: ListingDeps, pin: Pin, list: HeldList | undefined): PinInfo | undefined => {
+  const operation = deps.operations.get(pin.cid)
+  if (operation !== undefined) return ofOperation(deps, operation, pin)
+  const elsewhere = withoutIpfs(deps, pin)
   const held = list?.held
   if (elsewhere !== undefined || held === undefined) return elsewhere
   if (held.failure !== undefined)
-    return pinInfo(parts, pin.cid, pin, { status: TrackerStatus.clusterError, error: held.failure.message })
-  return held.has(pin) ? pinned(parts, pin) : missing(parts, pin)
+    return pinInfo(deps, pin.cid, pin, { status: TrackerStatus.clusterError, error: held.failure.message })
+  return held.has(pin) ? pinned(deps, pin) : missing(deps, pin)
 }
 
 /** The status of a pin that the ledger knows as damaged, and whose repair is about to be queued. */
-const ofDamaged = async (parts: ListingParts, pin: Pin): Promise<PinInfo | undefined> =>
-  isDamagedMark(await parts.ledger.get(pin.cid))
-    ? pinInfo(parts, pin.cid, pin, { status: TrackerStatus.pinQueued })
+const ofDamaged = async (deps: ListingDeps, pin: Pin): Promise<PinInfo | undefined> =>
+  isDamagedMark(await deps.ledger.get(pin.cid))
+    ? pinInfo(deps, pin.cid, pin, { status: TrackerStatus.pinQueued })
     : undefined
 
-const pinned = (parts: ListingParts, pin: Pin): PinInfo => {
-  parts.operations.lost.delete(pin.cid)
-  return pinInfo(parts, pin.cid, pin, { status: TrackerStatus.pinned })
+const pinned = (deps: ListingDeps, pin: Pin): PinInfo => {
+  deps.operations.lost.delete(pin.cid)
+  return pinInfo(deps, pin.cid, pin, { status: TrackerStatus.pinned })
 }
 
-const missing = (parts: ListingParts, pin: Pin): PinInfo => {
-  parts.operations.noteLost(pin)
-  return pinInfo(parts, pin.cid, pin, { status: TrackerStatus.unexpectedlyUnpinned, error: SHOULD_BE_PINNED })
+const missing = (deps: ListingDeps, pin: Pin): PinInfo => {
+  deps.operations.noteLost(pin)
+  return pinInfo(deps, pin.cid, pin, { status: TrackerStatus.unexpectedlyUnpinned, error: SHOULD_BE_PINNED })
 }
 
-const withoutIpfs = (parts: ListingParts, pin: Pin): PinInfo | undefined => {
-  if (pin.type === PinType.meta) return pinInfo(parts, pin.cid, pin, { status: TrackerStatus.sharded })
-  if (!pinnedHere(pin, parts.self)) return pinInfo(parts, pin.cid, pin, { status: TrackerStatus.remote })
+const withoutIpfs = (deps: ListingDeps, pin: Pin): PinInfo | undefined => {
+  if (pin.type === PinType.meta) return pinInfo(deps, pin.cid, pin, { status: TrackerStatus.sharded })
+  if (!pinnedHere(pin, deps.self)) return pinInfo(deps, pin.cid, pin, { status: TrackerStatus.remote })
   return undefined
 }
 
-async function byAskingIpfs(parts: ListingParts, pin: Pin, options: AbortOptions): Promise<PinInfo> {
+async function byAskingIpfs(deps: ListingDeps, pin: Pin, options: AbortOptions): Promise<PinInfo> {
   try {
-    const held = await parts.ipfs.pinLsCid(pin, options)
-    const damaged = parts.knowsDamage() ? undefined : await ofDamaged(parts, pin)
+    const held = await deps.ipfs.pinLsCid(pin, options)
+    const damaged = deps.knowsDamage() ? undefined : await ofDamaged(deps, pin)
     if (damaged !== undefined) return damaged
-    if (held === IpfsPinStatus.recursive || held === IpfsPinStatus.direct) return pinned(parts, pin)
+    if (held === IpfsPinStatus.recursive || held === IpfsPinStatus.direct) return pinned(deps, pin)
     // While IPFS was asked, an operation may have begun.
-    const operation = parts.operations.get(pin.cid)
-    if (operation !== undefined) return ofOperation(parts, operation, pin)
-    return missing(parts, pin)
+    const operation = deps.operations.get(pin.cid)
+    if (operation !== undefined) return ofOperation(deps, operation, pin)
+    return missing(deps, pin)
   } catch (err) {
     options.signal?.throwIfAborted()
-    return pinInfo(parts, pin.cid, pin, { status: TrackerStatus.clusterError, error: errorText(err) })
+    return pinInfo(deps, pin.cid, pin, { status: TrackerStatus.clusterError, error: errorText(err) })
   }
 }
 
@@ -233,7 +233,7 @@ export interface Held {
   release(): void
 }
 
-export async function heldByIpfs({ ipfs, finished }: ListingParts, options: AbortOptions): Promise<Held> {
+export async function heldByIpfs({ ipfs, finished }: ListingDeps, options: AbortOptions): Promise<Held> {
   const recursive = new CidSet()
   const direct = new CidSet()
   const onFinished = (cid: CidText) => recursive.add(cid)
@@ -261,8 +261,8 @@ export async function heldByIpfs({ ipfs, finished }: ListingParts, options: Abor
   }
 }
 
-const ofOperation = (parts: ListingParts, operation: Operation, pin: Pin | undefined): PinInfo => ({
-  ...pinInfo(parts, operation.cid, pin, {
+const ofOperation = (deps: ListingDeps, operation: Operation, pin: Pin | undefined): PinInfo => ({
+  ...pinInfo(deps, operation.cid, pin, {
     status: statusOf(operation),
     error: operation.phase === 'error' ? operation.error : '',
   }),
@@ -272,7 +272,7 @@ const ofOperation = (parts: ListingParts, operation: Operation, pin: Pin | undef
 })
 
 const pinInfo = (
-  { self, identity, clock }: ListingParts,
+  { self, identity, clock }: ListingDeps,
   cid: CidText,
   pin: Pin | undefined,
   of: { status: TrackerStatus; error?: string },

@@ -1,13 +1,13 @@
 import { type Clock, errorText, formatGoDuration, type Logger } from '@cluster/interface'
 import type { Operation, Run } from './operation.ts'
 
-interface Parts {
+interface Deps {
   readonly logger: Logger
   readonly clock: Clock
 }
 
 /** Logs what IPFS has pinned or unpinned. Nothing is logged for a pin that this peer never had and does not need. */
-export function tellDone({ logger, clock }: Parts, operation: Operation, run: Run): void {
+export function tellDone({ logger, clock }: Deps, operation: Operation, run: Run): void {
   const { kind, cid, attempts } = operation
   if (kind === 'pin') {
     const took = formatGoDuration(clock.now() - run.startedAt)
@@ -26,7 +26,7 @@ export function tellDone({ logger, clock }: Parts, operation: Operation, run: Ru
  * Logs why an operation has failed. It is tried again and again, so each cause is logged only once. `before` is the
  * last cause.
  */
-export function tellFailure({ logger, clock }: Parts, operation: Operation, err: unknown, before: string): void {
+export function tellFailure({ logger, clock }: Deps, operation: Operation, err: unknown, before: string): void {
   const { kind, cid, attempts, errorCode, nextTryAt } = operation
   if (errorCode === 'COPIES_PENDING') {
     logger.debug('a pin is kept until others have it', { cid, err })

@@ -1,9 +1,9 @@
 import type { CidText, Pin } from '@cluster/interface'
 import { CidSet } from '../cid-set.ts'
+import type { TrackerDeps } from './deps.ts'
 import { Holders } from './holders.ts'
 import { tellDone, tellFailure } from './log-lines.ts'
 import { newOperation, type Operation, type OperationsReader, type Run, shapeOf } from './operation.ts'
-import type { TrackerParts } from './parts.ts'
 import { hasPriority, OperationQueue } from './queue.ts'
 import { Retries } from './retries.ts'
 import { type Outcome, reachedBy, stalledMsOf } from './run.ts'
@@ -18,7 +18,7 @@ const LOST_MAX = 10_000
  */
 export class Operations implements OperationsReader {
   readonly queue: OperationQueue
-  readonly #parts: TrackerParts
+  readonly #deps: TrackerDeps
   /** All operations but those in the backlogs of the queue. */
   readonly #objects = new Map<CidText, Operation>()
   readonly #retries: Retries
@@ -36,19 +36,19 @@ export class Operations implements OperationsReader {
   #arrivals = 0
 
   /** `wake`: something may have come into the queue. `onPinned`: IPFS has made a pin. */
-  constructor(parts: TrackerParts, { wake, onPinned }: { wake: () => void; onPinned: (cid: CidText) => void }) {
-    this.#parts = parts
+  constructor(deps: TrackerDeps, { wake, onPinned }: { wake: () => void; onPinned: (cid: CidText) => void }) {
+    this.#deps = deps
     this.#wake = wake
     this.#onPinned = onPinned
-    this.queue = new OperationQueue(parts.config, (operation) => {
+    this.queue = new OperationQueue(deps.config, (operation) => {
       change(operation, { rank: ++this.#arrivals })
       this.#objects.set(operation.cid, operation)
     })
-    this.#retries = new Retries(parts.clock, (operation) => {
+    this.#retries = new Retries(deps.clock, (operation) => {
       // If garbage collection has borrowed it, it is queued when that run ends.
       if (operation.phase === 'error') this.retry(operation)
     })
-    const { sources, clock, logger } = parts
+    const { sources, clock, logger } = deps
     const isOpen = (operation: Operation) =>
       !this.#stopped && this.#objects.get(operation.cid) === operation && needsHolder(operation)
     this.#holders =
@@ -119,7 +119,7 @@ export class Operations implements OperationsReader {
     if (this.#stopped) return
     const operation = this.get(cid)
     if (operation === undefined) {
-      const added = newOperation(target.kind, cid, target.shape, target.createdAt, this.#parts.clock.now())
+      const added = newOperation(target.kind, cid, target.shape, target.createdAt, this.#deps.clock.now())
       change(added, { allocations: target.allocations })
       this.#add(added)
     } else if (this.#objects.has(cid)) this.#happen(operation, { type: 'wanted', target })
@@ -136,7 +136,7 @@ export class Operations implements OperationsReader {
     }
     const copy = this.get(pin.cid)
     if (copy !== undefined) this.queue.delete(copy)
-    const now = this.#parts.clock.now()
+    const now = this.#deps.clock.now()
     const added = newOperation('pin', pin.cid, shapeOf(pin), now, now)
     this.#add({ ...added, ...step(added, { type: 'damaged' }).changes, fault: isKnown ? 'failed' : undefined })
   }
@@ -179,7 +179,7 @@ export class Operations implements OperationsReader {
     change(operation, { run: undefined, reached: reachedBy(run) })
     if (this.#stopped) return
     if (!run.isOffline) {
-      const stalledMs = stalledMsOf(operation, run, this.#parts.clock)
+      const stalledMs = stalledMsOf(operation, run, this.#deps.clock)
       change(operation, { stalledMs, mostBlocks: Math.max(operation.mostBlocks, run.blocks ?? 0) })
     }
     const isBorrowed = operation.nextTryAt !== undefined && outcome.type === 'aborted' && outcome.why !== undefined
@@ -192,7 +192,7 @@ export class Operations implements OperationsReader {
   }
 
   #targetOf(cid: CidText, pin: Pin | undefined, hasTried = false): Target {
-    const { self, clock, heldPin } = this.#parts
+    const { self, clock, heldPin } = this.#deps
     const before = this.get(cid)
     const isHeld = pin === undefined && before?.kind === 'pin' && heldPin?.(cid) !== undefined
     return targetOf(pin, { self, before, hasTried, isHeld, now: clock.now() })
@@ -238,9 +238,9 @@ export class Operations implements OperationsReader {
       case 'forget':
         this.#objects.delete(operation.cid)
         this.lost.delete(operation.cid)
-        if (run !== undefined) tellDone(this.#parts, operation, run)
+        if (run !== undefined) tellDone(this.#deps, operation, run)
         if (operation.kind === 'pin') this.#onPinned(operation.cid)
-        this.#parts.onDone?.(operation.cid)
+        this.#deps.onDone?.(operation.cid)
         break
       case 'await IPFS':
         this.#setAside(operation)
@@ -249,7 +249,7 @@ export class Operations implements OperationsReader {
       case 'try later':
         this.#setAside(operation)
         change(operation, { nextTryAt: this.#retries.add(operation) })
-        tellFailure(this.#parts, operation, errorOf(event) ?? operation.error, before)
+        tellFailure(this.#deps, operation, errorOf(event) ?? operation.error, before)
     }
   }
 
@@ -262,7 +262,7 @@ export class Operations implements OperationsReader {
   }
 
   #enqueue(operation: Operation, options: { isNew: boolean }, rank = ++this.#arrivals) {
-    const { clock, config } = this.#parts
+    const { clock, config } = this.#deps
     const now = clock.now()
     const priority = operation.kind === 'pin' ? hasPriority(operation, config, now) : operation.priority
     change(operation, { phase: 'queued', changedAt: now, queuedAt: clock.monotonic(), priority, rank })
@@ -272,11 +272,11 @@ export class Operations implements OperationsReader {
   }
 
   #setAside(operation: Operation): void {
-    change(operation, { phase: 'error', changedAt: this.#parts.clock.now() })
+    change(operation, { phase: 'error', changedAt: this.#deps.clock.now() })
   }
 
   #supersede(operation: Operation): void {
-    change(operation, { phase: 'queued', changedAt: this.#parts.clock.now() })
+    change(operation, { phase: 'queued', changedAt: this.#deps.clock.now() })
     const { run } = operation
     if (run === undefined) return
     run.superseded = true

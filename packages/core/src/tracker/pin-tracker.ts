@@ -15,6 +15,7 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import { CidSet } from '../cid-set.ts'
+import type { TrackerDeps } from './deps.ts'
 import { type Deviation, listDeviations } from './deviations.ts'
 import { explain } from './explain.ts'
 import type { Holding } from './holders.ts'
@@ -23,7 +24,6 @@ import { listStatuses, statusOfCid, statusOfPin } from './listing.ts'
 import { isWaitingPin } from './operation.ts'
 import { Operations } from './operations.ts'
 import { OwnPins } from './own-pins.ts'
-import type { TrackerParts } from './parts.ts'
 import { pinnedHere } from './pinned-here.ts'
 import { ReleasedPins } from './released-pins.ts'
 import { hasRoot } from './root-checks.ts'
@@ -41,7 +41,7 @@ const MISSING_FOR_MS = 10_000
  */
 export class StatePinTracker implements PinTracker, Startable {
   readonly released: ReleasedPins
-  readonly #parts: TrackerParts
+  readonly #deps: TrackerDeps
   readonly #operations: Operations
   readonly #workers: Workers
   readonly #finished = new Set<(cid: CidText) => void>()
@@ -52,22 +52,22 @@ export class StatePinTracker implements PinTracker, Startable {
   #toCompare: 'ledger' | 'ipfs' | undefined = 'ledger'
   #knowsDamage = false
 
-  constructor(parts: TrackerParts) {
-    this.#parts = parts
-    this.#own = new OwnPins(parts)
-    this.#operations = new Operations(parts, {
+  constructor(deps: TrackerDeps) {
+    this.#deps = deps
+    this.#own = new OwnPins(deps)
+    this.#operations = new Operations(deps, {
       wake: () => this.#workers.wake(),
       onPinned: (cid) => {
         for (const finished of this.#finished) finished(cid)
       },
     })
-    this.#workers = new Workers({ ...parts, operations: this.#operations, own: this.#own }, () => {
+    this.#workers = new Workers({ ...deps, operations: this.#operations, own: this.#own }, () => {
       this.#operations.retryPromptly()
       // IPFS may have crashed, and lost its last pins.
       this.#compareAll({ verify: true })
-      parts.onIpfsBack()
+      deps.onIpfsBack()
     })
-    this.released = new ReleasedPins(parts, this.#operations, {
+    this.released = new ReleasedPins(deps, this.#operations, {
       wake: () => this.#workers.wake(),
       sweep: (options) => this.#takeUp({ verify: false }, options),
       away: () => this.#workers.watch.away,
@@ -77,7 +77,7 @@ export class StatePinTracker implements PinTracker, Startable {
   /** Begins to work, also on what was not finished before the last stop. */
   async start(): Promise<void> {
     this.#started = true
-    const { ipfs, logger } = this.#parts
+    const { ipfs, logger } = this.#deps
     if (ipfs.keepsPins) logger.warn('unpin_disable is set: IPFS keeps what leaves the pinset')
     this.#workers.start()
     this.#compareAll({ verify: false })
@@ -130,7 +130,7 @@ export class StatePinTracker implements PinTracker, Startable {
 
   /** For a pin that has lost blocks. It does not count as pinned until they were fetched from other peers. */
   async mend(cid: CidText): Promise<void> {
-    const { state, self } = this.#parts
+    const { state, self } = this.#deps
     const pin = await state.get(cid)
     if (pin === undefined || !pinnedHere(pin, self)) return
     // The operation comes first, so that the pin does not count as pinned even if the ledger cannot be written.
@@ -144,7 +144,7 @@ export class StatePinTracker implements PinTracker, Startable {
 
   /** What this peer has of some content, for a member that needs it. IPFS does not search for it. */
   async holding(cid: CidText, options: AbortOptions): Promise<Holding> {
-    const { ipfs, ledger, clock } = this.#parts
+    const { ipfs, ledger, clock } = this.#deps
     const operation = this.#operations.get(cid)
     if (operation?.isMissing && clock.now() - operation.changedAt < MISSING_FOR_MS) return 'none'
     if (isHeldMark(await ledger.get(cid)) && !this.#operations.lost.has(cid)) return 'pin'
@@ -172,7 +172,7 @@ export class StatePinTracker implements PinTracker, Startable {
 
   /** The pins for which IPFS differs from the allocations. The list is complete only while `hasCompared` is true. */
   deviations(): AsyncIterable<readonly (readonly [CidText, Deviation])[]> {
-    return listDeviations(this.#operations, this.#parts)
+    return listDeviations(this.#operations, this.#deps)
   }
 
   /** False after a start, a snapshot or an outage of IPFS, until the whole pinset was compared. */
@@ -193,7 +193,7 @@ export class StatePinTracker implements PinTracker, Startable {
   /** Everything this peer knows of one CID, for `pin explain`. */
   async explain(cid: CidText): Promise<TrackerExplanation> {
     const { away } = this.#workers.watch
-    const { ledger, clock } = this.#parts
+    const { ledger, clock } = this.#deps
     const operation = this.#operations.get(cid)
     const queued = operation && this.#operations.queue.whereIs(operation)
     return explain(operation, { queued, away, paused: this.#workers.paused, ledger, clock, cid })
@@ -240,7 +240,7 @@ export class StatePinTracker implements PinTracker, Startable {
         }
       }
     }
-    await Promise.all(Array.from({ length: this.#parts.config.concurrentPins }, pinNext))
+    await Promise.all(Array.from({ length: this.#deps.config.concurrentPins }, pinNext))
     options.signal?.throwIfAborted()
     if (refusal !== undefined) throw refusal
   }
@@ -251,7 +251,7 @@ export class StatePinTracker implements PinTracker, Startable {
       if (operation.phase === 'error') this.#operations.retry(operation)
       return
     }
-    const { state, self, ledger } = this.#parts
+    const { state, self, ledger } = this.#deps
     const pin = await state.get(cid)
     options.signal?.throwIfAborted()
     if (pin !== undefined && pinnedHere(pin, self)) {
@@ -274,7 +274,7 @@ export class StatePinTracker implements PinTracker, Startable {
   }
 
   async #compareUntil(signal: AbortSignal, verify: boolean): Promise<void> {
-    const { logger } = this.#parts
+    const { logger } = this.#deps
     try {
       const found = await this.#takeUp({ verify }, { signal })
       if (found > 0) logger.info('found pins to bring in line with the pinset', { found })
@@ -302,7 +302,7 @@ export class StatePinTracker implements PinTracker, Startable {
         // Operations that run already, or wait for their next try, do not count.
         if ((verify || isDamaged) && this.#operations.has(cid)) continue
         if (isDamaged && pin !== undefined) this.#operations.mend(pin, { isKnown: true })
-        else if (pin !== undefined && pinnedHere(pin, this.#parts.self) && pinnedSince.has(cid)) continue
+        else if (pin !== undefined && pinnedHere(pin, this.#deps.self) && pinnedSince.has(cid)) continue
         else this.#operations.want(cid, pin)
         this.#workers.wake()
         yield difference
@@ -319,7 +319,7 @@ export class StatePinTracker implements PinTracker, Startable {
 
   #listing() {
     return {
-      ...this.#parts,
+      ...this.#deps,
       operations: this.#operations,
       finished: this.#finished,
       own: this.#own,

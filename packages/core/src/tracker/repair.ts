@@ -1,10 +1,17 @@
-import { type Clock, ClusterError, type CopiesOf, type IpfsConnector, type Logger, type Pin } from '@cluster/interface'
+import {
+  type Clock,
+  ClusterError,
+  type IpfsConnector,
+  type Logger,
+  type Pin,
+  type ReplicaSource,
+} from '@cluster/interface'
 import type { Run } from './operation.ts'
 import { noteProgress } from './run.ts'
 
 export interface RepairDeps {
   ipfs: Pick<IpfsConnector, 'readBack'>
-  copiesOf: (pin: Pin) => CopiesOf
+  copiesOf: (pin: Pin) => ReplicaSource
   clock: Clock
   logger: Logger
 }
@@ -22,7 +29,7 @@ export async function repairBlocks(
     noteProgress(run, progress, clock)
   const found = await ipfs.readBack?.(pin, { isWhole: true, copiesOf: copiesOf(pin), onProgress, signal })
   if (found === undefined) return
-  const { bad, mended, why } = found
-  if (mended > 0) logger.info('blocks that IPFS had lost were fetched again', { cid, blocks: mended })
+  const { bad, repaired = found.mended, why } = found
+  if (repaired > 0) logger.info('blocks that IPFS had lost were fetched again', { cid, blocks: repaired })
   if (bad > 0) throw new ClusterError('CONTENT_DAMAGED', { cid, blocks: bad, why })
 }

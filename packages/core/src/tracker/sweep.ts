@@ -1,7 +1,7 @@
 import type { AbortOptions, CidText, Pin } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { isDamagedMark, isHeldMark, isPinMark, type LedgerMark, type PinLedger } from './ledger.ts'
-import { type Held, heldByIpfs, type ListingParts } from './listing.ts'
+import { type Held, heldByIpfs, type ListingDeps } from './listing.ts'
 import type { OwnPins } from './own-pins.ts'
 import { pinnedHere } from './pinned-here.ts'
 
@@ -12,7 +12,7 @@ export interface Difference {
   isDamaged?: boolean
 }
 
-export interface CompareParts extends ListingParts {
+export interface CompareDeps extends ListingDeps {
   own: OwnPins
   isHeld?: (cid: CidText) => boolean
   /** Whether to ask IPFS what it has, instead of using the ledger. */
@@ -24,15 +24,14 @@ export interface CompareParts extends ListingParts {
  * are in the same order, and are read once, side by side. Changes meanwhile do no harm, since each operation reads the
  * pinset again before it acts.
  */
-export async function* compare(parts: CompareParts, options: AbortOptions): AsyncIterable<Difference> {
-  const marks = new Marks(parts.ledger, options)
-  const asks =
-    parts.verify || ((await marks.more()) ? parts.ipfs.listsAtOnce === true : await claimWanted(parts, options))
-  const held = asks ? await heldByIpfs(parts, options) : undefined
+export async function* compare(deps: CompareDeps, options: AbortOptions): AsyncIterable<Difference> {
+  const marks = new Marks(deps.ledger, options)
+  const asks = deps.verify || ((await marks.more()) ? deps.ipfs.listsAtOnce === true : await claimWanted(deps, options))
+  const held = asks ? await heldByIpfs(deps, options) : undefined
   try {
     // If IPFS does not answer, nobody knows what is missing.
-    if (parts.verify && held?.failure !== undefined) throw held.failure
-    yield* differences(parts, marks, held?.failure === undefined ? held : undefined, options)
+    if (deps.verify && held?.failure !== undefined) throw held.failure
+    yield* differences(deps, marks, held?.failure === undefined ? held : undefined, options)
   } finally {
     held?.release()
     await marks.close()
@@ -44,7 +43,7 @@ export async function* compare(parts: CompareParts, options: AbortOptions): Asyn
  * list of IPFS tells that. Before, all wanted pins are noted in the ledger, so that those which leave the pinset
  * meanwhile are removed from IPFS, too. Gives false if the pinset wants nothing here.
  */
-async function claimWanted({ state, self, own }: CompareParts, options: AbortOptions): Promise<boolean> {
+async function claimWanted({ state, self, own }: CompareDeps, options: AbortOptions): Promise<boolean> {
   let wantsAny = false
   for await (const chunk of state.list(options)) {
     const wanted = chunk.filter((pin) => pinnedHere(pin, self))
@@ -55,24 +54,24 @@ async function claimWanted({ state, self, own }: CompareParts, options: AbortOpt
 }
 
 async function* differences(
-  parts: CompareParts,
+  deps: CompareDeps,
   marks: Marks,
   held: Held | undefined,
   options: AbortOptions,
 ): AsyncIterable<Difference> {
-  const { state, self, own, operations } = parts
+  const { state, self, own, operations } = deps
   for await (const chunk of state.list(options)) {
     for (const pin of chunk) {
       const { cid } = pin
       while ((marks.next !== undefined || (await marks.more())) && marks.isBefore(cid))
-        yield* leftOver(parts, marks.take())
+        yield* leftOver(deps, marks.take())
       const mark = marks.next === cid ? marks.mark : undefined
       if (mark !== undefined) marks.take()
       if (!pinnedHere(pin, self)) {
         // A retained replica must stop counting now, not when its unpin is retried.
         if (held?.has(pin)) operations.lost.delete(cid)
         else if (held !== undefined && isHeldMark(mark)) operations.noteLost(pin)
-        if (mark !== undefined) yield* leftOver(parts, cid)
+        if (mark !== undefined) yield* leftOver(deps, cid)
       } else if (isDamagedMark(mark) && (await own.isDamaged(cid))) yield { cid, pin, isDamaged: true }
       else if (held === undefined ? !isHeldMark(mark) : !held.has(pin)) yield { cid, pin }
       else if (!operations.has(cid)) {
@@ -81,11 +80,11 @@ async function* differences(
       }
     }
   }
-  while (marks.next !== undefined || (await marks.more())) yield* leftOver(parts, marks.take())
+  while (marks.next !== undefined || (await marks.more())) yield* leftOver(deps, marks.take())
 }
 
 /** A pin of the cluster that the pinset does not want here any more. Nothing if IPFS keeps all pins. */
-async function* leftOver({ state, self, ipfs, isHeld }: CompareParts, cid: CidText): AsyncIterable<Difference> {
+async function* leftOver({ state, self, ipfs, isHeld }: CompareDeps, cid: CidText): AsyncIterable<Difference> {
   if (ipfs.keepsPins) return
   const pin = await state.get(cid)
   if (pin === undefined ? !isHeld?.(cid) : !pinnedHere(pin, self)) yield { cid, pin }

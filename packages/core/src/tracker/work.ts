@@ -1,5 +1,5 @@
 import { nanosOf, type PeerWork } from '@cluster/interface'
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import type { OperationsReader } from './operation.ts'
 
 /** After so many operations others may use the event loop. There may be a million. */
@@ -17,7 +17,7 @@ export async function countWork(operations: OperationsReader): Promise<PeerWork>
       else work[phase === 'queued' ? 'queued' : 'pinning']++
       oldest = Math.min(oldest, createdAt)
     }
-    if (++seen % AT_ONCE === 0) await nextTurn()
+    if (++seen % AT_ONCE === 0) await yieldToEventLoop()
   }
   return { ...work, oldest: Number.isFinite(oldest) ? nanosOf(oldest) : undefined }
 }

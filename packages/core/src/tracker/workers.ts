@@ -1,6 +1,6 @@
 import { type AbortOptions, isClusterError, type Timer } from '@cluster/interface'
-import { nextTurn } from '@cluster/runtime'
-import { type AttemptParts, attempt, attemptTogether } from './attempt.ts'
+import { yieldToEventLoop } from '@cluster/runtime'
+import { type AttemptDeps, attempt, attemptTogether } from './attempt.ts'
 import { IpfsWatch } from './ipfs-watch.ts'
 import type { Operation, Slot } from './operation.ts'
 import type { Operations } from './operations.ts'
@@ -33,13 +33,13 @@ const SHARED_AT_ONCE = 4
 /** So many waiting pins end the pause. Requests that leave together share what the connector asks IPFS before them. */
 const ENOUGH_GATHERED = SHARED_MAX * SHARED_AT_ONCE
 
-export interface WorkerParts extends AttemptParts {
+export interface WorkerDeps extends AttemptDeps {
   operations: Pick<Operations, 'queue' | 'begun' | 'ended' | 'checked'>
 }
 
 /** Takes operations from the queue, and lets IPFS do them, as many at a time as are allowed. Each kind of content has its own slots. */
 export class Workers {
-  readonly #parts: WorkerParts
+  readonly #deps: WorkerDeps
   readonly #pins = new Set<Operation>()
   readonly #unpins = new Set<Operation>()
   readonly #remotes = new Set<Operation>()
@@ -57,15 +57,15 @@ export class Workers {
   #gatherTimer: Timer | undefined
   #sharedRequests = 0
 
-  constructor(parts: WorkerParts, onIpfsBack: () => void) {
-    this.#parts = parts
-    this.watch = new IpfsWatch(parts.ipfs, parts.clock, parts.logger, () => {
+  constructor(deps: WorkerDeps, onIpfsBack: () => void) {
+    this.#deps = deps
+    this.watch = new IpfsWatch(deps.ipfs, deps.clock, deps.logger, () => {
       onIpfsBack()
       this.wake()
     })
-    const slots = () => new Slots(parts.config.concurrentPins)
+    const slots = () => new Slots(deps.config.concurrentPins)
     this.#slots = { local: slots(), member: slots(), search: slots() }
-    this.#checks = new RootChecks({ ...parts, watch: this.watch, wake: () => this.wake() })
+    this.#checks = new RootChecks({ ...deps, watch: this.watch, wake: () => this.wake() })
   }
 
   start(): void {
@@ -120,7 +120,7 @@ export class Workers {
   }
 
   #endStalled(): void {
-    const before = this.#parts.clock.monotonic() - LOST_AFTER_MS
+    const before = this.#deps.clock.monotonic() - LOST_AFTER_MS
     for (const { run } of this.#pins) {
       if (run?.stalled && (run.blocks === 0 || run.lastProgress <= before)) run.request.abort()
     }
@@ -129,7 +129,7 @@ export class Workers {
   /** Begins all operations that may run now. While IPFS is away none begins: all stay in the queue. */
   wake(): void {
     if (!this.#running || this.watch.away !== undefined) return
-    const { queue } = this.#parts.operations
+    const { queue } = this.#deps.operations
     this.#startUnpins(this.#unpins, () => queue.nextUnpin())
     this.#startUnpins(this.#remotes, () => queue.nextRemote())
     if (this.#pauses === 0) this.#startPins()
@@ -159,8 +159,8 @@ export class Workers {
   }
 
   #startLocal(): void {
-    const { queue } = this.#parts.operations
-    const mayShare = this.#parts.ipfs.pinLocal !== undefined
+    const { queue } = this.#deps.operations
+    const mayShare = this.#deps.ipfs.pinLocal !== undefined
     const isDue = this.#gatherTimer === undefined || queue.sharing >= ENOUGH_GATHERED
     while (this.#startsLeft > 0 && queue.waitingFor('local') > 0 && this.#slots.local.hasRoom) {
       // The first request begins a new pause. Only full requests leave with it.
@@ -175,7 +175,7 @@ export class Workers {
   }
 
   #startFetches(slot: 'member' | 'search'): void {
-    const { queue } = this.#parts.operations
+    const { queue } = this.#deps.operations
     const slots = this.#slots[slot]
     while (this.#startsLeft > 0 && queue.waitingFor(slot) > 0) {
       if (!slots.hasRoom) {
@@ -200,7 +200,7 @@ export class Workers {
 
   #gather(ms: number): void {
     this.#gatherTimer?.cancel()
-    this.#gatherTimer = this.#parts.clock.schedule(ms, () => {
+    this.#gatherTimer = this.#deps.clock.schedule(ms, () => {
       this.#gatherTimer = undefined
       this.wake()
     })
@@ -235,7 +235,7 @@ export class Workers {
     among: Set<Operation>,
     { slot, isForGc }: { slot: Slot | undefined; isForGc: boolean },
   ): Promise<readonly Outcome[]> {
-    const { clock } = this.#parts
+    const { clock } = this.#deps
     const request = new IpfsRequest()
     const runs = operations.map((operation) => ({
       operation,
@@ -247,24 +247,24 @@ export class Workers {
     if (slot !== undefined) this.#slots[slot].runs.set(first.run, first.operation)
     for (const { operation, run } of runs) {
       among.add(operation)
-      this.#parts.operations.begun(operation, run)
+      this.#deps.operations.begun(operation, run)
     }
     this.#watchForStalls()
     // A pin that is alone does not use `pinLocal`: with it, Kubo would download whatever is missing below a root that it has.
     const outcomes =
       runs.length > 1
         ? await this.#share(runs, request)
-        : [await attempt(this.#parts, first, { signal: request.signal, isForGc })]
+        : [await attempt(this.#deps, first, { signal: request.signal, isForGc })]
     for (const slots of Object.values(this.#slots)) slots.runs.delete(first.run)
     if (slot === 'local')
-      this.#parts.operations.queue.isMissingContent = outcomes.some(
+      this.#deps.operations.queue.isMissingContent = outcomes.some(
         ({ type }) => type === 'single' || type === 'missing',
       )
     for (const [i, { operation, run }] of runs.entries()) {
       among.delete(operation)
       const outcome = outcomes[i] ?? { type: 'single' }
       if (outcome.type === 'failed' && isClusterError(outcome.err, 'IPFS_UNREACHABLE')) this.watch.report(outcome.err)
-      this.#parts.operations.ended(operation, run, outcome)
+      this.#deps.operations.ended(operation, run, outcome)
     }
     for (const ended of this.#ended) ended()
     this.wake()
@@ -273,15 +273,15 @@ export class Workers {
 
   async #share(runs: readonly Running[], request: IpfsRequest): Promise<readonly Outcome[]> {
     // Each request reads its pins from the disk in a turn of its own. Four hundred pins would hold the event loop for 10 ms.
-    for (let before = this.#sharedRequests++; before > 0; before--) await nextTurn()
-    const outcomes = await attemptTogether(this.#parts, runs, request, () => this.#parts.operations.queue.sharing)
+    for (let before = this.#sharedRequests++; before > 0; before--) await yieldToEventLoop()
+    const outcomes = await attemptTogether(this.#deps, runs, request, () => this.#deps.operations.queue.sharing)
     this.#sharedRequests--
     return outcomes
   }
 
   #watchForStalls(): void {
     if (this.#stallTimer !== undefined) return
-    this.#stallTimer = this.#parts.clock.schedule(STALL_CHECK_MS, () => {
+    this.#stallTimer = this.#deps.clock.schedule(STALL_CHECK_MS, () => {
       this.#stallTimer = undefined
       for (const operation of this.#pins) this.#checkProgress(operation)
       if (this.#ending > 0) this.#endStalled()
@@ -292,7 +292,7 @@ export class Workers {
 
   /** The connector only limits one run, and a run that gives way to others never gets that far. */
   #checkProgress(operation: Operation): void {
-    const { clock, ipfs } = this.#parts
+    const { clock, ipfs } = this.#deps
     const { run } = operation
     if (run === undefined) return
     checkForStall(run, clock)

@@ -229,7 +229,7 @@ describe('what goes wrong', () => {
   })
 
   it('fails if its only peer is forced out while the pin is being written', async () => {
-    const { consensus } = world.first.parts
+    const { consensus } = world.first.deps
     const logPin = consensus.logPin.bind(consensus)
     vi.spyOn(consensus, 'logPin').mockImplementationOnce(async (...args) => {
       await consensus.rmPeer(PEERS[2], {})
@@ -458,7 +458,7 @@ describe('sharding', () => {
   })
 
   it('stays pinned when only the answer to its last write is lost', async () => {
-    const { consensus, state } = world.first.parts
+    const { consensus, state } = world.first.deps
     const logPin = consensus.logPin.bind(consensus)
     consensus.logPin = async (pin, options) => {
       const before = state.count

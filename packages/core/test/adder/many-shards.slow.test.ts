@@ -9,7 +9,7 @@ import { World } from '../support/world.ts'
 
 it('a cluster DAG with more shards than fit into one node is pinned whole, and unpinned', async () => {
   const world = await World.start(1)
-  const { state, cluster, parts } = world.first
+  const { state, cluster, deps } = world.first
   const blocks = Array.from({ length: 5_990 }, (_, i) => {
     const bytes = new Uint8Array(1_000).fill(i).fill(i >> 8, 1)
     return { cid: CID.createV1(0x55, hasherNamed('sha2-256').digest(bytes)), bytes }
@@ -20,7 +20,7 @@ it('a cluster DAG with more shards than fit into one node is pinned whole, and u
   await written
 
   const root = blocks[0]?.cid.toString() ?? ''
-  const all = await partsOf(parts, { reference: state.pins.get(root)?.reference }, {})
+  const all = await partsOf(deps, { reference: state.pins.get(root)?.reference }, {})
   expect(all).toHaveLength(5_990 + 3)
   expect([...state.pins.keys()].sort()).toEqual([root, ...all].sort())
   // A recursive pin of the cluster DAG would bring all shards to every peer.

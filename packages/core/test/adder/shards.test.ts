@@ -54,10 +54,10 @@ async function halfway(chunks: number, until: number, peer: Peer = world.first) 
 }
 
 /** `peer`: that took it in. The IPFS nodes of this world exchange nothing. */
-const expectWhole = async (root: string, shards: number, { parts, state }: Peer = world.first): Promise<void> => {
+const expectWhole = async (root: string, shards: number, { deps, state }: Peer = world.first): Promise<void> => {
   const pin = state.pins.get(root)
   expect(pin?.type).toBe(PinType.meta)
-  const all = await partsOf(parts, { reference: pin?.reference }, {})
+  const all = await partsOf(deps, { reference: pin?.reference }, {})
   expect(all.filter((cid) => !state.pins.has(cid))).toEqual([])
   expect(all.filter((cid) => state.pins.get(cid)?.type === PinType.shard)).toHaveLength(shards)
 }
@@ -108,8 +108,8 @@ describe('shards that an old and a new version share', () => {
   it('are pinned again before the add ends when a Go peer has unpinned them', async () => {
     await sharded(6)
     const next = await halfway(9, 4)
-    const { parts, state } = world.first
-    for (const pin of state.pins.values()) await parts.consensus.logUnpin(pin)
+    const { deps, state } = world.first
+    for (const pin of state.pins.values()) await deps.consensus.logUnpin(pin)
     await expectWhole(rootOf(await next.finish()), 9)
   })
 
@@ -117,7 +117,7 @@ describe('shards that an old and a new version share', () => {
     const old = rootOf(await sharded(6))
     await sharded(2)
     const next = await halfway(9, 4)
-    const { ipfs } = world.first.parts
+    const { ipfs } = world.first.deps
     const read = ipfs.blockGet.bind(ipfs)
     let reads = 0
     let lines: Promise<AddedOutput[]> | undefined

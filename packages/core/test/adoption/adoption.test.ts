@@ -75,8 +75,8 @@ interface Start {
 async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
   const root = await mkdtemp(join(tmpdir(), 'adoption-'))
   const folder = new RaftFolder(join(root, 'raft'))
-  const edges = { clock: new VirtualClock(), logger: new MemoryLogger() }
-  const store = adoptionStore(folder, edges)
+  const adapters = { clock: new VirtualClock(), logger: new MemoryLogger() }
+  const store = adoptionStore(folder, adapters)
   const others = { confirmed: 1, ipfsId: 'another' }
   let stop = async () => {}
   let commit = async (_: Log) => {}
@@ -87,7 +87,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
   })
   const until = (check: () => unknown) =>
     eventually(async () => {
-      await edges.clock.advance(1_000)
+      await adapters.clock.advance(1_000)
       return check()
     })
 
@@ -95,13 +95,13 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     await stop()
     const { clusterId } = { clusterId: 'ours', ...options }
     await (clusterId === undefined ? folder.create() : folder.keepName(clusterId))
-    const state = await PinState.open({ stores: levelStores(folder.statePath), ...edges })
+    const state = await PinState.open({ stores: levelStores(folder.statePath), ...adapters })
     await state.apply(entriesOf(log))
     if (options.bySnapshot) await state.replaceWith(log.length, state.records())
-    const ledger = new LevelLedger(folder.ledgerPath, edges)
+    const ledger = new LevelLedger(folder.ledgerPath, adapters)
     await ledger.start()
     const tracker = new StatePinTracker({
-      ...{ self: SELF, state, ipfs, ledger, config: defaultTrackerConfig, ...edges },
+      ...{ self: SELF, state, ipfs, ledger, config: defaultTrackerConfig, ...adapters },
       identity: () => ({ peername: 'one', ipfsId: 'ipfs', ipfsAddresses: [] }),
       copiesOf: () => async function* () {},
       handover: async () => ({ held: others.confirmed, needed: 1 }),
@@ -110,7 +110,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     })
     state.onChange((changes) => tracker.apply(changes))
     const adoption = new Adoption({
-      ...{ self: SELF, state, ipfs, ledger, tracker, ...edges },
+      ...{ self: SELF, state, ipfs, ledger, tracker, ...adapters },
       store: { ...store, ...options.store },
       others: () => [OTHER],
       clusterId: () => clusterId,
@@ -142,7 +142,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     ...{ ipfs, folder, store, others, start, held, passed, settled, until },
     commit: (log: Log) => commit(log),
     stop: () => stop(),
-    said: () => edges.logger.lines.map(({ text }) => text).join('\n'),
+    said: () => adapters.logger.lines.map(({ text }) => text).join('\n'),
     orphans: async () => (await readFile(join(folder.path, 'orphans.txt'), 'utf8')).split('\n').filter(Boolean).sort(),
     /** Runs as a member, and is then removed or cleaned. */
     async leaveAfter(log: Log, options?: Start): Promise<void> {

@@ -80,14 +80,14 @@ describe('the size of a pin', () => {
     await expectShown(dag.cid, dag.size)
     await world.first.cluster.unpin(dag.cid)
     await world.clock.advance(1_000)
-    expect(await world.first.parts.capacity.sizes.known.cached([pinOf(dag.cid)])).toEqual([undefined])
+    expect(await world.first.deps.capacity.sizes.known.cached([pinOf(dag.cid)])).toEqual([undefined])
   })
 
   it('is asked for with one call for many pins, and not again of a peer that refuses', async () => {
     const pins = ['a', 'b', 'c'].map((name) => ({ ...pinOf(cidOf(name), factors(1)), allocations: [B] }))
-    for (const [i, pin] of pins.entries()) if (i > 0) world.peer(1).parts.capacity.sizes.known.record(pin, i)
+    for (const [i, pin] of pins.entries()) if (i > 0) world.peer(1).deps.capacity.sizes.known.record(pin, i)
     const asked = vi.spyOn(world.peer(1).local, 'pinSizes')
-    const sizes = () => Promise.all(pins.map((pin) => world.first.parts.capacity.sizeOf(pin)))
+    const sizes = () => Promise.all(pins.map((pin) => world.first.deps.capacity.sizeOf(pin)))
     expect(await sizes()).toEqual([undefined, 1, 2])
     expect(asked).toHaveBeenCalledTimes(1)
     asked.mockRejectedValue(new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.PinSizes' }))
@@ -126,10 +126,9 @@ describe('allocation', () => {
 
   it('stops counting bytes when they have arrived', async () => {
     await disks(1_000, 100_000, 1_000)
-    const { parts } = world.first
-    const fits = (size: number) => () =>
-      candidatesFor(parts, pinOf(cidOf('a')), { count: 1, excluded: new Map(), size })
-    parts.inFlight.add(fits(50_000)(), 50_000)
+    const { deps } = world.first
+    const fits = (size: number) => () => candidatesFor(deps, pinOf(cidOf('a')), { count: 1, excluded: new Map(), size })
+    deps.inFlight.add(fits(50_000)(), 50_000)
     expect(fits(46_000)).toThrow('it has room for 45 kB, and the pin needs 46 kB')
     world.peer(1).ipfs.repo = { repoSize: 50_000n, storageMax: 100_000n }
     await world.clock.advance(15_000)
@@ -153,7 +152,7 @@ describe('allocation', () => {
   it('names why each member is no candidate', async () => {
     await disks(10_000, 10_000, 10_000)
     const request = { count: 3, excluded: new Map([[A, 'it holds the pin']]) }
-    const candidates = (size?: number) => candidatesFor(world.first.parts, pinOf(cidOf('a')), { ...request, size })
+    const candidates = (size?: number) => candidatesFor(world.first.deps, pinOf(cidOf('a')), { ...request, size })
     expect(candidates().toSorted()).toEqual([B, C].toSorted())
     expect(candidates(9_500)).toHaveLength(2)
     expect(() => candidates(9_600)).toThrow(
@@ -170,34 +169,34 @@ describe('a peer inside its reserve', () => {
 
   it('is full for all peers, warns, gets no pins, and publishes no free space, until it has room again', async () => {
     await fill(400n)
-    for (const { parts } of world.peers.values())
-      expect([A, B, C].map((peer) => parts.capacity.isFull(peer))).toEqual([false, true, false])
+    for (const { deps } of world.peers.values())
+      expect([A, B, C].map((peer) => deps.capacity.isFull(peer))).toEqual([false, true, false])
     expect(JSON.stringify(world.peer(1).logger.lines.map(({ text }) => text))).toContain('this peer is full')
     await expect(world.first.cluster.pin(pinOf(cidOf('a'), factors(3)))).rejects.toThrow(`${B} (it is full)`)
     await world.clock.advance(30_000)
     expect(world.first.cluster.metrics('freespace').map(({ peer }) => peer)).not.toContain(B)
     await fill(600n)
-    expect(world.first.parts.capacity.isFull(B)).toBe(false)
+    expect(world.first.deps.capacity.isFull(B)).toBe(false)
     expect(world.first.monitor.latestOf('freespace', B)?.value).toBe('600')
   })
 
   it('is not confused with one that is drained or offline', async () => {
     await fill(400n)
     world.crash(1)
-    await world.first.parts.upkeep.say('drain', C, Number.MAX_SAFE_INTEGER)
+    await world.first.deps.adminStates.say('drain', C, Number.MAX_SAFE_INTEGER)
     await world.clock.advance(60_000)
-    expect([B, C].map((peer) => world.first.parts.capacity.isFull(peer))).toEqual([false, false])
+    expect([B, C].map((peer) => world.first.deps.capacity.isFull(peer))).toEqual([false, false])
   })
 })
 
 it('a pin that does not fit gives one lasting alert on every peer', async () => {
   const dag = await dagOf(file('a', noise('a', 20_000)))
-  const { ipfs, parts } = world.peer(1)
+  const { ipfs, deps } = world.peer(1)
   ipfs.repo = { repoSize: 10_000n, storageMax: 10_000n }
   ipfs.stuck.add(dag.cid)
   await world.clock.advance(1_000)
   for (let i = 0; i < 2; i++)
-    await expect(parts.capacity.ipfs.pin({ ...on(dag.cid, B), allocations: [B] })).rejects.toMatchObject({
+    await expect(deps.capacity.ipfs.pin({ ...on(dag.cid, B), allocations: [B] })).rejects.toMatchObject({
       code: 'IPFS_NO_SPACE',
     })
   const expectAlert = () => {
@@ -213,22 +212,22 @@ it('a pin that does not fit gives one lasting alert on every peer', async () => 
 })
 
 it('garbage collection waits while this peer has the only copy of what others are to fetch', async () => {
-  const { parts, ipfs, cluster } = world.first
+  const { deps, ipfs, cluster } = world.first
   const pin = on(cidOf('a'), B)
   world.peer(1).ipfs.stuck.add(pin.cid)
   ipfs.blocks.set(pin.cid, Uint8Array.of(1))
   await cluster.pin(pin)
-  await expect(world.run(collectUnattended(parts, {}))).rejects.toThrow(`the only copy of ${pin.cid}`)
+  await expect(world.run(collectUnattended(deps, {}))).rejects.toThrow(`the only copy of ${pin.cid}`)
   expect((await world.run(cluster.repoGc({ local: true })))[0]?.error).toContain(`the only copy of ${pin.cid}`)
   expect(ipfs.journal).not.toContain('gc')
   world.peer(1).ipfs.release(pin.cid)
   await world.clock.advance(1_000)
-  await world.run(collectUnattended(parts, {}))
+  await world.run(collectUnattended(deps, {}))
   expect(ipfs.journal).toContain('gc')
 })
 
 it('a part of the blocks holds up only an operator, and only while the allocated peer is still trying', async () => {
-  const { parts, ipfs, cluster } = world.first
+  const { deps, ipfs, cluster } = world.first
   const pin = on(cidOf('a'), B)
   const collect = async () => (await world.run(cluster.repoGc({ local: true })))[0]?.error
   world.peer(1).ipfs.stuck.add(pin.cid)
@@ -236,8 +235,8 @@ it('a part of the blocks holds up only an operator, and only while the allocated
   vi.spyOn(ipfs, 'readBack').mockResolvedValue({ blocks: 1, bytes: 1, mended: 0, bad: 1, why: 'a block is missing' })
   await cluster.pin(pin)
   expect(await collect()).toContain(`the only copy of ${pin.cid}`)
-  expect((await world.run(cluster.peerCheck(parts.self))).wipe.isSafe).toBe(false)
-  await world.run(collectUnattended(parts, {}))
+  expect((await world.run(cluster.peerCheck(deps.self))).wipe.isSafe).toBe(false)
+  await world.run(collectUnattended(deps, {}))
   vi.spyOn(world.peer(1).ipfs, 'pin').mockImplementation(async ({ cid }, options) => {
     if (options?.isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid })
     throw new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: 120_000 })

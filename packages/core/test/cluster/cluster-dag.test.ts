@@ -47,12 +47,12 @@ async function pinAsGo(): Promise<void> {
 describe('a cluster DAG of which only the top node was pinned', () => {
   it('is pinned whole by every peer', async () => {
     await pinAsGo()
-    await unpinExpired(world.first.parts, signal)
+    await unpinExpired(world.first.deps, signal)
     await settle()
     for (const { ipfs } of world.peers.values())
       expect([dag, ...nodes].map((cid) => ipfs.pinned.get(cid))).toEqual(Array(3).fill(IpfsPinStatus.direct))
     const before = world.log.length
-    await unpinExpired(world.first.parts, signal)
+    await unpinExpired(world.first.deps, signal)
     await settle()
     expect(world.log.slice(before).filter((line) => line !== 'read')).toEqual([])
     await world.first.cluster.unpin(root)

@@ -10,9 +10,9 @@ afterEach(() => world.stop())
 
 it('new replication factors count for the next pin, and a new interval from now on', async () => {
   world = await World.start(3, { pinRecoverIntervalMs: 3_600_000 })
-  const { cluster, parts } = world.first
+  const { cluster, deps } = world.first
   let runs = 0
-  parts.tracker.recoverAll = async function* () {
+  deps.tracker.recoverAll = async function* () {
     runs++
     yield []
   }
@@ -24,13 +24,13 @@ it('new replication factors count for the next pin, and a new interval from now 
   expect(runs).toBe(3)
   const pin = await cluster.pin(pinOf(cidOf('a')))
   expect(pin).toMatchObject({ replicationFactorMin: 1, replicationFactorMax: 2 })
-  expect(parts.settings.peername).toBe('peer0')
+  expect(deps.settings.peername).toBe('peer0')
 })
 
 it('tags change with the next metrics', async () => {
   world = await World.start(1)
-  const { parts } = world.first
-  const informer = new TagsInformer({ metric_ttl: 30_000, tags: { group: 'a' } }, parts)
+  const { deps } = world.first
+  const informer = new TagsInformer({ metric_ttl: 30_000, tags: { group: 'a' } }, deps)
   informer.configure({ tags: { group: 'b', region: 'eu' } })
   expect((await informer.metrics()).map(({ name, value }) => `${name}=${value}`)).toEqual([
     'tag:group=b',

@@ -154,8 +154,8 @@ describe('garbage collection that cannot know what is needed', () => {
 
   it('waits after a restart as long as the pin of blocks may follow that came before it', async () => {
     world = await World.start(2)
-    const { cluster, parts, ipfs } = world.peer(1)
-    parts.intake = new BlockIntake(ipfs, world.clock, { isRestart: true })
+    const { cluster, deps, ipfs } = world.peer(1)
+    deps.intake = new BlockIntake(ipfs, world.clock, { isRestart: true })
     const collecting = cluster.repoGc({ local: true })
     await world.clock.advance(59_000)
     expect(ipfs.journal).toEqual([])
@@ -165,8 +165,8 @@ describe('garbage collection that cannot know what is needed', () => {
 
   it('waits for nobody after a restart when it is alone', async () => {
     world = await World.start(1)
-    const { cluster, parts, ipfs } = world.first
-    parts.intake = new BlockIntake(ipfs, world.clock, { isRestart: true })
+    const { cluster, deps, ipfs } = world.first
+    deps.intake = new BlockIntake(ipfs, world.clock, { isRestart: true })
     expect(await cluster.repoGc({ local: true })).toMatchObject([{ error: '' }])
   })
 

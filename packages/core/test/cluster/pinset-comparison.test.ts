@@ -116,7 +116,7 @@ it('both sides say it within a minute, whichever is ahead, and once in the log',
   await peers.clock.advance(3 * MINUTE)
   expect(peers.differing()).toEqual({ a: 'b@3,c@3', b: 'a@3', c: 'a@3' })
   expect(errorsOf(peers.at('b'))).toEqual([
-    expect.stringMatching(/^b and a had different pins behind log entry 3: .*docs\/operations\/two-histories\.md/),
+    expect.stringMatching(/^b and a had different pins behind log entry 3: .*docs\/operations\/split-brain\.md/),
   ])
   expect(peers.at('b').comparison.alerts).toEqual([
     expect.objectContaining({ name: 'two_histories', peer: 'a', triggeredAt: expect.any(BigInt) }),

@@ -67,7 +67,7 @@ describe('rebalancing', () => {
     world.crash(0)
     await world.clock.advance(60_000)
     expect(pinsOf(3)).toBeGreaterThan((seen[0]?.left ?? 0) * 0.6)
-    expect(world.peer(1).parts.upkeep.peers('rebalance')).toEqual([])
+    expect(world.peer(1).deps.adminStates.peers('rebalance')).toEqual([])
   })
 
   it('waits for a target that is down for a while, instead of ending without its moves', async () => {
@@ -100,8 +100,8 @@ describe('rebalancing', () => {
       await withNewPeer()
       const large = (await Array.fromAsync(world.first.state.list())).flat().slice(0, count)
       const sizes = new Map(large.map(({ cid }) => [cid, 1_000_000]))
-      for (const { parts } of world.peers.values())
-        vi.spyOn(parts.capacity, 'sizeOf').mockImplementation(async ({ cid }) => sizes.get(cid) ?? 1)
+      for (const { deps } of world.peers.values())
+        vi.spyOn(deps.capacity, 'sizeOf').mockImplementation(async ({ cid }) => sizes.get(cid) ?? 1)
       return [...sizes.keys()]
     }
 
@@ -136,7 +136,7 @@ describe('rebalancing', () => {
       world.peer(3).ipfs.repo = { repoSize: 1_000n, storageMax: 10n ** 10n }
       await world.clock.advance(120_000)
       expect(pinsOf(3)).toBeGreaterThanOrEqual(seen[0]?.left ?? 1)
-      expect(world.first.parts.upkeep.peers('rebalance')).toEqual([])
+      expect(world.first.deps.adminStates.peers('rebalance')).toEqual([])
     })
   })
 

@@ -42,7 +42,7 @@ describe('removing a peer', () => {
     world = await World.start(3)
     for (let i = 0; i < 200; i++) await world.first.cluster.pin(pinOf(cidOf(`pin ${i}`), factors(2)))
     const { clock } = world
-    const { consensus } = world.first.parts
+    const { consensus } = world.first.deps
     consensus.readBarrier = async () => {
       await new Promise<void>((resolve) => clock.schedule(15_000, resolve))
       throw new ClusterError('NO_LEADER', { waitedMs: 15_000, missing: [] })

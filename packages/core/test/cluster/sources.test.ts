@@ -21,8 +21,8 @@ beforeEach(async () => {
 afterEach(() => world.stop())
 
 const asking = (changes: Partial<SourcesDeps['remote']>) => {
-  const { id: self, parts } = world.first
-  const remote = { ...parts.remote, ...changes }
+  const { id: self, deps } = world.first
+  const remote = { ...deps.remote, ...changes }
   const sources = sourcesOf({ self, members: () => world.members, remote, clock: world.clock })
   return () => sources.holdings(world.peer(1).id, [pinned, stored, absent], { signal })
 }

@@ -62,8 +62,8 @@ export class Group {
     const { storage, stores } = this.#filesOf(id)
     const state = await PinState.open({ stores, clock: this.clock, logger: this.logger })
     const watch = new CommitWatch(this.network.transport(id))
-    const parts = { storage, transport: watch.transport, stateMachine: state, clock: this.clock, logger: this.logger }
-    const raft = new RaftNode({ ...parts, random: new SeededRandom(this.#seed++) }, { id, ...this.#options.raft })
+    const deps = { storage, transport: watch.transport, stateMachine: state, clock: this.clock, logger: this.logger }
+    const raft = new RaftNode({ ...deps, random: new SeededRandom(this.#seed++) }, { id, ...this.#options.raft })
     const servers = voters.map((voter) => ({ id: voter, suffrage: 'voter' as const }))
     if (servers.length > 0) await raft.bootstrap({ servers })
     await raft.start()

@@ -108,7 +108,7 @@ export class Peers {
   async #start(index: number): Promise<void> {
     const self = this.ids[index] ?? ''
     const { raft, ...stores } = this.disks[index] ?? disks()
-    const edges = {
+    const adapters = {
       ...stores,
       self,
       version: '1.1.6',
@@ -132,7 +132,7 @@ export class Peers {
       clusterId: () => undefined,
     }
     const servers = this.ids.map((id) => ({ id, suffrage: 'voter' as const }))
-    const peer = await composePeer(edges, this.#settings, { servers })
+    const peer = await composePeer(adapters, this.#settings, { servers })
     this.#running.set(self, peer)
     await peer.start()
     await peer.consensus.readBarrier()

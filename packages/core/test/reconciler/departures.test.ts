@@ -105,7 +105,7 @@ describe.each([
     await expect(world.run(world.peer(2).cluster.leave({ signal: control.signal }))).rejects.toThrow(
       'have not confirmed 1 of its pins',
     )
-    expect([world.members, world.first.cluster.upkeep()]).toEqual([[first, second, third], []])
+    expect([world.members, world.first.cluster.adminStates()]).toEqual([[first, second, third], []])
   })
 })
 
@@ -229,7 +229,7 @@ describe('a removal', () => {
     world.revive(1)
     await world.clock.advance(60_000)
     expect(world.members).toContain(third)
-    expect(world.first.cluster.upkeep()).toEqual([])
+    expect(world.first.cluster.adminStates()).toEqual([])
     expect(await world.first.cluster.pinGet(a)).toMatchObject({ allocations: [third] })
   })
 
@@ -237,7 +237,7 @@ describe('a removal', () => {
     world = await World.start(3)
     const refuse = () => Promise.reject(new ClusterError('QUORUM_NEEDED', { peer: third, voters: 2, unreachable: [] }))
     const refusals = [0, 2].map((index) =>
-      vi.spyOn(world.peer(index).parts.consensus, 'rmPeer').mockImplementation(refuse),
+      vi.spyOn(world.peer(index).deps.consensus, 'rmPeer').mockImplementation(refuse),
     )
     const removal = Array.fromAsync(world.first.cluster.peerRemoval(third, { isForced: true }))
     await expect(world.run(removal)).rejects.toMatchObject({ code: 'QUORUM_NEEDED' })
@@ -245,7 +245,7 @@ describe('a removal', () => {
     for (const refusal of refusals) refusal.mockRestore()
     await world.clock.advance(60_000)
     expect(world.members).toContain(third)
-    expect(world.first.cluster.upkeep()).toEqual([])
+    expect(world.first.cluster.adminStates()).toEqual([])
   })
 
   it('says within seconds which pins have no room elsewhere, and goes on when there is some', async () => {
@@ -286,12 +286,12 @@ describe('a removal', () => {
     await world.first.cluster.pin(pinOf(a, on(third)))
     await world.clock.advance(1_000)
     await world.run(world.first.cluster.peerRemove(third))
-    const stale = world.first.parts.upkeep
+    const stale = world.first.deps.adminStates
     await world.clock.advance(20_000)
     await world.run(world.first.cluster.peerAdd(third))
     stale.hear(['leave', 'drain'].map((what) => ({ peer: third, what, until: Number.MAX_SAFE_INTEGER, saidAt: 1 })))
     await world.clock.advance(60_000)
-    expect([world.members.includes(third), world.first.cluster.upkeep()]).toEqual([true, []])
+    expect([world.members.includes(third), world.first.cluster.adminStates()]).toEqual([true, []])
   })
 })
 
@@ -359,7 +359,7 @@ it.each([
   ['a drain', () => Array.fromAsync(world.first.cluster.peerDrain(PEERS[2]))],
 ])('%s fails if the peer is removed just before its replicas are verified', async (_, command) => {
   world = await World.start(3)
-  const { consensus } = world.first.parts
+  const { consensus } = world.first.deps
   consensus.readBarrier = () => consensus.rmPeer(PEERS[2], {})
   await expect(world.run<unknown>(command())).rejects.toMatchObject({ code: 'NOT_A_MEMBER' })
 })

@@ -15,7 +15,7 @@ const allocations = () => world.first.state.pins.get(cid)?.allocations
 /** One peer with a pin of a peer that has not joined, as after `state restore`. */
 async function restored(): Promise<void> {
   world = await World.start(1, { repinGraceMs: GRACE_MS })
-  await world.first.parts.consensus.logPin({ ...pinOf(cid, once), allocations: [second] })
+  await world.first.deps.consensus.logPin({ ...pinOf(cid, once), allocations: [second] })
   await world.clock.advance(GRACE_MS - 60_000)
 }
 
@@ -43,5 +43,5 @@ it('a peer that was drained, removed and has joined anew takes pins again', asyn
   await world.run(cluster.peerAdd(second))
   await world.clock.advance(60_000)
   await cluster.pin(pinOf(cid, { ...once, userAllocations: [second] }))
-  expect([cluster.upkeep(), allocations()]).toEqual([[], [second]])
+  expect([cluster.adminStates(), allocations()]).toEqual([[], [second]])
 })

@@ -132,7 +132,7 @@ describe('counting', () => {
     world = await World.start(3, { stateSyncIntervalMs: 1e9, pinRecoverIntervalMs: 1e9, disableRepinning: true })
     for (let n = 0; n < 300; n++) await world.first.cluster.pin(pinOf(cidOf(`pin ${n}`), on(PEERS[0], PEERS[2])))
     // It reads pins to learn their sizes.
-    await world.first.parts.capacity.stop()
+    await world.first.deps.capacity.stop()
     // Up to a moment between two runs of the auditor, which reads the pinset too.
     await world.clock.advance(61_000)
   }

@@ -23,7 +23,7 @@ describe.each([
     third.local.replicaReport = refuse
     if (kind === 'go') Object.assign(third.local, { explain: refuse, blockGet: refuse })
     await world.clock.advance(1_000)
-    third.parts.upkeep.hear = () => {}
+    third.deps.adminStates.hear = () => {}
   }
 
   it('is counted by its statuses', async () => {
@@ -42,7 +42,7 @@ describe.each([
   it('is recognized', async () => {
     await start()
     await world.run(world.first.cluster.replicaHealth())
-    expect(world.first.parts.replicas.reports.get(PEERS[2])?.kind).toBe(kind)
+    expect(world.first.deps.replicas.reports.get(PEERS[2])?.kind).toBe(kind)
   })
 
   it('keeps its allocations during a rebalance, until the new peers hold the pins', async () => {

@@ -45,7 +45,7 @@ describe('two members on one IPFS node', () => {
 
   it('get the second replica on another node after the grace period', async () => {
     await pinOn(2, first, second)
-    await world.clock.advance(world.first.parts.settings.repinGraceMs + 60_000)
+    await world.clock.advance(world.first.deps.settings.repinGraceMs + 60_000)
     expect(world.first.state.pins.get(a)?.allocations).toContain(third)
     expect(await world.run(world.first.cluster.replicaHealth())).toEqual({ underReplicated: 0, unavailable: 0 })
   })

@@ -11,7 +11,7 @@ import {
   TrackerStatus,
   type VerifyOptions,
 } from '@cluster/interface'
-import type { LogStanding } from '@cluster/raft'
+import type { LogStatus } from '@cluster/raft'
 import { CLUSTER_RPC_PROTOCOL, RpcClient, RpcServer, streamOpener } from '@cluster/rpc'
 import { MemoryLogger, systemClock } from '@cluster/testkit'
 import type { Libp2p } from '@libp2p/interface'
@@ -19,6 +19,7 @@ import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { HistoryRequest } from '../../src/rpc/history.ts'
+import { type LogStatusHandler, type RequestLogStatus, requestLogStatus } from '../../src/rpc/log-status.ts'
 import { type PinsetPoint, peerMethods } from '../../src/rpc/methods.ts'
 import type { ToldOverview } from '../../src/rpc/peer-overview.ts'
 import type { LocalExplanation } from '../../src/rpc/pin-explanation.ts'
@@ -26,7 +27,6 @@ import type { LocalPeer, LogOptions, RemotePeers } from '../../src/rpc/remote-pe
 import type { ReportChunk, ReportRequest } from '../../src/rpc/replica-report.ts'
 import { rpcHandlers } from '../../src/rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../../src/rpc/rpc-remote-peers.ts'
-import { type AskStanding, askStanding, type TellStanding } from '../../src/rpc/standing.ts'
 import { cidOf, PEERS } from '../state/commands.ts'
 
 const info = (id: PeerId): PeerInfo => ({
@@ -227,8 +227,8 @@ describe('what one peer asks of another', () => {
   let remote: RemotePeers
   /** Asks as a Go peer has to be asked. */
   let remoteOfGo: RemotePeers
-  let ask: AskStanding
-  let tell: TellStanding
+  let ask: RequestLogStatus
+  let tell: LogStatusHandler
   let server: RpcServer<typeof peerMethods>
   let to: PeerId
   let isTrusted: boolean
@@ -250,7 +250,7 @@ describe('what one peer asks of another', () => {
     const client = (isOurs: boolean) =>
       new RpcClient({ methods: peerMethods, protocol, openStream, clock: systemClock, speaks: () => isOurs })
     remote = createRemotePeers(client(true))
-    ask = askStanding(client(true))
+    ask = requestLogStatus(client(true))
     remoteOfGo = createRemotePeers(client(false))
     // Each test has a recorder of its own behind the one server.
     const handlers = rpcHandlers(
@@ -340,8 +340,8 @@ describe('what one peer asks of another', () => {
   test('two peers tell each other in one call what they have of a log, whoever they are', async () => {
     isTrusted = false
     const members = [{ id: PEERS[0], suffrage: 'voter' } as const, { id: PEERS[1], suffrage: 'non-voter' } as const]
-    const none: LogStanding = { log: 'none', group: undefined, members: [], isNew: false }
-    const member: LogStanding = { log: 'member', group: '0123abcd', members, isNew: true }
+    const none: LogStatus = { log: 'none', group: undefined, members: [], isNew: false }
+    const member: LogStatus = { log: 'member', group: '0123abcd', members, isNew: true }
     const told: unknown[] = []
     tell = (from, theirs) => {
       told.push(from, theirs)

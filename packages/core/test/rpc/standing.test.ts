@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { decodeStanding } from '../../src/rpc/standing.ts'
+import { decodeStanding } from '../../src/rpc/log-status.ts'
 
 const text = (more: object) => JSON.stringify({ log: 'none', group: null, members: [], isNew: false, ...more })
 

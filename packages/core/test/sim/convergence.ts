@@ -30,8 +30,8 @@ export async function converge(world: World): Promise<void> {
 
 function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Generator<string, undefined> {
   const { members, oracle } = world
-  const upkeep = api.upkeep?.() ?? []
-  const noteOf = ({ id }: Host) => upkeep.find(({ peer }) => peer === id)
+  const adminStates = api.adminStates?.() ?? []
+  const noteOf = ({ id }: Host) => adminStates.find(({ peer }) => peer === id)
   const running = members.filter(({ isDead }) => !isDead)
   const active = running.filter((host) => !noteOf(host)?.isDrained)
   const byCid = new Map(pins.map((pin) => [pin.cid, pin]))

@@ -36,9 +36,9 @@ export async function auditHealth(world: World): Promise<void> {
 }
 
 async function mismatchesOf(world: World, host: Host, api: ClusterApi): Promise<readonly string[]> {
-  const upkeep = api.upkeep?.() ?? []
+  const adminStates = api.adminStates?.() ?? []
   const excused = world.members.filter(({ id }) =>
-    upkeep.some((u) => u.peer === id && u.maintenanceUntil !== undefined),
+    adminStates.some((u) => u.peer === id && u.maintenanceUntil !== undefined),
   )
   const pins = await listPins(api)
   const real = new Map(pins.map((pin) => [pin.cid, realCount(world, pin, excused)]))

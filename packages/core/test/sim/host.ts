@@ -6,8 +6,8 @@ import { pause, within } from '@cluster/runtime'
 import { SeededRandom } from '@cluster/testkit'
 import type { AdoptionStage } from '../../src/adoption/store.ts'
 import { MemorySizeStore } from '../../src/capacity/size-store.ts'
-import type { UpkeepNote } from '../../src/cluster/upkeep.ts'
-import { type ComposedPeer, composePeer, type PeerEdges } from '../../src/compose.ts'
+import type { AdminRecord } from '../../src/cluster/admin-states.ts'
+import { type ComposedPeer, composePeer, type PeerAdapters } from '../../src/compose.ts'
 import { memoryHistoryStores } from '../../src/history/stores.ts'
 import { rpcHandlers } from '../../src/rpc/rpc-handlers.ts'
 import { createRemotePeers } from '../../src/rpc/rpc-remote-peers.ts'
@@ -145,17 +145,17 @@ export class Host {
   /** The steps of docs/architecture.md#the-way-of-a-start. */
   async #run(process: Process): Promise<void> {
     const world = this.#world
-    const edges = this.#edgesOf(process.endpoint)
+    const adapters = this.#adaptersOf(process.endpoint)
     const servers = this.#founders().map(({ id }) => ({ id, suffrage: 'voter' as const }))
     const settings = { ...world.settings, cluster: { ...world.settings.cluster, peername: this.name } }
-    const peer = await composePeer(edges, settings, servers.length > 0 ? { servers } : undefined)
+    const peer = await composePeer(adapters, settings, servers.length > 0 ? { servers } : undefined)
     await peer.start()
     process.peer = peer
     peer.raft.onFatal((err) => world.violate('failure', `raft of ${this.name} has failed: ${errorText(err)}`))
     peer.state.onChange(() => world.note(undefined))
     peer.raft.onChange(() => world.refreshMembers())
-    peer.membership.onRemoved(() => void edges.clock.schedule(0, () => void this.stop()))
-    while (servers.length === 0 && !world.isMember(this) && !this.hasJoined) await this.#askToJoin(edges)
+    peer.membership.onRemoved(() => void adapters.clock.schedule(0, () => void this.stop()))
+    while (servers.length === 0 && !world.isMember(this) && !this.hasJoined) await this.#askToJoin(adapters)
     await peer.membership.whenReady()
     await peer.startTasks()
     if (process.phase === 'stopping') return
@@ -165,7 +165,7 @@ export class Host {
     world.note(undefined, `${this.name} is ready`)
   }
 
-  async #askToJoin({ remote, clock }: PeerEdges): Promise<void> {
+  async #askToJoin({ remote, clock }: PeerAdapters): Promise<void> {
     const world = this.#world
     const member = world.random.pick(world.members)
     await within(clock, 30_000, {}, (options) => remote.peerAdd(member.id, this.id, options)).catch((err: unknown) =>
@@ -174,7 +174,7 @@ export class Host {
     await pause(clock, 3_000)
   }
 
-  #edgesOf(endpoint: Endpoint): PeerEdges {
+  #adaptersOf(endpoint: Endpoint): PeerAdapters {
     const world = this.#world
     const { network } = world
     const ipfs = new Connector(world, this, endpoint.clock)
@@ -199,15 +199,18 @@ export class Host {
   }
 }
 
-function emptyStores(): Pick<PeerEdges, 'stateStores' | 'ledger' | 'sizes' | 'history' | 'upkeep' | 'adoption'> {
-  let notes: readonly UpkeepNote[] = []
+function emptyStores(): Pick<
+  PeerAdapters,
+  'stateStores' | 'ledger' | 'sizes' | 'history' | 'adminStates' | 'adoption'
+> {
+  let notes: readonly AdminRecord[] = []
   let stage: AdoptionStage | undefined
   return {
     stateStores: memoryStores(),
     ledger: new MemoryLedger(),
     sizes: new MemorySizeStore(),
     history: memoryHistoryStores(),
-    upkeep: {
+    adminStates: {
       read: async () => notes,
       async write(next) {
         notes = structuredClone(next)

@@ -27,9 +27,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edits: [
       {
         file: 'cluster/drain.ts',
-        right: "await upkeep.say('drain', peer, FOR_GOOD)",
+        right: "await adminStates.say('drain', peer, FOR_GOOD)",
         wrong:
-          "if (upkeep.has('drain', peer) && first.movable === 0) return\nawait upkeep.say('drain', peer, FOR_GOOD)",
+          "if (adminStates.has('drain', peer) && first.movable === 0) return\nawait adminStates.say('drain', peer, FOR_GOOD)",
       },
     ],
   },
@@ -40,15 +40,15 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edits: [
       {
         file: 'cluster/allocation.ts',
-        right: "...upkeep.peers('drain').map(",
-        wrong: "...upkeep.peers('drain').filter((peer) => !upkeep.has('leave', peer)).map(",
+        right: "...adminStates.peers('drain').map(",
+        wrong: "...adminStates.peers('drain').filter((peer) => !adminStates.has('leave', peer)).map(",
       },
       {
         file: 'cluster/metrics-push.ts',
-        right: "upkeep.peers('drain').includes(self)",
-        wrong: "upkeep.has('drain', self) && !upkeep.has('leave', self)",
+        right: "adminStates.peers('drain').includes(self)",
+        wrong: "adminStates.has('drain', self) && !adminStates.has('leave', self)",
       },
-      { file: 'compose.ts', right: "upkeep.has('leave', self) || ", wrong: '' },
+      { file: 'compose.ts', right: "adminStates.has('leave', self) || ", wrong: '' },
       {
         file: 'reconciler/departure.ts',
         right: 'export async function assessDeparture(',
@@ -58,7 +58,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
         file: 'reconciler/departure.ts',
         right: 'const { guard } = replicas',
         wrong: `const { guard } = replicas
-          const note = upkeep.get('leave', peer)
+          const note = adminStates.get('leave', peer)
           if (note && !firstSeen.has(note)) firstSeen.set(note, (await Array.fromAsync(parts.state.list())).flat())`,
       },
       {

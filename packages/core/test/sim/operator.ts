@@ -155,7 +155,7 @@ export class Operator {
   }
 
   async #undrain(): Promise<void> {
-    const drained = this.#world.ready[0]?.api?.upkeep?.().filter(({ isDrained }) => isDrained) ?? []
+    const drained = this.#world.ready[0]?.api?.adminStates?.().filter(({ isDrained }) => isDrained) ?? []
     if (drained.length === 0) return
     const { peer } = this.#world.random.pick(drained)
     await this.#command('undrain', peer, async (api, options) => api.peerUndrain?.(peer, options))

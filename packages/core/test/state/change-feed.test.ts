@@ -1,14 +1,14 @@
 import { pinOf, type StateChange } from '@cluster/interface'
 import { SeededRandom, settle } from '@cluster/testkit'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { ChangeFeed, type ChangeFeedParts } from '../../src/index.ts'
+import { ChangeFeed, type ChangeFeedDeps } from '../../src/index.ts'
 import { MemoryState } from '../support/memory-state.ts'
 import { cidOf } from './commands.ts'
 
-const enter = (parts: Omit<ChangeFeedParts, 'state'> = {}, before = 0) => {
+const enter = (deps: Omit<ChangeFeedDeps, 'state'> = {}, before = 0) => {
   const state = new MemoryState()
   for (let n = 0; n < before; n++) state.pin(pinOf(cidOf(n)))
-  const feed = new ChangeFeed({ state, ...parts })
+  const feed = new ChangeFeed({ state, ...deps })
   return { state, feed }
 }
 

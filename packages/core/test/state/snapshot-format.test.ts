@@ -2,7 +2,7 @@ import { isClusterError, pinOf, storedPinJson } from '@cluster/interface'
 import { SeededRandom } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
 import { decodePinRecord, encodePinRecord } from '../../src/state/pin-record.ts'
-import { alsoAsSnapshot, decodeSnapshot, encodeSnapshot } from '../../src/state/snapshot-format.ts'
+import { decodeSnapshot, encodeSnapshot, teeToSnapshot } from '../../src/state/snapshot-format.ts'
 import { fromHex, toHex, vectors } from '../golden-vectors.ts'
 import { cidOf } from './commands.ts'
 
@@ -28,7 +28,7 @@ describe('snapshots', () => {
     }
     const written: Uint8Array[] = []
     const write = async (bytes: Uint8Array) => void written.push(Uint8Array.from(bytes))
-    const passed = (await Array.fromAsync(alsoAsSnapshot(chunks(), write))).flat()
+    const passed = (await Array.fromAsync(teeToSnapshot(chunks(), write))).flat()
     expect(passed).toEqual(pins)
     expect(Buffer.concat(written).equals(await encode(pins))).toBe(true)
   })

@@ -5,18 +5,18 @@ import { BlockIntake } from '../../src/adder/block-intake.ts'
 import { BalancedAllocator } from '../../src/allocator/balanced.ts'
 import { InFlight } from '../../src/allocator/in-flight.ts'
 import { Capacity } from '../../src/capacity/capacity.ts'
+import { AdminStates } from '../../src/cluster/admin-states.ts'
 import { Cluster } from '../../src/cluster/cluster.ts'
 import type { ClusterSettings } from '../../src/cluster/config.ts'
 import { copiesFrom } from '../../src/cluster/copies.ts'
+import type { ClusterDeps } from '../../src/cluster/deps.ts'
 import { collectUnattended } from '../../src/cluster/gc.ts'
 import { OwnIdentity } from '../../src/cluster/identity.ts'
 import { localPeerOf } from '../../src/cluster/local-peer.ts'
-import type { ClusterParts } from '../../src/cluster/parts.ts'
 import { PinsetComparison } from '../../src/cluster/pinset-comparison.ts'
 import { sourcesOf } from '../../src/cluster/sources.ts'
 import { SteadyClock } from '../../src/cluster/steady-clock.ts'
 import { Troubles } from '../../src/cluster/troubles.ts'
-import { Upkeep } from '../../src/cluster/upkeep.ts'
 import { History } from '../../src/history/history.ts'
 import { defaultHistorySettings } from '../../src/history/settings.ts'
 import { memoryHistoryStores } from '../../src/history/stores.ts'
@@ -71,7 +71,7 @@ export const jsonMetrics: MetricCodec = {
 export interface Peer {
   id: PeerId
   cluster: Cluster
-  parts: ClusterParts
+  deps: ClusterDeps
   state: MemoryState
   ipfs: FakeIpfs
   ledger: MemoryLedger
@@ -171,7 +171,7 @@ export class World {
     const ledger = new MemoryLedger()
     const members = () => this.members
     const ttlMs = new Map([['ping', 30_000]])
-    const upkeep = new Upkeep({ store: undefined, members, clock, logger })
+    const adminStates = new AdminStates({ store: undefined, members, clock, logger })
     const monitor = new PubSubMonitor({
       self: id,
       members,
@@ -179,7 +179,7 @@ export class World {
       codec: jsonMetrics,
       checkIntervalMs: 15_000,
       ttlMs,
-      isExcused: (peer) => upkeep.isExcused(peer),
+      isExcused: (peer) => adminStates.isExcused(peer),
       clock,
       logger,
     })
@@ -194,7 +194,7 @@ export class World {
       config: undefined,
       metrics: (name) => monitor.latest(name),
       isBusy: (cid) => tracker.isBusy(cid),
-      collect: (options) => collectUnattended(parts, options),
+      collect: (options) => collectUnattended(deps, options),
       clock,
       random: new SeededRandom(1),
       logger,
@@ -225,13 +225,13 @@ export class World {
       tracker,
       remote,
       ipfs,
-      upkeep,
+      adminStates,
       ipfsId: () => identity.current.ipfsId,
       role: () => roleOf(full),
       isConnected: (peer) => !this.down.has(peer) && !this.down.has(id),
       clock,
     })
-    const parts: ClusterParts = {
+    const deps: ClusterDeps = {
       self: id,
       version: '1.1.6',
       settings: full,
@@ -249,7 +249,7 @@ export class World {
       consensus: this.#consensus(id),
       tracker,
       ipfs,
-      intake: new BlockIntake(ipfs, clock, { isLeaving: () => upkeep.has('leave', id) }),
+      intake: new BlockIntake(ipfs, clock, { isLeaving: () => adminStates.has('leave', id) }),
       monitor,
       allocator: new BalancedAllocator(['freespace'], new SeededRandom(1)),
       inFlight: new InFlight(clock),
@@ -293,22 +293,22 @@ export class World {
       random: new SeededRandom(1),
       logger,
       troubles: new Troubles(logger),
-      upkeep,
+      adminStates,
       steadyClock: new SteadyClock(clock, logger),
       replicas,
     }
-    const cluster = new Cluster(parts)
-    const local = localPeerOf(cluster, parts, {
-      logPin: (pin, options) => parts.consensus.logPin(pin, options),
-      logUnpin: (pin, options) => parts.consensus.logUnpin(pin, options),
-      addPeer: (added, options) => parts.consensus.addPeer(added, options),
-      rmPeer: (removed, options) => parts.consensus.rmPeer(removed, options),
+    const cluster = new Cluster(deps)
+    const local = localPeerOf(cluster, deps, {
+      logPin: (pin, options) => deps.consensus.logPin(pin, options),
+      logUnpin: (pin, options) => deps.consensus.logUnpin(pin, options),
+      addPeer: (added, options) => deps.consensus.addPeer(added, options),
+      rmPeer: (removed, options) => deps.consensus.rmPeer(removed, options),
       async readIndex(options) {
-        await parts.consensus.readBarrier(options)
+        await deps.consensus.readBarrier(options)
         return cluster.stateAge().appliedIndex
       },
     })
-    this.peers.set(id, { id, cluster, parts, state, ipfs, ledger, tracker, monitor, local, logger })
+    this.peers.set(id, { id, cluster, deps, state, ipfs, ledger, tracker, monitor, local, logger })
   }
 
   #pubsub(self: PeerId): PubSub {

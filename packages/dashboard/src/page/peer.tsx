@@ -119,8 +119,12 @@ const Details = ({ peer }: { peer: string }) => {
 export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOverview }) => {
   const found = overview.peers.find((each) => each.peer === peer)
   const [open, setOpen] = useState<'drain' | 'removal' | undefined>(undefined)
-  const { value: upkeep, refresh } = usePolled((signal) => Array.fromAsync(server.upkeep({ signal })), 10_000)
-  const { isDrained = false, isLeaving = false, maintenanceUntil } = upkeep?.find((each) => each.peer === peer) ?? {}
+  const { value: adminStates, refresh } = usePolled((signal) => Array.fromAsync(server.adminStates({ signal })), 10_000)
+  const {
+    isDrained = false,
+    isLeaving = false,
+    maintenanceUntil,
+  } = adminStates?.find((each) => each.peer === peer) ?? {}
   const { value: histories = [] } = usePolled((signal) => server.metricHistory('freespace', { signal }), 30_000)
   const own = histories.filter((history) => history.peer === peer && history.points.length > 1)
   const back = (

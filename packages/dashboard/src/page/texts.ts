@@ -326,7 +326,7 @@ export const texts = {
     noLeaderFix: (needed: number, all: number) =>
       `More than half of the peers have to run and reach each other: ${needed} of ${all}.`,
     histories: (name: string) => `${name} has other pins than the rest`,
-    historiesFix: 'The cluster has come apart. The manual says how to make one of it: operations/two-histories.md',
+    historiesFix: 'The cluster has come apart. The manual says how to make one of it: operations/split-brain.md',
     notReady: (name: string) => `${name} is not ready`,
     notReadyFix: 'It catches up with the others by itself. If that lasts, its log says for what it waits.',
     ipfs: (name: string) => `IPFS of ${name} does not answer`,

@@ -19,7 +19,7 @@ const LARGEST_WINDOW = 16 * 2 ** 20
  * - The receiver of a stream grants the sender a window: the bytes that it may send before the next grant. A window grows
  *   only until it keeps the line busy, and small messages are not answered with a grant each (`Windows`).
  */
-export const thriftyYamux =
+export const pacedYamux =
   (init: YamuxMuxerInit = {}): (() => YamuxFactory) =>
   () => {
     const streamOptions = { initialStreamWindowSize: FIRST_WINDOW, maxStreamWindowSize: LARGEST_WINDOW }
@@ -102,4 +102,9 @@ class ShapedConnection extends AbstractMessageStream {
   override sendResume(): void {
     this.#inner.resume()
   }
+}
+
+export {
+  /** @deprecated Use `pacedYamux`. */
+  pacedYamux as thriftyYamux,
 }

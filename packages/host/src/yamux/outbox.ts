@@ -7,7 +7,7 @@ import type { Pace } from './pace.ts'
  */
 const DATA_MAX = 65_535 - 16 - HEADER_BYTES
 
-export interface OutboxParts {
+export interface OutboxDeps {
   readonly pace: Pick<Pace, 'roomFor' | 'sent'>
   send(bytes: Bytes): void
   /** Frames of this stream wait, so its writer should wait, too. */
@@ -21,12 +21,12 @@ export interface OutboxParts {
  * turns. Pings and grants never wait. No more of a stream can wait here than its receiver has granted.
  */
 export class Outbox {
-  readonly #parts: OutboxParts
+  readonly #deps: OutboxDeps
   /** By stream, in the order of their next turns. */
   readonly #waiting = new Map<number, Frame[]>()
 
-  constructor(parts: OutboxParts) {
-    this.#parts = parts
+  constructor(deps: OutboxDeps) {
+    this.#deps = deps
   }
 
   put(frame: Frame): void {
@@ -35,7 +35,7 @@ export class Outbox {
     if (type === GO_AWAY) this.#sendAll()
     // What a writer has completed is delivered, even if the stream is reset afterwards.
     if (flags & RST && !this.#waiting.get(stream)?.some((each) => each.flags & FIN)) this.drop(stream)
-    if (type === GRANT && flags === 0) this.#parts.send(frame.bytes)
+    if (type === GRANT && flags === 0) this.#deps.send(frame.bytes)
     else this.#sendOrQueue(frame)
   }
 
@@ -50,7 +50,7 @@ export class Outbox {
       if (!this.#sendNext(frames)) continue
       this.#waiting.delete(stream)
       if (frames.length > 0) this.#waiting.set(stream, frames)
-      else this.#parts.onSent(stream)
+      else this.#deps.onSent(stream)
     }
   }
 
@@ -59,12 +59,12 @@ export class Outbox {
     if (frames.push(frame) === 1) while (this.#sendNext(frames));
     if (frames.length === 0) return
     this.#waiting.set(frame.stream, frames)
-    this.#parts.onWaiting(frame.stream)
+    this.#deps.onWaiting(frame.stream)
   }
 
   /** Sends the first frame, or a part of it. Gives false if nothing was sent. */
   #sendNext(frames: Frame[]): boolean {
-    const { pace, send } = this.#parts
+    const { pace, send } = this.#deps
     const [frame] = frames
     if (frame === undefined) return false
     const size = frame.type === DATA ? frame.length : 0
@@ -79,7 +79,7 @@ export class Outbox {
   }
 
   #sendAll(): void {
-    for (const frames of this.#waiting.values()) for (const { bytes } of frames) this.#parts.send(bytes)
+    for (const frames of this.#waiting.values()) for (const { bytes } of frames) this.#deps.send(bytes)
     this.#waiting.clear()
   }
 }

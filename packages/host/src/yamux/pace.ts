@@ -1,4 +1,4 @@
-export interface PaceParts {
+export interface PaceDeps {
   /**
    * Gives the milliseconds until the answer. The other side answers after it has received everything that was sent
    * before.
@@ -41,7 +41,7 @@ const MEASURE_MS = QUEUE_MS / 2
  * than on an idle line.
  */
 export class Pace {
-  readonly #parts: PaceParts
+  readonly #deps: PaceDeps
   /** How many bytes each stream has sent since the last answer. */
   readonly #sentBy = new Map<number, number>()
   #limit = LEAST_LIMIT
@@ -53,8 +53,8 @@ export class Pace {
   /** Milliseconds of the shortest round trip so far, which stands for an idle line. */
   shortest = Number.POSITIVE_INFINITY
 
-  constructor(parts: PaceParts) {
-    this.#parts = parts
+  constructor(deps: PaceDeps) {
+    this.#deps = deps
   }
 
   /** How many of `size` bytes a stream may send now. If it is 0, `onRoom` is called later. */
@@ -81,15 +81,15 @@ export class Pace {
     this.#isMeasuring = true
     this.#measuredAt = performance.now()
     // This fails only if the connection has ended. Then nothing more can be sent or measured.
-    this.#round().catch((err: unknown) => this.#parts.log('the way was not measured: %e', err))
+    this.#round().catch((err: unknown) => this.#deps.log('the way was not measured: %e', err))
   }
 
   async #round(): Promise<void> {
     const [sent, onTheWay] = [this.#sent, this.#sent - this.#arrived]
     // A ping that keeps the connection alive mostly meets an idle line.
-    const before = this.#parts.latestRoundTrip()
+    const before = this.#deps.latestRoundTrip()
     if (before >= 0) this.shortest = Math.min(this.shortest, before)
-    const took = await this.#parts.ping()
+    const took = await this.#deps.ping()
     this.shortest = Math.min(this.shortest, took)
     this.#arrived = sent
     this.#sentBy.clear()
@@ -104,6 +104,6 @@ export class Pace {
     if (change < 1 || onTheWay >= this.#limit / 2)
       this.#limit = Math.min(LIMIT_MAX, Math.floor(Math.max(least, this.#limit * change)))
     this.#isMeasuring = false
-    this.#parts.onRoom()
+    this.#deps.onRoom()
   }
 }

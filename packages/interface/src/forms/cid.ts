@@ -1,5 +1,5 @@
 import { CID } from 'multiformats/cid'
-import { isUsualCid } from '../cid-text.ts'
+import { isCommonCid } from '../cid-text.ts'
 import type { CidText } from '../pin.ts'
 import { BASE32_LOWER, BASE32_UPPER, base32Length, fromBase32, writeBase32 } from './base32.ts'
 import { CHARACTERS_MAX, parseCid } from './read-cid.ts'
@@ -39,7 +39,7 @@ export const cidToBytes = (text: CidText): Uint8Array => convert(text).bytes
 
 /** The canonical text of a CID in any base: base58 for version 0, base32 for version 1. Throws BAD_REQUEST. */
 export const canonicalCid = (text: string): CidText => {
-  if (isUsualCid(text)) return text
+  if (isCommonCid(text)) return text
   const { bytes, isUsual } = convert(text)
   // A text in one of the usual forms is canonical.
   return isUsual ? text : cidFromBytes(bytes)

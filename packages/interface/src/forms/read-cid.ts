@@ -5,7 +5,7 @@ import { base58btc } from 'multiformats/bases/base58'
 import { base64, base64pad, base64url, base64urlpad } from 'multiformats/bases/base64'
 import type { MultibaseCodec } from 'multiformats/bases/interface'
 import { CID } from 'multiformats/cid'
-import { isUsualCid, slipInCid } from '../cid-text.ts'
+import { cidTypoHint, isCommonCid } from '../cid-text.ts'
 import { ClusterError, errorText } from '../errors.ts'
 
 /** Bases in which a CID is read. A CID is always written in its canonical base. */
@@ -40,7 +40,7 @@ export const checkLength = (text: string): void => {
 /** Characters of a text in an error. */
 const SHOWN_MAX = 100
 
-const isUsual = (text: string): boolean => isUsualCid(text)
+const isUsual = (text: string): boolean => isCommonCid(text)
 
 const decode = (text: string): CID => {
   checkLength(text)
@@ -61,7 +61,7 @@ export const parseCid = (text: string): CID => {
   try {
     return decode(text)
   } catch (cause) {
-    throw new ClusterError('BAD_REQUEST', { why: `invalid cid: ${slipInCid(text) ?? errorText(cause)}` }, { cause })
+    throw new ClusterError('BAD_REQUEST', { why: `invalid cid: ${cidTypoHint(text) ?? errorText(cause)}` }, { cause })
   }
 }
 

@@ -1,6 +1,6 @@
 import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
-import { slipInAddress } from '../address-text.ts'
+import { addressTypoHint } from '../address-text.ts'
 import { errorText } from '../errors.ts'
 import { refuseValue } from './keys.ts'
 
@@ -8,13 +8,13 @@ import { refuseValue } from './keys.ts'
 export const typedMultiaddr = (written: string): string => {
   const text = written.trim()
   if (text === '') throw new Error('a multiaddress is missing')
-  if (!text.startsWith('/')) throw new Error(slipInAddress(text, 'a multiaddress begins with /'))
+  if (!text.startsWith('/')) throw new Error(addressTypoHint(text, 'a multiaddress begins with /'))
   // In a unix address, everything after `/unix` is the path. The library would read further protocols in it.
   if (/^\/unix\/./.test(text)) return text
   try {
     return multiaddr(text).toString()
   } catch (err) {
-    throw new Error(slipInAddress(text, errorText(err)), { cause: err })
+    throw new Error(addressTypoHint(text, errorText(err)), { cause: err })
   }
 }
 
@@ -57,5 +57,5 @@ const HTTP_ADDRESS = /^\/(?:unix\/.+|(?:ip[46]|dns[46]?)\/[^/]+\/tcp\/\d+)$/
 export const httpAddresses = strings((text, ctx) => {
   const address = asMultiaddr(text, ctx)
   if (ctx.issues.length > 0 || HTTP_ADDRESS.test(address)) return address
-  return refuseValue(ctx, slipInAddress(address, 'neither /ip4, /ip6 or /dns with /tcp, nor /unix'))
+  return refuseValue(ctx, addressTypoHint(address, 'neither /ip4, /ip6 or /dns with /tcp, nor /unix'))
 })

@@ -76,7 +76,7 @@ export async function readBack(
   }
   await walkDag(walk)
   await repair?.flush()
-  return result
+  return { ...result, repaired: result.mended }
 }
 
 const oneOf = (links: readonly CID[]): readonly CID[] => {

@@ -1,4 +1,4 @@
-import { type CidText, type CopiesOf, errorText, isClusterError } from '@cluster/interface'
+import { type CidText, errorText, isClusterError, type ReplicaSource } from '@cluster/interface'
 import { Deadline } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import { type BlockDisk, type BlockFault, type CidBlock, inspect } from './block-disk.ts'
@@ -14,7 +14,7 @@ export interface RepairDeps {
   disk: BlockDisk
   /** The pin, for messages. */
   root: CidText
-  copiesOf: CopiesOf
+  copiesOf: ReplicaSource
   signal: AbortSignal
   onStoring(): void
   onRepaired(): void

@@ -1,12 +1,12 @@
 import { noise } from '@chainsafe/libp2p-noise'
-import { thriftyYamux } from '@cluster/host/yamux'
+import { pacedYamux } from '@cluster/host/yamux'
 import {
   ClusterError,
   errorText,
+  logListenAddresses,
   type MultiaddrText,
-  neverItself,
   type PeerId,
-  tellListening,
+  selfDialGater,
 } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
 import { identify } from '@libp2p/identify'
@@ -53,9 +53,9 @@ export class Exchange {
       addresses: { listen: [...options.listen], announce: [...options.announce] },
       transports: [tcp()],
       connectionEncrypters: [noise()],
-      streamMuxers: [thriftyYamux()],
-      connectionGater: neverItself(() => libp2p.getMultiaddrs()),
-      services: { identify: identify(), tellListening },
+      streamMuxers: [pacedYamux()],
+      connectionGater: selfDialGater(() => libp2p.getMultiaddrs()),
+      services: { identify: identify(), logListenAddresses },
     })
     const bitswap = new Bitswap(libp2p, options)
     await bitswap.start()

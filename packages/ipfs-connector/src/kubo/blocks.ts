@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { type Block, type BlockPutOptions, type CidText, ClusterError } from '@cluster/interface'
 import { canonicalCid, cidToBytes, isIdentity, parseCid } from '@cluster/interface/forms'
-import { Deadline, nextTurn, untilAborted } from '@cluster/runtime'
+import { Deadline, untilAborted, yieldToEventLoop } from '@cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import * as z from 'zod'
@@ -227,6 +227,6 @@ async function* inTurns(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
     bytes += piece.length
     if (bytes < TURN_BYTES) continue
     bytes = 0
-    await nextTurn()
+    await yieldToEventLoop()
   }
 }

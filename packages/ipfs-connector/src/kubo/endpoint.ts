@@ -13,16 +13,16 @@ const HOSTS = new Set(['ip4', 'ip6', 'dns', 'dns4', 'dns6'])
 export const endpointOf = (text: string): Endpoint | undefined => {
   const socket = socketOf(text)
   if (socket !== undefined) return { origin: 'http://localhost', socketPath: socket }
-  let parts: ReturnType<ReturnType<typeof multiaddr>['getComponents']>
+  let deps: ReturnType<ReturnType<typeof multiaddr>['getComponents']>
   try {
-    parts = multiaddr(text).getComponents()
+    deps = multiaddr(text).getComponents()
   } catch {
     return undefined
   }
-  const [first, second] = parts
+  const [first, second] = deps
   if (first?.value === undefined || !HOSTS.has(first.name)) return undefined
   if (second?.name !== 'tcp' || second.value === undefined) return undefined
-  const rest = parts.slice(2).map((part) => part.name)
+  const rest = deps.slice(2).map((part) => part.name)
   if (!rest.every((name) => name === 'http' || name === 'https' || name === 'tls')) return undefined
   const scheme = rest.includes('https') || rest.includes('tls') ? 'https' : 'http'
   const host = first.name === 'ip6' ? `[${first.value}]` : first.value

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { HoldNode } from '@cluster/interface'
 import { isIdentity, parseCid } from '@cluster/interface/forms'
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import * as dagCbor from '@ipld/dag-cbor'
 import { varint } from 'multiformats'
 import { CID } from 'multiformats/cid'
@@ -37,7 +37,7 @@ export class Tops {
     if (this.#missing.delete(key)) this.#remember(key)
     else if (!this.#below.has(key)) this.#tops.set(key, cid)
     for (const part of partsWithLinks(cid, data)) {
-      if (part.length < data.length) await nextTurn()
+      if (part.length < data.length) await yieldToEventLoop()
       for (const link of this.#linksOf(cid, part)) this.#linked(link)
     }
   }

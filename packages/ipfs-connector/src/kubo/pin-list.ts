@@ -1,7 +1,7 @@
 import type { CidText, PinLocalOptions } from '@cluster/interface'
 import { unlessAborted } from '@cluster/runtime'
 import * as z from 'zod'
-import type { ReleaseParts } from './release.ts'
+import type { ReleaseDeps } from './release.ts'
 
 /** In Kubo 0.43, one question of a burst takes as long as reading so many entries of a list. */
 const ENTRIES_PER_QUESTION = 8
@@ -25,14 +25,14 @@ interface List {
  * need its own request: asked for several, Kubo stops at the first one without a pin.
  */
 export class PinList {
-  readonly #parts: Pick<ReleaseParts, 'rpc' | 'timeoutMs'>
+  readonly #deps: Pick<ReleaseDeps, 'rpc' | 'timeoutMs'>
   readonly #kind: 'recursive' | 'direct'
   #list: List | undefined
   /** How long a list would be now: the entries of the last one, and the pins that the cluster has made since. */
   #length = 0
 
-  constructor(parts: Pick<ReleaseParts, 'rpc' | 'timeoutMs'>, kind: 'recursive' | 'direct') {
-    this.#parts = parts
+  constructor(deps: Pick<ReleaseDeps, 'rpc' | 'timeoutMs'>, kind: 'recursive' | 'direct') {
+    this.#deps = deps
     this.#kind = kind
   }
 
@@ -43,7 +43,7 @@ export class PinList {
   async mayHave(cids: readonly CidText[], options: PinLocalOptions): Promise<readonly CidText[]> {
     const { wantedAt, waiting = 0, signal } = options
     if (wantedAt === undefined) return cids
-    const now = this.#parts.rpc.clock.monotonic()
+    const now = this.#deps.rpc.clock.monotonic()
     if (this.#list === undefined || this.#list.began < wantedAt || now > this.#list.began + SERVES_MS) {
       if (cids.length < MANY || (cids.length + waiting) * ENTRIES_PER_QUESTION < this.#length) return cids
       this.#list = { began: now, cids: this.#read() }
@@ -65,7 +65,7 @@ export class PinList {
 
   /** The list is always read to its end, because several callers may wait for it. */
   async #read(): Promise<ReadonlySet<CidText> | undefined> {
-    const { rpc, timeoutMs } = this.#parts
+    const { rpc, timeoutMs } = this.#deps
     const path = `pin/ls?stream=true&type=${this.#kind}`
     using deadline = rpc.deadline(path, timeoutMs)
     const cids = new Set<CidText>()

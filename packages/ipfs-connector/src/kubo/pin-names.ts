@@ -4,7 +4,7 @@ import { unlessAborted } from '@cluster/runtime'
 import * as z from 'zod'
 import { directBelow, isNotPinned, NAME, ownerNamed } from './names.ts'
 import { pinLsCid } from './pin-ls.ts'
-import type { Release, ReleaseParts } from './release.ts'
+import type { Release, ReleaseDeps } from './release.ts'
 
 /** Up to this length it is faster to read the list of all pins than to ask for each CID. */
 const SHORT_LIST = 1_000
@@ -19,7 +19,7 @@ const named = z.object({ Cid: z.string(), Name: z.string().nullish() })
 type Kind = 'recursive' | 'direct'
 type Names = ReadonlyMap<CidText, string>
 
-export interface PinNamesParts extends ReleaseParts {
+export interface PinNamesDeps extends ReleaseDeps {
   release: Release
 }
 
@@ -28,16 +28,16 @@ export interface PinNamesParts extends ReleaseParts {
  * names. Then the ledger of the cluster decides.
  */
 export class PinNames {
-  readonly #parts: PinNamesParts
+  readonly #deps: PinNamesDeps
   readonly #lists = new Map<Kind, { names: Promise<Names>; until: number }>()
   readonly #toRestore = new Map<CidText, string>()
 
-  constructor(parts: PinNamesParts) {
-    this.#parts = parts
+  constructor(deps: PinNamesDeps) {
+    this.#deps = deps
   }
 
   async ownerOf(cid: CidText, options: AbortOptions): Promise<PinOwner | undefined> {
-    const told = (await this.#parts.release.abilities(options)).names
+    const told = (await this.#deps.release.abilities(options)).names
     if (told === 'never') return 'cluster'
     for (const kind of ['recursive', 'direct'] as const) {
       const name =
@@ -54,7 +54,7 @@ export class PinNames {
 
   /** Lists the pins that have the cluster's name. Unlike `ownerOf`, it never assumes that a pin is the cluster's. */
   async *named(options: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }> {
-    const { rpc, timeoutMs, release } = this.#parts
+    const { rpc, timeoutMs, release } = this.#deps
     if ((await release.abilities(options)).names === 'never') return
     for (const kind of ['recursive', 'direct'] as const) {
       const path = `pin/ls?stream=true&names=true&type=${kind}`
@@ -79,7 +79,7 @@ export class PinNames {
   /** Finds direct pins of users among the CIDs, and gives their names. A recursive pin would remove them. */
   async usersDirect(cids: readonly CidText[], options: AbortOptions): Promise<Names> {
     if (cids.length === 0) return new Map()
-    const told = (await this.#parts.release.abilities(options)).names
+    const told = (await this.#deps.release.abilities(options)).names
     if (told === 'never') return new Map()
     const names =
       (told === 'in lists' ? await this.#others('direct', options) : undefined) ??
@@ -96,15 +96,15 @@ export class PinNames {
 
   /** Whether a recursive pin has exactly the name of the cluster. `pin/update` gives this name to the new pin. */
   async isPlain(cid: CidText, options: AbortOptions): Promise<boolean> {
-    const told = (await this.#parts.release.abilities(options)).names
+    const told = (await this.#deps.release.abilities(options)).names
     if (told === 'of each') return (await this.#nameOf('recursive', cid, options)) === NAME
-    const { rpc, timeoutMs } = this.#parts
+    const { rpc, timeoutMs } = this.#deps
     if ((await pinLsCid(rpc, cid, -1, timeoutMs, options.signal)) !== IpfsPinStatus.recursive) return false
     return told === 'never' || !(await this.#others('recursive', options)).has(cid)
   }
 
   async #nameOf(kind: Kind, cid: CidText, { signal }: AbortOptions): Promise<string | undefined> {
-    const { rpc, timeoutMs } = this.#parts
+    const { rpc, timeoutMs } = this.#deps
     const path = `pin/ls?stream=true&names=true&arg=${cid}&type=${kind}`
     using deadline = rpc.deadline(path, timeoutMs, signal)
     for await (const answers of rpc.objects(named, { path, deadline, kind: 'short', isAnswer: isNotPinned }))
@@ -117,7 +117,7 @@ export class PinNames {
    * it took to read. When thousands of pins are removed, reading it for each of them would take days.
    */
   async #others(kind: Kind, { signal }: AbortOptions): Promise<Names> {
-    const { clock } = this.#parts
+    const { clock } = this.#deps
     const began = clock.monotonic()
     let list = this.#lists.get(kind)
     if (list === undefined || list.until <= began) {
@@ -144,7 +144,7 @@ export class PinNames {
     kind: Kind,
     { max = Number.POSITIVE_INFINITY, maxOthers = max, signal }: { max?: number; maxOthers?: number } & AbortOptions,
   ): Promise<Names | undefined> {
-    const { rpc, timeoutMs } = this.#parts
+    const { rpc, timeoutMs } = this.#deps
     const path = `pin/ls?stream=true&names=true&type=${kind}`
     using deadline = rpc.deadline(path, timeoutMs, signal)
     const names = new Map<CidText, string>()

@@ -25,7 +25,7 @@ export const abilitiesOf = (version: string): Abilities => {
   return { names, announcesOffline: minor >= 37, writesThrough: minor >= 33 }
 }
 
-export interface ReleaseParts {
+export interface ReleaseDeps {
   rpc: KuboRpc
   clock: Clock
   /** Milliseconds for an answer. */
@@ -34,16 +34,16 @@ export interface ReleaseParts {
 
 /** Finds out the release of the daemon. It can change whenever the daemon starts. */
 export class Release {
-  readonly #parts: ReleaseParts
+  readonly #deps: ReleaseDeps
   #abilities = abilitiesOf('')
   #askAt = Number.NEGATIVE_INFINITY
 
-  constructor(parts: ReleaseParts) {
-    this.#parts = parts
+  constructor(deps: ReleaseDeps) {
+    this.#deps = deps
   }
 
   async abilities({ signal }: AbortOptions): Promise<Abilities> {
-    const { rpc, clock, timeoutMs } = this.#parts
+    const { rpc, clock, timeoutMs } = this.#deps
     const now = clock.monotonic()
     if (now < this.#askAt) return this.#abilities
     using deadline = rpc.deadline('version', timeoutMs, signal)

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream'
 import { type Clock, ClusterError, formatGoDuration, type Logger } from '@cluster/interface'
-import { Deadline, nextTurn } from '@cluster/runtime'
+import { Deadline, yieldToEventLoop } from '@cluster/runtime'
 import * as z from 'zod'
 import { type Answer, post } from './answer.ts'
 import { burstsTo, type SendBurst } from './burst.ts'
@@ -129,7 +129,7 @@ export class KuboRpc {
         bytes += chunk.length
         if (bytes < TURN_BYTES) continue
         bytes = 0
-        await nextTurn()
+        await yieldToEventLoop()
       }
       yield lines.end().map((value) => checked(schema, call, value))
       this.#checkEnd(call, answer)

@@ -2,11 +2,11 @@ import {
   type Block,
   type CidText,
   ClusterError,
-  type CopiesOf,
   type IpfsConnector,
   IpfsPinStatus,
   isClusterError,
   pinOf,
+  type ReplicaSource,
 } from '@cluster/interface'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { node, rawBlock, stream, tree } from './content.ts'
@@ -124,7 +124,7 @@ export const connectorSuite = (
   })
 
   describe('reading back', () => {
-    const copiesFrom = (blocks: readonly Block[]): CopiesOf =>
+    const copiesFrom = (blocks: readonly Block[]): ReplicaSource =>
       async function* (cid) {
         yield new TextEncoder().encode('a copy that is damaged, too')
         for (const block of blocks) if (block.cid === cid) yield block.data
@@ -134,7 +134,7 @@ export const connectorSuite = (
       const { root, blocks } = await put('read back')
       const bytes = blocks.reduce((sum, { data }) => sum + data.length, 0)
       const whole = { blocks: 4, bytes, mended: 0, bad: 0, why: '' }
-      expect(await a.readBack?.(recursive(root), { isWhole: true })).toEqual(whole)
+      expect(await a.readBack?.(recursive(root), { isWhole: true })).toMatchObject(whole)
       expect(await a.readBack?.(recursive(root))).toMatchObject({ blocks: 2, bad: 0 })
       expect(await a.readBack?.(direct(root), { isWhole: true })).toMatchObject({ blocks: 1, bad: 0 })
     })

@@ -1,4 +1,4 @@
-import { TwoHistoriesError } from './invariants.ts'
+import { DivergedLogError } from './invariants.ts'
 import { entryBytes } from './log.ts'
 import { asksToBeLetIn } from './newcomer.ts'
 import { entryToCompare, isOfThisGroup } from './outside.ts'
@@ -115,7 +115,7 @@ function appendMissing(state: RaftState, entries: readonly Entry[]): void {
 function checkHistory({ log, leader = '', term: currentTerm }: RaftState, index: Index, termOfLeader: Term): void {
   const { commit } = log
   if (index > commit) return
-  throw new TwoHistoriesError(index, leader, { commit, termHere: log.termAt(index), termOfLeader, currentTerm })
+  throw new DivergedLogError(index, leader, { commit, termHere: log.termAt(index), termOfLeader, currentTerm })
 }
 
 function truncate(state: RaftState, index: Index, term: Term): void {
@@ -137,7 +137,7 @@ function checkLoneHistory(state: RaftState, meta: SnapshotMeta): void {
   const { log, membership, id, leader = '', term } = state
   // A server that is getting its log again may be at the part from when it was alone.
   if (!membership.isSoleVoter(id) || log.commit === 0 || state.isReturning) return
-  throw new TwoHistoriesError(log.commit, leader, { commit: log.commit, snapshot: meta.index, currentTerm: term })
+  throw new DivergedLogError(log.commit, leader, { commit: log.commit, snapshot: meta.index, currentTerm: term })
 }
 
 /** The bytes of the snapshot are on disk already. It is not used if the log has everything that it covers (paper 7). */

@@ -16,7 +16,7 @@ export class RaftInvariantError extends Error {
  * The leader of this group has another entry where one is committed here. So there are two histories, and each has
  * writes that users were told of (docs/raft.md#two-histories). Neither may be deleted.
  */
-export class TwoHistoriesError extends RaftInvariantError {
+export class DivergedLogError extends RaftInvariantError {
   readonly index: number
   readonly leader: string
 

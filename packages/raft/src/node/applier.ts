@@ -2,7 +2,7 @@ import type { Entry, Index, RaftInitialState, SnapshotMeta } from '../core/types
 import { EntryType } from '../core/types.ts'
 import type { ApplyResult, SnapshotSource, StateMachine } from '../ports.ts'
 
-export interface ApplierParts {
+export interface ApplierDeps {
   readonly stateMachine: StateMachine
   /** The newest durable snapshot. */
   newestSnapshot(): Promise<SnapshotSource | undefined>
@@ -26,15 +26,15 @@ type Job =
  * written.
  */
 export class Applier {
-  readonly #parts: ApplierParts
+  readonly #deps: ApplierDeps
   readonly #jobs: Job[] = []
   #isRunning = false
   #isStopped = false
   #onIdle: (() => void)[] = []
   #at: SnapshotMeta
 
-  constructor(parts: ApplierParts, at: SnapshotMeta) {
-    this.#parts = parts
+  constructor(deps: ApplierDeps, at: SnapshotMeta) {
+    this.#deps = deps
     this.#at = at
   }
 
@@ -93,7 +93,7 @@ export class Applier {
     } catch (err) {
       this.#isStopped = true
       this.#jobs.length = 0
-      this.#parts.onFailed(err)
+      this.#deps.onFailed(err)
     } finally {
       this.#isRunning = false
       for (const resolve of this.#onIdle.splice(0)) resolve()
@@ -114,15 +114,15 @@ export class Applier {
   async #restore(index: Index): Promise<void> {
     // The state machine may have got a newer snapshot already.
     if (this.#at.index >= index) return
-    const source = await this.#parts.newestSnapshot()
+    const source = await this.#deps.newestSnapshot()
     if (!source || source.meta.index < index) throw new Error(`snapshot ${index} has gone`)
     try {
-      await this.#parts.stateMachine.restore(source.meta, source.read())
+      await this.#deps.stateMachine.restore(source.meta, source.read())
     } finally {
       await source.close()
     }
     this.#at = source.meta
-    this.#parts.onRestored(source.meta)
+    this.#deps.onRestored(source.meta)
   }
 
   async #apply(entries: readonly Entry[]): Promise<void> {
@@ -133,12 +133,12 @@ export class Applier {
       for (const result of await this.#applyRun(run)) results.push(result)
       i = end
     }
-    this.#parts.onApplied(entries, results)
+    this.#deps.onApplied(entries, results)
   }
 
   /** Applies entries that are all commands, or all something else. */
   async #applyRun(run: readonly Entry[]): Promise<readonly ApplyResult[]> {
-    const { stateMachine } = this.#parts
+    const { stateMachine } = this.#deps
     const last = run.at(-1)
     if (!last) return []
     let results: readonly ApplyResult[]

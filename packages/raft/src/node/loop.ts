@@ -20,7 +20,7 @@ import { Inbox } from './inbox.ts'
 import { Losses } from './losses.ts'
 import { Pace } from './pace.ts'
 import { Proposals } from './proposals.ts'
-import type { RaftNodeParts } from './raft-node.ts'
+import type { RaftNodeDeps } from './raft-node.ts'
 import { Reads } from './reads.ts'
 import { fatalError, refusalErrors } from './refusals.ts'
 import { isRequest, OpenRequests } from './requests.ts'
@@ -29,7 +29,7 @@ import { Ticks } from './ticks.ts'
 import { Transfers } from './transfers.ts'
 import { Writer } from './writer.ts'
 
-export interface LoopParts extends RaftNodeParts {
+export interface LoopDeps extends RaftNodeDeps {
   readonly id: NodeId
   readonly logger: Logger
   readonly changes: Changes
@@ -49,7 +49,7 @@ const QUEUED_BYTES_MAX = 64 << 20
  * send the messages that had to wait for that, apply entries, answer callers. Writing, sending and applying overlap.
  */
 export class Loop {
-  readonly #parts: LoopParts
+  readonly #deps: LoopDeps
   readonly #config: RaftConfig
   readonly #core: RaftCore
   readonly #applier: Applier
@@ -69,23 +69,23 @@ export class Loop {
   #ended: ClusterError | undefined
   #shuttingDown: Promise<void> | undefined
 
-  constructor(parts: LoopParts, config: RaftConfig, initial: RaftInitialState) {
-    this.#parts = parts
+  constructor(deps: LoopDeps, config: RaftConfig, initial: RaftInitialState) {
+    this.#deps = deps
     this.#config = config
-    this.#core = new RaftCore(coreConfig(config, parts.random), initial)
+    this.#core = new RaftCore(coreConfig(config, deps.random), initial)
     this.#ticks = new Ticks({
-      clock: parts.clock,
+      clock: deps.clock,
       tickMs: config.tickMs,
       idleTicks: () => this.#core.idleTicks,
       count: () => this.#core.step({ type: 'tick' }),
       onTick: () => void this.#put({ type: 'tick' }),
     })
     this.#applier = this.#createApplier(initial)
-    this.#losses = new Losses(parts.clock, (to, id) => void this.#put({ type: 'unreachable', to, id }))
+    this.#losses = new Losses(deps.clock, (to, id) => void this.#put({ type: 'unreachable', to, id }))
     this.#snapshots = this.#createSnapshots(initial.snapshot?.index ?? 0)
     this.#writer = this.#createWriter()
     this.#inbox = new Inbox(config.inboxMax)
-    this.#pace = new Pace(parts.clock, {
+    this.#pace = new Pace(deps.clock, {
       onGathered: () => void (this.#proposals.hasQueued && this.#wake()),
       onAnnounce: () => void this.#put({ type: 'announce' }),
     })
@@ -103,7 +103,7 @@ export class Loop {
   }
 
   async start(): Promise<void> {
-    const { transport, changes } = this.#parts
+    const { transport, changes } = this.#deps
     changes.update(this.#core.status(), this.#committed)
     transport.onRequest((request, payload) => this.#onRequest(request, payload))
     transport.onResponse((message) => this.#onResponse(message))
@@ -166,8 +166,8 @@ export class Loop {
   #createApplier(initial: RaftInitialState): Applier {
     return new Applier(
       {
-        stateMachine: this.#parts.stateMachine,
-        newestSnapshot: () => this.#parts.storage.newestSnapshot(),
+        stateMachine: this.#deps.stateMachine,
+        newestSnapshot: () => this.#deps.storage.newestSnapshot(),
         onApplied: (entries, results) => {
           this.#proposals.onApplied(entries, results)
           this.#onAppliedTo(entries.at(-1)?.index ?? 0)
@@ -186,7 +186,7 @@ export class Loop {
     const { trailingEntries } = this.#config
     return new Snapshots(
       {
-        ...this.#parts,
+        ...this.#deps,
         call: (run) => this.#applier.call(run),
         at: () => this.#applier.at,
         onTaken: (meta) => void this.#put({ type: 'compact', meta, keepEntries: trailingEntries }),
@@ -198,7 +198,7 @@ export class Loop {
   }
 
   #createWriter(): Writer {
-    const { storage } = this.#parts
+    const { storage } = this.#deps
     return new Writer({
       write: (write) => storage.write(write),
       install: async (meta, hardState) => {
@@ -239,7 +239,7 @@ export class Loop {
   #put(input: RaftInput): boolean {
     if (this.#ended) return false
     const isIn = this.#inbox.put(input)
-    if (!isIn) this.#parts.logger.debug('inbox full', { dropped: input.type })
+    if (!isIn) this.#deps.logger.debug('inbox full', { dropped: input.type })
     this.#wake()
     return isIn
   }
@@ -286,7 +286,7 @@ export class Loop {
   }
 
   #carryOut(output: RaftOutput): void {
-    const { logger } = this.#parts
+    const { logger } = this.#deps
     if (logger.debugEnabled()) for (const { text, data } of output.trace) logger.debug(text, data)
     // The write begins first, so that the disk works while the messages are made (dissertation 10.2.1).
     this.#writer.add(output)
@@ -311,7 +311,7 @@ export class Loop {
   #send(messages: readonly Message[]): void {
     for (const message of messages) {
       if (!isRequest(message)) this.#requests.answer(message)
-      else if (message.type !== 'snapshot') this.#parts.transport.send(message)
+      else if (message.type !== 'snapshot') this.#deps.transport.send(message)
     }
   }
 
@@ -323,7 +323,7 @@ export class Loop {
   }
 
   #noteChanges(output: RaftOutput): void {
-    const { changes } = this.#parts
+    const { changes } = this.#deps
     const before = changes.current
     if (before.role === 'leader' && output.role !== 'leader') {
       this.#proposals.onDeposed(this.#committed, output.leader)
@@ -338,7 +338,7 @@ export class Loop {
     if (this.#ended) return
     this.#core.applied(index)
     this.#reads.onApplied(index)
-    this.#parts.changes.updateApplied(index)
+    this.#deps.changes.updateApplied(index)
     this.#snapshots.consider(index, this.#core.status())
     this.#wake()
   }
@@ -353,7 +353,7 @@ export class Loop {
 
   #refuseSnapshot(request: SnapshotRequest): void {
     this.#snapshots.refuse(request).catch((err: unknown) => {
-      this.#parts.logger.warn('cannot remove a refused snapshot', { err })
+      this.#deps.logger.warn('cannot remove a refused snapshot', { err })
     })
   }
 
@@ -361,17 +361,17 @@ export class Loop {
   #compact(covered: Index): void {
     const { lastIndex, tailEntries } = this.#core.status()
     const firstKept = Math.min(lastIndex - tailEntries, covered) + 1
-    this.#parts.storage.compact(firstKept).catch((err: unknown) => this.#fail(err))
+    this.#deps.storage.compact(firstKept).catch((err: unknown) => this.#fail(err))
   }
 
   #fail(cause: unknown): void {
     if (this.#ended) return
     const error = fatalError(cause)
-    this.#parts.logger.error('raft stops', { err: error })
+    this.#deps.logger.error('raft stops', { err: error })
     this.#end(error)
     this.#shuttingDown ??= this.#shutDown()
-    this.#shuttingDown.catch((err: unknown) => this.#parts.logger.warn('the stop was not clean', { err }))
-    this.#parts.onFatal(error)
+    this.#shuttingDown.catch((err: unknown) => this.#deps.logger.warn('the stop was not clean', { err }))
+    this.#deps.onFatal(error)
   }
 
   /** From now on the node takes no inputs, and gives no answers. */
@@ -385,12 +385,12 @@ export class Loop {
     this.#reads.end(error)
     this.#transfers.end(error)
     this.#requests.end()
-    this.#parts.changes.end()
+    this.#deps.changes.end()
   }
 
   async #shutDown(): Promise<void> {
     // In this order. Each is stopped even if the one before has failed.
-    const { transport, storage } = this.#parts
+    const { transport, storage } = this.#deps
     const steps = [transport, this.#snapshots, this.#writer, this.#applier, { stop: () => storage.close() }]
     const failures: unknown[] = []
     for (const step of steps) await step.stop().catch((err: unknown) => failures.push(err))

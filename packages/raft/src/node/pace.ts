@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '@cluster/interface'
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import type { Index, Proposed } from '../core/types.ts'
 
 /**
@@ -96,8 +96,8 @@ export class Pace {
     const timer = this.#clock.schedule(RETURN_MS, async () => {
       // To answer the clients may have taken all of the time. Requests that have arrived are read in one turn of the event
       // loop, and proposed by its end.
-      await nextTurn()
-      await nextTurn()
+      await yieldToEventLoop()
+      await yieldToEventLoop()
       if (this.#gathering === timer) this.#endGathering()
     })
     this.#gathering = timer

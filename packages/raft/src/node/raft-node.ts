@@ -20,7 +20,7 @@ import { Loop } from './loop.ts'
 import { notLeader } from './refusals.ts'
 import { Removals } from './removing.ts'
 
-export interface RaftNodeParts {
+export interface RaftNodeDeps {
   readonly storage: RaftStorage
   readonly transport: RaftTransport
   readonly stateMachine: StateMachine
@@ -30,7 +30,7 @@ export interface RaftNodeParts {
 }
 
 /** What is left out is kept in memory, or taken from the system; nothing is logged. */
-export type RaftNodeOptions = Pick<RaftNodeParts, 'stateMachine'> & Partial<RaftNodeParts>
+export type RaftNodeOptions = Pick<RaftNodeDeps, 'stateMachine'> & Partial<RaftNodeDeps>
 
 type Found = Omit<RaftInitialState, 'applied'>
 
@@ -41,7 +41,7 @@ type Found = Omit<RaftInitialState, 'applied'>
  */
 export class RaftNode implements Startable {
   readonly id: NodeId
-  readonly #parts: RaftNodeParts
+  readonly #deps: RaftNodeDeps
   readonly #config: RaftConfig
   readonly #logger: Logger
   readonly #lines: ChangeLines
@@ -57,7 +57,7 @@ export class RaftNode implements Startable {
   constructor(options: RaftNodeOptions, config: RaftConfigInput) {
     this.#config = raftConfig.parse(config)
     this.id = this.#config.id
-    this.#parts = {
+    this.#deps = {
       ...options,
       storage: options.storage ?? new MemoryStorage(),
       transport: options.transport ?? new MemoryNetwork().transport(this.id),
@@ -65,11 +65,11 @@ export class RaftNode implements Startable {
       random: options.random ?? systemRandom,
       logger: options.logger ?? silentLogger,
     }
-    this.#logger = this.#parts.logger.child('raft')
-    this.#lines = new ChangeLines(this.#logger, coreConfig(this.#config, this.#parts.random).electionTicks)
+    this.#logger = this.#deps.logger.child('raft')
+    this.#lines = new ChangeLines(this.#logger, coreConfig(this.#config, this.#deps.random).electionTicks)
     this.#changes = new Changes(this.#lines)
     const patienceMs = 2 * this.#config.electionTimeoutMs
-    this.#removals = new Removals({ node: this, clock: this.#parts.clock, patienceMs })
+    this.#removals = new Removals({ node: this, clock: this.#deps.clock, patienceMs })
   }
 
   /**
@@ -77,7 +77,7 @@ export class RaftNode implements Startable {
    * with false, if the storage has a log already.
    */
   async bootstrap(configuration: Configuration): Promise<boolean> {
-    const found = await bootstrapStorage(this.#parts.storage, await this.#open(), configuration)
+    const found = await bootstrapStorage(this.#deps.storage, await this.#open(), configuration)
     if (!found) return false
     this.#found = found
     return true
@@ -224,28 +224,28 @@ export class RaftNode implements Startable {
     const applied = await this.#restoreIfBehind(found)
     this.#found = undefined
     if (this.#stopping) {
-      await this.#parts.storage.close()
+      await this.#deps.storage.close()
       throw new ClusterError('STOPPED', {})
     }
     const { id } = this
-    const parts = { ...this.#parts, id, logger: this.#logger, changes: this.#changes }
+    const deps = { ...this.#deps, id, logger: this.#logger, changes: this.#changes }
     const onFatal = (error: ClusterError) => {
       this.#fatal = error
       for (const listener of this.#fatalListeners) listener(error)
     }
     const { group } = this.#config
     const hardState = { ...(group !== undefined && { group }), ...found.hardState }
-    this.#loop = new Loop({ ...parts, onFatal }, this.#config, { ...found, hardState, applied })
+    this.#loop = new Loop({ ...deps, onFatal }, this.#config, { ...found, hardState, applied })
     await this.#loop.start()
   }
 
   async #open(): Promise<Found> {
-    this.#found ??= await this.#parts.storage.open()
+    this.#found ??= await this.#deps.storage.open()
     return this.#found
   }
 
   async #restoreIfBehind({ snapshot, entries }: Found): Promise<Index> {
-    const { stateMachine, storage } = this.#parts
+    const { stateMachine, storage } = this.#deps
     const last = entries.at(-1)?.index ?? snapshot?.index ?? 0
     const applied = stateMachine.appliedIndex()
     if (applied > last) {
@@ -281,7 +281,7 @@ export class RaftNode implements Startable {
     await this.#starting?.catch(() => undefined)
     this.#lines.stopping()
     const loop = this.#loop
-    if (!loop) return this.#parts.storage.close()
+    if (!loop) return this.#deps.storage.close()
     const others = this.#changes.voters.filter((id) => id !== this.id)
     if (!loop.ended && this.isLeader && others.length > 0) {
       await loop.transfer(undefined).catch((err: unknown) => {

@@ -1,6 +1,6 @@
 import { ClusterError, errorText, isClusterError } from '@cluster/interface'
 import type { RaftConfig } from '../config.ts'
-import { TwoHistoriesError } from '../core/invariants.ts'
+import { DivergedLogError } from '../core/invariants.ts'
 import type { NodeId, Refusal, RefusalCode } from '../core/types.ts'
 
 type Table = Record<RefusalCode, (leader: NodeId | undefined, target: NodeId | undefined) => ClusterError>
@@ -23,7 +23,7 @@ export function refusalErrors({ tailEntriesMax }: RaftConfig) {
 /** Why a node has stopped itself. */
 export function fatalError(cause: unknown): ClusterError {
   if (isClusterError(cause)) return cause
-  if (cause instanceof TwoHistoriesError) {
+  if (cause instanceof DivergedLogError) {
     const { index, leader } = cause
     return new ClusterError('TWO_HISTORIES', { index, leader }, { cause })
   }

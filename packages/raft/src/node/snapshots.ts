@@ -10,7 +10,7 @@ import type {
   StateMachine,
 } from '../ports.ts'
 
-export interface SnapshotParts {
+export interface SnapshotDeps {
   readonly id: NodeId
   readonly storage: RaftStorage
   readonly transport: RaftTransport
@@ -46,7 +46,7 @@ type View = Awaited<ReturnType<StateMachine['snapshot']>>
 
 /** Takes snapshots of the state machine, sends the newest to followers that are behind, and receives them. */
 export class Snapshots {
-  readonly #parts: SnapshotParts
+  readonly #deps: SnapshotDeps
   readonly #config: RaftConfig
   readonly #abort = new AbortController()
   #taking: Promise<void> | undefined
@@ -61,11 +61,11 @@ export class Snapshots {
   #isReceiving = false
   #giveUp: () => void = () => undefined
 
-  constructor(parts: SnapshotParts, config: RaftConfig, lastIndex: number) {
-    this.#parts = parts
+  constructor(deps: SnapshotDeps, config: RaftConfig, lastIndex: number) {
+    this.#deps = deps
     this.#config = config
     this.#lastIndex = lastIndex
-    this.#lastTime = parts.clock.monotonic()
+    this.#lastTime = deps.clock.monotonic()
   }
 
   /** Called when entries were applied: takes a snapshot if one is due, and looks again when the next one may be. */
@@ -73,7 +73,7 @@ export class Snapshots {
     this.#seen = { applied, tail }
     const { snapshotThreshold, snapshotIntervalMs, tailEntriesMax, tailBytesMax } = this.#config
     if (this.#taking || this.#abort.signal.aborted || applied <= this.#lastIndex) return
-    const now = this.#parts.clock.monotonic()
+    const now = this.#deps.clock.monotonic()
     const isEnough = applied - this.#lastIndex >= snapshotThreshold
     const waitMs = this.#lastTime + snapshotIntervalMs - now
     const isFilling =
@@ -89,10 +89,10 @@ export class Snapshots {
    * most.
    */
   async freshen(): Promise<void> {
-    const since = this.#parts.at().index - this.#lastIndex
+    const since = this.#deps.at().index - this.#lastIndex
     if (this.#abort.signal.aborted || since < Math.max(this.#config.snapshotThreshold / 8, this.#lastIndex / 4)) return
     await new Promise<void>((resolve) => {
-      const timer = this.#parts.clock.schedule(FRESHEN_MS, resolve)
+      const timer = this.#deps.clock.schedule(FRESHEN_MS, resolve)
       void this.take().then(() => {
         timer.cancel()
         resolve()
@@ -104,21 +104,21 @@ export class Snapshots {
   take(): Promise<void> {
     this.#taking ??= this.#take()
       .catch((err: unknown) => {
-        this.#retryTime = this.#parts.clock.monotonic() + RETRY_MS
+        this.#retryTime = this.#deps.clock.monotonic() + RETRY_MS
         this.#retry?.cancel()
         this.#retry = this.#lookAgain(RETRY_MS)
-        if (!this.#abort.signal.aborted) this.#parts.logger.error('cannot take a snapshot', { err })
+        if (!this.#abort.signal.aborted) this.#deps.logger.error('cannot take a snapshot', { err })
       })
       .finally(() => {
         this.#taking = undefined
-        this.#lastTime = this.#parts.clock.monotonic()
+        this.#lastTime = this.#deps.clock.monotonic()
         this.#considerAgain()
       })
     return this.#taking
   }
 
   #lookAgain(afterMs: number): Timer {
-    return this.#parts.clock.schedule(afterMs, () => {
+    return this.#deps.clock.schedule(afterMs, () => {
       this.#retry = undefined
       this.#considerAgain()
     })
@@ -131,9 +131,9 @@ export class Snapshots {
   send(wanted: SnapshotToSend): void {
     const { to, id } = wanted
     void this.#send(wanted).catch((err: unknown) => {
-      this.#parts.logger.error('cannot send a snapshot', { to, err })
+      this.#deps.logger.error('cannot send a snapshot', { to, err })
       this.#renewIfDamaged(err)
-      this.#parts.onUnreachable(to, id)
+      this.#deps.onUnreachable(to, id)
     })
   }
 
@@ -142,7 +142,7 @@ export class Snapshots {
     if (this.#isReceiving || this.#received || this.#abort.signal.aborted) return false
     this.#isReceiving = true
     try {
-      const sink = await this.#parts.storage.createSnapshot(request.meta)
+      const sink = await this.#deps.storage.createSnapshot(request.meta)
       try {
         await this.#copy(payload.read(), sink)
         this.#received = { meta: request.meta, sink }
@@ -153,7 +153,7 @@ export class Snapshots {
       }
     } catch (err) {
       // The sender does not learn the reason.
-      if (isClusterError(err, 'DISK_FAILED')) this.#parts.logger.error('cannot store a snapshot of the leader', { err })
+      if (isClusterError(err, 'DISK_FAILED')) this.#deps.logger.error('cannot store a snapshot of the leader', { err })
       throw err
     } finally {
       this.#isReceiving = false
@@ -181,7 +181,7 @@ export class Snapshots {
     await this.#taking
     this.#retry?.cancel()
     await this.#discard().catch((err: unknown) => {
-      this.#parts.logger.warn('cannot remove an unfinished snapshot', { err })
+      this.#deps.logger.warn('cannot remove an unfinished snapshot', { err })
     })
   }
 
@@ -192,7 +192,7 @@ export class Snapshots {
   }
 
   async #take(): Promise<void> {
-    const { storage, logger } = this.#parts
+    const { storage, logger } = this.#deps
     const { meta, view } = await this.#view()
     try {
       const sink = await storage.createSnapshot(meta)
@@ -208,11 +208,11 @@ export class Snapshots {
     }
     this.#lastIndex = meta.index
     logger.info('snapshot taken', { index: meta.index, term: meta.term })
-    this.#parts.onTaken(meta)
+    this.#deps.onTaken(meta)
   }
 
   #view(): Promise<{ meta: SnapshotMeta; view: View }> {
-    const { call, at, stateMachine } = this.#parts
+    const { call, at, stateMachine } = this.#deps
     const { promise, resolve, reject } = Promise.withResolvers<{ meta: SnapshotMeta; view: View }>()
     this.#giveUp = () => reject(new Error('the node stops'))
     call(async () => {
@@ -233,12 +233,12 @@ export class Snapshots {
   }
 
   async #send(wanted: SnapshotToSend): Promise<void> {
-    const { storage, transport, logger } = this.#parts
+    const { storage, transport, logger } = this.#deps
     const source = await storage.newestSnapshot()
     if (!source) throw new Error('there is no snapshot')
     const { meta } = source
     logger.info('sending a snapshot', { to: wanted.to, index: meta.index, bytes: source.size })
-    const request = { type: 'snapshot' as const, from: this.#parts.id, ...wanted, meta }
+    const request = { type: 'snapshot' as const, from: this.#deps.id, ...wanted, meta }
     const { size } = source
     const checked = { meta, size, read: () => this.#read(source), close: () => source.close() }
     transport.sendSnapshot(request, checked, { signal: this.#abort.signal })

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '@cluster/interface'
 
-export interface TickParts {
+export interface TickDeps {
   readonly clock: Clock
   readonly tickMs: number
   /** How many ticks from now on do nothing but count. */
@@ -16,20 +16,20 @@ export interface TickParts {
  * counted together, when something else happens or when they are over.
  */
 export class Ticks {
-  readonly #parts: TickParts
+  readonly #deps: TickDeps
   #timer: Timer | undefined
   /** So many idle ticks are not counted yet, from this time on. */
   #idle = { left: 0, from: 0 }
   #waiting: (() => void)[] = []
   #hasEnded = false
 
-  constructor(parts: TickParts) {
-    this.#parts = parts
+  constructor(deps: TickDeps) {
+    this.#deps = deps
   }
 
   /** The first tick comes at once. */
   start(): void {
-    this.#parts.onTick()
+    this.#deps.onTick()
     this.#schedule()
   }
 
@@ -48,7 +48,7 @@ export class Ticks {
 
   /** Counts the idle ticks that are over. */
   catchUp(): void {
-    const { clock, tickMs, count } = this.#parts
+    const { clock, tickMs, count } = this.#deps
     const { left, from } = this.#idle
     const over = Math.min(left, Math.floor((clock.monotonic() - from) / tickMs))
     for (let i = 0; i < over; i++) count()
@@ -57,14 +57,14 @@ export class Ticks {
 
   /** To be called after each input: a server that has lost its leader has fewer idle ticks than before. */
   adjust(): void {
-    if (this.#idle.left > this.#parts.idleTicks()) this.#schedule()
+    if (this.#idle.left > this.#deps.idleTicks()) this.#schedule()
   }
 
   #schedule(): void {
     if (this.#hasEnded) return
     this.#timer?.cancel()
     this.catchUp()
-    const { clock, tickMs, idleTicks } = this.#parts
+    const { clock, tickMs, idleTicks } = this.#deps
     const left = this.#waiting.length > 0 ? 0 : idleTicks()
     this.#idle = { left, from: clock.monotonic() }
     this.#timer = clock.schedule(Math.max(1, left) * tickMs, () => this.#elapsed(left > 0))
@@ -72,7 +72,7 @@ export class Ticks {
 
   #elapsed(wereIdle: boolean): void {
     // After idle ticks the next one comes by itself: if the process was held up, it reads its messages first.
-    if (!wereIdle) this.#parts.onTick()
+    if (!wereIdle) this.#deps.onTick()
     this.#goOn()
     this.#schedule()
   }

@@ -1,7 +1,7 @@
 import type { Entry, HardState, Index, Message, RaftOutput, SnapshotMeta } from '../core/types.ts'
 import type { StorageWrite } from '../ports.ts'
 
-export interface WriterParts {
+export interface WriterDeps {
   /** Writes to disk: after a crash all of it is there, or nothing. */
   write(write: StorageWrite): Promise<void>
   /** Replaces the log by a snapshot that was received. The hard state that belongs to it is on disk before. */
@@ -16,14 +16,14 @@ const WRITE_BYTES_MAX = 2 << 20
 
 /** Writes outputs to disk in their order, one write at a time. All outputs that wait go into the next write together. */
 export class Writer {
-  readonly #parts: WriterParts
+  readonly #deps: WriterDeps
   #waiting: RaftOutput[] = []
   #isWriting = false
   #isStopped = false
   #onIdle: (() => void)[] = []
 
-  constructor(parts: WriterParts) {
-    this.#parts = parts
+  constructor(deps: WriterDeps) {
+    this.#deps = deps
   }
 
   get isWriting(): boolean {
@@ -33,7 +33,7 @@ export class Writer {
   add(output: RaftOutput): void {
     if (this.#isStopped) return
     if (!this.#isWriting && !needsWrite(output)) {
-      this.#parts.onDurable(output.seq, output.messagesAfterPersist)
+      this.#deps.onDurable(output.seq, output.messagesAfterPersist)
       return
     }
     this.#waiting.push(output)
@@ -57,13 +57,13 @@ export class Writer {
         this.#isWriting = this.#waiting.length > 0
         if (this.#isStopped) break
         const messages = outputs.flatMap((output) => output.messagesAfterPersist)
-        this.#parts.onDurable(outputs.at(-1)?.seq ?? 0, messages)
+        this.#deps.onDurable(outputs.at(-1)?.seq ?? 0, messages)
       }
     } catch (err) {
       this.#isStopped = true
       this.#isWriting = false
       this.#waiting = []
-      this.#parts.onFailed(err)
+      this.#deps.onFailed(err)
     }
     for (const resolve of this.#onIdle.splice(0)) resolve()
   }
@@ -74,11 +74,11 @@ export class Writer {
       const { snapshot, hardState } = snapshotOutput
       // The hard state comes first. Otherwise a crash in between could leave a new snapshot with an older term, or
       // without the name of the group.
-      if (hardState) await this.#parts.write({ truncateFrom: undefined, entries: [], hardState })
-      await this.#parts.install(snapshot, hardState)
+      if (hardState) await this.#deps.write({ truncateFrom: undefined, entries: [], hardState })
+      await this.#deps.install(snapshot, hardState)
     }
     const write = merge(outputs)
-    if (snapshotOutput ? write.entries.length > 0 : !isEmpty(write)) await this.#parts.write(write)
+    if (snapshotOutput ? write.entries.length > 0 : !isEmpty(write)) await this.#deps.write(write)
   }
 
   /** The outputs of the next write. An output with a snapshot is written by itself. */

@@ -1,20 +1,20 @@
 import { isQuorum, quorumSize } from '../core/quorum.ts'
 import type { NodeId } from '../core/types.ts'
-import { type LogStanding, lists } from './standing.ts'
+import { type LogStatus, lists } from './standing.ts'
 
 /** The input of `decideStart`, for a server that was not told to join a group. */
-export interface StartFacts {
+export interface StartInput {
   readonly self: NodeId
   /** The log on the disk of this server. `lost`: a note that this server has found out before that its log is lost. */
-  readonly disk: LogStanding['log']
+  readonly disk: LogStatus['log']
   /** A note that this server had a log once. Servers that do not answer may have the entries that it has lost. */
   readonly hadLog?: boolean
   /** The voters of the group that this server would found, itself among them. */
   readonly list: readonly NodeId[]
   /** Other servers that may have been in a group with this server. */
   readonly known: readonly NodeId[]
-  /** The answer of each other server to this process. `laterWord` chooses between two answers. */
-  readonly heard: ReadonlyMap<NodeId, LogStanding>
+  /** The answer of each other server to this process. `newerLogStatus` chooses between two answers. */
+  readonly heard: ReadonlyMap<NodeId, LogStatus>
   /** Where a majority is enough, servers that have not answered by now are not waited for any more. */
   readonly isPatienceOver: boolean
 }
@@ -34,14 +34,14 @@ export type StartStep =
   /** These have to answer first. */
   | { readonly type: 'ask'; readonly whom: readonly NodeId[] }
 
-type Word = LogStanding & { readonly id: NodeId }
+type Word = LogStatus & { readonly id: NodeId }
 
 /**
  * Decides how a server starts (docs/raft.md#founding). It founds a group only if none of the others has a log. A server
  * that has lost its disk cannot know that, and takes itself for new. If it founded the group once more, acknowledged
  * entries could be lost.
  */
-export function decideStart(facts: StartFacts): StartStep {
+export function decideStart(facts: StartInput): StartStep {
   const { self, disk, list, known, heard } = facts
   if (disk === 'founding' || disk === 'member') return { type: 'go-on' }
   const others = [...new Set([...list, ...known])].filter((id) => id !== self)
@@ -50,7 +50,7 @@ export function decideStart(facts: StartFacts): StartStep {
     const word = heard.get(id)
     return word === undefined ? [] : [{ id, ...word }]
   })
-  const said = (...logs: readonly LogStanding['log'][]) => words.filter(({ log }) => logs.includes(log))
+  const said = (...logs: readonly LogStatus['log'][]) => words.filter(({ log }) => logs.includes(log))
   const listing = (found: readonly Word[]) => found.filter((word) => lists(word, self)).map(({ id }) => id)
 
   const through = [...listing(said('member')), ...listing(said('lost'))]
@@ -75,7 +75,7 @@ export function decideStart(facts: StartFacts): StartStep {
 }
 
 /** Whether two servers that are to found a group together have different lists. */
-function isOtherPlan(word: Word, { self, list }: StartFacts): boolean {
+function isOtherPlan(word: Word, { self, list }: StartInput): boolean {
   const { id, members } = word
   if (members.length === 0 || !(list.includes(id) || lists(word, self))) return false
   return members.length !== list.length || members.some((member) => !list.includes(member.id))
@@ -85,5 +85,5 @@ function isOtherPlan(word: Word, { self, list }: StartFacts): boolean {
  * Whether the group may be founded without the silent servers. A majority of the list is enough in the end. But a
  * server that is only known from before, and not in the list, could have the log.
  */
-const mayLeaveOut = (silent: readonly NodeId[], { list, hadLog, isPatienceOver }: StartFacts): boolean =>
+const mayLeaveOut = (silent: readonly NodeId[], { list, hadLog, isPatienceOver }: StartInput): boolean =>
   isPatienceOver && !hadLog && silent.every((id) => list.includes(id)) && isQuorum(list, (id) => !silent.includes(id))

@@ -7,7 +7,7 @@ import type { NodeId, Server } from '../core/types.ts'
  * - `founding`: the founding entry and nothing else. No leader has ever written anything here.
  * - `member`: a log.
  */
-export interface LogStanding {
+export interface LogStatus {
   readonly log: 'none' | 'lost' | 'founding' | 'member'
   /** The identity of the group, where that is known. */
   readonly group: string | undefined
@@ -22,7 +22,7 @@ export interface LogStanding {
  * the server had no log before, and has founded one since, it still counts as one without. This process was there all
  * the time, and can have forgotten nothing of that log.
  */
-export const laterWord = (before: LogStanding | undefined, now: LogStanding): LogStanding =>
+export const newerLogStatus = (before: LogStatus | undefined, now: LogStatus): LogStatus =>
   before?.log === 'none' && now.isNew ? before : now
 
-export const lists = ({ members }: LogStanding, server: NodeId): boolean => members.some(({ id }) => id === server)
+export const lists = ({ members }: LogStatus, server: NodeId): boolean => members.some(({ id }) => id === server)

@@ -93,8 +93,8 @@ export class SnapshotFiles {
     const tmp = `${path}.${++this.#sinks}.tmp`
     try {
       const file = await this.#fs.open(tmp, 'create')
-      const parts = { file, tmp, path, meta, fs: this.#fs, folder: this.#folder, onCommit: () => this.#prune() }
-      const sink = new FileSink(parts)
+      const deps = { file, tmp, path, meta, fs: this.#fs, folder: this.#folder, onCommit: () => this.#prune() }
+      const sink = new FileSink(deps)
       try {
         await file.write(HEAD, 0)
       } catch (err) {
@@ -122,7 +122,7 @@ export class SnapshotFiles {
   }
 }
 
-interface SinkParts {
+interface SinkDeps {
   readonly file: OpenFile
   readonly fs: FileSystem
   readonly folder: string
@@ -133,7 +133,7 @@ interface SinkParts {
 }
 
 class FileSink implements SnapshotSink {
-  readonly #parts: SinkParts
+  readonly #deps: SinkDeps
   #size = 0
   #synced = 0
   #crc = 0
@@ -141,12 +141,12 @@ class FileSink implements SnapshotSink {
   /** The file was finished, or deleted. */
   #done = false
 
-  constructor(parts: SinkParts) {
-    this.#parts = parts
+  constructor(deps: SinkDeps) {
+    this.#deps = deps
   }
 
   async write(chunk: Uint8Array): Promise<void> {
-    const { file, tmp } = this.#parts
+    const { file, tmp } = this.#deps
     try {
       await file.write(chunk, HEAD_BYTES + this.#size)
       this.#crc = crc32(chunk, this.#crc)
@@ -160,7 +160,7 @@ class FileSink implements SnapshotSink {
   }
 
   async commit(): Promise<void> {
-    const { file, fs, tmp, path, folder, meta, onCommit } = this.#parts
+    const { file, fs, tmp, path, folder, meta, onCommit } = this.#deps
     try {
       const encoded = encodeMeta(meta)
       const end = Buffer.alloc(encoded.length + TRAILER_BYTES)
@@ -186,7 +186,7 @@ class FileSink implements SnapshotSink {
   async abort(): Promise<void> {
     if (this.#done) return
     this.#done = true
-    const { fs, tmp } = this.#parts
+    const { fs, tmp } = this.#deps
     await this.#close()
     await fs.remove(tmp)
   }
@@ -194,7 +194,7 @@ class FileSink implements SnapshotSink {
   async #close(): Promise<void> {
     if (this.#isClosed) return
     this.#isClosed = true
-    await this.#parts.file.close()
+    await this.#deps.file.close()
   }
 }
 

@@ -1,4 +1,4 @@
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { Entry, NodeId, Request } from '../core/types.ts'
 import type { RaftTransport } from '../ports.ts'
@@ -144,7 +144,7 @@ function messageTests(node: Node): void {
     await until(() => expect(waiting.length).toBeGreaterThan(0))
     while (node(0).responses.length < 2) {
       waiting.pop()?.()
-      await nextTurn()
+      await yieldToEventLoop()
     }
     expect(node(0).responses.map(({ id }) => id)).toEqual([1, 2])
   })
@@ -237,7 +237,7 @@ function failureTests(node: Node): void {
     const { responses, unreachable } = node(0)
     const before = { responses: [...responses], unreachable: [...unreachable] }
     gate.resolve()
-    await nextTurn()
+    await yieldToEventLoop()
     expect({ responses, unreachable }).toEqual(before)
   })
 }

@@ -11,7 +11,7 @@ import { sendSnapshot } from './snapshot-sender.ts'
 /** The protocol of go-libp2p-raft (docs/go/raft.md#streams). */
 export const RAFT_PROTOCOL = '/raft/1.0.0/rpc'
 
-export interface Libp2pTransportParts {
+export interface Libp2pTransportDeps {
   readonly libp2p: Pick<Libp2p, 'peerId' | 'handle' | 'unhandle' | 'addEventListener' | 'removeEventListener'>
   readonly openStream: OpenStream
   readonly clock: Clock
@@ -53,7 +53,7 @@ interface Lanes {
 
 /** Carries raft messages over libp2p streams, in the form of Go peers (docs/go/raft.md). */
 export class Libp2pTransport implements RaftTransport {
-  readonly #parts: Libp2pTransportParts
+  readonly #deps: Libp2pTransportDeps
   readonly #limits: Libp2pTransportLimits
   readonly #self: NodeId
   readonly #lanes = new Map<NodeId, Lanes>()
@@ -68,10 +68,10 @@ export class Libp2pTransport implements RaftTransport {
   #disconnected: (peer: NodeId) => void = () => {}
   #lastId = 0
 
-  constructor(parts: Libp2pTransportParts, limits: Partial<Libp2pTransportLimits> = {}) {
-    this.#parts = parts
+  constructor(deps: Libp2pTransportDeps, limits: Partial<Libp2pTransportLimits> = {}) {
+    this.#deps = deps
     this.#limits = { ...DEFAULT_LIMITS, ...limits }
-    this.#self = parts.libp2p.peerId.toString()
+    this.#self = deps.libp2p.peerId.toString()
     const { maxMessageBytes } = this.#limits
     this.#intake = new Intake({
       peerBytesMax: PEER_MESSAGES_MAX * maxMessageBytes,
@@ -103,11 +103,11 @@ export class Libp2pTransport implements RaftTransport {
   async offer(): Promise<void> {
     if (this.#isOffered) return
     this.#isOffered = true
-    await this.#parts.libp2p.handle(RAFT_PROTOCOL, this.#serve, { ...STREAM_LIMITS, maxInboundStreams: INBOUND_MAX })
+    await this.#deps.libp2p.handle(RAFT_PROTOCOL, this.#serve, { ...STREAM_LIMITS, maxInboundStreams: INBOUND_MAX })
   }
 
   async start(): Promise<void> {
-    const { libp2p } = this.#parts
+    const { libp2p } = this.#deps
     libp2p.addEventListener('peer:connect', this.#peerConnected)
     libp2p.addEventListener('peer:disconnect', this.#peerDisconnected)
     await this.offer()
@@ -125,16 +125,16 @@ export class Libp2pTransport implements RaftTransport {
     { signal }: AbortOptions = {},
   ): void {
     const sending = sendSnapshot(request, source, {
-      clock: this.#parts.clock,
+      clock: this.#deps.clock,
       timeoutMs: this.#limits.timeoutMs,
-      open: (opening) => this.#parts.openStream(request.to, RAFT_PROTOCOL, { signal: opening }),
+      open: (opening) => this.#deps.openStream(request.to, RAFT_PROTOCOL, { signal: opening }),
       signal: signal === undefined ? this.#stopping.signal : AbortSignal.any([this.#stopping.signal, signal]),
     })
       .finally(() => source.close())
       .then(
         (response) => this.#report(() => this.#responded(response)),
         (err: unknown) => {
-          this.#parts.logger.warn('a snapshot was not sent', { peer: request.to, err })
+          this.#deps.logger.warn('a snapshot was not sent', { peer: request.to, err })
           this.#report(() => this.#unreachable(request.to, request.id))
         },
       )
@@ -143,7 +143,7 @@ export class Libp2pTransport implements RaftTransport {
   }
 
   async stop(): Promise<void> {
-    const { libp2p } = this.#parts
+    const { libp2p } = this.#deps
     await libp2p.unhandle(RAFT_PROTOCOL)
     libp2p.removeEventListener('peer:connect', this.#peerConnected)
     libp2p.removeEventListener('peer:disconnect', this.#peerDisconnected)
@@ -168,12 +168,12 @@ export class Libp2pTransport implements RaftTransport {
 
   #lane(peer: NodeId): Lane {
     return new Lane({
-      clock: this.#parts.clock,
+      clock: this.#deps.clock,
       limits: this.#limits,
-      open: (signal) => this.#parts.openStream(peer, RAFT_PROTOCOL, { signal }),
+      open: (signal) => this.#deps.openStream(peer, RAFT_PROTOCOL, { signal }),
       onResponse: (response) => this.#report(() => this.#responded(response)),
       onUnreachable: (request, why) => {
-        this.#parts.logger.debug('a raft request got no answer', { peer, type: request.type, why: why.message })
+        this.#deps.logger.debug('a raft request got no answer', { peer, type: request.type, why: why.message })
         this.#report(() => this.#unreachable(request.to, request.id))
       },
     })
@@ -195,13 +195,13 @@ export class Libp2pTransport implements RaftTransport {
       self: this.#self,
       intake,
       handler: (request, payload) => this.#handler.promise.then((handle) => handle(request, payload)),
-      clock: this.#parts.clock,
+      clock: this.#deps.clock,
       nextId: () => ++this.#lastId,
       maxMessageBytes: this.#limits.maxMessageBytes,
       stallMs: this.#limits.timeoutMs,
       idleMs: 2 * this.#limits.idleMs,
     }).catch((err: unknown) => {
-      this.#parts.logger.debug('a raft stream was closed', { peer: from, why: errorText(err) })
+      this.#deps.logger.debug('a raft stream was closed', { peer: from, why: errorText(err) })
     })
     this.#served.set(stream, served)
     void served.finally(() => {

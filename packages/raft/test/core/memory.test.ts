@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { TwoHistoriesError } from '../../src/core/invariants.ts'
+import { DivergedLogError } from '../../src/core/invariants.ts'
 import type { Message, NodeId } from '../../src/core/types.ts'
 import { blank, bootstrapped, Cluster, change, leading, members, TestServer, texts, voters } from './cluster.ts'
 
@@ -239,7 +239,7 @@ test('a log with other committed entries than the leader is never shortened: the
   ] as const) {
     const one = new TestServer('a', initial, {})
     const append = { term: 4, prevIndex, prevTerm: prevIndex === 1 ? 1 : 3, entries: sent }
-    expect(() => one.receive('b', 'append', append)).toThrow(TwoHistoriesError)
+    expect(() => one.receive('b', 'append', append)).toThrow(DivergedLogError)
     expect(one.disk.log).toEqual(entries)
   }
 })
@@ -251,7 +251,7 @@ test('a snapshot never takes the place of what a server has committed alone', ()
   const { log } = one.disk
   const { group, term } = one.status
   const meta = { ...snapshotOf('a', 'b'), index: 50, term: term + 1 }
-  expect(() => one.receive('b', 'snapshot', { term: term + 1, group: group ?? '', meta })).toThrow(TwoHistoriesError)
+  expect(() => one.receive('b', 'snapshot', { term: term + 1, group: group ?? '', meta })).toThrow(DivergedLogError)
   expect(one.disk.log).toEqual(log)
 })
 

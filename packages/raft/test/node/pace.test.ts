@@ -1,4 +1,4 @@
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import { VirtualClock } from '@cluster/testkit'
 import { expect, test, vi } from 'vitest'
 import { Pace } from '../../src/node/pace.ts'
@@ -30,7 +30,7 @@ test('after a batch of many clients, the next one begins when they are all back'
 test('clients that do not come back are waited for one millisecond', async () => {
   const { pace, clock } = after(8)
   await clock.advance(1)
-  await nextTurn()
+  await yieldToEventLoop()
   expect(pace.isGathering).toBe(false)
 })
 

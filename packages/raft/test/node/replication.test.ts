@@ -19,7 +19,7 @@ test('three nodes agree on every proposal, through files and restarts', async ()
       const machine = new MapMachine()
       const storage = new FileStorage({ folder: `${folder}/${id}`, nodeId: id, segmentBytes: 64 << 10, logger })
       const transport = network.transport(id)
-      const parts = {
+      const deps = {
         storage,
         transport,
         stateMachine: machine,
@@ -28,7 +28,7 @@ test('three nodes agree on every proposal, through files and restarts', async ()
         logger,
       }
       const config = { id, tickMs: 20, electionTimeoutMs: 200, heartbeatIntervalMs: 40, leaderLeaseMs: 200 }
-      const node = new RaftNode(parts, { ...config, snapshotThreshold: 150, snapshotIntervalMs: 1 })
+      const node = new RaftNode(deps, { ...config, snapshotThreshold: 150, snapshotIntervalMs: 1 })
       await node.bootstrap(voters(...ids))
       await node.start()
       onTestFinished(() => node.stop())

@@ -1,5 +1,5 @@
 import { SeededRandom } from '@cluster/testkit'
-import { TwoHistoriesError } from '../../src/core/invariants.ts'
+import { DivergedLogError } from '../../src/core/invariants.ts'
 import type { Entry, NodeId, RaftInitialState } from '../../src/core/types.ts'
 import { Cluster, type TestServer } from '../core/cluster.ts'
 import { digestOf, Violation } from './checkers.ts'
@@ -93,7 +93,7 @@ export class RollbackWorld {
     try {
       cluster.deliver()
     } catch (err) {
-      if (!(err instanceof TwoHistoriesError) || next === undefined) throw err
+      if (!(err instanceof DivergedLogError) || next === undefined) throw err
       this.#stopped++
       this.#halt(next.to)
     }

@@ -45,7 +45,7 @@ export interface Surroundings {
   log(node: SimNode, output: RaftOutput): void
 }
 
-export interface SimNodeParts {
+export interface SimNodeDeps {
   readonly id: NodeId
   /** The group that it is meant to be in. */
   readonly group: Group
@@ -106,7 +106,7 @@ export class SimNode {
   log: LogView | undefined
   isLeader = false
   machine: Machine = { applied: 0, hash: 0, configuration: noServers, configurationIndex: 0 }
-  readonly #parts: SimNodeParts
+  readonly #deps: SimNodeDeps
   #writing: RaftOutput[] = []
   #waiting: RaftOutput[] = []
   #applyQueue: Entry[] = []
@@ -114,12 +114,12 @@ export class SimNode {
   readonly #readsAsked = new Map<number, Index>()
   #readsReady: PendingRead[] = []
 
-  constructor(parts: SimNodeParts) {
-    this.#parts = parts
-    this.id = parts.id
-    this.group = parts.group
-    this.tickLength = parts.tickLength
-    this.disk = new SimDisk(parts.sabotage)
+  constructor(deps: SimNodeDeps) {
+    this.#deps = deps
+    this.id = deps.id
+    this.group = deps.group
+    this.tickLength = deps.tickLength
+    this.disk = new SimDisk(deps.sabotage)
   }
 
   get isUp(): boolean {
@@ -175,7 +175,7 @@ export class SimNode {
   }
 
   start(seed: number): void {
-    const { config, CoreClass } = this.#parts
+    const { config, CoreClass } = this.#deps
     const random = new SeededRandom(seed)
     const stored = this.disk.open()
     const { hardState, snapshot, entries } = stored
@@ -261,7 +261,7 @@ export class SimNode {
   }
 
   #take(core: RaftCore, output: RaftOutput): void {
-    const { world, sabotage } = this.#parts
+    const { world, sabotage } = this.#deps
     const { checkers } = this.group
     world.log(this, output)
     this.isLeader = output.role === 'leader'
@@ -294,7 +294,7 @@ export class SimNode {
     for (const output of this.#writing) {
       this.disk.write(output, this.group.checkers.hashAt(output.snapshot?.index ?? 0))
     }
-    if (this.#parts.sabotage.skipFsync) this.#acknowledge()
+    if (this.#deps.sabotage.skipFsync) this.#acknowledge()
     if (this.#writing.length === 0) return 'nothing'
     return this.#writing.some(({ snapshot }) => snapshot) ? 'snapshot' : 'log'
   }
@@ -302,10 +302,10 @@ export class SimNode {
   /** The write is on the disk. */
   endWrite(): void {
     this.disk.sync()
-    if (!this.#parts.sabotage.skipFsync) this.#acknowledge()
+    if (!this.#deps.sabotage.skipFsync) this.#acknowledge()
     this.#writing = []
     this.drain()
-    if (this.#waiting.length > 0) this.#parts.world.startWrite(this)
+    if (this.#waiting.length > 0) this.#deps.world.startWrite(this)
   }
 
   #acknowledge(): void {
@@ -314,13 +314,13 @@ export class SimNode {
     for (const output of this.#writing) {
       if (output.snapshot !== undefined) this.#install(output.snapshot)
       core.persisted(output.seq)
-      if (!this.#parts.sabotage.answerEarly) this.#answer(output)
+      if (!this.#deps.sabotage.answerEarly) this.#answer(output)
     }
   }
 
   #answer(output: RaftOutput): void {
     this.group.checkers.voted(this.id, this.life, output)
-    this.#parts.world.send(this, output.messagesAfterPersist)
+    this.#deps.world.send(this, output.messagesAfterPersist)
   }
 
   #install(meta: SnapshotMeta): void {

@@ -1,7 +1,7 @@
 import type { SeededRandom } from '@cluster/testkit'
 import type { NodeId, Server } from '../../src/core/types.ts'
 import { decideStart } from '../../src/start/decide.ts'
-import { type LogStanding, laterWord } from '../../src/start/standing.ts'
+import { type LogStatus, newerLogStatus } from '../../src/start/standing.ts'
 import { type Disturbed, tick } from './chaos.ts'
 import type { Sabotage, SimNode } from './sim-node.ts'
 
@@ -14,7 +14,7 @@ const retryTicks = 20
 interface Life {
   readonly incarnation: number
   readonly startedAt: number
-  readonly heard: Map<NodeId, LogStanding>
+  readonly heard: Map<NodeId, LogStatus>
   isNew: boolean
 }
 
@@ -94,7 +94,7 @@ export class Starting {
       const run = () => {
         const life = this.#lives.get(to)
         if (life?.incarnation !== incarnation || !(to.isUp || to.isAsking)) return
-        life.heard.set(from.id, laterWord(life.heard.get(from.id), word))
+        life.heard.set(from.id, newerLogStatus(life.heard.get(from.id), word))
         onArrival()
       }
       this.#world.plan(delay, { node: undefined, incarnation: undefined, run })
@@ -102,7 +102,7 @@ export class Starting {
   }
 
   /** What a process says of its log. */
-  #wordOf(node: SimNode): LogStanding | undefined {
+  #wordOf(node: SimNode): LogStatus | undefined {
     const { core, isAsking, isKnownLost, group } = node
     const voters: readonly Server[] = group.founders.map((id) => ({ id, suffrage: 'voter' }))
     if (isAsking) return { log: isKnownLost ? 'lost' : 'none', group: undefined, members: voters, isNew: false }

@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest'
 import type { NodeId } from '../../src/core/types.ts'
-import { decideStart, type LogStanding, laterWord, outlookOf, type StartFacts } from '../../src/index.ts'
+import { decideStart, type LogStatus, logAvailabilityOf, newerLogStatus, type StartInput } from '../../src/index.ts'
 import { voters } from '../core/cluster.ts'
 
-const word = (log: LogStanding['log'], members: string, more: Partial<LogStanding> = {}): LogStanding => ({
+const word = (log: LogStatus['log'], members: string, more: Partial<LogStatus> = {}): LogStatus => ({
   ...{ log, group: undefined, members: voters(...members), isNew: false },
   ...more,
 })
 
 /** Of server a. Words are given as `b: none abc`. */
-const decide = (list: string, words: Record<NodeId, LogStanding>, more: Partial<StartFacts> = {}) =>
+const decide = (list: string, words: Record<NodeId, LogStatus>, more: Partial<StartInput> = {}) =>
   decideStart({
     ...{ self: 'a', disk: 'none', list: [...list], known: [], isPatienceOver: false },
     ...{ heard: new Map(Object.entries(words)), ...more },
@@ -87,7 +87,7 @@ describe('a server without a log', () => {
     const facts = { isPatienceOver: true }
     expect(decide('abc', { b: word('founding', 'abc') }, facts)).toEqual({ type: 'ask', whom: ['c'] })
     // What it has heard in this life it cannot have forgotten.
-    const heard = laterWord(none, word('founding', 'abc', { isNew: true }))
+    const heard = newerLogStatus(none, word('founding', 'abc', { isNew: true }))
     expect(decide('abc', { b: heard }, facts)).toMatchObject({ type: 'found' })
   })
 
@@ -102,15 +102,15 @@ describe('a server without a log', () => {
 
 test('that somebody had no log stays true of one that founded since, not of one that got an older log', () => {
   const founded = word('member', 'abc', { isNew: true })
-  expect(laterWord(none, founded)).toBe(none)
-  expect(laterWord(undefined, founded)).toBe(founded)
+  expect(newerLogStatus(none, founded)).toBe(none)
+  expect(newerLogStatus(undefined, founded)).toBe(founded)
   const older = word('member', 'abc')
-  expect(laterWord(none, older)).toBe(older)
-  expect(laterWord(none, word('lost', 'abc'))).toMatchObject({ log: 'lost' })
+  expect(newerLogStatus(none, older)).toBe(older)
+  expect(newerLogStatus(none, word('lost', 'abc'))).toMatchObject({ log: 'lost' })
 })
 
 describe('a group without a leader', () => {
-  const outlook = (words: Record<NodeId, boolean>) => outlookOf(voters(...'abc'), (id) => words[id])
+  const outlook = (words: Record<NodeId, boolean>) => logAvailabilityOf(voters(...'abc'), (id) => words[id])
 
   test('needs a decision when those that are left with a log are no majority', () => {
     expect(outlook({ a: true, b: false })).toMatchObject({ needsDecision: false })
@@ -125,7 +125,7 @@ describe('a group without a leader', () => {
 
   test('does not miss those who have no vote', () => {
     const members = [...voters('a'), { id: 'b', suffrage: 'non-voter' } as const]
-    expect(outlookOf(members, (id) => id === 'a')).toEqual({
+    expect(logAvailabilityOf(members, (id) => id === 'a')).toEqual({
       withLog: ['a'],
       silent: [],
       lost: ['b'],

@@ -1,16 +1,16 @@
 import { isQuorum, quorumSize } from '../../src/core/quorum.ts'
 import type { NodeId } from '../../src/core/types.ts'
-import { decideStart, type LogStanding, laterWord } from '../../src/index.ts'
+import { decideStart, type LogStatus, newerLogStatus } from '../../src/index.ts'
 import { voters } from '../core/cluster.ts'
 
 interface Disk {
-  log: LogStanding['log']
+  log: LogStatus['log']
   group: string | undefined
   entries: readonly number[]
 }
 
 interface Life {
-  readonly heard: Map<NodeId, LogStanding>
+  readonly heard: Map<NodeId, LogStatus>
   isNew: boolean
   /** Its group is open: it goes on, has founded, or waits to be let in. */
   isOpen: boolean
@@ -61,9 +61,9 @@ export class World {
   talk(from: NodeId, to: NodeId): void {
     const [asking, answering] = [this.#lives.get(from), this.#lives.get(to)]
     if (from === to || asking === undefined || answering === undefined) return
-    const [question, answer] = [this.#standingOf(from), this.#standingOf(to)]
-    answering.heard.set(from, laterWord(answering.heard.get(from), question))
-    asking.heard.set(to, laterWord(asking.heard.get(to), answer))
+    const [question, answer] = [this.#replicationStatusOf(from), this.#replicationStatusOf(to)]
+    answering.heard.set(from, newerLogStatus(answering.heard.get(from), question))
+    asking.heard.set(to, newerLogStatus(asking.heard.get(to), answer))
     this.#decide(to)
     this.#decide(from)
   }
@@ -114,7 +114,7 @@ export class World {
     this.forgetful.delete(id)
   }
 
-  #standingOf(id: NodeId): LogStanding {
+  #replicationStatusOf(id: NodeId): LogStatus {
     const { log, group } = this.#disk(id)
     return { log, group, members: voters(...this.list), isNew: this.#lives.get(id)?.isNew ?? false }
   }

@@ -34,8 +34,8 @@ async function groupOf(hosts: readonly TestNode[]): Promise<readonly RaftNode[]>
     const logger = new MemoryLogger()
     const transport = new Libp2pTransport({ ...host, clock: systemClock, logger }, LIMITS)
     const storage = new MemoryStorage(new MemoryDisk())
-    const parts = { storage, transport, stateMachine: new MapMachine(), clock: systemClock, logger }
-    return new RaftNode({ ...parts, random: new SeededRandom(n + 1) }, { ...PATIENT, id: host.id })
+    const deps = { storage, transport, stateMachine: new MapMachine(), clock: systemClock, logger }
+    return new RaftNode({ ...deps, random: new SeededRandom(n + 1) }, { ...PATIENT, id: host.id })
   })
   onTestFinished(async () => void (await Promise.all(group.map((node) => node.stop()))))
   for (const node of group) {

@@ -10,7 +10,7 @@ import { type ParsedAdd, parseAddOptions, sizeHintOf } from './add-options.ts'
 import { addSources, boundaryOf, carOf } from './add-sources.ts'
 import { withoutKuboNames } from './kubo-names.ts'
 
-export interface AddParts {
+export interface AddDeps {
   readonly api: ClusterApi
   readonly clock: Clock
 }
@@ -69,7 +69,7 @@ export interface AddAnswer {
 }
 
 /** Handles `POST /add`. The answer comes while the upload is read, or at its end (docs/go/rest.md#adding). */
-export const createAdd = ({ api, clock }: AddParts) => {
+export const createAdd = ({ api, clock }: AddDeps) => {
   const answer: AddAnswer = {
     form: (res) => listFormOf(res, false),
     encode: addedOutput.encode,
@@ -85,13 +85,13 @@ export const createAdd = ({ api, clock }: AddParts) => {
   }
 }
 
-interface AnswerParts {
+interface AnswerDeps {
   readonly api: Adds
   readonly clock: Clock
   readonly answer: AddAnswer
 }
 
-export const answerAdd = async (parts: AnswerParts, upload: Upload): Promise<void> => {
+export const answerAdd = async (deps: AnswerDeps, upload: Upload): Promise<void> => {
   const { request, boundary, parsed } = upload
   const { lateError } = parsed
   const options = {
@@ -100,16 +100,16 @@ export const answerAdd = async (parts: AnswerParts, upload: Upload): Promise<voi
   }
   const run = async function* (): AsyncIterable<AddedOutput> {
     if (lateError !== undefined) throw lateError
-    yield* outputs(parts.api, request, boundary, options)
+    yield* outputs(deps.api, request, boundary, options)
   }
-  if (options.streamChannels) await stream(run(), upload, parts)
-  else await collect(run(), upload, parts)
+  if (options.streamChannels) await stream(run(), upload, deps)
+  else await collect(run(), upload, deps)
 }
 
 const stream = async (
   added: AsyncIterable<AddedOutput>,
   { request, res }: Upload,
-  { answer, clock }: AnswerParts,
+  { answer, clock }: AnswerDeps,
 ): Promise<void> => {
   const form = answer.form(res)
   const start = () => {
@@ -140,7 +140,7 @@ const stream = async (
 const collect = async (
   added: AsyncIterable<AddedOutput>,
   { request, res }: Upload,
-  { answer, clock }: AnswerParts,
+  { answer, clock }: AnswerDeps,
 ): Promise<void> => {
   const lines: string[] = []
   try {

@@ -14,3 +14,7 @@ export const createClient = (options: BrowserClientOptions = {}): RestClient => 
   refuseUnknown(options, CLIENT_OPTIONS)
   return createRestClient({ ...options, transport: options.transport ?? createFetchTransport() })
 }
+export type {
+  /** @deprecated Use `TransportResponse`. */
+  TransportResponse as TransportAnswer,
+} from './common.ts'

@@ -13,4 +13,4 @@ export {
   type StatusSelection,
 } from './rest-client.ts'
 export { isTransportError, RestError } from './rest-error.ts'
-export type { Transport, TransportAnswer, TransportRequest } from './transport.ts'
+export type { Transport, TransportRequest, TransportResponse } from './transport.ts'

@@ -9,7 +9,7 @@ import { ROUTES, type RouteName, type ValueOf } from '../contract/routes.ts'
 import { type Endpoint, endpointText } from './host.ts'
 import { jsonLines } from './lines.ts'
 import { answeredError, isTransportError, RestError } from './rest-error.ts'
-import type { Transport, TransportAnswer } from './transport.ts'
+import type { Transport, TransportResponse } from './transport.ts'
 
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined
@@ -37,7 +37,7 @@ export interface Call extends CallOptions {
   readonly headers?: Readonly<Record<string, string>>
 }
 
-export interface ExchangeParts {
+export interface ExchangeDeps {
   readonly endpoints: readonly [Endpoint, ...Endpoint[]]
   readonly transport: Transport
   readonly headers: Readonly<Record<string, string>>
@@ -104,12 +104,12 @@ const watched = (content: AsyncIterable<Uint8Array>) => {
 
 /** Sends calls to the first host that answers, and reads answers by the codec of their route. */
 export class Exchange {
-  readonly #parts: ExchangeParts
+  readonly #deps: ExchangeDeps
   /** The host that has answered last. It is tried first. */
   #current = 0
 
-  constructor(parts: ExchangeParts) {
-    this.#parts = parts
+  constructor(deps: ExchangeDeps) {
+    this.#deps = deps
   }
 
   async one<N extends RouteName>(name: N, call: Call = {}): Promise<ValueOf<N>> {
@@ -180,7 +180,7 @@ export class Exchange {
     call: Call & { body: AsyncIterable<Uint8Array> },
   ): AsyncIterable<T> {
     // The upload can be read only once, and not be sent again to another host. So first find a host that answers.
-    if (this.#parts.endpoints.length > 1) await this.one('version', { signal: call.signal })
+    if (this.#deps.endpoints.length > 1) await this.one('version', { signal: call.signal })
     const upload = watched(call.body)
     try {
       yield* this.stream(name, codec, { ...call, body: upload.body })
@@ -190,8 +190,8 @@ export class Exchange {
     }
   }
 
-  async #send(name: RouteName, call: Call): Promise<{ answer: TransportAnswer; endpoint: Endpoint }> {
-    const { endpoints } = this.#parts
+  async #send(name: RouteName, call: Call): Promise<{ answer: TransportResponse; endpoint: Endpoint }> {
+    const { endpoints } = this.#deps
     // A stream can be read only once, so that it cannot be sent to another host.
     const tries = call.body === undefined || typeof call.body === 'string' ? endpoints.length : 1
     for (let i = 0; ; i++) {
@@ -207,8 +207,8 @@ export class Exchange {
     }
   }
 
-  async #try(endpoint: Endpoint, route: Route, call: Call): Promise<TransportAnswer> {
-    const { transport, headers, timeoutMs } = this.#parts
+  async #try(endpoint: Endpoint, route: Route, call: Call): Promise<TransportResponse> {
+    const { transport, headers, timeoutMs } = this.#deps
     const { params = {}, query = '', body, signal } = call
     const timeout = timeoutMs > 0 && !call.isEndless ? AbortSignal.timeout(timeoutMs) : undefined
     const limits = [signal, timeout].filter((limit) => limit !== undefined)

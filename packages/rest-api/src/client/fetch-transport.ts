@@ -1,4 +1,4 @@
-import type { Transport, TransportAnswer } from './transport.ts'
+import type { Transport, TransportResponse } from './transport.ts'
 
 async function* read(stream: ReadableStream<Uint8Array> | null): AsyncIterable<Uint8Array> {
   if (stream === null) return
@@ -44,7 +44,7 @@ const reasonOf = async (err: unknown, place: string): Promise<unknown> => {
  */
 export const createFetchTransport =
   (): Transport =>
-  async ({ endpoint, method, path, headers, body, signal }): Promise<TransportAnswer> => {
+  async ({ endpoint, method, path, headers, body, signal }): Promise<TransportResponse> => {
     const { protocol, hostname, port, base, libp2p } = endpoint
     if (libp2p !== undefined) throw new TypeError(`${libp2p}: a browser has no libp2p to ask with`)
     const payload = body === undefined || typeof body === 'string' ? body : await collect(body)

@@ -20,3 +20,7 @@ export const createClient = (options: NodeClientOptions = {}): RestClient => {
   refuseUnknown(options, OPTIONS)
   return createRestClient({ ...options, transport: options.transport ?? createNodeTransport(options) })
 }
+export type {
+  /** @deprecated Use `TransportResponse`. */
+  TransportResponse as TransportAnswer,
+} from './common.ts'

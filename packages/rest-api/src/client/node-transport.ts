@@ -2,7 +2,7 @@ import { Agent, type ClientRequest, request as httpRequest, type IncomingMessage
 import type { Agent as HttpsAgent } from 'node:https'
 import type { Duplex } from 'node:stream'
 import type { Endpoint } from './host.ts'
-import type { Transport, TransportAnswer, TransportRequest } from './transport.ts'
+import type { Transport, TransportRequest, TransportResponse } from './transport.ts'
 
 export interface NodeTransportOptions {
   /** If false, any certificate is accepted. */
@@ -16,7 +16,7 @@ export interface NodeTransportOptions {
 const pairsOf = (raw: readonly string[], name: string): readonly string[] =>
   raw.flatMap((value, i) => (i % 2 === 1 && raw[i - 1]?.toLowerCase() === name ? [value] : []))
 
-const answerOf = (res: IncomingMessage): TransportAnswer => ({
+const answerOf = (res: IncomingMessage): TransportResponse => ({
   status: res.statusCode ?? 0,
   header: (name) => {
     const value = res.headers[name]

@@ -31,6 +31,7 @@ import { cleanPath } from '../contract/clean-path.ts'
 import { formatTypeFilter } from '../contract/pin-json.ts'
 import { ROUTES } from '../contract/routes.ts'
 import { formatStatusFilter } from '../contract/status-json.ts'
+import { type AdminCalls, adminCalls } from './admin-calls.ts'
 import { type CallOptions, Exchange, type ReadOptions } from './exchange.ts'
 import { type HistoryCalls, historyCalls } from './history-calls.ts'
 import { type Endpoint, parseHost } from './host.ts'
@@ -39,7 +40,6 @@ import { multipartBody } from './multipart-body.ts'
 import { type OperatorCalls, operatorCalls } from './operator-calls.ts'
 import { addOptionEntries, type Entry, pinOptionEntries, queryText } from './to-query.ts'
 import type { Transport } from './transport.ts'
-import { type UpkeepCalls, upkeepCalls } from './upkeep-calls.ts'
 
 export type Credentials = { readonly user: string; readonly password: string } | { readonly token: string }
 
@@ -105,7 +105,7 @@ export interface PinSelection extends ReadOptions, SelectionOptions {
 }
 
 /** All routes of the REST API. Errors are RestError. The request for a list is sent when its iteration starts. */
-export interface RestClient extends OperatorCalls, UpkeepCalls, HistoryCalls {
+export interface RestClient extends OperatorCalls, AdminCalls, HistoryCalls {
   id(options?: CallOptions): Promise<PeerInfo>
   version(options?: CallOptions): Promise<string>
   peers(options?: CallOptions): AsyncIterable<PeerInfo>
@@ -258,7 +258,7 @@ export const createRestClient = (options: ClientOptions): RestClient => {
   const { codec: globalPinInfo } = ROUTES.statusAll.answer
   return withDryRunCheck<RestClient>({
     ...operatorCalls(exchange),
-    ...upkeepCalls(exchange),
+    ...adminCalls(exchange),
     ...historyCalls(exchange),
     id: (o) => exchange.one('id', o),
     version: (o) => exchange.one('version', o),

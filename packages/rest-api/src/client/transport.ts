@@ -10,7 +10,7 @@ export interface TransportRequest {
   readonly signal?: AbortSignal | undefined
 }
 
-export interface TransportAnswer {
+export interface TransportResponse {
   readonly status: number
   header(name: string): string | undefined
   /** The body, which is read only as fast as it is consumed. Ending the iteration early cancels the request. */
@@ -20,4 +20,4 @@ export interface TransportAnswer {
 }
 
 /** Sends a request. Rejects if there is no answer. */
-export type Transport = (request: TransportRequest) => Promise<TransportAnswer>
+export type Transport = (request: TransportRequest) => Promise<TransportResponse>

@@ -56,10 +56,17 @@ const decodeOperation = (json: unknown): OperationExplanation => {
   }
 }
 
-const encodeTracker = (t: TrackerExplanation): string =>
-  `{"cid":"${t.cid}","ledger":${orNull(t.ledger, jsonString)}` +
-  `,"ipfs_away":${orNull(t.ipfsAway, ({ error, sinceMs }) => `{"error":${jsonString(error)},"since":${time(sinceMs)}}`)}` +
-  `,"paused":${t.paused},"operation":${orNull(t.operation, encodeOperation)}}`
+function encodeTracker(t: TrackerExplanation): string {
+  const unreachable = orNull(
+    t.ipfsAway,
+    ({ error, sinceMs }) => `{"error":${jsonString(error)},"since":${time(sinceMs)}}`,
+  )
+  return (
+    `{"cid":"${t.cid}","ledger":${orNull(t.ledger, jsonString)}` +
+    `,"ipfs_unreachable":${unreachable},"ipfs_away":${unreachable}` +
+    `,"paused":${t.paused},"operation":${orNull(t.operation, encodeOperation)}}`
+  )
+}
 
 const decodeAway = (json: unknown) => {
   const o = asObject(json)

@@ -1,4 +1,5 @@
 import type { PeerStatus } from '@cluster/interface'
+import { peerAdminState, peerDrain, rebalanceProgress } from './admin-json.ts'
 import { stateChange } from './change-json.ts'
 import { anyJson, type Codec } from './codec.ts'
 import { configReload, configValues } from './config-json.ts'
@@ -16,6 +17,7 @@ import {
   EXPIRES_BEFORE,
   FOR,
   FORCE,
+  FULL,
   HISTORY_CID,
   LEVELS,
   LOCAL,
@@ -45,7 +47,6 @@ import { peerCheck, replicaHealth } from './replica-json.ts'
 import { restoredPin } from './restore-json.ts'
 import type { Answer, Route } from './route.ts'
 import { globalPinInfo } from './status-json.ts'
-import { peerDrain, peerUpkeep, rebalanceProgress } from './upkeep-json.ts'
 import { pinsetCheck } from './verify-json.ts'
 
 const one = <T>(codec: Codec<T>) => ({ kind: 'one', codec }) as const
@@ -156,7 +157,7 @@ export const ROUTES = {
     'POST /verify',
     'Compare the pinset with what IPFS of each peer holds, and fetch what is missing or damaged from other peers.',
     stream(pinsetCheck),
-    { query: [WHOLE, LOCAL] },
+    { query: [FULL, WHOLE, LOCAL] },
   ),
   verifyCid: route('POST /verify/:hash', 'The same for one pin, in full.', stream(pinsetCheck), local),
   removal: route(
@@ -177,7 +178,13 @@ export const ROUTES = {
     nothing,
     { query: [FOR] },
   ),
-  upkeep: route('GET /peers/upkeep', 'The peers that are drained, leaving or in maintenance.', stream(peerUpkeep)),
+  adminStates: route(
+    'GET /peers/admin-state',
+    'The peers that are drained, leaving or in maintenance.',
+    stream(peerAdminState),
+  ),
+  /** @deprecated Use `adminStates`. */
+  upkeep: route('GET /peers/upkeep', 'Deprecated: use `GET /peers/admin-state`.', stream(peerAdminState)),
   rebalance: route(
     'POST /rebalance',
     'Move pins to peers that have few for their space, such as new ones. Streams the progress; disconnecting does not cancel it.',

@@ -72,7 +72,11 @@ const OperationExplanation = z.strictObject({
 const TrackerExplanation = z.strictObject({
   cid,
   ledger: z.enum(['started', 'held']).nullable().meta({ description: 'whether the cluster pinned it in this IPFS' }),
-  ipfs_away: z.strictObject({ error: z.string(), since: time }).nullable(),
+  ipfs_unreachable: z.strictObject({ error: z.string(), since: time }).nullable(),
+  ipfs_away: z
+    .strictObject({ error: z.string(), since: time })
+    .nullable()
+    .meta({ description: 'deprecated: use ipfs_unreachable' }),
   paused: z.boolean().meta({ description: 'pins wait for a garbage collection' }),
   operation: OperationExplanation.nullable(),
 })
@@ -320,7 +324,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
     everywhere: count.meta({ description: 'pins that all peers hold, this one included' }),
     stuck,
   }),
-  PeerUpkeep: z.strictObject({
+  PeerAdminState: z.strictObject({
     peer: peerId,
     drained: z.boolean().meta({ description: 'it gets no new pins' }),
     maintenance_until: z.string().nullable().meta({ description: 'until then it may be away' }),

@@ -35,7 +35,7 @@ export type AnswerConfig = Pick<
   | 'cors_max_age'
 >
 
-export interface ScopeParts {
+export interface ScopeDeps {
   /** Is asked for each request. */
   readonly config: () => AnswerConfig
   readonly clock: Clock
@@ -79,8 +79,8 @@ const rulesOf = (config: AnswerConfig, clock: Clock) => ({
  * order of Go: credentials, CORS, slash at the end, clean path (docs/go/rest.md#routing). Changes by web pages of other
  * sites are refused.
  */
-export const prepareScope = (app: FastifyInstance, parts: ScopeParts): Authentication => {
-  const { config, clock, logger } = parts
+export const prepareScope = (app: FastifyInstance, deps: ScopeDeps): Authentication => {
+  const { config, clock, logger } = deps
   const logins = new LoginGuard(clock, logger)
   let latest = rulesOf(config(), clock)
   const rules = () => {
@@ -91,7 +91,7 @@ export const prepareScope = (app: FastifyInstance, parts: ScopeParts): Authentic
 
   const refuse = (reply: FastifyReply, status: number, message: string) => {
     for (const [name, values] of rules().fixed) reply.header(name, values)
-    return sendJson(reply, status, parts.errorBody(status, message))
+    return sendJson(reply, status, deps.errorBody(status, message))
   }
   const fail = (reply: FastifyReply, err: unknown) => {
     if (isClusterError(err)) reply.header(ERROR_CODE, err.code)
@@ -146,10 +146,10 @@ export const prepareScope = (app: FastifyInstance, parts: ScopeParts): Authentic
     if (reply.raw.headersSent) reply.raw.destroy()
     else fail(reply, err)
   })
-  if (parts.answersAll)
+  if (deps.answersAll)
     app.setNotFoundHandler((request, reply) => {
       const path = decodeURIComponent(request.url.slice(app.prefix.length).split('?', 1)[0] ?? '')
-      if (parts.unmatchedStatus(request.method, path) === 404) return refuse(reply, 404, 'not found')
+      if (deps.unmatchedStatus(request.method, path) === 404) return refuse(reply, 404, 'not found')
       for (const [name] of rules().fixed) reply.removeHeader(name)
       return reply.code(405).send()
     })

@@ -1,5 +1,5 @@
 import { finished, type Readable } from 'node:stream'
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 
 /** How many bytes are read ahead. */
 const AHEAD_BYTES = 1024 * 1024
@@ -42,7 +42,7 @@ export class BodyChunks implements AsyncIterator<Uint8Array> {
         this.#wake = resolve
       })
       // Wait until the end of this turn of the event loop, because more chunks come in it.
-      await nextTurn()
+      await yieldToEventLoop()
     }
     const value = this.#chunks.shift()
     if (value === undefined) {

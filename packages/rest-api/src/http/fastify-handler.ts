@@ -34,7 +34,7 @@ const noCompiler = (): never => {
 const WITHOUT_SCHEMAS = { compilersFactory: { buildValidator: noCompiler, buildSerializer: noCompiler } }
 
 /** A request that was answered. */
-export interface Answered {
+export interface RequestRecord {
   readonly method: string
   /** The pattern of the route, such as `/pins/:hash`. Empty if there is none. */
   readonly route: string
@@ -52,7 +52,7 @@ export const createFastifyHandler = async <Options extends FastifyPluginOptions>
     beside,
   }: {
     settings?: FastifyServerOptions
-    onAnswer?: ((answer: Answered) => void) | undefined
+    onAnswer?: ((answer: RequestRecord) => void) | undefined
     /** Another plugin, for paths that the first one does not have. The hooks of one do not apply to the other. */
     beside?: FastifyPluginAsync | undefined
   } = {},

@@ -9,7 +9,7 @@ import { inTurn } from './in-turn.ts'
 import { routeOf } from './known-of-request.ts'
 import { createUnboundServer, type Limits, type Listener, listen, type TlsMaterial } from './listeners.ts'
 
-export interface HttpServiceParts {
+export interface HttpServiceDeps {
   readonly logger: Logger
   readonly clock: Clock
   readonly tracing?: Tracing | undefined
@@ -104,7 +104,7 @@ export const whenAsked = (createHandler: () => Promise<RequestHandler>, logger: 
 
 /** Creates an HTTP server for a handler, with the addresses, TLS, limits and access log of a section. */
 export const createHttpService = (
-  { clock, logger, tracing }: HttpServiceParts,
+  { clock, logger, tracing }: HttpServiceDeps,
   settings: HttpServiceSettings,
   createHandler: () => Promise<RequestHandler>,
 ): HttpService => {

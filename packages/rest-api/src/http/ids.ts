@@ -1,4 +1,4 @@
-import { type CidText, ClusterError, cidIn, errorText, isUsualCid, type MultiaddrText } from '@cluster/interface'
+import { type CidText, ClusterError, cidIn, errorText, isCommonCid, type MultiaddrText } from '@cluster/interface'
 import { canonicalCid, parseMultiaddr } from '@cluster/interface/forms'
 
 const bad = (why: string, cause?: unknown): ClusterError => new ClusterError('BAD_REQUEST', { why }, { cause })
@@ -7,7 +7,8 @@ const bad = (why: string, cause?: unknown): ClusterError => new ClusterError('BA
  * The canonical text of a CID in any base, or in a text that somebody has copied (docs/go/rest.md#json). Throws
  * BAD_REQUEST with the text of Go.
  */
-export const parseCidText = (written: string): CidText => (isUsualCid(written) ? written : canonicalCid(cidIn(written)))
+export const parseCidText = (written: string): CidText =>
+  isCommonCid(written) ? written : canonicalCid(cidIn(written))
 
 /** Whether a multiaddress has a peer id. Throws BAD_REQUEST with the text of Go after `prefix` if it is not valid. */
 export const namesPeer = (text: string, prefix = ''): boolean => {

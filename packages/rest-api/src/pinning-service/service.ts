@@ -2,17 +2,17 @@ import type { Clock, ClusterApi, Logger, Tracing } from '@cluster/interface'
 import { silentLogger, systemClock } from '@cluster/runtime'
 import { httpSettingsOf, type RestApiConfig, restApiConfig } from '../http/config.ts'
 import { type ApiServer, configurable } from '../http/configurable.ts'
-import { type Answered, createFastifyHandler } from '../http/fastify-handler.ts'
+import { createFastifyHandler, type RequestRecord } from '../http/fastify-handler.ts'
 import { createHttpService, whenAsked } from '../http/http-service.ts'
 
-export interface PinningServiceParts {
+export interface PinningServiceDeps {
   readonly api: ClusterApi
   /** Default: nothing is logged. */
   readonly logger?: Logger
   readonly clock?: Clock
   readonly tracing?: Tracing | undefined
   /** Told of each answer. */
-  readonly onAnswer?: ((answer: Answered) => void) | undefined
+  readonly onAnswer?: ((answer: RequestRecord) => void) | undefined
 }
 
 /** `start` throws PORT_IN_USE or CONFIG_INVALID, and then nothing listens. */
@@ -23,11 +23,11 @@ export type PinningService = ApiServer
  * use it. Its section has the same keys as `api.restapi`. Most of the code is only loaded at the first request.
  */
 export const createPinningService = (
-  parts: PinningServiceParts,
+  deps: PinningServiceDeps,
   config: RestApiConfig = restApiConfig.parse({}),
   { folder = '.' }: { readonly folder?: string } = {},
 ): PinningService => {
-  const { api: cluster, onAnswer, logger = silentLogger, clock = systemClock, tracing } = parts
+  const { api: cluster, onAnswer, logger = silentLogger, clock = systemClock, tracing } = deps
   return configurable(config, (now) =>
     createHttpService(
       { logger, clock, tracing },

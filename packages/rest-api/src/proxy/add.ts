@@ -13,7 +13,7 @@ import { trailerForm } from '../http/list-form.ts'
 import { RestRequest } from '../http/rest-request.ts'
 import { clusterWords } from './add-words.ts'
 import { cidWriter } from './cid-base.ts'
-import type { Command, CommandParts } from './commands.ts'
+import type { Command, CommandDeps } from './commands.ts'
 import { type Exchange, ipfsError } from './exchange.ts'
 import type { Parameters } from './parameters.ts'
 
@@ -86,7 +86,7 @@ async function* shown(outputs: AsyncIterable<AddedOutput>, isSilent: boolean): A
 }
 
 /** Handles parameters that the cluster does not know, and the time limit of the client. */
-const addsOf = (parameters: Parameters, { api, limit }: CommandParts): Adds => {
+const addsOf = (parameters: Parameters, { api, limit }: CommandDeps): Adds => {
   const keepsEmptyOnes = parameters.is('empty-dirs', true)
   const isSilent = parameters.is('silent')
   const within = ({ signal, ...others }: ChangeOptions = {}): ChangeOptions => ({
@@ -104,13 +104,13 @@ const addsOf = (parameters: Parameters, { api, limit }: CommandParts): Adds => {
 }
 
 /** Adds to the cluster, and not to the daemon behind the proxy (docs/go/ipfs-proxy.md#adding). */
-export const add: Command = async (exchange, parts) => {
+export const add: Command = async (exchange, deps) => {
   const { parameters, res } = exchange
-  const { clock } = parts
+  const { clock } = deps
   const request = new RestRequest(res, clock)
   const boundary = explained('error reading request: ', () => boundaryOf(request.header('content-type')))
   const words = clusterWords(parameters)
   const parsed = explained('error parsing options:', () => parseAddOptions(words, clock))
-  const api = addsOf(parameters, parts)
+  const api = addsOf(parameters, deps)
   await answerAdd({ api, clock, answer: answerOf(exchange) }, { request, res, boundary, parsed })
 }

@@ -15,14 +15,14 @@ import { parseArgument } from './paths.ts'
 import { replacePin } from './pin-update.ts'
 import { pipedArguments } from './piped-arguments.ts'
 
-export interface CommandParts {
+export interface CommandDeps {
   readonly api: ClusterApi
   readonly clock: Clock
   /** Options for all calls to the cluster: who asks, and a signal for the time limit of the client. */
   readonly limit: ChangeOptions
 }
 
-export type Command = (exchange: Exchange, parts: CommandParts) => Promise<void>
+export type Command = (exchange: Exchange, deps: CommandDeps) => Promise<void>
 
 const pinsText = (cids: readonly string[]): string => `{"Pins":[${cids.map((cid) => `"${cid}"`).join()}]}`
 
@@ -101,7 +101,7 @@ export const pinRemove: Command = (exchange, { api, clock, limit }) => {
  * Answers when the new version is pinned, as Kubo does. If the client disconnects before that, both versions stay
  * pinned.
  */
-export const pinUpdate: Command = async (exchange, parts) => {
+export const pinUpdate: Command = async (exchange, deps) => {
   const { parameters } = exchange
   const [from, to] = exchange.args
   const missing = from === undefined ? 'from-path' : to === undefined ? 'to-path' : undefined
@@ -110,12 +110,12 @@ export const pinUpdate: Command = async (exchange, parts) => {
   const write = cidWriter(parameters)
   const fromPath = pathOf('error parsing "from-path" argument', from)
   const toPath = pathOf('error parsing "to-path" argument', to)
-  const { api, limit } = parts
+  const { api, limit } = deps
   const drops = parameters.is('unpin', true)
   const pinUpdate = await api.resolve(fromPath, limit)
   const signal = AbortSignal.any([exchange.left, ...(limit.signal === undefined ? [] : [limit.signal])])
   const { cid } = drops
-    ? await replacePin({ ...parts, ...(limit.by && { by: limit.by }) }, pinUpdate, toPath, signal)
+    ? await replacePin({ ...deps, ...(limit.by && { by: limit.by }) }, pinUpdate, toPath, signal)
     : await api.pinPath(toPath, { ...defaultPinOptions(), pinUpdate }, limit)
   exchange.json(pinsText([pinUpdate, cid].map(write)))
 }

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { type Asker, errorText, isClusterError, jsonString } from '@cluster/interface'
+import { errorText, isClusterError, jsonString, type Requester } from '@cluster/interface'
 import { errorStatus } from '../http/error-status.ts'
 import type { Parameters } from './parameters.ts'
 
@@ -40,7 +40,7 @@ export class Exchange {
   }
 
   /** The proxy has no users. */
-  get asker(): Asker {
+  get asker(): Requester {
     return { user: undefined, address: this.req.socket.remoteAddress }
   }
 

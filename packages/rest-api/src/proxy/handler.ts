@@ -18,13 +18,13 @@ import { createIpfsNode, noIpfsNode } from './ipfs-node.ts'
 import { Parameters } from './parameters.ts'
 import { createPassThrough } from './pass-through.ts'
 import { pinList } from './pin-list.ts'
-import type { IpfsProxyParts } from './proxy.ts'
-import { blockPut, dagPut, type PutParts } from './put.ts'
+import type { IpfsProxyDeps } from './proxy.ts'
+import { blockPut, dagPut, type PutDeps } from './put.ts'
 import { repoGc, repoStat } from './repo.ts'
 import { timeLimitOf } from './time-limit.ts'
 
 interface Taken {
-  readonly run: (exchange: Exchange, parts: PutParts) => Promise<void>
+  readonly run: (exchange: Exchange, deps: PutDeps) => Promise<void>
   /** The argument may also be in the path: `/COMMAND/{arg}`. */
   readonly argument?: true
   /** The cluster answers only if `pin=true` is set. */
@@ -115,13 +115,13 @@ export interface ProxyHandler {
 
 /** `endpoint` is the address of the daemon's RPC. Undefined if there is no daemon. */
 export const createProxyHandler = (
-  parts: IpfsProxyParts,
+  deps: IpfsProxyDeps,
   config: IpfsProxyConfig,
   endpoint: Endpoint | undefined,
 ): ProxyHandler => {
-  const { api, clock, logger } = parts
+  const { api, clock, logger } = deps
   const node = endpoint === undefined ? noIpfsNode : createIpfsNode(endpoint)
-  const extracted = new ExtractedHeaders(node, config, parts)
+  const extracted = new ExtractedHeaders(node, config, deps)
   const passThrough = createPassThrough({ node, clock, logger })
 
   const answer = async (req: IncomingMessage, res: ServerResponse, match: Match): Promise<void> => {

@@ -4,7 +4,7 @@ import { writable } from '../http/stream.ts'
 import { answerHeaders, hasBody, originForm, requestHeaders } from './forwarding.ts'
 import type { IpfsNode } from './ipfs-node.ts'
 
-export interface PassThroughParts {
+export interface PassThroughDeps {
   readonly node: IpfsNode
   readonly clock: Clock
   readonly logger: Logger
@@ -57,7 +57,7 @@ const trailersOf = ({ rawTrailers }: IncomingMessage): [string, string][] =>
 
 /** Forwards requests and answers without a change. */
 export const createPassThrough =
-  ({ node, clock, logger }: PassThroughParts) =>
+  ({ node, clock, logger }: PassThroughDeps) =>
   async (req: IncomingMessage, res: ServerResponse): Promise<void> => {
     const signal = clientGone(res)
     try {

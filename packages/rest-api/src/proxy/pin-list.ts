@@ -11,7 +11,7 @@ import { parseCidText } from '../http/ids.ts'
 import { endWithTrailers, startStream } from '../http/list-form.ts'
 import { LineWriter } from '../http/stream.ts'
 import { cidWriter } from './cid-base.ts'
-import type { Command, CommandParts } from './commands.ts'
+import type { Command, CommandDeps } from './commands.ts'
 import type { Exchange } from './exchange.ts'
 import type { Parameters } from './parameters.ts'
 import { parseArgument } from './paths.ts'
@@ -45,26 +45,26 @@ const listingOf = (parameters: Parameters): Listing => {
   }
 }
 
-export const pinList: Command = async (exchange, parts) => {
+export const pinList: Command = async (exchange, deps) => {
   const { parameters, args } = exchange
   const streams = parameters.is('stream')
   const listing = listingOf(parameters)
   if (args.length > 0) {
     const pins: Pin[] = []
-    for (const arg of args) pins.push(await pinOfArgument(arg, listing, parts))
+    for (const arg of args) pins.push(await pinOfArgument(arg, listing, deps))
     return exchange.json(
       streams ? pins.map(listing.line).join('') : `{"Keys":{${[...new Set(pins.map(listing.entry))].join()}}}`,
     )
   }
-  const pins = wanted(parts.api.pins(PinType.all, parts.limit), listing)
-  return streams ? pinLines(exchange, parts.clock, pins, listing) : pinMap(exchange, parts.clock, pins, listing)
+  const pins = wanted(deps.api.pins(PinType.all, deps.limit), listing)
+  return streams ? pinLines(exchange, deps.clock, pins, listing) : pinMap(exchange, deps.clock, pins, listing)
 }
 
 async function* wanted(pins: AsyncIterable<readonly Pin[]>, { hasType, hasName }: Listing) {
   for await (const chunk of pins) yield chunk.filter((pin) => hasType(pin) && hasName(pin))
 }
 
-const pinOfArgument = async (arg: string, { hasType }: Listing, { api, limit }: CommandParts): Promise<Pin> => {
+const pinOfArgument = async (arg: string, { hasType }: Listing, { api, limit }: CommandDeps): Promise<Pin> => {
   const cid = await cidOf(arg, api, limit)
   const pin = await api.pinGet(cid, limit).catch((err: unknown) => {
     if (!isClusterError(err, 'PIN_NOT_FOUND')) throw err
@@ -75,7 +75,7 @@ const pinOfArgument = async (arg: string, { hasType }: Listing, { api, limit }: 
 }
 
 /** A CID without names after it need not be resolved. */
-const cidOf = async (arg: string, api: ClusterApi, limit: CommandParts['limit']): Promise<string> => {
+const cidOf = async (arg: string, api: ClusterApi, limit: CommandDeps['limit']): Promise<string> => {
   try {
     return parseCidText(arg)
   } catch (err) {

@@ -1,12 +1,12 @@
 import {
   type AbortOptions,
-  type Asker,
   type Clock,
   type ClusterApi,
   ClusterError,
   defaultPinOptions,
   type Pin,
-  standingOf,
+  type Requester,
+  replicationStatusOf,
 } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 
@@ -19,10 +19,10 @@ const LAST_LOOK_MS = 1_000
  */
 const SETTLED_AFTER_MS = 3_000
 
-interface Parts {
+interface Deps {
   readonly api: ClusterApi
   readonly clock: Clock
-  readonly by?: Asker
+  readonly by?: Requester
 }
 
 /**
@@ -30,7 +30,7 @@ interface Parts {
  * one. If that fails, or if the signal fires, it throws, and both stay pinned.
  */
 export async function replacePin(
-  { api, clock, by }: Parts,
+  { api, clock, by }: Deps,
   from: string,
   path: string,
   signal: AbortSignal,
@@ -44,11 +44,11 @@ export async function replacePin(
   return pin
 }
 
-async function untilHeld({ api, clock }: Parts, pin: Pin, options: AbortOptions): Promise<void> {
+async function untilHeld({ api, clock }: Deps, pin: Pin, options: AbortOptions): Promise<void> {
   const settledAt = clock.monotonic() + SETTLED_AFTER_MS
   for (let pauseMs = FIRST_LOOK_MS; ; pauseMs = Math.min(2 * pauseMs, LAST_LOOK_MS)) {
     options.signal?.throwIfAborted()
-    const { isHeld, fault } = standingOf(pin, await api.status(pin.cid, options))
+    const { isHeld, fault } = replicationStatusOf(pin, await api.status(pin.cid, options))
     if (isHeld) return
     if (fault !== undefined && clock.monotonic() >= settledAt) {
       const why = `${pin.cid} could not be pinned, and ${pin.pinUpdate} stays pinned: ${fault}`

@@ -1,10 +1,10 @@
 import type { ClusterApi } from '@cluster/interface'
 import { createFastifyHandler } from '../http/fastify-handler.ts'
-import { createHttpService, type HttpService, type HttpServiceParts, whenAsked } from '../http/http-service.ts'
+import { createHttpService, type HttpService, type HttpServiceDeps, whenAsked } from '../http/http-service.ts'
 import type { IpfsProxyConfig } from './config.ts'
 import { endpointOf } from './endpoint.ts'
 
-export interface IpfsProxyParts extends HttpServiceParts {
+export interface IpfsProxyDeps extends HttpServiceDeps {
   readonly api: ClusterApi
 }
 
@@ -23,12 +23,12 @@ export type IpfsProxy = HttpService
  * pin, list pins or add. The daemon answers all others. Most of the code is only loaded at the first request.
  */
 export const createIpfsProxy = (
-  parts: IpfsProxyParts,
+  deps: IpfsProxyDeps,
   config: IpfsProxyConfig,
   { folder = '.', daemon = true }: IpfsProxyOptions = {},
 ): IpfsProxy =>
   createHttpService(
-    parts,
+    deps,
     {
       section: 'api.ipfsproxy',
       listenKey: 'listen_multiaddress',
@@ -44,12 +44,12 @@ export const createIpfsProxy = (
       if (daemon) endpointOf(config)
       return whenAsked(async () => {
         const { ipfsProxy } = await import('./plugin.ts')
-        const { api: cluster, ...others } = parts
+        const { api: cluster, ...others } = deps
         return createFastifyHandler(
           ipfsProxy,
           { cluster, config, daemon, ...others },
           { settings: { rewriteUrl: () => '/' } },
         )
-      }, parts.logger)
+      }, deps.logger)
     },
   )

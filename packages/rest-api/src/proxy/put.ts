@@ -6,12 +6,12 @@ import { parseCidText } from '../http/ids.ts'
 import { endWithTrailers, startStream } from '../http/list-form.ts'
 import { parseQuery } from '../http/query.ts'
 import { LineWriter } from '../http/stream.ts'
-import type { CommandParts } from './commands.ts'
+import type { CommandDeps } from './commands.ts'
 import type { Exchange } from './exchange.ts'
 import type { IpfsNode } from './ipfs-node.ts'
 import { clientGone, forward, textOf } from './pass-through.ts'
 
-export interface PutParts extends CommandParts {
+export interface PutDeps extends CommandDeps {
   readonly node: IpfsNode
 }
 
@@ -34,16 +34,16 @@ const dagLine = (json: unknown): PutLine => {
 }
 
 /** Pins each CID that the daemon has stored, with the defaults of the cluster. Errors come at the end of the answer. */
-const pinAll = async (exchange: Exchange, answer: IncomingMessage, read: typeof dagLine, parts: PutParts) => {
+const pinAll = async (exchange: Exchange, answer: IncomingMessage, read: typeof dagLine, deps: PutDeps) => {
   const { res } = exchange
   startStream(res, exchange.headers())
   res.flushHeaders()
-  const writer = new LineWriter(res, parts.clock)
+  const writer = new LineWriter(res, deps.clock)
   const errors: unknown[] = []
   try {
     for await (const values of jsonLines(answer)) {
       for (const { cid, line } of values.map(read)) {
-        await pinned(cid, parts, errors)
+        await pinned(cid, deps, errors)
         if (writer.push(line)) await writer.flush()
       }
     }
@@ -56,7 +56,7 @@ const pinAll = async (exchange: Exchange, answer: IncomingMessage, read: typeof 
   endWithTrailers(res, errors, false)
 }
 
-const pinned = async (cid: string, { api, limit }: PutParts, errors: unknown[]): Promise<void> => {
+const pinned = async (cid: string, { api, limit }: PutDeps, errors: unknown[]): Promise<void> => {
   try {
     await api.pin(pinOf(cid), limit)
   } catch (err) {
@@ -74,15 +74,15 @@ const withoutPin = (target: string): string => {
   return `${path}?${pairs.map((pair) => ([...parseQuery(pair).keys()].some((name) => name.toLowerCase() === 'pin') ? 'pin=false' : pair)).join('&')}`
 }
 
-const put = async (exchange: Exchange, read: typeof dagLine, parts: PutParts): Promise<void> => {
+const put = async (exchange: Exchange, read: typeof dagLine, deps: PutDeps): Promise<void> => {
   const { req, res } = exchange
-  const answer = await forward(parts.node, req, clientGone(res), withoutPin(req.url ?? ''))
-  if (answer.statusCode === 200) return pinAll(exchange, answer, read, parts)
+  const answer = await forward(deps.node, req, clientGone(res), withoutPin(req.url ?? ''))
+  if (answer.statusCode === 200) return pinAll(exchange, answer, read, deps)
   exchange.json(await textOf(answer), answer.statusCode)
 }
 
 /** The daemon stores the block, and the cluster pins it (docs/go/ipfs-proxy.md#commands). */
-export const blockPut = (exchange: Exchange, parts: PutParts): Promise<void> => put(exchange, blockLine, parts)
+export const blockPut = (exchange: Exchange, deps: PutDeps): Promise<void> => put(exchange, blockLine, deps)
 
 /** The daemon stores the node, and the cluster pins it. */
-export const dagPut = (exchange: Exchange, parts: PutParts): Promise<void> => put(exchange, dagLine, parts)
+export const dagPut = (exchange: Exchange, deps: PutDeps): Promise<void> => put(exchange, dagLine, deps)

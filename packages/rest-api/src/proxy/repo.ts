@@ -6,7 +6,7 @@ import { LineWriter } from '../http/stream.ts'
 import type { Command } from './commands.ts'
 import type { Exchange } from './exchange.ts'
 import { textOf } from './pass-through.ts'
-import type { PutParts } from './put.ts'
+import type { PutDeps } from './put.ts'
 
 /** Values of the daemon that the cluster does not know. */
 interface Details {
@@ -22,7 +22,7 @@ const NO_DETAILS: Details = { objects: 0, path: '', version: '' }
 const COUNT_LIMIT_MS = 5_000
 
 /** Asks the daemon behind the proxy. If it does not answer in time, the values are empty. */
-const detailsOf = async ({ left }: Exchange, { node, clock }: PutParts): Promise<Details> => {
+const detailsOf = async ({ left }: Exchange, { node, clock }: PutDeps): Promise<Details> => {
   const limit = new AbortController()
   const timer = clock.schedule(COUNT_LIMIT_MS, () => limit.abort())
   try {
@@ -39,11 +39,11 @@ const detailsOf = async ({ left }: Exchange, { node, clock }: PutParts): Promise
 }
 
 /** The sum of all repositories. All fields are always there, because clients in JavaScript fail if one is missing. */
-export const repoStat = async (exchange: Exchange, parts: PutParts): Promise<void> => {
+export const repoStat = async (exchange: Exchange, deps: PutDeps): Promise<void> => {
   const isShort = exchange.parameters.is('size-only')
   const [{ repoSize, storageMax }, { objects, path, version }] = await Promise.all([
-    parts.api.repoStat(parts.limit),
-    isShort ? NO_DETAILS : detailsOf(exchange, parts),
+    deps.api.repoStat(deps.limit),
+    isShort ? NO_DETAILS : detailsOf(exchange, deps),
   ])
   exchange.json(
     `{"RepoSize":${repoSize},"StorageMax":${storageMax},"NumObjects":${objects},` +

@@ -19,7 +19,7 @@ import {
 import { parsePeerId } from '@cluster/interface/forms'
 import { oneByOne } from '@cluster/runtime'
 import type { Codec } from '../contract/codec.ts'
-import { FORCE, NEWEST, SINCE, WHOLE } from '../contract/parameters.ts'
+import { FORCE, FULL, NEWEST, SINCE, WHOLE } from '../contract/parameters.ts'
 import type { AnswerOf, RouteName } from '../contract/routes.ts'
 import { filterBitsOf, STATUS_FILTER_WORDS } from '../contract/status-json.ts'
 import type { Authentication } from '../http/authentication.ts'
@@ -27,13 +27,13 @@ import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
+import { adminHandlers } from './admin.ts'
 import { parseBoolean } from './boolean-parameter.ts'
 import { historyHandlers } from './history.ts'
 import { newestFirst } from './newest.ts'
 import { parseSelection, selected, skipOf } from './selection.ts'
 import { createStateReads } from './state-reads.ts'
 import { replicaFilterOf, STATUS_PARALLEL, selectablePin, selectedStatuses } from './status-pages.ts'
-import { upkeepHandlers } from './upkeep.ts'
 import { writtenOptions } from './written-options.ts'
 
 type HandlerOf<A> = A extends { kind: 'one'; codec: Codec<infer T> }
@@ -274,13 +274,17 @@ export const createHandlers = (
       const cid = cidOf(request)
       return reads.one(request, () => api.explain(cid, { signal: request.signal }))
     },
-    verify: (request) => verified({ ...isLocal(request), isWhole: request.query.get(WHOLE.name) === 'true' }, request),
+    verify: (request) =>
+      verified(
+        { ...isLocal(request), isWhole: [FULL, WHOLE].some(({ name }) => request.query.get(name) === 'true') },
+        request,
+      ),
     verifyCid: (request) => verified({ ...isLocal(request), cid: cidOf(request) }, request),
     removal: (request) => {
       const { query, signal } = request
       return removalOf(api, peerOf(request), { isForced: parseBoolean(query, FORCE), signal, by: request })
     },
-    ...upkeepHandlers(api, peerOf),
+    ...adminHandlers(api, peerOf),
     backup: ({ signal }) => {
       if (api.backup === undefined) throw badRequest('this peer makes no backups')
       return api.backup({ signal })

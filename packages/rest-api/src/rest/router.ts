@@ -11,7 +11,7 @@ import { sendFile } from './download.ts'
 import { sendEvents } from './events.ts'
 import type { Handlers } from './handlers.ts'
 
-export interface RouteParts {
+export interface RouteDeps {
   readonly handlers: Handlers
   readonly add: (request: RestRequest, reply: FastifyReply) => Promise<unknown>
   readonly clock: Clock
@@ -47,7 +47,7 @@ const patternsOf = (route: Route): readonly (readonly [string, Params?])[] => {
 
 type Answerer = (request: RestRequest, reply: FastifyReply) => Promise<unknown>
 
-const answererOf = ({ answer }: Route, handler: AnyHandler, { add, clock, ended }: RouteParts): Answerer => {
+const answererOf = ({ answer }: Route, handler: AnyHandler, { add, clock, ended }: RouteDeps): Answerer => {
   switch (answer.kind) {
     case 'add':
       return add
@@ -110,17 +110,17 @@ const requestOf = (request: FastifyRequest, reply: FastifyReply, clock: Clock, f
 }
 
 /** Adds the routes of the contract to a scope of fastify. */
-export const addRoutes = (app: FastifyInstance, parts: RouteParts): void => {
+export const addRoutes = (app: FastifyInstance, deps: RouteDeps): void => {
   for (const [name, route] of Object.entries<Route>(ROUTES)) {
     // `Handlers` has a handler for each name.
-    const answer = checked(route, answererOf(route, parts.handlers[name as keyof Handlers] as AnyHandler, parts))
+    const answer = checked(route, answererOf(route, deps.handlers[name as keyof Handlers] as AnyHandler, deps))
     for (const [url, fixed] of patternsOf(route)) {
       app.route({
         method: route.method,
         url,
         exposeHeadRoute: false,
         ...(route.open && { config: { isOpen: route.open } }),
-        handler: (request, reply) => answer(requestOf(request, reply, parts.clock, fixed), reply),
+        handler: (request, reply) => answer(requestOf(request, reply, deps.clock, fixed), reply),
       })
     }
   }

@@ -3,18 +3,18 @@ import { silentLogger, systemClock } from '@cluster/runtime'
 import type { FastifyPluginAsync } from 'fastify'
 import { httpSettingsOf, type RestApiConfig, restApiConfig } from '../http/config.ts'
 import { type ApiServer, configurable } from '../http/configurable.ts'
-import { type Answered, createFastifyHandler } from '../http/fastify-handler.ts'
+import { createFastifyHandler, type RequestRecord } from '../http/fastify-handler.ts'
 import { createHttpService } from '../http/http-service.ts'
 import { restApi } from './plugin.ts'
 
-export interface RestServerParts {
+export interface RestServerDeps {
   readonly api: ClusterApi
   /** Default: nothing is logged. */
   readonly logger?: Logger
   readonly clock?: Clock
   readonly tracing?: Tracing | undefined
   /** Told of each answer. */
-  readonly onAnswer?: ((answer: Answered) => void) | undefined
+  readonly onAnswer?: ((answer: RequestRecord) => void) | undefined
 }
 
 export interface RestServerOptions {
@@ -29,11 +29,11 @@ export type RestServer = ApiServer
 
 /** Creates the REST server for a ClusterApi. It listens after `start`. */
 export const createRestServer = (
-  parts: RestServerParts,
+  deps: RestServerDeps,
   config: RestApiConfig = restApiConfig.parse({}),
   { folder = '.', pages }: RestServerOptions = {},
 ): RestServer => {
-  const { api: cluster, onAnswer, logger = silentLogger, clock = systemClock, tracing } = parts
+  const { api: cluster, onAnswer, logger = silentLogger, clock = systemClock, tracing } = deps
   return configurable(config, (now) =>
     createHttpService(
       { logger, clock, tracing },

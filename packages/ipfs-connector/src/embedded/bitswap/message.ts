@@ -124,18 +124,18 @@ interface Fields {
 
 function fieldsOf(bytes: Uint8Array, limit: number): Fields {
   const input = reader(bytes)
-  const parts: { tag: number; value: Uint8Array }[] = []
+  const deps: { tag: number; value: Uint8Array }[] = []
   const flags = new Map<number, boolean>()
   for (let count = 0; count < limit && input.pos < input.len; count++) {
     const tag = input.uint32()
     const type = tag & 7
-    if (type === BYTES) parts.push({ tag, value: input.bytes() })
+    if (type === BYTES) deps.push({ tag, value: input.bytes() })
     else if (type === VARINT) flags.set(tag, input.uint64() !== 0n)
     else input.skipType(type)
   }
   return {
-    bytes: (tag) => parts.findLast((part) => part.tag === tag)?.value ?? new Uint8Array(),
-    list: (tag) => parts.filter((part) => part.tag === tag).map(({ value }) => fieldsOf(value, FIELDS_MAX)),
+    bytes: (tag) => deps.findLast((part) => part.tag === tag)?.value ?? new Uint8Array(),
+    list: (tag) => deps.filter((part) => part.tag === tag).map(({ value }) => fieldsOf(value, FIELDS_MAX)),
     isSet: (tag) => flags.get(tag) ?? false,
   }
 }

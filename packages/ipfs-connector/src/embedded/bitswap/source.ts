@@ -1,5 +1,5 @@
 import type { Clock } from '@cluster/interface'
-import { nextTurn } from '@cluster/runtime'
+import { yieldToEventLoop } from '@cluster/runtime'
 import type { CID } from 'multiformats/cid'
 import type { BlockKey } from '../../dag/block-key.ts'
 import type { Want } from './message.ts'
@@ -95,7 +95,7 @@ export class Source {
     if (this.#isFlushing) return
     this.#isFlushing = true
     // The wants of one turn of the event loop share a message.
-    await nextTurn()
+    await yieldToEventLoop()
     while (this.#unsent.size > 0) {
       const next = [...this.#unsent.entries().take(WANTS_PER_MESSAGE)]
       for (const [key, { kind }] of next) {

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { type PeerDrain, pinOf } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
-import { FOR_GOOD, Upkeep } from '../../src/cluster/upkeep.ts'
-import { upkeepFile } from '../../src/cluster/upkeep-file.ts'
+import { adminStateFile } from '../../src/cluster/admin-state-file.ts'
+import { AdminStates, FOR_GOOD } from '../../src/cluster/admin-states.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
@@ -41,7 +41,7 @@ describe('a drained peer', () => {
     expect(held).toBeGreaterThan(0)
     const plan = { moved: 0, pending: held, short: 0, why: '', everywhere: 1 }
     expect(await drain(PEERS[2], { isDryRun: true })).toEqual(plan)
-    expect(world.first.cluster.upkeep()).toEqual([])
+    expect(world.first.cluster.adminStates()).toEqual([])
     expect(await drain(PEERS[2])).toEqual({ moved: held, pending: 0, short: 0, why: '', everywhere: 1 })
     for (const { allocations } of world.first.state.pins.values()) expect(allocations).not.toContain(PEERS[2])
     expect(world.members).toContain(PEERS[2])
@@ -75,7 +75,7 @@ describe('a drained peer', () => {
     await world.first.cluster.pin(pinOf(cidOf('a'), factors(2)))
     expect(await drain(PEERS[1], { isDryRun: true })).toMatchObject({ pending: 0, short: 1 })
     await expect(drain(PEERS[1])).rejects.toMatchObject({ code: 'PEER_NEEDED' })
-    expect(world.first.cluster.upkeep()).toEqual([])
+    expect(world.first.cluster.adminStates()).toEqual([])
     expect(await drain(PEERS[1], { isForced: true })).toMatchObject({ short: 1 })
   })
 })
@@ -108,10 +108,10 @@ describe('a peer in maintenance', () => {
     world.crash(2)
     await world.first.cluster.peerMaintenance(PEERS[1], 120 * MINUTE)
     await world.clock.advance(MINUTE)
-    expect(world.peer(2).cluster.upkeep()).toEqual([])
+    expect(world.peer(2).cluster.adminStates()).toEqual([])
     world.revive(2)
     await world.clock.advance(MINUTE)
-    expect(world.peer(2).cluster.upkeep()).toMatchObject([{ peer: PEERS[1], isDrained: false }])
+    expect(world.peer(2).cluster.adminStates()).toMatchObject([{ peer: PEERS[1], isDrained: false }])
   })
 
   it('cannot be said of a peer that is no member', async () => {
@@ -125,9 +125,9 @@ describe('what was said of peers', () => {
   afterEach(() => rm(folder, { recursive: true, force: true }))
   const logger = new MemoryLogger()
   const open = async (clock = new VirtualClock()) => {
-    const upkeep = new Upkeep({ store: upkeepFile(folder), members: () => PEERS, clock, logger })
-    await upkeep.load()
-    return upkeep
+    const adminStates = new AdminStates({ store: adminStateFile(folder), members: () => PEERS, clock, logger })
+    await adminStates.load()
+    return adminStates
   }
 
   it('outlives a restart', async () => {
@@ -139,30 +139,30 @@ describe('what was said of peers', () => {
   it('is heard again from the others when its file is damaged', async () => {
     folder = await mkdtemp(join(tmpdir(), 'upkeep-'))
     await writeFile(join(folder, 'upkeep.json'), '{"format":1,')
-    const upkeep = await open()
-    expect(upkeep.list()).toEqual([])
-    upkeep.hear([{ peer: PEERS[1], what: 'drain', until: FOR_GOOD, saidAt: 1 }])
-    await upkeep.stop()
+    const adminStates = await open()
+    expect(adminStates.list()).toEqual([])
+    adminStates.hear([{ peer: PEERS[1], what: 'drain', until: FOR_GOOD, saidAt: 1 }])
+    await adminStates.stop()
     expect((await open()).peers('drain')).toEqual([PEERS[1]])
   })
 
   it('is replaced only by what was said later, whatever order it is heard in, and by nothing that is no note', async () => {
     folder = await mkdtemp(join(tmpdir(), 'upkeep-'))
-    const upkeep = await open()
+    const adminStates = await open()
     const note = { peer: PEERS[1], what: 'drain' }
-    upkeep.hear([{ ...note, until: 0, saidAt: 5 }, 7, null, { ...note, until: 'x', saidAt: 9 }])
-    upkeep.hear([{ ...note, until: FOR_GOOD, saidAt: 4 }])
-    expect(upkeep.peers('drain')).toEqual([])
-    upkeep.hear([{ ...note, until: FOR_GOOD, saidAt: 6 }])
-    expect(upkeep.peers('drain')).toEqual([PEERS[1]])
-    await upkeep.stop()
+    adminStates.hear([{ ...note, until: 0, saidAt: 5 }, 7, null, { ...note, until: 'x', saidAt: 9 }])
+    adminStates.hear([{ ...note, until: FOR_GOOD, saidAt: 4 }])
+    expect(adminStates.peers('drain')).toEqual([])
+    adminStates.hear([{ ...note, until: FOR_GOOD, saidAt: 6 }])
+    expect(adminStates.peers('drain')).toEqual([PEERS[1]])
+    await adminStates.stop()
   })
 
   it('can be taken back on a peer whose clock is behind', async () => {
     folder = await mkdtemp(join(tmpdir(), 'upkeep-'))
-    const upkeep = await open()
-    upkeep.hear([{ peer: PEERS[1], what: 'drain', until: FOR_GOOD, saidAt: Date.now() * 2 }])
-    await upkeep.say('drain', PEERS[1], 0)
-    expect(upkeep.peers('drain')).toEqual([])
+    const adminStates = await open()
+    adminStates.hear([{ peer: PEERS[1], what: 'drain', until: FOR_GOOD, saidAt: Date.now() * 2 }])
+    await adminStates.say('drain', PEERS[1], 0)
+    expect(adminStates.peers('drain')).toEqual([])
   })
 })

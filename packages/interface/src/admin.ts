@@ -1,4 +1,4 @@
-import type { PeerDrain, PeerUpkeep, Rebalance } from './peer.ts'
+import type { PeerAdminState, PeerDrain, Rebalance } from './peer.ts'
 import type { PeerId } from './pin.ts'
 import type { ChangeOptions } from './runtime.ts'
 
@@ -10,7 +10,7 @@ export interface DrainOptions {
 }
 
 /** How operators take peers out of use for a while, and new ones into use. A cluster need not have this. */
-export interface UpkeepApi {
+export interface AdminApi {
   /**
    * Gives the pins of a peer to others. It stays a member and gets no new ones, until `peerUndrain`. Ends when others hold
    * them; after an interruption the next call goes on. Throws PEER_NEEDED, unless `isForced`.
@@ -20,7 +20,9 @@ export interface UpkeepApi {
   /** For `forMs` the peer may be away: its pins stay with it, and there is no alert. 0 ends the maintenance. */
   peerMaintenance?(peer: PeerId, forMs: number, options?: ChangeOptions): Promise<void>
   /** The peers that are drained or in maintenance. */
-  upkeep?(): readonly PeerUpkeep[]
+  adminStates?(): readonly PeerAdminState[]
+  /** @deprecated Use `adminStates`. */
+  upkeep?(): readonly PeerAdminState[]
   /**
    * Moves pins to peers that have few pins for their space. The first item is the plan; with `isDryRun` it is the only
    * item. After an interruption the next call goes on.

@@ -1,4 +1,4 @@
-import type { PeerDrain, PeerShare, PeerUpkeep, Rebalance } from '@cluster/interface'
+import type { PeerAdminState, PeerDrain, PeerShare, Rebalance } from '@cluster/interface'
 import { jsonList, jsonString } from '@cluster/interface'
 import type { Codec } from './codec.ts'
 import { asBoolean, asList, asNumber, asObject, asString, optionalField } from './json-values.ts'
@@ -22,8 +22,8 @@ export const peerDrain: Codec<PeerDrain> = {
   },
 }
 
-export const peerUpkeep: Codec<PeerUpkeep> = {
-  name: 'PeerUpkeep',
+export const peerAdminState: Codec<PeerAdminState> = {
+  name: 'PeerAdminState',
   encode: ({ peer, isDrained, isLeaving, maintenanceUntil }) => {
     const until = maintenanceUntil === undefined ? 'null' : `"${new Date(maintenanceUntil).toISOString()}"`
     return `{"peer":"${peer}","drained":${isDrained},"maintenance_until":${until}${optionalField('leaving', isLeaving, String)}}`

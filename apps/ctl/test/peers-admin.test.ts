@@ -31,7 +31,7 @@ it('peers maintenance says for how long; what is no time is refused', async () =
   const calls: unknown[] = []
   Object.assign(api, {
     peerMaintenance: async (peer: string, forMs: number) => void calls.push([peer, forMs]),
-    upkeep: () => [{ peer: OTHER, isDrained: true, maintenanceUntil: undefined }],
+    adminStates: () => [{ peer: OTHER, isDrained: true, maintenanceUntil: undefined }],
   })
   const run = (...args: string[]) => runProgram(['-l', host, 'peers', ...args])
   expect(await run('maintenance', OTHER, '--for', '1h30m')).toMatchObject({ code: 0 })
@@ -42,7 +42,7 @@ it('peers maintenance says for how long; what is no time is refused', async () =
     [OTHER, 5_400_000],
     [OTHER, 0],
   ])
-  expect((await run('upkeep')).stdout).toBe(`${OTHER} | drained: it gets no new pins\n`)
+  expect((await run('admin-state')).stdout).toBe(`${OTHER} | drained: it gets no new pins\n`)
 })
 
 it('rebalance prints the plan, and moves only without --dry-run', async () => {
@@ -68,7 +68,7 @@ it('rebalance --stop ends a rebalance', async () => {
   expect(stops).toBe(1)
 })
 
-it('peers upkeep shows a leaving peer', async () => {
+it('the deprecated peers upkeep shows a leaving peer', async () => {
   const { api, host } = await startCluster()
   Object.assign(api, { upkeep: () => [{ peer: OTHER, isDrained: true, isLeaving: true, maintenanceUntil: undefined }] })
   expect((await runProgram(['-l', host, 'peers', 'upkeep'])).stdout).toBe(

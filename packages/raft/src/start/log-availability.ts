@@ -2,7 +2,7 @@ import { isQuorum } from '../core/quorum.ts'
 import type { NodeId, Server } from '../core/types.ts'
 
 /** Which members of a group without a leader still have the log. */
-export interface Outlook {
+export interface LogAvailability {
   /** Voters that have the log, as far as they have said so. */
   readonly withLog: readonly NodeId[]
   /** Voters that have not said anything: each may have more of the log than the others. */
@@ -14,7 +14,10 @@ export interface Outlook {
 }
 
 /** `hasLog` gives undefined for a server that has not answered. */
-export function outlookOf(members: readonly Server[], hasLog: (id: NodeId) => boolean | undefined): Outlook {
+export function logAvailabilityOf(
+  members: readonly Server[],
+  hasLog: (id: NodeId) => boolean | undefined,
+): LogAvailability {
   const voters = members.flatMap(({ id, suffrage }) => (suffrage === 'voter' ? [id] : []))
   return {
     withLog: voters.filter((id) => hasLog(id) === true),

@@ -1,41 +1,41 @@
-import type { AskStanding, RemotePeers, TellStanding } from '@cluster/core'
+import type { LogStatusHandler, RemotePeers, RequestLogStatus } from '@cluster/core'
 import { ClusterError, isClusterError, type PeerId } from '@cluster/interface'
-import { type Configuration, type LogStanding, laterWord, type RaftStatus } from '@cluster/raft'
+import { type Configuration, type LogStatus, newerLogStatus, type RaftStatus } from '@cluster/raft'
 
 /** The most peers whose answers are kept. Anybody with the secret can send one, and no cluster has so many peers. */
 const WORDS_MAX = 1_000
 const ANSWER_MS = 5_000
 
-export interface StandingsParts {
-  readonly askStanding: AskStanding
+export interface LogStatusesDeps {
+  readonly requestLogStatus: RequestLogStatus
   readonly remote: Pick<RemotePeers, 'id'>
   /** The last index in the log of a peer that does not support this call. Undefined if it is not known. */
   readonly lastIndexOf?: (peer: PeerId) => Promise<number | undefined>
 }
 
 export interface Answer {
-  readonly word: LogStanding
+  readonly word: LogStatus
   /** Whether the peer supports this call. Then its raft messages also have a group. */
   readonly isOurs: boolean
 }
 
 /** Finds out which peers have a log. In each call, both sides tell each other about their own log. */
-export class Standings {
+export class LogStatuses {
   /** The answers of other peers, for the decision how this peer starts. */
-  readonly heard = new Map<PeerId, LogStanding>()
-  readonly #parts: StandingsParts
+  readonly heard = new Map<PeerId, LogStatus>()
+  readonly #deps: LogStatusesDeps
   readonly #listeners = new Set<() => void>()
   #isDecided = false
-  #own: () => LogStanding = () => {
+  #own: () => LogStatus = () => {
     throw new ClusterError('STARTING', {})
   }
 
-  constructor(parts: StandingsParts) {
-    this.#parts = parts
+  constructor(deps: LogStatusesDeps) {
+    this.#deps = deps
   }
 
   /** Sets what this peer tells others. */
-  say(own: () => LogStanding): void {
+  say(own: () => LogStatus): void {
     this.#own = own
   }
 
@@ -51,7 +51,7 @@ export class Standings {
     return () => void this.#listeners.delete(listener)
   }
 
-  readonly tell: TellStanding = (from, theirs) => {
+  readonly tell: LogStatusHandler = (from, theirs) => {
     const own = this.#own()
     this.#hear(from, theirs)
     return own
@@ -71,7 +71,7 @@ export class Standings {
 
   async #askOurs(peer: PeerId, signal: AbortSignal): Promise<Answer | undefined> {
     try {
-      return { word: await this.#parts.askStanding(peer, this.#own(), { signal }), isOurs: true }
+      return { word: await this.#deps.requestLogStatus(peer, this.#own(), { signal }), isOurs: true }
     } catch (err) {
       if (isClusterError(err, 'RPC_NOT_AUTHORIZED') || isClusterError(err, 'RPC_FAILED')) return undefined
       throw err
@@ -79,7 +79,7 @@ export class Standings {
   }
 
   async #askOther(peer: PeerId, signal: AbortSignal): Promise<Answer> {
-    const { remote, lastIndexOf } = this.#parts
+    const { remote, lastIndexOf } = this.#deps
     const { clusterPeers } = await remote.id(peer, { signal })
     if (clusterPeers.length === 0) throw new ClusterError('STARTING', {})
     const members = clusterPeers.map((id) => ({ id, suffrage: 'voter' }) as const)
@@ -87,9 +87,9 @@ export class Standings {
     return { word: { log, group: undefined, members, isNew: false }, isOurs: false }
   }
 
-  #hear(from: PeerId, word: LogStanding): void {
+  #hear(from: PeerId, word: LogStatus): void {
     if (this.#isDecided || (!this.heard.has(from) && this.heard.size >= WORDS_MAX)) return
-    this.heard.set(from, laterWord(this.heard.get(from), word))
+    this.heard.set(from, newerLogStatus(this.heard.get(from), word))
     for (const listener of this.#listeners) listener()
   }
 }
@@ -98,10 +98,10 @@ export class Standings {
  * The standing of a peer whose log is open. `waits` is the peerset of the cluster that it joins, if that cluster lists
  * the peer already.
  */
-export function standingOf(
+export function logStatusOf(
   { memory, group, configuration, lastIndex, snapshotIndex }: RaftStatus,
   { isNew, waits }: { isNew: boolean; waits: Configuration | undefined },
-): LogStanding {
+): LogStatus {
   const { servers } = configuration.servers.length > 0 || waits === undefined ? configuration : waits
   if (memory !== 'whole') return { log: servers.length > 0 ? 'lost' : 'none', group, members: servers, isNew: false }
   const log = lastIndex <= 1 && snapshotIndex === 0 ? 'founding' : 'member'

@@ -10,9 +10,9 @@ const MAINTENANCE_MS = 2 * HOUR_MS
 const MAINTENANCE_MAX_MS = 30 * 24 * HOUR_MS
 const RATE_MAX = 1_000
 
-type Upkeep = Pick<
+type AdminHandlers = Pick<
   Handlers,
-  'drain' | 'undrain' | 'maintenance' | 'endMaintenance' | 'upkeep' | 'rebalance' | 'stopRebalance'
+  'drain' | 'undrain' | 'maintenance' | 'endMaintenance' | 'adminStates' | 'upkeep' | 'rebalance' | 'stopRebalance'
 >
 
 const refuse = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
@@ -34,10 +34,13 @@ const rateOf = ({ query }: RestRequest): { perSecond?: number } => {
 }
 
 /** The routes by which operators take peers out of use for a while, and new ones into use. */
-export const upkeepHandlers = (api: ClusterApi, peerOf: (request: RestRequest) => PeerId): Upkeep => {
+export const adminHandlers = (api: ClusterApi, peerOf: (request: RestRequest) => PeerId): AdminHandlers => {
   const supported = <T>(method: T | undefined): T => {
     if (method === undefined) throw refuse('this peer cannot do that')
     return method
+  }
+  async function* adminStates() {
+    yield supported((api.adminStates ?? api.upkeep)?.bind(api))()
   }
   return {
     drain: (request) => {
@@ -50,9 +53,8 @@ export const upkeepHandlers = (api: ClusterApi, peerOf: (request: RestRequest) =
     maintenance: (request) =>
       supported(api.peerMaintenance?.bind(api))(peerOf(request), durationOf(request), { by: request }),
     endMaintenance: (request) => supported(api.peerMaintenance?.bind(api))(peerOf(request), 0, { by: request }),
-    async *upkeep() {
-      yield supported(api.upkeep?.bind(api))()
-    },
+    adminStates,
+    upkeep: adminStates,
     stopRebalance: (request) => supported(api.rebalanceStop?.bind(api))({ by: request }),
     rebalance: (request) => {
       const { query, signal } = request

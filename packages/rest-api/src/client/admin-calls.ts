@@ -1,10 +1,10 @@
 import type {
   DrainOptions,
+  PeerAdminState,
   PeerCheck,
   PeerDrain,
   PeerId,
   PeerRemoval,
-  PeerUpkeep,
   Rebalance,
   ReplicaHealth,
 } from '@cluster/interface'
@@ -16,7 +16,7 @@ import { queryText } from './to-query.ts'
  * Calls that take peers out of use and move pins. Except for `peerRemove`, a Go peer answers 404 or 405. A removal, a
  * drain and a rebalance go on in the cluster when their call is cancelled; calling again watches them again.
  */
-export interface UpkeepCalls {
+export interface AdminCalls {
   /** Resolves when the peer is removed, which is after other peers hold its pins. */
   peerRemove(peer: PeerId, options?: CallOptions): Promise<void>
   /**
@@ -35,7 +35,9 @@ export interface UpkeepCalls {
   peerMaintenance(peer: PeerId, duration: string, options?: CallOptions): Promise<void>
   endMaintenance(peer: PeerId, options?: CallOptions): Promise<void>
   /** The peers that are drained, leaving or in maintenance. */
-  upkeep(options?: CallOptions): AsyncIterable<PeerUpkeep>
+  adminStates(options?: CallOptions): AsyncIterable<PeerAdminState>
+  /** @deprecated Use `adminStates`. */
+  upkeep(options?: CallOptions): AsyncIterable<PeerAdminState>
   /** Moves pins to peers that have few for their space, and reports the progress. The plan comes first. */
   rebalance(
     options?: { readonly isDryRun?: boolean; readonly perSecond?: number } & CallOptions,
@@ -48,7 +50,11 @@ export interface UpkeepCalls {
   replicaHealth(options?: CallOptions): Promise<ReplicaHealth>
 }
 
-export const upkeepCalls = (exchange: Exchange): UpkeepCalls => ({
+/** Uses the deprecated route, because earlier releases serve only that one. */
+const adminStates = (exchange: Exchange, { signal }: CallOptions = {}): AsyncIterable<PeerAdminState> =>
+  exchange.stream('upkeep', ROUTES.upkeep.answer.codec, { signal })
+
+export const adminCalls = (exchange: Exchange): AdminCalls => ({
   peerRemove: (peer, o) => exchange.one('peerRemove', { ...o, params: { peer } }),
   peerRemoval: (peer, { isForced, signal } = {}) =>
     exchange.stream('removal', ROUTES.removal.answer.codec, {
@@ -69,7 +75,8 @@ export const upkeepCalls = (exchange: Exchange): UpkeepCalls => ({
   peerMaintenance: (peer, duration, o) =>
     exchange.one('maintenance', { ...o, params: { peer }, query: queryText([['for', duration]]) }),
   endMaintenance: (peer, o) => exchange.one('endMaintenance', { ...o, params: { peer } }),
-  upkeep: ({ signal } = {}) => exchange.stream('upkeep', ROUTES.upkeep.answer.codec, { signal }),
+  adminStates: (options) => adminStates(exchange, options),
+  upkeep: (options) => adminStates(exchange, options),
   rebalanceStop: (o) => exchange.one('stopRebalance', { ...o }),
   rebalance: ({ isDryRun, perSecond, signal } = {}) =>
     exchange.stream('rebalance', ROUTES.rebalance.answer.codec, {

@@ -3,15 +3,15 @@ import { join } from 'node:path'
 import { ClusterError, errorText } from '@cluster/interface'
 import { writeDurably } from '@cluster/runtime/files'
 import * as z from 'zod'
-import { type UpkeepStore, upkeepNote } from './upkeep.ts'
+import { type AdminStateStore, adminRecord } from './admin-states.ts'
 
-const content = z.strictObject({ format: z.literal(1), notes: z.array(upkeepNote) })
+const content = z.strictObject({ format: z.literal(1), notes: z.array(adminRecord) })
 
 /**
  * Stores the notes about drained peers and maintenance in `upkeep.json`. The file is in the raft folder, because the
  * notes belong to that cluster.
  */
-export const upkeepFile = (folder: string): UpkeepStore => {
+export const adminStateFile = (folder: string): AdminStateStore => {
   const file = join(folder, 'upkeep.json')
   return {
     async read() {

@@ -6,7 +6,7 @@ import type { Peer } from '../src/peer.ts'
 import { cidOf, pin } from '../src/pins.ts'
 
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
-const DOC = new URL('../../../docs/operations/two-histories.md', import.meta.url)
+const DOC = new URL('../../../docs/operations/split-brain.md', import.meta.url)
 
 interface Named {
   cid: string
@@ -94,7 +94,7 @@ async function copyPutBack(cluster: TestCluster, logSettings: Record<string, unk
   b.start()
   c.start()
   expect(await founder.exited()).toBe(7)
-  expect(founder.log).toMatch(/have different pins since log entry \d+.* Fix: .*two-histories\.md/)
+  expect(founder.log).toMatch(/have different pins since log entry \d+.* Fix: .*split-brain\.md/)
   await Promise.all([b.ready(), c.ready()])
   return { founder, b, c, pins }
 }
@@ -146,7 +146,7 @@ it('a peer that a recovery took for lost does not put its pins away when its uni
   await founder.ready()
   b.start({ args: ['--bootstrap', founder.address] })
   expect(await b.exited()).not.toBe(0)
-  expect(b.log).toMatch(/its cluster was recovered, and expects this peer without its log.*two-histories\.md/)
+  expect(b.log).toMatch(/its cluster was recovered, and expects this peer without its log.*split-brain\.md/)
   await doAsThePageSays([b, c], founder)
   for (const peer of [founder, b, c]) await expectNamed(peer, pins)
 })
@@ -176,7 +176,7 @@ it('a member does not put its pins away for a founder that is back at an old cop
   pins.push(...(await pinSome(founder, 'alone')), ...(await pinSome(founder, 'still alone')))
   b.start({ args })
   await b.exited()
-  expect(b.log).toMatch(/have different pins since log entry \d+.* Fix: .*two-histories\.md/)
+  expect(b.log).toMatch(/have different pins since log entry \d+.* Fix: .*split-brain\.md/)
 
   await doAsThePageSays([b], founder)
   await expectGoodStart([founder, b])

@@ -30,11 +30,11 @@ import type { ChangeFeed } from '../state/change-feed.ts'
 import type { PinsetView } from '../state/pinset-view.ts'
 import type { Holding } from '../tracker/holders.ts'
 import type { ReleasedPins } from '../tracker/released-pins.ts'
+import type { AdminStates } from './admin-states.ts'
 import type { ClusterSettings } from './config.ts'
 import type { OwnIdentity } from './identity.ts'
 import type { PinsetComparison } from './pinset-comparison.ts'
 import type { Troubles } from './troubles.ts'
-import type { Upkeep } from './upkeep.ts'
 
 /** What the use cases need of the libp2p host. */
 export interface HostInfo {
@@ -60,7 +60,7 @@ export interface ControlledTracker extends PinTracker {
 }
 
 /** Everything that the use cases work with. `compose` puts it together, or a test. */
-export interface ClusterParts {
+export interface ClusterDeps {
   self: PeerId
   version: string
   settings: ClusterSettings
@@ -95,6 +95,6 @@ export interface ClusterParts {
   random: Random
   logger: Logger
   troubles: Troubles
-  upkeep: Upkeep
+  adminStates: AdminStates
   replicas: ReplicaObserver
 }

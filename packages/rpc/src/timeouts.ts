@@ -2,7 +2,7 @@ import type { Clock } from '@cluster/interface'
 import type { Stream } from '@libp2p/interface'
 
 /** How long to wait for the other side, in milliseconds. */
-export interface Patience {
+export interface StreamTimeouts {
   /** For the name of the method, and for the argument of a unary call. */
   readonly argMs: number
   /** For the other side to receive some of what was sent. */
@@ -16,9 +16,9 @@ export interface Patience {
   readonly lingerMs: number
 }
 
-const DEFAULT: Patience = { argMs: 10_000, stallMs: 30_000, pauseMs: 3_600_000, lingerMs: 5_000 }
+const DEFAULT: StreamTimeouts = { argMs: 10_000, stallMs: 30_000, pauseMs: 3_600_000, lingerMs: 5_000 }
 
-export const patienceOf = (given: Partial<Patience>): Patience => ({ ...DEFAULT, ...given })
+export const patienceOf = (given: Partial<StreamTimeouts>): StreamTimeouts => ({ ...DEFAULT, ...given })
 
 /**
  * Waits until the other side has closed the stream, after this side has. If that takes too long, resets the stream.

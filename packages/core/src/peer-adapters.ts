@@ -11,15 +11,15 @@ import type {
 import type { RaftStorage, RaftTransport, Request } from '@cluster/raft'
 import type { AdoptionStore } from './adoption/store.ts'
 import type { SizeStore } from './capacity/size-store.ts'
+import type { AdminStateStore } from './cluster/admin-states.ts'
 import type { ClusterSettings } from './cluster/config.ts'
-import type { HostInfo } from './cluster/parts.ts'
+import type { HostInfo } from './cluster/deps.ts'
 import type { QuarantineStore } from './cluster/quarantine.ts'
 import type { TrustedTimeStore } from './cluster/steady-clock.ts'
-import type { UpkeepStore } from './cluster/upkeep.ts'
 import type { ConsensusSettings } from './consensus/section.ts'
 import type { HistoryStores } from './history/stores.ts'
 import type { DiskConfig, PinQueueConfig, TagsConfig } from './informer/config.ts'
-import type { DiskInformerParts } from './informer/disk.ts'
+import type { DiskInformerDeps } from './informer/disk.ts'
 import type { MetricCodec } from './monitor/monitor.ts'
 import type { PubSub } from './monitor/pubsub.ts'
 import type { RemotePeers } from './rpc/remote-peers.ts'
@@ -28,7 +28,7 @@ import type { TrackerConfig } from './tracker/config.ts'
 import type { PinLedger } from './tracker/ledger.ts'
 
 /** Everything that connects a peer with the world outside. A test gives its own. */
-export interface PeerEdges {
+export interface PeerAdapters {
   self: PeerId
   version: string
   clock: Clock
@@ -54,7 +54,9 @@ export interface PeerEdges {
   /** Called on the leader with the milliseconds that it took until a write was in the logs of a majority, and applied. */
   onCommit?: ((ms: number) => void) | undefined
   /** Where it is kept which peers are drained or in maintenance. Without it, a restart forgets that. */
-  upkeep?: UpkeepStore
+  adminStates?: AdminStateStore
+  /** @deprecated Use `adminStates`. */
+  upkeep?: AdminStateStore
   /** Where the last trusted time is kept. Without it, a restart believes a clock that was set ahead. */
   trustedTime?: TrustedTimeStore
   quarantine?: QuarantineStore
@@ -65,7 +67,7 @@ export interface PeerEdges {
   /** Without it, pins that the cluster has made in IPFS before this ledger began stay there. */
   adoption?: AdoptionStore
   /** Bytes free on the disk of the IPFS repository, where that is known. */
-  freeBytes?: DiskInformerParts['freeBytes']
+  freeBytes?: DiskInformerDeps['freeBytes']
 }
 
 export interface PeerSettings extends ConsensusSettings {

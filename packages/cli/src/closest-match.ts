@@ -13,7 +13,7 @@ function distance(a: string, b: string): number {
 }
 
 /** The known name that is most similar to a wrong one. Undefined if none is similar. */
-export function nearest(
+export function closestMatch(
   word: string,
   known: Iterable<string>,
   editsMax = Math.max(2, Math.floor(word.length / 3)),

@@ -34,12 +34,14 @@ it('a new peer is filled by rebalance and emptied by drain, which outlives a res
   await b.kill()
   b.start()
   await b.ready()
-  for (const peer of peers) expect(await peer.ctlOk('peers', 'upkeep')).toContain(`${joiner.id} | drained`)
+  for (const peer of peers) expect(await peer.ctlOk('peers', 'admin-state')).toContain(`${joiner.id} | drained`)
   expect((await heldBy(a)) + (await heldBy(b))).toBe(COUNT)
   await b.ctlOk('peers', 'drain', '--undo', joiner.id)
   await a.ctlOk('peers', 'maintenance', joiner.id, '--for', '1h')
   await within(5_000, peers, async () => {
     for (const peer of peers)
-      expect(await peer.ctlOk('peers', 'upkeep')).toMatch(new RegExp(`^${joiner.id} \\| in maintenance until [^|]*$`))
+      expect(await peer.ctlOk('peers', 'admin-state')).toMatch(
+        new RegExp(`^${joiner.id} \\| in maintenance until [^|]*$`),
+      )
   })
 })

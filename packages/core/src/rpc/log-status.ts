@@ -1,17 +1,17 @@
 import { type AbortOptions, ClusterError, errorText, type PeerId } from '@cluster/interface'
-import type { LogStanding } from '@cluster/raft'
+import type { LogStatus } from '@cluster/raft'
 import type { RpcClient } from '@cluster/rpc'
 import * as z from 'zod'
 import type { PeerMethods } from './methods.ts'
 
 /** Answers a peer that sends the standing of its log with the standing of this log. Throws STARTING if that is unknown. */
-export type TellStanding = (from: PeerId, theirs: LogStanding) => LogStanding
+export type LogStatusHandler = (from: PeerId, theirs: LogStatus) => LogStatus
 
 /**
  * Sends the standing of this log to a peer, and returns the standing of that peer's log. A peer that does not know the
  * method gives RPC_NOT_AUTHORIZED or RPC_FAILED.
  */
-export type AskStanding = (peer: PeerId, own: LogStanding, options?: AbortOptions) => Promise<LogStanding>
+export type RequestLogStatus = (peer: PeerId, own: LogStatus, options?: AbortOptions) => Promise<LogStatus>
 
 /** Longer texts are no peer ids. To decode them would take long. */
 const PEER_ID_MAX = 128
@@ -27,11 +27,11 @@ const standing = z.object({
 })
 
 /** JSON in a text, as in all methods that only our peers have. */
-export const encodeStanding = ({ group, ...rest }: LogStanding): string =>
+export const encodeStanding = ({ group, ...rest }: LogStatus): string =>
   JSON.stringify({ ...rest, group: group ?? null })
 
 /** Throws BAD_REQUEST if a field is missing or wrong. */
-export function decodeStanding(json: string): LogStanding {
+export function decodeStanding(json: string): LogStatus {
   try {
     return standing.parse(JSON.parse(json))
   } catch (err) {
@@ -40,7 +40,7 @@ export function decodeStanding(json: string): LogStanding {
   }
 }
 
-export const askStanding =
-  (client: RpcClient<PeerMethods>): AskStanding =>
+export const requestLogStatus =
+  (client: RpcClient<PeerMethods>): RequestLogStatus =>
   async (peer, own, options) =>
     decodeStanding(await client.call(peer, 'Consensus.Standing', encodeStanding(own), options))

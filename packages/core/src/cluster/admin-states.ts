@@ -1,4 +1,4 @@
-import { type Clock, errorText, type Logger, type PeerId, type PeerUpkeep } from '@cluster/interface'
+import { type Clock, errorText, type Logger, type PeerAdminState, type PeerId } from '@cluster/interface'
 import * as z from 'zod'
 
 /**
@@ -11,7 +11,7 @@ import * as z from 'zod'
  * Earlier releases know the first two, and ignore the others in a ping.
  */
 const WHATS = ['drain', 'maintenance', 'leave', 'evict', 'rebalance'] as const
-export type UpkeepKind = (typeof WHATS)[number]
+export type AdminStateKind = (typeof WHATS)[number]
 
 /** The `until` of a note that never expires. */
 export const FOR_GOOD = Number.MAX_SAFE_INTEGER
@@ -23,7 +23,7 @@ const FORMER_MEMBER_MS = 7 * 24 * 3_600_000
 const TOLD_MAX = 400
 
 const time = z.number().int().nonnegative()
-export const upkeepNote = z.object({
+export const adminRecord = z.object({
   peer: z.string().min(1).max(128),
   what: z.enum(WHATS),
   /** When the note expires, in unix milliseconds. 0 if an operator has revoked it. */
@@ -38,18 +38,18 @@ export const upkeepNote = z.object({
   isCancelled: z.boolean().optional(),
 })
 /** A part of the desired state that is not in the pinset. */
-export type UpkeepNote = z.infer<typeof upkeepNote>
+export type AdminRecord = z.infer<typeof adminRecord>
 
 /** Keeps the notes over restarts. */
-export interface UpkeepStore {
+export interface AdminStateStore {
   /** Throws DATA_DAMAGED. */
-  read(): Promise<readonly UpkeepNote[]>
+  read(): Promise<readonly AdminRecord[]>
   /** Throws DISK_FAILED. */
-  write(notes: readonly UpkeepNote[]): Promise<void>
+  write(notes: readonly AdminRecord[]): Promise<void>
 }
 
-export interface UpkeepParts {
-  readonly store: UpkeepStore | undefined
+export interface AdminStatesDeps {
+  readonly store: AdminStateStore | undefined
   readonly members: () => readonly PeerId[]
   readonly clock: Clock
   readonly logger: Logger
@@ -60,19 +60,19 @@ export interface UpkeepParts {
  * pings. So the notes survive restarts and changes of the leader. They need no log entries, which Go peers could not
  * read.
  */
-export class Upkeep {
-  readonly #parts: UpkeepParts
-  readonly #notes = new Map<string, UpkeepNote>()
-  readonly #listeners: ((note: UpkeepNote) => void)[] = []
+export class AdminStates {
+  readonly #deps: AdminStatesDeps
+  readonly #notes = new Map<string, AdminRecord>()
+  readonly #listeners: ((note: AdminRecord) => void)[] = []
   #writing: Promise<void> = Promise.resolve()
 
-  constructor(parts: UpkeepParts) {
-    this.#parts = parts
+  constructor(deps: AdminStatesDeps) {
+    this.#deps = deps
   }
 
   /** Reads the notes from the disk. If the file is damaged, the pings of other peers bring the notes back. */
   async load(): Promise<void> {
-    const { store, logger } = this.#parts
+    const { store, logger } = this.#deps
     try {
       for (const note of (await store?.read()) ?? []) this.#notes.set(keyOf(note), note)
     } catch (err) {
@@ -81,27 +81,27 @@ export class Upkeep {
   }
 
   /** The notes to be sent to other peers. */
-  get notes(): readonly UpkeepNote[] {
+  get notes(): readonly AdminRecord[] {
     if (this.#notes.size === 0) return []
-    const members = new Set(this.#parts.members())
+    const members = new Set(this.#deps.members())
     const notes = [...this.#notes.values()].filter((note) => this.#isShared(note, members))
     return notes.sort((a, b) => b.saidAt - a.saidAt).slice(0, TOLD_MAX)
   }
 
   /** The note, if it is in force. */
-  get(what: UpkeepKind, peer: PeerId): UpkeepNote | undefined {
+  get(what: AdminStateKind, peer: PeerId): AdminRecord | undefined {
     const note = this.#notes.size === 0 ? undefined : this.#notes.get(keyOf({ what, peer }))
-    return note !== undefined && note.until > this.#parts.clock.now() ? note : undefined
+    return note !== undefined && note.until > this.#deps.clock.now() ? note : undefined
   }
 
-  has(what: UpkeepKind, peer: PeerId): boolean {
+  has(what: AdminStateKind, peer: PeerId): boolean {
     return this.get(what, peer) !== undefined
   }
 
   /** The peers of which this counts now. */
-  peers(what: UpkeepKind): readonly PeerId[] {
+  peers(what: AdminStateKind): readonly PeerId[] {
     if (this.#notes.size === 0) return []
-    const now = this.#parts.clock.now()
+    const now = this.#deps.clock.now()
     return [...this.#notes.values()].filter((note) => note.what === what && note.until > now).map(({ peer }) => peer)
   }
 
@@ -111,10 +111,10 @@ export class Upkeep {
   }
 
   /** All members of which something counts now. */
-  list(): readonly PeerUpkeep[] {
+  list(): readonly PeerAdminState[] {
     const drained = new Set(this.peers('drain'))
     const maintained = new Set(this.peers('maintenance'))
-    return this.#parts
+    return this.#deps
       .members()
       .filter((peer) => drained.has(peer) || maintained.has(peer))
       .map((peer) => ({
@@ -129,23 +129,23 @@ export class Upkeep {
 
   /** Makes a note, and resolves when the note is on disk. Throws DISK_FAILED. */
   async say(
-    what: UpkeepKind,
+    what: AdminStateKind,
     peer: PeerId,
     until: number,
-    details: Pick<UpkeepNote, 'isLenient' | 'perSecond' | 'isCancelled'> = {},
+    details: Pick<AdminRecord, 'isLenient' | 'perSecond' | 'isCancelled'> = {},
   ): Promise<void> {
     const before = this.#notes.get(keyOf({ peer, what }))
     // The clock of the peer that made the previous note may be ahead of this peer's clock.
-    const saidAt = Math.max(this.#parts.clock.now(), (before?.saidAt ?? 0) + 1)
+    const saidAt = Math.max(this.#deps.clock.now(), (before?.saidAt ?? 0) + 1)
     this.#take({ peer, what, until, saidAt, ...details })
     await this.#write()
   }
 
   /** Merges the notes from the ping of another member. Invalid notes are ignored. */
   hear(told: readonly unknown[]): void {
-    const members = new Set(this.#parts.members())
+    const members = new Set(this.#deps.members())
     const news = told.flatMap((item) => {
-      const { success, data } = upkeepNote.safeParse(item)
+      const { success, data } = adminRecord.safeParse(item)
       if (!success || !this.#isShared(data, members)) return []
       return data.saidAt > (this.#notes.get(keyOf(data))?.saidAt ?? -1) ? [data] : []
     })
@@ -163,7 +163,7 @@ export class Upkeep {
     this.#takeAll(open.map(({ peer, what, saidAt }) => ({ peer, what, until: 0, saidAt: saidAt + 1 })))
   }
 
-  onNews(listener: (note: UpkeepNote) => void): void {
+  onNews(listener: (note: AdminRecord) => void): void {
     this.#listeners.push(listener)
   }
 
@@ -173,32 +173,32 @@ export class Upkeep {
     await this.#writing.catch(() => undefined)
   }
 
-  #isShared(note: UpkeepNote, members: ReadonlySet<PeerId>): boolean {
+  #isShared(note: AdminRecord, members: ReadonlySet<PeerId>): boolean {
     return members.has(note.peer) || ((note.what === 'evict' || note.what === 'rebalance') && !this.#isStale(note))
   }
 
-  #isStale({ saidAt }: UpkeepNote): boolean {
-    return saidAt + FORMER_MEMBER_MS < this.#parts.clock.now()
+  #isStale({ saidAt }: AdminRecord): boolean {
+    return saidAt + FORMER_MEMBER_MS < this.#deps.clock.now()
   }
 
-  #takeAll(notes: readonly UpkeepNote[]): void {
+  #takeAll(notes: readonly AdminRecord[]): void {
     if (notes.length === 0) return
     this.#take(...notes)
-    this.#write().catch((err: unknown) => this.#parts.logger.error(errorText(err)))
+    this.#write().catch((err: unknown) => this.#deps.logger.error(errorText(err)))
   }
 
-  #take(...notes: readonly UpkeepNote[]): void {
+  #take(...notes: readonly AdminRecord[]): void {
     for (const note of notes) this.#notes.set(keyOf(note), note)
     for (const note of notes) for (const listener of this.#listeners) listener(note)
   }
 
   #write(): Promise<void> {
-    const members = new Set(this.#parts.members())
+    const members = new Set(this.#deps.members())
     for (const [key, note] of this.#notes) if (!members.has(note.peer) && this.#isStale(note)) this.#notes.delete(key)
-    const write = async () => this.#parts.store?.write([...this.#notes.values()])
+    const write = async () => this.#deps.store?.write([...this.#notes.values()])
     this.#writing = this.#writing.then(write, write)
     return this.#writing
   }
 }
 
-const keyOf = ({ what, peer }: Pick<UpkeepNote, 'what' | 'peer'>): string => `${what} ${peer}`
+const keyOf = ({ what, peer }: Pick<AdminRecord, 'what' | 'peer'>): string => `${what} ${peer}`

@@ -3,11 +3,11 @@ import type {
   BlockPutOptions,
   CidText,
   Clock,
-  CopiesOf,
   IpfsConnector,
   Logger,
   PeerId,
   Pin,
+  ReplicaSource,
   StateReader,
 } from '@cluster/interface'
 import type { TrackerConfig } from './config.ts'
@@ -16,7 +16,7 @@ import type { PinLedger } from './ledger.ts'
 import type { Identity } from './listing.ts'
 
 /** What the tracker works with. */
-export interface TrackerParts {
+export interface TrackerDeps {
   self: PeerId
   /** The names and addresses of this peer. They are part of every status. */
   identity: () => Identity
@@ -35,7 +35,7 @@ export interface TrackerParts {
   /** Without it, all content that is not here is searched for. */
   sources?: Sources
   /** Gets blocks of a pin from other peers. */
-  copiesOf: (pin: Pin) => CopiesOf
+  copiesOf: (pin: Pin) => ReplicaSource
   /** Called with nodes that hold blocks in IPFS until their real pin is made. */
   onHold: NonNullable<BlockPutOptions['onHold']>
   /** Called when nothing is left to do in IPFS about a CID. */

@@ -1,0 +1,17 @@
+import { ROUTES } from '@cluster/rest-api/contract'
+import { adminStateText } from '../../format/text.ts'
+import { BaseCommand } from '../base-command.ts'
+
+export class PeersAdminState extends BaseCommand {
+  static override summary = 'list the peers that are drained, leaving or in maintenance'
+
+  async run(): Promise<void> {
+    const { flags } = await this.parse(PeersAdminState)
+    const { client, out } = await this.session(flags)
+    await out.stream(client.adminStates(), ROUTES.adminStates.answer.codec, adminStateText)
+  }
+}
+
+export class PeersUpkeep extends PeersAdminState {
+  static override summary = 'deprecated: use peers admin-state'
+}

@@ -1,0 +1,54 @@
+/** Deprecated aliases of released names. */
+
+export {
+  /** @deprecated Use `addressTypoHint`. */
+  addressTypoHint as slipInAddress,
+} from './address-text.ts'
+export type {
+  /** @deprecated Use `AdminApi`. */
+  AdminApi as UpkeepApi,
+} from './admin.ts'
+export type {
+  /** @deprecated Use `BackupTrailer`. */
+  BackupTrailer as BackupFacts,
+} from './backup.ts'
+export {
+  /** @deprecated Use `backupTrailerOf`. */
+  backupTrailerOf as backupFactsOf,
+} from './backup.ts'
+export {
+  /** @deprecated Use `cidTypoHint`. */
+  cidTypoHint as slipInCid,
+  /** @deprecated Use `isCommonCid`. */
+  isCommonCid as isUsualCid,
+} from './cid-text.ts'
+export {
+  /** @deprecated Use `diagnoseJsonError`. */
+  diagnoseJsonError as faultOfJson,
+} from './json-fault.ts'
+export {
+  /** @deprecated Use `logListenAddresses`. */
+  logListenAddresses as tellListening,
+  /** @deprecated Use `selfDialGater`. */
+  selfDialGater as neverItself,
+} from './listening.ts'
+export type {
+  /** @deprecated Use `PeerAdminState`. */
+  PeerAdminState as PeerUpkeep,
+} from './peer.ts'
+export type {
+  /** @deprecated Use `ReplicaSource`. */
+  ReplicaSource as CopiesOf,
+} from './ports.ts'
+export {
+  /** @deprecated Use `replicationStatusOf`. */
+  replicationStatusOf as standingOf,
+} from './replacement.ts'
+export type {
+  /** @deprecated Use `Requester`. */
+  Requester as Asker,
+} from './runtime.ts'
+export {
+  /** @deprecated Use `decodeLossy`. */
+  decodeLossy as decodeLoosely,
+} from './text.ts'
