@@ -101,6 +101,7 @@ async function main(): Promise<void> {
     'build and types',
     run('build and types', bin('turbo'), ['run', 'build', 'typecheck', '--output-logs=errors-only']),
   )
+  await step('types of the tools', run('types of the tools', bin('tsc'), ['-p', 'tsconfig.json']))
   await step('unit tests', runVitest('unit tests', 'unit', total))
   await step('simulation and crash tests', runVitest('simulation and crash tests', 'sim', total))
   await step('real processes', runVitest('real processes', 'e2e', total))
