@@ -43,7 +43,7 @@ export async function importState(request: ImportRequest): Promise<number> {
   const voters = initialVoters(peer.config.consensus.raft.init_peerset, peer.identity.id)
   const pins = async function* () {
     let isEmpty = true
-    for await (const records of importPins(input, { file: name, overrides: given(overrides) })) {
+    for await (const records of importPins(input, { file: name, overrides: given(overrides), limitsSize: true })) {
       isEmpty &&= records.length === 0
       yield records
     }

@@ -9,6 +9,21 @@ export interface PinTextOptions {
   /** Names the input in errors. */
   readonly file: string
   readonly overrides?: PinOverrides
+  /** Refuses pins that are too large to be replicated, backed up or unpinned. */
+  readonly limitsSize?: boolean
+}
+
+/** Bytes. With JSON escapes a pin can be six times as long, and must still fit into a line of a backup. */
+const RECORD_MAX = 2 * 1024 * 1024
+/** The limit of a map in a log entry. */
+const METADATA_KEYS_MAX = 65_536
+
+function checkSize({ metadata }: Pin, { length }: Uint8Array): void {
+  const keys = Object.keys(metadata).length
+  if (length > RECORD_MAX || keys > METADATA_KEYS_MAX)
+    throw new RangeError(
+      `the pin has ${length} bytes and ${keys} metadata keys, but the maximum is ${RECORD_MAX} bytes and ${METADATA_KEYS_MAX} keys: shorten its metadata`,
+    )
 }
 
 /**
@@ -36,11 +51,15 @@ export class PinTextReader {
   }
 
   #records(): readonly Uint8Array[] {
-    const { file, overrides } = this.#options
+    const { file, overrides, limitsSize } = this.#options
     const records: Uint8Array[] = []
     try {
       for (let value = this.#objects.next(); value !== undefined; value = this.#objects.next()) {
-        if (backupTrailerOf(value) === undefined) records.push(encodePinRecord({ ...pinFromJson(value), ...overrides }))
+        if (backupTrailerOf(value) !== undefined) continue
+        const pin = { ...pinFromJson(value), ...overrides }
+        const record = encodePinRecord(pin)
+        if (limitsSize) checkSize(pin, record)
+        records.push(record)
       }
     } catch (err) {
       const { line, offset } = this.#objects

@@ -11,8 +11,14 @@ export interface Difference {
   readonly keys: readonly string[]
 }
 
-/** So many differences are given at once. */
-const AT_ONCE = 64
+/** Limits of a batch: differences, and characters of names and metadata. */
+const BATCH_MAX = 64
+const BATCH_TEXT_MAX = 1 << 20
+
+const textLength = (pin: Pin | undefined): number =>
+  pin === undefined
+    ? 0
+    : Object.entries(pin.metadata).reduce((sum, [key, value]) => sum + key.length + value.length, pin.name.length)
 
 /**
  * What a user decides about a pin. Which peers hold it, and when it was pinned, is not compared: that would move content
@@ -79,6 +85,7 @@ export async function* differencesOf(
 ): AsyncGenerator<readonly Difference[]> {
   const stored = new Cursor(storedPins)
   const wanted = new Cursor(wantedPins)
+  let text = 0
   let found: Difference[] = []
   try {
     await stored.next()
@@ -88,10 +95,14 @@ export async function* differencesOf(
         stored.pin === undefined ? 1 : wanted.pin === undefined ? -1 : Buffer.compare(stored.key, wanted.key)
       const pair = { stored: order <= 0 ? stored.pin : undefined, wanted: order >= 0 ? wanted.pin : undefined }
       const keys = pair.stored && pair.wanted ? differingKeys(pair.stored, pair.wanted) : []
-      if (order !== 0 || keys.length > 0) found.push({ ...pair, keys })
-      if (found.length === AT_ONCE) {
+      if (order !== 0 || keys.length > 0) {
+        found.push({ ...pair, keys })
+        text += textLength(pair.stored) + textLength(pair.wanted)
+      }
+      if (found.length === BATCH_MAX || text >= BATCH_TEXT_MAX) {
         yield found
         found = []
+        text = 0
       }
       if (order <= 0) await stored.next()
       if (order >= 0) await wanted.next()
