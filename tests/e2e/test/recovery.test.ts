@@ -68,7 +68,7 @@ describe('after the worst', () => {
     for (const peer of peers) peer.start()
     await Promise.all(peers.map((peer) => peer.ready()))
     await within(10_000, peers, async () => {
-      for (const { log } of peers) expect(log).toMatch(/had different pins behind log entry.*two-histories/)
+      for (const { log } of peers) expect(log).toMatch(/had different pins behind log entry.*split-brain/)
     })
   })
 

@@ -24,7 +24,10 @@ export interface PinsetComparisonDeps {
     voters(): readonly PeerId[]
     onDiverged(divergence: PinsetDivergence): void
   }
-  readonly raft?: { status(): Pick<RaftStatus, 'term' | 'leader' | 'lastTerm'> }
+  readonly raft?: {
+    status(): Pick<RaftStatus, 'term' | 'leader' | 'lastTerm'>
+    termAt?(index: number): number | undefined
+  }
   readonly remote: Pick<RemotePeers, 'comparePinset'>
   readonly state: Pick<PinState, 'appliedIndex' | 'digestAt'>
   readonly clock: Clock
@@ -38,6 +41,18 @@ const DIFFERING_INTERVAL_MS = 5_000
 const FORGOTTEN_MS = 3 * INTERVAL_MS
 /** No more differences than this are remembered, since any peer with the secret can ask. */
 const DIFFERENCES_MAX = 100
+
+const indexOf = ({ index, entry }: PinsetPoint): number => entry?.index ?? index
+
+/**
+ * Whether two peers have the same pins after one log entry; undefined if that cannot be told. A crash loses the earlier
+ * digests, but an applied entry with two different terms also proves that the logs have diverged.
+ */
+function agrees(a: PinsetPoint, b: PinsetPoint): boolean | undefined {
+  if (indexOf(a) !== indexOf(b)) return undefined
+  if (a.index > 0 && b.index > 0) return a.digest === b.digest
+  return a.entry && b.entry && a.entry.term !== b.entry.term ? false : undefined
+}
 
 interface Found extends PinsetDifference {
   readonly alert: Alert
@@ -125,14 +140,18 @@ export class PinsetComparison implements Startable {
     const wasKnown = this.#found.has(from)
     const differs = this.#judge(from, theirs, this.#deps.clock.monotonic())
     if (differs && !wasKnown && this.#isStarted && this.#deps.members().includes(from)) this.#loop.trigger()
-    const point = this.#pointAt(Math.min(theirs.index, this.#deps.state.appliedIndex()))
+    const point = this.#pointAt(Math.min(indexOf(theirs), this.#deps.state.appliedIndex()))
     const status = this.#deps.raft?.status()
     return status?.leader === undefined ? point : { ...point, ledTerm: status.term }
   }
 
   #pointAt(index: number): PinsetPoint {
     const digest = this.#deps.state.digestAt(index)
-    return digest === undefined ? { index: 0, digest: '' } : { index, digest }
+    const term = index === 0 ? undefined : this.#deps.raft?.termAt?.(index)
+    return {
+      ...(digest === undefined ? { index: 0, digest: '' } : { index, digest }),
+      ...(term !== undefined && { entry: { index, term } }),
+    }
   }
 
   async #askMembers(signal: AbortSignal): Promise<void> {
@@ -150,8 +169,8 @@ export class PinsetComparison implements Startable {
       if (ledTerm < lastTerm && (index === 0 || state.digestAt(index) === undefined)) rolledBack.add(peer)
       if (!this.#judge(peer, theirs)) return undefined
       // A peer that is behind cannot compare our latest digest. So it is told an earlier one.
-      if (theirs.index < ours.index) await remote.comparePinset(peer, this.#pointAt(theirs.index), options)
-      return theirs.index
+      if (indexOf(theirs) < indexOf(ours)) await remote.comparePinset(peer, this.#pointAt(indexOf(theirs)), options)
+      return indexOf(theirs)
     }
     const others = members().filter((peer) => peer !== self)
     const voters = majority?.voters() ?? []
@@ -179,24 +198,31 @@ export class PinsetComparison implements Startable {
   async #findMajority(differing: ReadonlyMap<PeerId, number>, voters: number, signal: AbortSignal): Promise<void> {
     const { remote, majority, clock } = this.#deps
     const ours = this.#pointAt(Math.min(...differing.values()))
-    if (ours.index === 0) return
-    const byDigest = new Map<string, readonly PeerId[]>()
+    const index = indexOf(ours)
+    if (index === 0) return
+    const groups = new Map<string, readonly PeerId[]>()
     const ask = (peer: PeerId, options: { signal: AbortSignal }) => remote.comparePinset(peer, ours, options)
     for await (const answer of askAll([...differing.keys()], ask, { clock, signal })) {
-      if (!('value' in answer) || answer.value.index !== ours.index || answer.value.digest === ours.digest) continue
-      const agreeing = [...(byDigest.get(answer.value.digest) ?? []), answer.peer].sort()
-      byDigest.set(answer.value.digest, agreeing)
-      if (agreeing.length > voters / 2) return majority?.onDiverged({ index: ours.index, majority: agreeing })
+      if (!('value' in answer) || agrees(ours, answer.value) !== false) continue
+      // After a crash some peers know only the term of the entry, so peers are grouped by both.
+      const { digest, entry } = answer.value
+      for (const key of [digest, entry && entry.term !== ours.entry?.term && `term ${entry.term}`]) {
+        if (!key) continue
+        const agreeing = [...(groups.get(key) ?? []), answer.peer].sort()
+        groups.set(key, agreeing)
+        if (agreeing.length > voters / 2) return majority?.onDiverged({ index, majority: agreeing })
+      }
     }
   }
 
   /** Whether the digest of another peer shows that it has other pins. */
-  #judge(peer: PeerId, { index, digest }: PinsetPoint, askedAt?: number): boolean {
+  #judge(peer: PeerId, theirs: PinsetPoint, askedAt?: number): boolean {
     const { self, state, clock, logger } = this.#deps
-    const ours = index === 0 ? undefined : state.digestAt(index)
-    if (ours === undefined) return false
+    const index = indexOf(theirs)
+    const isSame = index === 0 || index > state.appliedIndex() ? undefined : agrees(this.#pointAt(index), theirs)
+    if (isSame === undefined) return false
     const known = this.#found.get(peer)
-    if (ours === digest) {
+    if (isSame) {
       this.#admitted.add(peer)
       if (this.#found.delete(peer)) logger.info('the pinset of a peer is that of this one again', { peer, index })
       return false

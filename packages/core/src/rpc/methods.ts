@@ -37,11 +37,30 @@ export interface PinsetPoint {
   readonly digest: string
   /** In a reply: the raft term, if the peer follows a leader in it or leads. Otherwise 0. */
   readonly ledTerm?: number
+  /** The applied log entry that is meant, also if its digest is unknown. Earlier releases do not send it. */
+  readonly entry?: { readonly index: number; readonly term: number }
 }
 const pinsetPoint: Codec<PinsetPoint> = mapped(
-  struct('ugorji', { index: field('i', uint()), digest: field('d', text()), ledTerm: own('t', uint()) }),
-  ({ ledTerm, ...point }) => (ledTerm === 0 ? point : { ...point, ledTerm }),
-  (point) => ({ ledTerm: 0, ...point }),
+  struct('ugorji', {
+    index: field('i', uint()),
+    digest: field('d', text()),
+    ledTerm: own('t', uint()),
+    entryIndex: own('ei', uint()),
+    entryTerm: own('et', uint()),
+  }),
+  ({ index, digest, ledTerm, entryIndex, entryTerm }): PinsetPoint => ({
+    index,
+    digest,
+    ...(ledTerm > 0 && { ledTerm }),
+    ...(entryIndex > 0 && { entry: { index: entryIndex, term: entryTerm } }),
+  }),
+  ({ index, digest, ledTerm = 0, entry }) => ({
+    index,
+    digest,
+    ledTerm,
+    entryIndex: entry?.index ?? 0,
+    entryTerm: entry?.term ?? 0,
+  }),
 )
 
 /** The argument is an id, a CID, a number, or nothing. */

@@ -91,6 +91,10 @@ export class RaftLog {
     return this.#entries.slice(start, end)
   }
 
+  entriesAfter(index: Index): readonly Entry[] {
+    return this.#entries.slice(Math.max(index - this.#baseIndex, 0))
+  }
+
   append(entry: Entry): void {
     invariant(entry.index === this.lastIndex + 1, 'the log has no holes', { index: entry.index, last: this.lastIndex })
     invariant(entry.term >= this.lastTerm, 'terms never fall along the log', { term: entry.term, last: this.lastTerm })

@@ -10,13 +10,13 @@ import {
 import { onAppend, onHeartbeat, onSnapshot } from './follower.ts'
 import { invariant } from './invariants.ts'
 import { advanceCommit, announce, flushLeader, tickLeader } from './leader.ts'
+import type { RaftLog } from './log.ts'
 import { isWellFormed } from './message-check.ts'
 import { readmitPeers } from './readmission.ts'
 import { changeMembers, propose, read, transfer } from './requests.ts'
 import { onPeerResponse, onUnreachable } from './responses.ts'
 import { isAnswer, RaftState } from './state.ts'
 import type {
-  Entry,
   Index,
   Message,
   PeerProgress,
@@ -105,10 +105,8 @@ export class RaftCore {
     return follows ? Math.max(0, electionTimeout - electionTicks - 1) : 0
   }
 
-  /** The entries after `index` that the log still has, committed or not. */
-  entriesAfter(index: Index): readonly Entry[] {
-    const { log } = this.#state
-    return log.slice(Math.max(index, log.baseIndex) + 1, log.length, Number.POSITIVE_INFINITY)
+  get log(): Pick<RaftLog, 'entriesAfter' | 'termAt'> {
+    return this.#state.log
   }
 
   status(): RaftStatus {

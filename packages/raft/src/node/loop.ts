@@ -156,7 +156,7 @@ export class Loop {
     return this.#ticks.next()
   }
 
-  entriesAfter: RaftCore['entriesAfter'] = (index) => this.#core.entriesAfter(index)
+  readonly log = (): RaftCore['log'] => this.#core.log
 
   status(): RaftStatus {
     if (!this.#ended) this.#ticks.catchUp()

@@ -8,7 +8,16 @@ import {
 } from '@cluster/interface'
 import { keepRunning, silentLogger, systemClock, systemRandom } from '@cluster/runtime'
 import { coreConfig, type RaftConfig, type RaftConfigInput, raftConfig } from '../config.ts'
-import type { ConfChange, Configuration, Entry, Index, NodeId, RaftInitialState, RaftStatus } from '../core/types.ts'
+import type {
+  ConfChange,
+  Configuration,
+  Entry,
+  Index,
+  NodeId,
+  RaftInitialState,
+  RaftStatus,
+  Term,
+} from '../core/types.ts'
 import type { ApplyResult, RaftStorage, RaftTransport, StateMachine } from '../ports.ts'
 import { MemoryStorage } from '../storage/memory-storage.ts'
 import { MemoryNetwork } from '../transport/memory.ts'
@@ -202,7 +211,12 @@ export class RaftNode implements Startable {
 
   /** The entries after `index` that the log still has. They may be uncommitted, so this is for recovery only. */
   entriesAfter(index: Index): readonly Entry[] {
-    return this.#running().entriesAfter(index)
+    return this.#running().log().entriesAfter(index)
+  }
+
+  /** The term of a log entry. Undefined if the log does not have it. */
+  termAt(index: Index): Term | undefined {
+    return this.#running().log().termAt(index)
   }
 
   /** Called after each change of role, leader, term, configuration or applied index. Returns what ends it. */
