@@ -3,31 +3,32 @@ import type { PeerId } from './pin.ts'
 import type { ChangeOptions } from './runtime.ts'
 
 export interface DrainOptions {
-  /** Drains the peer even if too few peers are left for some pins. These pins stay with the peer. */
+  /** Drains the peer even if too few peers remain for some pins. Those pins stay on the peer. */
   readonly isForced?: boolean
-  /** Only reports the plan: `pending` is the number of pins that others would get. */
+  /** Only reports the plan: `pending` is the number of pins that would move. */
   readonly isDryRun?: boolean
 }
 
-/** How operators take peers out of use for a while, and new ones into use. A cluster need not have this. */
+/** Administrative operations: drain, maintenance and rebalancing. Optional for implementations. */
 export interface AdminApi {
   /**
-   * Gives the pins of a peer to others. It stays a member and gets no new ones, until `peerUndrain`. Ends when others hold
-   * them; after an interruption the next call goes on. Throws PEER_NEEDED, unless `isForced`.
+   * Moves a peer's pins to other peers. The peer stays a member but gets no new allocations until `peerUndrain`.
+   * Completes when the other peers hold the pins; if interrupted, the next call resumes. Throws PEER_NEEDED unless
+   * `isForced`.
    */
   peerDrain?(peer: PeerId, options?: DrainOptions & ChangeOptions): AsyncIterable<readonly PeerDrain[]>
   peerUndrain?(peer: PeerId, options?: ChangeOptions): Promise<void>
-  /** For `forMs` the peer may be away: its pins stay with it, and there is no alert. 0 ends the maintenance. */
+  /** Lets the peer be offline for `forMs` without repinning or alerts. 0 ends the maintenance window. */
   peerMaintenance?(peer: PeerId, forMs: number, options?: ChangeOptions): Promise<void>
   /** The peers that are drained or in maintenance. */
   adminStates?(): readonly PeerAdminState[]
   /** @deprecated Use `adminStates`. */
   upkeep?(): readonly PeerAdminState[]
   /**
-   * Moves pins to peers that have few pins for their space. The first item is the plan; with `isDryRun` it is the only
-   * item. After an interruption the next call goes on.
+   * Moves pins to peers that are underloaded relative to their capacity. The first item is the plan; with `isDryRun` it
+   * is the only item. If interrupted, the next call resumes.
    */
   rebalance?(options?: { isDryRun?: boolean; perSecond?: number } & ChangeOptions): AsyncIterable<readonly Rebalance[]>
-  /** No further pins are moved. Moves that have begun are completed. */
+  /** Stops starting new moves. Moves in progress are completed. */
   rebalanceStop?(options?: ChangeOptions): Promise<void>
 }

@@ -1,29 +1,29 @@
 import type { CidText } from './pin.ts'
 
-/** What a backup says about itself in its last line, `{"backup":{…}}`. The lines before it are pins. */
+/** The last line of a backup, `{"backup":{…}}`, with its metadata. All preceding lines are pins. */
 export interface BackupTrailer {
   readonly format: typeof BACKUP_FORMAT
-  /** The identity of the cluster; `null` where Go peers have founded it. */
+  /** The cluster ID; `null` if Go peers bootstrapped the cluster. */
   readonly cluster: string | null
-  /** The log entry up to which the pinset has all changes. */
+  /** The index of the last log entry that the backup includes. */
   readonly index: number
   readonly pins: number
   /** When the backup was made, as RFC 3339. */
   readonly time: string
-  /** SHA-256 of all bytes before this line, in hexadecimal digits. */
+  /** Hex-encoded SHA-256 of all bytes before this line. */
   readonly sha256: string
 }
 
 export const BACKUP_FORMAT = 1
 
-/** Undefined for a line that is a pin. Throws if a newer version has written the backup. */
+/** Parses a trailer. Returns undefined for a pin line. Throws if a newer version wrote the backup. */
 export const backupTrailerOf = (line: unknown): BackupTrailer | undefined => {
   if (typeof line !== 'object' || line === null || !('backup' in line)) return undefined
-  const facts = line.backup as Partial<Record<keyof BackupTrailer, unknown>> | null // each key is checked below
-  const { format, cluster, index, pins, time, sha256 } = facts ?? {}
+  const trailer = line.backup as Partial<Record<keyof BackupTrailer, unknown>> | null // each key is checked below
+  const { format, cluster, index, pins, time, sha256 } = trailer ?? {}
   if (typeof format === 'number' && format > BACKUP_FORMAT)
     throw new TypeError(
-      `it has format ${format}, and this version reads ${BACKUP_FORMAT}: use the version that wrote it`,
+      `unsupported format ${format} (this version reads format ${BACKUP_FORMAT}): use the version that wrote it`,
     )
   if (
     format !== BACKUP_FORMAT ||
@@ -33,25 +33,25 @@ export const backupTrailerOf = (line: unknown): BackupTrailer | undefined => {
     typeof time !== 'string' ||
     typeof sha256 !== 'string'
   )
-    throw new TypeError('its last line is not that of a backup')
+    throw new TypeError('the last line is not a valid backup trailer')
   return { format, cluster, index, pins, time, sha256 }
 }
 
 export interface BulkOptions {
   /** Only reports the planned changes. */
   readonly isDryRun?: boolean
-  /** Frees the content of removed pins at once, without the grace period. */
+  /** Releases the content of removed pins immediately, skipping the grace period. */
   readonly purges?: boolean
-  /** Changes nothing if the plan has more removals, for example more than a user has confirmed. */
+  /** Changes nothing if the plan has more removals than this, for example more than the user confirmed. */
   readonly maxRemovals?: number | undefined
 }
 
 export interface RestoreOptions extends BulkOptions {
-  /** Unpins the pins that are not in the backup. Otherwise they stay. */
+  /** Unpins the pins that are not in the backup. By default they are kept. */
   readonly removesOthers?: boolean
-  /** Replaces the minimum replication factor of the pins of the backup, except -1. */
+  /** Overrides the minimum replication factor of the restored pins, except where it is -1. */
   readonly replicationMin?: number | undefined
-  /** Replaces the maximum replication factor of the pins of the backup, except -1. */
+  /** Overrides the maximum replication factor of the restored pins, except where it is -1. */
   readonly replicationMax?: number | undefined
 }
 
@@ -62,11 +62,12 @@ export interface RestoredPin {
   /** `keep`: nothing is done, because the pin is not in the backup or has expired. */
   readonly change: 'add' | 'change' | 'remove' | 'keep'
   /**
-   * For a change the keys that differ, separated by commas. `expired` for a pin that has expired, and `no undo` for
-   * a removal that the leader cannot record, or `no grace period` if its peers cannot hold its content. Otherwise empty.
+   * Details. For a change: the comma-separated keys that differ. For an expired pin: `expired`. For a removal: `no
+   * undo` if the leader cannot record it, or `no grace period` if the pin's peers cannot retain the content. Otherwise
+   * empty.
    */
   readonly what: string
-  /** Why the change has failed. Empty if it has succeeded. */
+  /** Why the change failed. Empty on success. */
   readonly error: string
   /** The id for `undo`. Missing until the operation has unpinned or overwritten a pin, and with a Go leader. */
   readonly operation?: string

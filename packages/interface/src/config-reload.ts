@@ -1,21 +1,21 @@
 /** A setting of a peer, with the value that is in effect. */
 export interface ConfigValue {
-  /** A key of service.json, as `cluster.replication_factor_min`. */
+  /** A key of service.json, such as `cluster.replication_factor_min`. */
   readonly key: string
-  /** The value as JSON, since it may be of any type. For a secret, this only says that it is set. */
+  /** The value as JSON, since it may be of any type. For a secret, only indicates that it is set. */
   readonly value: string
-  /** Where the value comes from: a file, a variable or a flag, or `default`. */
+  /** The source of the value: a file, an environment variable, a flag, or `default`. */
   readonly origin: string
 }
 
 export interface ConfigChange {
-  /** A key of service.json, as `cluster.replication_factor_min`. */
+  /** A key of service.json, such as `cluster.replication_factor_min`. */
   readonly key: string
-  /** Describes the change. A secret value is left out. */
+  /** Describes the change. Secret values are omitted. */
   readonly what: string
 }
 
-/** The result of reading service.json again while the peer runs. */
+/** The result of reloading service.json while the peer is running. */
 export interface ConfigReload {
   /** The changes that are in effect now. */
   readonly changed: readonly ConfigChange[]

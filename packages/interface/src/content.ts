@@ -1,16 +1,16 @@
 import type { CidText } from './pin.ts'
 
-/** A file or folder, as a folder or a path names it. */
+/** A UnixFS file or directory, as listed in a directory or resolved from a path. */
 export interface ContentEntry {
   readonly name: string
   readonly cid: CidText
-  /** The bytes of a file. For a folder, the bytes that everything below it takes in IPFS. */
+  /** The file size in bytes. For a directory, the cumulative size of its DAG. */
   readonly size: bigint
   readonly isFolder: boolean
 }
 
 /** A file that can be read. */
 export interface ContentFile extends ContentEntry {
-  /** The content, from the beginning. Blocks that are not here are fetched from others. */
+  /** Streams the content from the start. Blocks that are not stored locally are fetched from the network. */
   read(): AsyncIterable<Uint8Array>
 }

@@ -25,7 +25,7 @@ export {
 export {
   /** @deprecated Use `diagnoseJsonError`. */
   diagnoseJsonError as faultOfJson,
-} from './json-fault.ts'
+} from './json-error.ts'
 export {
   /** @deprecated Use `logListenAddresses`. */
   logListenAddresses as tellListening,

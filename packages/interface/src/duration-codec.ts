@@ -1,7 +1,7 @@
 import * as z from 'zod'
 import { formatGoDuration, parseGoDuration } from './duration.ts'
 
-/** A duration of a configuration file: text as in Go on disk, milliseconds in the program, never negative. */
+/** A non-negative duration in a configuration file: a Go duration string on disk, milliseconds in memory. */
 export const goDuration = z
   .codec(z.string(), z.number().nonnegative(), {
     decode: (text, ctx) => {

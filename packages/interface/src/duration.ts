@@ -10,10 +10,13 @@ const UNITS: Readonly<Record<string, number>> = {
   h: 3_600e9,
 }
 const PART = /(\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h)/gy
-/** Go keeps durations in an int64 of nanoseconds. */
+/** Go stores durations as int64 nanoseconds. */
 const MAX_NANOS = 2 ** 63
 
-/** Reads a Go duration (`1h2m3.5s`, `-200ms`, `0`) as milliseconds, exact to a nanosecond. Undefined if it is not valid. */
+/**
+ * Parses a Go duration (`1h2m3.5s`, `-200ms`, `0`) into milliseconds, with nanosecond precision. Returns undefined if
+ * it is invalid.
+ */
 export const parseGoDuration = (text: string): number | undefined => {
   const sign = text.startsWith('-') ? -1 : 1
   const body = /^[+-]/.test(text) ? text.slice(1) : text
@@ -30,7 +33,7 @@ export const parseGoDuration = (text: string): number | undefined => {
 
 const decimal = (nanos: number, unit: number): string => (nanos / unit).toFixed(9).replace(/0+$/, '').replace(/\.$/, '')
 
-/** The text that Go's `Duration.String` gives: `2m0s`, `1h2m3.5s`, `200ms`, `0s`. */
+/** Formats like Go's `Duration.String`: `2m0s`, `1h2m3.5s`, `200ms`, `0s`. */
 export const formatGoDuration = (ms: number): string => {
   const nanos = Math.round(Math.abs(ms) * 1e6)
   const sign = ms < 0 && nanos > 0 ? '-' : ''

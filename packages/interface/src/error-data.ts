@@ -3,9 +3,9 @@ import * as z from 'zod'
 const none = z.object({})
 
 /**
- * The data of each error. It is in a file of its own, apart from the texts, because it needs zod: loading that takes
- * longer than a whole command of ipfs-cluster-ctl. Only code that receives errors from other peers needs it at run
- * time.
+ * Schemas for the data of each error. They are kept apart from the messages because they need zod, which takes longer
+ * to load than a whole ipfs-cluster-ctl command takes to run. Only code that receives errors from other peers needs
+ * them at run time.
  */
 export const ERROR_DATA = {
   NOT_LEADER: z.object({ leader: z.string().optional() }),

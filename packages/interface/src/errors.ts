@@ -4,14 +4,14 @@ import type { ERROR_DATA } from './error-data.ts'
 export type ErrorCode = keyof typeof ERROR_DATA
 export type ErrorData<C extends ErrorCode> = z.infer<(typeof ERROR_DATA)[C]>
 
-/** The text is built from the error's data, so that the two cannot disagree. */
+/** The message is built from the error's data, so the two cannot disagree. */
 type ErrorTable = {
   readonly [C in ErrorCode]: { readonly text: (data: ErrorData<C>) => string; readonly fix: string }
 }
 
 /**
- * Every expected failure: a code to compare, typed data, the text for people, and what to do about it.
- * Texts marked "wire" are compared by Go peers and clients, and must not change (docs/go/rpc.md#headers).
+ * Every expected failure, with a stable code, typed data, a human-readable message and a suggested fix. Go peers and
+ * clients match on the messages marked "wire", so those must not change (docs/go/rpc.md#headers).
  */
 export const ERRORS: ErrorTable = {
   // Consensus
@@ -21,32 +21,32 @@ export const ERRORS: ErrorTable = {
   },
   NO_LEADER: {
     text: ({ waitedMs, missing }) =>
-      `timed out waiting for leader: no majority within ${waitedMs} ms${missing.length ? `; not reachable: ${missing.join(', ')}` : ''}`,
+      `timed out waiting for leader: no quorum within ${waitedMs} ms${missing.length ? `; unreachable: ${missing.join(', ')}` : ''}`,
     fix: 'start the missing peers, or check the addresses in their peerstore files',
   },
   NO_CONSISTENT_READ: {
-    text: ({ leader }) => `the leader ${leader} does not take part in consistent reads`,
-    fix: 'read without `consistent`, or let a TypeScript peer lead: Go peers know no such reads',
+    text: ({ leader }) => `the leader ${leader} does not support consistent reads`,
+    fix: 'read without `consistent`, or make a TypeScript peer the leader: Go peers do not support consistent reads',
   },
   PROPOSAL_DROPPED: {
     text: () => 'the write was dropped before it was replicated',
-    fix: 'send it again',
+    fix: 'retry the write',
   },
   UNKNOWN_OUTCOME: {
-    text: () => 'the leader changed while the write was on its way: it may or may not have happened',
-    fix: 'read the pin, then send the write again: pinning twice is harmless',
+    text: () => 'the leader changed while the write was in flight: it may or may not have been committed',
+    fix: 'check the pin, then retry the write: pinning is idempotent',
   },
   BUSY: {
     text: ({ queue, limit }) => `the ${queue} queue is full (${limit} entries)`,
-    fix: 'wait and send the request again',
+    fix: 'wait, then retry the request',
   },
   CATCHING_UP: {
     text: ({ applied, target }) => `catching up: ${applied} of ${target} log entries applied`,
-    fix: 'ask another peer, or wait until this one is ready',
+    fix: 'use another peer, or wait until this one is ready',
   },
   MEMBERSHIP_CHANGE_PENDING: {
-    text: () => 'another change of the peerset is still under way',
-    fix: 'wait until it is done and send the request again',
+    text: () => 'another peerset change is still in progress',
+    fix: 'wait for it to finish, then retry the request',
   },
   LAST_PEER: {
     text: () => 'cannot remove ourselves from a 1-peer cluster', // wire
@@ -54,8 +54,8 @@ export const ERRORS: ErrorTable = {
   },
   PEER_NEEDED: {
     text: ({ peer, pins, cid, why }) =>
-      `${peer} is needed: without it, ${pins} ${pins === 1 ? 'pin' : 'pins'} would have fewer copies than their minimum. ${cid}: ${why}`,
-    fix: 'add a peer or lower the replication of these pins; `--force` of the command does it all the same',
+      `${peer} is needed: without it, ${pins} ${pins === 1 ? 'pin' : 'pins'} would fall below the minimum replication factor. ${cid}: ${why}`,
+    fix: 'add a peer or lower the replication factor of these pins, or use `--force` to proceed anyway',
   },
   QUORUM_NEEDED: {
     text: ({ peer, voters, unreachable }) =>
@@ -65,11 +65,11 @@ export const ERRORS: ErrorTable = {
   },
   CANCELLED: {
     text: ({ what }) => `${what} was cancelled by another command`,
-    fix: 'run the command again if it is still wanted',
+    fix: 'run the command again if it is still needed',
   },
   STARTING: {
-    text: () => 'it is still starting, or waits to join a cluster itself',
-    fix: 'wait, or ask a member',
+    text: () => 'the peer is still starting, or is itself waiting to join a cluster',
+    fix: 'wait, or use a peer that is already a member',
   },
   STOPPED: {
     text: () => 'the peer is shutting down',
@@ -82,12 +82,12 @@ export const ERRORS: ErrorTable = {
     fix: 'check the CID',
   },
   OPERATION_NOT_FOUND: {
-    text: ({ operation }) => `the history has no operation ${operation}`,
+    text: ({ operation }) => `operation ${operation} was not found in the history`,
     fix: '`ipfs-cluster-ctl history` lists the operations; older ones are dropped after `history_retention`',
   },
   HISTORY_INCOMPLETE: {
     text: ({ why }) => `the history is incomplete: ${why}`,
-    fix: 'ask another peer with --host, or restore a backup',
+    fix: 'query another peer with --host, or restore a backup',
   },
   TOO_MANY_REMOVALS: {
     text: ({ removals, max }) => `nothing was changed: the plan removes ${removals} pins, and the maximum is ${max}`,
@@ -95,7 +95,7 @@ export const ERRORS: ErrorTable = {
   },
   PIN_INVALID: {
     text: ({ why }) => why,
-    fix: 'correct it, and try again',
+    fix: 'correct the pin options and try again',
   },
   FOLLOWER_MODE: {
     text: () => 'this peer is configured to be in follower mode. Write operations are disabled', // wire
@@ -105,29 +105,29 @@ export const ERRORS: ErrorTable = {
     text: ({ needed, wanted, available, refused }) =>
       `not enough peers to allocate CID. Needed at least: ${needed}. Wanted at most: ${wanted}. Available candidates: ${available}.` +
       (refused.length ? ` Refused: ${refused.map((r) => `${r.peer} (${r.why})`).join(', ')}.` : ''),
-    fix: 'lower the replication factor, or bring the refused peers back',
+    fix: 'lower the replication factor, or make the refused peers available again',
   },
   UNAUTHORIZED: {
     text: () => 'unauthorized', // wire
-    fix: 'send a user and password of basic_auth_credentials, or a token made for one',
+    fix: 'send a username and password from basic_auth_credentials, or a token issued to one of those users',
   },
   FOREIGN_PAGE: {
-    text: ({ origin, allow }) => `a web page of ${origin} may change nothing here, unless ${allow}`,
-    fix: 'if you trust that page, allow it. Programs are not concerned: they name no page',
+    text: ({ origin, allow }) => `cross-origin writes from ${origin} are not allowed unless ${allow}`,
+    fix: 'allow the origin if you trust it. Only browsers are affected: other clients send no Origin header',
   },
   BAD_REQUEST: {
     text: ({ why }) => why,
-    fix: 'correct it, and try again',
+    fix: 'correct the input and try again',
   },
 
   // Peers and network
   PEER_UNREACHABLE: {
     text: ({ peer, attempts }) =>
       `cannot reach ${peer}: ${attempts.length ? attempts.map((a) => `${a.address}: ${a.error}`).join('; ') : 'no address is known'}`,
-    fix: 'check that the peer runs, its address, and that both have the same secret',
+    fix: 'check that the peer is running, that its address is correct, and that both peers have the same secret',
   },
   SECRET_MISMATCH: {
-    text: ({ ours, theirs }) => `the secrets differ: ours is ${ours}, theirs ${theirs}`,
+    text: ({ ours, theirs }) => `the secrets differ: ours is ${ours}, theirs is ${theirs}`,
     fix: 'copy cluster.secret from the service.json of one peer to all others (`doctor` prints the fingerprint of each)',
   },
   NOT_A_MEMBER: {
@@ -135,45 +135,45 @@ export const ERRORS: ErrorTable = {
     fix: 'add it with `daemon --bootstrap`',
   },
   JOIN_REFUSED: {
-    text: ({ address, why }) => `${address} did not let this peer join: ${why}`,
-    fix: 'start it again with --bootstrap when the cause is gone; nothing of its state was changed',
+    text: ({ address, why }) => `${address} rejected the join request: ${why}`,
+    fix: 'fix the cause, then restart this peer with --bootstrap; its state is unchanged',
   },
   JOIN_INTENT: {
     text: ({ addresses }) =>
-      `this peer was told to join the cluster at ${addresses.join(', ')} and has not been let in yet: it does not start a cluster of its own`,
-    fix: 'start it with --bootstrap and an address that answers; to give the join up and go on with the state that is here, remove the file raft.join beside the raft folder',
+      `this peer has not finished joining the cluster at ${addresses.join(', ')}, so it will not start a new cluster`,
+    fix: 'start it with --bootstrap and the address of a reachable member; to abandon the join and keep the local state, delete the file raft.join next to the raft directory',
   },
   REMOVED: {
     text: () =>
-      'this peer was removed from its cluster, or left it: it does not start a cluster of its own. Its old state is kept',
-    fix: 'start it with --bootstrap and the address of a member to join again; to begin anew, without any pins, run `state cleanup` first',
+      'this peer was removed from its cluster, or left it, so it will not start a new cluster. Its old state is kept',
+    fix: 'start it with --bootstrap and the address of a member to rejoin; to start a new, empty cluster, run `state cleanup` first',
   },
   LOG_MISSING: {
     text: ({ peers, address, doAnswer }) =>
       doAnswer
-        ? `this peer has no log, and the cluster of ${peers.join(', ')} runs without it: it starts no cluster of its own beside that. To join: daemon --bootstrap ${address}`
-        : `this peer has no log, but knows ${peers.join(', ')}, of whom not all answer: it may have lost the log of a cluster with them, and starts none of its own`,
-    fix: 'start the others, or join with --bootstrap and the address of a member; to begin a new cluster all the same, without any pins, run `state cleanup` first',
+        ? `this peer has no raft log, and the cluster of ${peers.join(', ')} is running without it, so it will not start a second cluster. To join: daemon --bootstrap ${address}`
+        : `this peer has no raft log, and not all of its known peers (${peers.join(', ')}) are reachable: it may have lost the log of a cluster shared with them, so it will not start a new cluster`,
+    fix: 'start the other peers, or join with --bootstrap and the address of a member; to start a new, empty cluster anyway, run `state cleanup` first',
   },
   PEERSET_MISMATCH: {
     text: ({ peer, onlyHere, onlyThere, isListed, address }) =>
-      `${peer} knows another peerset: only here ${onlyHere.join(', ') || 'nobody'}; only there ${onlyThere.join(', ') || 'nobody'}` +
+      `${peer} has a different peerset (listed only here: ${onlyHere.join(', ') || 'none'}; listed only there: ${onlyThere.join(', ') || 'none'})` +
       (isListed
         ? ''
-        : `. It does not list this peer; if its cluster runs already, join it: daemon --bootstrap ${address}`),
-    fix: 'make init_peerset the same on all peers, or join the cluster that runs with --bootstrap',
+        : `. It does not list this peer; if its cluster is already running, join it: daemon --bootstrap ${address}`),
+    fix: 'make init_peerset the same on all peers, or join the running cluster with --bootstrap',
   },
   RPC_NOT_AUTHORIZED: {
     text: ({ method }) => `client does not have permissions to call ${method}`, // wire
     fix: 'call it from a member of the cluster',
   },
   RPC_LOST: {
-    text: ({ peer, method, why }) => `no answer from ${peer} to ${method}: ${why}`,
-    fix: 'it may or may not have happened: look, then ask again',
+    text: ({ peer, method, why }) => `no response from ${peer} to ${method}: ${why}`,
+    fix: 'the request may or may not have taken effect: check, then retry',
   },
   RPC_FAILED: {
     text: ({ why }) => why,
-    fix: 'see the error text of the remote peer',
+    fix: 'see the error message from the remote peer',
   },
 
   // IPFS
@@ -183,52 +183,54 @@ export const ERRORS: ErrorTable = {
   },
   IPFS_FAILED: {
     text: ({ why }) => why,
-    fix: 'mend what IPFS names, and try again',
+    fix: 'fix the problem that IPFS reports and try again',
   },
   IPFS_NO_PROGRESS: {
-    text: ({ cid, afterMs }) => `no block of ${cid} arrived for ${afterMs} ms: nobody seems to have the content`,
-    fix: 'connect the IPFS daemon to a peer that has it (see --origins), or raise pin_timeout',
+    text: ({ cid, afterMs }) =>
+      `no block of ${cid} arrived for ${afterMs} ms: no reachable IPFS node seems to have the content`,
+    fix: 'connect the IPFS daemon to a node that has the content (see --origins), or raise pin_timeout',
   },
   IPFS_NO_SPACE: {
     text: ({ cid, why }) => `no space left for ${cid}: ${why}`,
-    fix: 'the pin moves to a peer with room. If there is none, free disk space, raise the storage limit or add a peer',
+    fix: 'the pin will be reallocated to a peer with free space. If there is none, free disk space, raise the storage limit or add a peer',
   },
   NO_IPFS_DAEMON: {
     text: () =>
-      'no IPFS daemon is behind this proxy, since the IPFS of this peer is embedded: only pin/add, pin/rm, pin/ls, pin/update, add, repo/stat and repo/gc are answered',
-    fix: 'ask for those, or configure ipfs_connector.ipfshttp with a daemon',
+      'this peer uses the embedded IPFS node, so there is no daemon to proxy to: only pin/add, pin/rm, pin/ls, pin/update, add, repo/stat and repo/gc are supported',
+    fix: 'use one of those endpoints, or configure ipfs_connector.ipfshttp with a daemon',
   },
   SHARDS_UNKNOWN: {
     text: ({ root, why }) =>
-      `nothing was unpinned: other sharded content, ${root}, may need the same shards, and its Cluster DAG cannot be read: ${why}`,
-    fix: 'see that IPFS runs. If that Cluster DAG is lost, add the other content again, or unpin it first',
+      `nothing was unpinned: other sharded content (${root}) may share these shards, and its Cluster DAG cannot be read: ${why}`,
+    fix: 'check that IPFS is running. If that Cluster DAG is lost, add the other content again, or unpin it first',
   },
   CONTENT_NOT_HERE: {
-    text: ({ cid }) => `this IPFS does not have all of ${cid}`,
-    fix: 'nothing: it is fetched when its turn comes; `pin explain` says how far it is',
+    text: ({ cid }) => `the local IPFS node does not have all blocks of ${cid}`,
+    fix: 'no action needed: the content is queued for fetching; `pin explain` shows the progress',
   },
   CONTENT_DAMAGED: {
     text: ({ cid, blocks, why }) =>
-      `IPFS of this peer has lost ${blocks} ${blocks === 1 ? 'block' : 'blocks'} of ${cid}: ${why}`,
-    fix: 'check its disk. The blocks are fetched as soon as another peer has them: bring back one that has, or add the content again',
+      `this peer's IPFS node has lost ${blocks} ${blocks === 1 ? 'block' : 'blocks'} of ${cid}: ${why}`,
+    fix: 'check the disk. The blocks are refetched as soon as another peer has them: start a peer that holds the content, or add the content again',
   },
   PINNED_BY_USER: {
-    text: ({ cid }) => `a user has pinned ${cid} recursively in this IPFS, which has no direct pin beside that`,
-    fix: 'nothing: the content is held. To have a direct pin in its place, run `ipfs pin rm`',
+    text: ({ cid }) =>
+      `a user has pinned ${cid} recursively in the local IPFS node, so it cannot also be pinned directly`,
+    fix: 'no action needed: the content is pinned. To replace the pin with a direct one, run `ipfs pin rm`',
   },
   GC_MUST_WAIT: {
-    text: ({ why }) => `no garbage was collected, since content that is not pinned yet would go with it: ${why}`,
-    fix: 'run `ipfs-cluster-ctl ipfs gc` again when that is over',
+    text: ({ why }) => `garbage collection was skipped because it would delete content that is not pinned yet: ${why}`,
+    fix: 'run `ipfs-cluster-ctl ipfs gc` again when that has finished',
   },
   COPIES_PENDING: {
-    text: ({ held, needed }) => `kept until others hold it: pinned by ${held} of ${needed} peers that it was given to`,
-    fix: 'nothing: it is dropped when the others have it; `pin explain` on them says why they do not',
+    text: ({ held, needed }) => `replica kept until the allocated peers hold the pin: pinned on ${held} of ${needed}`,
+    fix: 'no action needed: the replica is removed once the allocated peers have pinned it; `pin explain` shows why they have not',
   },
 
   // Files, configuration, disk
   CONFIG_INVALID: {
     text: ({ file, problems }) => `${file}: ${problems.join('; ')}`,
-    fix: 'correct it; `ipfs-cluster-service doctor` checks all of it',
+    fix: 'correct the configuration; `ipfs-cluster-service doctor` checks all settings',
   },
   CONFIG_MISSING: {
     text: ({ file }) => `open ${file}: no such file or directory`,
@@ -236,54 +238,55 @@ export const ERRORS: ErrorTable = {
   },
   CONFIG_UNREACHABLE: {
     text: ({ url, why }) => `could not fetch configuration from source: ${url}: ${why}`,
-    fix: 'check the network and the server behind `source` in service.json, then try again',
+    fix: 'check the network and the server named by `source` in service.json, then try again',
   },
   LOCKED: {
-    text: ({ folder, pid }) => `another process${pid ? ` (${pid})` : ''} already uses ${folder}`,
-    fix: 'stop it first, or give this peer a folder of its own with --config',
+    text: ({ folder, pid }) => `another process${pid ? ` (${pid})` : ''} is already using ${folder}`,
+    fix: 'stop that process, or give this peer its own directory with --config',
   },
   IDENTITY_IN_USE: {
-    text: ({ peer, place }) => `another process runs with the identity of this peer, ${peer}: at ${place}`,
-    fix: 'keep one of them. For a further peer run `ipfs-cluster-service init` in a new folder; a copied folder brings its identity along',
+    text: ({ peer, place }) => `another process is running with this peer's identity (${peer}) at ${place}`,
+    fix: 'stop one of the two. To add a peer, run `ipfs-cluster-service init` in a new directory; copying a directory also copies the identity',
   },
   PORT_IN_USE: {
     text: ({ address, what }) => `${what}: ${address} is already in use`,
     fix: 'stop the program that uses it, or change the address in service.json',
   },
   DATA_DAMAGED: {
-    text: ({ file, offset, why }) => `${file} is damaged at byte ${offset}: ${why}`,
-    fix: 'have the other peers remove this one (`ipfs-cluster-ctl peers rm`), run `state cleanup` here, which keeps what is there under another name, and join again with --bootstrap. If there are no others, save the pins with `state export --damaged`, and import them after the cleanup',
+    text: ({ file, offset, why }) => `${file} is corrupt at byte ${offset}: ${why}`,
+    fix: 'remove this peer from the cluster (`ipfs-cluster-ctl peers rm` on another peer), run `state cleanup` here (the old data is renamed, not deleted), and rejoin with --bootstrap. If this is the only peer, save the pins with `state export --damaged`, and import them after the cleanup',
   },
   BACKUP_DAMAGED: {
-    text: ({ file, why }) => `${file} is no whole backup: ${why}`,
-    fix: 'take another one. Pins that can still be read are added with `ipfs-cluster-ctl pin import`',
+    text: ({ file, why }) => `${file} is not an intact backup: ${why}`,
+    fix: 'use another backup, or salvage the readable pins with `ipfs-cluster-ctl pin import`',
   },
   DISK_FAILED: {
     text: ({ file, why }) => `cannot write ${file}: ${why}`,
-    fix: 'free space or correct the permissions, then start the peer again: nothing acknowledged is lost',
+    fix: 'free space or correct the permissions, then restart the peer; no acknowledged write is lost',
   },
   WRONG_CLUSTER: {
     text: ({ folder, why }) => `${folder} belongs to another cluster: ${why}`,
-    fix: 'use another folder, or run `state cleanup` (the old state is kept, renamed)',
+    fix: 'use another directory, or run `state cleanup` (the old state is renamed, not deleted)',
   },
   TWO_HISTORIES: {
     text: ({ index, leader }) =>
-      `this peer and the cluster that ${leader} leads have different pins since log entry ${index}: both were acknowledged, so neither side is thrown away`,
-    fix: 'bring the pins of this peer over as docs/operations/split-brain.md says: `state export`, `state cleanup`, join, `ipfs-cluster-ctl pin import`',
+      `split brain: the logs of this peer and of the cluster led by ${leader} diverged at entry ${index}. Both sides have acknowledged writes, so neither is discarded`,
+    fix: 'merge the pins of this peer into the cluster as described in docs/operations/split-brain.md: `state export`, `state cleanup`, join, `ipfs-cluster-ctl pin import`',
   },
   NEWER_DATA: {
     text: ({ folder, version, format, known }) =>
       `${folder} was written by version ${version}, in format ${format}; this version reads formats up to ${known}`,
-    fix: 'start that version, or a newer one. To go back, `state restore` the backup that was made before the upgrade (see docs/operations/upgrading.md)',
+    fix: 'run that version or a newer one. To downgrade, `state restore` the backup that was made before the upgrade (see docs/operations/upgrading.md)',
   },
   GO_DATA: {
-    text: ({ folder }) => `${folder} is of a Go peer (raft.db), whose log only Go's program reads`,
-    fix: 'in a cluster with others run `ipfs-cluster-ctl peers rm` for this peer on one of them, then start it with --bootstrap and the address of that one; a peer that is alone is exported with `state export` of Go, then `state cleanup` and `state import` here',
+    text: ({ folder }) =>
+      `${folder} contains the raft log of a Go peer (raft.db), which only the Go implementation can read`,
+    fix: 'remove this peer with `ipfs-cluster-ctl peers rm` on another member, then start it with --bootstrap and the address of that member. If it is the only peer, run `state export` with the Go program, then `state cleanup` and `state import` with this one',
   },
   PINSETS_DIFFER: {
     text: ({ peer, other, index }) =>
-      `${peer} and ${other} had different pins behind log entry ${index}: the cluster has come apart, and has two histories`,
-    fix: 'if one of them was moved to another cluster, run `ipfs-cluster-ctl peers rm` for it in the old one; otherwise lead the cluster back to one, with the pins of both: docs/operations/split-brain.md says how',
+      `split brain: ${peer} and ${other} have different pinsets after log entry ${index}`,
+    fix: 'if one of them was moved to another cluster, run `ipfs-cluster-ctl peers rm` for it in the old cluster; otherwise merge the two pinsets as described in docs/operations/split-brain.md',
   },
   PINSET_DIVERGED: {
     text: ({ index, majority, file }) =>
@@ -295,11 +298,11 @@ export const ERRORS: ErrorTable = {
   },
   INTERNAL: {
     text: ({ why }) => why,
-    fix: 'report it, with the log',
+    fix: 'report this as a bug and include the log',
   },
 }
 
-/** The only error class of expected failures. Compare `code`, never the text. */
+/** The single error class for expected failures. Match on `code`, never on the message. */
 export class ClusterError<C extends ErrorCode = ErrorCode> extends Error {
   readonly code: C
   readonly data: ErrorData<C>
@@ -316,25 +319,28 @@ export class ClusterError<C extends ErrorCode = ErrorCode> extends Error {
   }
 }
 
-/** Compares the name, not the class: a bundled program and the parts that it loads later have a copy of the class each. */
+/**
+ * Compares the name instead of using `instanceof`: a bundled program and its lazily loaded chunks each have their own
+ * copy of the class.
+ */
 export const isClusterError = <C extends ErrorCode = ErrorCode>(err: unknown, code?: C): err is ClusterError<C> =>
   err instanceof Error &&
   err.name === 'ClusterError' &&
   'code' in err &&
   (code === undefined ? Object.hasOwn(ERRORS, String(err.code)) : err.code === code)
 
-/** The text of anything that was thrown. It is never empty for an error. */
+/** The message of any thrown value. Never empty for an `Error`. */
 export const errorText = (err: unknown): string => {
   if (err instanceof Error && err.message !== '') return err.message
-  // Node throws this when a name has several addresses and none can be connected.
+  // Node throws this, without a message, when a hostname has several addresses and all connection attempts fail.
   if (err instanceof AggregateError && err.errors.length > 0)
     return err.errors.map((each) => errorText(each)).join('; ')
   return String(err)
 }
 
-/** Whether this release knows a code that another peer has sent. */
+/** Whether this release knows an error code received from another peer. */
 export const isErrorCode = (code: string): code is ErrorCode => Object.hasOwn(ERRORS, code)
 
-/** Whether it is a ClusterError with one of these codes. */
+/** Whether `err` is a ClusterError with one of these codes. */
 export const isOneOf = (err: unknown, codes: readonly string[]): boolean =>
   isClusterError(err) && codes.includes(err.code)

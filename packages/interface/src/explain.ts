@@ -4,7 +4,7 @@ import type { TrackerStatus } from './status.ts'
 
 /** An operation on a CID in the IPFS daemon. Times are unix milliseconds. */
 export interface OperationExplanation {
-  /** `remote`: unpinning a pin that is allocated to other peers now. */
+  /** `remote`: unpinning a pin that is now allocated to other peers. */
   kind: 'pin' | 'unpin' | 'remote'
   status: TrackerStatus
   attempts: number
@@ -12,20 +12,21 @@ export interface OperationExplanation {
   since: number
   queue: 'priority' | 'normal' | 'unpin' | undefined
   /**
-   * The kind of slot that a pin runs in or waits for: for content that is `local`, that a `member` holds, or that needs a
-   * `search`. `check`: that is being found out. Missing for unpins, and from peers of earlier releases.
+   * The kind of concurrency slot that the pin occupies or waits for: the content is `local`, is held by a `member`, or
+   * needs a network `search`; `check` while that is being determined. Missing for unpins, and from peers running
+   * earlier releases.
    */
   slot?: 'local' | 'check' | 'member' | 'search' | undefined
-  /** How many operations are before it in the queue. */
+  /** Number of operations ahead of this one in the queue. */
   position: number | undefined
   startedAt: number | undefined
-  /** These belong to the attempt that is running, or else to the last one. */
+  /** Progress of the running attempt, or else of the last one. */
   blocks: number | undefined
   bytes: number | undefined
-  /** Blocks a second, from the start of the attempt until now, or until its last block if it has ended. */
+  /** Blocks per second since the attempt started, up to now or, if it has ended, up to its last block. */
   blockRate: number | undefined
   lastProgressAt: number | undefined
-  /** No block has come for a while: no peer of IPFS that has the content was found. */
+  /** No block has arrived recently: no IPFS node with the content was found. */
   stalled: boolean
   lastError: string
   lastErrorCode: ErrorCode | undefined
@@ -33,14 +34,14 @@ export interface OperationExplanation {
   nextTryAt: number | undefined
 }
 
-/** What the tracker of one peer knows of a CID. */
+/** The state of a CID in one peer's pin tracker. */
 export interface TrackerExplanation {
   cid: CidText
   /** Whether the cluster itself pinned the CID in this IPFS daemon, according to its records. */
   ledger: 'started' | 'held' | undefined
-  /** Set while the IPFS daemon does not answer: nothing is pinned or unpinned. */
+  /** Set while the IPFS daemon is unreachable. Pinning and unpinning are suspended. */
   ipfsAway: { error: string; sinceMs: number } | undefined
-  /** Pins wait for a garbage collection to end. */
+  /** Pinning is paused until a garbage collection finishes. */
   paused: boolean
   operation: OperationExplanation | undefined
 }
@@ -55,11 +56,11 @@ export interface PeerExplanation {
   status: TrackerStatus
   error: string
   /**
-   * Whether the pin is in the pinset of that peer. This and the next two are undefined for a Go peer, and for a peer
-   * that does not answer.
+   * Whether the pin is in that peer's pinset. This field and the next two are undefined for Go peers and unreachable
+   * peers.
    */
   inPinset: boolean | undefined
-  /** How the IPFS daemon of that peer pins it: `recursive`, `direct` or `unpinned`; or the error that it gives. */
+  /** The pin status in that peer's IPFS daemon (`recursive`, `direct` or `unpinned`), or the daemon's error. */
   ipfs: string | undefined
   tracker: TrackerExplanation | undefined
   /** The most likely cause of the status. Empty when all is well. */

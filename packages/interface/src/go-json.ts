@@ -3,13 +3,13 @@
  * fast: they also write lists of a million pins.
  */
 
-/** Most texts of the API have none of these characters, and need no escapes. */
+/** Most strings in the API contain none of these characters and need no escaping. */
 const NEEDS_ESCAPE = /[^\x20\x21\x23-\x25\x27-\x3b\x3d\x3f-\x5b\x5d-\x7f]/
 const HTML_OR_LINE_END = /[<>&\u2028\u2029]/g
 const LONE_SURROGATE = /\p{Surrogate}/gu
 
 const escaped = (char: string): string => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
-/** Escapes what Go escapes in JSON, and `JSON.stringify` does not: `<`, `>`, `&`, U+2028 and U+2029. */
+/** Escapes the characters that Go escapes in JSON but `JSON.stringify` does not: `<`, `>`, `&`, U+2028 and U+2029. */
 export const escapeAsGo = (json: string): string => json.replace(HTML_OR_LINE_END, escaped)
 
 /** A JSON string. Unpaired surrogates become U+FFFD. */
@@ -23,7 +23,7 @@ export const jsonList = <T>(items: readonly T[], encode: (item: T) => string): s
 
 export const jsonStrings = (texts: readonly string[]): string => jsonList(texts, jsonString)
 
-/** Compares keys by code points, because Go compares their bytes. JavaScript itself compares UTF-16 units. */
+/** Compares keys by code point to match Go's byte order. JavaScript's own comparison uses UTF-16 code units. */
 const byCodePoint = (a: string, b: string): number => {
   const length = Math.min(a.length, b.length)
   for (let i = 0; i < length; i++) {
@@ -46,7 +46,7 @@ export const jsonMap = <T>(
   let text = ''
   let before: string | undefined
   for (const [key, value] of entries) {
-    // Sort them only if they are not in order, which is rare.
+    // Sort only if the entries are out of order, which is rare.
     if (before !== undefined && byCodePoint(before, key) > 0)
       return jsonMap(
         [...entries].sort(([a], [b]) => byCodePoint(a, b)),
@@ -58,5 +58,5 @@ export const jsonMap = <T>(
   return `{${text}}`
 }
 
-/** A number. Go and JavaScript write the same digits. NaN and infinity are not possible in JSON, and become 0. */
+/** A number, with the same digits as in Go. JSON cannot represent NaN or infinity, so they become 0. */
 export const jsonFloat = (value: number): string => (Number.isFinite(value) ? String(value) : '0')

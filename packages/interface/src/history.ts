@@ -18,7 +18,7 @@ export interface OperationInfo {
 
 export interface HistoryEntry extends OperationInfo {
   readonly change: 'unpin' | 'overwrite'
-  /** The pin as it was before. */
+  /** The pin before the change. */
   readonly pin: Pin
 }
 
@@ -33,14 +33,14 @@ export interface HistoryFilter {
   readonly operation?: string | undefined
 }
 
-/** How many pins of one peer have lost their grace period. With an `error` the peer still holds them. */
+/** The number of pins whose grace period was ended on one peer. If `error` is set, the peer still holds them. */
 export interface Purged {
   readonly peer: PeerId
   readonly pins: number
   readonly error: string
 }
 
-/** `pin` is a request as for `ClusterApi.pin`. */
+/** `pin` is a pin request, as passed to `ClusterApi.pin`. */
 export type BulkChange = { readonly type: 'pin'; readonly pin: Pin } | { readonly type: 'unpin'; readonly cid: CidText }
 
 /** Bulk changes, and the history of unpins and overwrites (docs/operations/undo.md). */
@@ -58,7 +58,7 @@ export interface HistoryApi {
   history?(options?: HistoryFilter & AbortOptions): AsyncIterable<readonly HistoryEntry[]>
   /** The newest `limit` operations (100 by default), newest first. */
   operations?(options?: { readonly limit?: number } & AbortOptions): Promise<readonly OperationSummary[]>
-  /** Brings back the pins that an operation unpinned or overwrote. Removes nothing. Throws OPERATION_NOT_FOUND. */
+  /** Restores the pins that an operation unpinned or overwrote. Removes nothing. Throws OPERATION_NOT_FOUND. */
   undo?(
     operation: string,
     options?: { readonly isDryRun?: boolean } & ChangeOptions,

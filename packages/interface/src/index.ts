@@ -1,6 +1,5 @@
 /**
- * The words of the domain, which all packages share: pins, peers, statuses, the ports between the parts, and the one table of
- * errors.
+ * The domain model shared by all packages: pins, peers, statuses, the ports between components, and the error table.
  *
  * @example
  * ```ts
@@ -60,7 +59,7 @@ export type {
   OperationSummary,
   Purged,
 } from './history.ts'
-export { diagnoseJsonError } from './json-fault.ts'
+export { diagnoseJsonError } from './json-error.ts'
 export { isObject } from './json-object.ts'
 export { isAmong, logListenAddresses, selfDialGater } from './listening.ts'
 export { ObjectReader } from './object-reader.ts'

@@ -1,11 +1,11 @@
-/** The part of libp2p's address manager that gives the addresses which a host tells others. */
+/** The part of libp2p's address manager that lists the addresses a host announces. */
 interface AddressManager<Address extends { type: string; verified: boolean }> {
   getAddressesWithMetadata(): Address[]
 }
 
 /**
- * A service for a libp2p host. With it the host tells others all addresses that it listens on. Without it, libp2p 3
- * does not tell public ones before AutoNAT has confirmed them, and AutoNAT asks unknown hosts on the internet.
+ * A libp2p service that makes the host announce all of its listen addresses. Without it, libp2p 3 withholds public
+ * addresses until AutoNAT confirms them, and AutoNAT contacts unknown hosts on the internet.
  */
 export function logListenAddresses<Address extends { type: string; verified: boolean }>({
   addressManager,
@@ -18,16 +18,15 @@ export function logListenAddresses<Address extends { type: string; verified: boo
   return {}
 }
 
-const placeOf = (address: { toString(): string }): string => address.toString().replace(/\/p2p\/[^/]+$/, '')
+const withoutPeerId = (address: { toString(): string }): string => address.toString().replace(/\/p2p\/[^/]+$/, '')
 
-/** Whether `addresses` has this address. Peer ids at the end are not compared. */
+/** Whether `addresses` contains `address`, ignoring trailing peer IDs. */
 export const isAmong = (addresses: readonly { toString(): string }[], address: { toString(): string }): boolean =>
-  addresses.some((one) => placeOf(one) === placeOf(address))
+  addresses.some((one) => withoutPeerId(one) === withoutPeerId(address))
 
 /**
- * Keeps a libp2p host from dialing its own addresses, which `own` gives. Other peers may announce an address that is
- * also one of this host, such as loopback or the address that every container has. Only this host itself would answer
- * there.
+ * Prevents a libp2p host from dialing its own addresses, as returned by `own`. Other peers may announce an address that
+ * this host also has, such as loopback or an address shared by all containers. Dialing it would only reach this host.
  */
 export const selfDialGater = (own: () => readonly { toString(): string }[]) => ({
   denyDialMultiaddr: (address: { toString(): string }): boolean => isAmong(own(), address),

@@ -1,44 +1,44 @@
-import { diagnoseJsonError } from './json-fault.ts'
+import { diagnoseJsonError } from './json-error.ts'
 import { ObjectScan } from './object-scan.ts'
 import { notUtf8, Utf8Stream } from './text.ts'
 
 const NEWLINE = 10
 /**
- * What can be between objects: white space; the brackets and commas of a JSON array, as Go wrote before 0.11; and the
- * three bytes of the byte order mark that some editors write at the start of a file.
+ * Bytes allowed between objects: whitespace, the brackets and commas of a JSON array (Go's format before 0.11), and the
+ * byte order mark that some editors put at the start of a file.
  */
 const BETWEEN = new Set([9, 10, 13, 32, 44, 91, 93, 0xef, 0xbb, 0xbf])
-/** Signs of a damaged text: wrong bytes are decoded as U+FFFD, and JSON has no zeros. Most objects have neither. */
+/** Signs of corruption: invalid bytes decode to U+FFFD, and JSON never contains NUL. Most objects have neither. */
 const SUSPECT = /[\0\ufffd]/
-/** Bytes. No pin is this large. */
+/** Maximum object size in bytes, far more than any pin needs. */
 const OBJECT_MAX = 16 * 1024 * 1024
 /** A parsed value can take 30 times the memory of its text, so the number of values in an object is limited too. */
 const VALUES_MAX = 256 * 1024
-/** Characters. Locating a syntax error parses the text many times, so it is not done for longer ones. */
+/** Maximum input length for diagnosing a syntax error, since locating it parses the text many times. */
 const DIAGNOSED_MAX = 64 * 1024
 
 /**
- * Reads JSON objects one after the other, with any line breaks. First it tries to parse a whole line. Only if that
- * fails does it search for the end of the object byte by byte, which takes longer than parsing. The work is linear in
- * the input, however it is chunked.
+ * Parses a stream of JSON objects with arbitrary line breaks. The fast path parses a whole line; only if that fails
+ * does it scan byte by byte for the end of the object, which is slower than parsing. The work is linear in the input,
+ * however it is chunked.
  */
 export class ObjectReader {
   readonly #input = new Utf8Stream()
-  /** Starts with `#bytes`, and has room to append. */
+  /** The backing buffer of `#bytes`, with spare capacity for appending. */
   #store: Buffer = Buffer.alloc(0)
   #bytes: Buffer = this.#store
-  /** The search for the end of the object at `#at`. It resumes when more bytes arrive. */
+  /** The scan for the end of the object at `#at`. It resumes when more bytes arrive. */
   #scan: ObjectScan | undefined
   #at = 0
   /** The offset of `#bytes` in the whole input. */
   #base = 0
   #hasLines = true
   #ended = false
-  /** How many lines end before `#at`. */
-  #passed = 0
+  /** Number of line breaks before `#at`. */
+  #linesBefore = 0
 
-  /** The input is no text. `next` throws this. */
-  #fault: unknown
+  /** Set if the input is not text. `next` throws it. */
+  #inputError: unknown
 
   readonly #parse: (text: string) => unknown
 
@@ -46,7 +46,7 @@ export class ObjectReader {
     this.#parse = parse
   }
 
-  /** Where the last object starts, also if it could not be read. */
+  /** The position of the latest object, even if it failed to parse. */
   line = 1
   offset = 0
 
@@ -54,7 +54,7 @@ export class ObjectReader {
     this.#add(() => this.#input.push(chunk))
   }
 
-  /** Call this after the last chunk: then an object without an end is an error. */
+  /** Call this after the last chunk. From then on, an unterminated object is an error. */
   end(): void {
     this.#add(() => this.#input.end())
     this.#ended = true
@@ -65,7 +65,7 @@ export class ObjectReader {
     try {
       chunk = read()
     } catch (err) {
-      this.#fault = err
+      this.#inputError = err
     }
     let length = this.#bytes.length
     if (length + chunk.length > this.#store.length) {
@@ -81,22 +81,22 @@ export class ObjectReader {
   }
 
   /**
-   * The next object; undefined if more bytes are needed. Throws if it is not JSON. The next call then starts after that
-   * line.
+   * Returns the next object, or undefined if more bytes are needed. Throws on invalid JSON; the next call then resumes
+   * after that line.
    */
   next(): unknown {
-    const fault = this.#fault
-    this.#fault = undefined
-    if (fault !== undefined) throw fault
+    const inputError = this.#inputError
+    this.#inputError = undefined
+    if (inputError !== undefined) throw inputError
     this.#skipBetween()
-    this.line = this.#passed + 1
+    this.line = this.#linesBefore + 1
     this.offset = this.#base + this.#at
     return this.#at === this.#bytes.length ? undefined : (this.#readLine() ?? this.#readObject())
   }
 
   #skipBetween(): void {
     for (let byte = this.#bytes[this.#at]; byte !== undefined && BETWEEN.has(byte); byte = this.#bytes[++this.#at]) {
-      if (byte === NEWLINE) this.#passed++
+      if (byte === NEWLINE) this.#linesBefore++
     }
   }
 
@@ -122,11 +122,11 @@ export class ObjectReader {
     const { values } = this.#scan
     this.#scan = undefined
     try {
-      if (stop === undefined && length > OBJECT_MAX) throw new RangeError(`an object of more than ${OBJECT_MAX} bytes`)
-      if (values > VALUES_MAX) throw new RangeError(`an object with more than ${VALUES_MAX} keys and values`)
+      if (stop === undefined && length > OBJECT_MAX) throw new RangeError(`object is larger than ${OBJECT_MAX} bytes`)
+      if (values > VALUES_MAX) throw new RangeError(`object has more than ${VALUES_MAX} keys and values`)
       return parsed(this.#text(stop?.at ?? this.#bytes.length))
     } finally {
-      // An object that was cut off has no end. The lines after its first one may be whole objects again.
+      // A truncated object has no end. Resume after its first line, since the following lines may be complete objects.
       this.#goTo(stop?.isEnd ? stop.at : this.#bytes.indexOf(NEWLINE, this.#at))
     }
   }
@@ -134,7 +134,7 @@ export class ObjectReader {
   /** An index below 0 means the end of `#bytes`. */
   #goTo(index: number): void {
     const end = index < 0 ? this.#bytes.length : index
-    for (let at = this.#at; at < end; at++) if (this.#bytes[at] === NEWLINE) this.#passed++
+    for (let at = this.#at; at < end; at++) if (this.#bytes[at] === NEWLINE) this.#linesBefore++
     this.#at = end
     this.#hasLines = this.#bytes[end] === NEWLINE
   }
@@ -142,7 +142,7 @@ export class ObjectReader {
   #text(end: number): string {
     const text = this.#bytes.toString('utf8', this.#at, end)
     if (SUSPECT.test(text)) {
-      if (text.includes('\0')) throw new SyntaxError('it has zero bytes, as a write leaves that was cut off')
+      if (text.includes('\0')) throw new SyntaxError('the input contains NUL bytes, probably from an interrupted write')
       if (!isUtf8(this.#bytes.subarray(this.#at, end))) throw notUtf8()
     }
     return text
@@ -155,7 +155,7 @@ const parsed = (text: string): unknown => {
   } catch (err) {
     if (text.length > DIAGNOSED_MAX) throw err
     const { mistake } = diagnoseJsonError(text, err)
-    throw mistake === undefined ? err : new SyntaxError(`no JSON: ${mistake}`, { cause: err })
+    throw mistake === undefined ? err : new SyntaxError(`invalid JSON: ${mistake}`, { cause: err })
   }
 }
 

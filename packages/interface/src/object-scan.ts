@@ -1,5 +1,8 @@
 const [NEWLINE, SPACE, QUOTE, COMMA, COLON, OPEN_ARRAY, BACKSLASH, OPEN, CLOSE] = [10, 32, 34, 44, 58, 91, 92, 123, 125]
-/** Reading resumes inside an object that has no end, so this also bounds how often a byte is scanned. */
+/**
+ * Maximum nesting depth. Parsing resumes inside an unterminated object, so this also bounds how often a byte is
+ * scanned.
+ */
 const DEPTH_MAX = 64
 
 export interface ScanStop {
@@ -13,7 +16,7 @@ export interface ScanStop {
 export class ObjectScan {
   #scanned = 0
   #depth = 0
-  #inText = false
+  #inString = false
   /** The last byte outside of strings that is not white space. */
   #previous = 0
   #hasLineEnd = false
@@ -30,14 +33,14 @@ export class ObjectScan {
     for (; at < bytes.length; at++) {
       const byte = bytes[at] ?? 0
       if (byte === NEWLINE) {
-        if (this.#inText || this.#depth === 0) return { at, isEnd: true }
+        if (this.#inString || this.#depth === 0) return { at, isEnd: true }
         this.#hasLineEnd = true
-      } else if (this.#inText) {
+      } else if (this.#inString) {
         if (byte === BACKSLASH) at++
-        else if (byte === QUOTE) this.#inText = false
+        else if (byte === QUOTE) this.#inString = false
       } else if (byte > SPACE) {
         if (byte === COMMA || byte === COLON || byte === OPEN_ARRAY) this.#values++
-        else if (byte === QUOTE) this.#inText = true
+        else if (byte === QUOTE) this.#inString = true
         else if (byte === CLOSE && --this.#depth === 0) return { at: at + 1, isEnd: true }
         else if (byte === OPEN && !this.#opens()) return { at: at + 1, isEnd: false }
         this.#previous = byte
@@ -47,7 +50,9 @@ export class ObjectScan {
     return undefined
   }
 
-  /** False for an object on a later line where JSON allows no value: the one before it has lost its end. */
+  /**
+   * Returns false for a `{` on a later line where JSON allows no value, which means the previous object was truncated.
+   */
   #opens(): boolean {
     const previous = this.#previous
     const isValue = previous === COLON || previous === COMMA || previous === OPEN_ARRAY

@@ -2,19 +2,19 @@ import type { PeerRole } from './peer.ts'
 import type { PeerId } from './pin.ts'
 import type { ReplicaHealth } from './replicas.ts'
 
-/** A peer that has other pins than this one after the same log entry. */
+/** A peer whose pinset differs from this peer's at the same log index. */
 export interface PinsetDifference {
   readonly peer: PeerId
   readonly index: number
 }
 
-/** Why a peer is out of service: its pinset differs from the one that a majority of the voters has. */
+/** Why a peer is out of service: its pinset differs from that of a majority of the voters. */
 export interface PinsetDivergence {
   /** The log entry after which the pinsets were compared. */
   readonly index: number
   /** The voters that agree with each other. */
   readonly majority: readonly PeerId[]
-  /** Where the peer has saved its own pins. Missing until it has. */
+  /** The file to which the peer saved its own pins. Missing until they are saved. */
   readonly file?: string | undefined
 }
 
@@ -25,26 +25,27 @@ export interface PeerStatus {
   leader: PeerId | undefined
   appliedIndex: number
   commitIndex: number
-  /** Milliseconds since the leader was last heard from; 0 on the leader. */
+  /** Milliseconds since the last contact with the leader; 0 on the leader. */
   leaderContactMs: number | undefined
-  /** The identity of the cluster; undefined where Go peers have founded it. */
+  /** The cluster ID; undefined if Go peers bootstrapped the cluster. */
   cluster: string | undefined
-  /** Peers whose pinset has another history. Missing if there are none. */
+  /** Peers whose pinset has diverged from this peer's. Missing if there are none. */
   differsFrom?: readonly PinsetDifference[]
   /** Set while this peer is out of service, because its pinset differs from that of the majority. */
   diverged?: PinsetDivergence
-  /** The latest counts of this peer. Missing until it has counted for the first time. */
+  /** This peer's latest replica counts. Missing until the first count completes. */
   replicas?: ReplicaHealth
   /** @deprecated Use `replicas.underReplicated`. Missing if that is 0. */
   scarcePins?: number
 }
 
-/** Up to which log entry the pinset of this peer has all changes, and how old it is. */
+/** How current this peer's pinset is: the last applied log index, and its staleness. */
 export interface StateAge {
   appliedIndex: number
   /**
-   * Milliseconds since this peer had everything that the leader has called committed. It is 0 on the leader. If another
-   * leader was just elected, this may be wrong for the time of an election. Undefined if the peer never had everything.
+   * Milliseconds since this peer had last applied everything that the leader reported as committed; 0 on the leader.
+   * Just after a leader change, it may be off by the duration of an election. Undefined if the peer has never caught
+   * up.
    */
   ageMs: number | undefined
 }

@@ -11,13 +11,13 @@ export interface IpfsId {
 export interface PeerRemoval {
   /** The peer is no longer a member. */
   isRemoved: boolean
-  /** How many pins were allocated to other peers instead. */
+  /** Number of pins reallocated to other peers. */
   moved: number
-  /** How many of these the other peers have not pinned yet. */
+  /** Number of reallocated pins that their new peers have not pinned yet. */
   pending: number
   /**
-   * How many pins have fewer copies than their minimum because no other peer can take them. `why` is about the first
-   * one.
+   * Number of pins below their minimum replication factor because no other peer can take them. `why` explains the
+   * first.
    */
   short: number
   why: string
@@ -27,20 +27,20 @@ export interface PeerRemoval {
   waitingFor?: string
   /** For a forced removal or an unreachable peer: pins that no other peer holds. Set from the first item on. */
   lastReplicas?: BlockedPins
-  /** False if the peer was not a member, so that there was nothing to remove. Missing otherwise. */
+  /** False if the peer was not a member, so there was nothing to remove. Missing otherwise. */
   wasMember?: boolean
 }
 
-/** The progress of giving the pins of a peer to others. The peer stays a member. */
+/** The progress of moving a peer's pins to other peers. The peer stays a member. */
 export interface PeerDrain {
-  /** How many pins were allocated to other peers instead. */
+  /** Number of pins reallocated to other peers. */
   moved: number
-  /** How many of these the other peers have not pinned yet. */
+  /** Number of reallocated pins that their new peers have not pinned yet. */
   pending: number
-  /** How many pins no other peer can take. They stay, and `why` is about the first one. */
+  /** Number of pins that stay because no other peer can take them. `why` explains the first. */
   short: number
   why: string
-  /** How many pins are on all peers, and so stay on this one, too. */
+  /** Number of pins with replication factor -1, which stay on this peer too. */
   everywhere: number
   /** Pending pins whose move cannot finish, for lack of space or of a source. The drain keeps waiting for them. */
   stuck?: BlockedPins
@@ -51,17 +51,20 @@ export interface PeerAdminState {
   peer: PeerId
   /** The peer gets no new pins. */
   isDrained: boolean
-  /** The peer is removed as soon as others hold its pins. It is drained, too. */
+  /** The peer is removed as soon as other peers hold its pins. Implies `isDrained`. */
   isLeaving?: boolean
-  /** Until this time the peer may be away: its pins stay, and there is no alert. Unix milliseconds. */
+  /**
+   * End of the maintenance window in Unix milliseconds. Until then, the peer may be offline without repinning or
+   * alerts.
+   */
   maintenanceUntil: number | undefined
 }
 
-/** How the pins are spread over the peers, and how far moving them is. */
+/** The distribution of pins across peers, and the progress of rebalancing. */
 export interface Rebalance {
-  /** How many pins were given to another peer. */
+  /** Number of pins moved so far. */
   moved: number
-  /** How many are still to be. */
+  /** Number of pins still to move. */
   left: number
   peers: readonly PeerShare[]
   /** Moves that cannot finish, for lack of space or of a source. They count as `left`. */
@@ -70,13 +73,13 @@ export interface Rebalance {
 
 export interface PeerShare {
   peer: PeerId
-  /** Pins that are allocated to the peer, without the pins that are on all peers. */
+  /** Number of pins allocated to the peer, excluding pins with replication factor -1. */
   pins: number
   /** How many pins the peer will have after all moves. */
   planned: number
 }
 
-/** What a peer tells about itself (`GET /id`, `Cluster.ID`). For an unreachable peer only `id` and `error` are set. */
+/** A peer's description of itself (`GET /id`, `Cluster.ID`). For an unreachable peer only `id` and `error` are set. */
 export interface PeerInfo {
   id: PeerId
   addresses: readonly MultiaddrText[]
@@ -114,11 +117,11 @@ export interface PingValue {
   peerName: string
   ipfsId: PeerId | undefined
   ipfsAddresses: readonly MultiaddrText[]
-  /** Tasks of the cluster that this peer does not do. Go peers do not send this. */
+  /** Cluster-wide tasks that this peer opts out of. Go peers do not send this. */
   leavesToOthers: readonly string[]
-  /** The notes about drained peers and maintenance that this peer has. Go peers do not send this. */
+  /** This peer's admin records (drain and maintenance). Go peers do not send this. */
   upkeep: readonly unknown[]
-  /** The IPFS of this peer holds exactly the pins that are allocated to it. Go peers do not send this. */
+  /** The peer's IPFS node holds exactly the pins allocated to it. Go peers do not send this. */
   isInSync?: boolean
 }
 
@@ -140,7 +143,7 @@ export interface RepoGc {
   peer: PeerId
   peername: string
   keys: readonly GcKey[]
-  /** How many more blocks were removed than the list names. */
+  /** Number of removed blocks beyond those listed in `keys`. */
   more: number
   error: string
 }

@@ -15,13 +15,13 @@ import {
 import { parseTime } from './time.ts'
 
 /**
- * Checks of the texts in a pin. Each throws if the text is not valid; the reader adds the key and the value to the
+ * Validators for the string fields of a pin. Each throws on invalid input; the reader adds the key and value to the
  * error.
  */
 export interface PinTexts {
-  /** Gives the canonical text. */
+  /** Returns the canonical form. */
   cid(text: string): CidText
-  /** Gives the canonical text. */
+  /** Returns the canonical form. */
   peer(text: string): PeerId
   address(text: string): unknown
 }
@@ -29,7 +29,7 @@ export interface PinTexts {
 /** Undefined for Go's zero time. */
 const timeOf = (text: string): UnixNanos | undefined => {
   const time = parseTime(text)
-  if (time === undefined) throw new TypeError('no time: write it as 2026-01-31T10:00:00Z')
+  if (time === undefined) throw new TypeError('invalid time: expected a form like 2026-01-31T10:00:00Z')
   return time === 'zero' ? undefined : time
 }
 
@@ -45,38 +45,38 @@ const KEYS: ReadonlySet<string> = new Set([
 
 const SHORT_INTEGER = 2 ** 31
 
-const wrong = (key: string, value: unknown, wanted: string): TypeError =>
-  new TypeError(`${key}: ${JSON.stringify(value)} is no ${wanted}`)
+const invalid = (key: string, value: unknown, expected: string): TypeError =>
+  new TypeError(`${key}: expected ${expected}, got ${JSON.stringify(value)}`)
 
-const textAt = (fields: Fields, key: string, absent: string): string => {
-  const value = fields[key] ?? absent
-  if (typeof value !== 'string') throw wrong(key, value, 'text')
+const stringAt = (fields: Fields, key: string, fallback: string): string => {
+  const value = fields[key] ?? fallback
+  if (typeof value !== 'string') throw invalid(key, value, 'a string')
   return value
 }
 
 const integerAt = (
   fields: Fields,
   key: string,
-  absent: number,
+  fallback: number,
   { min, max } = { min: -SHORT_INTEGER, max: SHORT_INTEGER - 1 },
 ): number => {
-  const value = fields[key] ?? absent
+  const value = fields[key] ?? fallback
   if (typeof value !== 'number' || !Number.isInteger(value) || value > max || value < min) {
-    throw wrong(key, value, `integer from ${min} to ${max}`)
+    throw invalid(key, value, `an integer from ${min} to ${max}`)
   }
   return value
 }
 
-const isTexts = (value: unknown): value is readonly string[] =>
+const isStrings = (value: unknown): value is readonly string[] =>
   Array.isArray(value) && value.every((item) => typeof item === 'string')
 
-const textsAt = (fields: Fields, key: string, read: (text: string) => string): readonly string[] => {
+const stringsAt = (fields: Fields, key: string, read: (text: string) => string): readonly string[] => {
   const value = fields[key] ?? []
-  if (!isTexts(value)) throw wrong(key, value, 'list of texts')
+  if (!isStrings(value)) throw invalid(key, value, 'a list of strings')
   return value.map((item) => checked(key, item, read))
 }
 
-/** Adds the key and the whole value to the error of a check. */
+/** Adds the key and the full value to a validator's error. */
 const checked = <T>(key: string, value: string, check: (text: string) => T): T => {
   try {
     return check(value)
@@ -87,26 +87,26 @@ const checked = <T>(key: string, value: string, check: (text: string) => T): T =
 
 const metadataAt = (fields: Fields): Readonly<Record<string, string>> => {
   const value = fields.metadata ?? {}
-  if (!isObject(value)) throw wrong('metadata', value, 'object of texts')
+  if (!isObject(value)) throw invalid('metadata', value, 'an object with string values')
   const metadata: Record<string, string> = {}
   for (const key in value) {
     const item = value[key]
-    if (typeof item !== 'string') throw wrong(`metadata.${key}`, item, 'text')
+    if (typeof item !== 'string') throw invalid(`metadata.${key}`, item, 'a string')
     // A plain assignment would lose the key `__proto__`.
     Object.defineProperty(metadata, key, { value: item, enumerable: true, configurable: true, writable: true })
   }
   return metadata
 }
 
-/** The type is a name. Exports of releases before 1.0 have its number instead. */
+/** The type is given by name, or by number in exports from Go releases before 1.0. */
 const typeAt = (fields: Fields): PinType => {
   const value = fields.type ?? 'pin'
   const type = typeof value === 'string' ? pinTypeOf(value) : Object.values(PinType).find((known) => known === value)
-  if (type === undefined) throw wrong('type', value, `pin type, such as ${PIN_TYPE_NAMES[PinType.data]}`)
+  if (type === undefined) throw invalid('type', value, `a pin type such as "${PIN_TYPE_NAMES[PinType.data]}"`)
   return type
 }
 
-/** Keys of releases before 0.5, and how to write the same with the keys of today. */
+/** Keys used by Go releases before 0.5, and their current equivalents. */
 const OLD_KEYS: Readonly<Record<string, (value: unknown) => Fields>> = {
   everywhere: (value) => (value === true ? { replication_factor_min: -1, replication_factor_max: -1 } : {}),
   replication_factor: (value) => ({ replication_factor_min: value, replication_factor_max: value }),
@@ -122,25 +122,25 @@ const withoutOldKeys = (fields: Fields): Fields => {
 const modeAt = (fields: Fields): PinMode => {
   const value = fields.mode ?? 'recursive'
   const mode = PIN_MODES.find((known) => known === value)
-  if (mode === undefined) throw wrong('mode', value, `pin mode: write ${PIN_MODES.join(' or ')}`)
+  if (mode === undefined) throw invalid('mode', value, `the pin mode ${PIN_MODES.join(' or ')}`)
   return mode
 }
 
 /**
- * Reads the objects that `state export` writes, of this program and of every release of Go. A missing key has the value
- * of a pin without options. An unknown key is an error, since it may be a typing error. Each error names the key and
- * the value. There is no schema of zod, since it would double the time of an import.
+ * Parses the objects written by `state export`, in this implementation and in every Go release. Missing keys get their
+ * defaults. An unknown key is an error, since it may be a typo. Each error names the key and the value. Validation is
+ * hand-written because a zod schema would double the import time.
  */
 export const pinReader = (texts: PinTexts): ((fields: unknown) => Pin) => {
   const { cid: readCid, peer, address } = texts
   const cidAt = (fields: Fields, key: string): CidText | undefined => {
     const value = fields[key]
     // From 0.10 until 1.0, Go wrote a CID as an IPLD link: `{"/": "CID"}`.
-    const text = isObject(value) ? textAt(value, '/', '') : textAt(fields, key, '')
+    const text = isObject(value) ? stringAt(value, '/', '') : stringAt(fields, key, '')
     return text === '' ? undefined : checked(key, text, readCid)
   }
   const timeAt = (fields: Fields, key: string): UnixNanos | undefined =>
-    (fields[key] ?? undefined) === undefined ? undefined : checked(key, textAt(fields, key, ''), timeOf)
+    (fields[key] ?? undefined) === undefined ? undefined : checked(key, stringAt(fields, key, ''), timeOf)
   return (given) => {
     if (!isObject(given)) throw new TypeError('not an object')
     let fields = given
@@ -151,25 +151,25 @@ export const pinReader = (texts: PinTexts): ((fields: unknown) => Pin) => {
     }
     const mode = modeAt(fields)
     const cid = cidAt(fields, 'cid')
-    if (cid === undefined) throw new TypeError('no cid')
+    if (cid === undefined) throw new TypeError('missing cid')
     return {
       replicationFactorMin: integerAt(fields, 'replication_factor_min', 0),
       replicationFactorMax: integerAt(fields, 'replication_factor_max', 0),
-      name: textAt(fields, 'name', ''),
+      name: stringAt(fields, 'name', ''),
       mode,
       // JSON.parse rounds larger numbers.
       shardSize: BigInt(integerAt(fields, 'shard_size', 0, { min: 0, max: Number.MAX_SAFE_INTEGER })),
-      userAllocations: textsAt(fields, 'user_allocations', peer),
+      userAllocations: stringsAt(fields, 'user_allocations', peer),
       expireAt: timeAt(fields, 'expire_at'),
       metadata: metadataAt(fields),
       pinUpdate: cidAt(fields, 'pin_update'),
-      origins: textsAt(fields, 'origins', (text) => {
+      origins: stringsAt(fields, 'origins', (text) => {
         address(text)
         return text
       }),
       cid,
       type: typeAt(fields),
-      allocations: textsAt(fields, 'allocations', peer),
+      allocations: stringsAt(fields, 'allocations', peer),
       maxDepth: integerAt(fields, 'max_depth', depthOfMode(mode)),
       reference: cidAt(fields, 'reference'),
       timestamp: timeAt(fields, 'timestamp'),

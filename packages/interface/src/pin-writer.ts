@@ -2,7 +2,7 @@ import { jsonIdList, jsonMap, jsonString, jsonStrings } from './go-json.ts'
 import { PIN_TYPE_NAMES, type Pin } from './pin.ts'
 import { formatTime } from './time.ts'
 
-/** How Go writes empty values. It is different for new pins and for pins from the state (docs/go/rest.md#json). */
+/** How Go encodes empty values, which differs between newly submitted and stored pins (docs/go/rest.md#json). */
 interface EmptyForms {
   readonly metadata: string
   readonly origins: string
@@ -17,7 +17,7 @@ const isEmpty = (record: object): boolean => {
 
 const cidOrNull = (cid: string | undefined): string => (cid === undefined ? 'null' : `"${cid}"`)
 
-/** Put together by hand: a list or an export of many pins spends most of its time here. */
+/** Built by hand for speed: listing or exporting many pins spends most of its time here. */
 const pinJson = (pin: Pin, empty: EmptyForms): string =>
   `{"replication_factor_min":${pin.replicationFactorMin},"replication_factor_max":${pin.replicationFactorMax}` +
   `,"name":${jsonString(pin.name)},"mode":"${pin.mode}","shard_size":${pin.shardSize}` +
@@ -32,6 +32,6 @@ const pinJson = (pin: Pin, empty: EmptyForms): string =>
 /** A pin from the state, as the REST API and `state export` write it. */
 export const storedPinJson = (pin: Pin): string => pinJson(pin, STORED)
 
-/** A new pin, in the answer to its request. In an update it is a copy of a pin from the state. */
+/** A new pin, as returned in the response to its request. The pin of an update is a copy of a stored pin. */
 export const submittedPinJson = (pin: Pin): string =>
   pinJson(pin, pin.pinUpdate === undefined || pin.pinUpdate === pin.cid ? SUBMITTED : STORED)

@@ -10,11 +10,11 @@ export type UnixNanos = bigint
 export const PIN_MODES = ['recursive', 'direct'] as const
 export type PinMode = (typeof PIN_MODES)[number]
 
-/** The numbers that peers send each other (docs/go/rpc.md#types). Each is a bit, so that a filter is a sum. */
+/** The wire values (docs/go/rpc.md#types). Each is a bit flag, so a filter is a bitmask. */
 export const PinType = { bad: 1, data: 2, meta: 4, clusterDag: 8, shard: 16, all: 30 } as const
 export type PinType = (typeof PinType)[keyof typeof PinType]
 
-/** Words of the REST API and the CLI for each pin type. */
+/** The name of each pin type in the REST API and the CLI. */
 export const PIN_TYPE_NAMES = {
   [PinType.bad]: 'bad-type',
   [PinType.data]: 'pin',
@@ -35,12 +35,12 @@ export const depthOfMode = (mode: PinMode): PinDepth => (mode === 'direct' ? 0 :
 export const modeOfDepth = (depth: PinDepth): PinMode => (depth === 0 ? 'direct' : 'recursive')
 
 export interface PinOptions {
-  /** 0 means the default of the cluster; -1 means every peer, and then both are -1. */
+  /** 0 means the cluster default. -1 means every peer, in which case both minimum and maximum are -1. */
   replicationFactorMin: number
   replicationFactorMax: number
   name: string
   mode: PinMode
-  /** Bytes. Only sharded adding uses it. 0 means the default. */
+  /** In bytes; 0 means the default. Only used by sharded adds. */
   shardSize: bigint
   userAllocations: readonly PeerId[]
   expireAt: UnixNanos | undefined
@@ -79,7 +79,7 @@ export const defaultPinOptions = (): PinOptions => ({
   origins: [],
 })
 
-/** A pin for `cid` that is not allocated yet. Its depth is that of its mode. */
+/** Creates an unallocated pin for `cid`, with the depth that its mode implies. */
 export const pinOf = (cid: CidText, options: Partial<PinOptions> = {}): Pin => {
   const full = { ...defaultPinOptions(), ...options }
   return {
@@ -97,5 +97,5 @@ export const isEverywhere = (pin: Pick<Pin, 'allocations'>): boolean => pin.allo
 export const isAllocatedTo = (pin: Pick<Pin, 'allocations'>, peer: PeerId): boolean =>
   isEverywhere(pin) || pin.allocations.includes(peer)
 
-/** Bytes of a shard, if an add names no size. */
+/** Default shard size in bytes. */
 export const DEFAULT_SHARD_SIZE = 104_857_600n

@@ -23,11 +23,11 @@ import type { AbortOptions, ChangeOptions, Startable } from './runtime.ts'
 import type { GlobalPinInfo, IpfsPinStatus, PinInfo, StatusFilter } from './status.ts'
 import type { PinsetCheck, VerifyOptions } from './verify.ts'
 
-/** Where a list of pins begins. */
+/** Where a pin listing starts. */
 export interface ListOptions extends AbortOptions {
-  /** Behind this CID. */
+  /** Start after this CID. */
   readonly after?: CidText
-  /** How many pins are skipped. They are not read, which is several times as fast. */
+  /** Number of pins to skip. Skipped pins are not decoded, which is several times faster. */
   readonly skip?: number
 }
 
@@ -48,23 +48,21 @@ export interface StateReader {
   readonly count: number
 }
 
-/**
- * A change of the pinset. Listeners get all changes once, in the order of the log. `index` is that of the log entry.
- */
+/** A change to the pinset. Listeners receive each change once, in log order. `index` is the index of the log entry. */
 export type StateChange =
   | { readonly type: 'pin'; readonly index: number; readonly pin: Pin }
   | { readonly type: 'unpin'; readonly index: number; readonly cid: CidText }
-  /** A snapshot has replaced the whole state. Everything must be compared again. */
+  /** A snapshot has replaced the entire state, so listeners must resynchronize. */
   | { readonly type: 'replaced'; readonly index: number }
 
 /**
- * Gives the pin to write, by the latest pinset, or undefined to write nothing. It is called before each try: while
- * there is no leader, others may change the pin, and an older decision would undo that.
+ * Computes the pin to write from the latest pinset, or returns undefined to write nothing. Called before each attempt:
+ * while the write waits for a leader, other writes may change the pin, and a stale decision would undo them.
  */
 export type DecidePin = (options: AbortOptions) => Promise<Pin | undefined>
 
 export interface WriteOptions extends AbortOptions {
-  /** Names the request in the history of every peer. Printable ASCII, at most 255 characters. */
+  /** Identifies the request in every peer's history. Printable ASCII, at most 255 characters. */
   readonly operation?: string | undefined
 }
 
@@ -72,22 +70,22 @@ export interface Consensus {
   /** Resolves when the pin is committed and applied by the leader. Throws NO_LEADER, UNKNOWN_OUTCOME, BUSY. */
   logPin(pin: Pin | DecidePin, options?: WriteOptions): Promise<void>
   logUnpin(pin: Pin | DecidePin, options?: WriteOptions): Promise<void>
-  /** Also succeeds if the peer is a member already. */
+  /** Idempotent: succeeds if the peer is already a member. */
   addPeer(peer: PeerId, options?: AbortOptions): Promise<void>
-  /** Also succeeds if the peer is no member. Throws LAST_PEER, QUORUM_NEEDED. */
+  /** Idempotent: succeeds if the peer is not a member. Throws LAST_PEER, QUORUM_NEEDED. */
   rmPeer(peer: PeerId, options?: AbortOptions): Promise<void>
   /** Resolves when this peer has applied everything that was acknowledged before the call. Throws NO_LEADER, CATCHING_UP. */
   readBarrier(options?: AbortOptions): Promise<void>
   /** Voters and non-voters of the latest configuration, sorted. */
   peers(): readonly PeerId[]
-  /** Those of `peers` that count towards the quorum. Missing if all do. */
+  /** The subset of `peers` that counts towards the quorum. Not implemented if all peers do. */
   voters?(): readonly PeerId[]
   leader(): PeerId | undefined
 }
 
 export interface PinTracker {
   status(cid: CidText, options?: AbortOptions): Promise<PinInfo>
-  /** In lists, since there may be millions. */
+  /** Yields batches, since there may be millions of pins. */
   statusAll(filter: StatusFilter, options?: AbortOptions): AsyncIterable<readonly PinInfo[]>
   /** Queues the pin again if it failed or is missing in IPFS. */
   recover(cid: CidText, options?: AbortOptions): Promise<PinInfo>
@@ -97,7 +95,7 @@ export interface PinTracker {
 }
 
 export interface PinProgress {
-  /** Undefined if IPFS does not tell it. */
+  /** Undefined if IPFS does not report it. */
   blocks: number | undefined
   bytes: number | undefined
 }
@@ -110,29 +108,27 @@ export interface Block {
 
 export interface PinCallOptions extends AbortOptions {
   readonly onProgress?: (progress: PinProgress) => void
-  /** Pins only content that IPFS has already. If any of it is missing, throws CONTENT_NOT_HERE at once. */
+  /** Pins only content that is stored locally. Throws CONTENT_NOT_HERE immediately if any block is missing. */
   readonly isOffline?: boolean
 }
 
 export interface PinLocalOptions extends AbortOptions {
   /**
-   * When the pins were wanted, as monotonic milliseconds. Recursive pins that are older stay as they are. Without this,
-   * those stay that exist when the request begins, which takes longer to find out.
+   * When the pins were requested, in monotonic milliseconds. Older recursive pins are left unchanged. If omitted, the
+   * pins that exist at the start of the request are left unchanged, which is slower to determine.
    */
   readonly wantedAt?: number
-  /** How many more pins are waiting, and will come with the next requests. */
+  /** Number of further pins that are queued for subsequent requests. */
   readonly waiting?: number
 }
 
-/**
- * Gets copies of a block from other peers, one after the other. There are several, because a copy may be damaged, too.
- */
+/** Fetches a block from other peers, yielding one replica at a time, since a replica may be corrupt too. */
 export type ReplicaSource = (cid: CidText, options: { signal: AbortSignal }) => AsyncIterable<Uint8Array>
 
 export interface ReadBackOptions extends PinCallOptions {
-  /** Reads every block. Otherwise it reads one random path from the root down. */
+  /** Reads every block. By default only one random path from the root to a leaf is read. */
   readonly isWhole?: boolean
-  /** Gives copies of missing and damaged blocks, which are then stored again. */
+  /** The source from which missing and corrupt blocks are fetched and stored again. */
   readonly copiesOf?: ReplicaSource
 }
 
@@ -140,23 +136,28 @@ export interface ReadBackOptions extends PinCallOptions {
 export interface ReadBack {
   blocks: number
   bytes: number
-  /** Blocks that were missing or damaged, and are repaired. */
+  /** Number of missing or corrupt blocks that were repaired. */
   repaired?: number
   /** @deprecated Use `repaired`. */
   mended: number
-  /** Blocks that are still missing or damaged. `why` is about the first one. */
+  /** Number of blocks that are still missing or corrupt. `why` explains the first. */
   bad: number
   why: string
-  /** Set if a block is stored but damaged. Unlike a missing block, this is also a fault of a pin that is incomplete. */
+  /** Set if a stored block is corrupt. Unlike a missing block, this is a fault even while pinning is incomplete. */
   hasCorruptBlock?: true
-  /** Why a block could not be compared with its hash, or its links not be followed. Missing if all could. */
+  /**
+   * Why a block's hash could not be verified or its links could not be followed. Missing if all blocks were checked.
+   */
   notChecked?: string
 }
 
-/** Who has made a pin in IPFS. `unnamed` can be a user, a Go peer, or an earlier release, whose pins had no name. */
+/**
+ * Who created a pin in IPFS. An `unnamed` pin may come from a user, a Go peer, or an earlier release that did not name
+ * its pins.
+ */
 export type PinOwner = 'cluster' | 'user' | 'unnamed'
 
-/** A node that links to content and is pinned for a while, until the real pins of the content exist. */
+/** A temporarily pinned DAG node that links to content and protects it until the real pins exist. */
 export interface HoldNode {
   readonly cid: CidText
   readonly links: readonly CidText[]
@@ -164,57 +165,60 @@ export interface HoldNode {
 
 export interface BlockPutOptions extends AbortOptions {
   /**
-   * Protects the blocks from garbage collection until they have a pin, if IPFS collects by itself. For this, IPFS pins
-   * nodes that link to them. This is called with these nodes before they are pinned. `unpin` them later, but not before
-   * `requestEnded` resolves: until then IPFS may still pin them.
+   * If IPFS runs automatic garbage collection, the blocks are protected by pinning hold nodes that link to them. This
+   * callback receives the hold nodes before they are pinned. The caller must `unpin` them later, but not before
+   * `requestEnded` resolves, because IPFS may still pin them until then.
    */
   readonly onHold?: (nodes: readonly HoldNode[], requestEnded: Promise<void>) => Promise<void>
 }
 
 export interface ConnectOptions extends AbortOptions {
-  /** IPFS stays connected with these peers, and asks them for all content that it wants. */
+  /** IPFS stays connected to these peers and sends them all of its block requests. */
   readonly isLasting?: boolean
 }
 
 export interface UnpinOptions extends BlockPutOptions {
-  /** The block itself will be pinned next, but not the blocks below it. */
+  /** The root block will be pinned directly next, without its descendants. */
   readonly keepsBlock?: boolean
 }
 
-/** The IPFS node of this peer. Every call ends when `signal` fires. Throws IPFS_UNREACHABLE, IPFS_FAILED. */
+/** This peer's IPFS node. Every call is cancelled when `signal` fires. Throws IPFS_UNREACHABLE, IPFS_FAILED. */
 export interface IpfsConnector extends Startable {
   id(options?: AbortOptions): Promise<IpfsId>
-  /** Resolves when IPFS holds the pin in the wanted depth. Throws IPFS_NO_PROGRESS. */
+  /** Resolves when IPFS holds the pin at the requested depth. Throws IPFS_NO_PROGRESS. */
   pin(pin: Pin, options?: PinCallOptions): Promise<void>
   /**
-   * Pins content that IPFS has already, recursively and with a single request. Existing recursive pins stay as they
-   * are. Throws if any content is missing; some of the others may be pinned then. Not implemented by nodes for which a
-   * request costs nothing.
+   * Recursively pins locally stored content in a single request. Existing recursive pins are left unchanged. Throws if
+   * any content is missing, in which case some of the other CIDs may have been pinned. Not implemented by nodes without
+   * per-request overhead.
    */
   pinLocal?(cids: readonly CidText[], options?: PinLocalOptions): Promise<void>
-  /** Also succeeds if there is no pin. */
+  /** Idempotent: succeeds if the CID is not pinned. */
   unpin(cid: CidText, options?: UnpinOptions): Promise<void>
   pinLsCid(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: AbortOptions): Promise<IpfsPinStatus>
   /**
-   * Who has made the pin of a CID. If the cluster and then a user have pinned it, this is the user. Undefined if there
-   * is no pin. Not implemented by nodes in which only the cluster pins.
+   * Who created the pin of a CID. If a user pinned it after the cluster did, the user is the owner. Undefined if the
+   * CID is not pinned. Not implemented by nodes in which only the cluster pins.
    */
   ownerOf?(cid: CidText, options?: AbortOptions): Promise<PinOwner | undefined>
   /** The pins that have the cluster's name. None if IPFS stores no names. Only for nodes that have `ownerOf`. */
   namedPins?(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }>
   /** Direct and recursive pins (not indirect ones). */
   pinLs(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }>
-  /** Logs failures, and does not throw them. */
+  /** Logs failures instead of throwing. */
   connectSwarms(addresses: readonly MultiaddrText[], options?: ConnectOptions): Promise<void>
   swarmPeers(options?: AbortOptions): Promise<readonly PeerId[]>
-  /** The connected peers that IPFS asks for all content that it wants. Not implemented by nodes that ask all peers. */
+  /**
+   * The connected peers to which IPFS sends all of its block requests. Not implemented by nodes that broadcast to all
+   * peers.
+   */
   askedPeers?(options?: AbortOptions): Promise<readonly PeerId[]>
   configKey(path: string, options?: AbortOptions): Promise<unknown>
   repoStat(options?: AbortOptions): Promise<RepoStat>
   repoGc(options?: AbortOptions): AsyncIterable<GcKey>
-  /** True if `repoGc` waits until all running pins have ended. */
+  /** True if `repoGc` blocks until all running pin requests have finished. */
   readonly pinsHoldUpGc: boolean
-  /** True if `pinLs` is so fast that it can be used at each start. Otherwise the ledger of the tracker is used. */
+  /** True if `pinLs` is fast enough to run at every startup. Otherwise the tracker's ledger is used. */
   readonly listsAtOnce?: boolean
   /** True if `unpin_disable` is set in the configuration. Then `unpin` always throws. */
   readonly keepsPins: boolean
@@ -222,35 +226,35 @@ export interface IpfsConnector extends Startable {
   readonly pinTimeoutMs?: number
   /** The CID that a path (`/ipfs/…`, `/ipns/…`, `/ipld/…`) points to. */
   resolve(path: string, options?: AbortOptions): Promise<CidText>
-  /** Stores blocks as they come, with back-pressure. An empty stream is an error. */
+  /** Stores a stream of blocks, with backpressure. An empty stream is an error. */
   blockPut(blocks: AsyncIterable<Block>, options?: BlockPutOptions): Promise<void>
-  /** With `isOffline`, gives only an undamaged block that is stored here. Throws CONTENT_NOT_HERE if there is none. */
+  /** With `isOffline`, returns only an intact, locally stored block, and throws CONTENT_NOT_HERE otherwise. */
   blockGet(cid: CidText, options?: { readonly isOffline?: boolean } & AbortOptions): Promise<Uint8Array>
   /**
-   * Reads the blocks of a pin from the disk, and compares them with their hashes. Throws only if nothing can be read.
-   * Not implemented by nodes that store nothing.
+   * Reads a pin's blocks from disk and verifies their hashes. Throws only if nothing can be read. Not implemented by
+   * nodes that store nothing.
    */
   readBack?(pin: Pick<Pin, 'cid' | 'maxDepth'>, options?: ReadBackOptions): Promise<ReadBack>
 }
 
-/** Measures values of this peer, by which the allocator chooses peers. */
+/** Produces this peer's metrics, which the allocator uses to choose peers. */
 export interface Informer {
   readonly names: readonly string[]
-  /** Milliseconds that a value stays valid. */
+  /** How long a metric stays valid, in milliseconds. */
   readonly ttlMs: number
-  /** Never throws. A value that cannot be measured gives an invalid metric. */
+  /** Never throws. A failed measurement yields an invalid metric. */
   metrics(options?: AbortOptions): Promise<readonly Metric[]>
 }
 
 export interface Monitor extends Startable {
-  /** Stores a metric of this peer or of another one. */
+  /** Stores a metric from this or another peer. */
   receive(metric: Metric): void
   publish(metric: Metric): Promise<void>
   /** The valid metrics of all members, sorted by peer. */
   latest(name: string): readonly Metric[]
   latestOf(name: string, peer: PeerId): Metric | undefined
   names(): readonly string[]
-  /** Called with every metric that is stored. Gives the function that removes the listener. */
+  /** Calls the listener for every stored metric. Returns a function that removes the listener. */
   onMetric(listener: (metric: Metric) => void): () => void
   /** Called once when a metric of a member has expired. */
   onAlert(listener: (alert: Alert) => void): void
@@ -298,7 +302,7 @@ export interface AddOptions extends PinOptions {
   hashFunction: string
   cidVersion: 0 | 1
   noCopy: boolean
-  /** The approximate bytes of the upload. Peers with room for them are preferred. */
+  /** The approximate upload size in bytes. Peers with enough free space are preferred. */
   sizeHint?: number | undefined
 }
 
@@ -310,15 +314,15 @@ export interface AddedOutput {
   allocations: readonly PeerId[] | undefined
 }
 
-/** Everything that the APIs offer to users: the use cases of a cluster peer. Only this port is known to `rest-api`. */
+/** The use cases that a cluster peer offers through its APIs. This is the only port that `rest-api` depends on. */
 export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryApi {
   id(options?: AbortOptions): Promise<PeerInfo>
   version(): string
   peerStatus(): PeerStatus
   stateAge(): StateAge
   /**
-   * Resolves when this peer holds every write that was acknowledged before the call, by any peer: what is read after
-   * that is linearizable. Throws NO_LEADER, CATCHING_UP, NO_CONSISTENT_READ.
+   * Resolves when this peer has applied every write that any peer acknowledged before the call, which makes subsequent
+   * reads linearizable. Throws NO_LEADER, CATCHING_UP, NO_CONSISTENT_READ.
    */
   readBarrier(options?: AbortOptions): Promise<void>
   /** Every member, this one included; unreachable ones carry `error`. */
@@ -326,41 +330,41 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   peerAdd(peer: PeerId, options?: ChangeOptions): Promise<PeerInfo>
   peerRemove(peer: PeerId, options?: ChangeOptions): Promise<void>
   /**
-   * Removes a peer without losing copies, and reports the progress. If the peer can be reached, it is removed only when
-   * others hold its pins. If there are too few other peers, it is not removed, unless `isForced` is set. Throws
-   * PEER_NEEDED, QUORUM_NEEDED.
+   * Removes a peer without losing replicas, and reports progress. A reachable peer is removed only once other peers
+   * hold its pins. If too few peers would remain, the removal fails unless `isForced` is set. Throws PEER_NEEDED,
+   * QUORUM_NEEDED.
    */
   peerRemoval?(peer: PeerId, options?: { isForced?: boolean } & ChangeOptions): AsyncIterable<readonly PeerRemoval[]>
 
   pin(pin: Pin, options?: ChangeOptions): Promise<Pin>
   pinPath(path: string, pinOptions: PinOptions, options?: ChangeOptions): Promise<Pin>
   /**
-   * Replaces the pin of `from` by `pin`. Does not wait for the content: the old pin is removed when enough peers hold
-   * the new one. The new pin has at least as many copies as the old one, and as an earlier pin of the same CID.
+   * Replaces the pin of `from` with `pin`. Does not wait for the content: the old pin is removed once enough peers hold
+   * the new one. The new pin gets at least as many replicas as the old pin, and as any existing pin of the new CID.
    */
   replace?(from: CidText, pin: Pin, options?: ChangeOptions): Promise<Pin>
-  /** Gives the result that `pin` would have, with the allocations, or throws the same error. Changes nothing. */
+  /** Returns what `pin` would return, including the allocations, or throws the same error. Changes nothing. */
   pinDryRun(pin: Pin, options?: AbortOptions): Promise<Pin>
   pinPathDryRun(path: string, pinOptions: PinOptions, options?: AbortOptions): Promise<Pin>
   unpin(cid: CidText, options?: ChangeOptions): Promise<Pin>
   unpinPath(path: string, options?: ChangeOptions): Promise<Pin>
-  /** `filter` is a sum of PinType bits. The pins come in the order of their keys. */
+  /** `filter` is a bitmask of PinType values. Pins are yielded in key order. */
   pins(filter: number, options?: PinListOptions): AsyncIterable<readonly SizedPin[]>
   /**
-   * Yields changes of the pinset in the order of the log, without an end. `since` is the index of the last known
-   * change; without it, only new changes come. `replaced` means that some changes are not known any more: read the
-   * whole pinset again. Throws STOPPED.
+   * Streams pinset changes in log order, indefinitely. `since` is the index of the last change the caller has seen;
+   * without it, only new changes are yielded. A `replaced` change means that some changes are no longer available and
+   * the caller must reread the whole pinset. Throws STOPPED.
    */
   changes(options?: { since?: number } & AbortOptions): AsyncIterable<readonly StateChange[]>
   pinGet(cid: CidText, options?: AbortOptions): Promise<SizedPin>
 
   status(cid: CidText, options?: { local?: boolean } & AbortOptions): Promise<GlobalPinInfo>
   statusAll(filter: StatusFilter, options?: { local?: boolean } & AbortOptions): AsyncIterable<readonly GlobalPinInfo[]>
-  /** Explains the status of a pin on each peer, and says what to do. */
+  /** Explains the status of a pin on each peer and suggests a fix. */
   explain(cid: CidText, options?: AbortOptions): Promise<PinExplanation>
   /**
-   * Compares the pinset with the pins in IPFS on each peer, and reads some or all blocks from the disks. Missing and
-   * damaged blocks are fetched from other peers. Yields one item for each peer, when it has finished.
+   * On each peer, compares the pinset with the pins in IPFS and reads some or all blocks from disk. Missing and corrupt
+   * blocks are fetched from other peers. Yields one item per peer as it finishes.
    */
   verify?(options?: VerifyOptions & AbortOptions): AsyncIterable<readonly PinsetCheck[]>
   recover(cid: CidText, options?: { local?: boolean } & AbortOptions): Promise<GlobalPinInfo>
@@ -369,21 +373,21 @@ export interface ClusterApi extends AdminApi, OperatorApi, ReplicaApi, HistoryAp
   add(sources: AsyncIterable<AddSource>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput>
   addCar(car: AsyncIterable<Uint8Array>, addOptions: AddOptions, options?: ChangeOptions): AsyncIterable<AddedOutput>
   repoGc(options?: { local?: boolean } & AbortOptions): Promise<readonly RepoGc[]>
-  /** The sum of all repositories. Peers that do not answer are left out. */
+  /** The totals over all repositories. Unreachable peers are omitted. */
   repoStat(options?: AbortOptions): Promise<RepoStat>
   /** The CID that a path (`/ipfs/…`, `/ipns/…`, `/ipld/…`) points to. */
   resolve(path: string, options?: AbortOptions): Promise<CidText>
   /** The file at a path. Throws IPFS_FAILED if there is none. */
   fileAt?(path: string, options?: AbortOptions): Promise<ContentFile>
-  /** The entries of the folder at a path. For a file, the only entry is the file itself. */
+  /** The entries of the directory at a path. For a file, the only entry is the file itself. */
   entriesAt?(path: string, options?: AbortOptions): AsyncIterable<readonly ContentEntry[]>
 
   connectGraph(options?: AbortOptions): Promise<ConnectGraph>
-  /** A short report of every peer. Reads no list of pins. */
+  /** A summary of every peer. Does not list pins. */
   overview?(options?: AbortOptions): Promise<ClusterOverview>
-  /** The latest lines of the log of a peer. None if its settings do not allow that. */
+  /** The most recent log lines of a peer. Empty if the peer's settings do not allow showing them. */
   peerLog?(peer: PeerId, options?: AbortOptions): Promise<readonly string[]>
-  /** How a metric that is a number changed on each peer since this one has started. */
+  /** The time series of a numeric metric for each peer, since this peer started. */
   metricHistory?(name: string): readonly MetricHistory[]
   alerts(): readonly Alert[]
   bandwidth(): ReadonlyMap<string, Bandwidth>

@@ -2,48 +2,48 @@ import { type CidText, isEverywhere, type Pin } from './pin.ts'
 import { type GlobalPinInfo, TrackerStatus } from './status.ts'
 
 /**
- * The metadata of a pin that will be replaced: `OLD_CID NEW_CID`. The old pin is removed once enough peers hold the new
- * one. Go peers keep metadata without looking at it.
+ * The metadata key that marks a pin for replacement; its value is `OLD_CID NEW_CID`. The old pin is removed once enough
+ * peers hold the new one. Go peers preserve the metadata without interpreting it.
  */
 const KEY = 'pin-replaced-by'
 
-/** The CID that will replace this pin. Undefined if it stays. */
+/** The CID that will replace this pin, or undefined if it is not being replaced. */
 export function successorOf({ cid, metadata }: Pick<Pin, 'cid' | 'metadata'>): CidText | undefined {
-  // An update copies the metadata to the pin of another CID. That one is not to be replaced, so that the old CID is
-  // compared.
+  // `pin update` copies the metadata to the pin of another CID. Compare the old CID so that this copy is not replaced
+  // too.
   const [replaced, by] = (metadata[KEY] ?? '').split(' ')
   return replaced === cid ? by : undefined
 }
 
-/** Marks a pin as to be replaced by `by`. Undefined takes the mark away. */
+/** Marks a pin for replacement by the CID `by`. Undefined removes the mark. */
 export function withSuccessor(pin: Pin, by: CidText | undefined): Pin {
   const { [KEY]: _, ...metadata } = pin.metadata
   return { ...pin, metadata: by === undefined ? metadata : { ...metadata, [KEY]: `${pin.cid} ${by}` } }
 }
 
 const SECOND = 1_000_000_000n
-const HOPELESS: ReadonlySet<TrackerStatus> = new Set([
+const FAILED_STATUSES: ReadonlySet<TrackerStatus> = new Set([
   TrackerStatus.clusterError,
   TrackerStatus.pinError,
   TrackerStatus.unpinned,
 ])
 
 /**
- * Whether enough peers hold a pin. `fault` is set if that cannot happen any more, and says why. A pin on every peer
- * must be held by all peers that answer.
+ * Whether enough peers hold a pin. If that can no longer happen, `fault` explains why. A pin with replication factor -1
+ * must be held by all reachable peers.
  */
 export function replicationStatusOf(pin: Pin, { peerMap }: GlobalPinInfo): { isHeld: boolean; fault?: string } {
   const peers = [...peerMap.values()].filter(({ status }) => status !== TrackerStatus.remote)
-  const answering = peers.filter(({ status }) => status !== TrackerStatus.clusterError)
-  const needed = isEverywhere(pin) ? answering.length : Math.min(pin.replicationFactorMin, pin.allocations.length)
-  // A peer that has not received the new pin yet may report an older pin of the same CID, for example a direct one. It
-  // has an older time. Times are compared in seconds, since peers do not keep more.
+  const reachable = peers.filter(({ status }) => status !== TrackerStatus.clusterError)
+  const needed = isEverywhere(pin) ? reachable.length : Math.min(pin.replicationFactorMin, pin.allocations.length)
+  // A peer that has not received the new pin yet may report an older pin of the same CID, such as a direct one, so
+  // check the timestamp. Timestamps are compared in seconds because peers store no finer precision.
   const since = (pin.timestamp ?? 0n) / SECOND
-  const holders = answering.filter(
+  const holders = reachable.filter(
     ({ status, timestamp = 0n }) => status === TrackerStatus.pinned && timestamp / SECOND >= since,
   )
   if (holders.length >= Math.max(1, needed)) return { isHeld: true }
-  const failed = peers.filter(({ status }) => HOPELESS.has(status))
+  const failed = peers.filter(({ status }) => FAILED_STATUSES.has(status))
   if (peers.length - failed.length >= Math.max(1, needed)) return { isHeld: false }
   return { isHeld: false, fault: failed.map(({ peername, error }) => `${peername}: ${error || 'unpinned'}`).join('; ') }
 }

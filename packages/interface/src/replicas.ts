@@ -4,7 +4,7 @@ import type { PinFault } from './verify.ts'
 
 /** The replicas of one pin. It is under-replicated if `confirmed < required`, and unavailable if `confirmed` is 0. */
 export interface ReplicaCount {
-  /** Members that answer and whose IPFS holds the pin. */
+  /** Number of reachable members whose IPFS node holds the pin. */
   readonly confirmed: number
   /** The minimum replication factor; for factor -1, the number of members. Peers offline for maintenance are deducted. */
   readonly required: number
@@ -20,11 +20,11 @@ export interface ReplicaHealth {
   readonly unavailable: number
 }
 
-/** What the cluster wants of a member. Only `active` and `maintenance` peers get new pins. */
+/** The administrative state of a member. Only `active` and `maintenance` peers get new pins. */
 export const PEER_STATES = ['active', 'draining', 'leaving', 'maintenance', 'full'] as const
 export type PeerState = (typeof PEER_STATES)[number]
 
-/** Pins that hold up an operation. */
+/** Pins that block an operation. */
 export interface BlockedPins {
   readonly count: number
   /** The first few, each with its reason. */
@@ -40,15 +40,15 @@ export interface Verdict {
 
 export interface PeerCheck {
   readonly peer: PeerId
-  /** Whether the cluster keeps its quorum, and every pin a replica, while the peer is stopped. */
+  /** Whether the cluster keeps its quorum, and every pin keeps a replica, while the peer is stopped. */
   readonly stop: Verdict
-  /** Whether the other peers also hold the minimum number of replicas of every pin on its disk. */
+  /** Whether, in addition, the other peers hold the minimum number of replicas of every pin that this peer stores. */
   readonly wipe: Verdict
 }
 
-/** Questions about confirmed replicas. Each call asks the peers anew. */
+/** Queries about confirmed replicas. Results are not cached: each call queries the peers. */
 export interface ReplicaApi {
   replicaHealth?(options?: AbortOptions): Promise<ReplicaHealth>
-  /** Every peer compares the pinset with the pins of its IPFS. Throws NOT_A_MEMBER. */
+  /** Makes every peer compare the pinset with the pins in its IPFS node. Throws NOT_A_MEMBER. */
   peerCheck?(peer: PeerId, options?: AbortOptions): Promise<PeerCheck>
 }

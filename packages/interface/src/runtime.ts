@@ -1,12 +1,12 @@
-/** What all parts need from the machine. A program uses the real ones, and tests use virtual ones. */
+/** Ports to the runtime environment. Programs use the real implementations, and tests use fakes. */
 
 export interface AbortOptions {
   signal?: AbortSignal
 }
 
-/** Who has asked for a change. This is only for the log. */
+/** Who requested a change. Used only for logging. */
 export interface Requester {
-  /** Undefined where an API has no users. */
+  /** Undefined if the API has no authentication. */
   readonly user: string | undefined
   /** The IP address from which the request came, or the id of a peer. */
   readonly address: string | undefined
@@ -16,7 +16,7 @@ export interface ChangeOptions extends AbortOptions {
   readonly by?: Requester
 }
 
-/** Parts are started once, in the order in which they depend on each other, and stopped once, in the opposite order. */
+/** Components are started once, in dependency order, and stopped once, in reverse order. */
 export interface Startable {
   start(): Promise<void>
   stop(): Promise<void>
@@ -46,12 +46,12 @@ export interface Random {
 export type LogFields = Readonly<Record<string, unknown>>
 
 /**
- * The text is constant, and the data is in fields. An error is in the field `err`. The level `info` is for what
- * operators can use, and `debug` for everything that happens often.
+ * Messages are constant strings, with the data in fields and any error in the field `err`. Use `info` for events that
+ * matter to operators, and `debug` for frequent ones.
  */
 export interface Logger {
   child(component: string): Logger
-  /** Whether debug lines are written. Ask this before you compute expensive fields. */
+  /** Whether debug logging is enabled. Check this before computing expensive fields. */
   debugEnabled(): boolean
   debug(text: string, fields?: LogFields): void
   info(text: string, fields?: LogFields): void
@@ -61,27 +61,27 @@ export interface Logger {
   readonly levels?: LogLevels
 }
 
-/** Tells a collector how long the steps of a request take, on all peers that have a part in it. */
+/** Distributed tracing: reports the duration of a request's steps to a collector, across all peers involved. */
 export interface Tracing {
   /**
    * Starts the trace of a request. All work that `run` starts belongs to the trace, until `end` is called.
    * `traceparent` is the header that continues a trace of the client (W3C Trace Context).
    */
   request(traceparent: string | undefined, run: (end: (name: string, fields: LogFields) => void) => void): void
-  /** Runs a step of `parent`, or else of the step that runs now. Without either, the work runs untraced. */
+  /** Runs a child span of `parent`, or else of the current span. Without either, the work runs untraced. */
   step<T>(
     name: string,
     run: () => Promise<T>,
     options?: { readonly parent?: string | undefined; readonly fields?: LogFields },
   ): Promise<T>
-  /** The `traceparent` of the step that runs now, to go on with in another process. Undefined if the work is not traced. */
+  /** The `traceparent` of the current span, for propagation to another process. Undefined if the work is not traced. */
   current(): string | undefined
 }
 
-/** From which level on lines are written. */
+/** The minimum log level, globally and per component. */
 export interface LogLevels {
-  /** As the flag `--loglevel` takes it: `info,pintracker:debug`. */
+  /** In the syntax of `--loglevel`: `info,pintracker:debug`. */
   readonly text: string
-  /** Changes the levels that the text names. Throws if the text is not valid, and then changes nothing. */
+  /** Changes the levels named in `text`. If `text` is invalid, throws and changes nothing. */
   change(text: string): void
 }

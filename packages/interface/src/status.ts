@@ -1,7 +1,7 @@
 import type { CidText, MultiaddrText, PeerId, UnixNanos } from './pin.ts'
 import type { ReplicaCount } from './replicas.ts'
 
-/** The numbers that peers send each other (docs/go/rpc.md#types). They are bits: a filter is a sum, and 0 means all. */
+/** The wire values (docs/go/rpc.md#types). They are bit flags: a filter is a bitmask, and 0 matches all. */
 export const TrackerStatus = {
   undefined: 0,
   clusterError: 2,
@@ -18,10 +18,10 @@ export const TrackerStatus = {
   unexpectedlyUnpinned: 4096,
 } as const
 export type TrackerStatus = (typeof TrackerStatus)[keyof typeof TrackerStatus]
-/** A sum of `TrackerStatus` bits. */
+/** A bitmask of `TrackerStatus` values. */
 export type StatusFilter = number
 
-/** Words of the REST API and the CLI, in bit order. */
+/** The status names in the REST API and the CLI, in bit order. */
 export const STATUS_NAMES = {
   [TrackerStatus.undefined]: 'undefined',
   [TrackerStatus.clusterError]: 'cluster_error',
@@ -81,10 +81,10 @@ export interface GlobalPinInfo {
   peerMap: ReadonlyMap<PeerId, PeerPinStatus>
   /** Set in the cluster-wide status of one pin. In lists, only under-replicated pins have it. */
   replicas?: ReplicaCount
-  /** Bytes of the content, if they are known. */
+  /** The content size in bytes, if known. */
   size?: number
 }
 
-/** How Kubo pins a CID. Peers send each other these numbers. */
+/** The pin status of a CID in Kubo. These numbers are wire values. */
 export const IpfsPinStatus = { bug: 0, error: 1, direct: 2, recursive: 3, indirect: 4, unpinned: 5 } as const
 export type IpfsPinStatus = (typeof IpfsPinStatus)[keyof typeof IpfsPinStatus]

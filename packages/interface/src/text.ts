@@ -1,19 +1,19 @@
 const LINE_END = 10
-/** The first bytes that show the encoding of a text. */
+/** Number of leading bytes needed to detect the encoding. */
 const START_BYTES = 4
 
 const saveAs = (what: string): SyntaxError => new SyntaxError(`${what}: save it as UTF-8`)
 
-/** The error for a text in another encoding. Which one it is cannot be known from the bytes. */
-export const notUtf8 = (): SyntaxError => saveAs('the text is not UTF-8 but an older encoding, such as Windows-1252')
+/** The error for input in a legacy encoding. The exact encoding cannot be determined from the bytes. */
+export const notUtf8 = (): SyntaxError => saveAs('the text is in a legacy encoding such as Windows-1252')
 
 /**
- * Finds the encoding by the byte order mark, which Windows writes, or by a zero in every second byte. Throws on UTF-32,
- * which `TextDecoder` does not know, and on archives, which would look like an old encoding.
+ * Detects the encoding from the byte order mark that Windows writes, or from a zero in every second byte. Throws on
+ * UTF-32, which `TextDecoder` does not support, and on archives, which would be mistaken for a legacy encoding.
  */
 function encodingOf([a, b, c, d]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if ((a === 0x1f && b === 0x8b) || (a === 0x50 && b === 0x4b && c === 3 && d === 4))
-    throw new SyntaxError('it is compressed: unpack it first')
+    throw new SyntaxError('the input is compressed: unpack it first')
   if ((a === 0xff && b === 0xfe && c === 0 && d === 0) || (a === 0 && b === 0 && c === 0xfe && d === 0xff))
     throw saveAs('the text is UTF-32')
   if ((a === 0xff && b === 0xfe) || (a !== 0 && b === 0 && c !== 0 && d === 0)) return 'utf-16le'
@@ -21,22 +21,22 @@ function encodingOf([a, b, c, d]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be'
   return 'utf-8'
 }
 
-/** Decodes a file that an editor has saved as UTF-8 or UTF-16. Throws a SyntaxError with the line for other encodings. */
+/** Decodes a UTF-8 or UTF-16 file. For other encodings, throws a SyntaxError with the line number. */
 export function decodeText(bytes: Uint8Array): string {
   const encoding = encodingOf(bytes)
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes)
   } catch {
-    if (encoding !== 'utf-8') throw saveAs(`the text is damaged ${encoding.toUpperCase()}`)
+    if (encoding !== 'utf-8') throw saveAs(`the text is invalid ${encoding.toUpperCase()}`)
     const { message } = notUtf8()
-    throw new SyntaxError(`line ${lineOfFault(bytes)}: ${message}`)
+    throw new SyntaxError(`line ${firstInvalidLine(bytes)}: ${message}`)
   }
 }
 
-/** As `decodeText`, but wrong bytes are decoded as `\ufffd`, without an error. */
+/** Like `decodeText`, but decodes invalid bytes as `\ufffd` instead of throwing. */
 export const decodeLossy = (bytes: Uint8Array): string => new TextDecoder(encodingOf(bytes)).decode(bytes)
 
-function lineOfFault(bytes: Uint8Array): number {
+function firstInvalidLine(bytes: Uint8Array): number {
   let line = 1
   for (let from = 0; from < bytes.length; line++) {
     const end = bytes.indexOf(LINE_END, from)
@@ -51,7 +51,7 @@ function lineOfFault(bytes: Uint8Array): number {
   return line
 }
 
-/** Converts a text that comes in pieces from UTF-16 to UTF-8. Any other text is passed on without a change. */
+/** Transcodes a chunked stream from UTF-16 to UTF-8. Other input passes through unchanged. */
 export class Utf8Stream {
   #start: Uint8Array | undefined = new Uint8Array()
   #decoder: InstanceType<typeof TextDecoder> | undefined

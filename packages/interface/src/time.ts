@@ -1,8 +1,8 @@
 import type { UnixNanos } from './pin.ts'
 
 /**
- * Reads and writes times in the form of Go's JSON (RFC 3339). Times of the same day often follow each other, so that
- * the last date is kept, which makes this faster.
+ * Parses and formats timestamps as in Go's JSON (RFC 3339). Consecutive timestamps often fall on the same day, so the
+ * last date is cached.
  */
 
 /** Go's zero time, which Go writes when no time is set. */
@@ -30,13 +30,13 @@ const secondText = (seconds: number): string => {
   return `${lastDayText}${TWO_DIGITS[(inDay - inHour) / 3600]}:${TWO_DIGITS[Math.floor(inHour / 60)]}:${TWO_DIGITS[inHour % 60]}`
 }
 
-/** The statuses of a pin on several peers mostly have the same time: the last one is kept. */
+/** Caches the last timestamp: a pin's statuses on different peers usually share it. */
 let lastTime: UnixNanos | undefined
 let lastTimeText = ZERO_TIME
 
 /**
- * Writes a time in UTC, without zeros at the end of the fraction. `undefined` is Go's zero time. The format has only
- * the years 0 to 9999. A time outside of them, which a peer may send, is written as the first or the last one possible.
+ * Formats a time in UTC, without trailing zeros in the fraction. `undefined` is Go's zero time. The format only covers
+ * the years 0 to 9999; a time outside that range, which a peer may send, is clamped.
  */
 export const formatTime = (time: UnixNanos | undefined): string => {
   if (time !== lastTime) {
@@ -49,8 +49,8 @@ export const formatTime = (time: UnixNanos | undefined): string => {
 const textOf = (time: UnixNanos): string => {
   if (time < FIRST) return textOf(FIRST)
   if (time > LAST) return textOf(LAST)
-  // V8 divides numbers of 64 bits much faster. Later times than 2262 have more bits, such as 9999-12-31, a common way
-  // to say "for ever".
+  // V8 divides 64-bit integers much faster. Times after 2262 need more bits, such as 9999-12-31, a common way to say
+  // "never".
   const is64Bits = time < MAX_INT64 && time > -MAX_INT64
   const seconds = is64Bits ? BigInt.asIntN(64, time) / NANOS : time / NANOS
   const rest = Number(time - seconds * NANOS)
@@ -95,22 +95,22 @@ const DATE_TIME_LENGTH = '2006-01-02T15:04:05'.length
 const FRACTION_AND_ZONE = /^(?:[.,](\d+))?(?:Z|([+-])(\d\d):(\d\d))$/
 
 /**
- * Rewrites what databases and spreadsheets write: a space for the T, and no colon in the time zone. In a URL, the `+` of
- * a time zone means a space.
+ * Normalizes timestamps from databases and spreadsheets, which use a space instead of the T and omit the colon in the
+ * UTC offset. Also restores the offset's `+`, which URL decoding turns into a space.
  */
-const plainTime = (text: string): string =>
+const normalizeTime = (text: string): string =>
   text
     .replace(/^(\d{4}-\d\d-\d\d) /, '$1T')
     .replace(/(?: ?([+-])| )(\d\d):?(\d\d)$/, (_, sign = '+', hours, minutes) => `${sign}${hours}:${minutes}`)
 
 /**
- * Reads a time in the format of RFC 3339 as unix nanoseconds. Gives `'zero'` for Go's zero time, and undefined for a
- * text that is not valid. Of a fraction, digits after the ninth are ignored.
+ * Parses an RFC 3339 timestamp into Unix nanoseconds. Returns `'zero'` for Go's zero time and undefined for invalid
+ * input. Fractional digits after the ninth are ignored.
  */
 export const parseTime = (text: string): UnixNanos | 'zero' | undefined =>
-  plainlyRead(text) ?? plainlyRead(plainTime(text))
+  parseStrict(text) ?? parseStrict(normalizeTime(text))
 
-const plainlyRead = (text: string): UnixNanos | 'zero' | undefined => {
+const parseStrict = (text: string): UnixNanos | 'zero' | undefined => {
   if (text === ZERO_TIME) return 'zero'
   const seconds = secondsOf(text)
   if (seconds === undefined) return undefined
@@ -123,7 +123,7 @@ const plainlyRead = (text: string): UnixNanos | 'zero' | undefined => {
   if (Number(hours) > 24 || Number(minutes) > 59) return undefined
   const offset = BigInt((sign === '-' ? -1 : 1) * (Number(hours) * 3600 + Number(minutes) * 60)) * NANOS
   const nanos = whole - offset + BigInt(digits.slice(0, 9).padEnd(9, '0'))
-  // With its time zone, a time can be just outside of the years that can be written.
+  // The UTC offset can push a time just outside the range that can be formatted.
   if (nanos < FIRST || nanos > LAST) return undefined
   return nanos === ZERO_NANOS ? 'zero' : nanos
 }

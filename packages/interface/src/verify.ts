@@ -20,14 +20,14 @@ export interface PinsetCheck {
   bytes: number
   /** The faults that were found. The peer has started to repair them. */
   faults: readonly PinFault[]
-  /** How many more faults there are than in `faults`. */
+  /** Number of faults beyond those listed in `faults`. */
   more: number
   /**
-   * Pins without a fault of which some blocks could not be checked, and the first few with the reason. Missing if there
-   * are none, or if the peer is of a release that does not report them.
+   * Fault-free pins with blocks that could not be checked: their count, and the first few with the reason. Missing if
+   * there are none, or if the peer runs a release that does not report them.
    */
   notChecked?: { readonly count: number; readonly examples: readonly PinFault[] }
-  /** Why not everything could be checked. Empty if it was. */
+  /** Why the check is incomplete. Empty if it is complete. */
   error: string
 }
 

@@ -6,7 +6,7 @@ const V0 = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const V1 = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 const SPACES = [' ', '\t', '\r\n', '\u00a0', '\ufeff', '\u200b']
 
-describe('what people copy', () => {
+describe('pasted input', () => {
   it.each([
     [V0, `/ipfs/${V0}`],
     [` ${V1}\r\n`, `/ipfs/${V1}`],
@@ -28,7 +28,7 @@ describe('what people copy', () => {
     expect(contentPath(text)).toBe(path)
   })
 
-  it('is a CID if there is nothing behind it', () => {
+  it('is a CID if it has no subpath', () => {
     const before = fc.constantFrom('', '/ipfs/', 'ipfs://', 'https://ipfs.io/ipfs/')
     const space = fc.string({ unit: fc.constantFrom(...SPACES), maxLength: 3 })
     const marks = fc.constantFrom(
@@ -60,23 +60,23 @@ describe('what people copy', () => {
 })
 
 it.each([
-  [V0.toUpperCase(), 'its letters have lost their case, which is a part of it: copy it again'],
-  [V0.toLowerCase(), 'its letters have lost their case, which is a part of it: copy it again'],
-  ['12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN', 'it is the ID of a peer'],
-  [`#${V1}`, 'it begins with "#", which no CID does'],
-  [V0.replace('U', '0'), 'it has "0" at 7, which no such CID has'],
-  [V0.slice(0, -2), 'it is cut short: 44 characters of 46'],
-  [`${V0}a`, 'it is too long: 47 characters, and not 46'],
-  [V1.slice(0, -1), 'it is cut short: 58 characters of 59'],
-  [V1.replace('7', '1'), 'it has "1" at 48, which no such CID has'],
-  [`${V1},`, 'it has "," at 60, which no such CID has'],
-  [`${V1.slice(0, 9)}\u200b${V1.slice(9)}`, 'it has U+200B at 10, which no such CID has'],
-  [V1.toUpperCase().slice(0, -2), 'it is cut short: 57 characters of 59'],
-  [`${V1.slice(0, 30)}${V1.slice(30).toUpperCase()}`, 'it has "C" at 32, which no such CID has'],
+  [V0.toUpperCase(), 'a CIDv0 is case-sensitive, and this one was converted to a single case: copy it again'],
+  [V0.toLowerCase(), 'a CIDv0 is case-sensitive, and this one was converted to a single case: copy it again'],
+  ['12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN', 'this is a peer ID'],
+  [`#${V1}`, 'a CID cannot start with "#"'],
+  [V0.replace('U', '0'), 'invalid character "0" at position 7'],
+  [V0.slice(0, -2), 'too short: 44 characters, expected 46'],
+  [`${V0}a`, 'too long: 47 characters, expected 46'],
+  [V1.slice(0, -1), 'too short: 58 characters, expected 59'],
+  [V1.replace('7', '1'), 'invalid character "1" at position 48'],
+  [`${V1},`, 'invalid character "," at position 60'],
+  [`${V1.slice(0, 9)}\u200b${V1.slice(9)}`, 'invalid character U+200B at position 10'],
+  [V1.toUpperCase().slice(0, -2), 'too short: 57 characters, expected 59'],
+  [`${V1.slice(0, 30)}${V1.slice(30).toUpperCase()}`, 'invalid character "C" at position 32'],
   ['notacid', undefined],
   ['QmNo', undefined],
   ['a-long-name-of-something-else', undefined],
-])('of %s is said: %s', (text, slip) => {
-  expect(cidTypoHint(text)).toBe(slip)
+])('the hint for %s is: %s', (text, hint) => {
+  expect(cidTypoHint(text)).toBe(hint)
   expect(isCommonCid(text)).toBe(false)
 })

@@ -23,7 +23,7 @@ describe('Go durations', () => {
   })
 
   it.each(['', '1', '+', '-', 's', '.s', '1 s', '1d', '1s ', ' 1s', '1e3s', '1.2.3s', '9999999h', '1S', '--1s'])(
-    '%j is none',
+    '%j is invalid',
     (text) => {
       expect(parseGoDuration(text)).toBeUndefined()
     },
@@ -45,7 +45,7 @@ describe('Go durations', () => {
     expect(parseGoDuration(text)).toBe(ms)
   })
 
-  it('is text in a file and milliseconds in the program', () => {
+  it('is a string in files and milliseconds in memory', () => {
     expect(goDuration.parse('2m')).toBe(120_000)
     expect(goDuration.encode(120_000)).toBe('2m0s')
     expect(goDuration.safeParse('-1s').success).toBe(false)

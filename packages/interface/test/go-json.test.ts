@@ -10,7 +10,7 @@ describe('strings', () => {
     expect(jsonString('a\ud800b')).toBe('"a\ufffdb"')
   })
 
-  test('come back from any text', () => {
+  test('round-trip for any input', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         const json = jsonString(text)
@@ -26,7 +26,7 @@ test('keys of maps are sorted by bytes', () => {
   expect(jsonMap(entries, String)).toBe('{"B":1,"a":1,"aa":1,"b":1,"\uffff":1,"😀":1}')
 })
 
-test('doubles have the digits of Go', () => {
+test('floats are formatted as in Go', () => {
   expect([0, 1.5, 1e21, 1e20, 1e-6, 1e-7, 1011.423119859154].map(jsonFloat)).toEqual([
     '0',
     '1.5',
@@ -38,7 +38,7 @@ test('doubles have the digits of Go', () => {
   ])
 })
 
-test('pins have the keys, the order and the escapes of Go', () => {
+test('pins have the same keys, order and escaping as in Go', () => {
   const pin = pinOf('bafkqabtimvwgy3yk', { name: '<a>', metadata: { b: '&', a: '1' } })
   const rest = ',"max_depth":-1,"reference":null,"timestamp":"0001-01-01T00:00:00Z"}'
   const json = (metadata: string, origins: string, name: string) =>

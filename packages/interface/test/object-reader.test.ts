@@ -29,12 +29,12 @@ function read(text: string, chunkSize = text.length || 1): Read[] {
 }
 
 test.each([
-  ['a line each', '{"a":1}\n{"a":2}\n', [1, 0], [2, 8]],
-  ['touching each other', '{"a":1}{"a":2}', [1, 0], [1, 7]],
+  ['one per line', '{"a":1}\n{"a":2}\n', [1, 0], [2, 8]],
+  ['without separators', '{"a":1}{"a":2}', [1, 0], [1, 7]],
   ['an array over several lines', '[\n  {\n    "a": 1\n  },\n  {"a": 2}\n]\n', [2, 4], [5, 24]],
   ['an array in one line', '[{"a":1},{"a":2}]', [1, 1], [1, 9]],
-  ['lines after others', '{\n"a":1}\n\n{"a":2}\n', [1, 0], [4, 10]],
-])('objects are found with their place: %s', (_name, text, ...places) => {
+  ['multi-line, then single-line', '{\n"a":1}\n\n{"a":2}\n', [1, 0], [4, 10]],
+])('reads objects with their position: %s', (_name, text, ...places) => {
   for (let size = 1; size <= text.length; size++) {
     const expected = places.map(([line, offset], i) => ({ value: { a: i + 1 }, line, offset }))
     expect(read(text, size), `in chunks of ${size}`).toEqual(expected)
@@ -43,10 +43,10 @@ test.each([
 
 test.each([
   ['words', '{}\nnothing\n{}'],
-  ['an object that is cut', '{}\n{"a":'],
-  ['an object that is cut within a text', '{}\n{"a":"b\n{}'],
-  ['more after an object', '{}\n{"a":1}}\n'],
-])('%s are refused with their line', (_name, text) => {
+  ['a truncated object', '{}\n{"a":'],
+  ['an object truncated inside a string', '{}\n{"a":"b\n{}'],
+  ['trailing garbage', '{}\n{"a":1}}\n'],
+])('rejects %s with the line number', (_name, text) => {
   const reader = new ObjectReader()
   reader.push(Buffer.from(text))
   reader.end()
@@ -56,11 +56,11 @@ test.each([
   expect(reader.line).toBe(2)
 })
 
-test('what is no object is a value, too', () => {
+test('also reads values that are not objects', () => {
   expect(read('null\n1\n"a"\n').map(({ value }) => value)).toEqual([null, 1, 'a'])
 })
 
-test('an object without an end is not collected for ever', () => {
+test('limits the buffering of an unterminated object', () => {
   const reader = new ObjectReader()
   const chunk = Buffer.alloc(1024 * 1024, '{"a":1,')
   const fill = () => {
@@ -69,17 +69,17 @@ test('an object without an end is not collected for ever', () => {
       reader.next()
     }
   }
-  expect(fill).toThrow(/more than 16777216 bytes/)
+  expect(fill).toThrow(/larger than 16777216 bytes/)
 })
 
 test.each([
   ['in one line', `{"a":[${'{},'.repeat(300_000)}{}]}\n`],
   ['over many lines', `{"a":[${'{},\n'.repeat(300_000)}{}]}\n`],
   ['nested', `{"a":${'['.repeat(300_000)}${']'.repeat(300_000)}}\n`],
-])('an object with too many values %s is refused before it is parsed', (_name, text) => {
+])('rejects an object with too many values %s before parsing it', (_name, text) => {
   const parse = vi.spyOn(JSON, 'parse')
   onTestFinished(() => parse.mockRestore())
-  expect(() => read(text)).toThrow('an object with more than 262144 keys and values')
+  expect(() => read(text)).toThrow('object has more than 262144 keys and values')
   expect(parse.mock.calls.filter(([parsed]) => parsed.length > 100)).toEqual([])
 })
 
@@ -88,7 +88,7 @@ test('a large object with few values is read, whatever its strings contain', () 
   expect(read(`${JSON.stringify({ metadata })}\n{}\n`).map(({ value }) => value)).toEqual([{ metadata }, {}])
 })
 
-test('every object comes out as it went in, however it was written and cut', () => {
+test('objects round-trip with any formatting and chunking', () => {
   const objects = fc.array(fc.dictionary(fc.string(), fc.jsonValue()), { maxLength: 5 })
   const indent = fc.constantFrom(undefined, 2, '\t')
   fc.assert(
@@ -100,7 +100,7 @@ test('every object comes out as it went in, however it was written and cut', () 
   )
 })
 
-/** What comes of a text, line by line, when the caller goes on after an error. */
+/** The result for each line when the caller continues after errors. */
 function outcomes(bytes: Uint8Array): string[] {
   const reader = new ObjectReader()
   reader.push(bytes)
@@ -119,36 +119,40 @@ function outcomes(bytes: Uint8Array): string[] {
 
 test.each([
   ['words', '{"a":1}\nnothing\n{"a":2}', ['1: {"a":1}', '2: SyntaxError', '3: {"a":2}']],
-  ['a line that is cut off', '{"a":1\n{"a":2}\n{"a":3}', ['1: SyntaxError', '2: {"a":2}', '3: {"a":3}']],
-  ['a line that is cut off in a text', '{"a":"b\n{"a":2}\n', ['1: SyntaxError', '2: {"a":2}']],
-  ['an object in a line of several', '[{"a":1},{a:2},{"a":3}]', ['1: {"a":1}', '1: SyntaxError', '1: {"a":3}']],
+  ['a truncated line', '{"a":1\n{"a":2}\n{"a":3}', ['1: SyntaxError', '2: {"a":2}', '3: {"a":3}']],
+  ['a line truncated inside a string', '{"a":"b\n{"a":2}\n', ['1: SyntaxError', '2: {"a":2}']],
+  [
+    'an invalid object among several on a line',
+    '[{"a":1},{a:2},{"a":3}]',
+    ['1: {"a":1}', '1: SyntaxError', '1: {"a":3}'],
+  ],
 ])('after %s the rest is read', (_name, text, expected) => {
   expect(outcomes(Buffer.from(text))).toEqual(expected)
 })
 
-test('text in another encoding is refused, not changed', () => {
+test('rejects other encodings instead of mangling them', () => {
   const latin = Buffer.from('{"a":"ok"}\n{"a":"caf\xe9"}\n{"a":"ok"}\n', 'latin1')
   expect(outcomes(latin)).toEqual(['1: {"a":"ok"}', '2: SyntaxError', '3: {"a":"ok"}'])
 })
 
-test('what is no text, or no JSON from its start, is told as such', () => {
-  const faultOf = (bytes: Uint8Array) => {
+test('diagnoses binary and non-JSON input', () => {
+  const errorOf = (bytes: Uint8Array) => {
     const reader = new ObjectReader()
     reader.push(bytes)
     return reader.next()
   }
-  expect(() => faultOf(Buffer.from('fffe00007b000000', 'hex'))).toThrow('the text is UTF-32: save it as UTF-8')
-  expect(() => faultOf(gzipSync('{"a":1}'))).toThrow('it is compressed: unpack it first')
-  expect(() => faultOf(Buffer.from('\0\0\0\0\n'))).toThrow('it has zero bytes, as a write leaves that was cut off')
-  expect(() => faultOf(Buffer.from('a,b\n1,2\n'))).toThrow('no JSON: it does not begin with {')
+  expect(() => errorOf(Buffer.from('fffe00007b000000', 'hex'))).toThrow('the text is UTF-32: save it as UTF-8')
+  expect(() => errorOf(gzipSync('{"a":1}'))).toThrow('the input is compressed: unpack it first')
+  expect(() => errorOf(Buffer.from('\0\0\0\0\n'))).toThrow('contains NUL bytes, probably from an interrupted write')
+  expect(() => errorOf(Buffer.from('a,b\n1,2\n'))).toThrow('invalid JSON: the input does not start with {')
 })
 
-test('UTF-16 is read, with a mark and without', () => {
+test('reads UTF-16 with and without a byte order mark', () => {
   expect(outcomes(Buffer.from('\ufeff{"a":"大"}\n{}\n', 'utf16le'))).toEqual(['1: {"a":"大"}', '2: {}'])
   expect(outcomes(Buffer.from('{"a":1}\n', 'utf16le'))).toEqual(['1: {"a":1}'])
 })
 
-test('a byte order mark and a replacement character that was meant do no harm', () => {
+test('accepts a byte order mark and a literal replacement character', () => {
   expect(outcomes(Buffer.from('\ufeff{"a":"\ufffd"}\n'))).toEqual(['1: {"a":"\ufffd"}'])
 })
 
@@ -192,9 +196,9 @@ test.each([
 })
 
 test.each([
-  ['have lost their brace', '{"a":1\n', 10],
+  ['lack the closing brace', '{"a":1\n', 10],
   ['each open another object', '{"a":\n', 100],
-])('the work is linear for lines that %s, also if reading goes on', (_name, line, factor) => {
+])('the work is linear for lines that %s, even if reading continues after errors', (_name, line, factor) => {
   const bytes = Buffer.from(line.repeat(1_000))
   const work = countWork()
   expect(outcomes(bytes)).toHaveLength(1_000)

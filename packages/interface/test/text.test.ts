@@ -5,7 +5,7 @@ import { decodeLossy, decodeText, Utf8Stream } from '../src/text.ts'
 
 const utf16be = (text: string) => Buffer.from(text, 'utf16le').swap16()
 
-describe('the text of a file', () => {
+describe('decodeText', () => {
   const text = '{"name": "Größe 大"}\n'
   it.each([
     ['UTF-8', Buffer.from(text)],
@@ -14,24 +14,24 @@ describe('the text of a file', () => {
     ['UTF-16 without a mark', Buffer.from(text, 'utf16le')],
     ['UTF-16, big-endian', utf16be(`\ufeff${text}`)],
     ['UTF-16, big-endian, without a mark', utf16be(text)],
-  ])('is read from %s', (_name, bytes) => {
+  ])('reads %s', (_name, bytes) => {
     expect(decodeText(bytes)).toBe(text)
     expect(decodeLossy(bytes)).toBe(text)
   })
 
-  it('is refused in other encodings, with line and cause', () => {
+  it('rejects other encodings with the line and the cause', () => {
     expect(() => decodeText(Buffer.from('{\n"name": "caf\xe9"\n}', 'latin1'))).toThrow(
-      'line 2: the text is not UTF-8 but an older encoding, such as Windows-1252: save it as UTF-8',
+      'line 2: the text is in a legacy encoding such as Windows-1252: save it as UTF-8',
     )
     expect(() => decodeText(Buffer.from('fffe00007b000000', 'hex'))).toThrow('the text is UTF-32: save it as UTF-8')
     for (const archive of [gzipSync(text), Buffer.from('PK\x03\x04'), Buffer.from('PK\x03\x04abc')])
-      expect(() => decodeText(archive)).toThrow('it is compressed: unpack it first')
-    expect(() => decodeText(Buffer.from('fffe7b007d', 'hex'))).toThrow('the text is damaged UTF-16LE')
+      expect(() => decodeText(archive)).toThrow('the input is compressed: unpack it first')
+    expect(() => decodeText(Buffer.from('fffe7b007d', 'hex'))).toThrow('the text is invalid UTF-16LE')
     expect(decodeLossy(Buffer.from('caf\xe9', 'latin1'))).toBe('caf\ufffd')
   })
 })
 
-it('a text that comes in pieces is the same as in one', () => {
+it('the result does not depend on chunking', () => {
   const encode = { utf8: Buffer.from, utf16le: (text: string) => Buffer.from(text, 'utf16le'), utf16be }
   fc.assert(
     fc.property(

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, it, test } from 'vitest'
 import { formatTime, isUnsetTime, millisOf, nanosOf, parseTime } from '../src/time.ts'
 
-test('texts are those of the platform, for days in any order, and come back as the same time', () => {
+test('formatting matches Date for days in any order, and round-trips', () => {
   const seconds = fc.integer({ min: -62_135_596_799, max: 253_402_300_799 })
   const fraction = fc.constantFrom('', '.1', '.123456789', '.00000001', '.5')
   fc.assert(
@@ -35,43 +35,43 @@ test.each([
   expect(parseTime(text)).toBe(time ?? 'zero')
 })
 
-test('no time is the zero time of Go', () => {
+test("undefined is Go's zero time", () => {
   expect(formatTime(undefined)).toBe('0001-01-01T00:00:00Z')
   expect(parseTime('0001-01-01T00:00:00Z')).toBe('zero')
 })
 
-test('a day that does not exist is none, also after the day that it would become', () => {
+test('rejects a nonexistent date, even right after parsing the date it would roll over to', () => {
   for (const text of ['2026-03-02T00:00:00Z', '2024-02-29T00:00:00Z']) expect(parseTime(text)).toBeTypeOf('bigint')
   for (const text of ['2026-02-30T00:00:00Z', '2026-02-29T00:00:00Z', '2026-04-31T00:00:00Z', '2026-01-01T24:00:00Z'])
     expect(parseTime(text), text).toBeUndefined()
 })
 
-test('zones are read', () => {
+test('parses UTC offsets', () => {
   expect(parseTime('2026-01-01T01:30:00+01:30')).toBe(parseTime('2026-01-01T00:00:00Z'))
   expect(parseTime('2026-11-24T06:30:55-00:30')).toBe(parseTime('2026-11-24T07:00:55Z'))
 })
 
-test('times are read as databases, spreadsheets and query strings have them', () => {
+test('parses timestamps from databases, spreadsheets and query strings', () => {
   const time = parseTime('2026-01-01T00:00:00Z')
   for (const text of ['2026-01-01 00:00:00Z', '2026-01-01T01:30:00+0130', '2026-01-01 01:30:00 +0130'])
     expect(parseTime(text), text).toBe(time)
-  // The `+` of a zone that was not escaped.
+  // An unescaped `+` in a URL decodes to a space.
   expect(parseTime('2026-01-01T01:30:00 01:30')).toBe(time)
 })
 
-test('what is no time is refused', () => {
+test('rejects invalid timestamps', () => {
   for (const text of ['', 'now', '2026-01-01', '2026-13-01T00:00:00Z', '2026-01-01T00:00:00', '2026-01-01 00:00'])
     expect(parseTime(text), text).toBeUndefined()
   for (const text of ['2026-01-01T25:00:00Z', '2026-01-01T00:60:00Z', '2026-02-32T00:00:00Z', '2026-01-01T0a:00:00Z'])
     expect(parseTime(text), text).toBeUndefined()
 })
 
-test('a time whose zone puts it outside of the years that can be written is refused', () => {
+test('rejects a time that its UTC offset pushes out of range', () => {
   expect(parseTime('9999-12-31T23:59:59-01:00')).toBeUndefined()
   expect(parseTime('0000-01-01T00:00:00+01:00')).toBeUndefined()
 })
 
-test('years that RFC 3339 cannot write become the last and the first', () => {
+test('clamps years that RFC 3339 cannot represent', () => {
   expect(formatTime(2n ** 80n)).toBe('9999-12-31T23:59:59.999999999Z')
   expect(formatTime(-(2n ** 80n))).toBe('0000-01-01T00:00:00Z')
 })

@@ -20,13 +20,13 @@ export const BASE32_UPPER = alphabetOf(LOWER.toUpperCase())
 export const base32Length = (size: number): number => Math.ceil((size * 8) / 5)
 
 /**
- * Writes `bytes` as base32 into `out` from `start` on, and gives the index after the last character. It takes five
- * bytes at a time, which is twice as fast as one by one.
+ * Writes `bytes` as base32 into `out` at `start`, and returns the index after the last character. Encodes five bytes at
+ * a time, which is twice as fast as byte by byte.
  */
 export const writeBase32 = (bytes: Uint8Array, { codes }: Alphabet, out: Uint8Array, start: number): number => {
-  const whole = bytes.length - (bytes.length % 5)
+  const aligned = bytes.length - (bytes.length % 5)
   let at = start
-  for (let i = 0; i < whole; i += 5) {
+  for (let i = 0; i < aligned; i += 5) {
     const middle = bytes[i + 2] ?? 0
     const high = ((bytes[i] ?? 0) << 12) | ((bytes[i + 1] ?? 0) << 4) | (middle >> 4)
     const low = ((middle & 15) << 16) | ((bytes[i + 3] ?? 0) << 8) | (bytes[i + 4] ?? 0)
@@ -40,31 +40,31 @@ export const writeBase32 = (bytes: Uint8Array, { codes }: Alphabet, out: Uint8Ar
     out[at + 7] = codes[low & 31] ?? 0
     at += 8
   }
-  let held = 0
+  let buffer = 0
   let bits = 0
-  for (let i = whole; i < bytes.length; i++) {
-    held = (held << 8) | (bytes[i] ?? 0)
-    for (bits += 8; bits >= 5; bits -= 5) out[at++] = codes[(held >> (bits - 5)) & 31] ?? 0
+  for (let i = aligned; i < bytes.length; i++) {
+    buffer = (buffer << 8) | (bytes[i] ?? 0)
+    for (bits += 8; bits >= 5; bits -= 5) out[at++] = codes[(buffer >> (bits - 5)) & 31] ?? 0
   }
-  if (bits > 0) out[at++] = codes[(held << (5 - bits)) & 31] ?? 0
+  if (bits > 0) out[at++] = codes[(buffer << (5 - bits)) & 31] ?? 0
   return at
 }
 
-/** Decodes `text` from `start` on. Undefined if a character is not in the alphabet, or if bits are left over at the end. */
+/** Decodes `text` from index `start`. Returns undefined for a character outside the alphabet or for leftover bits. */
 export const fromBase32 = (text: string, start: number, { values }: Alphabet): Uint8Array | undefined => {
   const out = new Uint8Array(((text.length - start) * 5) >> 3)
-  let held = 0
+  let buffer = 0
   let bits = 0
   let at = 0
   for (let i = start; i < text.length; i++) {
     const value = values[text.charCodeAt(i)] ?? NONE
     if (value === NONE) return undefined
-    held = ((held << 5) | value) & 0xffff
+    buffer = ((buffer << 5) | value) & 0xffff
     bits += 5
     if (bits >= 8) {
       bits -= 8
-      out[at++] = held >> bits
+      out[at++] = buffer >> bits
     }
   }
-  return bits >= 5 || (held & ((1 << bits) - 1)) !== 0 ? undefined : out
+  return bits >= 5 || (buffer & ((1 << bits) - 1)) !== 0 ? undefined : out
 }

@@ -5,27 +5,34 @@ import { BASE32_LOWER, BASE32_UPPER, base32Length, fromBase32, writeBase32 } fro
 import { CHARACTERS_MAX, parseCid } from './read-cid.ts'
 
 /**
- * Converts CIDs between text and bytes. With a million pins, each CID is converted several times, and the library takes
- * 7 to 11 µs for each. The two usual forms, version 1 in base32 and version 0 in base58, take a tenth of that here. The
- * library converts all other forms, and gives the error for an invalid CID.
+ * Converts CIDs between strings and bytes. With a million pins each CID is converted several times, and the
+ * multiformats library takes 7 to 11 µs per conversion. This module handles the two common forms, CIDv1 in base32 and
+ * CIDv0 in base58, in a tenth of that time. All other forms, and invalid CIDs, fall back to the library.
  */
 
 const V0_LENGTH = 34
 const V0_TEXT_LENGTH = 46
 const SHA2_256 = 0x12
 
-/** The last CID that was converted. It is often needed twice: for the key of a pin, and then for its record. */
-let last: { text: CidText; bytes: Uint8Array; isUsual: boolean } = { text: '', bytes: new Uint8Array(), isUsual: false }
+/** Caches the last conversion. A CID is often needed twice in a row: for a pin's key, then for its record. */
+let last: { text: CidText; bytes: Uint8Array; isCommon: boolean } = {
+  text: '',
+  bytes: new Uint8Array(),
+  isCommon: false,
+}
 
 const convert = (text: CidText): typeof last => {
   if (text === last.text && text !== '') return last
-  const usual = text.length === V0_TEXT_LENGTH && text.startsWith('Qm') ? v0Bytes(text) : v1Bytes(text)
-  last = { text, bytes: usual ?? stored(text) ?? parseCid(text).bytes, isUsual: usual !== undefined }
+  const common = text.length === V0_TEXT_LENGTH && text.startsWith('Qm') ? v0Bytes(text) : v1Bytes(text)
+  last = { text, bytes: common ?? longCidBytes(text) ?? parseCid(text).bytes, isCommon: common !== undefined }
   return last
 }
 
-/** A CID that contains its data may be long. Its canonical text is in base32, for which no limit is needed. */
-const stored = (text: string): Uint8Array | undefined => {
+/**
+ * An identity CID embeds its data and may exceed the length limit. Its canonical form is base32, which decodes in
+ * linear time and needs no limit.
+ */
+const longCidBytes = (text: string): Uint8Array | undefined => {
   if (text.length <= CHARACTERS_MAX || !text.startsWith('b')) return undefined
   try {
     return CID.parse(text).bytes
@@ -34,15 +41,15 @@ const stored = (text: string): Uint8Array | undefined => {
   }
 }
 
-/** The bytes of a CID in any base. Do not change the result: it is kept. Throws BAD_REQUEST. */
+/** The bytes of a CID in any base. The result is cached, so do not modify it. Throws BAD_REQUEST. */
 export const cidToBytes = (text: CidText): Uint8Array => convert(text).bytes
 
 /** The canonical text of a CID in any base: base58 for version 0, base32 for version 1. Throws BAD_REQUEST. */
 export const canonicalCid = (text: string): CidText => {
   if (isCommonCid(text)) return text
-  const { bytes, isUsual } = convert(text)
-  // A text in one of the usual forms is canonical.
-  return isUsual ? text : cidFromBytes(bytes)
+  const { bytes, isCommon } = convert(text)
+  // The common forms are already canonical.
+  return isCommon ? text : cidFromBytes(bytes)
 }
 
 /** The canonical text of a CID. Throws if the bytes are not exactly one CID. */
@@ -54,14 +61,14 @@ export const cidFromBytes = (bytes: Uint8Array): CidText => {
 
 const isV0 = (bytes: Uint8Array): boolean => bytes.length === V0_LENGTH && bytes[0] === SHA2_256 && bytes[1] === 32
 
-/** Whether the bytes are a CID of version 1 with small numbers, and with a digest of exactly the length that is stated. */
+/** Whether the bytes are a CIDv1 with short varints and a digest of exactly the declared length. */
 const isV1 = (bytes: Uint8Array): boolean => {
   if (bytes[0] !== 1) return false
   let at = 1
   for (let numbers = 0; numbers < 2; numbers++) {
     const start = at
     while ((bytes[at] ?? 0) >= 0x80) at++
-    // This number is large, or has more bytes than it needs.
+    // The varint is too large or not minimally encoded.
     if (at - start > 3 || (at > start && bytes[at] === 0)) return false
     at++
   }
@@ -70,14 +77,14 @@ const isV1 = (bytes: Uint8Array): boolean => {
 }
 
 /**
- * Texts are first written here as bytes. A string that is built by adding characters would take several times the
+ * Strings are assembled here as bytes. A string built by concatenating characters would use several times as much
  * memory.
  */
 const scratch = Buffer.alloc(256)
-const roomFor = (length: number): Buffer => (length <= scratch.length ? scratch : Buffer.alloc(length))
+const bufferFor = (length: number): Buffer => (length <= scratch.length ? scratch : Buffer.alloc(length))
 
 const v1Text = (bytes: Uint8Array): string => {
-  const out = roomFor(1 + base32Length(bytes.length))
+  const out = bufferFor(1 + base32Length(bytes.length))
   out[0] = LETTER_B
   return out.toString('latin1', 0, writeBase32(bytes, BASE32_LOWER, out, 1))
 }
@@ -90,17 +97,17 @@ const v1Bytes = (text: string): Uint8Array | undefined => {
 }
 
 /**
- * The name of a CID in snapshots: base32 in capitals, without a prefix or padding (docs/go/raft.md#snapshots). Copy the
- * result before you convert the next CID, which overwrites it.
+ * The key of a CID in snapshots: uppercase base32 without prefix or padding (docs/go/raft.md#snapshots). The next
+ * conversion overwrites the result, so copy it first.
  */
 export const snapshotKey = (bytes: Uint8Array): Uint8Array => {
-  const out = roomFor(base32Length(bytes.length))
+  const out = bufferFor(base32Length(bytes.length))
   return out.subarray(0, writeBase32(bytes, BASE32_UPPER, out, 0))
 }
 /** Throws if the text is not base32. */
 export const fromSnapshotKey = (text: string): Uint8Array => {
   const bytes = fromBase32(text, 0, BASE32_UPPER)
-  if (bytes === undefined) throw new SyntaxError(`${JSON.stringify(text)} is no upper-case base32`)
+  if (bytes === undefined) throw new SyntaxError(`${JSON.stringify(text)} is not uppercase base32`)
   return bytes
 }
 
@@ -109,7 +116,7 @@ const BASE58_CODES = Buffer.from(BASE58)
 const NONE = 255
 const BASE58_VALUES = new Uint8Array(128).fill(NONE)
 for (let i = 0; i < BASE58.length; i++) BASE58_VALUES[BASE58.charCodeAt(i)] = i
-/** Five digits of base58 are computed at once. 58^5 times a number of 16 bits is still a safe integer. */
+/** Five base58 digits are computed at a time: 58^5 times a 16-bit number is still a safe integer. */
 const DIGITS = 5
 const GROUP = 58 ** DIGITS
 const LIMBS = V0_LENGTH / 2
@@ -117,7 +124,7 @@ const limbs = new Float64Array(LIMBS)
 
 const v0Text = (bytes: Uint8Array): string => {
   for (let i = 0; i < LIMBS; i++) limbs[i] = ((bytes[2 * i] ?? 0) << 8) | (bytes[2 * i + 1] ?? 0)
-  // CIDs of version 0 all start with the bytes 0x12 0x20, so that the text always has 46 characters.
+  // Every CIDv0 starts with the bytes 0x12 0x20, so the string always has 46 characters.
   for (let end = V0_TEXT_LENGTH; end > 0; end -= DIGITS) {
     let rest = 0
     for (let i = 0; i < LIMBS; i++) {

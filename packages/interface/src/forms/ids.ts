@@ -5,18 +5,18 @@ import { ClusterError, errorText } from '../errors.ts'
 import type { MultiaddrText, PeerId } from '../pin.ts'
 import { CHARACTERS_MAX, checkLength, parseCid } from './read-cid.ts'
 
-/** How many texts are kept. The same peers and addresses come often, and it is slow to make their texts. */
-const REMEMBERED = 4_096
+/** Cache capacity. The same peer IDs and addresses recur constantly, and encoding them is slow. */
+const CACHE_SIZE = 4_096
 
 /**
- * Real ids and addresses have a few dozen bytes. The limits are for the time that base58 takes, which grows with the
- * square of the length: half a minute for 60 KB, during which nothing else runs.
+ * Real IDs and addresses are a few dozen bytes long. The limits bound the cost of base58, which is quadratic in the
+ * length: 60 KB would block the event loop for half a minute.
  */
 const PEER_ID_BYTES_MAX = 128
 const MULTIADDR_BYTES_MAX = 1_024
 
 const bounded = <T extends { readonly length: number }>(value: T, max: number): T => {
-  if (value.length > max) throw new RangeError(`${value.length} bytes, at most ${max} are allowed`)
+  if (value.length > max) throw new RangeError(`${value.length} bytes, the maximum is ${max}`)
   return value
 }
 
@@ -27,44 +27,44 @@ const isEqual = (a: Uint8Array, b: Uint8Array): boolean => {
 }
 
 /**
- * Keeps texts that were made. The bytes decide at which index of an array their text is kept, and a later one replaces
- * it there. This is several times faster than a map, which would need keys that are made from the bytes.
+ * Memoizes `make` in a direct-mapped cache: a hash of the bytes selects the slot, and a collision overwrites it. This
+ * is several times faster than a Map, which would need a string key built from the bytes.
  */
-const remembering = (make: (bytes: Uint8Array) => string): ((bytes: Uint8Array) => string) => {
-  const known = new Array<{ bytes: Uint8Array; text: string } | undefined>(REMEMBERED)
+const memoizeByBytes = (make: (bytes: Uint8Array) => string): ((bytes: Uint8Array) => string) => {
+  const cache = new Array<{ bytes: Uint8Array; text: string } | undefined>(CACHE_SIZE)
   return (bytes) => {
-    let place = 0
-    for (let i = 0; i < bytes.length; i++) place = (place * 31 + (bytes[i] ?? 0)) % 0x1000000
-    place %= REMEMBERED
-    const found = known[place]
+    let slot = 0
+    for (let i = 0; i < bytes.length; i++) slot = (slot * 31 + (bytes[i] ?? 0)) % 0x1000000
+    slot %= CACHE_SIZE
+    const found = cache[slot]
     if (found !== undefined && isEqual(found.bytes, bytes)) return found.text
     const text = make(bytes)
-    known[place] = { bytes: new Uint8Array(bytes), text }
+    cache[slot] = { bytes: new Uint8Array(bytes), text }
     return text
   }
 }
 
 /** Caches the results of `parse`. */
-const rememberingText = <T extends Uint8Array | string>(parse: (text: string) => T): ((text: string) => T) => {
-  const known = new Map<string, T>()
+const memoizeByString = <T extends Uint8Array | string>(parse: (text: string) => T): ((text: string) => T) => {
+  const cache = new Map<string, T>()
   return (text) => {
-    const found = known.get(text)
+    const found = cache.get(text)
     if (found !== undefined) return found
     const value = parse(text)
-    if (known.size >= REMEMBERED) known.clear()
-    known.set(text, value)
+    if (cache.size >= CACHE_SIZE) cache.clear()
+    cache.set(text, value)
     return value
   }
 }
 
 /** Throws if the bytes are not a multihash. */
-export const peerFromBytes: (bytes: Uint8Array) => PeerId = remembering((bytes) => {
+export const peerFromBytes: (bytes: Uint8Array) => PeerId = memoizeByBytes((bytes) => {
   decodeMultihash(bounded(bytes, PEER_ID_BYTES_MAX))
   return base58btc.baseEncode(bytes)
 })
 
-/** The multihash of a peer id. Do not change the result: it is kept. Throws if the text is not a peer id. */
-export const peerToBytes: (text: PeerId) => Uint8Array = rememberingText((text) => {
+/** The multihash of a peer ID. The result is cached, so do not modify it. Throws if the string is not a peer ID. */
+export const peerToBytes: (text: PeerId) => Uint8Array = memoizeByString((text) => {
   const bytes = base58btc.baseDecode(bounded(text, 2 * PEER_ID_BYTES_MAX))
   decodeMultihash(bytes)
   return bytes
@@ -72,8 +72,8 @@ export const peerToBytes: (text: PeerId) => Uint8Array = rememberingText((text) 
 
 export const LIBP2P_KEY = 0x72
 
-/** The canonical text of a peer id that is written as such, or as the CID of a key. Throws BAD_REQUEST with Go's words. */
-export const parsePeerId: (text: string) => PeerId = rememberingText((text) => {
+/** Canonicalizes a peer ID given in base58 or as a libp2p-key CID. Throws BAD_REQUEST with Go's error message. */
+export const parsePeerId: (text: string) => PeerId = memoizeByString((text) => {
   try {
     checkLength(text)
     if (text.startsWith('Qm') || text.startsWith('1')) {
@@ -88,7 +88,7 @@ export const parsePeerId: (text: string) => PeerId = rememberingText((text) => {
 })
 
 /** Throws if the bytes are not a multiaddress. */
-export const multiaddrFromBytes: (bytes: Uint8Array) => MultiaddrText = remembering((bytes) => {
+export const multiaddrFromBytes: (bytes: Uint8Array) => MultiaddrText = memoizeByBytes((bytes) => {
   if (bytes.length === 0) throw new Error('empty multiaddr')
   return multiaddr(bounded(bytes, MULTIADDR_BYTES_MAX)).toString()
 })
@@ -99,12 +99,12 @@ const readMultiaddr = (text: string): Multiaddr => {
   return multiaddr(text)
 }
 
-/** Do not change the result: it is kept. Throws if the text is not a multiaddress. */
-export const multiaddrToBytes: (text: MultiaddrText) => Uint8Array = rememberingText(
+/** The result is cached, so do not modify it. Throws if the string is not a multiaddress. */
+export const multiaddrToBytes: (text: MultiaddrText) => Uint8Array = memoizeByString(
   (text) => readMultiaddr(text).bytes,
 )
 
-/** Throws BAD_REQUEST with Go's words. */
+/** Throws BAD_REQUEST with Go's error message. */
 export const parseMultiaddr = (text: string): Multiaddr => {
   try {
     return readMultiaddr(text)

@@ -1,6 +1,6 @@
 /**
- * CIDs, peer ids and multiaddresses as text and as bytes. This is an entry of its own, since it loads the libraries of
- * multiformats, which clients in a browser do without.
+ * Conversions of CIDs, peer IDs and multiaddresses between strings and bytes. This is a separate entry point because it
+ * loads the multiformats libraries, which browser clients do not need.
  */
 export { canonicalCid, cidFromBytes, cidToBytes, fromSnapshotKey, snapshotKey } from './cid.ts'
 export {

@@ -8,7 +8,7 @@ import { CID } from 'multiformats/cid'
 import { cidTypoHint, isCommonCid } from '../cid-text.ts'
 import { ClusterError, errorText } from '../errors.ts'
 
-/** Bases in which a CID is read. A CID is always written in its canonical base. */
+/** The bases accepted when parsing a CID. Output always uses the canonical base. */
 export const CID_BASES: readonly MultibaseCodec<string>[] = [
   base32,
   base58btc,
@@ -27,36 +27,37 @@ const baseByPrefix: ReadonlyMap<string, MultibaseCodec<string>['decoder']> = new
 )
 
 /**
- * Longer than any CID, peer id or multiaddress in use. The time to decode base58 and base36 grows with the square of the
- * length: the 16 KB that fit into a URL would hold up everything else for seconds.
+ * Longer than any real CID, peer ID or multiaddress. Decoding base58 and base36 takes quadratic time: the 16 KB that
+ * fit in a URL would block the event loop for seconds.
  */
 export const CHARACTERS_MAX = 1_024
 
 export const checkLength = (text: string): void => {
   if (text.length > CHARACTERS_MAX)
-    throw new RangeError(`${text.length} characters are too long, ${CHARACTERS_MAX} are the most`)
+    throw new RangeError(`too long: ${text.length} characters, the maximum is ${CHARACTERS_MAX}`)
 }
 
-/** Characters of a text in an error. */
+/** Maximum number of input characters quoted in an error. */
 const SHOWN_MAX = 100
 
-const isUsual = (text: string): boolean => isCommonCid(text)
+const isCommon = (text: string): boolean => isCommonCid(text)
 
 const decode = (text: string): CID => {
   checkLength(text)
   if (text.length < 2) throw new TypeError('cid too short')
-  if ((text.length === 46 && text.startsWith('Qm')) || isUsual(text)) return CID.parse(text)
+  if ((text.length === 46 && text.startsWith('Qm')) || isCommon(text)) return CID.parse(text)
   const decoder = baseByPrefix.get(text.charAt(0))
   if (decoder === undefined) throw new TypeError('selected encoding not supported')
   try {
-    // The library keeps the text that it has parsed, and gives it back as canonical, even with capitals or `=` in it.
+    // The library caches the string it parsed and returns that as the canonical form, even if it contains uppercase
+    // letters or `=`. Decoding the bytes again avoids this.
     return CID.decode(CID.parse(text, decoder).bytes)
   } catch (cause) {
-    throw new TypeError(`${JSON.stringify(text.slice(0, SHOWN_MAX))} is not the text of a CID`, { cause })
+    throw new TypeError(`${JSON.stringify(text.slice(0, SHOWN_MAX))} is not a CID`, { cause })
   }
 }
 
-/** Reads a CID in any base. Its `toString` gives the canonical text. Throws BAD_REQUEST with Go's words. */
+/** Parses a CID in any base. Its `toString` returns the canonical form. Throws BAD_REQUEST with Go's error message. */
 export const parseCid = (text: string): CID => {
   try {
     return decode(text)

@@ -4,12 +4,15 @@ import { addressTypoHint } from '../address-text.ts'
 import { errorText } from '../errors.ts'
 import { refuseValue } from './keys.ts'
 
-/** The canonical text of an address that a user has typed. Spaces around it are ignored, because users write `A, B` in variables. */
+/**
+ * Canonicalizes a multiaddress typed by a user. Surrounding spaces are ignored, because users write `A, B` in
+ * environment variables.
+ */
 export const typedMultiaddr = (written: string): string => {
   const text = written.trim()
   if (text === '') throw new Error('a multiaddress is missing')
-  if (!text.startsWith('/')) throw new Error(addressTypoHint(text, 'a multiaddress begins with /'))
-  // In a unix address, everything after `/unix` is the path. The library would read further protocols in it.
+  if (!text.startsWith('/')) throw new Error(addressTypoHint(text, 'a multiaddress must start with /'))
+  // In a unix address, everything after `/unix` is the path. The library would parse it as further protocols.
   if (/^\/unix\/./.test(text)) return text
   try {
     return multiaddr(text).toString()
@@ -22,17 +25,18 @@ const asMultiaddr = (text: string, ctx: z.core.ParsePayload): string => {
   try {
     return typedMultiaddr(text)
   } catch (err) {
-    return refuseValue(ctx, `no multiaddress: ${errorText(err)}`)
+    return refuseValue(ctx, `invalid multiaddress: ${errorText(err)}`)
   }
 }
 
 /** A multiaddress in its canonical text (`/ipfs/ID` becomes `/p2p/ID`). */
 export const multiaddress = z.codec(z.string(), z.string(), { decode: asMultiaddr, encode: (text) => text })
 
-const oneOrMany = z.union([z.string(), z.array(z.string())], { error: 'expected a text or a list of texts' })
+const oneOrMany = z.union([z.string(), z.array(z.string())], { error: 'expected a string or a list of strings' })
 
 /**
- * A text or a list of texts, as in Go. An empty text is the empty list, and a list with one item is written as a text.
+ * A string or a list of strings, as in Go. An empty string means an empty list, and a one-item list is written as a
+ * string.
  */
 const strings = (item: (text: string, ctx: z.core.ParsePayload) => string) =>
   z.codec(oneOrMany, z.array(z.string()), {
@@ -53,9 +57,9 @@ const strings = (item: (text: string, ctx: z.core.ParsePayload) => string) =>
 export const multiaddresses = strings(asMultiaddr)
 
 const HTTP_ADDRESS = /^\/(?:unix\/.+|(?:ip[46]|dns[46]?)\/[^/]+\/tcp\/\d+)$/
-/** Where an API can listen. */
+/** Listen addresses of an HTTP API. */
 export const httpAddresses = strings((text, ctx) => {
   const address = asMultiaddr(text, ctx)
   if (ctx.issues.length > 0 || HTTP_ADDRESS.test(address)) return address
-  return refuseValue(ctx, addressTypoHint(address, 'neither /ip4, /ip6 or /dns with /tcp, nor /unix'))
+  return refuseValue(ctx, addressTypoHint(address, 'expected /ip4, /ip6 or /dns followed by /tcp, or /unix'))
 })

@@ -1,6 +1,6 @@
 /**
- * What the schemas of service.json are made of. Each package has the schemas of the keys that it uses, and the service
- * puts the file together from them.
+ * Building blocks for the service.json schemas. Each package defines the schemas of its own keys, and the service
+ * combines them.
  */
 export { httpAddresses, multiaddress, multiaddresses, typedMultiaddr } from './addresses.ts'
 export {

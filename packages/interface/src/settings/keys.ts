@@ -1,11 +1,13 @@
 import * as z from 'zod'
 import { goDuration } from '../duration-codec.ts'
 
-/** Metadata of a key. The service uses it to write and show the file, in `doctor`, and for the reference. */
+/**
+ * Metadata of a configuration key. Used to write and display service.json, by `doctor`, and to generate the reference.
+ */
 export interface FieldMeta {
   /** What the key does, and what a larger or smaller value changes. */
   description?: string | undefined
-  /** The reason why this key of Go has no effect here. `doctor` prints it. */
+  /** Why this Go setting has no effect in this implementation. `doctor` prints it. */
   noEffect?: string | undefined
   /** Another key of the section, which must be changed together with this one. */
   tiedTo?: string | undefined
@@ -15,7 +17,7 @@ export interface FieldMeta {
   hidden?: boolean
   /** Never displayed. */
   secret?: boolean
-  /** An empty text means the default. */
+  /** An empty string selects the default. */
   unsetByEmpty?: boolean
 }
 
@@ -26,20 +28,20 @@ export const about = <S extends z.ZodType>(schema: S, ...sentences: readonly str
 /** Copies the description of a package's key to the service's own schema for that key. */
 export const describedAs = <S extends z.ZodType>(key: z.ZodType, schema: S): S => about(schema, key.description ?? '')
 
-/** The value of a package's key if it is missing. */
+/** The default value of a package's key. */
 export const defaultOf = <S extends z.ZodType>(key: S): z.output<S> => key.parse(undefined)
 
-/** Marks a key as one without effect. Its value is checked, and `doctor` gives a warning if it was changed. */
+/** Marks a key as having no effect. Its value is still validated, and `doctor` warns if it was changed. */
 export const withoutEffect = <S extends z.ZodType>(schema: S, noEffect: string, tiedTo?: string): S =>
   schema.meta({ description: `No effect: ${noEffect}.`, noEffect, tiedTo })
 
-/** Refuses the value that a codec decodes. */
+/** Rejects the value that a codec is decoding. */
 export const refuseValue = (ctx: z.core.ParsePayload, message: string): never => {
   ctx.issues.push({ code: 'custom', input: ctx.value, message })
   return z.NEVER
 }
 
-/** For a check of several keys together. The error names `key` and its value. */
+/** Reports an error from a check across several keys. The error names `key` and its value. */
 export const refuseKey = <S extends object>(
   ctx: z.core.ParsePayload<S>,
   key: keyof S & string,

@@ -1,4 +1,4 @@
-// By its path, since @cluster/testkit depends on this package.
+// Imported by path, since @cluster/testkit depends on this package.
 
 import { canonicalCid, cidFromBytes, cidToBytes, fromSnapshotKey, snapshotKey } from '@cluster/interface/forms'
 import { base32upper } from 'multiformats/bases/base32'
@@ -8,7 +8,7 @@ import { create } from 'multiformats/hashes/digest'
 import { describe, expect, test } from 'vitest'
 import { SeededRandom } from '../../../testkit/src/random.ts'
 
-/** What happens, as a value: the text or bytes, or that it was refused. */
+/** The result of `run`, or 'refused' if it throws. */
 const outcome = <T>(run: () => T): T | 'refused' => {
   try {
     return run()
@@ -17,7 +17,7 @@ const outcome = <T>(run: () => T): T | 'refused' => {
   }
 }
 
-describe('CIDs as text and bytes: the same as the library, in every case', () => {
+describe('CID conversions match the multiformats library', () => {
   const random = new SeededRandom(20_260_101)
 
   test('v0, also with digests that begin with zeros', () => {
@@ -39,7 +39,7 @@ describe('CIDs as text and bytes: the same as the library, in every case', () =>
     }
   })
 
-  test('bytes that are damaged are refused or read alike', () => {
+  test('corrupt bytes have the same outcome', () => {
     const seeds = [CID.createV0(create(0x12, random.bytes(32))), CID.createV1(0x55, create(0x12, random.bytes(32)))]
     for (let i = 0; i < 4_000; i++) {
       const bytes = Uint8Array.from(random.pick(seeds).bytes)
@@ -52,7 +52,7 @@ describe('CIDs as text and bytes: the same as the library, in every case', () =>
     }
   })
 
-  test('text that is damaged is refused or read alike', () => {
+  test('corrupt strings have the same outcome', () => {
     const seeds = [CID.createV0(create(0x12, random.bytes(32))), CID.createV1(0x55, create(0x12, random.bytes(32)))]
     for (let i = 0; i < 4_000; i++) {
       const text = random.pick(seeds).toString()
@@ -73,7 +73,7 @@ describe('CIDs as text and bytes: the same as the library, in every case', () =>
     expect(() => canonicalCid(`${cid}!`)).toThrow()
   })
 
-  test('keys of snapshots', () => {
+  test('snapshot keys', () => {
     for (let size = 0; size < 70; size++) {
       const bytes = random.bytes(size)
       expect(Buffer.from(snapshotKey(bytes)).toString()).toBe(base32upper.baseEncode(bytes))

@@ -31,12 +31,12 @@ describe('a CID', () => {
   })
 
   it.each([
-    ['bafkreigh2akiscaildcqabsyg3', 'invalid cid: it is cut short: 27 characters of 59'],
+    ['bafkreigh2akiscaildcqabsyg3', 'invalid cid: too short: 27 characters, expected 59'],
     ['b', 'invalid cid: cid too short'],
     ['!afkrei', 'invalid cid: selected encoding not supported'],
-    ['undefined', 'invalid cid: "undefined" is not the text of a CID'],
-    [`z${'2'.repeat(20_000)}`, 'invalid cid: 20001 characters are too long, 1024 are the most'],
-  ])('that is not valid is refused with the reason: %.30s', (text, message) => {
+    ['undefined', 'invalid cid: "undefined" is not a CID'],
+    [`z${'2'.repeat(20_000)}`, 'invalid cid: too long: 20001 characters, the maximum is 1024'],
+  ])('that is invalid is rejected with a reason: %.30s', (text, message) => {
     for (const read of [canonicalCid, cidToBytes]) {
       expect(() => read(text)).toThrow(expect.objectContaining({ code: 'BAD_REQUEST', message }))
     }
@@ -55,23 +55,23 @@ describe('a peer id', () => {
     expect(parsePeerId(text)).toBe(peer)
   })
 
-  it('comes back from its bytes', () => {
+  it('round-trips through bytes', () => {
     expect(peerFromBytes(peerToBytes(peer))).toBe(peer)
   })
 
-  it('is not the CID of content', () => {
+  it('cannot be a content CID', () => {
     expect(() => parsePeerId(CANONICAL)).toThrow(`failed to parse peer ID: can't convert CID of type 85 to a peer ID`)
   })
 })
 
 describe('a multiaddress', () => {
-  it('is read, and has the same bytes', () => {
+  it('round-trips through bytes', () => {
     const text = '/ip4/127.0.0.1/tcp/9096'
     expect(parseMultiaddr(text).toString()).toBe(text)
     expect(multiaddrToBytes(text)).toEqual(parseMultiaddr(text).bytes)
   })
 
-  it('begins with a slash', () => {
+  it('must start with a slash', () => {
     const wrong = 'failed to parse multiaddr "localhost:9096": must begin with /'
     expect(() => parseMultiaddr('localhost:9096')).toThrow(
       expect.objectContaining({ code: 'BAD_REQUEST', message: wrong }),
