@@ -1,9 +1,12 @@
 import type { Clock } from '@cluster/interface'
 
-/** The error itself, or one with the text of what was thrown: streams want an `Error` as the reason of an abort. */
+/** Wraps a thrown value in an `Error` unless it is one already: streams require an `Error` as the abort reason. */
 export const asError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)))
 
-/** Waits for `work`. If the signal fires first, throws its reason; `work` goes on, since others may wait for it, too. */
+/**
+ * Waits for `work`, or throws the signal's reason if it fires first. `work` keeps running, since other callers may
+ * await it.
+ */
 export async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return work
   const aborted = Promise.withResolvers<never>()
@@ -23,7 +26,7 @@ export async function* untilAborted<T>(source: AsyncIterable<T>, signal: AbortSi
   let ended = false
   let fail = (_: unknown) => {}
   const onAbort = () => fail(signal.reason)
-  // There is only one listener for all values, since there may be many.
+  // Use one listener for the whole iteration, since there may be many values.
   signal.addEventListener('abort', onAbort, { once: true })
   try {
     for (;;) {
@@ -38,8 +41,8 @@ export async function* untilAborted<T>(source: AsyncIterable<T>, signal: AbortSi
     }
   } finally {
     signal.removeEventListener('abort', onAbort)
-    // This is not awaited: a generator ends only after it has produced its current value, and it may hang there. What
-    // fails at its end concerns nobody any more: the caller has the reason of the signal, or has left the loop.
+    // Not awaited: a generator only returns after producing its current value, and it may hang there. Errors during its
+    // cleanup are ignored: the caller already has the abort reason or has left the loop.
     if (!ended) void Promise.resolve(iterator.return?.()).catch(() => {})
   }
 }
@@ -61,5 +64,5 @@ export function pause(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
   })
 }
 
-/** Resolves in the next turn of the event loop, so that other work gets its turn. */
+/** Resolves in the next event-loop iteration, which lets other work run. */
 export const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))

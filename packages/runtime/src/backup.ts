@@ -8,18 +8,18 @@ import {
   Utf8Stream,
 } from '@cluster/interface'
 
-/** Bytes. No pin is this large. */
+/** Maximum line length in bytes, far more than any pin needs. */
 const LINE_MAX = 16 * 1024 * 1024
-/** Bytes. The last line is much shorter. */
-const FACTS_MAX = 64 * 1024
-/** Line ends and empty lines that `sealed` does not write. JSON has no raw CR or LF within a value. */
+/** Maximum bytes buffered for the trailer, which is much shorter in practice. */
+const TRAILER_MAX = 64 * 1024
+/** Line endings and blank lines that `sealed` never writes. JSON has no raw CR or LF within a value. */
 const FOREIGN_LINE_ENDS = /\r[\r\n]*|\n[\r\n]+/g
 const BYTE_ORDER_MARK = /^\xef\xbb\xbf/
 
-/** Passes whole lines with pins on, and puts one at their end that says what they are. */
+/** Passes complete pin lines through, then appends the trailer with the metadata and checksum. */
 export async function* sealed(
   lines: AsyncIterable<string>,
-  facts: Omit<BackupTrailer, 'format' | 'pins' | 'sha256'>,
+  trailer: Omit<BackupTrailer, 'format' | 'pins' | 'sha256'>,
 ): AsyncGenerator<string> {
   const hash = createHash('sha256')
   let pins = 0
@@ -28,14 +28,14 @@ export async function* sealed(
     for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) pins++
     yield text
   }
-  const backup: BackupTrailer = { format: BACKUP_FORMAT, ...facts, pins, sha256: hash.digest('hex') }
+  const backup: BackupTrailer = { format: BACKUP_FORMAT, ...trailer, pins, sha256: hash.digest('hex') }
   yield `${JSON.stringify({ backup })}\n`
 }
 
 /**
- * Passes the bytes of a backup on, and gives what it says about itself. At its end it throws BACKUP_DAMAGED if bytes are
- * missing, or are not those that were written. `file` names it in that error. Other line ends, empty lines, a byte order
- * mark and UTF-16 are no damage: editors, git and terminals introduce them.
+ * Passes the bytes of a backup through and returns its trailer. At the end, throws BACKUP_DAMAGED (naming `file`) if
+ * the backup is truncated or modified. Different line endings, blank lines, a byte order mark and UTF-16 are tolerated,
+ * because editors, git and terminals introduce them.
  */
 export async function* checked(
   backup: AsyncIterable<Uint8Array>,
@@ -56,9 +56,9 @@ export async function* checked(
     yield chunk
   }
   add(() => utf8.end())
-  const facts = factsIn(sum.lastLine, file)
-  if (facts.sha256 === sum.beforeLastLine()) return facts
-  throw new ClusterError('BACKUP_DAMAGED', { file, why: 'its content is not what its checksum says' })
+  const trailer = trailerIn(sum.lastLine, file)
+  if (trailer.sha256 === sum.beforeLastLine()) return trailer
+  throw new ClusterError('BACKUP_DAMAGED', { file, why: 'checksum mismatch' })
 }
 
 /** Hashes lines as `sealed` wrote them, in constant memory. Its strings are Latin-1, so a character is a byte. */
@@ -79,7 +79,7 @@ class LineSum {
     return this.#beforeLast.digest('hex')
   }
 
-  /** The first call with bytes must have a byte order mark in one piece. */
+  /** The first non-empty chunk must contain the whole byte order mark, if there is one. */
   add(bytes: Uint8Array): void {
     if (bytes.length === 0) return
     let text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
@@ -95,30 +95,30 @@ class LineSum {
       this.#lastLength = 0
     }
     this.#hash.update(text.slice(start), 'latin1')
-    if (this.#lastLength < FACTS_MAX) this.#last += text.slice(start, start + FACTS_MAX)
+    if (this.#lastLength < TRAILER_MAX) this.#last += text.slice(start, start + TRAILER_MAX)
     this.#lastLength += text.length - start
-    if (this.#lastLength > LINE_MAX) throw new RangeError('a line of it has no end')
+    if (this.#lastLength > LINE_MAX) throw new RangeError('a line exceeds the maximum length')
     this.#isAtLineStart = text.endsWith('\n')
   }
 }
 
-function factsIn(line: string, file: string): BackupTrailer {
+function trailerIn(line: string, file: string): BackupTrailer {
   let value: unknown
   try {
     value = JSON.parse(line)
   } catch {
-    // It is cut off within a line.
+    // The backup is truncated mid-line.
   }
   try {
-    const facts = backupTrailerOf(value)
-    if (facts !== undefined) return facts
+    const trailer = backupTrailerOf(value)
+    if (trailer !== undefined) return trailer
   } catch (err) {
     throw new ClusterError('BACKUP_DAMAGED', { file, why: errorText(err) }, { cause: err })
   }
-  throw new ClusterError('BACKUP_DAMAGED', { file, why: 'its last line is missing, which has the checksum' })
+  throw new ClusterError('BACKUP_DAMAGED', { file, why: 'the last line, which holds the checksum, is missing' })
 }
 
-/** Reads a whole backup. Throws BACKUP_DAMAGED. */
+/** Reads and verifies an entire backup. Throws BACKUP_DAMAGED. */
 export async function checkBackup(backup: AsyncIterable<Uint8Array>, file: string): Promise<BackupTrailer> {
   const reading = checked(backup, file)
   for (;;) {

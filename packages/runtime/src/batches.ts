@@ -8,47 +8,47 @@ export interface BatchedCall<A, R> {
 }
 
 /**
- * Settles the calls of a batch, each as soon as its outcome is known. If it throws, the open calls get the error. The signal
- * fires when a caller has left and no other caller waits any more.
+ * Settles each call of a batch as soon as its outcome is known. If it throws, the unsettled calls are rejected with the
+ * error. The signal fires once a caller has aborted and no other caller is still waiting.
  */
 export type RunBatch<A, R> = (calls: readonly BatchedCall<A, R>[], options: { signal: AbortSignal }) => Promise<void>
 
 /**
- * Puts the calls of one turn of the event loop together, so that they share one message. No call waits for a timer or for an
- * earlier batch. A batch begins after its last call was made, so no caller gets an answer that is older than its call.
+ * Batches the calls made in one event-loop iteration so that they share one message. No call waits for a timer or an
+ * earlier batch. A batch starts after its last call was made, so a caller never gets a result that predates its call.
  */
 export class Batches<A, R> {
   readonly #max: number
   readonly #run: RunBatch<A, R>
-  #gathered: Call<A, R>[] = []
+  #queued: Call<A, R>[] = []
 
-  /** A batch has `max` calls at most. */
+  /** `max` is the maximum batch size. */
   constructor(max: number, run: RunBatch<A, R>) {
     this.#max = max
     this.#run = run
   }
 
-  /** If the signal fires, rejects with its reason. The other calls of the batch go on. */
+  /** If the signal fires, rejects with its reason. The other calls in the batch continue. */
   call(arg: A, { signal }: AbortOptions = {}): Promise<R> {
     if (signal?.aborted) return Promise.reject(signal.reason)
     const call = new Call<A, R>(arg, signal)
-    if (this.#gathered.push(call) === 1) setImmediate(() => this.#flush())
+    if (this.#queued.push(call) === 1) setImmediate(() => this.#flush())
     return call.outcome.promise
   }
 
   #flush(): void {
-    const calls = this.#gathered.filter(({ isOpen }) => isOpen)
-    this.#gathered = []
-    for (let at = 0; at < calls.length; at += this.#max) void this.#begin(calls.slice(at, at + this.#max))
+    const calls = this.#queued.filter(({ isOpen }) => isOpen)
+    this.#queued = []
+    for (let at = 0; at < calls.length; at += this.#max) void this.#start(calls.slice(at, at + this.#max))
   }
 
-  async #begin(calls: readonly Call<A, R>[]): Promise<void> {
+  async #start(calls: readonly Call<A, R>[]): Promise<void> {
     const control = new AbortController()
     let open = calls.length
-    let left: AbortSignal | undefined
+    let abortedSignal: AbortSignal | undefined
     const onEnd = (signal: AbortSignal | undefined) => {
-      if (signal?.aborted) left = signal
-      if (--open === 0 && left !== undefined) control.abort(left.reason)
+      if (signal?.aborted) abortedSignal = signal
+      if (--open === 0 && abortedSignal !== undefined) control.abort(abortedSignal.reason)
     }
     for (const call of calls) call.onEnd = onEnd
     try {
@@ -73,19 +73,19 @@ class Call<A, R> implements BatchedCall<A, R> {
   }
 
   resolve(result: R): void {
-    if (this.#ends()) this.outcome.resolve(result)
+    if (this.#settle()) this.outcome.resolve(result)
   }
 
   reject(err: unknown): void {
-    if (this.#ends()) this.outcome.reject(err)
+    if (this.#settle()) this.outcome.reject(err)
   }
 
-  /** The signal has fired. */
+  /** The abort listener. */
   handleEvent(): void {
     this.reject(this.#signal?.reason)
   }
 
-  #ends(): boolean {
+  #settle(): boolean {
     if (!this.isOpen) return false
     this.isOpen = false
     this.#signal?.removeEventListener('abort', this)

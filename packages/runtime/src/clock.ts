@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '@cluster/interface'
 
-/** With a larger value, timers of Node fire at once. */
+/** Node fires a timer immediately if its delay is larger than this. */
 const TIMER_MAX_MS = 2 ** 31 - 1
 
 /** The clock of this machine. Its timers do not keep the process running, and can be set to years. */

@@ -2,15 +2,15 @@ import type { AbortOptions, Clock, Timer } from '@cluster/interface'
 import { unlessAborted } from './abort.ts'
 
 export interface DeadlineOptions {
-  /** The deadline fires with this signal, too, and with its reason. */
+  /** An outer signal that also aborts the deadline's signal, with the same reason. */
   readonly signal?: AbortSignal | undefined
-  /** The reason to give when the time is up. Without it, it is an `AbortError`. */
+  /** Creates the abort reason on timeout. Defaults to an `AbortError`. */
   readonly expired?: () => Error
 }
 
 /**
- * A signal that fires with another one, or after `ms`; with 0 there is no time limit. Call `end` when it is not needed any
- * more. Every write to the cluster has a deadline: with `AbortSignal.any` that would take more processor time than raft does.
+ * A signal that fires after `ms` (0: no timeout) or when an outer signal fires. Call `end` when it is no longer needed.
+ * This avoids `AbortSignal.any`: every cluster write has a deadline, and that would cost more CPU than raft itself.
  */
 export class Deadline implements Disposable {
   readonly #clock: Clock
@@ -26,8 +26,8 @@ export class Deadline implements Disposable {
     this.#ms = ms
     this.#options = options
     this.#since = clock.monotonic()
-    if (options.signal?.aborted) this.#leave()
-    options.signal?.addEventListener('abort', this.#leave, { once: true })
+    if (options.signal?.aborted) this.#onAbort()
+    options.signal?.addEventListener('abort', this.#onAbort, { once: true })
     if (ms > 0) this.#arm(ms)
   }
 
@@ -45,21 +45,21 @@ export class Deadline implements Disposable {
     return this.#clock.monotonic() - this.#since
   }
 
-  /** Gives the whole time again. This only reads the clock, so that it can be called for every chunk of a transfer. */
+  /** Resets the timeout. This only reads the clock, so it is cheap enough to call for every chunk of a transfer. */
   restart(): void {
     this.#since = this.#clock.monotonic()
   }
 
   end(): void {
     this.#timer?.cancel()
-    this.#options.signal?.removeEventListener('abort', this.#leave)
+    this.#options.signal?.removeEventListener('abort', this.#onAbort)
   }
 
   [Symbol.dispose](): void {
     this.end()
   }
 
-  #leave = (): void => this.#control.abort(this.#options.signal?.reason)
+  #onAbort = (): void => this.#control.abort(this.#options.signal?.reason)
 
   #arm(ms: number): void {
     this.#timer = this.#clock.schedule(ms, () => {
@@ -71,10 +71,13 @@ export class Deadline implements Disposable {
   }
 }
 
-/** The error of a call that has reached its limit. */
-export const timedOutAfter = (ms: number): Error => new Error(`no answer within ${ms / 1000}s`)
+/** The error for a call that timed out. */
+export const timedOutAfter = (ms: number): Error => new Error(`timed out after ${ms / 1000}s`)
 
-/** Runs a call with a limit in milliseconds, even if it ignores its signal. The error at the limit says how long it was. */
+/**
+ * Runs a call with a timeout in milliseconds, enforced even if the call ignores its signal. The error states the
+ * timeout.
+ */
 export async function within<T>(
   clock: Clock,
   limitMs: number,
@@ -90,8 +93,8 @@ export async function within<T>(
 }
 
 /**
- * Runs `work`, which uses `target`: a stream, or the controller of a signal. If it takes longer than `ms`, `target` is
- * aborted, so that `work` rejects. The error says `what` has not happened.
+ * Runs `work`, which uses `target` (a stream or an AbortController). After `ms`, aborts `target` so that `work`
+ * rejects. `what` describes what failed to happen, such as "no reply".
  */
 export async function withinOrAbort<T>(
   clock: Clock,

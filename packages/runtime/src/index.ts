@@ -1,5 +1,5 @@
 /**
- * What programs need of their machine: clock, randomness, files, deadlines.
+ * Runtime utilities: clock, randomness, files, deadlines.
  *
  * @example
  * ```ts
@@ -14,7 +14,7 @@ export { asError, pause, unlessAborted, untilAborted, yieldToEventLoop } from '.
 export { type BatchedCall, Batches, type RunBatch } from './batches.ts'
 export { systemClock } from './clock.ts'
 export { Deadline, type DeadlineOptions, timedOutAfter, within, withinOrAbort } from './deadline.ts'
+export { silentLogger, systemRandom } from './defaults.ts'
 export * from './deprecated.ts'
 export { keepRunning } from './keep-running.ts'
 export { oneByOne } from './one-by-one.ts'
-export { silentLogger, systemRandom } from './surroundings.ts'

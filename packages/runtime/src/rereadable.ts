@@ -36,13 +36,13 @@ export async function openRereadable(path: string, stdin: () => Readable = () =>
     return { name: path, isStdin: false, read: () => chunksOf(file), close, [Symbol.asyncDispose]: close }
   if (!stats.isDirectory()) return spooled(file.createReadStream(), { name: path, isStdin: false })
   await close()
-  throw new ClusterError('BAD_REQUEST', { why: `${path} is a folder` })
+  throw new ClusterError('BAD_REQUEST', { why: `${path} is a directory` })
 }
 
 async function spooled(pipe: Readable, about: Pick<Rereadable, 'name' | 'isStdin'>): Promise<Rereadable> {
   const failed = (err: unknown): never => {
     pipe.destroy()
-    const why = `cannot spool ${about.name} to ${tmpdir()}: ${errorText(err)}. Fix: set TMPDIR to a folder with enough space, or pass a file`
+    const why = `cannot spool ${about.name} to ${tmpdir()}: ${errorText(err)}. Fix: set TMPDIR to a directory with enough space, or pass a file`
     throw new ClusterError('BAD_REQUEST', { why }, { cause: err })
   }
   const spool = await anonymousFile().catch(failed)

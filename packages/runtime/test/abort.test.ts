@@ -6,7 +6,7 @@ afterEach(() => void vi.useRealTimers())
 
 const never = new Promise<never>(() => {})
 
-it('waiting ends when the signal fires, also if it has fired before', async () => {
+it('stops waiting when the signal fires or has already fired', async () => {
   const control = new AbortController()
   const waiting = unlessAborted(never, control.signal)
   control.abort('left')
@@ -15,7 +15,7 @@ it('waiting ends when the signal fires, also if it has fired before', async () =
   expect(await unlessAborted(Promise.resolve(1), undefined)).toBe(1)
 })
 
-it('a source that hangs is left, and told to end', async () => {
+it('abandons and closes a source that hangs', async () => {
   const control = new AbortController()
   let isEnded = false
   const hanging: AsyncIterable<number> = {
@@ -41,7 +41,7 @@ it('a source that hangs is left, and told to end', async () => {
   expect({ seen, isEnded }).toEqual({ seen: [1], isEnded: true })
 })
 
-it('a pause ends in time, or with the signal', async () => {
+it('a pause ends after its delay or on abort', async () => {
   const control = new AbortController()
   const whole = pause(clock, 100, control.signal)
   await vi.advanceTimersByTimeAsync(100)
@@ -52,7 +52,7 @@ it('a pause ends in time, or with the signal', async () => {
   await expect(pause(clock, 100, control.signal)).rejects.toBe('left')
 })
 
-it('whatever is thrown becomes an error', () => {
+it('wraps any thrown value in an Error', () => {
   const error = new TypeError('wrong')
   expect(asError(error)).toBe(error)
   expect(asError('text')).toEqual(new Error('text'))

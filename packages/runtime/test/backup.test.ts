@@ -4,18 +4,18 @@ import { checkBackup, checked, sealed } from '@cluster/runtime/backup'
 import fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 
-const FACTS = { cluster: 'c', index: 7, time: '2026-12-20T10:00:00.000Z' }
+const TRAILER = { cluster: 'c', index: 7, time: '2026-12-20T10:00:00.000Z' }
 
 async function* from<T>(items: readonly T[]): AsyncGenerator<T> {
   yield* items
 }
 
 const backupOf = async (lines: readonly string[]): Promise<Buffer> =>
-  Buffer.from((await Array.fromAsync(sealed(from(lines), FACTS))).join(''))
+  Buffer.from((await Array.fromAsync(sealed(from(lines), TRAILER))).join(''))
 
-/** The bytes in pieces that end at these places. */
-const cutAt = (bytes: Buffer, places: readonly number[]): Buffer[] => {
-  const ends = [...places.map((place) => place % (bytes.length + 1)), bytes.length].sort((a, b) => a - b)
+/** Splits the bytes into chunks at these offsets. */
+const cutAt = (bytes: Buffer, offsets: readonly number[]): Buffer[] => {
+  const ends = [...offsets.map((place) => place % (bytes.length + 1)), bytes.length].sort((a, b) => a - b)
   return ends.map((end, i) => bytes.subarray(ends[i - 1] ?? 0, end))
 }
 
@@ -24,21 +24,21 @@ const texts = fc.array(
   { maxLength: 5 },
 )
 
-it('a backup is read as it was written, in whatever pieces it comes', async () => {
+it('round-trips a backup with any chunking', async () => {
   await fc.assert(
-    fc.asyncProperty(texts, fc.array(fc.nat(500)), async (lines, places) => {
+    fc.asyncProperty(texts, fc.array(fc.nat(500)), async (lines, offsets) => {
       const bytes = await backupOf(lines)
-      let facts: BackupTrailer | undefined
+      let trailer: BackupTrailer | undefined
       const reading = async function* () {
-        facts = yield* checked(from(cutAt(bytes, places)), 'b')
+        trailer = yield* checked(from(cutAt(bytes, offsets)), 'b')
       }
       expect(Buffer.concat(await Array.fromAsync(reading()))).toEqual(bytes)
-      expect(facts).toMatchObject({ ...FACTS, format: 1, pins: lines.length })
+      expect(trailer).toMatchObject({ ...TRAILER, format: 1, pins: lines.length })
     }),
   )
 })
 
-it('one that is cut off anywhere, or has another byte, is refused', async () => {
+it('rejects a backup that is truncated anywhere or has a changed byte', async () => {
   const bytes = await backupOf(['{"cid":"a"}\n', '{"cid":"b"}\n'])
   const reading = (backup: Buffer) => checkBackup(from([backup]), 'pins.backup')
   for (let length = 0; length < bytes.length - 1; length++) {
@@ -48,10 +48,10 @@ it('one that is cut off anywhere, or has another byte, is refused', async () => 
   }
   const changed = Buffer.from(bytes)
   changed.write('x', 8)
-  await expect(reading(changed)).rejects.toThrow('pins.backup is no whole backup: its content is not what its checksum')
+  await expect(reading(changed)).rejects.toThrow('pins.backup is not an intact backup: checksum mismatch')
 })
 
-it('one of a newer version is refused, with what reads it', async () => {
+it('rejects a backup from a newer version and names the fix', async () => {
   const newer = Buffer.from('{"backup":{"format":2,"more":1}}\n')
   await expect(checkBackup(from([newer]), 'b')).rejects.toThrow('use the version that wrote it')
 })
@@ -71,18 +71,18 @@ const edited = (lines: readonly string[], { lineEnds, finalEnds, hasMark, encodi
 const linesOf = async (names: readonly string[]) =>
   (await backupOf(names.map((name) => `${JSON.stringify({ name })}\n`))).toString().split('\n').slice(0, -1)
 const names = (minLength: number) => fc.array(fc.string({ unit: 'binary' }), { minLength, maxLength: 5 })
-const places = fc.array(fc.nat(1_000), { maxLength: 200, size: 'max' })
+const offsets = fc.array(fc.nat(1_000), { maxLength: 200, size: 'max' })
 
-it('one whose line ends, byte order mark or encoding an editor has changed is accepted', async () => {
+it('accepts a backup whose line endings, byte order mark or encoding an editor has changed', async () => {
   await fc.assert(
-    fc.asyncProperty(names(0), editing, places, async (pins, how, cuts) => {
+    fc.asyncProperty(names(0), editing, offsets, async (pins, how, cuts) => {
       const bytes = edited(await linesOf(pins), how)
       expect(await checkBackup(from(cutAt(bytes, cuts)), 'b')).toMatchObject({ pins: pins.length })
     }),
   )
 })
 
-it('an edited one is still refused if a line is lost, repeated, split, joined or changed', async () => {
+it('still rejects a re-encoded backup if a line is lost, repeated, split, joined or changed', async () => {
   const damage = fc.constantFrom<(line: string, next: string) => string[]>(
     (_line, next) => [next],
     (line, next) => [line, line, next],
@@ -91,7 +91,7 @@ it('an edited one is still refused if a line is lost, repeated, split, joined or
     (line, next) => [line.replace(':"', ':" '), next],
   )
   await fc.assert(
-    fc.asyncProperty(names(1), editing, places, damage, fc.nat(), async (pins, how, cuts, harm, where) => {
+    fc.asyncProperty(names(1), editing, offsets, damage, fc.nat(), async (pins, how, cuts, harm, where) => {
       const lines = await linesOf(pins)
       const at = where % pins.length
       const bytes = edited(lines.toSpliced(at, 2, ...harm(lines[at] ?? '', lines[at + 1] ?? '')), how)
@@ -100,11 +100,11 @@ it('an edited one is still refused if a line is lost, repeated, split, joined or
   )
 })
 
-it('a compressed one is named as such', async () => {
-  await expect(checkBackup(from([gzipSync(await backupOf([]))]), 'b')).rejects.toThrow('it is compressed: unpack it')
+it('reports that a backup is compressed', async () => {
+  await expect(checkBackup(from([gzipSync(await backupOf([]))]), 'b')).rejects.toThrow('input is compressed: unpack it')
 })
 
-it('a line without an end is refused after 16 MiB, and is not collected meanwhile', async () => {
+it('rejects an unterminated line after 16 MiB without buffering it', async () => {
   const chunk = Buffer.alloc(1024 * 1024, 'x')
   const concat = vi.spyOn(Buffer, 'concat')
   onTestFinished(() => concat.mockRestore())
@@ -112,6 +112,6 @@ it('a line without an end is refused after 16 MiB, and is not collected meanwhil
   const endless = async function* () {
     while (++sent < 100) yield chunk
   }
-  await expect(checkBackup(endless(), 'b')).rejects.toThrow('a line of it has no end')
+  await expect(checkBackup(endless(), 'b')).rejects.toThrow('a line exceeds the maximum length')
   expect([sent, concat.mock.calls.length]).toEqual([17, 0])
 })

@@ -2,14 +2,14 @@ import { expect, test } from 'vitest'
 import { type BatchedCall, Batches, yieldToEventLoop } from '../src/index.ts'
 
 /** Batches that the test settles. */
-function held(max = 10) {
-  const begun: { calls: readonly BatchedCall<number, string>[]; signal: AbortSignal }[] = []
-  const batches = new Batches<number, string>(max, async (calls, { signal }) => void begun.push({ calls, signal }))
-  return { batches, begun, args: () => begun.map(({ calls }) => calls.map(({ arg }) => arg)) }
+function manualBatches(max = 10) {
+  const started: { calls: readonly BatchedCall<number, string>[]; signal: AbortSignal }[] = []
+  const batches = new Batches<number, string>(max, async (calls, { signal }) => void started.push({ calls, signal }))
+  return { batches, started, args: () => started.map(({ calls }) => calls.map(({ arg }) => arg)) }
 }
 
-test('the calls of one turn share batches of a limited size, and later calls do not wait for them', async () => {
-  const { batches, args } = held(2)
+test('calls in one event-loop iteration share size-limited batches, and later calls do not wait for them', async () => {
+  const { batches, args } = manualBatches(2)
   for (const n of [1, 2, 3]) void batches.call(n)
   await yieldToEventLoop()
   void batches.call(4)
@@ -17,7 +17,7 @@ test('the calls of one turn share batches of a limited size, and later calls do 
   expect(args()).toEqual([[1, 2], [3], [4]])
 })
 
-test('the error of a batch goes to the calls that have no outcome yet', async () => {
+test('a batch error rejects the unsettled calls', async () => {
   const batches = new Batches<number, string>(10, async ([first]) => {
     first?.resolve('done')
     throw new Error('broken')
@@ -28,8 +28,8 @@ test('the error of a batch goes to the calls that have no outcome yet', async ()
   ])
 })
 
-test('a call that is cancelled before its batch begins is left out', async () => {
-  const { batches, args } = held()
+test('omits a call that is cancelled before its batch starts', async () => {
+  const { batches, args } = manualBatches()
   const control = new AbortController()
   const cancelled = batches.call(1, control)
   void batches.call(2)
@@ -40,15 +40,15 @@ test('a call that is cancelled before its batch begins is left out', async () =>
   expect(args()).toEqual([[2]])
 })
 
-test('a batch goes on when a caller leaves, and is cancelled when the others have their answers', async () => {
-  const { batches, begun } = held()
+test('a batch continues when a caller aborts, and is cancelled once the other calls are settled', async () => {
+  const { batches, started } = manualBatches()
   const control = new AbortController()
   const [leaving, staying] = [batches.call(1, control), batches.call(2)]
   await yieldToEventLoop()
   control.abort(new Error('gone'))
   await expect(leaving).rejects.toThrow('gone')
-  expect(begun[0]?.signal.aborted).toBe(false)
-  begun[0]?.calls[1]?.resolve('done')
+  expect(started[0]?.signal.aborted).toBe(false)
+  started[0]?.calls[1]?.resolve('done')
   expect(await staying).toBe('done')
-  expect(begun[0]?.signal.aborted).toBe(true)
+  expect(started[0]?.signal.aborted).toBe(true)
 })

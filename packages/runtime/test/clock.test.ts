@@ -8,7 +8,7 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-it('keeps to delays that are longer than a timer of Node can be', () => {
+it('supports delays beyond the maximum of a Node timer', () => {
   vi.useFakeTimers()
   const run = vi.fn()
   systemClock.schedule(365 * DAY_MS, run)
@@ -18,7 +18,7 @@ it('keeps to delays that are longer than a timer of Node can be', () => {
   expect(run).toHaveBeenCalledTimes(1)
 })
 
-it('cancels them at any time', () => {
+it('cancels long timers at any point', () => {
   vi.useFakeTimers()
   const run = vi.fn()
   const timer = systemClock.schedule(365 * DAY_MS, run)
@@ -28,7 +28,7 @@ it('cancels them at any time', () => {
   expect(run).not.toHaveBeenCalled()
 })
 
-it('runs what is due already without a warning of Node', async () => {
+it('runs overdue timers without a Node warning', async () => {
   const warn = vi.spyOn(process, 'emitWarning')
   await new Promise<void>((resolve) => {
     systemClock.schedule(-5, resolve)

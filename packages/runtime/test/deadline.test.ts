@@ -7,7 +7,7 @@ afterEach(() => void vi.useRealTimers())
 const never = new Promise<never>(() => {})
 
 describe('a deadline', () => {
-  it('fires after its time, with the reason that was given', async () => {
+  it('fires after its timeout with the given reason', async () => {
     const reason = new Error('expired')
     using deadline = new Deadline(clock, 100, { expired: () => reason })
     await vi.advanceTimersByTimeAsync(99)
@@ -16,7 +16,7 @@ describe('a deadline', () => {
     expect(deadline).toMatchObject({ hasPassed: true, signal: { aborted: true, reason } })
   })
 
-  it('starts anew with every restart', async () => {
+  it('resets the timeout on every restart', async () => {
     using deadline = new Deadline(clock, 100)
     await vi.advanceTimersByTimeAsync(80)
     deadline.restart()
@@ -26,7 +26,7 @@ describe('a deadline', () => {
     expect(deadline.signal.aborted).toBe(true)
   })
 
-  it('fires with the signal around it, also if that has fired before', () => {
+  it('fires with the outer signal, even if that has already fired', () => {
     const outer = new AbortController()
     using deadline = new Deadline(clock, 100, outer)
     outer.abort('left')
@@ -47,18 +47,18 @@ describe('a deadline', () => {
   })
 })
 
-describe('a call within a limit', () => {
-  it('gives its result', async () => {
+describe('a call with a timeout', () => {
+  it('returns its result', async () => {
     expect(await within(clock, 1_000, {}, async () => 'answer')).toBe('answer')
   })
 
-  it('rejects at the limit, even if it ignores its signal', async () => {
-    const call = expect(within(clock, 2_500, {}, () => never)).rejects.toThrow('no answer within 2.5s')
+  it('rejects on timeout, even if it ignores its signal', async () => {
+    const call = expect(within(clock, 2_500, {}, () => never)).rejects.toThrow('timed out after 2.5s')
     await vi.advanceTimersByTimeAsync(2_500)
     await call
   })
 
-  it('is left with the reason of the signal, and not begun if that has fired', async () => {
+  it('rejects with the abort reason, and does not start if already aborted', async () => {
     const outer = new AbortController()
     const call = within(clock, 1_000, outer, () => never)
     outer.abort('left')
@@ -72,7 +72,7 @@ describe('a call within a limit', () => {
   })
 })
 
-it('what takes too long on a stream aborts the stream', async () => {
+it('aborts the stream when work on it times out', async () => {
   const stream = new AbortController()
   const work = () =>
     new Promise((_, reject) => stream.signal.addEventListener('abort', () => reject(stream.signal.reason)))

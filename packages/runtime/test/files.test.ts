@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
 import { expect, it, onTestFinished } from 'vitest'
 
-it('makes a folder with its parents, for its owner only, and leaves one that is there', async () => {
+it('creates a directory and its parents with mode 0700, and leaves an existing one unchanged', async () => {
   const root = await mkdtemp(join(tmpdir(), 'folders-'))
   onTestFinished(() => rm(root, { recursive: true }))
   const folder = join(root, 'a/b/c')
@@ -14,7 +14,7 @@ it('makes a folder with its parents, for its owner only, and leaves one that is 
   expect((await stat(folder)).mode & 0o777).toBe(0o700)
 })
 
-it('says where a folder cannot be made', async () => {
+it('reports the path when a directory cannot be created', async () => {
   const below = join(import.meta.filename, 'below a file')
   const places = [import.meta.filename, below, ...(process.platform === 'linux' ? ['/proc/nothing/here'] : [])]
   for (const file of places) {
@@ -22,7 +22,7 @@ it('says where a folder cannot be made', async () => {
   }
 })
 
-it('replaces a file whole, for its owner only, and what a crash has left of an earlier try', async () => {
+it('replaces a file atomically with mode 0600, ignoring a temporary file left by a crash', async () => {
   const root = await mkdtemp(join(tmpdir(), 'files-'))
   onTestFinished(() => rm(root, { recursive: true }))
   const file = join(root, 'file')
@@ -34,7 +34,7 @@ it('replaces a file whole, for its owner only, and what a crash has left of an e
   expect(await readdir(root)).toEqual(['file'])
 })
 
-it('leaves no draft when it fails', async () => {
+it('leaves no temporary file on failure', async () => {
   const root = await mkdtemp(join(tmpdir(), 'files-'))
   onTestFinished(() => rm(root, { recursive: true }))
   await mkdir(join(root, 'folder'))
@@ -42,7 +42,7 @@ it('leaves no draft when it fails', async () => {
   expect(await readdir(root)).toEqual(['folder'])
 })
 
-it('writes to the file that a link leads to', async () => {
+it('follows a symbolic link', async () => {
   const root = await mkdtemp(join(tmpdir(), 'files-'))
   onTestFinished(() => rm(root, { recursive: true }))
   const link = join(root, 'link')
@@ -54,7 +54,7 @@ it('writes to the file that a link leads to', async () => {
   expect((await readdir(root)).sort()).toEqual(['file', 'link'])
 })
 
-it.runIf(process.getuid?.() === 0)('leaves a file to its owner, who could not read that of root', async () => {
+it.runIf(process.getuid?.() === 0)('preserves the owner when run as root', async () => {
   const root = await mkdtemp(join(tmpdir(), 'files-'))
   onTestFinished(() => rm(root, { recursive: true }))
   const file = join(root, 'file')
@@ -64,10 +64,10 @@ it.runIf(process.getuid?.() === 0)('leaves a file to its owner, who could not re
   expect(await stat(file)).toMatchObject({ uid: 65_534, gid: 65_533, size: 3 })
 })
 
-/** Linux, where users may have a view of the file system of their own. */
+/** Requires Linux with unprivileged mount namespaces. */
 const canMount = spawnSync('unshare', ['-rm', 'true']).status === 0
 
-it.skipIf(!canMount)('writes a file that is mounted by itself, as into a container', async () => {
+it.skipIf(!canMount)('overwrites a bind-mounted file, as in a container', async () => {
   const root = await mkdtemp(join(tmpdir(), 'files-'))
   onTestFinished(() => rm(root, { recursive: true }))
   const [outside, inside] = [join(root, 'outside'), join(root, 'inside')]

@@ -47,7 +47,7 @@ it('a reader that stops early loses nothing for the next one', async () => {
   expect(await textOf(input)).toBe('abc')
 })
 
-it('a file that is replaced between two reads is still the one that was verified', async () => {
+it('a file replaced between two reads still yields the verified content', async () => {
   const path = join(root, 'file')
   await writeFile(path, TEXT)
   await using input = await openRereadable(path)
@@ -57,9 +57,9 @@ it('a file that is replaced between two reads is still the one that was verified
   expect(await textOf(input)).toBe(TEXT)
 })
 
-it('names a missing file, a folder, and a temporary folder that cannot be written', async () => {
+it('reports a missing file, a directory, and an unwritable temporary directory', async () => {
   await expect(openRereadable(join(root, 'none'))).rejects.toThrow(/no such file.*none/)
-  await expect(openRereadable(root)).rejects.toThrow(`${root} is a folder`)
+  await expect(openRereadable(root)).rejects.toThrow(`${root} is a directory`)
   vi.stubEnv('TMPDIR', join(root, 'none'))
   await expect(openRereadable('-', stdinOf('a'))).rejects.toThrow(/cannot spool stdin to .*none.*set TMPDIR/)
 })

@@ -2,13 +2,13 @@ import type { Logger, Random } from '@cluster/interface'
 
 export const systemRandom: Random = { next: () => Math.random() }
 
-const nothing = () => undefined
-/** For programs that want no log. */
+const noop = () => undefined
+/** A logger that discards everything. */
 export const silentLogger: Logger = {
   debugEnabled: () => false,
   child: () => silentLogger,
-  debug: nothing,
-  info: nothing,
-  warn: nothing,
-  error: nothing,
+  debug: noop,
+  info: noop,
+  warn: noop,
+  error: noop,
 }
