@@ -12,7 +12,7 @@ import {
   type WriteOptions,
 } from '@cluster/interface'
 import type { ClusterDeps } from '../cluster/deps.ts'
-import { tellBulkChange } from '../cluster/log-lines.ts'
+import { logBulkChange } from '../cluster/log-lines.ts'
 import { catchUp, planPin, refuseFollower, storedPin } from '../cluster/pin.ts'
 import { unpinRoot } from '../cluster/unpin.ts'
 import { formatOperation, newOperation } from '../history/operation.ts'
@@ -24,7 +24,7 @@ import { ShardCheck } from './shard-check.ts'
 export interface BulkRequest {
   /** Labels the operation in the history. */
   readonly command: string
-  /** Reads the whole input, and throws if it is damaged or incomplete. */
+  /** Reads the whole input into the plan. Throws if the input is corrupt or truncated. */
   plan(plan: Plan): Promise<void>
   /** Whether the input may lack shards that its sharded pins need. */
   readonly mayLackShards?: boolean
@@ -33,8 +33,8 @@ export interface BulkRequest {
 type Outcome = Pick<RestoredPin, 'error' | 'isUnderReplicated'>
 
 /**
- * The one path of every bulk change: it reads and verifies the whole input, then applies the additions, and the
- * removals last. It removes nothing if an addition has failed. It may be repeated after an interruption.
+ * Applies a bulk change: reads and verifies the whole input, applies the additions, then the removals. Nothing is
+ * removed if an addition failed. Safe to repeat after an interruption.
  */
 export async function* applyBulkChange(
   deps: ClusterDeps,
@@ -58,7 +58,7 @@ export async function* applyBulkChange(
   let isRecorded = false
   const apply = async (steps: readonly Step[], run: (step: Step) => Promise<Partial<Outcome>>) => {
     const outcomes = await Promise.all(steps.map((step) => outcomeOf(() => run(step), options)))
-    // Through a Go leader, the writes lose their operation. Then there is none to undo.
+    // A Go leader drops the operation tag from writes, which leaves no operation to undo.
     isRecorded ||= history.hasRecorded(operation.id)
     return steps.map(({ pin, change, what }, i): RestoredPin => {
       const { cid, name } = pin
@@ -79,11 +79,14 @@ export async function* applyBulkChange(
       for await (const steps of plan.steps(phase, options))
         yield await apply(steps, async ({ pin }) => (failed > 0 ? { error } : removePin(deps, pin, writes)))
   } finally {
-    if (!isDryRun) tellBulkChange(deps, request.command, { operation: operation.id, ...counts }, options)
+    if (!isDryRun) logBulkChange(deps, request.command, { operation: operation.id, ...counts }, options)
   }
 }
 
-/** A leader without a history drops the operation of a write. Any peer without one frees content at once. */
+/**
+ * Warns about peers that keep no history. If the leader is one, the removal cannot be undone. If all of the pin's
+ * holders are, its content is freed without a grace period.
+ */
 function removalNote({ consensus }: ClusterDeps, pin: Pin, withoutHistory: readonly PeerId[]): string {
   if (withoutHistory.includes(consensus.leader() ?? '')) return 'no undo'
   if (withoutHistory.length === 0 || isEverywhere(pin)) return ''
@@ -120,7 +123,7 @@ async function addPin(
 }
 
 async function removePin(deps: ClusterDeps, { cid }: Pin, options: StepOptions): Promise<Partial<Outcome>> {
-  // Once begun, it is not aborted: that would leave a root without some of its shards.
+  // Ignore the abort signal: stopping halfway would leave a root without some of its shards.
   const { signal: _, ...uninterrupted } = options
   try {
     if (!options.isDryRun) await unpinRoot(deps, await storedPin(deps, cid, options), uninterrupted)

@@ -14,7 +14,7 @@ import type { Plan, Step } from './plan.ts'
 
 const CHUNK = 256
 
-const refuse = (why: string) => new ClusterError('BAD_REQUEST', { why })
+const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
 
 /** Applies a client's list of pins and unpins as one operation. */
 export function applyChanges(
@@ -24,7 +24,7 @@ export function applyChanges(
 ): AsyncGenerator<readonly RestoredPin[]> {
   const plan = async (plan: Plan): Promise<void> => {
     if (!isCommand(command))
-      throw refuse(`invalid command ${JSON.stringify(command)}: use up to 32 lowercase letters, digits and hyphens`)
+      throw badRequest(`invalid command ${JSON.stringify(command)}: use up to 32 lowercase letters, digits and hyphens`)
     let steps: Step[] = []
     for await (const change of changes) {
       if (steps.push(...(await stepsOf(deps, change))) < CHUNK) continue
@@ -35,7 +35,7 @@ export function applyChanges(
     for (const phase of ['removals', 'sharded removals'] as const)
       for await (const removals of plan.steps(phase, options))
         for (const { pin } of removals)
-          if (plan.has('pins', pin.cid)) throw refuse(`${pin.cid} is both pinned and unpinned: send one of the two`)
+          if (plan.has('pins', pin.cid)) throw badRequest(`${pin.cid} is both pinned and unpinned: send one of the two`)
   }
   return applyBulkChange(deps, { command: SINGLE_COMMANDS.has(command) ? `bulk-${command}` : command, plan }, options)
 }
@@ -44,7 +44,8 @@ async function stepsOf({ state }: ClusterDeps, change: BulkChange): Promise<read
   const stored = await state.get(change.type === 'pin' ? change.pin.cid : change.cid)
   if (change.type === 'unpin') return stored === undefined ? [] : [{ change: 'remove', pin: stored, what: '' }]
   const { pin } = change
-  if (isPart(pin)) throw refuse(`${pin.cid} is a part of sharded content, which only an add can pin`)
+  if (isPart(pin))
+    throw badRequest(`${pin.cid} is a shard or cluster DAG node, which can only be pinned by adding its content`)
   const what = stored === undefined ? '' : differingKeys(stored, pin).join(', ')
   return [{ change: stored === undefined ? 'add' : 'change', pin, what, isRequest: true }]
 }

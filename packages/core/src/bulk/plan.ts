@@ -4,13 +4,13 @@ import type { HistoryStores, TemporaryStore } from '../history/stores.ts'
 import { isPart } from '../part-needs.ts'
 
 export type Step =
-  /** `isRequest`: it is a new pin, and not a former one that keeps its time and its peers. */
+  /** `isRequest` marks a new pin request, as opposed to a restored pin, which keeps its timestamp and allocations. */
   | { readonly change: 'add' | 'change'; readonly pin: Pin; readonly what: string; readonly isRequest?: boolean }
   | { readonly change: 'keep' | 'remove'; readonly pin: Pin; readonly what: string }
 
 /**
- * In the order in which they are applied. A root comes after its parts, so that it is never without them. Sharded
- * content is removed one root at a time: each has to see that the others are gone to free the shards they share.
+ * The phases in execution order. A root is pinned after its shards and cluster DAG, so it never exists without them.
+ * Sharded content is removed one root at a time, because a shared shard is freed only when the other roots are gone.
  */
 const PHASES = ['parts', 'pins', 'kept', 'removals', 'sharded removals'] as const
 export type Phase = (typeof PHASES)[number]
@@ -26,7 +26,10 @@ function phaseOf({ change, pin }: Step): Phase {
 const prefixOf = (phase: Phase): number => PHASES.indexOf(phase)
 const keyOf = (phase: Phase, cid: CidText): Uint8Array => Buffer.from(`${prefixOf(phase)}${cid}`, 'latin1')
 
-/** The steps of a bulk change, on disk, since there may be millions. Of two steps for a CID in a phase, the last counts. */
+/**
+ * The steps of a bulk change, kept on disk because there may be millions. Within a phase, the last step added for a CID
+ * wins.
+ */
 export class Plan implements AsyncDisposable {
   readonly #store: TemporaryStore
 
@@ -64,7 +67,7 @@ export class Plan implements AsyncDisposable {
     return count
   }
 
-  /** In chunks whose steps may run concurrently. */
+  /** Yields the steps of a phase in chunks. The steps of one chunk may run concurrently. */
   async *steps(phase: Phase, { signal }: AbortOptions): AsyncGenerator<readonly Step[]> {
     const range = { ...rangeOf(phase), highWaterMarkBytes: 1 << 20 }
     await using values = this.#store.level.values(range)

@@ -5,8 +5,8 @@ import { planPin } from '../cluster/pin.ts'
 import { isPart, needsOf, withNeeds } from '../part-needs.ts'
 
 /**
- * Brings back a former pin, with its time and, as far as they are members, its peers. Too few peers are no reason to
- * lose a pin: it keeps its replication factors, and the result says that it is under-replicated.
+ * Restores a pin with its original timestamp and those of its allocations that are still members. If there are too few
+ * peers, the pin is restored anyway with its replication factors unchanged. Returns whether it is under-replicated.
  */
 export async function restorePin(
   deps: ClusterDeps,
@@ -17,7 +17,7 @@ export async function restorePin(
   const { cid, pinUpdate, timestamp, replicationFactorMin: min, replicationFactorMax: max } = former
   const members = consensus.peers()
   const stored = await state.get(cid)
-  // The peers of a stored pin stay. `pinUpdate` would take the options of another pin.
+  // An existing pin keeps its allocations. `pinUpdate` is cleared because it would copy another pin's options.
   const preferred = stored === undefined ? former.allocations.filter((peer) => members.includes(peer)) : []
   const isPreset = min > 0 && preferred.length >= min && preferred.length <= max
   const request = {

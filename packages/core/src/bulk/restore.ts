@@ -19,7 +19,7 @@ import { applyBulkChange } from './apply.ts'
 import { stepsToRestore } from './former-pin.ts'
 import type { Plan, Step } from './plan.ts'
 
-/** The text of a backup of everything that was acknowledged before the call. */
+/** Streams a backup that includes every write acknowledged before the call. */
 export async function* backupOf(deps: ClusterDeps, options: AbortOptions = {}): AsyncGenerator<string> {
   await catchUp(deps, options)
   const time = new Date(deps.clock.now()).toISOString()
@@ -46,9 +46,9 @@ async function planRestore(
   options: RestoreOptions & AbortOptions,
 ): Promise<void> {
   const withFactors = factorsOf(options)
-  /** The roots of sharded content, with their cluster DAGs. */
+  /** The CIDs of the meta pins in the backup. */
   const roots = new Set<CidText>()
-  /** The parts of adds that were still running during the backup. */
+  /** Shards and cluster DAG nodes of adds that were still running when the backup was taken. */
   const unrooted: Pin[] = []
   async function* wanted(): AsyncGenerator<readonly Pin[]> {
     for await (const chunk of pinsOfBackup(backup, 'the backup')) {
@@ -65,7 +65,7 @@ async function planRestore(
   } finally {
     await view.close()
   }
-  // An add marks the nodes of its cluster DAG last. If one of them names a root of the backup, the add was complete.
+  // An add marks its cluster DAG nodes last. If one of them references a root in the backup, the add had completed.
   const isOfRoot = ({ type, reference }: Pin) => type === PinType.clusterDag && roots.has(reference ?? '')
   const complete = new Set(unrooted.filter(isOfRoot).flatMap((node) => needsOf(node).adds))
   for (const part of unrooted) {
@@ -84,12 +84,15 @@ async function* pinsOf(view: PinsetView, { signal }: AbortOptions): AsyncGenerat
 
 function stepsOf({ clock }: ClusterDeps, { stored, wanted }: Difference, options: RestoreOptions): readonly Step[] {
   if (wanted !== undefined) return isUnrooted(wanted) ? [] : stepsToRestore(wanted, stored, clock)
-  // The parts of sharded content go with its root.
+  // Shards and cluster DAG nodes are removed together with their root.
   if (stored === undefined || isPart(stored)) return []
   return [{ change: options.removesOthers ? 'remove' : 'keep', pin: stored, what: '' }]
 }
 
-/** With only one factor given, the other follows as far as it has to. Pins for all peers stay so, as in `state restore`. */
+/**
+ * Returns a function that overrides a pin's replication factors. If only one factor is given, the other is adjusted to
+ * keep min <= max. Pins with factor -1 are left unchanged, as in `state restore`.
+ */
 function factorsOf({ replicationMin, replicationMax }: RestoreOptions): (pin: Pin) => Pin {
   const given = [replicationMin, replicationMax].filter((factor) => factor !== undefined)
   const isEverywhere = given.includes(-1)

@@ -1,6 +1,6 @@
 import { type CidText, ClusterError, errorText, type Pin, type WriteOptions } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import { partsOf, READ_MS } from '../cluster/cluster-dag.ts'
+import { DAG_READ_TIMEOUT_MS, partsOf } from '../cluster/cluster-dag.ts'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import { catchUp } from '../cluster/pin.ts'
 import { formerPin } from '../history/entry.ts'
@@ -8,30 +8,30 @@ import { isPart, needsOf } from '../part-needs.ts'
 import { restorePin } from './restore-pin.ts'
 
 /**
- * Roots share shards. A shard that a restored root needs may be missing from the plan, because another root kept it
- * in the pinset then and has been unpinned since. The history has such a shard.
+ * Restores shards that are missing from the plan. Roots can share shards, so a shard may have stayed in the pinset for
+ * another root and been unpinned later, with that root. Such a shard is found in the history.
  */
 export class ShardCheck {
   readonly #deps: ClusterDeps
   readonly #plannedAt: number | undefined
-  /** The parts that the history has, up to `#through`. */
+  /** The shards and cluster DAG nodes found in the history, up to log index `#through`. */
   readonly #former = new Map<CidText, Pin>()
   #through: number
 
-  /** `plannedAt`: the log index at which the plan had every shard. Undefined if it may lack some anyway. */
+  /** `plannedAt` is the log index at which the plan contained every shard, or undefined if it never did. */
   constructor(deps: ClusterDeps, plannedAt: number | undefined) {
     this.#deps = deps
     this.#plannedAt = plannedAt
     this.#through = plannedAt ?? 0
   }
 
-  /** Call it once the root is pinned. Throws if one of its parts is missing. */
+  /** Restores the missing parts of a root that was just pinned. Throws if a part is not in the history either. */
   async complete(root: Pin, options: WriteOptions): Promise<void> {
     const deps = this.#deps
     await this.#readHistory(options)
-    // In a new cluster, IPFS may not have the cluster DAG yet.
+    // Nothing can be missing, so skip reading the cluster DAG, which IPFS may not have yet in a new cluster.
     if (this.#plannedAt !== undefined && this.#former.size === 0) return
-    // A node of the cluster DAG that is restored leads to further parts.
+    // Repeat, because a restored cluster DAG node can link to further missing parts.
     for (let hasRestored = true; hasRestored; ) {
       hasRestored = false
       for (const cid of await this.#partsOf(root, options)) {
@@ -48,7 +48,7 @@ export class ShardCheck {
 
   async #partsOf(root: Pin, options: WriteOptions): Promise<readonly CidText[]> {
     try {
-      return await within(this.#deps.clock, READ_MS, options, (to) => partsOf(this.#deps, root, to))
+      return await within(this.#deps.clock, DAG_READ_TIMEOUT_MS, options, (to) => partsOf(this.#deps, root, to))
     } catch (err) {
       options.signal?.throwIfAborted()
       throw incomplete(`its cluster DAG cannot be read: ${errorText(err)}`)
@@ -66,5 +66,5 @@ export class ShardCheck {
 
 const incomplete = (why: string) =>
   new ClusterError('PIN_INVALID', {
-    why: `it is pinned again, but may be incomplete, so add its content again: ${why}`,
+    why: `the pin was restored but may be incomplete, so add its content again: ${why}`,
   })

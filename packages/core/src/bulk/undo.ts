@@ -6,7 +6,7 @@ import { applyBulkChange } from './apply.ts'
 import { stepsToRestore } from './former-pin.ts'
 import type { Plan } from './plan.ts'
 
-/** Brings back the pins that an operation unpinned or overwrote. Throws OPERATION_NOT_FOUND, HISTORY_INCOMPLETE. */
+/** Restores the pins that an operation unpinned or overwrote. Throws OPERATION_NOT_FOUND, HISTORY_INCOMPLETE. */
 export async function* undoOperation(
   deps: ClusterDeps,
   operation: string,
@@ -29,6 +29,6 @@ export async function* undoOperation(
   yield* applyBulkChange(deps, { command: 'undo', plan, mayLackShards: true }, options)
   if (history.isTruncated(operation))
     throw new ClusterError('HISTORY_INCOMPLETE', {
-      why: `the oldest entries of operation ${operation} were dropped, so not all of its pins are back`,
+      why: `the oldest entries of operation ${operation} were dropped, so not all of its pins were restored`,
     })
 }

@@ -8,8 +8,8 @@ import { type AdminStateStore, adminRecord } from './admin-states.ts'
 const content = z.strictObject({ format: z.literal(1), notes: z.array(adminRecord) })
 
 /**
- * Stores the notes about drained peers and maintenance in `upkeep.json`. The file is in the raft folder, because the
- * notes belong to that cluster.
+ * Stores the admin records (drain, maintenance and so on) in `upkeep.json`. The file lives in the raft directory
+ * because the records belong to that cluster.
  */
 export const adminStateFile = (folder: string): AdminStateStore => {
   const file = join(folder, 'upkeep.json')

@@ -2,50 +2,50 @@ import { type Clock, errorText, type Logger, type PeerAdminState, type PeerId } 
 import * as z from 'zod'
 
 /**
- * - `drain`: a member gets no new pins, and its pins move to others.
- * - `maintenance`: a member may be offline, and keeps its pins.
- * - `leave`: a drained member is removed when others hold its pins.
- * - `evict`: a peer that is offline or removed is replaced without a grace period.
- * - `rebalance`: pins move to members that have few. It is about `WHOLE_CLUSTER`.
+ * - `drain`: the member gets no new pins, and its pins move to other peers.
+ * - `maintenance`: the member may go offline without losing its allocations.
+ * - `leave`: the drained member is removed once other peers hold its pins.
+ * - `evict`: the offline or removed peer is replaced without a grace period.
+ * - `rebalance`: pins move to underloaded members. Its `peer` is `WHOLE_CLUSTER`.
  *
- * Earlier releases know the first two, and ignore the others in a ping.
+ * Earlier releases understand the first two and ignore the rest in a ping.
  */
-const WHATS = ['drain', 'maintenance', 'leave', 'evict', 'rebalance'] as const
-export type AdminStateKind = (typeof WHATS)[number]
+const KINDS = ['drain', 'maintenance', 'leave', 'evict', 'rebalance'] as const
+export type AdminStateKind = (typeof KINDS)[number]
 
-/** The `until` of a note that never expires. */
+/** The `until` value of a record that never expires. */
 export const FOR_GOOD = Number.MAX_SAFE_INTEGER
-/** In place of a peer ID. */
+/** Used instead of a peer ID in records that apply to the whole cluster. */
 export const WHOLE_CLUSTER = 'cluster'
-/** Notes about a former member are kept this long, to outvote peers that were offline when it was removed. */
+/** Retention for records about former members, so they override stale copies on peers that missed the removal. */
 const FORMER_MEMBER_MS = 7 * 24 * 3_600_000
-/** All notes have to fit into a ping. The newest ones go first. */
-const TOLD_MAX = 400
+/** Maximum number of records sent to other peers, newest first. They must fit into a ping. */
+const SHARED_MAX = 400
 
 const time = z.number().int().nonnegative()
 export const adminRecord = z.object({
   peer: z.string().min(1).max(128),
-  what: z.enum(WHATS),
-  /** When the note expires, in unix milliseconds. 0 if an operator has revoked it. */
+  what: z.enum(KINDS),
+  /** When the record expires, in Unix milliseconds. 0 if an operator revoked it. */
   until: time,
-  /** When the note was made, in unix milliseconds. Of two notes the later one counts. */
+  /** When the record was created, in Unix milliseconds. The last write wins. */
   saidAt: time,
-  /** For `leave`: fewer peers may remain than the minimum of a pin. */
+  /** For `leave`: allows the removal even if fewer peers remain than a pin's minimum replication factor. */
   isLenient: z.boolean().optional(),
-  /** For `rebalance`. */
+  /** For `rebalance`: maximum pins moved per second. */
   perSecond: z.number().positive().optional(),
-  /** For a revoked `rebalance`: an operator has stopped it before its end. */
+  /** For a revoked `rebalance`: an operator cancelled it before it finished. */
   isCancelled: z.boolean().optional(),
 })
-/** A part of the desired state that is not in the pinset. */
+/** Desired state that lives outside the pinset, such as "this peer is draining". */
 export type AdminRecord = z.infer<typeof adminRecord>
 
-/** Keeps the notes over restarts. */
+/** Persists the admin records across restarts. */
 export interface AdminStateStore {
   /** Throws DATA_DAMAGED. */
   read(): Promise<readonly AdminRecord[]>
   /** Throws DISK_FAILED. */
-  write(notes: readonly AdminRecord[]): Promise<void>
+  write(records: readonly AdminRecord[]): Promise<void>
 }
 
 export interface AdminStatesDeps {
@@ -56,61 +56,63 @@ export interface AdminStatesDeps {
 }
 
 /**
- * The desired state of the peers, as notes. Each peer keeps all notes on its disk, and sends them in its
- * pings. So the notes survive restarts and changes of the leader. They need no log entries, which Go peers could not
- * read.
+ * The desired state of each peer, as last-write-wins records. Every peer stores all records on disk and gossips them in
+ * its pings, so they survive restarts and leader changes. They are kept out of the raft log because Go peers could not
+ * read such entries.
  */
 export class AdminStates {
   readonly #deps: AdminStatesDeps
-  readonly #notes = new Map<string, AdminRecord>()
-  readonly #listeners: ((note: AdminRecord) => void)[] = []
+  readonly #records = new Map<string, AdminRecord>()
+  readonly #listeners: ((record: AdminRecord) => void)[] = []
   #writing: Promise<void> = Promise.resolve()
 
   constructor(deps: AdminStatesDeps) {
     this.#deps = deps
   }
 
-  /** Reads the notes from the disk. If the file is damaged, the pings of other peers bring the notes back. */
+  /** Loads the records from disk. If the file is corrupt, they are recovered from other peers' pings. */
   async load(): Promise<void> {
     const { store, logger } = this.#deps
     try {
-      for (const note of (await store?.read()) ?? []) this.#notes.set(keyOf(note), note)
+      for (const record of (await store?.read()) ?? []) this.#records.set(keyOf(record), record)
     } catch (err) {
-      logger.warn('what was said about drained peers and maintenance is lost here: the others tell it', { err })
+      logger.warn('cannot read the drain and maintenance state; it will be recovered from other peers', { err })
     }
   }
 
-  /** The notes to be sent to other peers. */
-  get notes(): readonly AdminRecord[] {
-    if (this.#notes.size === 0) return []
+  /** The records to send to other peers. */
+  get records(): readonly AdminRecord[] {
+    if (this.#records.size === 0) return []
     const members = new Set(this.#deps.members())
-    const notes = [...this.#notes.values()].filter((note) => this.#isShared(note, members))
-    return notes.sort((a, b) => b.saidAt - a.saidAt).slice(0, TOLD_MAX)
+    const records = [...this.#records.values()].filter((record) => this.#isShared(record, members))
+    return records.sort((a, b) => b.saidAt - a.saidAt).slice(0, SHARED_MAX)
   }
 
-  /** The note, if it is in force. */
+  /** Returns the record unless it has expired or been revoked. */
   get(what: AdminStateKind, peer: PeerId): AdminRecord | undefined {
-    const note = this.#notes.size === 0 ? undefined : this.#notes.get(keyOf({ what, peer }))
-    return note !== undefined && note.until > this.#deps.clock.now() ? note : undefined
+    const record = this.#records.size === 0 ? undefined : this.#records.get(keyOf({ what, peer }))
+    return record !== undefined && record.until > this.#deps.clock.now() ? record : undefined
   }
 
   has(what: AdminStateKind, peer: PeerId): boolean {
     return this.get(what, peer) !== undefined
   }
 
-  /** The peers of which this counts now. */
+  /** Returns the peers that are currently in the given state. */
   peers(what: AdminStateKind): readonly PeerId[] {
-    if (this.#notes.size === 0) return []
+    if (this.#records.size === 0) return []
     const now = this.#deps.clock.now()
-    return [...this.#notes.values()].filter((note) => note.what === what && note.until > now).map(({ peer }) => peer)
+    return [...this.#records.values()]
+      .filter((record) => record.what === what && record.until > now)
+      .map(({ peer }) => peer)
   }
 
-  /** Whether a peer may lack metrics: a drained peer publishes only pings. */
+  /** Whether a peer is expected to lack metrics: it is in maintenance, or drained and publishing only pings. */
   isExcused(peer: PeerId): boolean {
     return this.peers('maintenance').includes(peer) || this.peers('drain').includes(peer)
   }
 
-  /** All members of which something counts now. */
+  /** Returns the members that are currently drained or in maintenance. */
   list(): readonly PeerAdminState[] {
     const drained = new Set(this.peers('drain'))
     const maintained = new Set(this.peers('maintenance'))
@@ -122,80 +124,83 @@ export class AdminStates {
         isDrained: drained.has(peer),
         ...(this.has('leave', peer) && { isLeaving: true }),
         maintenanceUntil: maintained.has(peer)
-          ? this.#notes.get(keyOf({ peer, what: 'maintenance' }))?.until
+          ? this.#records.get(keyOf({ peer, what: 'maintenance' }))?.until
           : undefined,
       }))
   }
 
-  /** Makes a note, and resolves when the note is on disk. Throws DISK_FAILED. */
+  /** Sets a record and resolves when it is on disk. Throws DISK_FAILED. */
   async say(
     what: AdminStateKind,
     peer: PeerId,
     until: number,
     details: Pick<AdminRecord, 'isLenient' | 'perSecond' | 'isCancelled'> = {},
   ): Promise<void> {
-    const before = this.#notes.get(keyOf({ peer, what }))
-    // The clock of the peer that made the previous note may be ahead of this peer's clock.
+    const before = this.#records.get(keyOf({ peer, what }))
+    // The previous record may come from a peer whose clock is ahead of ours.
     const saidAt = Math.max(this.#deps.clock.now(), (before?.saidAt ?? 0) + 1)
-    this.#take({ peer, what, until, saidAt, ...details })
+    this.#apply({ peer, what, until, saidAt, ...details })
     await this.#write()
   }
 
-  /** Merges the notes from the ping of another member. Invalid notes are ignored. */
-  hear(told: readonly unknown[]): void {
+  /** Merges records received from another member. Invalid records are ignored. */
+  merge(received: readonly unknown[]): void {
     const members = new Set(this.#deps.members())
-    const news = told.flatMap((item) => {
+    const newer = received.flatMap((item) => {
       const { success, data } = adminRecord.safeParse(item)
       if (!success || !this.#isShared(data, members)) return []
-      return data.saidAt > (this.#notes.get(keyOf(data))?.saidAt ?? -1) ? [data] : []
+      return data.saidAt > (this.#records.get(keyOf(data))?.saidAt ?? -1) ? [data] : []
     })
-    this.#takeAll(news)
+    this.#applyAll(newer)
   }
 
   /**
-   * Revokes the notes about former members, so that each is active if it joins again. Every peer derives the same
-   * revocation, which any later note of an operator outvotes.
+   * Revokes the records about former members, so that a peer that rejoins starts out active. Every peer derives the
+   * same revocation, and any later record set by an operator overrides it.
    */
-  closeNotesOf(isGone: (peer: PeerId) => boolean): void {
-    const open = [...this.#notes.values()].filter(
+  revokeRecordsOf(isGone: (peer: PeerId) => boolean): void {
+    const open = [...this.#records.values()].filter(
       ({ what, peer, until }) => until > 0 && what !== 'evict' && what !== 'rebalance' && isGone(peer),
     )
-    this.#takeAll(open.map(({ peer, what, saidAt }) => ({ peer, what, until: 0, saidAt: saidAt + 1 })))
+    this.#applyAll(open.map(({ peer, what, saidAt }) => ({ peer, what, until: 0, saidAt: saidAt + 1 })))
   }
 
-  onNews(listener: (note: AdminRecord) => void): void {
+  onChange(listener: (record: AdminRecord) => void): void {
     this.#listeners.push(listener)
   }
 
-  /** Resolves when nothing is being written any more. */
+  /** Resolves when pending writes have finished. */
   async stop(): Promise<void> {
-    // `say` and `hear`, which write, handle the error.
+    // Write errors are handled by `set` and `merge`.
     await this.#writing.catch(() => undefined)
   }
 
-  #isShared(note: AdminRecord, members: ReadonlySet<PeerId>): boolean {
-    return members.has(note.peer) || ((note.what === 'evict' || note.what === 'rebalance') && !this.#isStale(note))
+  #isShared(record: AdminRecord, members: ReadonlySet<PeerId>): boolean {
+    return (
+      members.has(record.peer) || ((record.what === 'evict' || record.what === 'rebalance') && !this.#isStale(record))
+    )
   }
 
   #isStale({ saidAt }: AdminRecord): boolean {
     return saidAt + FORMER_MEMBER_MS < this.#deps.clock.now()
   }
 
-  #takeAll(notes: readonly AdminRecord[]): void {
-    if (notes.length === 0) return
-    this.#take(...notes)
+  #applyAll(records: readonly AdminRecord[]): void {
+    if (records.length === 0) return
+    this.#apply(...records)
     this.#write().catch((err: unknown) => this.#deps.logger.error(errorText(err)))
   }
 
-  #take(...notes: readonly AdminRecord[]): void {
-    for (const note of notes) this.#notes.set(keyOf(note), note)
-    for (const note of notes) for (const listener of this.#listeners) listener(note)
+  #apply(...records: readonly AdminRecord[]): void {
+    for (const record of records) this.#records.set(keyOf(record), record)
+    for (const record of records) for (const listener of this.#listeners) listener(record)
   }
 
   #write(): Promise<void> {
     const members = new Set(this.#deps.members())
-    for (const [key, note] of this.#notes) if (!members.has(note.peer) && this.#isStale(note)) this.#notes.delete(key)
-    const write = async () => this.#deps.store?.write([...this.#notes.values()])
+    for (const [key, record] of this.#records)
+      if (!members.has(record.peer) && this.#isStale(record)) this.#records.delete(key)
+    const write = async () => this.#deps.store?.write([...this.#records.values()])
     this.#writing = this.#writing.then(write, write)
     return this.#writing
   }

@@ -1,7 +1,7 @@
 import type { Alert, Clock } from '@cluster/interface'
 import { now } from './time.ts'
 
-const KEPT = 1_000
+const ALERTS_MAX = 1_000
 
 /** The latest alerts, newest first. */
 export class AlertLog {
@@ -9,7 +9,7 @@ export class AlertLog {
 
   add(alert: Alert): void {
     this.#alerts.unshift(alert)
-    this.#alerts.length = Math.min(this.#alerts.length, KEPT)
+    this.#alerts.length = Math.min(this.#alerts.length, ALERTS_MAX)
   }
 
   get latest(): readonly Alert[] {
@@ -17,7 +17,7 @@ export class AlertLog {
   }
 }
 
-/** An alert that Go does not have. It looks like an expired metric, because clients of Go know no other alerts. */
+/** Creates an alert of a kind that Go lacks. It is shaped like an expired metric, the only alert Go clients know. */
 export const alertOf = ({ name, peer, value }: Pick<Alert, 'name' | 'peer' | 'value'>, clock: Clock): Alert => {
   const at = now(clock)
   return {

@@ -3,16 +3,16 @@ import { allocate } from '../allocator/allocate.ts'
 import { formatBytes } from '../capacity/space.ts'
 import type { ClusterDeps } from './deps.ts'
 
-/** Milliseconds to wait for metrics of members that answer, before a pin is refused for lack of peers. */
+/** How long to wait for metrics from reachable members before rejecting a pin for lack of peers. */
 const FRESH_METRICS_WAIT_MS = 5_000
-/** After a peer was asked in vain, other pins do not wait for it for so many milliseconds. */
-const ASK_AGAIN_MS = 30_000
+/** After a peer fails to publish its metrics on request, other pins do not wait for it for this long. */
+const METRICS_BACKOFF_MS = 30_000
 
 type Excluded = ReadonlyMap<PeerId, string>
 
 /**
- * Chooses the peers of a pin, preferably those with room for `size` bytes. If there are too few, members without metrics
- * are first asked for them: right after a restart no peer has published any yet.
+ * Allocates a pin, preferring peers with room for `size` bytes. If there are too few candidates, it first requests
+ * metrics from the members that have none, as is the case right after a restart.
  */
 export async function allocatePin(
   deps: ClusterDeps,
@@ -29,8 +29,9 @@ export async function allocatePin(
 }
 
 /**
- * The size only steers: it may be too high, and part of the content may be stored already. If too few peers have room,
- * pending bytes are ignored, and then the size. Current peers and those that the user named are not refused for it.
+ * The size is only a hint: it may be overestimated, and some of the content may already be stored. If too few peers
+ * have room, this retries ignoring pending bytes, then ignoring the size. Current and user-specified peers are never
+ * excluded for lack of room.
  */
 function allocateBySize(
   deps: ClusterDeps,
@@ -45,9 +46,9 @@ function allocateBySize(
       ([peer]) => !current.includes(peer) && !pin.userAllocations.includes(peer),
     )
   const tooSmall = new Map(lacking(false))
-  for (const refused of [lacking(true), tooSmall]) {
+  for (const rejected of [lacking(true), tooSmall]) {
     try {
-      return allocateNow(deps, pin, current, new Map([...refused, ...excluded]))
+      return allocateNow(deps, pin, current, new Map([...rejected, ...excluded]))
     } catch (err) {
       if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
     }
@@ -56,7 +57,7 @@ function allocateBySize(
   return allocateNow(deps, { ...pin, userAllocations: withRoom }, current, excluded)
 }
 
-/** The same, only with metrics that are known already. `excluded` are peers that must not be chosen, with the reason. */
+/** Allocates a pin using only the metrics already known. `excluded` maps ineligible peers to the reason. */
 export function allocateNow(
   { allocator, monitor, consensus, inFlight, capacity, settings, adminStates }: ClusterDeps,
   pin: Pin,
@@ -65,10 +66,10 @@ export function allocateNow(
 ): readonly PeerId[] {
   const members = consensus.peers()
   const metrics = new Map(allocator.metricNames.map((name) => [name, inFlight.discount(monitor.latest(name))] as const))
-  // The last `freespace` of a peer that has filled up is valid for a while.
+  // A peer that has just filled up still has a valid `freespace` metric for a while.
   const full = members.filter((peer) => capacity.isFull(peer) && !current.includes(peer))
   // In raft every member is trusted.
-  const refused = settings.pinOnlyOnUntrustedPeers
+  const rejected = settings.pinOnlyOnUntrustedPeers
     ? new Map(members.map((peer) => [peer, 'it is trusted, and pin_only_on_untrusted_peers is set']))
     : new Map([
         ...full.map((peer) => [peer, `it is full${capacity.members.heldNote(peer)}`] as const),
@@ -82,7 +83,7 @@ export function allocateNow(
       members,
       current,
       wanted: pin.userAllocations,
-      excluded: refused,
+      excluded: rejected,
       metrics,
     },
     allocator,
@@ -99,19 +100,19 @@ export interface CandidateRequest {
 }
 
 /**
- * Returns up to `count` members that can take another replica of a pin, the best first. Changes nothing. Throws
- * NOT_ENOUGH_PEERS, with a reason for each member, if there is none.
+ * Returns up to `count` members that can accept another replica of a pin, best first. Has no side effects. Throws
+ * NOT_ENOUGH_PEERS, with a reason for each member, if there is no candidate.
  */
 export function candidatesFor(
   deps: ClusterDeps,
   pin: Pin,
   { count, excluded, size }: CandidateRequest,
 ): readonly PeerId[] {
-  const refused = new Map([
+  const rejected = new Map([
     ...(size === undefined ? [] : withoutRoom(deps, size, { isPendingCounted: true })),
     ...excluded,
   ])
-  return allocateNow(deps, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], refused)
+  return allocateNow(deps, { ...pin, replicationFactorMin: 1, replicationFactorMax: count }, [], rejected)
 }
 
 /** The members that have no room for `size` bytes, with the reason. */
@@ -120,19 +121,19 @@ function withoutRoom(
   size: number,
   { isPendingCounted }: { isPendingCounted: boolean },
 ): Excluded {
-  const refused = new Map<PeerId, string>()
+  const rejected = new Map<PeerId, string>()
   for (const [peer, room] of capacity.members.rooms()) {
     const left = room - (isPendingCounted ? inFlight.pendingBytes(peer, room) : 0)
     if (left >= size) continue
     const held = capacity.members.heldNote(peer)
-    refused.set(peer, `it has room for ${formatBytes(left)}, and the pin needs ${formatBytes(size)}${held}`)
+    rejected.set(peer, `it has room for ${formatBytes(left)}, and the pin needs ${formatBytes(size)}${held}`)
   }
-  return refused
+  return rejected
 }
 
 /**
- * Asks members without metrics to publish them. Resolves when all reachable members have done so, or the time is up.
- * Gives the unreachable members, with the reason.
+ * Asks the members that lack metrics to publish them. Resolves when all reachable ones have done so, or on timeout.
+ * Returns the unreachable members, with the reason.
  */
 export async function freshMetrics(
   deps: ClusterDeps,
@@ -147,7 +148,7 @@ export async function freshMetrics(
       const has = (metrics: readonly Metric[]) => metrics.some((metric) => metric.peer === peer)
       return !allocator.metricNames.every((name) => has(monitor.latest(name)))
     })
-  const since = clock.monotonic() - ASK_AGAIN_MS
+  const since = clock.monotonic() - METRICS_BACKOFF_MS
   const missing = new Set(lacking().filter((peer) => (askedInVain.get(peer) ?? Number.NEGATIVE_INFINITY) <= since))
   const unreachable = new Map<PeerId, string>()
   if (missing.size === 0) return unreachable
@@ -170,9 +171,9 @@ export async function freshMetrics(
     }
     signal?.addEventListener('abort', end)
     for (const peer of missing) {
-      // A peer that is asked for its id also publishes its metrics.
-      const asked = peer === self ? Promise.resolve() : remote.id(peer, signal ? { signal } : {})
-      asked.catch((err: unknown) => {
+      // An ID request also makes the peer publish its metrics.
+      const request = peer === self ? Promise.resolve() : remote.id(peer, signal ? { signal } : {})
+      request.catch((err: unknown) => {
         missing.delete(peer)
         unreachable.set(peer, errorText(err))
         check()

@@ -3,12 +3,12 @@ import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { ClusterDeps } from './deps.ts'
 
 export const AUDIT_INTERVAL_MS = 60_000
-/** Each pin is looked at once a week. */
+/** Each pin is audited once a week. */
 const RUNS_PER_ROUND = (7 * 24 * 60 * 60 * 1_000) / AUDIT_INTERVAL_MS
 
 /**
- * Reads a few blocks of a few pins every minute. So a disk that loses content is noticed while other peers still have
- * it.
+ * Background scrubber: reads a few blocks of a few pins every minute, so that data loss on a disk is detected while
+ * other peers still have the content.
  */
 export class Auditor {
   readonly #deps: ClusterDeps
@@ -22,10 +22,13 @@ export class Auditor {
   async run(signal: AbortSignal): Promise<void> {
     const { ipfs } = this.#deps
     if (ipfs.readBack === undefined) return
-    for (const pin of await this.#next({ signal })) await this.#lookAt(pin, { signal })
+    for (const pin of await this.#next({ signal })) await this.#audit(pin, { signal })
   }
 
-  /** The first run begins at a random pin. Otherwise a peer that is often restarted would only look at the first ones. */
+  /**
+   * Returns the next batch. The first run starts at a random pin, or a peer that restarts often would only ever audit
+   * the first pins.
+   */
   async #next(options: AbortOptions): Promise<readonly Pin[]> {
     const { state, self, random } = this.#deps
     const wanted = Math.ceil(state.count / RUNS_PER_ROUND)
@@ -45,19 +48,20 @@ export class Auditor {
     return pins.filter((pin) => pinnedHere(pin, self))
   }
 
-  async #lookAt(pin: Pin, options: AbortOptions): Promise<void> {
+  async #audit(pin: Pin, options: AbortOptions): Promise<void> {
     const { ipfs, tracker, logger } = this.#deps
     const { cid } = pin
-    // Before the read, since a pin that is under way lacks blocks, too. The status is no guide: it may be queued again.
+    // Check the IPFS pin before reading, since a pin in progress also lacks blocks. The tracker status cannot be used
+    // for this: a complete pin may have been queued again.
     const held = await ipfs.pinLsCid(pin, options)
     const found = await ipfs.readBack?.(pin, options)
     if (found === undefined || found.bad === 0) return
     const isHeld = held === IpfsPinStatus.recursive || held === IpfsPinStatus.direct
     const hasFailed = (await tracker.status(cid, options)).status === TrackerStatus.pinError
-    // A corrupt block may be why a pin fails.
+    // A corrupt block may be the reason why the pin failed.
     if (!isHeld && !(hasFailed && found.hasCorruptBlock)) return
     if (!hasFailed)
-      logger.error('IPFS has lost blocks of a pin, which are fetched from other peers. Check its disk', {
+      logger.error('IPFS has lost blocks of a pin; fetching them from other peers. Check its disk', {
         cid,
         why: found.why,
       })

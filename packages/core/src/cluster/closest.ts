@@ -7,9 +7,9 @@ const hash = (bytes: Uint8Array): Uint8Array => blake2b(bytes, { dkLen: 32 })
 const peerHash = (peer: PeerId): Uint8Array => hash(base58btc.baseDecode(peer))
 
 /**
- * Says which peer does the work that a CID needs once in the whole cluster (docs/go/cluster.md#the-closest-peer). All
- * peers come to the same answer without asking each other. `peers` must be living peers: work that falls to a dead peer
- * would never be done.
+ * Picks the single peer that performs a cluster-wide task for a CID (docs/go/cluster.md#the-closest-peer). All peers
+ * reach the same result without coordination. `peers` must contain only live peers: a task assigned to a dead peer
+ * would never run.
  */
 export class Closest {
   readonly #hashes = new Map<PeerId, Uint8Array>()

@@ -7,14 +7,14 @@ import { needsOf, tellsNeeds, withNeeds } from '../part-needs.ts'
 import type { ClusterDeps } from './deps.ts'
 import { changePart } from './part-changes.ts'
 
-/** Milliseconds for reading a cluster DAG. That is enough, since the IPFS daemons of all peers pin it. */
-export const READ_MS = 10_000
-/** How many cluster DAGs are read at the same time. Garbage collection waits for these reads, also if a DAG is lost. */
-const READS_AT_ONCE = 32
+/** Timeout for reading a cluster DAG. It can be short because every peer's IPFS daemon pins the DAG. */
+export const DAG_READ_TIMEOUT_MS = 10_000
+/** Number of cluster DAGs read concurrently. Garbage collection waits for these reads, even for a lost DAG. */
+const READ_CONCURRENCY = 32
 
 type Readers = Pick<ClusterDeps, 'ipfs' | 'state'>
 
-/** The parts that belong to a meta pin: its shards, and then the nodes of its cluster DAG, which is read from IPFS. */
+/** Returns the parts of a meta pin: its shards, then its cluster DAG nodes. The DAG is read from IPFS. */
 export async function partsOf(
   deps: Readers,
   { reference }: Pick<Pin, 'reference'>,
@@ -31,18 +31,18 @@ export async function partsOf(
 }
 
 /**
- * Whether only the top node of a cluster DAG may be pinned, although it has several nodes. Go peers and earlier
- * releases did so.
+ * Whether this is the top node of a cluster DAG whose other nodes may be unpinned. Go peers and earlier releases pin
+ * only the top node.
  */
 export const mayBeTopOnly = (pin: Pin): boolean => pin.type === PinType.clusterDag && !tellsNeeds(pin)
 
 /**
- * Pins the other nodes of these cluster DAGs. Otherwise garbage collection would remove them, and the shards could not
- * be found any more. Then the top node gets a note of its needs, which shows that all nodes are pinned.
+ * Pins the remaining nodes of these cluster DAGs, so that garbage collection cannot remove them and orphan the shards.
+ * The top node's needs are recorded last, which marks the whole DAG as pinned.
  */
-export async function pinWhole(deps: ClusterDeps, tops: readonly Pin[], options: AbortOptions): Promise<void> {
-  for (let at = 0; at < tops.length; at += READS_AT_ONCE) {
-    const some = tops.slice(at, at + READS_AT_ONCE)
+export async function pinAllNodes(deps: ClusterDeps, tops: readonly Pin[], options: AbortOptions): Promise<void> {
+  for (let at = 0; at < tops.length; at += READ_CONCURRENCY) {
+    const some = tops.slice(at, at + READ_CONCURRENCY)
     const read = await Promise.all(some.map((top) => nodesBelow(deps, top, options)))
     for (const [i, { cid }] of some.entries()) {
       const nodes = read[i]
@@ -53,7 +53,7 @@ export async function pinWhole(deps: ClusterDeps, tops: readonly Pin[], options:
   }
 }
 
-/** Undefined if the top node cannot be read. */
+/** Returns the cluster DAG nodes under a top node, or undefined if the top node cannot be read. */
 async function nodesBelow(
   deps: ClusterDeps,
   { cid, reference: root }: Pin,
@@ -61,16 +61,18 @@ async function nodesBelow(
 ): Promise<readonly CidText[] | undefined> {
   const { clock, logger } = deps
   try {
-    return await within(clock, READ_MS, options, async (to) => nodesAmong(deps, cid, await linksOf(deps, cid, to), to))
+    return await within(clock, DAG_READ_TIMEOUT_MS, options, async (to) =>
+      nodesAmong(deps, cid, await linksOf(deps, cid, to), to),
+    )
   } catch (err) {
     options.signal?.throwIfAborted()
     if (isIpfsAway(err)) throw err
-    logger.error('a Cluster DAG cannot be read: add its content again, or nobody knows its shards', { root, err })
+    logger.error('cannot read a Cluster DAG, so its shards are unknown: add its content again', { root, err })
     return undefined
   }
 }
 
-/** Notes in the pin of a node that a root needs it. Changes nothing if the top node is not pinned any more. */
+/** Records in a node's pin that a root needs it. Does nothing if the top node is no longer pinned. */
 async function pinNode(deps: ClusterDeps, node: CidText, top: CidText, options: AbortOptions): Promise<void> {
   await changePart(
     deps,
@@ -86,8 +88,8 @@ async function pinNode(deps: ClusterDeps, node: CidText, top: CidText, options: 
 }
 
 /**
- * The links of a cluster DAG node that lead to further nodes, and not to shards. There are such nodes if one node has
- * no room for all shards.
+ * Returns the links of a cluster DAG node that point to further nodes rather than to shards. Such nodes exist when the
+ * shard links do not fit into a single node.
  */
 async function nodesAmong(
   deps: Readers,
@@ -101,7 +103,7 @@ async function nodesAmong(
   const unknown: CidText[] = []
   for (const link of links) {
     const type = (await state.get(link))?.type
-    // If one link leads to a shard, all of them do.
+    // A node's links are all of one kind, so one shard means that there are no further nodes.
     if (type === PinType.shard) return []
     if (type === PinType.clusterDag) nodes.push(link)
     else unknown.push(link)
@@ -117,7 +119,7 @@ async function nodesAmong(
   return nodes
 }
 
-/** The CIDs in a cluster DAG node: a dag-cbor map of links. */
+/** Returns the links of a cluster DAG node, which is a dag-cbor map of CIDs. */
 async function linksOf({ ipfs }: Readers, cid: CidText, options: AbortOptions): Promise<readonly CidText[]> {
   const node: unknown = decode(await ipfs.blockGet(cid, options))
   if (typeof node !== 'object' || node === null) return []

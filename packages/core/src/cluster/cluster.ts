@@ -56,11 +56,11 @@ import { WHOLE_CLUSTER } from './admin-states.ts'
 import { AlertLog, newestFirst } from './alerts.ts'
 import type { LiveSettings } from './config.ts'
 import type { ClusterDeps } from './deps.ts'
-import { drainPeer, mustBeMember } from './drain.ts'
+import { assertMember, drainPeer } from './drain.ts'
 import { explainPin } from './explain.ts'
 import { collectGarbage } from './gc.ts'
 import { connectGraph } from './graph.ts'
-import { logAdminState, tellPeerRequest } from './log-lines.ts'
+import { logAdminState, logPeerRequest } from './log-lines.ts'
 import { Overview } from './overview.ts'
 import { checkPeer } from './peer-check.ts'
 import { addPeer, allPeers, ownInfo } from './peers.ts'
@@ -78,7 +78,7 @@ import { verifyAll } from './verify.ts'
 
 type Api = Required<ClusterApi>
 
-/** The API of a cluster peer. Each use case is in a file of its own. */
+/** The API of a cluster peer. Each use case is implemented in its own file. */
 export class Cluster implements ClusterApi, Startable {
   readonly #deps: ClusterDeps
   readonly #alerts = new AlertLog()
@@ -94,7 +94,7 @@ export class Cluster implements ClusterApi, Startable {
     deps.monitor.onMetric((metric) => this.#metricHistories.take(metric))
   }
 
-  /** Starts the background work. It does not fail if one of the tasks does. */
+  /** Starts the background tasks. A failing task does not make this reject. */
   start(): Promise<void> {
     return this.#tasks.start()
   }
@@ -103,12 +103,12 @@ export class Cluster implements ClusterApi, Startable {
     return this.#tasks.stop()
   }
 
-  /** Goes on with other settings. */
+  /** Applies new settings at runtime. */
   configure(next: LiveSettings): void {
     this.#tasks.configure(next)
   }
 
-  /** Publishes the metrics of this peer now, for a peer that lacks them. */
+  /** Publishes this peer's metrics immediately, for a peer that lacks them. */
   publishMetrics(): void {
     this.#tasks.push.now()
   }
@@ -149,7 +149,7 @@ export class Cluster implements ClusterApi, Startable {
 
   async peerAdd(peer: PeerId, options?: ChangeOptions): Promise<PeerInfo> {
     refuseFollower(this.#deps)
-    tellPeerRequest(this.#deps, 'add', peer, options ?? {})
+    logPeerRequest(this.#deps, 'add', peer, options ?? {})
     return addPeer(this.#deps, peer, options)
   }
 
@@ -158,13 +158,13 @@ export class Cluster implements ClusterApi, Startable {
     return this.removeFor(peer, options ?? {})
   }
 
-  /** The same for another member, which this peer serves even in follower mode. */
+  /** Removes a peer on behalf of another member. Unlike `peerRemove`, this is allowed in follower mode. */
   removeFor(peer: PeerId, options: ChangeOptions): Promise<void> {
-    tellPeerRequest(this.#deps, 'remove', peer, options)
+    logPeerRequest(this.#deps, 'remove', peer, options)
     return removePeer(this.#deps, this.#tasks.reconciler, peer, options)
   }
 
-  /** Leaves the cluster as soon as the others hold this peer's pins. If the signal fires first, the peer stays. */
+  /** Leaves the cluster once other peers hold this peer's pins. If the signal aborts first, the peer stays a member. */
   leave(options: AbortOptions): Promise<void> {
     return leaveOrStay(this.#deps, this.#tasks.reconciler, options)
   }
@@ -174,29 +174,29 @@ export class Cluster implements ClusterApi, Startable {
     options?: { isForced?: boolean } & ChangeOptions,
   ): AsyncIterable<readonly PeerRemoval[]> {
     refuseFollower(this.#deps)
-    tellPeerRequest(this.#deps, 'remove', peer, options ?? {})
+    logPeerRequest(this.#deps, 'remove', peer, options ?? {})
     yield* removalOf(this.#deps, this.#tasks.reconciler, peer, options)
   }
 
   async *peerDrain(peer: PeerId, options?: DrainOptions & ChangeOptions): AsyncIterable<readonly PeerDrain[]> {
     refuseFollower(this.#deps)
-    if (!options?.isDryRun) tellPeerRequest(this.#deps, 'drain', peer, options ?? {})
+    if (!options?.isDryRun) logPeerRequest(this.#deps, 'drain', peer, options ?? {})
     yield* drainPeer(this.#deps, peer, options)
   }
 
   peerUndrain(peer: PeerId, options?: ChangeOptions): Promise<void> {
-    return this.#say('drain', peer, 0, options)
+    return this.#set('drain', peer, 0, options)
   }
 
   peerMaintenance(peer: PeerId, forMs: number, options?: ChangeOptions): Promise<void> {
-    return this.#say('maintenance', peer, forMs > 0 ? this.#deps.clock.now() + forMs : 0, options)
+    return this.#set('maintenance', peer, forMs > 0 ? this.#deps.clock.now() + forMs : 0, options)
   }
 
-  async #say(what: 'drain' | 'maintenance', peer: PeerId, until: number, options: ChangeOptions = {}): Promise<void> {
+  async #set(what: 'drain' | 'maintenance', peer: PeerId, until: number, options: ChangeOptions = {}): Promise<void> {
     refuseFollower(this.#deps)
-    mustBeMember(this.#deps, peer)
+    assertMember(this.#deps, peer)
     logAdminState(this.#deps, what, { peer, until }, options)
-    // A removal builds on the drain, and ends with it.
+    // A removal depends on the drain, so undraining also cancels the removal.
     if (what === 'drain' && this.#deps.adminStates.has('leave', peer))
       await this.#deps.adminStates.say('leave', peer, 0)
     await this.#deps.adminStates.say(what, peer, until)
@@ -337,7 +337,7 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   async fileAt(path: string, options?: AbortOptions): Promise<ContentFile> {
-    // Only who asks for content pays for the library that reads it.
+    // Imported lazily, so that only peers that serve content load the UnixFS library.
     return (await import('./content.ts')).fileAt(this.#deps, path, options)
   }
 
@@ -353,7 +353,7 @@ export class Cluster implements ClusterApi, Startable {
     return this.#overview.all(this.peerStatus(), options)
   }
 
-  /** What this peer tells to others that ask for an overview. */
+  /** This peer's reply to another peer's overview request. */
   overviewHere(options?: AbortOptions): Promise<PeerOverview> {
     return this.#overview.here(this.peerStatus(), options)
   }

@@ -1,6 +1,6 @@
 import type { HistorySettings } from '../history/settings.ts'
 
-/** What the use cases can be set to. `clusterKeys` says what each setting does. */
+/** The settings of the use cases. `clusterKeys` documents each one. */
 export interface ClusterSettings {
   peername: string
   leaveOnShutdown: boolean
@@ -10,21 +10,21 @@ export interface ClusterSettings {
   replicationFactorMax: number
   monitorPingIntervalMs: number
   peerWatchIntervalMs: number
-  /** @deprecated It has no effect: with raft every member is trusted. */
+  /** @deprecated Has no effect: with raft every member is trusted. */
   pinOnlyOnTrustedPeers?: boolean
   pinOnlyOnUntrustedPeers: boolean
   disableRepinning: boolean
-  /** How long a peer must be silent before its pins go to others. */
+  /** How long a peer must be down before its pins are reallocated. */
   repinGraceMs: number
   followerMode: boolean
-  /** By default 7 days and 1 GiB, with a grace period of 24 hours. */
+  /** Defaults to a retention of 7 days and 1 GiB, with a grace period of 24 hours. */
   history?: HistorySettings
 }
 
 const SECOND_MS = 1_000
 const MINUTE_MS = 60 * SECOND_MS
 
-/** Every peer pins everything. */
+/** By default every peer pins everything. */
 export const defaultClusterSettings: ClusterSettings = {
   peername: '',
   leaveOnShutdown: false,
@@ -49,7 +49,7 @@ export const LIVE_SETTINGS = [
 export type IntervalKey = 'pinRecoverIntervalMs' | 'stateSyncIntervalMs'
 export type LiveSettings = Pick<ClusterSettings, (typeof LIVE_SETTINGS)[number]>
 
-/** Why these replication factors are wrong, or undefined. The texts are Go's. */
+/** Returns why these replication factors are invalid, or undefined. The messages are Go's. */
 export const replicationFault = (min: number, max: number): string | undefined => {
   if (min === 0 || max === 0) return 'cluster.replication_factor_min and max must be set'
   if (min > max) return 'cluster.replication_factor_min is larger than max'

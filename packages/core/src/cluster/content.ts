@@ -11,25 +11,25 @@ import { exporter, type UnixFSDirectoryEntry, type UnixFSEntry, walkPath } from 
 import { CID } from 'multiformats/cid'
 import type { ClusterDeps } from './deps.ts'
 
-/** The time limit for one block, since it may be that no IPFS node has the block. */
-const BLOCK_MS = 30_000
-/** Blocks that are fetched ahead of the reader. */
-const AHEAD = 8
-/** Entries of one step of a list. */
+/** Timeout for one block, since no IPFS node may have it. */
+const BLOCK_TIMEOUT_MS = 30_000
+/** Number of blocks to read ahead. */
+const READ_AHEAD = 8
+/** Directory entries per chunk of a listing. */
 const CHUNK = 20
 
 type Deps = Pick<ClusterDeps, 'ipfs' | 'clock'>
 
-/** The file at a path. Throws IPFS_FAILED if there is none, and if it is a folder. */
+/** Returns the file at a path. Throws IPFS_FAILED if the path does not exist or is a directory. */
 export async function fileAt(deps: Deps, path: string, options: AbortOptions = {}): Promise<ContentFile> {
   const found = await find(deps, path, options)
-  if (!('content' in found)) throw new ClusterError('IPFS_FAILED', { why: `${path} is no file` })
-  return { ...entryOf(found), read: () => clearly(path, contentOf(deps, found.cid, options)) }
+  if (!('content' in found)) throw new ClusterError('IPFS_FAILED', { why: `${path} is not a file` })
+  return { ...entryOf(found), read: () => withPathInErrors(path, contentOf(deps, found.cid, options)) }
 }
 
 /**
- * The library does not handle the rejections of blocks that it reads ahead, which would end the process. So it is not
- * told of a failure or an abort: its read just never ends, and the error goes straight to the reader.
+ * The exporter does not handle rejections of its read-ahead, so one would crash the process. Failures and aborts are
+ * therefore hidden from it: its read never settles, and the error goes directly to the consumer.
  */
 async function* contentOf(deps: Deps, cid: UnixFSEntry['cid'], options: AbortOptions): AsyncGenerator<Uint8Array> {
   const control = new AbortController()
@@ -45,7 +45,7 @@ async function* contentOf(deps: Deps, cid: UnixFSEntry['cid'], options: AbortOpt
   try {
     const file = await unlessAborted(exporter(cid, blocks), signal)
     if (!('content' in file)) return
-    const chunks = file.content({ blockReadConcurrency: AHEAD })[Symbol.asyncIterator]()
+    const chunks = file.content({ blockReadConcurrency: READ_AHEAD })[Symbol.asyncIterator]()
     for (;;) {
       const next = await unlessAborted(chunks.next(), signal)
       if (next.done) return
@@ -57,9 +57,9 @@ async function* contentOf(deps: Deps, cid: UnixFSEntry['cid'], options: AbortOpt
 }
 
 const blockOf = ({ ipfs, clock }: Deps, cid: { readonly bytes: Uint8Array }, options: AbortOptions) =>
-  within(clock, BLOCK_MS, options, (to) => ipfs.blockGet(CID.decode(cid.bytes).toString(), to))
+  within(clock, BLOCK_TIMEOUT_MS, options, (to) => ipfs.blockGet(CID.decode(cid.bytes).toString(), to))
 
-/** The entries of the folder at a path. For a file, the only entry is the file itself. */
+/** Lists the directory at a path. For a file, the only entry is the file itself. */
 export async function* entriesAt(
   deps: Deps,
   path: string,
@@ -71,24 +71,24 @@ export async function* entriesAt(
     return
   }
   let links: UnixFSDirectoryEntry[] = []
-  // Only the first block of a file or folder says which of them it is, and how long a file is.
-  const look = async ({ cid, name, size }: UnixFSDirectoryEntry): Promise<ContentEntry> => {
+  // An entry's type and file size are only known from its root block.
+  const stat = async ({ cid, name, size }: UnixFSDirectoryEntry): Promise<ContentEntry> => {
     const entry = entryOf(await find(deps, `/ipfs/${cid}`, options))
     return { ...entry, name, size: entry.isFolder ? size : entry.size }
   }
-  for await (const link of clearly(path, found.entries(options))) {
+  for await (const link of withPathInErrors(path, found.entries(options))) {
     links.push(link)
     if (links.length < CHUNK) continue
-    yield await Promise.all(links.map(look))
+    yield await Promise.all(links.map(stat))
     links = []
   }
-  if (links.length > 0) yield await Promise.all(links.map(look))
+  if (links.length > 0) yield await Promise.all(links.map(stat))
 }
 
-/** An `object` has no bytes, and counts as a file without any. */
+/** An entry of type `object` has no content and is reported as an empty file. */
 const entryOf = (found: UnixFSEntry): ContentEntry => ({
   name: found.name,
-  // The library may bring a CID class of its own.
+  // The exporter may use a different copy of the CID class.
   cid: CID.decode(found.cid.bytes).toString(),
   size: found.size,
   isFolder: found.type === 'directory',
@@ -96,7 +96,7 @@ const entryOf = (found: UnixFSEntry): ContentEntry => ({
 
 async function find(deps: Deps, path: string, options: AbortOptions): Promise<UnixFSEntry> {
   const [, namespace, ...rest] = path.split('/')
-  const place = namespace === 'ipns' ? await deps.ipfs.resolve(path, options) : rest.join('/')
+  const resolved = namespace === 'ipns' ? await deps.ipfs.resolve(path, options) : rest.join('/')
   const blocks = {
     async *get(cid: { readonly bytes: Uint8Array }): AsyncGenerator<Uint8Array> {
       yield await blockOf(deps, cid, options)
@@ -104,16 +104,16 @@ async function find(deps: Deps, path: string, options: AbortOptions): Promise<Un
   }
   try {
     let [last, beyond]: [UnixFSEntry['cid'] | undefined, readonly string[]] = [undefined, []]
-    for await (const { cid, remainder } of walkPath(place, blocks, options)) [last, beyond] = [cid, remainder]
-    // The library ignores names after a file.
+    for await (const { cid, remainder } of walkPath(resolved, blocks, options)) [last, beyond] = [cid, remainder]
+    // The exporter ignores path segments after a file.
     if (last === undefined || beyond.length > 0) throw new Error(`there is no ${beyond[0]} in ${last}`)
-    return { ...(await exporter(last, blocks, options)), name: place.split('/').at(-1) ?? '' }
+    return { ...(await exporter(last, blocks, options)), name: resolved.split('/').at(-1) ?? '' }
   } catch (err) {
     throw failed(path, err)
   }
 }
 
-async function* clearly<T>(path: string, items: AsyncIterable<T>): AsyncIterable<T> {
+async function* withPathInErrors<T>(path: string, items: AsyncIterable<T>): AsyncIterable<T> {
   try {
     yield* items
   } catch (err) {

@@ -2,7 +2,7 @@ import { type Clock, isAllocatedTo, type PeerId, type Pin, type ReplicaSource } 
 import { within } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 
-const BLOCK_LIMIT_MS = 10_000
+const BLOCK_TIMEOUT_MS = 10_000
 
 export interface CopiesDeps {
   self: PeerId
@@ -11,20 +11,20 @@ export interface CopiesDeps {
   clock: Clock
 }
 
-/** Gets blocks of a pin from other peers. The peers that the pin is allocated to are asked first. */
+/** Fetches the blocks of a pin from other peers, trying the allocated peers first. */
 export const copiesFrom =
   ({ self, members, remote, clock }: CopiesDeps) =>
   (pin: Pin): ReplicaSource => {
     const others = members().filter((peer) => peer !== self)
-    const asked = new Set([...others.filter((peer) => isAllocatedTo(pin, peer)), ...others])
+    const candidates = new Set([...others.filter((peer) => isAllocatedTo(pin, peer)), ...others])
     return async function* (cid, options) {
-      for (const peer of asked) {
+      for (const peer of candidates) {
         try {
-          yield await within(clock, BLOCK_LIMIT_MS, options, (to) => remote.blockGet(peer, cid, to))
+          yield await within(clock, BLOCK_TIMEOUT_MS, options, (to) => remote.blockGet(peer, cid, to))
         } catch {
           options.signal.throwIfAborted()
-          // The peer is down, or a Go peer, which gives no blocks. It is not asked for the next ones.
-          asked.delete(peer)
+          // The peer is down, or is a Go peer, which serves no blocks. Skip it for the remaining blocks.
+          candidates.delete(peer)
         }
       }
     }

@@ -36,14 +36,14 @@ import type { OwnIdentity } from './identity.ts'
 import type { PinsetComparison } from './pinset-comparison.ts'
 import type { Troubles } from './troubles.ts'
 
-/** What the use cases need of the libp2p host. */
+/** What the use cases need from the libp2p host. */
 export interface HostInfo {
-  /** Own addresses, each with `/p2p/ID`. */
+  /** This peer's addresses, each ending in `/p2p/ID`. */
   addresses(): readonly MultiaddrText[]
   bandwidth(): ReadonlyMap<string, Bandwidth>
-  /** The URLs of the dashboard of this peer. Missing if the program has no dashboard. */
+  /** The URLs of this peer's dashboard. Absent if the program has no dashboard. */
   dashboards?(): readonly string[]
-  /** The latest lines of its log, as far as others may see them. */
+  /** This peer's most recent log lines, limited to those that may be shared with other peers. */
   log?(): readonly string[]
   /** The settings of this peer, without secrets. */
   config?(): readonly ConfigValue[]
@@ -59,7 +59,7 @@ export interface ControlledTracker extends PinTracker {
   released: ReleasedPins
 }
 
-/** Everything that the use cases work with. `compose` puts it together, or a test. */
+/** The dependencies of the use cases, assembled by `compose` or by a test. */
 export interface ClusterDeps {
   self: PeerId
   version: string
@@ -67,7 +67,7 @@ export interface ClusterDeps {
   identity: OwnIdentity
   state: StateReader
   changes: Pick<ChangeFeed, 'read'>
-  /** The whole pinset at one log entry. To be closed by the caller. */
+  /** Opens a point-in-time view of the whole pinset. The caller must close it. */
   view: (options: AbortOptions) => Promise<PinsetView>
   history: History
   consensus: Consensus
@@ -78,7 +78,7 @@ export interface ClusterDeps {
   allocator: Allocator
   inFlight: InFlight
   capacity: Capacity
-  /** When peers were last asked for metrics and gave none. Monotonic milliseconds. */
+  /** When each peer last failed to publish its metrics on request, in monotonic milliseconds. */
   askedInVain: Map<PeerId, number>
   informers: readonly Informer[]
   remote: RemotePeers
@@ -90,7 +90,7 @@ export interface ClusterDeps {
   divergence: () => PeerStatus['diverged']
   stateAge: () => StateAge
   clock: Clock
-  /** For deadlines that cost data: it does not follow a clock that was set ahead at once. */
+  /** For deadlines that delete data: unlike `clock`, it does not immediately follow a forward jump. */
   steadyClock: Pick<Clock, 'now'>
   random: Random
   logger: Logger

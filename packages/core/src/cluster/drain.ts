@@ -10,11 +10,12 @@ import type { Survey } from '../replicas/survey.ts'
 import { FOR_GOOD } from './admin-states.ts'
 import type { ClusterDeps } from './deps.ts'
 import { catchUp } from './pin.ts'
-import { looks } from './watch.ts'
+import { polls } from './watch.ts'
 
 /**
- * Marks a peer as draining, and watches until other peers hold everything that it holds. The reconciler goes on if this
- * is interrupted. With `isDryRun` nothing changes. Throws NOT_A_MEMBER, PEER_NEEDED, CANCELLED, DISK_FAILED.
+ * Marks a peer as draining and reports progress until other peers hold all of its pins. If this call is interrupted,
+ * the reconciler continues the drain. `isDryRun` changes nothing. Throws NOT_A_MEMBER, PEER_NEEDED, CANCELLED,
+ * DISK_FAILED.
  */
 export async function* drainPeer(
   deps: ClusterDeps,
@@ -22,10 +23,10 @@ export async function* drainPeer(
   { isForced = false, isDryRun = false, ...options }: DrainOptions & AbortOptions = {},
 ): AsyncIterable<readonly PeerDrain[]> {
   const { adminStates, replicas } = deps
-  mustBeMember(deps, peer)
+  assertMember(deps, peer)
   const assess = async (surveying: Promise<Survey>, how: DepartureOptions) => {
     using survey = await surveying
-    // A survey knows nothing of a peer that has left, and would call its drain complete.
+    // A survey has no data on a peer that has left, so its drain would wrongly look complete.
     if (!survey.reports.has(peer)) throw new ClusterError('NOT_A_MEMBER', { peer })
     return await assessDeparture(deps, survey, peer, { ...options, ...how, skipsShort: isForced })
   }
@@ -35,17 +36,17 @@ export async function* drainPeer(
     yield [{ moved: 0, pending: Math.max(0, first.allocated - first.short.count), ...shortageOf(first), everywhere }]
     return
   }
-  if (!isForced && !adminStates.has('drain', peer)) mustNotBeNeeded(peer, first)
+  if (!isForced && !adminStates.has('drain', peer)) assertNotNeeded(peer, first)
   await adminStates.say('drain', peer, FOR_GOOD)
 
   const progress = new DepartureProgress(first)
-  for await (const _ of looks(deps, options)) {
-    mustBeMember(deps, peer)
+  for await (const _ of polls(deps, options)) {
+    assertMember(deps, peer)
     if (!adminStates.has('drain', peer)) throw new ClusterError('CANCELLED', { what: `the drain of ${peer}` })
     const isDone = async (departure: Departure) =>
       departure.movable === 0 && (await settles(deps, peer, departure, options))
     let departure = await assess(replicas.survey(options), {})
-    // Without a leader no move is written, and this would wait in silence.
+    // Throws if there is no leader. No move can be written then, and the drain would hang without an error.
     if (departure.movable > 0) await catchUp(deps, options)
     yield [{ ...progress.of(departure), everywhere }]
     if (!(await isDone(departure))) continue
@@ -64,7 +65,7 @@ export class DepartureProgress {
     this.#allocated = allocated
   }
 
-  /** The most pins that were seen allocated to the peer. */
+  /** The highest number of pins seen allocated to the peer. */
   get allocated(): number {
     return this.#allocated
   }
@@ -83,12 +84,12 @@ export class DepartureProgress {
 
 const shortageOf = ({ short }: Departure) => ({ short: short.count, why: short.examples[0]?.why ?? '' })
 
-export function mustNotBeNeeded(peer: PeerId, { short }: Departure): void {
+export function assertNotNeeded(peer: PeerId, { short }: Departure): void {
   const [first] = short.examples
   if (first !== undefined)
     throw new ClusterError('PEER_NEEDED', { peer, pins: short.count, cid: first.cid, why: first.why })
 }
 
-export function mustBeMember({ consensus }: ClusterDeps, peer: PeerId): void {
+export function assertMember({ consensus }: ClusterDeps, peer: PeerId): void {
   if (!consensus.peers().includes(peer)) throw new ClusterError('NOT_A_MEMBER', { peer })
 }

@@ -11,10 +11,10 @@ import {
 } from '@cluster/interface'
 import { asOperation } from '../history/operation.ts'
 import { Closest } from './closest.ts'
-import { mayBeTopOnly, pinWhole } from './cluster-dag.ts'
+import { mayBeTopOnly, pinAllNodes } from './cluster-dag.ts'
 import type { ClusterDeps } from './deps.ts'
-import { doersOf } from './liveness.ts'
-import { tellUnpin } from './log-lines.ts'
+import { participantsOf } from './liveness.ts'
+import { logUnpinned } from './log-lines.ts'
 import { pingLifetimeMs } from './metrics-push.ts'
 import { hasKilledAdd } from './part-changes.ts'
 import { catchUp } from './pin.ts'
@@ -23,10 +23,9 @@ import { isPast } from './time.ts'
 import { endKilledAdds, unpinRoot } from './unpin.ts'
 
 /**
- * Unpins expired pins. A pin counts as expired if it is so by the clocks of most members, because one wrong clock must
- * not cost data. One peer unpins it: the closest of the peers that see the pin as expired. Afterwards this removes
- * parts that only killed adds have needed, and pins that were replaced, and pins the cluster DAGs of old releases as a
- * whole.
+ * Unpins expired pins. A pin counts as expired only if a majority of the members' clocks agree, so that one wrong clock
+ * cannot cause data loss. The closest of the agreeing peers unpins it. The same pass then removes parts left behind by
+ * killed adds, unpins replaced pins, and pins all nodes of cluster DAGs written by old releases.
  */
 export async function unpinExpired(
   deps: ClusterDeps,
@@ -48,9 +47,9 @@ export async function unpinExpired(
       disputed++
       return false
     }
-    return closest.isClosest(self, cid, doersOf('expiry', agreeing, deps))
+    return closest.isClosest(self, cid, participantsOf('expiry', agreeing, deps))
   }
-  /** The pin as it is now. If this peer lags behind, a user may have pinned it again meanwhile. */
+  /** Catches up and re-reads the pin: while this peer lagged, a user may have pinned it again. */
   const stillOurs = async (cid: CidText, options: AbortOptions): Promise<Pin | undefined> => {
     await catchUp(deps, options)
     const pin = await state.get(cid)
@@ -61,7 +60,7 @@ export async function unpinExpired(
     replaced.push(...chunk.filter((pin) => successorOf(pin) !== undefined))
     tops.push(...chunk.filter(mayBeTopOnly))
     for (const { cid } of chunk.filter(isOurs)) {
-      // This is outside of `try`: without a leader it throws, and then the whole run has to wait.
+      // Outside the `try`: this throws if there is no leader, which should abort the whole run.
       const root = await stillOurs(cid, { signal })
       if (root === undefined) continue
       let isExpired = true
@@ -72,10 +71,10 @@ export async function unpinExpired(
       }
       try {
         await unpinRoot(deps, root, asOperation(deps, 'expire', { signal, isWanted }))
-        if (isExpired) tellUnpin(deps, root, { why: 'expired' })
+        if (isExpired) logUnpinned(deps, root, { why: 'expired' })
       } catch (err) {
         signal.throwIfAborted()
-        logger.error('cannot unpin what has expired', { cid, err })
+        logger.error('cannot unpin an expired pin', { cid, err })
       }
     }
   }
@@ -83,20 +82,20 @@ export async function unpinExpired(
     await endKilledAdds(deps, killed, { signal })
   } catch (err) {
     signal.throwIfAborted()
-    logger.error('cannot unpin the parts of adds whose peers were killed', { pins: killed.length, err })
+    logger.error('cannot unpin the shards left behind by killed adds', { pins: killed.length, err })
   }
   await unpinReplaced(deps, replaced, { signal })
-  // Right after a start this only means that this peer has not heard from the others yet.
+  // Right after startup, this only means that no pings have arrived yet.
   if (disputed > 0)
-    logger.info('pins have expired by the clock of this peer, but not by those of most members: they stay', {
+    logger.info('keeping pins that have expired by the local clock but not by the clocks of a majority', {
       pins: disputed,
     })
-  await pinWhole(deps, tops, { signal })
+  await pinAllNodes(deps, tops, { signal })
 }
 
-/** This peer, and the members whose own clocks were past `time` when they sent their last ping. */
+/** Returns this peer and the members whose clocks were past `time` when they sent their last ping. */
 function peersPast(time: UnixNanos, { consensus, monitor, self, settings }: ClusterDeps): readonly PeerId[] {
-  // A ping has the time at which it expires.
+  // A ping carries its expiry time, so subtracting its TTL gives the sender's clock.
   const lifetime = nanosOf(pingLifetimeMs(settings.monitorPingIntervalMs))
   const past = new Set(monitor.latest('ping').flatMap(({ peer, expire }) => (expire - lifetime >= time ? [peer] : [])))
   return consensus.peers().filter((peer) => peer === self || past.has(peer))

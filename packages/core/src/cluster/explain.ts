@@ -21,28 +21,28 @@ import type { ClusterDeps } from './deps.ts'
 import { askAll } from './fan-out.ts'
 import { statusOnAll } from './status.ts'
 
-/** Milliseconds to wait for IPFS. After that the explanation is sent without IPFS, before the asking peer gives up. */
-const IPFS_LIMIT_MS = 10_000
+/** IPFS timeout. After it, the explanation is sent without the IPFS state, before the calling peer times out. */
+const IPFS_TIMEOUT_MS = 10_000
 
 type Cause = Pick<PeerExplanation, 'cause' | 'fix'>
 type Status = Pick<PeerPinStatus, 'status' | 'error'>
 
-const ALL_WELL: Cause = { cause: '', fix: '' }
+const NO_PROBLEM: Cause = { cause: '', fix: '' }
 const PINSETS_DIFFER: Cause = {
-  cause: 'its pinset and that of the peer that was asked differ: one of them is behind',
-  fix: 'wait a moment; with --consistent, the peer that is asked catches up first',
+  cause: 'its pinset differs from that of the queried peer: one of them is behind',
+  fix: 'wait a moment; with --consistent, the queried peer catches up first',
 }
 const PEER_LEFT: Cause = {
-  cause: 'this peer is no member any more, and its pins were not given to others',
-  fix: '`ipfs-cluster-ctl recover CID` gives it to others; with cluster.disable_repinning false that happens by itself',
+  cause: 'this peer is no longer a member, and its pins were not reallocated',
+  fix: '`ipfs-cluster-ctl recover CID` reallocates it; this is automatic if cluster.disable_repinning is false',
 }
 
-/** Tells for each peer why a pin has its status there. If something is wrong, it names the most likely cause. */
+/** Explains a pin's status on each peer, naming the most likely cause if something is wrong. */
 export async function explainPin(deps: ClusterDeps, cid: CidText, options: AbortOptions = {}): Promise<PinExplanation> {
   const [pin, { peerMap }, explanations] = await Promise.all([
     deps.state.get(cid),
     statusOnAll(deps, cid, options),
-    wordsOf(deps, cid, options),
+    explanationsOf(deps, cid, options),
   ])
   const members = new Set(deps.consensus.peers())
   const peers = [...peerMap].map(([peer, status]) => {
@@ -76,18 +76,19 @@ export async function explainHere(
 ): Promise<LocalExplanation> {
   const { state, clock } = deps
   const pin = await state.get(cid)
-  const patiently = <T>(ask: (to: AbortOptions) => Promise<T>): Promise<T> => within(clock, IPFS_LIMIT_MS, options, ask)
+  const withTimeout = <T>(call: (to: AbortOptions) => Promise<T>): Promise<T> =>
+    within(clock, IPFS_TIMEOUT_MS, options, call)
   const unknown = (err: unknown): Status => ({ status: TrackerStatus.clusterError, error: errorText(err) })
   const [ipfs, status, tracker] = await Promise.all([
-    patiently((to) => heldAs(deps, cid, pin, to)).catch(errorText),
-    patiently<Status>((to) => deps.tracker.status(cid, to)).catch(unknown),
+    withTimeout((to) => heldAs(deps, cid, pin, to)).catch(errorText),
+    withTimeout<Status>((to) => deps.tracker.status(cid, to)).catch(unknown),
     deps.tracker.explain(cid),
   ])
   options.signal?.throwIfAborted()
   return { inPinset: pin !== undefined, ipfs, tracker, ...causeOf(deps, status, tracker) }
 }
 
-/** IPFS is asked for one kind of pin at a time. */
+/** Returns how IPFS has pinned the CID. IPFS can only be queried for one pin type at a time. */
 async function heldAs(
   { ipfs }: ClusterDeps,
   cid: CidText,
@@ -102,28 +103,28 @@ async function heldAs(
   return 'unpinned'
 }
 
-/** Asks each peer to explain its status of the pin. Peers that do not answer are left out. */
-async function wordsOf(
+/** Requests each peer's explanation of the pin's status. Peers that do not reply are omitted. */
+async function explanationsOf(
   deps: ClusterDeps,
   cid: CidText,
   options: AbortOptions,
 ): Promise<ReadonlyMap<PeerId, LocalExplanation>> {
   const { self, remote, clock, settings, consensus } = deps
   const peers = settings.followerMode ? [self] : consensus.peers()
-  const ask = (peer: PeerId, to: AbortOptions) =>
+  const call = (peer: PeerId, to: AbortOptions) =>
     peer === self ? explainHere(deps, cid, to) : remote.explain(peer, cid, to)
   const explanations = new Map<PeerId, LocalExplanation>()
-  // Go peers never answer this call. Of a peer without an answer, only the status is known.
-  for await (const answer of askAll(peers, ask, { clock, ...options }))
-    if ('value' in answer) explanations.set(answer.peer, answer.value)
+  // Go peers do not support this call. For a peer without a reply, only the status is known.
+  for await (const reply of askAll(peers, call, { clock, ...options }))
+    if ('value' in reply) explanations.set(reply.peer, reply.value)
   return explanations
 }
 
 function allocationOf({ allocator, monitor, consensus }: ClusterDeps, pin: Pin, peer: PeerId): string {
-  if (pin.type === PinType.meta) return 'a meta pin is in the pinset only: its shards are pinned'
+  if (pin.type === PinType.meta) return 'a meta pin exists only in the pinset: its shards are pinned instead'
   if (isEverywhere(pin)) return 'its replication factor is -1: every peer pins it'
   if (pin.allocations.includes(peer))
-    return consensus.peers().includes(peer) ? 'it was chosen' : 'it was chosen, but is no member any more'
+    return consensus.peers().includes(peer) ? 'it was chosen' : 'it was chosen, but is no longer a member'
   const missing = allocator.metricNames.filter((name) => !monitor.latest(name).some((metric) => metric.peer === peer))
   const chosen = `${pin.allocations.length === 1 ? 'another peer was' : 'other peers were'} chosen (min ${pin.replicationFactorMin}, max ${pin.replicationFactorMax})`
   return missing.length === 0 ? chosen : `${chosen}; it publishes no valid ${missing.join(', ')} and cannot be chosen`
@@ -137,25 +138,25 @@ function causeOf(deps: ClusterDeps, { status, error }: Status, tracked: TrackerE
   switch (status) {
     case TrackerStatus.unexpectedlyUnpinned:
       return {
-        cause: 'IPFS does not hold it any more',
-        fix: 'it is pinned again by the next recover; `recover CID` does it now',
+        cause: 'it is no longer pinned in IPFS',
+        fix: 'the next automatic recover pins it again; `recover CID` does it now',
       }
     case TrackerStatus.clusterError:
-      return { cause: error, fix: 'see that the peer runs and that its IPFS answers' }
+      return { cause: error, fix: 'check that the peer is running and its IPFS is reachable' }
     case TrackerStatus.pinError:
     case TrackerStatus.unpinError:
-      return { cause: error, fix: 'it is tried again by itself; `recover CID` does it now' }
+      return { cause: error, fix: 'it is retried automatically; `recover CID` does it now' }
     case TrackerStatus.pinning:
     case TrackerStatus.pinQueued:
     case TrackerStatus.unpinQueued:
     case TrackerStatus.unpinning:
-      return { cause: 'work on it is under way', fix: 'nothing: it goes on by itself' }
+      return { cause: 'an operation on it is in progress', fix: 'no action needed' }
     default:
-      return error === '' ? ALL_WELL : { cause: error, fix: ERRORS.COPIES_PENDING.fix }
+      return error === '' ? NO_PROBLEM : { cause: error, fix: ERRORS.COPIES_PENDING.fix }
   }
 }
 
-/** What the work on this peer waits for; undefined if the status says everything. */
+/** Returns what the peer's pending operation is waiting for, or undefined if the status already explains it. */
 function waitingFor(
   { clock, monitor, self }: ClusterDeps,
   { ipfsAway, paused, operation }: TrackerExplanation,
@@ -163,16 +164,16 @@ function waitingFor(
 ): Cause | undefined {
   if (operation === undefined) return undefined
   if (ipfsAway !== undefined)
-    return { cause: `IPFS of this peer does not answer: ${ipfsAway.error}`, fix: ERRORS.IPFS_UNREACHABLE.fix }
+    return { cause: `IPFS on this peer is unreachable: ${ipfsAway.error}`, fix: ERRORS.IPFS_UNREACHABLE.fix }
   if (paused && status === TrackerStatus.pinQueued)
-    return { cause: 'IPFS of this peer is collecting garbage', fix: 'nothing: it goes on when that is done' }
-  // If IPFS does not tell the progress of a pin, it is unknown whether the pin waits for content.
+    return { cause: 'IPFS on this peer is collecting garbage', fix: 'no action needed: pinning resumes afterwards' }
+  // Without progress reports from IPFS, there is no way to tell whether the pin is waiting for content.
   if (operation.stalled && operation.blocks !== undefined) {
     const seconds = Math.round((clock.now() - (operation.lastProgressAt ?? 0)) / 1000)
-    const found = `${operation.blocks} blocks so far, none for ${seconds} s: nobody seems to have the content`
+    const found = `${operation.blocks} blocks so far, none for ${seconds} s: no provider seems to have the content`
     const alone = monitor.latest('ping').filter(({ peer }) => peer !== self).length === 0
     return {
-      cause: alone ? `${found}, and no other peer of the cluster is there` : found,
+      cause: alone ? `${found}, and no other cluster peer is up` : found,
       fix: 'connect the IPFS daemon to a peer that has it, or name one with --origins',
     }
   }
@@ -196,10 +197,10 @@ function byPhase({
 }: OperationExplanation): Cause | undefined {
   if (position !== undefined) {
     const kind = slot === undefined ? '' : ` for ${WAITS_FOR[slot]}`
-    const place = position === 0 ? `it is the next one${kind}` : `it waits behind ${position} others${kind}`
+    const queued = position === 0 ? `it is next in the queue${kind}` : `it is queued behind ${position} others${kind}`
     const before = attempts > 0 && lastError !== '' ? `, after it failed with: ${lastError}` : ''
     return {
-      cause: `${place}${before}`,
+      cause: `${queued}${before}`,
       fix: 'wait, or raise pin_tracker.stateless.concurrent_pins',
     }
   }

@@ -1,46 +1,46 @@
 import { type AbortOptions, type Clock, isClusterError, type PeerId } from '@cluster/interface'
 import { Deadline, timedOutAfter } from '@cluster/runtime'
 
-/** Milliseconds that one peer may take to answer a question of a fan-out. */
-export const PEER_LIMIT_MS = 15_000
+/** Default timeout for one peer's reply in a fan-out. */
+export const PEER_TIMEOUT_MS = 15_000
 
-export type Answer<T> = { peer: PeerId; value: T } | { peer: PeerId; error: unknown }
+export type Reply<T> = { peer: PeerId; value: T } | { peer: PeerId; error: unknown }
 
-/** Asks all peers at once; answers come in the order of their arrival. Peers that deny access are left out. */
+/** Calls all peers concurrently and yields the replies as they arrive. Peers that deny access are omitted. */
 export async function* askAll<T>(
   peers: readonly PeerId[],
-  ask: (peer: PeerId, options: { signal: AbortSignal }) => Promise<T>,
-  { clock, signal, limitMs = PEER_LIMIT_MS }: { clock: Clock; limitMs?: number } & AbortOptions,
-): AsyncIterable<Answer<T>> {
+  call: (peer: PeerId, options: { signal: AbortSignal }) => Promise<T>,
+  { clock, signal, limitMs = PEER_TIMEOUT_MS }: { clock: Clock; limitMs?: number } & AbortOptions,
+): AsyncIterable<Reply<T>> {
   if (peers.length === 0) return
-  // All peers share one deadline: a signal for each would take more processor time than the question.
+  // All calls share one deadline: an abort signal per peer would cost more CPU than the call itself.
   const deadline = new Deadline(clock, limitMs, { signal, expired: () => timedOutAfter(limitMs) })
   const options = { signal: deadline.signal }
-  const open = new Map(peers.entries())
-  const answers: Answer<T>[] = []
+  const pending = new Map(peers.entries())
+  const replies: Reply<T>[] = []
   let wake = () => {}
-  const add = (index: number, answer: Answer<T>) => {
-    if (!open.delete(index)) return
-    if (open.size === 0) deadline.end()
-    if (!('error' in answer && isClusterError(answer.error, 'RPC_NOT_AUTHORIZED'))) answers.push(answer)
+  const add = (index: number, reply: Reply<T>) => {
+    if (!pending.delete(index)) return
+    if (pending.size === 0) deadline.end()
+    if (!('error' in reply && isClusterError(reply.error, 'RPC_NOT_AUTHORIZED'))) replies.push(reply)
     wake()
   }
   const giveUp = () => {
-    for (const [index, peer] of open) add(index, { peer, error: options.signal.reason })
+    for (const [index, peer] of pending) add(index, { peer, error: options.signal.reason })
   }
-  const askOne = async (index: number, peer: PeerId) => {
+  const callOne = async (index: number, peer: PeerId) => {
     try {
-      add(index, { peer, value: await ask(peer, options) })
+      add(index, { peer, value: await call(peer, options) })
     } catch (error) {
       add(index, { peer, error })
     }
   }
   if (options.signal.aborted) giveUp()
   options.signal.addEventListener('abort', giveUp)
-  for (const [index, peer] of open) void askOne(index, peer)
-  while (open.size + answers.length > 0) {
-    const answer = answers.shift()
-    if (answer !== undefined) yield answer
+  for (const [index, peer] of pending) void callOne(index, peer)
+  while (pending.size + replies.length > 0) {
+    const reply = replies.shift()
+    if (reply !== undefined) yield reply
     else
       await new Promise<void>((resolve) => {
         wake = resolve

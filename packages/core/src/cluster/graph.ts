@@ -1,11 +1,11 @@
 import type { AbortOptions, ConnectGraph, PeerId, PeerInfo } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import type { ClusterDeps } from './deps.ts'
-import { askAll, PEER_LIMIT_MS } from './fan-out.ts'
+import { askAll, PEER_TIMEOUT_MS } from './fan-out.ts'
 import { allPeers } from './peers.ts'
 
-/** Each peer that is asked asks all others, and may wait the full time for a peer that hangs. */
-const LIMIT_MS = 2 * PEER_LIMIT_MS
+/** Each queried peer in turn calls all other peers, and may wait a full timeout for one that hangs. */
+const TIMEOUT_MS = 2 * PEER_TIMEOUT_MS
 
 interface Links {
   peers: readonly PeerInfo[]
@@ -20,10 +20,10 @@ export async function connectGraph(deps: ClusterDeps, options: AbortOptions = {}
   const ipfsLinks = new Map<PeerId, readonly PeerId[]>()
   const clusterLinks = new Map<PeerId, readonly PeerId[]>(members.map((peer) => [peer, []]))
   const clusterToIpfs = new Map<PeerId, PeerId>()
-  const ask = (peer: PeerId, to: AbortOptions) => linksOf(deps, peer, to)
-  for await (const answer of askAll(members, ask, { clock, limitMs: LIMIT_MS, ...options })) {
-    if (!('value' in answer)) continue
-    const { peer, value } = answer
+  const call = (peer: PeerId, to: AbortOptions) => linksOf(deps, peer, to)
+  for await (const reply of askAll(members, call, { clock, limitMs: TIMEOUT_MS, ...options })) {
+    if (!('value' in reply)) continue
+    const { peer, value } = reply
     const own = value.peers.find(({ id }) => id === peer)
     const others = value.peers.filter(({ id, error }) => id !== peer && error === '')
     clusterLinks.set(
@@ -41,7 +41,7 @@ export async function connectGraph(deps: ClusterDeps, options: AbortOptions = {}
 
 async function linksOf(deps: ClusterDeps, peer: PeerId, options: AbortOptions): Promise<Links> {
   const { self, remote, ipfs, clock } = deps
-  const swarm = within(clock, PEER_LIMIT_MS, options, (to) =>
+  const swarm = within(clock, PEER_TIMEOUT_MS, options, (to) =>
     peer === self ? ipfs.swarmPeers(to) : remote.swarmPeers(peer, to),
   ).catch(() => [])
   const peers = await Array.fromAsync(peer === self ? allPeers(deps, options) : remote.peers(peer, options))

@@ -13,14 +13,14 @@ import type { SpaceReport } from '../capacity/space-report.ts'
 import { isIpfsAway } from '../ipfs-away.ts'
 import type { Identity } from '../tracker/listing.ts'
 
-/** Milliseconds to wait for the id of IPFS. A peer that asks for it waits longer. */
-const LIMIT_MS = 10_000
-/** An answer of IPFS is used for so many milliseconds: it takes longer than the rest of `GET /id`. An error is not kept. */
-const FRESH_MS = 1_000
+/** Timeout for the IPFS ID request. It is shorter than the timeout of a peer that calls this one. */
+const TIMEOUT_MS = 10_000
+/** Cache TTL for the IPFS ID, which is the slowest part of `GET /id`. Errors are not cached. */
+const CACHE_TTL_MS = 1_000
 
 /**
- * The name of this peer, and what was last known of its IPFS. Reading `current` never waits for IPFS: if IPFS hangs,
- * the pings of this peer still have to be sent.
+ * This peer's name and the last known identity of its IPFS node. `current` never waits for IPFS, because pings must
+ * still be sent when IPFS hangs.
  */
 export class OwnIdentity {
   readonly #peername: string
@@ -30,7 +30,7 @@ export class OwnIdentity {
   #ipfsId: PeerId | undefined
   #ipfsAddresses: readonly MultiaddrText[] = []
   #failed = false
-  #asking: Promise<IpfsId> | undefined
+  #request: Promise<IpfsId> | undefined
   #freshUntil = Number.NEGATIVE_INFINITY
 
   constructor(peername: string, ipfs: Pick<IpfsConnector, 'id'>, clock: Clock, logger: Logger) {
@@ -44,32 +44,34 @@ export class OwnIdentity {
     return { peername: this.#peername, ipfsId: this.#ipfsId, ipfsAddresses: this.#ipfsAddresses }
   }
 
-  /** The id and addresses of IPFS, at most `FRESH_MS` old. Several callers share one call. Never rejects. */
-  askIpfs(): Promise<IpfsId> {
-    if (this.#asking === undefined || this.#clock.monotonic() >= this.#freshUntil) {
-      // All callers share this call until it has ended.
+  /**
+   * Returns the IPFS ID and addresses, at most `CACHE_TTL_MS` old. Concurrent callers share a request. Never rejects.
+   */
+  ipfsIdentity(): Promise<IpfsId> {
+    if (this.#request === undefined || this.#clock.monotonic() >= this.#freshUntil) {
+      // Callers share this request until it settles.
       this.#freshUntil = Number.POSITIVE_INFINITY
-      this.#asking = this.#ask()
+      this.#request = this.#call()
     }
-    return this.#asking
+    return this.#request
   }
 
-  async #ask(): Promise<IpfsId> {
+  async #call(): Promise<IpfsId> {
     try {
-      const answer = await within(this.#clock, LIMIT_MS, {}, (options) => this.#ipfs.id(options))
-      this.#freshUntil = this.#clock.monotonic() + (answer.error === '' ? FRESH_MS : 0)
-      return answer
+      const reply = await within(this.#clock, TIMEOUT_MS, {}, (options) => this.#ipfs.id(options))
+      this.#freshUntil = this.#clock.monotonic() + (reply.error === '' ? CACHE_TTL_MS : 0)
+      return reply
     } catch (err) {
       this.#freshUntil = Number.NEGATIVE_INFINITY
       return { id: undefined, addresses: [], error: errorText(err) }
     }
   }
 
-  /** Asks IPFS again. If that fails, the last answer stays. Never throws. */
+  /** Queries IPFS again, keeping the previous value on failure. Never throws. */
   async refresh(signal?: AbortSignal): Promise<void> {
     try {
-      const ask = (options: { signal: AbortSignal }) => this.#ipfs.id(options)
-      const { id, addresses, error } = await within(this.#clock, LIMIT_MS, signal ? { signal } : {}, ask)
+      const call = (options: { signal: AbortSignal }) => this.#ipfs.id(options)
+      const { id, addresses, error } = await within(this.#clock, TIMEOUT_MS, signal ? { signal } : {}, call)
       if (error !== '') throw new Error(error)
       this.#ipfsId = id
       const reachable = addresses.filter(isPublicAddress)
@@ -111,24 +113,24 @@ export const encodePing = (
     space,
   })
 
-/** Reads the ping of another peer. Fields that are wrong are empty. */
+/** Decodes another peer's ping. Invalid fields are left empty. */
 export const decodePing = (value: string | undefined): PingValue => {
   const fields: Record<string, unknown> = {}
   try {
     Object.assign(fields, JSON.parse(value ?? '{}'))
   } catch {
-    // The value comes from another peer. If it is not valid, only its fields stay empty.
+    // A malformed value from another peer is not an error: all fields stay empty.
   }
   const { peer_name: name, ipfs_id: id, ipfs_addresses: addresses, leaves_to_others: left, upkeep } = fields
   return {
     peerName: typeof name === 'string' ? name : '',
     ipfsId: typeof id === 'string' && id !== '' ? id : undefined,
-    ipfsAddresses: textsOf(addresses),
-    leavesToOthers: textsOf(left),
+    ipfsAddresses: stringsOf(addresses),
+    leavesToOthers: stringsOf(left),
     upkeep: Array.isArray(upkeep) ? upkeep : [],
     ...(fields.in_sync === true && { isInSync: true }),
   }
 }
 
-const textsOf = (value: unknown): readonly string[] =>
+const stringsOf = (value: unknown): readonly string[] =>
   Array.isArray(value) ? value.filter((item) => typeof item === 'string') : []

@@ -3,21 +3,21 @@ import type { ClusterSettings } from './config.ts'
 import type { ClusterDeps } from './deps.ts'
 import { decodePing } from './identity.ts'
 
-/** The members that live: this peer, and those with a valid ping. */
+/** Returns the live members: this peer and those with a valid ping. */
 export const livePeers = ({ consensus, monitor, self }: ClusterDeps): readonly PeerId[] => {
-  const heard = new Set(monitor.latest('ping').map(({ peer }) => peer))
-  return consensus.peers().filter((peer) => peer === self || heard.has(peer))
+  const pinged = new Set(monitor.latest('ping').map(({ peer }) => peer))
+  return consensus.peers().filter((peer) => peer === self || pinged.has(peer))
 }
 
-/** Work that one peer does for the whole cluster. Only earlier releases still choose that peer by `repinning`. */
+/** A task that one peer performs for the whole cluster. Only earlier releases still use `repinning`. */
 export type Task = 'expiry' | 'repinning'
 
-/** The tasks in which a peer with these settings does not take part. Its pings say so, or the others would rely on it. */
-export const tasksLeft = ({ followerMode, disableRepinning }: ClusterSettings): readonly Task[] => [
+/** The tasks that a peer with these settings opts out of. Its pings list them, so other peers do not rely on it. */
+export const skippedTasksOf = ({ followerMode, disableRepinning }: ClusterSettings): readonly Task[] => [
   ...(followerMode ? (['expiry'] as const) : []),
   ...(followerMode || disableRepinning ? (['repinning'] as const) : []),
 ]
 
-/** The peers that take part in a task. */
-export const doersOf = (task: Task, peers: readonly PeerId[], { monitor }: ClusterDeps): readonly PeerId[] =>
+/** Returns the peers that have not opted out of a task. */
+export const participantsOf = (task: Task, peers: readonly PeerId[], { monitor }: ClusterDeps): readonly PeerId[] =>
   peers.filter((peer) => !decodePing(monitor.latestOf('ping', peer)?.value).leavesToOthers.includes(task))

@@ -6,19 +6,19 @@ import type { LocalPeer } from '../rpc/remote-peers.ts'
 import type { Cluster } from './cluster.ts'
 import type { ClusterDeps } from './deps.ts'
 import { explainHere } from './explain.ts'
-import { collectLocalGarbage, isStoredWhole } from './gc.ts'
-import { tellPeerRequest } from './log-lines.ts'
+import { collectLocalGarbage, hasAllBlocks } from './gc.ts'
+import { logPeerRequest } from './log-lines.ts'
 import { addPeer } from './peers.ts'
 import { refuseDiverged } from './quarantine.ts'
-import { answerHoldings } from './sources.ts'
+import { encodeHoldings } from './sources.ts'
 import { verifyHere } from './verify.ts'
 
-/** What this peer does when others call it. `asLeader` does what only a leader can. */
+/** Implements the RPC methods that other peers call on this one. `asLeader` provides the leader-only methods. */
 export const localPeerOf = (cluster: Cluster, deps: ClusterDeps, asLeader: LeaderService): LocalPeer => {
   const { tracker, ipfs, intake, consensus, comparison } = deps
   return {
     id(options) {
-      // The other peer may lack the metrics of this one, and be about to refuse a pin because of that.
+      // The caller may be about to reject a pin because it lacks this peer's metrics.
       cluster.publishMetrics()
       return cluster.id(options)
     },
@@ -26,14 +26,14 @@ export const localPeerOf = (cluster: Cluster, deps: ClusterDeps, asLeader: Leade
     async peerAdd(added, { from, ...options }) {
       if (from !== added && !consensus.peers().includes(from))
         throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.PeerAdd for another peer' })
-      // If a peer asks to be added itself, the log has a line when it is added.
-      if (from !== added) tellPeerRequest(deps, 'add', added, { by: { user: undefined, address: from } })
+      // A peer's request to add itself is only logged once it has been added.
+      if (from !== added) logPeerRequest(deps, 'add', added, { by: { user: undefined, address: from } })
       return addPeer(deps, added, options)
     },
     peerRemove: (removed, { from, ...options }) =>
       cluster.removeFor(removed, { ...options, by: { user: undefined, address: from } }),
     async *replicaReport(request, options) {
-      // So the others count it as unreachable, both for replicas and for the quorum.
+      // Failing here makes other peers count a diverged peer as unreachable, for both replicas and quorum.
       refuseDiverged(deps.divergence())
       yield* deps.replicas.reporter.report(request, options)
     },
@@ -57,9 +57,9 @@ export const localPeerOf = (cluster: Cluster, deps: ClusterDeps, asLeader: Leade
     },
     async storesWhole(cid, options) {
       const pin = await deps.state.get(cid)
-      return pin !== undefined && isStoredWhole(deps, pin, options)
+      return pin !== undefined && hasAllBlocks(deps, pin, options)
     },
-    holdings: (cids, options) => answerHoldings((cid) => tracker.holding(cid, options), cids),
+    holdings: (cids, options) => encodeHoldings((cid) => tracker.holding(cid, options), cids),
     verifyLocal: (wanted, options) => verifyHere(deps, wanted, options),
     repoGcLocal: (options) => collectLocalGarbage(deps, options),
     pinSizes: (cids) => deps.capacity.sizes.answer(cids),

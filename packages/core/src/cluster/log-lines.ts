@@ -1,14 +1,14 @@
 import type { ChangeOptions, PeerId, Pin } from '@cluster/interface'
 import type { ClusterDeps } from './deps.ts'
 
-/** Names can have any length, but lines of the log must stay short. */
+/** Pin names can be arbitrarily long, so they are truncated in log lines. */
 const NAME_MAX = 100
 
 type Deps = Pick<ClusterDeps, 'logger'>
 
 /**
- * Logs a change of the pinset and who has asked for it, on the peer that got the request. The other peers only log what
- * they do about it.
+ * Logs a pinset change and its requester on the peer that received the request. Other peers only log their own
+ * resulting actions.
  */
 export function tellPin({ logger }: Deps, pin: Pin, options: ChangeOptions): void {
   const { cid, pinUpdate } = pin
@@ -18,7 +18,7 @@ export function tellPin({ logger }: Deps, pin: Pin, options: ChangeOptions): voi
 }
 
 /** `why` is set if the peer unpins without a request. */
-export function tellUnpin({ logger }: Deps, pin: Pin, { why, ...options }: { why?: string } & ChangeOptions): void {
+export function logUnpinned({ logger }: Deps, pin: Pin, { why, ...options }: { why?: string } & ChangeOptions): void {
   logger.info('pinset: unpin', { ...named(pin), ...(why !== undefined && { why }), ...requesterOf(options) })
 }
 
@@ -26,7 +26,7 @@ export function tellUnpin({ logger }: Deps, pin: Pin, { why, ...options }: { why
  * Logs a request to change the peerset. Raft logs the change itself on every peer, which may be much later: before a
  * peer is removed, its pins are copied.
  */
-export function tellPeerRequest(
+export function logPeerRequest(
   { logger }: Deps,
   what: 'add' | 'remove' | 'drain',
   peer: PeerId,
@@ -35,7 +35,7 @@ export function tellPeerRequest(
   logger.info(`peerset: asked to ${what} a peer`, { peer, ...requesterOf(options) })
 }
 
-/** `until`: unix milliseconds; 0: it is over. */
+/** `until` is in Unix milliseconds; 0 means that the state has ended. */
 export function logAdminState(
   { logger }: Deps,
   what: 'drain' | 'maintenance',
@@ -43,18 +43,18 @@ export function logAdminState(
   options: ChangeOptions,
 ): void {
   const text =
-    what === 'drain' ? 'a peer gets new pins again' : `maintenance of a peer ${until > 0 ? 'begins' : 'ends'}`
+    what === 'drain' ? 'a peer is no longer drained' : `maintenance of a peer ${until > 0 ? 'begins' : 'ends'}`
   const end = until > 0 && { until: new Date(until).toISOString() }
   logger.info(`peerset: ${text}`, { peer, ...end, ...requesterOf(options) })
 }
 
-/** One line for all of them: there may be millions. */
-export function tellBulkChange({ logger }: Deps, command: string, fields: object, options: ChangeOptions): void {
+/** Logs a single line for the whole change, which may cover millions of pins. */
+export function logBulkChange({ logger }: Deps, command: string, fields: object, options: ChangeOptions): void {
   const text = command === 'restore' ? 'pinset: restored from a backup' : 'pinset: bulk change'
   logger.info(text, { command, ...fields, ...requesterOf(options) })
 }
 
-export function tellPurge({ logger }: Deps, operation: string | undefined, options: ChangeOptions): void {
+export function logPurge({ logger }: Deps, operation: string | undefined, options: ChangeOptions): void {
   logger.info('history: purging held content', { operation: operation ?? 'all', ...requesterOf(options) })
 }
 

@@ -3,15 +3,15 @@ import { isIpfsAway } from '../ipfs-away.ts'
 
 export interface LoopOptions {
   name: string
-  /** If this is a function, it is called after each run. */
+  /** A function is evaluated after each run, so the interval can change. */
   intervalMs: number | (() => number)
   clock: Clock
   logger: Logger
-  /** May give the milliseconds until the next run. Otherwise that is the interval. */
+  /** May return the delay until the next run, in milliseconds. The default is the interval. */
   run: (signal: AbortSignal) => Promise<number | undefined>
 }
 
-/** Runs a task at once, and again an interval after each run has ended. It goes on when a run fails. */
+/** Runs a task immediately, then again one interval after each run finishes. A failed run does not stop the loop. */
 export class Loop implements Startable {
   readonly #options: LoopOptions
   readonly #control = new AbortController()
@@ -34,7 +34,7 @@ export class Loop implements Startable {
     await this.#running
   }
 
-  /** Runs now, or once more right after the run that is under way. */
+  /** Runs the task now, or right after the current run if one is in progress. */
   trigger(): void {
     if (this.#control.signal.aborted) return
     if (this.#running !== undefined) {
@@ -54,10 +54,10 @@ export class Loop implements Startable {
       next = await run(signal)
       this.#isFailing = false
     } catch (err) {
-      // An error is logged once, until a run has succeeded.
-      const isNews = !signal.aborted && !this.#isFailing && !isIpfsAway(err)
-      if (isNews) logger.error('a periodic task failed and is tried again', { name, err })
-      this.#isFailing ||= isNews
+      // Log only the first of consecutive failures.
+      const isFirstFailure = !signal.aborted && !this.#isFailing && !isIpfsAway(err)
+      if (isFirstFailure) logger.error('a periodic task failed and will be retried', { name, err })
+      this.#isFailing ||= isFirstFailure
     }
     this.#running = undefined
     if (signal.aborted) return

@@ -19,7 +19,7 @@ export interface MetricsPushDeps {
   informers: readonly Informer[]
   monitor: Monitor
   pingIntervalMs: number
-  /** Work for the whole cluster in which this peer does not take part. */
+  /** The cluster-wide tasks that this peer opts out of. */
   leavesToOthers: () => readonly string[]
   /** Whether the last replica report of this peer was empty. */
   isInSync: () => boolean
@@ -29,19 +29,19 @@ export interface MetricsPushDeps {
   logger: Logger
 }
 
-/** When several peers ask for metrics, they are published once in this time. */
-const REQUEST_PAUSE_MS = 1_000
+/** Minimum interval between publications requested by other peers. */
+const REQUEST_INTERVAL_MIN_MS = 1_000
 
 /**
- * Publishes the metrics of this peer: a ping at each interval, and what the informers measure after half of its time to
- * live. The ping does not wait for IPFS. It has the last known id of IPFS, which is refreshed at the same time.
+ * Publishes this peer's metrics: a ping every interval, and each informer's metrics at half their TTL. The ping never
+ * waits for IPFS. It carries the last known IPFS ID, which is refreshed in parallel.
  */
 export class MetricsPush implements Startable {
   readonly #clock: Clock
   readonly #refresh: Loop
   readonly #pushes: readonly Loop[]
   readonly #ping: Loop
-  #toldInSync = false
+  #claimedInSync = false
   #requestedAt = Number.NEGATIVE_INFINITY
 
   constructor(deps: MetricsPushDeps) {
@@ -50,7 +50,7 @@ export class MetricsPush implements Startable {
     const loop = (name: string, intervalMs: number, run: (signal: AbortSignal) => Promise<number | undefined>) =>
       new Loop({ name, intervalMs, clock, logger, run })
     const ping = loop('ping', pingIntervalMs, async () => {
-      this.#toldInSync = deps.isInSync()
+      this.#claimedInSync = deps.isInSync()
       await monitor.publish(pingMetric(deps))
       return undefined
     })
@@ -76,17 +76,17 @@ export class MetricsPush implements Startable {
     await Promise.all([this.#refresh, ...this.#pushes].map((loop) => loop.stop()))
   }
 
-  /** Publishes all metrics now, for a peer that lacks them. */
+  /** Publishes all metrics immediately, for a peer that lacks them. Rate-limited. */
   now(): void {
     const now = this.#clock.monotonic()
-    if (now - this.#requestedAt < REQUEST_PAUSE_MS) return
+    if (now - this.#requestedAt < REQUEST_INTERVAL_MIN_MS) return
     this.#requestedAt = now
     this.again()
   }
 
-  /** Pings now if the last ping said that this peer is in sync, since the others rely on that. */
+  /** Pings immediately if the last ping claimed that this peer is in sync, because other peers rely on that claim. */
   retractInSync(): void {
-    if (this.#toldInSync) this.#ping.trigger()
+    if (this.#claimedInSync) this.#ping.trigger()
   }
 
   /** Publishes all metrics again, because their values have changed. */
@@ -95,7 +95,7 @@ export class MetricsPush implements Startable {
   }
 }
 
-/** How long a ping counts. There are two pings in this time. */
+/** The TTL of a ping: two ping intervals. */
 export const pingLifetimeMs = (intervalMs: number): number => 2 * intervalMs
 
 const pingMetric = ({
@@ -112,7 +112,7 @@ const pingMetric = ({
   peer: self,
   value: encodePing(identity.current, {
     leavesToOthers: leavesToOthers(),
-    upkeep: adminStates.notes,
+    upkeep: adminStates.records,
     isInSync: isInSync(),
     space: capacity.own.report(),
   }),
@@ -124,8 +124,8 @@ const pingMetric = ({
 })
 
 /**
- * Publishes the valid metrics. If that fails, it is tried again after a quarter of their time to live. While this peer is
- * drained, it keeps them for itself: Go peers give no pins to a peer without metrics.
+ * Publishes an informer's valid metrics, retrying after a quarter of their TTL on failure. A drained peer only records
+ * them locally, because Go peers allocate no pins to a peer without metrics.
  */
 async function inform(
   informer: Informer,

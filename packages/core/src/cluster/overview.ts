@@ -10,44 +10,45 @@ import {
 import { within } from '@cluster/runtime'
 import { measureSpace, type Space } from '../capacity/space.ts'
 import { peerStateOf } from '../reconciler/planner.ts'
+import { Cached } from './cached.ts'
 import type { ClusterDeps } from './deps.ts'
 import { askAll } from './fan-out.ts'
 import { decodePing } from './identity.ts'
-import { Recent } from './recent.ts'
 
-/** Milliseconds that a peer may take. An overview has to be there at once, also when a peer hangs. */
-const PEER_MS = 1_500
-/** The same for the IPFS of a peer. */
-const IPFS_MS = 1_000
-/** To measure a large repository may take seconds of the disk. */
-const SPACE_MS = 60_000
-const WORK_MS = 1_000
+/** Per-peer timeout. An overview must be fast even if a peer hangs. */
+const OVERVIEW_TIMEOUT_MS = 1_500
+/** Timeout for a peer's IPFS node. */
+const IPFS_TIMEOUT_MS = 1_000
+/** Cache TTL for disk usage: measuring a large repository can take seconds of disk I/O. */
+const SPACE_TTL_MS = 60_000
+const WORK_TTL_MS = 1_000
 
-/** Tells how the cluster is, without a look at the single pins. */
+/** Summarizes the state of the cluster without reading individual pins. */
 export class Overview {
   readonly #deps: ClusterDeps
-  readonly #work: Recent<PeerWork>
-  readonly #space: Recent<Space>
+  readonly #work: Cached<PeerWork>
+  readonly #space: Cached<Space>
 
   constructor(deps: ClusterDeps) {
     const { tracker, ipfs, clock } = deps
     this.#deps = deps
-    this.#work = new Recent(clock, WORK_MS, () => tracker.work())
-    this.#space = new Recent(clock, SPACE_MS, () => measureSpace({ ipfs }, undefined, {}))
+    this.#work = new Cached(clock, WORK_TTL_MS, () => tracker.work())
+    this.#space = new Cached(clock, SPACE_TTL_MS, () => measureSpace({ ipfs }, undefined, {}))
   }
 
   /** The overview of this peer. */
   async here(status: PeerOverview['status'], options: AbortOptions = {}): Promise<PeerOverview> {
     const { self, version, identity, clock, capacity, host } = this.#deps
-    const soon = <T>(ask: () => Promise<T>) => within(clock, IPFS_MS, options, ask)
+    const withTimeout = <T>(call: () => Promise<T>) => within(clock, IPFS_TIMEOUT_MS, options, call)
     const [ipfsError, measured, work] = await Promise.all([
-      soon(() => identity.askIpfs()).then(({ error }) => error, errorText),
-      // The informer's measurement includes the disk and decides whether the peer is full. With `reposize` there is none.
-      capacity.own.space ?? soon(() => this.#space.get()).catch(() => undefined),
+      withTimeout(() => identity.ipfsIdentity()).then(({ error }) => error, errorText),
+      // Prefer the informer's measurement, which includes the disk and decides whether the peer is full. There is none
+      // with `reposize`.
+      capacity.own.space ?? withTimeout(() => this.#space.get()).catch(() => undefined),
       this.#work.get(),
     ])
     options.signal?.throwIfAborted()
-    // If IPFS does not answer, its space is left out. `ipfsError` has the reason.
+    // If IPFS is unreachable, omit its space; `ipfsError` has the reason.
     const space = ipfsError === '' ? measured : undefined
     return {
       peer: self,
@@ -65,20 +66,20 @@ export class Overview {
 
   async all(status: PeerOverview['status'], options: AbortOptions = {}): Promise<ClusterOverview> {
     const { self, consensus, remote, clock, state } = this.#deps
-    const askOther = async (peer: PeerId, to: AbortOptions): Promise<PeerOverview> => {
+    const callOther = async (peer: PeerId, to: AbortOptions): Promise<PeerOverview> => {
       try {
         return { ...(await remote.overview(peer, to)), peer, error: '' }
       } catch (err) {
-        return this.#plain(peer, err, to)
+        return this.#identityOnly(peer, err, to)
       }
     }
-    const ask = (peer: PeerId, to: AbortOptions) => (peer === self ? this.here(status, to) : askOther(peer, to))
+    const call = (peer: PeerId, to: AbortOptions) => (peer === self ? this.here(status, to) : callOther(peer, to))
     const found = new Map<PeerId, PeerOverview>()
     const members = [...consensus.peers()].sort()
-    for await (const answer of askAll(members, ask, { clock, limitMs: PEER_MS, ...options }))
-      found.set(answer.peer, 'value' in answer ? answer.value : this.#silent(answer.peer, errorText(answer.error)))
+    for await (const reply of askAll(members, call, { clock, limitMs: OVERVIEW_TIMEOUT_MS, ...options }))
+      found.set(reply.peer, 'value' in reply ? reply.value : this.#unreachable(reply.peer, errorText(reply.error)))
     const peers = members.map((peer) => ({
-      ...(found.get(peer) ?? this.#silent(peer, 'it does not answer this peer')),
+      ...(found.get(peer) ?? this.#unreachable(peer, 'it did not respond to this peer')),
       state: peerStateOf(this.#deps, peer),
     }))
     return {
@@ -89,15 +90,15 @@ export class Overview {
     }
   }
 
-  /** For a peer without the overview call: asks only for its identity. */
-  async #plain(peer: PeerId, err: unknown, options: AbortOptions): Promise<PeerOverview> {
+  /** Fallback for a peer that does not support the overview call: requests only its identity. */
+  async #identityOnly(peer: PeerId, err: unknown, options: AbortOptions): Promise<PeerOverview> {
     if (!isClusterError(err, 'RPC_FAILED') && !isClusterError(err, 'RPC_NOT_AUTHORIZED')) throw err
     const { peername, version, error, ipfs } = await this.#deps.remote.id(peer, options)
-    return { ...this.#silent(peer, error), peername, version, ipfsError: ipfs.error }
+    return { ...this.#unreachable(peer, error), peername, version, ipfsError: ipfs.error }
   }
 
-  /** The name is from the last ping. */
-  #silent(peer: PeerId, error: string): PeerOverview {
+  /** The overview of an unreachable peer. Its name comes from its last ping. */
+  #unreachable(peer: PeerId, error: string): PeerOverview {
     const { peerName } = decodePing(this.#deps.monitor.latestOf('ping', peer)?.value)
     const nothing = { status: undefined, work: undefined, usedBytes: undefined, freeBytes: undefined, dashboards: [] }
     return { peer, peername: peerName, version: '', error, ipfsError: '', ...nothing }

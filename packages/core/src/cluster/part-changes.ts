@@ -3,35 +3,35 @@ import { needsOf } from '../part-needs.ts'
 import type { ClusterDeps } from './deps.ts'
 import { catchUp } from './pin.ts'
 
-/** The adds that run in this process. */
+/** The adds running in this process. */
 const running = new Set<string>()
 let count = 0
 
-/** The name of a new add, and the function that ends it. */
+/** Registers a new add. Returns its name and a function to call when it finishes. */
 export function beginAdd({ self, clock }: ClusterDeps): { name: string; end: () => void } {
   const name = `${self}/${clock.now()}-${++count}`
   running.add(name)
   return { name, end: () => void running.delete(name) }
 }
 
-/** Whether an add may still run. Its own peer knows that. The others only know that it ends when its peer was removed. */
+/** Whether an add may still be running. Only its own peer knows; other peers assume so while that peer is a member. */
 const mayRun = (add: string, self: PeerId, members: readonly PeerId[]): boolean => {
   const peer = add.slice(0, add.indexOf('/'))
   return peer === self ? running.has(add) : members.includes(peer)
 }
 
-/** The running adds that need a part. Killed adds are left out. */
+/** Returns the running adds that need a shard or cluster DAG node, omitting killed adds. */
 export const liveAddsOf = ({ self, consensus }: ClusterDeps, part: Pin): readonly string[] =>
   needsOf(part).adds.filter((add) => mayRun(add, self, consensus.peers()))
 
 export const hasKilledAdd = (deps: ClusterDeps, part: Pin): boolean =>
   liveAddsOf(deps, part).length < needsOf(part).adds.length
 
-/** What to do with the pin of a part; undefined if it stays as it is. */
+/** A change to the pin of a shard or cluster DAG node; undefined leaves it unchanged. */
 export type PartChange = { readonly type: 'pin' | 'unpin'; readonly pin: Pin } | undefined
 type Decide = (stored: Pin | undefined, options: AbortOptions) => PartChange | Promise<PartChange>
 
-/** Changes the pin of a part. Before each try, `decide` gets the pin as it is, and gives the change. */
+/** Read-modify-write of a part's pin. Before each attempt, `decide` gets the current pin and returns the change. */
 export async function changePart(
   deps: ClusterDeps,
   cid: CidText,

@@ -2,17 +2,17 @@ import type { AbortOptions, BlockedPins, PeerCheck, PeerId, Verdict } from '@clu
 import { assessDeparture } from '../reconciler/departure.ts'
 import { quorumObstacle } from '../reconciler/obstacles.ts'
 import type { ClusterDeps } from './deps.ts'
-import { mustBeMember } from './drain.ts'
+import { assertMember } from './drain.ts'
 import { catchUp } from './pin.ts'
 
-/** Whether a peer can be stopped now, and whether its disk can be wiped. Changes nothing. Throws NOT_A_MEMBER. */
+/** Checks whether it is safe to stop a peer and to wipe its disk. Has no side effects. Throws NOT_A_MEMBER. */
 export async function checkPeer(deps: ClusterDeps, peer: PeerId, options: AbortOptions = {}): Promise<PeerCheck> {
-  mustBeMember(deps, peer)
+  assertMember(deps, peer)
   await catchUp(deps, options)
   using survey = await deps.replicas.survey({ ...options, isVerified: true })
   const { lastReplicas, uncovered } = await assessDeparture(deps, survey, peer, { ...options, readsAll: true })
-  // A survey knows nothing of a peer that has left. Any other that joins or leaves meanwhile changes the quorum.
-  mustBeMember(deps, peer)
+  // The peerset may have changed during the check, which affects the quorum. If so, start over.
+  assertMember(deps, peer)
   if (deps.consensus.peers().join() !== [...survey.reports.keys()].join()) return checkPeer(deps, peer, options)
   const quorum = quorumObstacle(survey, peer)
   const verdict = (pins: BlockedPins, what: string): Verdict => {

@@ -25,13 +25,13 @@ import { isPast, now } from './time.ts'
 
 export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterError('PIN_INVALID', { why })
 
-/** Every change of the cluster begins here. A diverged peer refuses it, too. */
+/** Guards every mutating request: throws in follower mode, or if this peer has diverged. */
 export const refuseFollower = ({ settings, divergence }: ClusterDeps): void => {
   refuseDiverged(divergence())
   if (settings.followerMode) throw new ClusterError('FOLLOWER_MODE', {})
 }
 
-/** Pins, or pins again with other options (docs/go/cluster.md#pinning). Gives the pin as it was submitted. */
+/** Pins a CID, or updates its options (docs/go/cluster.md#pinning). Returns the pin as submitted. */
 export async function pinCid(deps: ClusterDeps, request: Pin, options: ChangeOptions = {}): Promise<Pin> {
   const { consensus, inFlight, capacity } = deps
   const { pin, gained, size } = await planPin(deps, request, options)
@@ -42,14 +42,14 @@ export async function pinCid(deps: ClusterDeps, request: Pin, options: ChangeOpt
   return pin
 }
 
-/** Without a user, the history can tell everything from the pin itself. */
+/** Tags the write with an operation only if there is a user to record. The history derives the rest from the pin. */
 const asPinOperation = (deps: ClusterDeps, options: ChangeOptions): WriteOptions =>
   options.by?.user === undefined ? options : asOperation(deps, 'pin', options)
 
 /**
- * Checks a request to pin, and gives the pin that it would make, with the defaults of the cluster and with allocations.
- * Changes nothing. `gained` are the peers that were chosen for it. The result is committed even if the pin is the same
- * as before, since every peer then looks at it again.
+ * Validates a pin request and returns the resulting pin, with cluster defaults and allocations applied. Has no side
+ * effects. `gained` lists the newly allocated peers. An unchanged pin is still committed, because that makes every peer
+ * check it again.
  */
 export async function planPin(
   deps: ClusterDeps,
@@ -59,7 +59,7 @@ export async function planPin(
   refuseFollower(deps)
   if (request.cid === '') throw refuse('bad pin object')
   const from = request.pinUpdate === request.cid ? undefined : request.pinUpdate
-  // An update keeps options of the old pin, so this peer must know the latest ones.
+  // An update copies options from the old pin, so this peer needs its latest version.
   if (from !== undefined) await catchUp(deps, options)
   const existing = await deps.state.get(request.cid)
   const wanted = from === undefined ? request : await updatedPin(deps, from, request, existing)
@@ -67,14 +67,14 @@ export async function planPin(
   const timestamp = now(deps.clock)
   const everywhere = pin.replicationFactorMin < 0
   if (everywhere || pin.type === PinType.meta) return { pin: { ...pin, timestamp }, gained: [] }
-  // The peers of an upload were chosen when it began. One of them may have been removed since.
+  // An upload's peers were allocated when it started, and one of them may have been removed since.
   const members = new Set(deps.consensus.peers())
   const preset = pin.allocations.filter((peer) => members.has(peer))
   if (preset.length > 0 && preset.length === pin.allocations.length) return { pin: { ...pin, timestamp }, gained: [] }
   const before = preset.length > 0 ? preset : (existing?.allocations ?? [])
   const size = await deps.capacity.sizes.peek(pin, options)
   const allocations = await allocatePin(deps, pin, before, { ...options, size }).catch((err: unknown) => {
-    // If there are too few peers for another copy, the upload must not fail: its content is stored already.
+    // Do not fail an upload for lack of a replacement peer: its content is already stored.
     if (preset.length > 0 && isClusterError(err, 'NOT_ENOUGH_PEERS')) return pin.allocations
     throw err
   })
@@ -82,7 +82,7 @@ export async function planPin(
   return { pin: { ...pin, allocations, timestamp }, gained, size }
 }
 
-/** Replaces a replication factor of 0 by the default of this cluster, and not by the factor that the pin had before. */
+/** Replaces a replication factor of 0 with the cluster default, not with the pin's previous factor. */
 export function withFactors({ settings }: ClusterDeps, pin: Pin): Pin {
   const min = pin.replicationFactorMin === 0 ? settings.replicationFactorMin : pin.replicationFactorMin
   const max = pin.replicationFactorMax === 0 ? settings.replicationFactorMax : pin.replicationFactorMax
@@ -99,7 +99,7 @@ export function withFactors({ settings }: ClusterDeps, pin: Pin): Pin {
   }
 }
 
-/** Whether a CID is the key of an IPNS name. IPFS never finds content for it, so that a pin would be tried for ever. */
+/** Whether a CID is the key of an IPNS name. It has no content, so pinning it would be retried forever. */
 const isKey = (cid: CidText): boolean => {
   if (isCommonCid(cid)) return false
   const [version, codec] = cidToBytes(cid)
@@ -131,7 +131,7 @@ function checkPin({ clock, history }: ClusterDeps, pin: Pin, existing: Pin | und
   return pin
 }
 
-/** Why a pin contradicts its type (docs/go/cluster.md#types-of-pins), or undefined. */
+/** Returns why a pin is invalid for its type (docs/go/cluster.md#types-of-pins), or undefined. */
 function typeFault({ type, reference, maxDepth, allocations }: Pin): string | undefined {
   switch (type) {
     case PinType.data:
@@ -150,8 +150,8 @@ function typeFault({ type, reference, maxDepth, allocations }: Pin): string | un
 }
 
 /**
- * Resolves when the state has everything that was acknowledged before the call. With a Go leader this is not possible,
- * and it resolves at once.
+ * Resolves when the local state includes every write acknowledged before the call. A Go leader does not support this,
+ * in which case it resolves immediately.
  */
 export async function catchUp({ consensus }: ClusterDeps, options: AbortOptions): Promise<void> {
   try {
@@ -162,8 +162,8 @@ export async function catchUp({ consensus }: ClusterDeps, options: AbortOptions)
 }
 
 /**
- * The stored pin for a CID. If there is none, this peer catches up and looks again: a client may pin and then unpin
- * through a follower before that has the pin. Throws PIN_NOT_FOUND.
+ * Returns the stored pin for a CID. On a miss, catches up and checks again, because a client may pin and then unpin
+ * through a follower that has not applied the pin yet. Throws PIN_NOT_FOUND.
  */
 export async function storedPin(deps: ClusterDeps, cid: CidText, options: AbortOptions): Promise<Pin> {
   const { state } = deps
@@ -176,8 +176,8 @@ export async function storedPin(deps: ClusterDeps, cid: CidText, options: AbortO
 }
 
 /**
- * The pin for an update. It has the options of the pin of `from`, which stays pinned (docs/go/cluster.md#updating). If
- * the CID has a pin already (`existing`) that lasts longer, is deeper or has more copies, this is kept.
+ * Builds the pin for an update, copying the options of `from`, which stays pinned (docs/go/cluster.md#updating). If the
+ * CID is already pinned (`existing`) with a later expiry, a greater depth or more replicas, those values are kept.
  */
 async function updatedPin(deps: ClusterDeps, from: CidText, request: Pin, existing: Pin | undefined): Promise<Pin> {
   const { state, clock } = deps
@@ -192,14 +192,14 @@ async function updatedPin(deps: ClusterDeps, from: CidText, request: Pin, existi
     name: request.name === '' ? old.name : request.name,
     expireAt: expires ? request.expireAt : old.expireAt,
   }
-  return existing === undefined ? updated : { ...updated, ...moreOf(existing, updated) }
+  return existing === undefined ? updated : { ...updated, ...strongerOptionsOf(existing, updated) }
 }
 
 /**
- * Combines two pins of one CID: the longer life, the greater depth and the higher factors. Peers that hold the content
- * keep it.
+ * Merges two pins of one CID, taking the later expiry, the greater depth and the higher replication factors. Peers that
+ * already hold the content keep it.
  */
-export function moreOf(existing: Pin, updated: Pin): Partial<Pin> {
+export function strongerOptionsOf(existing: Pin, updated: Pin): Partial<Pin> {
   const more = (a: number, b: number) => (a < 0 || b < 0 ? -1 : Math.max(a, b))
   const maxDepth = more(existing.maxDepth, updated.maxDepth)
   const replicationFactorMax = more(existing.replicationFactorMax, updated.replicationFactorMax)

@@ -19,7 +19,7 @@ import { Loop } from './loop.ts'
 export interface PinsetComparisonDeps {
   readonly self: PeerId
   readonly members: () => readonly PeerId[]
-  /** `onDiverged` is called when a majority of the voters has one pinset, and this peer another. */
+  /** `onDiverged` is called when a majority of the voters agree on a pinset that differs from this peer's. */
   readonly majority?: {
     voters(): readonly PeerId[]
     onDiverged(divergence: PinsetDivergence): void
@@ -35,18 +35,18 @@ export interface PinsetComparisonDeps {
 }
 
 const INTERVAL_MS = 60_000
-/** While a member differs, a peer that has not answered yet may settle who is right. */
+/** Shorter interval while a member differs: a peer that has not replied yet may decide which side is the majority. */
 const DIFFERING_INTERVAL_MS = 5_000
-/** A peer that is no member here, and has not asked for so long, is forgotten. */
-const FORGOTTEN_MS = 3 * INTERVAL_MS
-/** No more differences than this are remembered, since any peer with the secret can ask. */
+/** A difference with a non-member is dropped when that peer has not called for this long. */
+const NON_MEMBER_TTL_MS = 3 * INTERVAL_MS
+/** Maximum number of differences tracked, since any peer with the cluster secret can send a comparison. */
 const DIFFERENCES_MAX = 100
 
 const indexOf = ({ index, entry }: PinsetPoint): number => entry?.index ?? index
 
 /**
- * Whether two peers have the same pins after one log entry; undefined if that cannot be told. A crash loses the earlier
- * digests, but an applied entry with two different terms also proves that the logs have diverged.
+ * Whether two peers have the same pinset at the same log index; undefined if unknown. A crash loses the earlier
+ * digests, but different terms for the same applied entry also prove that the logs have diverged.
  */
 function agrees(a: PinsetPoint, b: PinsetPoint): boolean | undefined {
   if (indexOf(a) !== indexOf(b)) return undefined
@@ -56,15 +56,14 @@ function agrees(a: PinsetPoint, b: PinsetPoint): boolean | undefined {
 
 interface Found extends PinsetDifference {
   readonly alert: Alert
-  /** When the other peer asked last. It does so as long as it counts this one as a member. Monotonic milliseconds. */
-  readonly askedAt: number
+  /** When the other peer last called, in monotonic milliseconds. It calls for as long as it considers us a member. */
+  readonly calledAt: number
 }
 
 /**
- * Notices two histories (docs/operations/split-brain.md). Peers with the same log have the same pins after each
- * entry. So each peer compares the digest of its pinset with that of all members, every minute. A peer also compares
- * when it is asked by a peer that it does not count as a member. So both sides notice it when each goes on without the
- * other.
+ * Detects split brain (docs/operations/split-brain.md). Peers with the same log have the same pinset after each entry,
+ * so every minute each peer compares its pinset digest with all members. It also compares digests sent by non-members,
+ * so both sides notice a split even after they have removed each other.
  */
 export class PinsetComparison implements Startable {
   readonly #deps: PinsetComparisonDeps
@@ -80,7 +79,7 @@ export class PinsetComparison implements Startable {
     const { clock, logger } = deps
     const run = async (signal: AbortSignal) => {
       const awaiting = [...this.#awaitingComparison]
-      await this.#askMembers(signal).finally(() => {
+      await this.#compareWithMembers(signal).finally(() => {
         this.#compared.resolve()
         for (const peer of awaiting) {
           this.#awaitingComparison.delete(peer)
@@ -97,7 +96,7 @@ export class PinsetComparison implements Startable {
     return this.#loop.start()
   }
 
-  /** Resolves as soon as the first answers show whether this peer differs from the majority. */
+  /** Resolves as soon as the first replies show whether this peer differs from the majority. */
   async startAndCompare(): Promise<void> {
     await this.start()
     await this.#compared.promise
@@ -107,20 +106,20 @@ export class PinsetComparison implements Startable {
     return this.#loop.stop()
   }
 
-  /** The peers that are known to have other pins than this one. */
+  /** The peers whose pinset is known to differ from this peer's. */
   get differences(): readonly PinsetDifference[] {
     return [...this.#found.values()].map(({ peer, index }) => ({ peer, index }))
   }
 
   /**
-   * Whether raft must ignore a request of a voter while pinsets differ. A voter that differs is ignored as long as the
-   * others may still be a majority, or it could win this peer's vote before the deciding peers are up. A voter that is
-   * not known to agree is ignored until the next comparison ends, which may show that this peer has diverged.
+   * Whether raft must ignore a voter's request while pinsets differ. A differing voter is ignored as long as the
+   * remaining voters could form a majority; otherwise it could win this peer's vote before they are up. A voter that is
+   * not known to agree is ignored until the next comparison finishes, which may show that this peer has diverged.
    */
   distrusts(peer: PeerId): boolean {
     if (this.#found.size === 0) return false
     const voters = this.#deps.majority?.voters() ?? []
-    // A leader that is no voter here must be heard: raft stops a peer whose own log contradicts it.
+    // Let requests from a leader that is not a voter here through: raft stops this peer if its log contradicts it.
     if (!voters.includes(peer)) return false
     const undisputed = voters.filter((voter) => !this.#found.has(voter)).length
     if (this.#found.has(peer) && undisputed > voters.length / 2) return true
@@ -135,10 +134,10 @@ export class PinsetComparison implements Startable {
     return [...this.#found.values()].map(({ alert }) => alert)
   }
 
-  /** Answers another peer with the digest after the same entry, or after the last one here if that is earlier. */
+  /** Replies with this peer's digest at the caller's log index, or at the last applied index if that is lower. */
   answer(from: PeerId, theirs: PinsetPoint): PinsetPoint {
     const wasKnown = this.#found.has(from)
-    const differs = this.#judge(from, theirs, this.#deps.clock.monotonic())
+    const differs = this.#compare(from, theirs, this.#deps.clock.monotonic())
     if (differs && !wasKnown && this.#isStarted && this.#deps.members().includes(from)) this.#loop.trigger()
     const point = this.#pointAt(Math.min(indexOf(theirs), this.#deps.state.appliedIndex()))
     const status = this.#deps.raft?.status()
@@ -154,21 +153,21 @@ export class PinsetComparison implements Startable {
     }
   }
 
-  async #askMembers(signal: AbortSignal): Promise<void> {
+  async #compareWithMembers(signal: AbortSignal): Promise<void> {
     const { self, members, majority, raft, remote, state, clock } = this.#deps
     this.#forget()
     const ours = this.#pointAt(state.appliedIndex())
     const lastTerm = raft?.status().lastTerm ?? 0
     if (ours.index === 0 && lastTerm === 0) return
     const rolledBack = new Set<PeerId>()
-    const ask = async (peer: PeerId, options: { signal: AbortSignal }): Promise<number | undefined> => {
+    const call = async (peer: PeerId, options: { signal: AbortSignal }): Promise<number | undefined> => {
       const theirs = await remote.comparePinset(peer, ours, options)
       const { index, ledTerm = lastTerm } = theirs
-      // After a crash the earlier digests are gone. But a majority took part in the term of our last log entry, so no
-      // majority can have a leader in an earlier term, unless its disks were rolled back.
+      // After a crash the earlier digests are gone, so compare terms. A majority voted in the term of our last log
+      // entry, so a majority can only have a leader in an earlier term if its disks were rolled back.
       if (ledTerm < lastTerm && (index === 0 || state.digestAt(index) === undefined)) rolledBack.add(peer)
-      if (!this.#judge(peer, theirs)) return undefined
-      // A peer that is behind cannot compare our latest digest. So it is told an earlier one.
+      if (!this.#compare(peer, theirs)) return undefined
+      // A lagging peer cannot compare our latest digest, so send it the one for its own index.
       if (indexOf(theirs) < indexOf(ours)) await remote.comparePinset(peer, this.#pointAt(indexOf(theirs)), options)
       return indexOf(theirs)
     }
@@ -180,9 +179,9 @@ export class PinsetComparison implements Startable {
       if (differing.size + rolledBack.size + pending.size <= voters.length / 2) this.#compared.resolve()
     }
     reportIfSettled()
-    // A peer that has not answered is asked again the next time. Go peers never answer this.
-    const askOrSkip = (peer: PeerId, options: { signal: AbortSignal }) => ask(peer, options).catch(() => undefined)
-    for await (const answer of askAll(others, askOrSkip, { clock, signal })) {
+    // A peer that does not reply is retried in the next round. Go peers do not support this call.
+    const callOrSkip = (peer: PeerId, options: { signal: AbortSignal }) => call(peer, options).catch(() => undefined)
+    for await (const answer of askAll(others, callOrSkip, { clock, signal })) {
       if (!pending.delete(answer.peer)) continue
       if ('value' in answer && answer.value !== undefined) {
         differing.set(answer.peer, answer.value)
@@ -194,17 +193,17 @@ export class PinsetComparison implements Startable {
     }
   }
 
-  /** Peers that differ from this one may differ from each other, too. So all are asked about one log entry. */
+  /** Peers that differ from this one may also differ from each other, so compare them all at the same log index. */
   async #findMajority(differing: ReadonlyMap<PeerId, number>, voters: number, signal: AbortSignal): Promise<void> {
     const { remote, majority, clock } = this.#deps
     const ours = this.#pointAt(Math.min(...differing.values()))
     const index = indexOf(ours)
     if (index === 0) return
     const groups = new Map<string, readonly PeerId[]>()
-    const ask = (peer: PeerId, options: { signal: AbortSignal }) => remote.comparePinset(peer, ours, options)
-    for await (const answer of askAll([...differing.keys()], ask, { clock, signal })) {
+    const call = (peer: PeerId, options: { signal: AbortSignal }) => remote.comparePinset(peer, ours, options)
+    for await (const answer of askAll([...differing.keys()], call, { clock, signal })) {
       if (!('value' in answer) || agrees(ours, answer.value) !== false) continue
-      // After a crash some peers know only the term of the entry, so peers are grouped by both.
+      // After a crash some peers know only the entry's term, so group peers by both digest and term.
       const { digest, entry } = answer.value
       for (const key of [digest, entry && entry.term !== ours.entry?.term && `term ${entry.term}`]) {
         if (!key) continue
@@ -215,8 +214,8 @@ export class PinsetComparison implements Startable {
     }
   }
 
-  /** Whether the digest of another peer shows that it has other pins. */
-  #judge(peer: PeerId, theirs: PinsetPoint, askedAt?: number): boolean {
+  /** Compares another peer's digest with ours, records the result, and returns whether the pinsets differ. */
+  #compare(peer: PeerId, theirs: PinsetPoint, calledAt?: number): boolean {
     const { self, state, clock, logger } = this.#deps
     const index = indexOf(theirs)
     const isSame = index === 0 || index > state.appliedIndex() ? undefined : agrees(this.#pointAt(index), theirs)
@@ -224,13 +223,13 @@ export class PinsetComparison implements Startable {
     const known = this.#found.get(peer)
     if (isSame) {
       this.#admitted.add(peer)
-      if (this.#found.delete(peer)) logger.info('the pinset of a peer is that of this one again', { peer, index })
+      if (this.#found.delete(peer)) logger.info('the pinset of a peer matches the local one again', { peer, index })
       return false
     }
     if (known === undefined && this.#found.size >= DIFFERENCES_MAX) return true
     const alert =
-      known?.alert ?? alertOf({ name: 'two_histories', peer, value: `other pins behind log entry ${index}` }, clock)
-    this.#found.set(peer, { peer, index, alert, askedAt: askedAt ?? known?.askedAt ?? Number.NEGATIVE_INFINITY })
+      known?.alert ?? alertOf({ name: 'two_histories', peer, value: `different pins after log entry ${index}` }, clock)
+    this.#found.set(peer, { peer, index, alert, calledAt: calledAt ?? known?.calledAt ?? Number.NEGATIVE_INFINITY })
     if (known === undefined) {
       this.#admitted.delete(peer)
       const { message, fix } = new ClusterError('PINSETS_DIFFER', { peer: self, other: peer, index })
@@ -243,8 +242,8 @@ export class PinsetComparison implements Startable {
     const { members, clock } = this.#deps
     const current = new Set(members())
     for (const peer of this.#admitted) if (!current.has(peer)) this.#admitted.delete(peer)
-    const since = clock.monotonic() - FORGOTTEN_MS
-    for (const { peer, askedAt } of this.#found.values())
-      if (!current.has(peer) && askedAt < since) this.#found.delete(peer)
+    const since = clock.monotonic() - NON_MEMBER_TTL_MS
+    for (const { peer, calledAt } of this.#found.values())
+      if (!current.has(peer) && calledAt < since) this.#found.delete(peer)
   }
 }

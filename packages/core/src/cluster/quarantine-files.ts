@@ -9,27 +9,27 @@ import type { QuarantineStore } from './quarantine.ts'
 const content = z.object({ index: z.number(), majority: z.array(z.string()), file: z.string().optional() })
 
 /**
- * The note is in the raft folder, so that it goes with the pinset that it is about. The pins are saved beside the
- * folder, so that `state cleanup` leaves them where the note has said.
+ * The divergence marker lives in the raft directory, so it is discarded with the pinset it describes. The pins are
+ * saved next to that directory, so `state cleanup` leaves them at the path that was reported.
  */
 export function quarantineFiles(folder: string): QuarantineStore & { forget(): Promise<void> } {
-  const note = join(folder, 'diverged.json')
+  const marker = join(folder, 'diverged.json')
   return {
     async read() {
       try {
-        const { file, ...rest } = content.parse(JSON.parse(await readFile(note, 'utf8')))
+        const { file, ...rest } = content.parse(JSON.parse(await readFile(marker, 'utf8')))
         return file !== undefined && existsSync(file) ? { ...rest, file } : rest
       } catch (err) {
         if (err instanceof Error && 'code' in err && err.code === 'ENOENT') return undefined
-        throw new ClusterError('DATA_DAMAGED', { file: note, offset: 0, why: errorText(err) }, { cause: err })
+        throw new ClusterError('DATA_DAMAGED', { file: marker, offset: 0, why: errorText(err) }, { cause: err })
       }
     },
-    write: (divergence) => onDisk(note, () => writeDurably(note, `${JSON.stringify(divergence)}\n`)),
+    write: (divergence) => onDisk(marker, () => writeDurably(marker, `${JSON.stringify(divergence)}\n`)),
     async savePins(backup, time) {
       const file = `${resolve(folder)}.diverged-${time.replace(/[-:.]/g, '')}.json`
       await writeStream(backup, file)
       return file
     },
-    forget: () => onDisk(note, () => rm(note, { force: true })),
+    forget: () => onDisk(marker, () => rm(marker, { force: true })),
   }
 }

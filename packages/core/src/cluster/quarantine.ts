@@ -6,7 +6,7 @@ import { backupText } from '../state/backup-text.ts'
 import { withLogTail } from '../state/log-tail.ts'
 import type { PinState } from '../state/pin-state.ts'
 
-/** After a start, raft waits this long at most for the first comparison of the pinsets. */
+/** Maximum time that raft waits for the first pinset comparison after startup. */
 const FIRST_COMPARISON_MS = 2_000
 
 /** All methods throw DISK_FAILED. */
@@ -19,7 +19,7 @@ export interface QuarantineStore {
 }
 
 export interface QuarantineDeps {
-  /** Without it no pins are saved, and a restart finds the divergence anew. */
+  /** Without a store no pins are saved, and the divergence is detected again after a restart. */
   readonly quarantine?: QuarantineStore | undefined
   readonly state: Pick<PinState, 'view' | 'appliedIndex'>
   readonly raft: Pick<RaftNode, 'entriesAfter'>
@@ -41,8 +41,8 @@ export const divergedError = (divergence: PinsetDivergence): ClusterError =>
   new ClusterError('PINSET_DIVERGED', { ...divergence, majority: [...divergence.majority] })
 
 /**
- * Takes a peer out of service whose pinset differs from that of the majority (docs/operations/split-brain.md). It is
- * cut off from raft, so it neither votes, leads nor sends a snapshot, and no leader overwrites its pins.
+ * Takes this peer out of service when its pinset differs from the majority's (docs/operations/split-brain.md). The peer
+ * is disconnected from raft, so it cannot vote, lead or send a snapshot, and no leader overwrites its pins.
  */
 export class Quarantine {
   readonly #deps: QuarantineDeps
@@ -62,8 +62,9 @@ export class Quarantine {
   }
 
   /**
-   * Lets raft talk when `compare` has resolved, unless this peer has diverged. A restored folder may have a higher term
-   * than the running cluster: it would depose the leader, and could be elected with its other history.
+   * Opens the raft transport once `compare` resolves, unless this peer has diverged. A data directory restored from a
+   * backup may have a higher term than the running cluster: the peer would depose the leader and could be elected with
+   * its diverged log.
    */
   async start(compare: () => Promise<void>): Promise<void> {
     const { quarantine, raftGate, clock } = this.#deps
@@ -86,7 +87,7 @@ export class Quarantine {
     await this.#entering
   }
 
-  /** Takes effect at once. The pins are saved in the background. */
+  /** Takes effect immediately. The pins are saved in the background. */
   enter(divergence: PinsetDivergence): void {
     if (this.#divergence !== undefined || this.#stop.signal.aborted) return
     const { raftGate, stopWork, membership } = this.#deps
@@ -98,8 +99,8 @@ export class Quarantine {
       membership.stop(error)
     }
     this.#entering = Promise.all([
-      raftGate.close().catch(logged('stop the transport of raft')),
-      stopWork().catch(logged('stop the work of this peer')),
+      raftGate.close().catch(logged('stop the raft transport')),
+      stopWork().catch(logged('stop the background tasks')),
       this.#save(divergence).catch(logged('save the pins of this peer')).then(announce),
     ])
   }
@@ -107,12 +108,12 @@ export class Quarantine {
   async #save(divergence: PinsetDivergence): Promise<void> {
     const { quarantine, state, raft, clusterId, clock } = this.#deps
     if (quarantine === undefined || divergence.file !== undefined) return
-    // The note comes first: it is small, and keeps this peer out of service after a crash.
+    // Write the marker first: it is small, and keeps this peer out of service after a crash.
     await quarantine.write(divergence)
     const logger = this.#logger
     const facts = { cluster: clusterId() ?? null, time: new Date(clock.now()).toISOString() }
     const backup = async function* (signal: AbortSignal) {
-      // After a crash, acknowledged pins may be only in the log.
+      // After a crash, acknowledged pins may exist only in the log, so include its unapplied tail.
       const tail = raft.entriesAfter(state.appliedIndex())
       const view = await state.view()
       const records = () => withLogTail(view.records({ signal }), view.index, tail, logger)

@@ -16,7 +16,7 @@ import { FOR_GOOD, WHOLE_CLUSTER } from './admin-states.ts'
 import type { ClusterDeps } from './deps.ts'
 import { catchUp } from './pin.ts'
 import { now } from './time.ts'
-import { looks } from './watch.ts'
+import { polls } from './watch.ts'
 
 export interface RebalanceOptions extends AbortOptions {
   /** Only reports the planned moves. */
@@ -26,8 +26,8 @@ export interface RebalanceOptions extends AbortOptions {
 }
 
 /**
- * Asks the reconciler to move pins to the peers that have few for their space, and watches until these hold them. The
- * reconciler goes on if this is interrupted.
+ * Asks the reconciler to move pins to peers that have few for their capacity, and reports progress until those peers
+ * hold them. If this call is interrupted, the reconciler continues.
  */
 export async function* rebalance(
   deps: ClusterDeps,
@@ -41,25 +41,25 @@ export async function* rebalance(
   if (isDryRun) return
   if (count > 0) await adminStates.say('rebalance', WHOLE_CLUSTER, FOR_GOOD, { perSecond })
 
-  const gainers = peers.filter(({ pins, planned }) => planned > pins)
-  const givers = peers.flatMap(({ peer, pins, planned }) => (planned < pins ? [peer] : []))
+  const receivers = peers.filter(({ pins, planned }) => planned > pins)
+  const sources = peers.flatMap(({ peer, pins, planned }) => (planned < pins ? [peer] : []))
   let last = { moved: 0, at: clock.monotonic(), unfit: new PinTally().result }
-  for await (const _ of looks(deps, options)) {
+  for await (const _ of polls(deps, options)) {
     const isMoving = adminStates.has('rebalance', WHOLE_CLUSTER)
-    const isCancelled = adminStates.notes.some((note) => note.what === 'rebalance' && note.isCancelled)
+    const isCancelled = adminStates.records.some((record) => record.what === 'rebalance' && record.isCancelled)
     if (count > 0 && isCancelled) throw new ClusterError('CANCELLED', { what: 'the rebalance' })
     await catchUp(deps, options)
     const pinsNow = await pinsPerPeer(
       deps,
-      gainers.map(({ peer }) => peer),
+      receivers.map(({ peer }) => peer),
       options,
     )
-    const gained = gainers.reduce((sum, { peer, pins }) => sum + Math.max(0, (pinsNow.get(peer) ?? 0) - pins), 0)
+    const gained = receivers.reduce((sum, { peer, pins }) => sum + Math.max(0, (pinsNow.get(peer) ?? 0) - pins), 0)
     const moved = Math.min(count, gained)
     if (!isMoving || moved !== last.moved) last = { moved, at: clock.monotonic(), unfit: new PinTally().result }
     else if (clock.monotonic() - last.at >= REPLAN_MS)
       last = { moved, unfit: (await plan(deps, { ...options, checksRoom: true })).stuck, at: clock.monotonic() }
-    const { copying, stuck } = await transfersOf(deps, { startedAt, givers }, new PinTally(last.unfit), options)
+    const { copying, stuck } = await transfersOf(deps, { startedAt, sources }, new PinTally(last.unfit), options)
     const left = (isMoving ? Math.max(1, count - moved) : 0) + copying
     yield [{ moved, left, peers, ...(stuck.count > 0 && { stuck }) }]
     if (left === 0) return
@@ -71,17 +71,17 @@ async function plan(deps: ClusterDeps, options: AbortOptions & { checksRoom?: bo
   return await planRebalance(deps, survey, options)
 }
 
-/** The older pins that a peer holds and another one has yet to confirm. */
+/** Counts the pins created before the rebalance whose new peer has not confirmed its replica yet. */
 async function transfersOf(
   deps: ClusterDeps,
-  { startedAt, givers }: { startedAt: UnixNanos; givers: readonly PeerId[] },
+  { startedAt, sources }: { startedAt: UnixNanos; sources: readonly PeerId[] },
   stuck: PinTally,
   options: AbortOptions,
 ) {
   using survey = await deps.replicas.survey(options)
-  // A peer that is down cannot say which pins it retains for their new peers.
+  // A peer that is down cannot report the replicas that it retains until their move completes.
   const isSourceDown = [...survey.reports.values()].some(
-    ({ peer, confirms }) => !confirms && (givers.includes(peer) || isExpectedBack(deps, peer)),
+    ({ peer, confirms }) => !confirms && (sources.includes(peer) || isExpectedBack(deps, peer)),
   )
   let copying = 0
   for await (const chunk of survey.exceptions()) {
@@ -93,7 +93,7 @@ async function transfersOf(
       const isRetained = [...replicas.values()].includes('retained')
       const isOpen = (peer: string) => {
         const state = replicas.get(peer) ?? 'unknown'
-        // A peer that is down is the target of a move only if another one still retains the pin for it.
+        // A peer that is down counts as a move target only if another peer still retains the pin.
         return state === 'unknown' ? isRetained : state !== 'pinned'
       }
       if (!targets.some(isOpen)) continue

@@ -14,9 +14,9 @@ export interface RemovalWatchDeps {
 }
 
 /**
- * Finds out whether the removal of this peer is committed. Our leaders tell it. A Go leader sends the entry that
- * removes the peer, and nothing after it (docs/go/raft.md#rules). Then this peer asks the others: an entry that a
- * majority of the new peerset has is committed.
+ * Finds out whether this peer's removal is committed. A TypeScript leader reports that, but a Go leader sends the
+ * removal entry and nothing after it (docs/go/raft.md#rules). In that case this peer polls the remaining voters: the
+ * entry is committed once a majority of the new peerset has it.
  */
 export class RemovalWatch implements Startable {
   readonly #deps: RemovalWatchDeps
@@ -25,8 +25,8 @@ export class RemovalWatch implements Startable {
   constructor(deps: RemovalWatchDeps) {
     this.#deps = deps
     const { intervalMs, clock, logger } = deps
-    const run = async (signal: AbortSignal) => void (await this.#look(signal))
-    this.#loop = new Loop({ name: 'asking whether this peer was removed', intervalMs, clock, logger, run })
+    const run = async (signal: AbortSignal) => void (await this.#poll(signal))
+    this.#loop = new Loop({ name: 'checking whether this peer was removed', intervalMs, clock, logger, run })
   }
 
   start(): Promise<void> {
@@ -37,13 +37,13 @@ export class RemovalWatch implements Startable {
     return this.#loop.stop()
   }
 
-  async #look(signal: AbortSignal): Promise<void> {
+  async #poll(signal: AbortSignal): Promise<void> {
     const { self, membership, remote, clock } = this.#deps
     const others = membership.successors()
     let without = 0
-    for await (const answer of askAll(others, (peer, call) => remote.id(peer, call), { clock, signal })) {
-      if (!('value' in answer)) continue
-      const { clusterPeers } = answer.value
+    for await (const reply of askAll(others, (peer, call) => remote.id(peer, call), { clock, signal })) {
+      if (!('value' in reply)) continue
+      const { clusterPeers } = reply.value
       if (clusterPeers.length > 0 && !clusterPeers.includes(self)) without++
     }
     if (without > others.length / 2) membership.confirmRemoved()

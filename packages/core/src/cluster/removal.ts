@@ -5,25 +5,25 @@ import { removalRefusal } from '../reconciler/obstacles.ts'
 import type { Reconciler } from '../reconciler/reconciler.ts'
 import { FOR_GOOD } from './admin-states.ts'
 import type { ClusterDeps } from './deps.ts'
-import { DepartureProgress, mustNotBeNeeded } from './drain.ts'
+import { assertNotNeeded, DepartureProgress } from './drain.ts'
 import { catchUp } from './pin.ts'
-import { looks } from './watch.ts'
+import { polls } from './watch.ts'
 
-/** A forced removal waits no longer for the next pin to get its new peer. The reconciler goes on afterwards. */
+/** A forced removal stops waiting when no pin was reallocated for this long. The reconciler continues afterwards. */
 const NO_PROGRESS_MS = 30_000
-const LAST_STEP = 'uploads that the peer takes part in have to end, and then all members verify their replicas'
+const LAST_STEP = 'uploads involving the peer must finish, and then all members verify their replicas'
 const LAST_STEP_NOTICE_MS = 5_000
-/** `evict` outlives the membership, so that the remaining pins are moved even with `disable_repinning`. */
-const NOTES = ['drain', 'leave', 'evict'] as const
+/** The admin states of a removal. `evict` outlasts it, so remaining pins move even with `disable_repinning`. */
+const LEAVE_STATES = ['drain', 'leave', 'evict'] as const
 
 export interface RemovalOptions extends AbortOptions {
   /** Removes the peer without waiting for replicas. */
   readonly isForced?: boolean
-  /** Accepts that fewer peers remain than a pin's minimum, as Go does. All that remain must hold the pin. */
+  /** Allows fewer peers to remain than a pin's minimum, as Go does. All remaining peers must then hold the pin. */
   readonly isLenient?: boolean
 }
 
-/** For the calls of Go, which report no progress. */
+/** Removes a peer through Go's API calls, which report no progress. */
 export async function removePeer(
   deps: ClusterDeps,
   reconciler: Reconciler,
@@ -33,14 +33,14 @@ export async function removePeer(
   for await (const [progress] of removalOf(deps, reconciler, peer, { ...options, isLenient: true })) {
     const last = progress?.lastReplicas
     if (last?.count && !progress?.isRemoved)
-      deps.logger.warn('the peer that is removed may have the last replica of pins', { peer, ...last })
+      deps.logger.warn('the peer being removed may have the last replica of pins', { peer, ...last })
   }
 }
 
 /**
- * Marks a peer as leaving, and watches until the reconciler has removed it, which it does even if this is interrupted. An
- * unreachable peer is removed at once. As in Go, it succeeds for a peer that is no member. Throws LAST_PEER, PEER_NEEDED,
- * QUORUM_NEEDED, CANCELLED.
+ * Marks a peer as leaving and reports progress until the reconciler has removed it, which happens even if this call is
+ * interrupted. An unreachable peer is removed immediately. As in Go, removing a non-member succeeds. Throws LAST_PEER,
+ * PEER_NEEDED, QUORUM_NEEDED, CANCELLED.
  */
 export async function* removalOf(
   deps: ClusterDeps,
@@ -53,37 +53,42 @@ export async function* removalOf(
   const how = { ...options, isLenient }
   await catchUp(deps, options)
   if (!consensus.peers().includes(peer)) {
-    // A former member may still have notes and addresses here.
+    // Clean up any admin records and addresses left from a former member.
     await expel(deps, peer, options)
     logger.warn('the peer to remove is not a member', { peer })
     yield [{ isRemoved: true, wasMember: false, moved: 0, pending: 0, short: 0, why: '' }]
     return
   }
-  const first = await look(deps, peer, { ...how, readsAll: true })
+  const first = await assess(deps, peer, { ...how, readsAll: true })
   const isAbrupt = isForced || !first.isReachable
-  // A graceful removal that is under way waits for what it lacks, and this call only watches it.
+  // If a graceful removal is already in progress, only watch it: it waits for its preconditions instead of failing.
   const isWatching = !isAbrupt && adminStates.has('leave', peer)
   if (!isWatching && first.refusal !== undefined) throw first.refusal
-  if (!isWatching && !isAbrupt && !isLenient) mustNotBeNeeded(peer, first.departure)
-  const unsaid = NOTES.filter((what) => !adminStates.has(what, peer))
+  if (!isWatching && !isAbrupt && !isLenient) assertNotNeeded(peer, first.departure)
+  const unset = LEAVE_STATES.filter((what) => !adminStates.has(what, peer))
   try {
     yield* depart(deps, reconciler, peer, { first, isAbrupt, isLenient, ...options })
   } catch (err) {
-    // Otherwise the peer would leave as soon as the quorum allows it, although the caller was told that it stays.
-    if (isClusterError(err, 'QUORUM_NEEDED')) await withdraw(deps, peer, unsaid)
+    // Revoke the removal. Otherwise the peer would leave once the quorum allows it, although the caller got an error.
+    if (isClusterError(err, 'QUORUM_NEEDED')) await withdraw(deps, peer, unset)
     throw err
   }
 }
 
-async function withdraw({ adminStates }: ClusterDeps, peer: PeerId, notes: readonly (typeof NOTES)[number][]) {
-  for (const what of notes.toReversed()) if (adminStates.has(what, peer)) await adminStates.say(what, peer, 0)
+async function withdraw({ adminStates }: ClusterDeps, peer: PeerId, states: readonly (typeof LEAVE_STATES)[number][]) {
+  for (const what of states.toReversed()) if (adminStates.has(what, peer)) await adminStates.say(what, peer, 0)
 }
 
 async function* depart(
   deps: ClusterDeps,
   { left }: Reconciler,
   peer: PeerId,
-  { first, isAbrupt, isLenient, ...options }: { first: Look; isAbrupt: boolean; isLenient: boolean } & AbortOptions,
+  {
+    first,
+    isAbrupt,
+    isLenient,
+    ...options
+  }: { first: Assessment; isAbrupt: boolean; isLenient: boolean } & AbortOptions,
 ): AsyncIterable<readonly PeerRemoval[]> {
   const { adminStates, self } = deps
   const how = { ...options, isLenient }
@@ -91,11 +96,12 @@ async function* depart(
   let warning = isAbrupt ? { lastReplicas: first.departure.lastReplicas } : {}
   if (isAbrupt) yield [{ ...progress.of(first.departure), moved: 0, isRemoved: false, ...warning }]
 
-  for (const what of NOTES) await adminStates.say(what, peer, FOR_GOOD, { isLenient })
+  for (const what of LEAVE_STATES) await adminStates.say(what, peer, FOR_GOOD, { isLenient })
   if (!first.isReachable) {
-    // This survey exchanges the notes. So of two removals at once, at least one does not count on the other peer.
+    // This survey exchanges admin records, so of two concurrent removals at least one sees that the other peer is
+    // leaving.
     await catchUp(deps, options)
-    const { departure } = await look(deps, peer, { ...how, readsAll: true })
+    const { departure } = await assess(deps, peer, { ...how, readsAll: true })
     warning = { lastReplicas: departure.lastReplicas }
     yield [{ ...progress.of(departure), isRemoved: false, ...warning }]
     await expel(deps, peer, options)
@@ -112,17 +118,17 @@ async function* depart(
   yield [{ isRemoved: true, moved, pending: isAbrupt ? moved : 0, short, why, ...warning }]
 }
 
-/** For a peer that leaves when it is stopped. If it cannot leave in time, it remains a member as it was. */
+/** Implements `leave_on_shutdown`. If the peer cannot leave in time, it stays a member with its previous state. */
 export async function leaveOrStay(deps: ClusterDeps, reconciler: Reconciler, options: AbortOptions): Promise<void> {
   const { self, adminStates } = deps
-  const unsaid = NOTES.filter((what) => !adminStates.has(what, self))
+  const unset = LEAVE_STATES.filter((what) => !adminStates.has(what, self))
   let last: PeerRemoval | undefined
   try {
     for await ([last] of removalOf(deps, reconciler, self, { ...options, isLenient: true }));
   } catch (err) {
-    await withdraw(deps, self, unsaid)
+    await withdraw(deps, self, unset)
     if (last === undefined || !options.signal?.aborted) throw err
-    const why = last.waitingFor ?? `the others have not confirmed ${last.pending} of its pins in time`
+    const why = last.waitingFor ?? `other peers have not confirmed ${last.pending} of its pins in time`
     throw new ClusterError(
       'BAD_REQUEST',
       { why: `${why}. Start it again and run \`ipfs-cluster-ctl peers rm\`` },
@@ -131,7 +137,7 @@ export async function leaveOrStay(deps: ClusterDeps, reconciler: Reconciler, opt
   }
 }
 
-interface Look {
+interface Assessment {
   readonly departure: Departure
   readonly isReachable: boolean
   /** Set if the cluster would have no quorum without the peer. */
@@ -139,26 +145,31 @@ interface Look {
   readonly waitingFor: string | undefined
 }
 
-async function look(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): Promise<Look> {
+async function assess(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): Promise<Assessment> {
   using survey = await deps.replicas.survey(options)
   const departure = await assessDeparture(deps, survey, peer, options)
   const report = survey.reports.get(peer)
-  const silence = report?.confirms === false ? `${peer} confirms no replicas: ${report.error}` : undefined
+  const notConfirming = report?.confirms === false ? `${peer} confirms no replicas: ${report.error}` : undefined
   const refusal = removalRefusal(deps.consensus, survey, peer)
-  return { departure, isReachable: report?.isReachable === true, refusal, waitingFor: refusal?.message ?? silence }
+  return {
+    departure,
+    isReachable: report?.isReachable === true,
+    refusal,
+    waitingFor: refusal?.message ?? notConfirming,
+  }
 }
 
-async function* gracefully(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): AsyncIterable<Look> {
+async function* gracefully(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): AsyncIterable<Assessment> {
   const { consensus, adminStates, clock } = deps
   let busyAt = clock.monotonic()
-  for await (const _ of looks(deps, options)) {
+  for await (const _ of polls(deps, options)) {
     if (consensus.peers().includes(peer)) {
-      const seen = await look(deps, peer, options)
+      const seen = await assess(deps, peer, options)
       if (seen.departure.uncovered.count + seen.departure.movable > 0) busyAt = clock.monotonic()
       const lastStep = clock.monotonic() - busyAt >= LAST_STEP_NOTICE_MS ? LAST_STEP : undefined
       yield { ...seen, waitingFor: seen.waitingFor ?? lastStep }
     }
-    // This peer stops when it has left, so it learns of its own removal from the reconciler.
+    // This peer stops once it has left, so it learns of its own removal from the reconciler instead.
     if (peer === deps.self && !consensus.peers().includes(peer)) continue
     // The peerset may have changed in an entry that is not committed yet.
     await catchUp(deps, options)
@@ -167,11 +178,11 @@ async function* gracefully(deps: ClusterDeps, peer: PeerId, options: DepartureOp
   }
 }
 
-/** Waits only until the pins have their new peers, as far as there are any. */
-async function* abruptly(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): AsyncIterable<Look> {
+/** Waits only until the pins have been reallocated where possible, not until the new replicas exist. */
+async function* abruptly(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): AsyncIterable<Assessment> {
   let fewest = { movable: Number.POSITIVE_INFINITY, at: 0 }
-  for await (const _ of looks(deps, options)) {
-    const seen = await look(deps, peer, options)
+  for await (const _ of polls(deps, options)) {
+    const seen = await assess(deps, peer, options)
     const { departure, refusal } = seen
     if (refusal !== undefined) throw refusal
     yield { ...seen, waitingFor: undefined }

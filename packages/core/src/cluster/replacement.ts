@@ -10,14 +10,14 @@ import {
 } from '@cluster/interface'
 import { asOperation } from '../history/operation.ts'
 import type { ClusterDeps } from './deps.ts'
-import { tellUnpin } from './log-lines.ts'
-import { catchUp, moreOf, pinCid, refuse, refuseFollower, storedPin, withFactors } from './pin.ts'
+import { logUnpinned } from './log-lines.ts'
+import { catchUp, pinCid, refuse, refuseFollower, storedPin, strongerOptionsOf, withFactors } from './pin.ts'
 import { statusOfCid } from './status.ts'
 import { unpinRoot } from './unpin.ts'
 
 /**
- * Pins `request`, which replaces the pin of `from`. The old pin gets a mark in its metadata. `unpinReplaced` unpins it
- * when enough peers hold the new one, also after restarts.
+ * Pins `request` as the replacement of `from`. The old pin is marked in its metadata, and `unpinReplaced` unpins it
+ * once enough peers hold the new one, even after a restart.
  */
 export async function replacePin(
   deps: ClusterDeps,
@@ -27,16 +27,19 @@ export async function replacePin(
 ): Promise<Pin> {
   const { state, consensus } = deps
   refuseFollower(deps)
-  // The new pin must not have fewer copies than the old one, so this peer has to know the newest state of that.
+  // The new pin must have at least as many replicas as the old one, so read the old pin's latest version.
   await catchUp(deps, options)
   const old = await storedPin(deps, from, options)
-  // Sharded content cannot be replaced: its root stands for pins of many shards.
+  // Sharded content cannot be replaced: its root represents the pins of many shards.
   if (old.type !== PinType.data) throw refuse('this pin type cannot be updated')
-  const asked = withFactors(deps, request)
+  const requested = withFactors(deps, request)
   const existing = await state.get(request.cid)
-  const more = { ...asked, ...moreOf({ ...old, maxDepth: asked.maxDepth, expireAt: asked.expireAt }, asked) }
-  const least = existing === undefined ? more : { ...more, ...moreOf(existing, more) }
-  // The peers of the old pin come first, since they have most of the new version already.
+  const more = {
+    ...requested,
+    ...strongerOptionsOf({ ...old, maxDepth: requested.maxDepth, expireAt: requested.expireAt }, requested),
+  }
+  const least = existing === undefined ? more : { ...more, ...strongerOptionsOf(existing, more) }
+  // Prefer the old pin's peers, which already have most of the new version's blocks.
   const pin = await pinCid(deps, { ...least, allocations: [], userAllocations: old.allocations }, options)
   if (pin.cid === from) return pin
   await consensus.logPin(
@@ -51,23 +54,23 @@ export async function replacePin(
 }
 
 /**
- * Unpins replaced pins if enough peers hold the new one. Every peer does this. If only the closest one did, pins whose
- * closest peer is a Go peer would stay.
+ * Unpins replaced pins once enough peers hold their replacement. Every peer runs this: if only the closest peer did, a
+ * pin would never be unpinned when that is a Go peer.
  */
 export async function unpinReplaced(deps: ClusterDeps, replaced: readonly Pin[], options: AbortOptions): Promise<void> {
   const { logger } = deps
   const order = oldestFirst(replaced)
-  const mayGo = new Map<CidText, boolean>()
+  const canUnpin = new Map<CidText, boolean>()
   try {
     for (const pin of order.toReversed()) {
       const by = successorOf(pin) ?? ''
-      mayGo.set(pin.cid, mayGo.get(by) || (await isHeld(deps, by, options)))
+      canUnpin.set(pin.cid, canUnpin.get(by) || (await isHeld(deps, by, options)))
     }
-    // The oldest first. If the newer one went first, the older one would look as if its replacement had been given up.
-    for (const pin of order) await settle(deps, pin, mayGo.get(pin.cid) === true, options)
+    // Oldest first: if a newer version were unpinned first, the older one's replacement would look cancelled.
+    for (const pin of order) await settle(deps, pin, canUnpin.get(pin.cid) === true, options)
   } catch (err) {
     options.signal?.throwIfAborted()
-    logger.error('cannot unpin what was replaced', { pins: replaced.length, err })
+    logger.error('cannot unpin replaced pins', { pins: replaced.length, err })
   }
 }
 
@@ -76,21 +79,21 @@ async function isHeld(deps: ClusterDeps, cid: CidText, options: AbortOptions): P
   return pin !== undefined && replicationStatusOf(pin, await statusOfCid(deps, cid, options)).isHeld
 }
 
-/** Unpins a replaced pin if `mayGo`. If the pin that replaces it was unpinned, the old one loses its mark, and stays. */
-async function settle(deps: ClusterDeps, pin: Pin, mayGo: boolean, options: AbortOptions): Promise<void> {
+/** Unpins a replaced pin if `canUnpin`. If its replacement was unpinned, the old pin is unmarked and kept instead. */
+async function settle(deps: ClusterDeps, pin: Pin, canUnpin: boolean, options: AbortOptions): Promise<void> {
   const { state, consensus } = deps
   const { cid } = pin
   const by = successorOf(pin) ?? ''
-  /** The old pin, if it still has its mark. If a user has pinned it again, the mark is gone, and it stays. */
+  /** Returns the old pin if it is still marked. Pinning it again clears the mark, so it is kept. */
   const marked = async (to: AbortOptions): Promise<Pin | undefined> => {
     await catchUp(deps, to)
     const stored = await state.get(cid)
     return stored !== undefined && successorOf(stored) === by ? stored : undefined
   }
-  if (mayGo) {
+  if (canUnpin) {
     const isWanted = async (to: AbortOptions) => (await marked(to)) !== undefined
     await unpinRoot(deps, pin, { ...asOperation(deps, 'replace', options), isWanted })
-    tellUnpin(deps, pin, { why: `replaced by ${by}` })
+    logUnpinned(deps, pin, { why: `replaced by ${by}` })
   } else if ((await state.get(by)) === undefined) {
     await consensus.logPin(async (to) => {
       const stored = await marked(to)
@@ -99,7 +102,7 @@ async function settle(deps: ClusterDeps, pin: Pin, mayGo: boolean, options: Abor
   }
 }
 
-/** Sorts replaced pins so that each comes before the one that replaces it. */
+/** Sorts replaced pins so that each comes before its replacement. */
 function oldestFirst(replaced: readonly Pin[]): readonly Pin[] {
   const pins = new Map(replaced.map((pin) => [pin.cid, pin]))
   const successors = new Set(replaced.map(successorOf))
@@ -112,7 +115,7 @@ function oldestFirst(replaced: readonly Pin[]): readonly Pin[] {
       pin = pins.get(successorOf(pin) ?? '')
     ) {
       seen.add(pin)
-      // Moves it behind everything that it has replaced.
+      // Move the pin to the end, after every pin it replaced.
       order.delete(pin)
       order.add(pin)
     }

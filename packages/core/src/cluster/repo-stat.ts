@@ -1,23 +1,23 @@
 import type { AbortOptions, PeerId, RepoStat } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import type { ClusterDeps } from './deps.ts'
-import { PEER_LIMIT_MS } from './fan-out.ts'
+import { PEER_TIMEOUT_MS } from './fan-out.ts'
 
-const TELL_SPACE = 'tell the size of its IPFS repository, and is left out of the total'
+const REPORT_SIZE = 'report its IPFS repository size for the total'
 
-/** The repositories of all members together. Members that cannot be asked do not count. */
+/** Sums the repository stats of all members, omitting unreachable ones. */
 export async function totalRepoStat(deps: ClusterDeps, options: AbortOptions = {}): Promise<RepoStat> {
   const { self, consensus, remote, ipfs, clock, troubles } = deps
   const statOf = async (peer: PeerId): Promise<RepoStat> => {
     try {
-      const stat = await within(clock, PEER_LIMIT_MS, options, (to) =>
+      const stat = await within(clock, PEER_TIMEOUT_MS, options, (to) =>
         peer === self ? ipfs.repoStat(to) : remote.repoStat(peer, to),
       )
-      troubles.over(peer, TELL_SPACE)
+      troubles.over(peer, REPORT_SIZE)
       return stat
     } catch (err) {
       options.signal?.throwIfAborted()
-      troubles.met(peer, TELL_SPACE, err)
+      troubles.met(peer, REPORT_SIZE, err)
       return { repoSize: 0n, storageMax: 0n }
     }
   }
@@ -31,8 +31,5 @@ export async function totalRepoStat(deps: ClusterDeps, options: AbortOptions = {
   )
 }
 
-/**
- * A repository without a limit has the largest number of 64 bits. The sum must not be larger, since clients cannot read
- * that.
- */
+/** Clamps to uint64. An unlimited repository reports the maximum uint64, and clients cannot parse a larger sum. */
 const atMost64Bits = (bytes: bigint): bigint => (bytes < 2n ** 64n ? bytes : 2n ** 64n - 1n)

@@ -5,10 +5,12 @@ import * as z from 'zod'
 import { defaultHistorySettings as history } from '../history/settings.ts'
 import { type ClusterSettings, defaultClusterSettings as defaults, replicationFault } from './config.ts'
 
-const factor = orDefault(-1).refine((n) => n >= -1, { error: 'is invalid: it is -1 (everywhere) or larger than 0' })
+const factor = orDefault(-1).refine((n) => n >= -1, {
+  error: 'is invalid: it must be -1 (everywhere) or larger than 0',
+})
 
-/** Replaces unusual spaces, and joins accents with their letters, so that two names that look the same are the same. */
-const plainName = (name: string): string =>
+/** Normalizes Unicode spaces and accents, so that names that look the same compare equal. */
+const normalizeName = (name: string): string =>
   name
     .normalize()
     .replace(/\p{Zs}/gu, ' ')
@@ -18,75 +20,75 @@ const plainName = (name: string): string =>
 export const clusterKeys = z.object({
   peername: about(
     z
-      .codec(z.string(), z.string(), { decode: (name) => plainName(name) || hostname(), encode: (name) => name })
+      .codec(z.string(), z.string(), { decode: (name) => normalizeName(name) || hostname(), encode: (name) => name })
       .meta({ unsetByEmpty: true })
       .prefault(''),
-    'Name of this peer, as people see it in lists. Empty: the name of the host.',
+    'Human-readable name of this peer. Empty: the hostname.',
   ),
   leave_on_shutdown: about(
     z.boolean().prefault(defaults.leaveOnShutdown),
-    'Whether this peer leaves the cluster whenever it is stopped, and has to join anew. The last peer never leaves.',
+    'Whether this peer leaves the cluster on shutdown, so that it has to join again. The last peer never leaves.',
   ),
   state_sync_interval: about(
     positiveDuration.prefault(formatGoDuration(defaults.stateSyncIntervalMs)),
-    'How often pins are looked for that have expired, or whose replacement has arrived.',
-    'Longer: they stay for longer. Shorter: the whole pinset is read more often.',
+    'How often to unpin expired pins and pins whose replacement is complete.',
+    'Longer: they stay pinned longer. Shorter: the whole pinset is read more often.',
   ),
   pin_recover_interval: about(
     positiveDuration.prefault(formatGoDuration(defaults.pinRecoverIntervalMs)),
-    'How often this peer compares the pinset with what its IPFS holds, and tries failed pins again.',
-    'Longer: pins that IPFS has lost are made again later. Shorter: IPFS lists all its pins more often.',
+    'How often this peer compares the pinset with what its IPFS holds, and retries failed pins.',
+    'Longer: pins that IPFS has lost are restored later. Shorter: IPFS lists all its pins more often.',
   ),
   replication_factor_min: about(
     factor.prefault(defaults.replicationFactorMin),
-    'Fewest peers that hold a pin, unless the pin has its own value. If there are fewer, it is refused.',
-    '-1, or 0: all peers hold it.',
+    'Default minimum number of replicas. A pin is rejected if fewer peers are available.',
+    '-1 or 0: pin on all peers.',
   ),
   replication_factor_max: about(
     factor.prefault(defaults.replicationFactorMax),
-    'Most peers that hold a pin, unless the pin has its own value. So many get it, if they are there.',
-    'More: it survives more failures, and takes more space. -1, or 0: all peers hold it.',
+    'Default maximum number of replicas. A pin is allocated to this many peers if they are available.',
+    'Higher: pins survive more failures but use more space. -1 or 0: pin on all peers.',
   ),
   monitor_ping_interval: about(
     positiveDuration.prefault(formatGoDuration(defaults.monitorPingIntervalMs)),
-    'How often this peer tells the others that it lives. After twice that time without a word they take it for failed.',
-    'Longer: failures are noticed later. Shorter: more traffic, and a short pause looks like a failure.',
+    'How often this peer sends a ping. Other peers consider it down after two intervals without one.',
+    'Longer: failures are detected later. Shorter: more traffic, and a brief stall looks like a failure.',
   ),
   peer_watch_interval: about(
     positiveDuration.prefault(formatGoDuration(defaults.peerWatchIntervalMs)),
-    "How often this peer asks whether it was removed, after it has heard so from a leader of Go's cluster that then fell silent.",
-    'Longer: it stops later. Shorter: more requests.',
+    'How often this peer checks whether its removal is committed, when a Go leader sent the removal and then stopped contacting it.',
+    'Longer: the removed peer shuts down later. Shorter: more requests.',
   ),
   pin_only_on_trusted_peers: withoutEffect(z.boolean().prefault(false), 'with raft every member is trusted'),
   pin_only_on_untrusted_peers: about(
     z.boolean().prefault(defaults.pinOnlyOnUntrustedPeers),
-    'With `true` new pins are refused, but those for all peers: with raft every member is trusted.',
+    'With raft every member is trusted, so `true` rejects all new pins except those with replication factor -1.',
   ),
   disable_repinning: about(
     z.boolean().prefault(defaults.disableRepinning),
-    'Whether the pins of a failed peer stay with it. They have a copy less until it is back.',
+    'Do not reallocate the pins of a failed peer. They have one replica fewer until it returns.',
   ),
   repin_grace_period: about(
     positiveDuration.meta({ hidden: true }).prefault(formatGoDuration(defaults.repinGraceMs)),
-    'How long a peer may be silent before its pins are given to others.',
-    'Longer: they have a copy less for longer. Shorter than a reboot or an upgrade: content is copied without need.',
+    'How long a peer may be down before its pins are reallocated.',
+    'Longer: pins lack a replica for longer. Shorter than a reboot or an upgrade: content is copied needlessly.',
   ),
   history_retention: about(
     positiveDuration.meta({ hidden: true }).prefault(formatGoDuration(history.retentionMs)),
     'How long this peer keeps unpins and overwrites in its history, so that they can be undone.',
-    'It keeps them at least for `removal_grace_period`.',
+    'They are kept for at least `removal_grace_period`.',
   ),
   history_max_bytes: about(
     z.int().positive().meta({ hidden: true }).prefault(history.maxBytes),
-    'Maximum size of the history. Beyond it the oldest entries are dropped. An entry takes about 200 bytes.',
+    'Maximum size of the history. When it is exceeded, the oldest entries are dropped. An entry takes about 200 bytes.',
   ),
   removal_grace_period: about(
     durationAtLeast(0, 'must not be negative').meta({ hidden: true }).prefault(formatGoDuration(history.gracePeriodMs)),
-    'How long this peer protects the content of a bulk removal from garbage collection. `0s`: not at all.',
+    'How long this peer protects the content of a bulk removal from garbage collection. `0s`: no protection.',
   ),
   follower_mode: about(
     z.boolean().meta({ hidden: true }).prefault(defaults.followerMode),
-    'Whether this peer refuses what would change the cluster. It leaves expired pins and those of failed peers to the others.',
+    'Reject all requests that would change the cluster, and leave pin expiry and reallocation to other peers.',
   ),
 })
 export type ClusterKeys = z.output<typeof clusterKeys>
@@ -102,7 +104,7 @@ export function checkClusterKeys(ctx: z.core.ParsePayload<ClusterKeys>): void {
     refuseKey(ctx, 'replication_factor_min', why)
   }
   if (ctx.value.pin_only_on_trusted_peers && ctx.value.pin_only_on_untrusted_peers)
-    refuseKey(ctx, 'pin_only_on_untrusted_peers', 'excludes pin_only_on_trusted_peers: set one of them')
+    refuseKey(ctx, 'pin_only_on_untrusted_peers', 'conflicts with pin_only_on_trusted_peers: set only one of them')
 }
 
 export const clusterSettingsOf = (keys: ClusterKeys): ClusterSettings => ({

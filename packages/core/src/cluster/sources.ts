@@ -9,12 +9,12 @@ import {
 import { within } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { HOLDINGS, type Holding, type Sources } from '../tracker/holders.ts'
-import { PEER_LIMIT_MS } from './fan-out.ts'
+import { PEER_TIMEOUT_MS } from './fan-out.ts'
 
-/** CIDs that are looked up at the same time. */
-const AT_ONCE = 4
-/** Milliseconds after which a peer that has refused a method is offered it again: it may have been upgraded. */
-const REFUSED_FOR_MS = 600_000
+/** Number of CIDs looked up concurrently. */
+const CONCURRENCY = 4
+/** How long to use a fallback before retrying the method that a peer rejected: it may have been upgraded. */
+const FALLBACK_TTL_MS = 600_000
 
 export interface SourcesDeps {
   self: PeerId
@@ -23,54 +23,55 @@ export interface SourcesDeps {
   clock: Clock
 }
 
-type Ask = (peer: PeerId, cids: readonly CidText[], options: AbortOptions) => Promise<readonly Holding[]>
+type Query = (peer: PeerId, cids: readonly CidText[], options: AbortOptions) => Promise<readonly Holding[]>
 
-/** Asks members what they hold, each with the best call that it has. */
+/** Queries which content other members hold, using the best RPC method that each one supports. */
 export function sourcesOf({ self, members, remote, clock }: SourcesDeps): Sources {
   const isPinned = async (peer: PeerId, cid: CidText, options: AbortOptions) =>
     (await remote.status(peer, cid, options)).status === TrackerStatus.pinned
-  const batched: Ask = async (peer, cids, options) =>
+  const batched: Query = async (peer, cids, options) =>
     [...(await remote.holdings(peer, cids, options))].map((byte) => HOLDINGS[byte] ?? 'none')
-  /** Earlier releases return blocks. */
-  const byBlock: Ask = (peer, cids, options) =>
+  /** Fallback for earlier releases, which can serve blocks. */
+  const byBlock: Query = (peer, cids, options) =>
     lookUp(cids, async (cid) => {
       if ((await remote.blockGet(peer, cid, options)).length === 0) return 'none'
       return (await isPinned(peer, cid, options)) ? 'pin' : 'root'
     })
-  /** A Go peer only knows about the pins that are allocated to it. */
-  const byStatus: Ask = (peer, cids, options) =>
+  /** Fallback for Go peers, which only know about the pins allocated to them. */
+  const byStatus: Query = (peer, cids, options) =>
     lookUp(cids, async (cid) => ((await isPinned(peer, cid, options)) ? 'pin' : 'none'))
-  const fallbacks = new Map<PeerId, { ask: Ask; until: number }>()
+  const fallbacks = new Map<PeerId, { query: Query; until: number }>()
 
-  const askAnyhow: Ask = async (peer, cids, options) => {
+  const queryWithFallback: Query = async (peer, cids, options) => {
     for (const [known, { until }] of fallbacks) if (until <= clock.monotonic()) fallbacks.delete(known)
     const fallback = fallbacks.get(peer)
-    if (fallback !== undefined) return fallback.ask(peer, cids, options)
+    if (fallback !== undefined) return fallback.query(peer, cids, options)
     try {
       return await batched(peer, cids, options)
     } catch (err) {
       if (!isRefusal(err)) throw err
     }
-    for (const ask of [byBlock, byStatus]) {
+    for (const query of [byBlock, byStatus]) {
       try {
-        const holdings = await ask(peer, cids, options)
-        fallbacks.set(peer, { ask, until: clock.monotonic() + REFUSED_FOR_MS })
+        const holdings = await query(peer, cids, options)
+        fallbacks.set(peer, { query, until: clock.monotonic() + FALLBACK_TTL_MS })
         return holdings
       } catch (err) {
         if (!isRefusal(err)) throw err
       }
     }
-    // It does not trust this peer.
+    // The peer rejected every method, so it does not trust this peer.
     return []
   }
   return {
     members: () => members().filter((peer) => peer !== self),
-    holdings: (peer, cids, options) => within(clock, PEER_LIMIT_MS, options, (to) => askAnyhow(peer, cids, to)),
+    holdings: (peer, cids, options) =>
+      within(clock, PEER_TIMEOUT_MS, options, (to) => queryWithFallback(peer, cids, to)),
   }
 }
 
-/** The answer to `PinTracker.Holdings`: for each CID one byte, the position in `HOLDINGS`. */
-export async function answerHoldings(
+/** Builds the reply to `PinTracker.Holdings`: one byte per CID, an index into `HOLDINGS`. */
+export async function encodeHoldings(
   holding: (cid: CidText) => Promise<Holding>,
   cids: readonly CidText[],
 ): Promise<Uint8Array> {
@@ -82,7 +83,7 @@ const isRefusal = (err: unknown): boolean =>
 
 async function lookUp(cids: readonly CidText[], one: (cid: CidText) => Promise<Holding>): Promise<readonly Holding[]> {
   const holdings: Holding[] = []
-  for (let at = 0; at < cids.length; at += AT_ONCE)
-    holdings.push(...(await Promise.all(cids.slice(at, at + AT_ONCE).map(one))))
+  for (let at = 0; at < cids.length; at += CONCURRENCY)
+    holdings.push(...(await Promise.all(cids.slice(at, at + CONCURRENCY).map(one))))
   return holdings
 }

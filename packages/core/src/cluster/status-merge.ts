@@ -13,45 +13,45 @@ export type StatusStream = (peer: PeerId, options: AbortOptions) => AsyncIterabl
 
 export interface MergeOptions extends AbortOptions {
   clock: Clock
-  /** A peer that gives no status for so many milliseconds counts as failed. */
+  /** A peer that sends no status for this long counts as failed. */
   idleMs: number
   globalOf: (infos: readonly PinInfo[]) => GlobalPinInfo
-  /** The status of a CID on a peer that has failed; undefined if there is none. */
+  /** Returns the status to report for a CID on a failed peer, or undefined to report none. */
   failed: (peer: PeerId, cid: CidText, err: unknown) => Promise<PinInfo | undefined>
   onFailure: (peer: PeerId, err: unknown) => void
 }
 
 /**
- * A peer may be so many statuses ahead of the slowest one. More are allowed if all would wait for each other otherwise.
- * Each search for garbage copies the statuses that wait: with 4,096 for each of two peers, it takes 10 ms.
+ * Maximum number of statuses that a peer may be ahead of the slowest one; raised if the streams would deadlock. Every
+ * V8 scavenge copies the buffered statuses, which takes 10 ms with 4,096 for each of two peers.
  */
-const AHEAD = 512
-/** The reader gets so many CIDs at once. Peers have to wait while more than that are ready. */
-const READY = 256
+const AHEAD_MAX = 512
+/** Number of CIDs per output batch. Backpressure applies while more than one batch is waiting. */
+const BATCH_SIZE = 256
 
 /** The statuses of one CID, one for each peer, in the order of the peers. */
-type Words = (PinInfo | undefined)[]
+type Statuses = (PinInfo | undefined)[]
 
 /**
- * Merges the streams of all peers into one object for each CID. A CID is complete when all peers whose streams are
- * still open have named it. Our peers list the pinset in the same order. A peer that is ahead waits, so only little is
- * in memory. A Go peer has another order, which takes more memory.
+ * Merges the status streams of all peers into one object per CID. A CID is complete once every open stream has reported
+ * it. TypeScript peers list the pinset in the same order and a peer that gets ahead is paused, so little is buffered.
+ * Go peers use a different order, which needs more memory.
  */
 export async function* mergeStatuses(
   peers: readonly PeerId[],
-  ask: StatusStream,
+  call: StatusStream,
   options: MergeOptions,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
   const merge = new Merge(peers, options)
   try {
-    for (const place of peers.keys()) void merge.read(place, ask)
+    for (const peerIndex of peers.keys()) void merge.read(peerIndex, call)
     yield* merge.results()
   } finally {
     merge.cancel()
   }
 }
 
-/** Aborts a stream that gives nothing for too long. It has one timer for all statuses, since there may be millions. */
+/** Aborts a stream that is idle for too long. Uses a single timer, since there may be millions of statuses. */
 class IdleWatch {
   readonly #clock: Clock
   readonly #idleMs: number
@@ -94,20 +94,20 @@ class IdleWatch {
 class Merge {
   readonly #peers: readonly PeerId[]
   readonly #options: MergeOptions
-  /** The peers whose streams have not ended, by their places in the list. */
+  /** The indexes of the peers whose streams are still open. */
   #open: readonly number[]
   readonly #failures = new Map<number, unknown>()
-  #partial = new Map<CidText, Words>()
+  #partial = new Map<CidText, Statuses>()
   #completed = 0
-  /** Complete CIDs, in lists for the reader. */
-  readonly #ready: Words[][] = []
-  /** For each peer, the number of CIDs that it has named and that are not complete yet. */
+  /** Batches of complete CIDs, waiting for the consumer. */
+  readonly #ready: Statuses[][] = []
+  /** For each peer, the number of CIDs it has reported that are not complete yet. */
   readonly #ahead: number[]
   readonly #control = new AbortController()
   readonly #readers = new Set<() => void>()
   #wakeResults = () => {}
   #waiting = 0
-  #allowance = AHEAD
+  #allowance = AHEAD_MAX
 
   constructor(peers: readonly PeerId[], options: MergeOptions) {
     this.#peers = peers
@@ -121,32 +121,32 @@ class Merge {
     this.#wakeReaders()
   }
 
-  async read(place: number, ask: StatusStream): Promise<void> {
-    const peer = this.#peers[place] ?? ''
+  async read(peerIndex: number, call: StatusStream): Promise<void> {
+    const peer = this.#peers[peerIndex] ?? ''
     const { signal, clock, idleMs } = this.#options
     const watch = new IdleWatch(clock, idleMs)
     const signals = [this.#control.signal, watch.signal, ...(signal === undefined ? [] : [signal])]
     const ended = () => this.#control.signal.aborted || signal?.aborted === true
     try {
-      for await (const infos of ask(peer, { signal: AbortSignal.any(signals) })) {
+      for await (const infos of call(peer, { signal: AbortSignal.any(signals) })) {
         watch.pause()
-        for (const info of infos) this.#add(place, info.peer === peer ? info : { ...info, peer })
+        for (const info of infos) this.#add(peerIndex, info.peer === peer ? info : { ...info, peer })
         this.#wakeResults()
-        // Other peers may have waited for these statuses.
+        // These statuses may have unblocked paused streams.
         if (this.#waiting > 0) this.#wakeReaders()
-        while (this.#mustWait(place)) await this.#wait()
+        while (this.#mustWait(peerIndex)) await this.#wait()
         if (ended()) return
         watch.resume()
       }
     } catch (err) {
       if (ended()) return
       if (!isClusterError(err, 'RPC_NOT_AUTHORIZED')) {
-        this.#failures.set(place, err)
+        this.#failures.set(peerIndex, err)
         this.#options.onFailure(peer, err)
       }
     } finally {
       watch.stop()
-      this.#close(place)
+      this.#close(peerIndex)
     }
   }
 
@@ -159,8 +159,8 @@ class Merge {
         signal?.throwIfAborted()
         const ready = this.#ready.shift()
         if (ready !== undefined) {
-          if (this.#failures.size > 0) for (const words of ready) await this.#addFailed(words)
-          yield ready.map((words) => globalOf(words.filter((info) => info !== undefined)))
+          if (this.#failures.size > 0) for (const statuses of ready) await this.#addFailed(statuses)
+          yield ready.map((statuses) => globalOf(statuses.filter((info) => info !== undefined)))
           this.#wakeReaders()
         } else if (this.#open.length === 0) {
           return
@@ -175,54 +175,55 @@ class Merge {
     }
   }
 
-  async #addFailed(words: Words): Promise<void> {
-    const cid = words.find((info) => info !== undefined)?.cid ?? ''
-    for (const [place, err] of this.#failures)
-      words[place] ??= await this.#options.failed(this.#peers[place] ?? '', cid, err)
+  async #addFailed(statuses: Statuses): Promise<void> {
+    const cid = statuses.find((info) => info !== undefined)?.cid ?? ''
+    for (const [peerIndex, err] of this.#failures)
+      statuses[peerIndex] ??= await this.#options.failed(this.#peers[peerIndex] ?? '', cid, err)
   }
 
-  #add(place: number, info: PinInfo): void {
-    let words = this.#partial.get(info.cid)
-    if (words === undefined) {
-      words = this.#peers.map(() => undefined)
-      this.#partial.set(info.cid, words)
+  #add(peerIndex: number, info: PinInfo): void {
+    let statuses = this.#partial.get(info.cid)
+    if (statuses === undefined) {
+      statuses = this.#peers.map(() => undefined)
+      this.#partial.set(info.cid, statuses)
     }
-    if (words[place] === undefined) this.#count(place, 1)
-    words[place] = info
-    if (this.#isComplete(words)) this.#complete(info.cid, words)
+    if (statuses[peerIndex] === undefined) this.#count(peerIndex, 1)
+    statuses[peerIndex] = info
+    if (this.#isComplete(statuses)) this.#complete(info.cid, statuses)
   }
 
-  #isComplete(words: Words): boolean {
-    for (const place of this.#open) if (words[place] === undefined) return false
+  #isComplete(statuses: Statuses): boolean {
+    for (const peerIndex of this.#open) if (statuses[peerIndex] === undefined) return false
     return true
   }
 
-  #complete(cid: CidText, words: Words): void {
+  #complete(cid: CidText, statuses: Statuses): void {
     this.#partial.delete(cid)
-    // A Map that V8 counts as old leaves its garbage among the old objects: 150 MB for a million CIDs. A copy is young.
-    if (++this.#completed % AHEAD === 0 && this.#partial.size <= 2 * AHEAD) this.#partial = new Map(this.#partial)
-    for (const place of words.keys()) if (words[place] !== undefined) this.#count(place, -1)
+    // A Map in V8's old generation leaves its garbage there: 150 MB for a million CIDs. A copy stays in the young one.
+    if (++this.#completed % AHEAD_MAX === 0 && this.#partial.size <= 2 * AHEAD_MAX)
+      this.#partial = new Map(this.#partial)
+    for (const peerIndex of statuses.keys()) if (statuses[peerIndex] !== undefined) this.#count(peerIndex, -1)
     const last = this.#ready.at(-1)
-    if (last === undefined || last.length === READY) this.#ready.push([words])
-    else last.push(words)
+    if (last === undefined || last.length === BATCH_SIZE) this.#ready.push([statuses])
+    else last.push(statuses)
   }
 
-  #close(place: number): void {
-    this.#open = this.#open.filter((other) => other !== place)
-    for (const [cid, words] of this.#partial) if (this.#isComplete(words)) this.#complete(cid, words)
+  #close(peerIndex: number): void {
+    this.#open = this.#open.filter((other) => other !== peerIndex)
+    for (const [cid, statuses] of this.#partial) if (this.#isComplete(statuses)) this.#complete(cid, statuses)
     this.#wakeResults()
     this.#wakeReaders()
   }
 
-  #count(place: number, by: number): void {
-    this.#ahead[place] = (this.#ahead[place] ?? 0) + by
+  #count(peerIndex: number, by: number): void {
+    this.#ahead[peerIndex] = (this.#ahead[peerIndex] ?? 0) + by
   }
 
-  #mustWait(place: number): boolean {
+  #mustWait(peerIndex: number): boolean {
     if (this.#control.signal.aborted) return false
     if (this.#ready.length > 1) return true
-    if ((this.#ahead[place] ?? 0) < this.#allowance) return false
-    // All peers wait for each other, since their orders differ. Only more statuses can complete a CID.
+    if ((this.#ahead[peerIndex] ?? 0) < this.#allowance) return false
+    // If every other stream is already paused, their orders differ: raise the limit to avoid a deadlock.
     if (this.#waiting + 1 < this.#open.length) return true
     this.#allowance *= 2
     this.#wakeReaders()

@@ -20,57 +20,57 @@ import { decodePing } from './identity.ts'
 import { mergeStatuses, type StatusStream } from './status-merge.ts'
 import { now } from './time.ts'
 
-/** Milliseconds to wait for the next status of a peer. It may have to read a large pinset until it finds one. */
+/** Idle timeout for a peer's status stream. The peer may scan a large pinset before it finds a match. */
 const STATUS_IDLE_MS = 30_000
-/** The same for a recover. It only tells pins that it has queued again, which may be few of many. */
+/** Idle timeout for a recover stream, which reports only requeued pins and may find few in a large pinset. */
 const RECOVER_IDLE_MS = 600_000
 
 export type LocalOption = { local?: boolean } & AbortOptions
 
-/** Which peers are asked about a CID. The status of the others follows from the pinset. */
-type Asked = (pin: Pin | undefined, members: readonly PeerId[]) => readonly PeerId[]
+/** Selects the peers to query about a CID. The status on all other peers is derived from the pinset. */
+type SelectPeers = (pin: Pin | undefined, members: readonly PeerId[]) => readonly PeerId[]
 
-interface Question extends AbortOptions {
-  asked: Asked
-  ask: (peer: PeerId, options: AbortOptions) => Promise<PinInfo>
+interface Query extends AbortOptions {
+  select: SelectPeers
+  call: (peer: PeerId, options: AbortOptions) => Promise<PinInfo>
 }
 
-const allocatedTo: Asked = (pin, members) => {
+const allocatedTo: SelectPeers = (pin, members) => {
   if (pin === undefined) return []
   return isEverywhere(pin) ? members : pin.allocations
 }
 
-/** The status of one CID on all peers (docs/go/cluster.md#status). Peers that it is not allocated to are not asked. */
+/** Returns the status of a CID on all peers (docs/go/cluster.md#status). Only its allocated peers are queried. */
 export async function statusOfCid(deps: ClusterDeps, cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
   if (options.local) return globalOf([await deps.tracker.status(cid, options)])
-  return gather(deps, cid, { ...options, asked: allocatedTo, ask: askStatus(deps, cid) })
+  return gather(deps, cid, { ...options, select: allocatedTo, call: requestStatus(deps, cid) })
 }
 
-/** The same, but all peers are asked: a peer without an allocation may still have the pin, and be about to drop it. */
+/** Like `statusOfCid`, but queries all peers: one without an allocation may still hold the pin until it drops it. */
 export function statusOnAll(deps: ClusterDeps, cid: CidText, options: AbortOptions = {}): Promise<GlobalPinInfo> {
-  const asked: Asked = (pin, members) => [...new Set([...members, ...allocatedTo(pin, members)])]
-  return gather(deps, cid, { ...options, asked, ask: askStatus(deps, cid) })
+  const select: SelectPeers = (pin, members) => [...new Set([...members, ...allocatedTo(pin, members)])]
+  return gather(deps, cid, { ...options, select, call: requestStatus(deps, cid) })
 }
 
-const askStatus =
-  ({ tracker, remote, self }: ClusterDeps, cid: CidText): Question['ask'] =>
+const requestStatus =
+  ({ tracker, remote, self }: ClusterDeps, cid: CidText): Query['call'] =>
   (peer, to) =>
     peer === self ? tracker.status(cid, to) : remote.status(peer, cid, to)
 
-/** Lets peers try again what has failed or is missing. Returns the statuses after that. */
+/** Makes peers retry a failed or missing pin, and returns the resulting statuses. */
 export async function recoverCid(deps: ClusterDeps, cid: CidText, options: LocalOption = {}): Promise<GlobalPinInfo> {
   const { tracker, remote, self } = deps
   if (options.local) return globalOf([await recoverLocal(deps, cid, options)])
-  // If the CID is not in the pinset, an unpin may have failed. Only the peers know that, so all are asked.
-  const asked: Asked = (pin, members) => (pin === undefined ? members : allocatedTo(pin, members))
-  const ask = (peer: PeerId, to: AbortOptions) =>
+  // If the CID is not in the pinset, an unpin may have failed on any peer, so query all of them.
+  const select: SelectPeers = (pin, members) => (pin === undefined ? members : allocatedTo(pin, members))
+  const call = (peer: PeerId, to: AbortOptions) =>
     peer === self ? tracker.recover(cid, to) : remote.recover(peer, cid, to)
-  return gather(deps, cid, { ...options, asked, ask })
+  return gather(deps, cid, { ...options, select, call })
 }
 
 /**
- * The same on this peer alone. With a meta pin its parts are recovered. A CID that is not in the pinset is an error, as
- * in Go, unless this peer still has to unpin it.
+ * Recovers a CID on this peer only, including the parts of a meta pin. As in Go, a CID that is not in the pinset is an
+ * error, unless this peer still has to unpin it.
  */
 export async function recoverLocal(deps: ClusterDeps, cid: CidText, options: AbortOptions = {}): Promise<PinInfo> {
   const { state, tracker } = deps
@@ -82,17 +82,17 @@ export async function recoverLocal(deps: ClusterDeps, cid: CidText, options: Abo
   return info
 }
 
-async function gather(deps: ClusterDeps, cid: CidText, { asked, ask, ...options }: Question): Promise<GlobalPinInfo> {
+async function gather(deps: ClusterDeps, cid: CidText, { select, call, ...options }: Query): Promise<GlobalPinInfo> {
   const { state, consensus, self, settings, clock } = deps
   const pin = await state.get(cid)
   const members = settings.followerMode ? [self] : consensus.peers()
-  const peers = settings.followerMode ? members : asked(pin, members)
+  const peers = settings.followerMode ? members : select(pin, members)
   const infos = members
     .filter((peer) => !peers.includes(peer))
     .map((peer) => statusFor(deps, peer, cid, pin, { status: statusElsewhere(pin) }))
-  for await (const answer of askAll(peers, ask, { clock, ...options })) {
-    if ('value' in answer) infos.push(answer.value)
-    else infos.push(unreachable(deps, answer.peer, cid, pin, answer.error))
+  for await (const reply of askAll(peers, call, { clock, ...options })) {
+    if ('value' in reply) infos.push(reply.value)
+    else infos.push(unreachable(deps, reply.peer, cid, pin, reply.error))
   }
   if (pin === undefined) return { ...globalOf(infos), cid, created: now(clock) }
   return { ...globalOf(infos), cid, name: pin.name }
@@ -104,7 +104,7 @@ const statusElsewhere = (pin: Pin | undefined): TrackerStatus => {
   return pin.type === PinType.meta ? TrackerStatus.sharded : TrackerStatus.remote
 }
 
-/** The statuses of all pins on all peers. A peer that does not answer has `cluster_error` for its own pins. */
+/** Streams the statuses of all pins on all peers. An unreachable peer shows `cluster_error` for its allocated pins. */
 export function statusAll(
   deps: ClusterDeps,
   filter: StatusFilter,
@@ -116,7 +116,7 @@ export function statusAll(
   )
 }
 
-/** Lets all peers try again what has failed or is missing. Gives only the pins that were queued again. */
+/** Makes all peers retry their failed or missing pins. Yields only the pins that were requeued. */
 export async function* recoverAll(
   deps: ClusterDeps,
   options: LocalOption = {},
@@ -130,15 +130,15 @@ export async function* recoverAll(
 async function* gatherAll(
   deps: ClusterDeps,
   options: LocalOption & { filter: StatusFilter; idleMs: number },
-  ask: StatusStream,
+  call: StatusStream,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
   const { self, consensus, settings, state, clock, troubles } = deps
   const { filter } = options
   if (options.local || settings.followerMode) {
-    for await (const infos of ask(self, options)) yield infos.map((info) => globalOf([info]))
+    for await (const infos of call(self, options)) yield infos.map((info) => globalOf([info]))
     return
   }
-  yield* mergeStatuses(consensus.peers(), ask, {
+  yield* mergeStatuses(consensus.peers(), call, {
     ...options,
     clock,
     globalOf,
@@ -150,14 +150,14 @@ async function* gatherAll(
       }
       return unreachable(deps, peer, cid, pin, err)
     },
-    onFailure: (peer, err) => troubles.met(peer, 'tell its statuses', err),
+    onFailure: (peer, err) => troubles.met(peer, 'report its statuses', err),
   })
 }
 
 const unreachable = (deps: ClusterDeps, peer: PeerId, cid: CidText, pin: Pin | undefined, err: unknown): PinInfo =>
   statusFor(deps, peer, cid, pin, { status: TrackerStatus.clusterError, error: errorText(err) })
 
-/** A status that this peer tells for another one. Names and addresses are from its last ping. */
+/** Builds a status on behalf of another peer. Its name and addresses come from its last ping. */
 function statusFor(
   { monitor, clock }: ClusterDeps,
   peer: PeerId,
@@ -185,7 +185,7 @@ function statusFor(
   }
 }
 
-/** Puts the statuses of one CID together. Name, allocations and so on are from the last peer that has answered. */
+/** Combines the per-peer statuses of a CID. The name, allocations and so on come from the last peer that replied. */
 export function globalOf(infos: readonly PinInfo[]): GlobalPinInfo {
   const header = infos.findLast(({ status }) => status !== TrackerStatus.clusterError) ?? infos[0]
   return {

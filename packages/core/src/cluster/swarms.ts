@@ -11,18 +11,18 @@ export interface SwarmLinksDeps {
   members: () => readonly PeerId[]
   /** The addresses of the cluster peers. */
   addresses: Pick<PeerAddresses, 'addressesOf'>
-  /** Milliseconds between two checks of the connections; 0 means never. */
+  /** Interval between connection checks. 0 disables them. */
   intervalMs: number
-  /** Called when IPFS can ask another member for content. */
+  /** Called when IPFS has connected to another member's node and can fetch content from it. */
   onConnected: () => void
   clock: Clock
   logger: Logger
 }
 
 /**
- * Connects the IPFS node of this peer with those of the other members, whose addresses are in their pings. So content
- * is found on the peers that have pinned it, without a search in the network of IPFS. A node that is new or has moved
- * is connected at once.
+ * Connects this peer's IPFS node to those of the other members, using the addresses in their pings. Content is then
+ * found on the peers that pin it, without a provider lookup in the IPFS network. A node that is new or has changed its
+ * address is connected immediately.
  */
 export class SwarmLinks implements Startable {
   readonly #deps: SwarmLinksDeps
@@ -42,7 +42,7 @@ export class SwarmLinks implements Startable {
 
   async start(): Promise<void> {
     if (this.#deps.intervalMs === 0) return
-    this.#unsubscribe = this.#deps.monitor.onMetric((metric) => this.#heard(metric))
+    this.#unsubscribe = this.#deps.monitor.onMetric((metric) => this.#onPing(metric))
     await this.#loop.start()
   }
 
@@ -51,15 +51,12 @@ export class SwarmLinks implements Startable {
     await this.#loop.stop()
   }
 
-  /**
-   * To be called when the IPFS node of this peer was restarted. Then it has no connections, and needs the others to get
-   * content.
-   */
+  /** Call this after the local IPFS node restarts: it has lost its connections and needs them to fetch content. */
   connectNow(): void {
     if (this.#deps.intervalMs > 0) this.#loop.trigger()
   }
 
-  #heard({ name, peer, value }: Metric): void {
+  #onPing({ name, peer, value }: Metric): void {
     if (name !== 'ping' || peer === this.#deps.self || this.#seen.get(peer) === value) return
     this.#seen.set(peer, value)
     this.#loop.trigger()
@@ -76,9 +73,11 @@ export class SwarmLinks implements Startable {
     const found = pings.flatMap(({ peer, value }) => {
       const { ipfsId, ipfsAddresses } = decodePing(value)
       if (ipfsId === undefined || connected.has(ipfsId)) return []
-      const told = ipfsAddresses.map((address) => (address.includes('/p2p/') ? address : `${address}/p2p/${ipfsId}`))
-      // The IPFS node is on the machine of its cluster peer. So the addresses of that peer help to reach it.
-      return [...withoutLoopback(told), ...withPortMapping(told, addresses.addressesOf(peer))]
+      const announced = ipfsAddresses.map((address) =>
+        address.includes('/p2p/') ? address : `${address}/p2p/${ipfsId}`,
+      )
+      // An IPFS node runs on the same host as its cluster peer, so the peer's addresses help to reach it.
+      return [...withoutLoopback(announced), ...withPortMapping(announced, addresses.addressesOf(peer))]
     })
     if (found.length === 0) return
     await ipfs.connectSwarms(found, { signal, isLasting: true })

@@ -7,7 +7,7 @@ import { type IntervalKey, LIVE_SETTINGS, type LiveSettings } from './config.ts'
 import type { ClusterDeps } from './deps.ts'
 import { unpinExpired } from './expiry.ts'
 import { decodePing } from './identity.ts'
-import { tasksLeft } from './liveness.ts'
+import { skippedTasksOf } from './liveness.ts'
 import { Loop } from './loop.ts'
 import { MetricsPush } from './metrics-push.ts'
 
@@ -28,7 +28,7 @@ export class Tasks implements Startable {
     this.push = new MetricsPush({
       ...deps,
       pingIntervalMs: settings.monitorPingIntervalMs,
-      leavesToOthers: () => tasksLeft(settings),
+      leavesToOthers: () => skippedTasksOf(settings),
       isInSync: () => replicas.reporter.isInSync,
     })
     this.reconciler = new Reconciler(deps)
@@ -68,14 +68,14 @@ export class Tasks implements Startable {
     await Promise.all(this.#all.map((task) => task.stop()))
   }
 
-  /** A task whose interval has changed runs now. */
+  /** Applies new settings. A task whose interval changed runs immediately. */
   configure(next: LiveSettings): void {
     const { settings } = this.#deps
     const due = this.#timed.filter(({ key }) => next[key] !== settings[key])
     for (const key of LIVE_SETTINGS) Object.assign(settings, { [key]: next[key] })
     if (!this.#isRunning) return
     for (const { task } of due) task.trigger()
-    // The others may have to know that this peer repins, or where it belongs.
+    // Publish right away: other peers may need to know that this peer now repins, or that its tags changed.
     this.push.now()
     this.health.soon()
   }
@@ -86,13 +86,13 @@ export class Tasks implements Startable {
     monitor.onMetric(({ name, peer, value }) => {
       if (name !== 'ping' || peer === self || !consensus.peers().includes(peer)) return
       const ping = decodePing(value)
-      adminStates.hear(ping.upkeep)
+      adminStates.merge(ping.upkeep)
       const report = replicas.reports.get(peer)
-      const isNews = report?.kind === 'current' && report.isInSync !== (ping.isInSync === true)
-      if (report === undefined || isNews) this.health.soon()
+      const hasChanged = report?.kind === 'current' && report.isInSync !== (ping.isInSync === true)
+      if (report === undefined || hasChanged) this.health.soon()
     })
-    adminStates.onNews(() => {
-      // The others hear of it at once, and of the metrics of a peer that is not drained any more.
+    adminStates.onChange(() => {
+      // Publish the record immediately, along with the metrics of a peer that is no longer drained.
       this.push.again()
       if (this.#isRunning) this.reconciler.wake({ isUrgent: true })
       this.health.soon()
@@ -106,6 +106,6 @@ export class Tasks implements Startable {
 
 async function drain(items: AsyncIterable<unknown>): Promise<void> {
   for await (const _ of items) {
-    // The tracker logs what it has queued again.
+    // Nothing to do: the tracker logs the pins that it requeues.
   }
 }

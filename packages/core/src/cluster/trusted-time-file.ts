@@ -10,7 +10,7 @@ const content = z.object({
   doubt: z.object({ aheadMs: z.number(), leftMs: z.number().nonnegative() }).optional(),
 })
 
-/** Stores the last trusted time in `clock.json` in the raft folder. */
+/** Stores the last trusted time in `clock.json` in the raft directory. */
 export function trustedTimeFile(folder: string): TrustedTimeStore {
   const file = join(folder, 'clock.json')
   return {

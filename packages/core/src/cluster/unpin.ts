@@ -12,30 +12,30 @@ import { within } from '@cluster/runtime'
 import { asOperation } from '../history/operation.ts'
 import { isIpfsAway } from '../ipfs-away.ts'
 import { isPart, type Needs, needsOf, versionOf, withNeeds } from '../part-needs.ts'
-import { mayBeTopOnly, partsOf, pinWhole, READ_MS } from './cluster-dag.ts'
+import { DAG_READ_TIMEOUT_MS, mayBeTopOnly, partsOf, pinAllNodes } from './cluster-dag.ts'
 import type { ClusterDeps } from './deps.ts'
-import { tellUnpin } from './log-lines.ts'
+import { logUnpinned } from './log-lines.ts'
 import { changePart, hasKilledAdd, liveAddsOf, type PartChange } from './part-changes.ts'
 import { catchUp, refuseFollower, storedPin } from './pin.ts'
 
-/** Milliseconds for reading a cluster DAG. After that it counts as lost. */
-const SEARCH_MS = 60_000
+/** Timeout for reading a cluster DAG, after which it is considered lost. */
+const DAG_TIMEOUT_MS = 60_000
 
-/** Unpins a CID, and gives the pin that it had. For a meta pin, its shards and its cluster DAG are unpinned, too. */
+/** Unpins a CID and returns its former pin. For a meta pin, the shards and the cluster DAG are unpinned too. */
 export async function unpinCid(deps: ClusterDeps, cid: CidText, options: ChangeOptions = {}): Promise<Pin> {
   refuseFollower(deps)
   const pin = await storedPin(deps, cid, options)
   await unpinRoot(deps, pin, asOperation(deps, 'unpin', options))
-  tellUnpin(deps, pin, options)
+  logUnpinned(deps, pin, options)
   return pin
 }
 
 export interface UnpinOptions extends WriteOptions {
-  /** Called before each write. If it gives false, nothing is written. */
+  /** Called before each write. Returning false skips the write. */
   readonly isWanted?: (options: AbortOptions) => Promise<boolean>
 }
 
-/** Unpins the parts first. If this is interrupted, the root is still there, and only the root leads to the parts. */
+/** Unpins the parts before the root: they can only be found through the root, so it must survive an interruption. */
 export async function unpinRoot(deps: ClusterDeps, pin: Pin, options: UnpinOptions): Promise<void> {
   if (isPart(pin)) {
     const what = pin.type === PinType.shard ? 'a shard' : 'a Cluster DAG'
@@ -45,7 +45,7 @@ export async function unpinRoot(deps: ClusterDeps, pin: Pin, options: UnpinOptio
   }
   if (pin.type === PinType.meta) await unpinParts(deps, pin, options)
   const { isWanted } = options
-  // The request of a user is done in any case, even if others have written the pin meanwhile.
+  // A user's unpin is unconditional: it applies even if the pin was rewritten in the meantime.
   const write = isWanted === undefined ? pin : async (to: AbortOptions) => ((await isWanted(to)) ? pin : undefined)
   await deps.consensus.logUnpin(write, options)
 }
@@ -59,16 +59,16 @@ export async function unpinPath(deps: ClusterDeps, path: string, options: Change
 /** Unpins the parts of a meta pin, except parts that other roots or running adds need. */
 export async function unpinParts(deps: ClusterDeps, meta: Pin, options: UnpinOptions): Promise<void> {
   const dag = meta.reference === undefined ? undefined : await deps.state.get(meta.reference)
-  // If this is interrupted, the whole cluster DAG is needed to find the other shards.
-  if (dag !== undefined && mayBeTopOnly(dag)) await pinWhole(deps, [dag], options)
-  const own = await ownDeps(deps, meta, options)
+  // Pin the whole cluster DAG first: after an interruption it is needed to find the remaining shards.
+  if (dag !== undefined && mayBeTopOnly(dag)) await pinAllNodes(deps, [dag], options)
+  const own = await ownParts(deps, meta, options)
   if (own.isLost) await settleParts(deps, [own.reference], { ...options, rootsNeed: async () => new Set() })
   else await settleParts(deps, own.cids, { ...options, rootsNeed: () => partsOfRoots(deps, options, meta) })
 }
 
 /**
- * Cleans up after adds whose peer was killed. Their parts are unpinned, unless a root needs them: the add may have
- * pinned its root before.
+ * Cleans up after adds whose peer was killed. Their parts are unpinned unless a root needs them, since the add may
+ * already have pinned its root.
  */
 export async function endKilledAdds(deps: ClusterDeps, pins: readonly Pin[], options: AbortOptions): Promise<void> {
   const cids = pins.filter((pin) => hasKilledAdd(deps, pin)).map(({ cid }) => cid)
@@ -87,8 +87,7 @@ interface SettleOptions extends UnpinOptions {
 }
 
 /**
- * Unpins the parts that no root and no running add needs. If a part has changed since the roots were read, it is looked
- * at again.
+ * Unpins the parts that no root or running add needs. A part that changed after the roots were read is checked again.
  */
 async function settleParts(deps: ClusterDeps, cids: readonly CidText[], options: SettleOptions): Promise<void> {
   const { isWanted = always, rootsNeed } = options
@@ -100,7 +99,7 @@ async function settleParts(deps: ClusterDeps, cids: readonly CidText[], options:
       const part = await deps.state.get(cid)
       if (part !== undefined) seen.set(cid, part)
     }
-    // This must come before the roots are read. If an add is killed later, it may have pinned its root meanwhile.
+    // Read the live adds before the roots: an add that is killed in between may already have pinned its root.
     const adds = new Map([...seen].map(([cid, part]) => [cid, liveAddsOf(deps, part)]))
     const rooted = await rootsNeed()
     const changed: CidText[] = []
@@ -120,27 +119,27 @@ async function settleParts(deps: ClusterDeps, cids: readonly CidText[], options:
   }
 }
 
-/** Changes with each write of the part. The time is included because Go peers write no versions. */
+/** A value that changes with each write of the part. It includes the timestamp because Go peers write no versions. */
 const stateOf = (part: Pin): string => `${versionOf(part)} ${part.timestamp}`
 const areSame = (a: Needs, b: Needs): boolean => a.isRooted === b.isRooted && a.adds.length === b.adds.length
 
-type OwnDeps = { isLost: false; cids: readonly CidText[] } | { isLost: true; reference: CidText }
+type OwnParts = { isLost: false; cids: readonly CidText[] } | { isLost: true; reference: CidText }
 
 /**
- * Finds the parts of a meta pin. If the cluster DAG is lost, this says so: then the root can still be unpinned, but its
- * shards cannot be found.
+ * Finds the parts of a meta pin, or reports that its cluster DAG is lost. In that case the root can still be unpinned,
+ * but its shards cannot be found.
  */
-async function ownDeps(deps: ClusterDeps, meta: Pin, options: AbortOptions): Promise<OwnDeps> {
+async function ownParts(deps: ClusterDeps, meta: Pin, options: AbortOptions): Promise<OwnParts> {
   const { ipfs, clock, logger } = deps
   const { cid, reference } = meta
   try {
-    return { isLost: false, cids: await within(clock, SEARCH_MS, options, (to) => partsOf(deps, meta, to)) }
+    return { isLost: false, cids: await within(clock, DAG_TIMEOUT_MS, options, (to) => partsOf(deps, meta, to)) }
   } catch (err) {
     options.signal?.throwIfAborted()
-    // If IPFS does not answer, it may still have the cluster DAG.
-    const { error } = await within(clock, READ_MS, options, (to) => ipfs.id(to))
+    // If IPFS is unreachable, the cluster DAG is not necessarily lost.
+    const { error } = await within(clock, DAG_READ_TIMEOUT_MS, options, (to) => ipfs.id(to))
     if (error !== '' || reference === undefined) throw err
-    logger.error('the Cluster DAG of what is unpinned is lost: its shards stay pinned, until it is added again', {
+    logger.error('the Cluster DAG of the unpinned content is lost: its shards stay pinned until it is added again', {
       cid,
       err,
     })
@@ -149,8 +148,8 @@ async function ownDeps(deps: ClusterDeps, meta: Pin, options: AbortOptions): Pro
 }
 
 /**
- * All parts that the roots need, except those of `except`. Different versions of the same data can share shards. If the
- * cluster DAG of a root cannot be read, this throws, since that root could need any part.
+ * Returns all parts needed by roots other than `except`, since versions of the same data can share shards. Throws if a
+ * root's cluster DAG cannot be read, because that root could need any part.
  */
 async function partsOfRoots(deps: ClusterDeps, options: AbortOptions, except?: Pin): Promise<ReadonlySet<CidText>> {
   const found = new Set<CidText>()
@@ -158,7 +157,7 @@ async function partsOfRoots(deps: ClusterDeps, options: AbortOptions, except?: P
   for await (const chunk of deps.state.list(options)) {
     for (const pin of chunk) {
       if (pin.type !== PinType.meta || (pin.cid === except?.cid && pin.reference === except.reference)) continue
-      const read = within(deps.clock, READ_MS, options, (to) => partsOf(deps, pin, to))
+      const read = within(deps.clock, DAG_READ_TIMEOUT_MS, options, (to) => partsOf(deps, pin, to))
       const cids = await read.catch((err: unknown) => {
         options.signal?.throwIfAborted()
         if (isIpfsAway(err)) throw err

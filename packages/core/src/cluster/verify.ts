@@ -19,18 +19,18 @@ import type { ClusterDeps } from './deps.ts'
 import { askAll } from './fan-out.ts'
 import { decodePing } from './identity.ts'
 
-/** Unless all blocks are asked for, some blocks of so many random pins are read. */
+/** Number of random pins whose blocks are sampled, unless a full check is requested. */
 const SAMPLES = 1_000
-/** Pins that are read back at the same time. */
-const PARALLEL = 8
-/** So many faults are named; the others are counted. */
+/** Number of pins read back concurrently. */
+const CONCURRENCY = 8
+/** Maximum number of faults listed; the rest are only counted. */
 const FAULTS_MAX = 1_000
-/** How many of the pins that could not be checked are named. */
+/** Maximum number of unchecked pins listed. */
 const NOT_CHECKED_EXAMPLES = 10
-/** Time for one peer. To read all of its blocks can take days. */
-const LIMIT_MS = 7 * 24 * 60 * 60 * 1_000
+/** Per-peer timeout. Reading all of a peer's blocks can take days. */
+const TIMEOUT_MS = 7 * 24 * 60 * 60 * 1_000
 
-/** Lets all peers check their pins at the same time. Gives one result for each, in the order of their answers. */
+/** Makes all peers verify their pins concurrently. Yields one result per peer, as the replies arrive. */
 export async function* verifyAll(
   deps: ClusterDeps,
   { local = false, signal, ...wanted }: VerifyOptions & AbortOptions = {},
@@ -38,27 +38,27 @@ export async function* verifyAll(
   const { self, consensus, remote, monitor, clock, state } = deps
   const { cid } = wanted
   if (cid !== undefined && (await state.get(cid)) === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
-  const unanswered = (peer: PeerId, err: unknown): PinsetCheck => {
+  const failedCheck = (peer: PeerId, err: unknown): PinsetCheck => {
     const isGo = isClusterError(err, 'RPC_NOT_AUTHORIZED')
     const { peerName } = decodePing(monitor.latestOf('ping', peer)?.value)
-    return { ...nothingYet(peer, peerName), error: isGo ? 'a Go peer cannot do this' : errorText(err) }
+    return { ...emptyCheck(peer, peerName), error: isGo ? 'Go peers do not support verification' : errorText(err) }
   }
-  const ask = async (peer: PeerId, to: AbortOptions): Promise<PinsetCheck> => {
+  const call = async (peer: PeerId, to: AbortOptions): Promise<PinsetCheck> => {
     try {
       return await (peer === self ? verifyHere(deps, wanted, to) : remote.verifyLocal(peer, wanted, to))
     } catch (err) {
       to.signal?.throwIfAborted()
-      return unanswered(peer, err)
+      return failedCheck(peer, err)
     }
   }
-  const options = { clock, limitMs: LIMIT_MS, ...(signal && { signal }) }
-  for await (const answer of askAll(local ? [self] : consensus.peers(), ask, options)) {
+  const options = { clock, limitMs: TIMEOUT_MS, ...(signal && { signal }) }
+  for await (const reply of askAll(local ? [self] : consensus.peers(), call, options)) {
     signal?.throwIfAborted()
-    yield ['value' in answer ? answer.value : unanswered(answer.peer, answer.error)]
+    yield ['value' in reply ? reply.value : failedCheck(reply.peer, reply.error)]
   }
 }
 
-const nothingYet = (peer: PeerId, peername: string): PinsetCheck => ({
+const emptyCheck = (peer: PeerId, peername: string): PinsetCheck => ({
   peer,
   peername,
   pins: 0,
@@ -77,11 +77,11 @@ export async function verifyHere(
   options: AbortOptions = {},
 ): Promise<PinsetCheck> {
   const { self, identity, state, tracker, random } = deps
-  const check = nothingYet(self, identity.current.peername)
+  const check = emptyCheck(self, identity.current.peername)
   const faults: PinFault[] = []
   const notChecked = { count: 0, examples: [] as PinFault[] }
   const isRead = (): boolean => isWhole || cid !== undefined || random.next() * state.count < SAMPLES
-  const look = async (info: PinInfo): Promise<void> => {
+  const inspect = async (info: PinInfo): Promise<void> => {
     if (info.status === TrackerStatus.clusterError) throw new ClusterError('IPFS_FAILED', { why: info.error })
     if (!WANTED.has(info.status)) return
     check.pins++
@@ -101,7 +101,7 @@ export async function verifyHere(
   }
   try {
     const infos = cid === undefined ? tracker.statusAll(0, options) : statusesOf(deps, cid, options)
-    await eachOf(infos, PARALLEL, look)
+    await eachOf(infos, CONCURRENCY, inspect)
   } catch (err) {
     options.signal?.throwIfAborted()
     check.error = errorText(err)
@@ -125,7 +125,7 @@ async function* statusesOf(deps: ClusterDeps, cid: CidText, options: AbortOption
   for (const each of cids) yield [await deps.tracker.status(each, options)]
 }
 
-interface Look {
+interface Inspection {
   isRead: boolean
   isWhole: boolean
   check: PinsetCheck
@@ -137,15 +137,19 @@ interface Finding {
   readonly why: string
 }
 
-/** What is wrong with a pin, or why that is not known; undefined if nothing was found. */
-async function findingOf(deps: ClusterDeps, { cid, status, error }: PinInfo, look: Look): Promise<Finding | undefined> {
+/** Returns what is wrong with a pin, or why it could not be checked; undefined if no problem was found. */
+async function findingOf(
+  deps: ClusterDeps,
+  { cid, status, error }: PinInfo,
+  inspect: Inspection,
+): Promise<Finding | undefined> {
   const { tracker } = deps
   const hasFailed = status === TrackerStatus.unexpectedlyUnpinned || status === TrackerStatus.pinError
-  const found = hasFailed || status === TrackerStatus.pinned ? await readPin(deps, cid, look) : undefined
+  const found = hasFailed || status === TrackerStatus.pinned ? await readPin(deps, cid, inspect) : undefined
   if (hasFailed) {
-    // IPFS does not fetch a block that it has, so a corrupt one would make every attempt fail.
+    // IPFS does not refetch a block it already has, so a corrupt block would make every retry fail.
     if (typeof found === 'object' && found.hasCorruptBlock) await tracker.mend(cid)
-    await tracker.recover(cid, look.options)
+    await tracker.recover(cid, inspect.options)
     return { type: 'fault', why: error }
   }
   if (found === undefined) return undefined
@@ -156,11 +160,11 @@ async function findingOf(deps: ClusterDeps, { cid, status, error }: PinInfo, loo
   return { type: 'fault', why: found.why }
 }
 
-/** Returns what was read, or why reading has failed. Undefined if the pin is not among those to read. */
+/** Returns the read result, or the reason why reading failed. Returns undefined if the pin was not sampled. */
 async function readPin(
   { state, ipfs }: ClusterDeps,
   cid: CidText,
-  { isRead, isWhole, check, options }: Look,
+  { isRead, isWhole, check, options }: Inspection,
 ): Promise<ReadBack | string | undefined> {
   const pin = isRead ? await state.get(cid) : undefined
   if (pin === undefined) return undefined
@@ -176,8 +180,8 @@ async function readPin(
   }
 }
 
-/** Calls `use` with each item, `atOnce` at a time. Ends with the first error. */
-async function eachOf<T>(lists: AsyncIterable<readonly T[]>, atOnce: number, use: (item: T) => Promise<void>) {
+/** Calls `use` for each item, `concurrency` at a time. Stops at the first error. */
+async function eachOf<T>(lists: AsyncIterable<readonly T[]>, concurrency: number, use: (item: T) => Promise<void>) {
   for await (const list of lists) {
     const items = list.values()
     let isFailed = false
@@ -189,6 +193,6 @@ async function eachOf<T>(lists: AsyncIterable<readonly T[]>, atOnce: number, use
         throw err
       }
     }
-    await Promise.all(Array.from({ length: atOnce }, worker))
+    await Promise.all(Array.from({ length: concurrency }, worker))
   }
 }

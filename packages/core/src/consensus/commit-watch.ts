@@ -3,32 +3,32 @@ import type { Index, NodeId, RaftTransport, Request, Term } from '@cluster/raft'
 export interface HeardCommit {
   readonly from: NodeId
   readonly term: Term
-  /** A peer that has applied this has every write that was acknowledged before the leader said so. */
+  /** Applying the log up to this index includes every write acknowledged before the leader announced it. */
   readonly index: Index
 }
 
 /**
- * Remembers up to where leaders say that the log is committed. Raft itself only knows it as far as its own log reaches,
- * and the log of a peer that starts may be far behind. From here such a peer knows how much it still has to apply.
+ * Tracks the commit index that leaders announce. Raft caps its own commit index at the end of its log, which may be far
+ * behind on a starting peer. This tells such a peer how much it still has to apply.
  */
 export class CommitWatch {
-  /** To be given to the raft node instead of the original transport. */
+  /** Pass this to the raft node instead of the original transport. */
   readonly transport: RaftTransport
   readonly #listeners = new Set<() => void>()
   readonly #commitListeners = new Set<(index: Index) => void>()
-  #isHeeded: (from: NodeId) => boolean = () => true
+  #isTracked: (from: NodeId) => boolean = () => true
   #highest: Index = 0
   #heard: HeardCommit | undefined
-  /** The first known entry that the leader of this term has written itself. */
+  /** The first known entry from the current leader's own term. */
   #own: { readonly term: Term; readonly index: Index } | undefined
 
-  /** A request that `admits` refuses gets no answer, and does not count here. */
+  /** A request that `admits` rejects is dropped without a reply and is not tracked. */
   constructor(transport: RaftTransport, admits: (request: Request) => boolean = () => true) {
     this.transport = {
       onRequest: (handler) =>
         transport.onRequest((request, payload) => {
           if (!admits(request)) return Promise.resolve(undefined)
-          this.#look(request)
+          this.#observe(request)
           return handler(request, payload)
         }),
       onResponse: (listener) => transport.onResponse(listener),
@@ -42,47 +42,48 @@ export class CommitWatch {
   }
 
   /**
-   * Sets which leaders count from now on. The leader of another cluster may still list this peer, and its indexes mean
-   * nothing here.
+   * Sets which leaders to track from now on. The leader of another cluster may still list this peer, and its indexes
+   * are meaningless here.
    */
-  heed(isHeeded: (from: NodeId) => boolean): void {
-    this.#isHeeded = isHeeded
+  heed(isTracked: (from: NodeId) => boolean): void {
+    this.#isTracked = isTracked
   }
 
-  /** The highest index that any leader has called committed. */
+  /** The highest commit index that any leader has announced. */
   get highest(): Index {
     return this.#highest
   }
 
   /**
-   * What the newest leader has said. Undefined until that is known to include everything that earlier leaders have
-   * committed.
+   * The latest leader's commit index. Undefined until it is known to include everything that earlier leaders committed.
    */
   get heard(): HeardCommit | undefined {
     return this.#heard
   }
 
-  /** Called when `heard` gets a new term. Gives a function that ends it. */
+  /** Calls `listener` when `heard` moves to a new term. Returns an unsubscribe function. */
   onHeard(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
   }
 
-  /** Called each time the newest leader says what is committed, also if nothing is new. Gives a function that ends it. */
+  /**
+   * Calls `listener` with each commit index from the latest leader, even if unchanged. Returns an unsubscribe function.
+   */
   onCommit(listener: (index: Index) => void): () => void {
     this.#commitListeners.add(listener)
     return () => void this.#commitListeners.delete(listener)
   }
 
-  #look(request: Request): void {
-    if (request.type !== 'append' || !this.#isHeeded(request.from)) return
+  #observe(request: Request): void {
+    if (request.type !== 'append' || !this.#isTracked(request.from)) return
     const { from, term, commit } = request
     this.#highest = Math.max(this.#highest, commit)
     if (this.#own === undefined || this.#own.term < term) {
       const index = firstOfTerm(request)
       if (index !== undefined) this.#own = { term, index }
     }
-    // Until an entry of its own term is committed, a leader may not know what its predecessors committed (paper 5.4.2).
+    // Until an entry of its own term is committed, a leader may not know what its predecessors committed (Raft 5.4.2).
     if (this.#own?.term !== term || commit < this.#own.index) return
     const isNew = this.#heard === undefined || this.#heard.term < term
     if (!isNew && this.#heard?.term !== term) return
@@ -92,7 +93,7 @@ export class CommitWatch {
   }
 }
 
-/** The lowest index in the message at which the leader's log has its own term. */
+/** Returns the lowest index in the request whose entry is from the leader's own term. */
 const firstOfTerm = ({
   term,
   prevIndex,

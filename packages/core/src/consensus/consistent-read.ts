@@ -3,24 +3,24 @@ import type { RaftNode } from '@cluster/raft'
 import { Deadline } from '@cluster/runtime'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { Membership } from './membership.ts'
-import { whileLeads } from './while-leads.ts'
+import { whileLeader } from './while-leader.ts'
 
 export interface ConsistentReadDeps {
   readonly raft: Pick<RaftNode, 'id' | 'appliedIndex' | 'readIndex' | 'waitApplied' | 'nextTick'>
   readonly membership: Pick<Membership, 'leader' | 'onLook' | 'whenLeader' | 'missing'>
   readonly remote: Pick<RemotePeers, 'readIndex'>
   readonly clock: Clock
-  /** How long to try; 0 means until the signal fires. */
+  /** Overall timeout; 0 waits until the signal aborts. */
   readonly waitForLeaderMs: number
 }
 
-/** The leader has changed, or cannot be reached. Then the question is repeated. */
-const AGAIN: readonly string[] = ['NOT_LEADER', 'PROPOSAL_DROPPED', 'PEER_UNREACHABLE', 'RPC_LOST']
-/** The errors with which a Go leader refuses a method that it does not know. */
-const UNKNOWN: readonly string[] = ['RPC_NOT_AUTHORIZED', 'RPC_FAILED']
+/** Errors that mean the leader has changed or is unreachable. The request is retried. */
+const RETRIABLE: readonly string[] = ['NOT_LEADER', 'PROPOSAL_DROPPED', 'PEER_UNREACHABLE', 'RPC_LOST']
+/** Errors with which a Go leader rejects an unknown method. */
+const UNSUPPORTED: readonly string[] = ['RPC_NOT_AUTHORIZED', 'RPC_FAILED']
 
 /**
- * Resolves when this peer has applied everything that was acknowledged before the call: what is read after that is
+ * Resolves when this peer has applied every write acknowledged before the call, so that subsequent reads are
  * linearizable (raft dissertation 6.4). Throws NO_LEADER, CATCHING_UP, NO_CONSISTENT_READ.
  */
 export async function readBarrier(deps: ConsistentReadDeps, options: AbortOptions = {}): Promise<void> {
@@ -48,7 +48,7 @@ async function leaderIndex(deps: ConsistentReadDeps, deadline: Deadline): Promis
     try {
       return await indexOf(deps, leader, deadline)
     } catch (err) {
-      if (!isOneOf(err, AGAIN)) throw err
+      if (!isOneOf(err, RETRIABLE)) throw err
       await raft.nextTick(deadline)
     }
   }
@@ -58,19 +58,19 @@ async function indexOf(deps: ConsistentReadDeps, leader: PeerId, options: AbortO
   const { raft, remote, membership } = deps
   if (leader === raft.id) return ownReadIndex(raft, options)
   try {
-    return await whileLeads(membership, leader, options, (asked) => remote.readIndex(leader, asked))
+    return await whileLeader(membership, leader, options, (call) => remote.readIndex(leader, call))
   } catch (err) {
-    if (isOneOf(err, UNKNOWN)) throw new ClusterError('NO_CONSISTENT_READ', { leader }, { cause: err })
+    if (isOneOf(err, UNSUPPORTED)) throw new ClusterError('NO_CONSISTENT_READ', { leader }, { cause: err })
     throw err
   }
 }
 
-/** The index of a consistent read, on the leader. Throws NOT_LEADER, BUSY. */
+/** Returns the read index on the leader itself. Throws NOT_LEADER, BUSY. */
 export async function ownReadIndex(
   raft: Pick<RaftNode, 'readIndex' | 'appliedIndex'>,
   options: AbortOptions = {},
 ): Promise<number> {
   await raft.readIndex(options)
-  // It resolves when that index is applied here.
+  // `readIndex` resolves only once that index is applied locally.
   return raft.appliedIndex
 }

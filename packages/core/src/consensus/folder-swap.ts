@@ -3,7 +3,7 @@ import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { syncPath } from '@cluster/runtime/files'
 
-/** Entries of a mounted raft folder that are not part of the peer's state. */
+/** Entries of a mounted raft directory that are not part of the peer's state. */
 const ASIDE = /^(lost\+found|raft\.(old\.\d+|import|next|leaving|arriving))$/
 
 const codeOf = (err: unknown): unknown => (err instanceof Error && 'code' in err ? err.code : undefined)
@@ -21,7 +21,8 @@ function isMountPoint(folder: string): boolean {
   const stats = statSync(folder, { throwIfNoEntry: false })
   if (stats === undefined) return false
   if (stats.dev !== statSync(dirname(folder)).dev) return true
-  // A bind mount can have the device of its parent. Linux compares the mounts before it looks for the file.
+  // A bind mount can be on the same device as its parent. Linux's rename fails with EXDEV across mounts before it
+  // checks that the source exists.
   try {
     renameSync(join(folder, 'no such file'), `${folder}.no such file`)
     return false
@@ -31,9 +32,9 @@ function isMountPoint(folder: string): boolean {
 }
 
 /**
- * Replaces the content of the raft folder so that a crash leaves the old state or the new one. A plain folder is renamed.
- * A mount point cannot be, so its entries are moved one by one, through `raft.leaving` and `raft.arriving`, and its
- * former states stay on the same volume, inside it. Errors of the file system are thrown as they are.
+ * Replaces the content of the raft directory so that a crash leaves either the old state or the new one. A plain
+ * directory is renamed. A mount point cannot be renamed, so its entries are moved one by one via `raft.leaving` and
+ * `raft.arriving`, and its backups are kept inside it, on the same volume. File system errors are not wrapped.
  */
 export class FolderSwap {
   readonly #path: string
@@ -46,12 +47,12 @@ export class FolderSwap {
     return namesIn(this.#path).some((name) => !ASIDE.test(name))
   }
 
-  /** The path of `raft.SUFFIX`: beside a plain folder, and inside a mount point. */
+  /** The path of `raft.SUFFIX`: next to a plain directory, or inside a mount point. */
   aside(suffix: string): string {
     return this.#isInPlace() ? this.#inside(suffix) : `${this.#path}.${suffix}`
   }
 
-  /** The former states, the newest first. */
+  /** The paths of the backups, newest first. */
   backups(): readonly string[] {
     const found: string[] = []
     for (const prefix of [this.#inside('old'), `${this.#path}.old`])
@@ -59,8 +60,8 @@ export class FolderSwap {
     return found
   }
 
-  /** Returns where the content is kept now; undefined if there was none. */
-  async putAway(keep: number): Promise<string | undefined> {
+  /** Moves the content to a backup and returns its path, or undefined if there was no content. */
+  async moveToBackup(keep: number): Promise<string | undefined> {
     if (!this.hasContent()) return undefined
     const prefix = this.aside('old')
     let count = 0
@@ -75,25 +76,25 @@ export class FolderSwap {
     return `${prefix}.0`
   }
 
-  /** Makes a complete draft the successor, which `settle` puts in place once the content is put away. */
+  /** Stages a complete draft. `settle` moves it into place once the current content has been backed up. */
   async stage(draft: string): Promise<void> {
     await move(draft, this.aside('next'))
   }
 
-  /** What `settle` will do about a replacement that a crash has interrupted. */
+  /** What `settle` will do about a replacement that was interrupted by a crash. */
   pending(): 'complete' | 'discard' | undefined {
     if (existsSync(this.#inside('leaving')) || existsSync(this.#inside('arriving'))) return 'complete'
     if (!existsSync(this.aside('next'))) return undefined
     return this.hasContent() ? 'discard' : 'complete'
   }
 
-  /** `beforeArrival` runs before a successor takes the place. */
-  async settle(beforeArrival: () => Promise<void>): Promise<void> {
+  /** Completes or discards a pending replacement. `beforeInstall` runs before the staged state is moved into place. */
+  async settle(beforeInstall: () => Promise<void>): Promise<void> {
     if (existsSync(this.#inside('leaving'))) await this.#finishLeaving()
     const [next, arriving] = [this.aside('next'), this.#inside('arriving')]
     if (existsSync(next) && this.hasContent()) await rm(next, { recursive: true })
     if (existsSync(next)) {
-      await beforeArrival()
+      await beforeInstall()
       await move(next, this.#isInPlace() ? arriving : this.#path)
     }
     if (!existsSync(arriving)) return
@@ -111,7 +112,7 @@ export class FolderSwap {
     return join(this.#path, `raft.${suffix}`)
   }
 
-  /** Also true for the copy of a mounted folder, whose former states must not move with it. */
+  /** Whether entries are moved in place. Also true for a copy of a mounted directory, whose backups must not move. */
   #isInPlace(): boolean {
     return namesIn(this.#path).some((name) => ASIDE.test(name)) || isMountPoint(this.#path)
   }

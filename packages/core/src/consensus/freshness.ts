@@ -9,24 +9,26 @@ export interface FreshnessDeps {
 }
 
 /**
- * The age of the pinset on this peer: the time since it last had everything that the leader called committed. On a peer
- * that is cut off, or whose disk is full, it grows.
+ * Measures the staleness of the local pinset: the time since this peer last had applied everything the leader had
+ * committed. It grows on a peer that is partitioned or whose disk is full.
  */
 export class Freshness {
   readonly #deps: FreshnessDeps
   readonly #unsubscribe: readonly (() => void)[]
-  /** When this peer last had everything that was committed, as monotonic time. */
+  /** When this peer last had applied everything committed, in monotonic time. */
   #freshAt: number | undefined
-  /** What was committed after that, and is not applied yet. */
+  /** The first commit index announced after that, which is not applied yet. */
   #pending: { readonly index: Index; readonly at: number } | undefined
-  /** Since when this peer leads. Its pinset has no age once it has applied what was in its log then. */
+  /**
+   * Set while this peer is the leader. Its pinset is current once it has applied `from`, its last index when elected.
+   */
   #lead: { readonly term: Term; readonly from: Index } | undefined
 
   constructor(deps: FreshnessDeps) {
     this.#deps = deps
     const { raft, watch, clock } = deps
     this.#unsubscribe = [
-      watch.onCommit((index) => this.#heard(index)),
+      watch.onCommit((index) => this.#onCommit(index)),
       raft.onChange(({ role, term }) => {
         if (role !== 'leader') {
           if (this.#isFreshLeader()) this.#freshAt = clock.monotonic()
@@ -52,7 +54,7 @@ export class Freshness {
     return this.#lead !== undefined && this.#deps.raft.appliedIndex >= this.#lead.from
   }
 
-  #heard(index: Index): void {
+  #onCommit(index: Index): void {
     this.#settle()
     this.#pending ??= { index, at: this.#deps.clock.monotonic() }
     this.#settle()

@@ -1,7 +1,7 @@
 import type { CidText, ListOptions, Pin, StateReader } from '@cluster/interface'
 import type { ReadGate } from './read-gate.ts'
 
-/** The pinset for answers to users. Each read first passes the `ReadGate`. */
+/** The pinset as served to users. Every read first passes the `ReadGate`. */
 export class GatedState implements StateReader {
   readonly #state: StateReader
   readonly #gate: ReadGate

@@ -8,7 +8,7 @@ export interface InitPeer {
   readonly address: MultiaddrText | undefined
 }
 
-/** The peer that an entry of `init_peerset` names: its id, or a multiaddress that ends in it. Undefined for anything else. */
+/** Parses an `init_peerset` entry: a peer ID, or a multiaddress that ends in one. Returns undefined if invalid. */
 export const initPeerOf = (entry: string): InitPeer | undefined => {
   try {
     if (!entry.startsWith('/')) return { peer: canonical(entry), address: undefined }
@@ -22,7 +22,9 @@ export const initPeerOf = (entry: string): InitPeer | undefined => {
 
 const canonical = (text: string): PeerId => peerFromBytes(peerToBytes(text))
 
-/** The voters of a new cluster: all of the list, and this peer. They are sorted, so that all peers write the same. */
+/**
+ * The initial voters of a new cluster: the listed peers and this one, sorted so that all peers write the same entry.
+ */
 export const initialVoters = (initPeerset: readonly string[], self: PeerId): readonly PeerId[] => {
   const peers = initPeerset.map((entry) => initPeerOf(entry)?.peer).filter((peer) => peer !== undefined)
   return [...new Set([...peers, self])].sort()

@@ -1,27 +1,27 @@
 import type { CidText } from '@cluster/interface'
 import type { RaftNode } from '@cluster/raft'
 
-/** So many pins are remembered. A peer takes milliseconds to decide on one, and a few seconds at most. */
-const REMEMBERED = 10_000
-/** So many are forgotten at once: to find the oldest entry of a Map, V8 walks over all that were deleted before it. */
-const FORGOTTEN_AT_ONCE = 1_000
+/** Maximum number of pins tracked. A peer's read-modify-write takes milliseconds, or a few seconds at most. */
+const TRACKED_MAX = 10_000
+/** Entries are evicted in batches: to find the oldest entry of a Map, V8 walks over all deleted entries before it. */
+const EVICTION_BATCH = 1_000
 
 interface Write {
-  /** Writes of the pin that are under way. */
-  open: number
-  /** The index of the last entry that has written the pin. */
+  /** Number of writes to the pin that are in flight. */
+  inFlight: number
+  /** The index of the last log entry that wrote the pin. */
   index: number
 }
 
 /**
- * Remembers, on the leader, which entry has written each pin last. When another peer has decided to change a pin, the
- * leader can tell whether a user has changed it since. Then the decision is not written.
+ * Tracks, on the leader, the last log entry that wrote each pin. This makes conditional writes possible: a change that
+ * another peer computed is rejected if the pin has been written since.
  */
 export class LatestWrites {
   readonly #raft: Pick<RaftNode, 'status'>
-  /** In the order of the last writes. */
+  /** Ordered by last write. */
   readonly #writes = new Map<CidText, Write>()
-  /** Up to this entry it is not known which pins were written. */
+  /** Writes up to this log index are unknown. */
   #forgotten = 0
   #term = 0
 
@@ -29,40 +29,40 @@ export class LatestWrites {
     this.#raft = raft
   }
 
-  /** Whether a pin is as it was when `index` was applied. The write has to begin in the same turn of the event loop. */
+  /** Whether a pin is unchanged since `index` was applied. The write must start in the same event-loop iteration. */
   isUnchanged(cid: CidText, index: number): boolean {
     const { term, lastIndex } = this.#raft.status()
-    // In between, another leader may have written any pin.
+    // In an intervening term, another leader may have written any pin.
     if (term !== this.#term) this.#forgotten = lastIndex
     this.#term = term
-    const { open, index: last } = this.#writes.get(cid) ?? { open: 0, index: 0 }
-    return open === 0 && index >= Math.max(last, this.#forgotten)
+    const { inFlight, index: last } = this.#writes.get(cid) ?? { inFlight: 0, index: 0 }
+    return inFlight === 0 && index >= Math.max(last, this.#forgotten)
   }
 
-  /** `write` gives the index of its log entry. */
+  /** Runs and tracks a write. `write` returns the index of its log entry. */
   async note<T extends { readonly index: number }>(cid: CidText, write: () => Promise<T>): Promise<T> {
-    const noted = this.#writes.get(cid) ?? { open: 0, index: 0 }
-    noted.open++
+    const tracked = this.#writes.get(cid) ?? { inFlight: 0, index: 0 }
+    tracked.inFlight++
     this.#writes.delete(cid)
-    this.#writes.set(cid, noted)
+    this.#writes.set(cid, tracked)
     try {
       const done = await write()
-      noted.index = Math.max(noted.index, done.index)
+      tracked.index = Math.max(tracked.index, done.index)
       return done
     } catch (err) {
-      // The entry may be in the log in spite of the error.
-      noted.index = this.#raft.status().lastIndex
+      // The entry may have been appended despite the error.
+      tracked.index = this.#raft.status().lastIndex
       throw err
     } finally {
-      noted.open--
+      tracked.inFlight--
       this.#forget()
     }
   }
 
   #forget(): void {
-    if (this.#writes.size <= REMEMBERED) return
-    for (const [cid, { open, index }] of this.#writes) {
-      if (this.#writes.size <= REMEMBERED - FORGOTTEN_AT_ONCE || open > 0) return
+    if (this.#writes.size <= TRACKED_MAX) return
+    for (const [cid, { inFlight, index }] of this.#writes) {
+      if (this.#writes.size <= TRACKED_MAX - EVICTION_BATCH || inFlight > 0) return
       this.#writes.delete(cid)
       this.#forgotten = Math.max(this.#forgotten, index)
     }

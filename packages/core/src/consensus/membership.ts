@@ -11,32 +11,32 @@ import type { CommitWatch } from './commit-watch.ts'
 
 /** What a starting peer waits for. */
 export type Waiting =
-  /** A member has to let it in. */
+  /** An existing member must add this peer. */
   | { readonly for: 'membership' }
-  /** A majority of the voters has to be there. `missing` are the members that are not connected. */
+  /** A quorum of voters must be up. `missing` lists the members that are not connected. */
   | { readonly for: 'leader'; readonly missing: readonly PeerId[] }
-  /** The leader has to say what is committed. */
+  /** The leader must announce its commit index. */
   | { readonly for: 'commit-index'; readonly leader: PeerId }
   | { readonly for: 'log'; readonly applied: number; readonly target: number }
-  /** The leader makes it a voter when it keeps up. */
+  /** The leader promotes this peer to a voter once it has caught up. */
   | { readonly for: 'vote' }
 
 export interface MembershipDeps {
   readonly raft: Pick<RaftNode, 'id' | 'status' | 'leader' | 'appliedIndex' | 'onChange' | 'readIndex' | 'waitApplied'>
   readonly watch: CommitWatch
-  /** Whether there is a connection to a peer now. */
+  /** Whether a peer is currently connected. */
   readonly isConnected: (peer: PeerId) => boolean
   readonly logger: Logger
 }
 
-/** Who belongs to the cluster, who leads it, and whether this peer is ready. */
+/** Tracks the peerset, the leader, and whether this peer is ready. */
 export class Membership {
   readonly #deps: MembershipDeps
   readonly #stop = new AbortController()
-  readonly #looks = new Set<() => void>()
+  readonly #watchers = new Set<() => void>()
   readonly #unsubscribe: (() => void)[]
   readonly #onRemoved = new Set<() => void>()
-  /** This index includes everything that was committed when this process began. */
+  /** The catch-up target: an index that includes everything committed when this process started. */
   #target: number | undefined
   #isReady = false
   #configuration: Configuration | undefined
@@ -48,12 +48,12 @@ export class Membership {
   constructor(deps: MembershipDeps) {
     this.#deps = deps
     this.#unsubscribe = [
-      deps.raft.onChange(({ configuration }) => this.#look(configuration)),
-      deps.watch.onHeard(() => this.#look(this.#configuration)),
+      deps.raft.onChange(({ configuration }) => this.#update(configuration)),
+      deps.watch.onHeard(() => this.#update(this.#configuration)),
     ]
-    this.#look(deps.raft.status().configuration)
-    // A leader that has joined while this peer was away counts when raft follows it. Without a peerset, any leader
-    // counts.
+    this.#update(deps.raft.status().configuration)
+    // A leader that joined while this peer was offline is tracked once raft follows it. Without a peerset, any leader
+    // is tracked.
     deps.watch.heed((from) => this.isMember(from) || this.leader() === from || this.peers().length === 0)
   }
 
@@ -107,25 +107,25 @@ export class Membership {
     return this.leader() ?? this.until(() => this.leader(), options)
   }
 
-  /** Calls `listener` whenever raft has changed, until the function that it gives is called. */
+  /** Calls `listener` on every raft state change. Returns an unsubscribe function. */
   onLook(listener: () => void): () => void {
-    this.#looks.add(listener)
-    return () => void this.#looks.delete(listener)
+    this.#watchers.add(listener)
+    return () => void this.#watchers.delete(listener)
   }
 
-  /** Calls `look` now and whenever raft has changed, until it gives something else than undefined. Resolves with that. */
-  until<T>(look: () => T | undefined, { signal }: AbortOptions = {}): Promise<T> {
+  /** Calls `check` now and on every raft state change, and resolves with its first result that is not undefined. */
+  until<T>(check: () => T | undefined, { signal }: AbortOptions = {}): Promise<T> {
     const ended = signal === undefined ? this.#stop.signal : AbortSignal.any([signal, this.#stop.signal])
     return new Promise((resolve, reject) => {
       const finish = (settle: () => void) => {
-        this.#looks.delete(attempt)
+        this.#watchers.delete(attempt)
         ended.removeEventListener('abort', onAbort)
         settle()
       }
       const onAbort = () => finish(() => reject(ended.reason))
       const attempt = () => {
         try {
-          const found = look()
+          const found = check()
           if (found !== undefined) finish(() => resolve(found))
         } catch (err) {
           finish(() => reject(err))
@@ -136,14 +136,14 @@ export class Membership {
         return
       }
       ended.addEventListener('abort', onAbort, { once: true })
-      this.#looks.add(attempt)
+      this.#watchers.add(attempt)
       attempt()
     })
   }
 
   /**
-   * Resolves when this peer is a voter, follows a leader (or leads), and has applied everything that was committed when
-   * this process began. `onWaiting` is told each time the cause of the wait changes.
+   * Resolves when this peer is a voter, knows the leader, and has applied everything that was committed when this
+   * process started. `onWaiting` is called whenever the reason for waiting changes.
    */
   async whenReady({
     signal,
@@ -163,12 +163,12 @@ export class Membership {
     this.#isReady = true
   }
 
-  /** Whether everything is applied that was committed when this process began. */
+  /** Whether this peer has applied everything that was committed when this process started. */
   get isCaughtUp(): boolean {
     return this.#target !== undefined && this.#deps.raft.appliedIndex >= this.#target
   }
 
-  /** Throws CATCHING_UP while a read here could miss what was acknowledged before this process began. */
+  /** Throws CATCHING_UP while a local read could miss writes acknowledged before this process started. */
   assertCaughtUp(): void {
     if (this.isCaughtUp) return
     const { applied, lastIndex } = this.#deps.raft.status()
@@ -195,8 +195,8 @@ export class Membership {
   }
 
   /**
-   * Calls `listener` when this peer was removed, and that is committed. If it is so already, it is called at once: a
-   * leader may tell it as soon as the node has started.
+   * Calls `listener` when this peer's removal is committed, or immediately if it already is: a leader may report the
+   * removal as soon as the node starts.
    */
   onRemoved(listener: () => void): void {
     this.#onRemoved.add(listener)
@@ -204,8 +204,8 @@ export class Membership {
   }
 
   /**
-   * The voters of the newest peerset, if this peer is not in it, and does not know whether that is committed, since it
-   * hears no leader. Empty otherwise. These voters can tell it.
+   * Returns the voters that can confirm this peer's removal. Empty unless the latest peerset excludes this peer and
+   * there is no leader to report whether that is committed.
    */
   successors(): readonly PeerId[] {
     const { raft } = this.#deps
@@ -213,31 +213,31 @@ export class Membership {
     return (this.#configuration?.servers ?? []).filter(({ suffrage }) => suffrage === 'voter').map(({ id }) => id)
   }
 
-  /** The voters of `successors` have said that the removal of this peer is committed. */
+  /** Call this when the voters from `successors` have confirmed that this peer's removal is committed. */
   confirmRemoved(): void {
-    if (this.successors().length > 0) this.#tellRemoved()
+    if (this.successors().length > 0) this.#notifyRemoved()
   }
 
-  /** Callers that wait, now or later, get `reason`. */
+  /** Rejects current and future waiters with `reason`. */
   stop(reason: ClusterError = new ClusterError('STOPPED', {})): void {
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
     this.#stop.abort(reason)
   }
 
-  #look(configuration: Configuration | undefined): void {
-    this.#takeHeardTarget()
+  #update(configuration: Configuration | undefined): void {
+    this.#takeAnnouncedTarget()
     this.#checkRemoved(configuration)
-    for (const attempt of [...this.#looks]) attempt()
+    for (const attempt of [...this.#watchers]) attempt()
   }
 
-  /** Takes the goal from what the first leader of this process says. What leaders say later includes later writes. */
-  #takeHeardTarget(): void {
+  /** Takes the catch-up target from the first announced commit index. Later ones also include writes after startup. */
+  #takeAnnouncedTarget(): void {
     const { raft, watch } = this.#deps
     if (this.#target !== undefined || watch.heard === undefined || watch.heard.from !== raft.leader) return
     this.#target = watch.heard.index
   }
 
-  /** A leader has everything when it has done a consistent read. */
+  /** Sets the catch-up target on a leader, which has applied everything committed once a consistent read completes. */
   async #takeOwnTarget(options: AbortOptions): Promise<void> {
     const { raft } = this.#deps
     try {
@@ -250,7 +250,7 @@ export class Membership {
     }
   }
 
-  /** While entries are still missing, one of them may add this peer again. So its removal does not count yet. */
+  /** A removal does not count while log entries are still missing, because one of them may add this peer again. */
   #checkRemoved(configuration: Configuration | undefined): void {
     const { raft, watch } = this.#deps
     const isNew = configuration !== this.#configuration
@@ -267,10 +267,10 @@ export class Membership {
       this.#isRemoved = false
     }
     if (isMember || !isAbsent || !this.#wasMember || commit < watch.highest) return
-    this.#tellRemoved()
+    this.#notifyRemoved()
   }
 
-  #tellRemoved(): void {
+  #notifyRemoved(): void {
     this.#wasMember = false
     this.#isRemoved = true
     for (const listener of this.#onRemoved) listener()

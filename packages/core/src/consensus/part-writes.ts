@@ -3,9 +3,8 @@ import type { RaftNode } from '@cluster/raft'
 import { isUpToDate } from '../part-needs.ts'
 
 /**
- * Writes pins of parts of sharded content, on the leader. Such a pin says which content needs the part. Writes come one
- * after the other, and only if the pinset has not changed since the write was decided. So none of them removes what
- * another one has added.
+ * Serializes, on the leader, the writes to pins of shards and cluster DAG nodes. Such a pin lists the content that
+ * needs it. Each write is a compare-and-swap against the stored pin, so no write loses another one's update.
  */
 export class PartWrites {
   readonly #raft: Pick<RaftNode, 'readIndex'>
@@ -18,26 +17,26 @@ export class PartWrites {
   }
 
   /**
-   * Throws PROPOSAL_DROPPED if the pinset has changed, and the caller has to decide again. A signal does not stop the
-   * write.
+   * Throws PROPOSAL_DROPPED if the pin has changed, in which case the caller must recompute the write. Aborting the
+   * signal does not cancel the write.
    */
   async run(pin: Pin, write: () => Promise<void>, { signal }: AbortOptions): Promise<void> {
     signal?.throwIfAborted()
-    const turn = this.#last.then(async () => {
-      // After this, everything that earlier leaders have written is applied.
+    const queued = this.#last.then(async () => {
+      // Ensures that all writes of earlier leaders are applied.
       await this.#raft.readIndex()
       if (!isUpToDate(pin, await this.#state.get(pin.cid))) throw new ClusterError('PROPOSAL_DROPPED', {})
       await write()
     })
-    // A failure goes to the caller of this write. The next one only waits until this one has ended.
-    this.#last = turn.catch(() => undefined)
-    const { promise: left, reject } = Promise.withResolvers<never>()
-    const leave = () => reject(new ClusterError('UNKNOWN_OUTCOME', {}, { cause: signal?.reason }))
-    signal?.addEventListener('abort', leave, { once: true })
+    // A failure is reported to this write's caller only. The next write just waits for it to settle.
+    this.#last = queued.catch(() => undefined)
+    const { promise: aborted, reject } = Promise.withResolvers<never>()
+    const onAbort = () => reject(new ClusterError('UNKNOWN_OUTCOME', {}, { cause: signal?.reason }))
+    signal?.addEventListener('abort', onAbort, { once: true })
     try {
-      await Promise.race([turn, left])
+      await Promise.race([queued, aborted])
     } finally {
-      signal?.removeEventListener('abort', leave)
+      signal?.removeEventListener('abort', onAbort)
     }
   }
 }

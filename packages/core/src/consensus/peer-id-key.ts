@@ -3,7 +3,7 @@ import { dialablePeerId } from '@cluster/peerstore'
 import { multiaddr } from '@multiformats/multiaddr'
 import * as z from 'zod'
 
-/** Reads a peer id, or the peer id at the end of a multiaddress. */
+/** Parses a peer ID, or extracts it from the end of a multiaddress. */
 export const typedPeerId = (written: string): string => {
   const text = written.trim()
   const id = text.startsWith('/')
@@ -15,7 +15,7 @@ export const typedPeerId = (written: string): string => {
   return dialablePeerId(id)
 }
 
-/** A peer id in service.json. */
+/** Schema for a peer ID in service.json. */
 export const peerIdKey = z.codec(z.string(), z.string(), {
   decode: (text, ctx) => {
     try {

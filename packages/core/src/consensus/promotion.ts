@@ -4,8 +4,9 @@ import type { RaftChange, RaftNode } from '@cluster/raft'
 type Raft = Pick<RaftNode, 'id' | 'addMember' | 'onChange'>
 
 /**
- * While this peer leads, it makes each non-voter a voter when that has caught up with the log. So a join goes on if the
- * peer that has asked for it, or the leader, goes away. And a new peer that vanishes is never needed for a majority.
+ * While this peer is the leader, promotes each non-voter to a voter once it has caught up with the log. A join
+ * therefore completes even if the requesting peer or the leader fails, and a new peer that disappears never counts
+ * towards the quorum.
  */
 export class Promotion {
   readonly #raft: Raft
@@ -17,7 +18,7 @@ export class Promotion {
   constructor(raft: Raft, logger: Logger) {
     this.#raft = raft
     this.#logger = logger
-    this.#unsubscribe = raft.onChange((change) => this.#look(change))
+    this.#unsubscribe = raft.onChange((change) => this.#update(change))
   }
 
   stop(): void {
@@ -26,14 +27,14 @@ export class Promotion {
     for (const abort of this.#running.values()) abort.abort()
   }
 
-  #look(change: RaftChange): void {
+  #update(change: RaftChange): void {
     this.#latest = change
     const { role, configuration } = change
     const waiting = new Set<PeerId>()
     if (role === 'leader') {
       for (const { id, suffrage } of configuration.servers) if (suffrage === 'non-voter') waiting.add(id)
     }
-    // These were removed or promoted, or this peer does not lead any more.
+    // Cancel promotions of peers that were removed or promoted, or all of them if this peer is no longer the leader.
     for (const [id, abort] of this.#running) if (!waiting.has(id)) abort.abort()
     for (const id of waiting) if (!this.#running.has(id)) void this.#promote(id)
   }
@@ -43,13 +44,13 @@ export class Promotion {
     this.#running.set(peer, abort)
     try {
       await this.#raft.addMember(peer, { signal: abort.signal })
-      this.#logger.info('a peer has caught up and votes now', { peer })
+      this.#logger.info('a peer has caught up and is now a voter', { peer })
     } catch (err) {
-      const isOver = abort.signal.aborted || isClusterError(err, 'NOT_LEADER') || isClusterError(err, 'STOPPED')
-      if (!isOver) this.#logger.warn('a peer could not be made a voter', { peer, err })
+      const isCancelled = abort.signal.aborted || isClusterError(err, 'NOT_LEADER') || isClusterError(err, 'STOPPED')
+      if (!isCancelled) this.#logger.warn('cannot promote a peer to voter', { peer, err })
     }
     this.#running.delete(peer)
-    // The peer may have been added again meanwhile. The next change could be long in coming.
-    if (abort.signal.aborted && this.#latest !== undefined) this.#look(this.#latest)
+    // The peer may have been added again in the meantime, and the next change event may be a long way off.
+    if (abort.signal.aborted && this.#latest !== undefined) this.#update(this.#latest)
   }
 }

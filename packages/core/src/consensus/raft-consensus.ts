@@ -24,8 +24,8 @@ import { LatestWrites } from './latest-writes.ts'
 import type { Membership } from './membership.ts'
 import { PartWrites } from './part-writes.ts'
 import { Promotion } from './promotion.ts'
-import { ShownHere } from './shown-here.ts'
-import { whileLeads } from './while-leads.ts'
+import { ReadYourWrites } from './read-your-writes.ts'
+import { whileLeader } from './while-leader.ts'
 
 export interface RaftConsensusDeps {
   readonly raft: RaftNode
@@ -35,51 +35,51 @@ export interface RaftConsensusDeps {
   readonly clock: Clock
   readonly logger: Logger
   readonly tracing?: Tracing | undefined
-  /** Called with the milliseconds that a write of this leader took. */
+  /** Called on the leader with the commit latency of each write, in milliseconds. */
   readonly onCommit?: ((ms: number) => void) | undefined
-  /** How long a write is tried; 0 means until its signal fires. */
+  /** How long a write is retried; 0 retries until its signal aborts. */
   readonly waitForLeaderMs: number
-  /** Pause before a write is tried again. It ends early when there is a new leader. */
+  /** Delay before a write is retried. A new leader cuts it short. */
   readonly retryDelayMs: number
-  /** How often a write is sent again after an unknown error of the leader. */
+  /** Maximum number of retries after an unrecognized error from the leader. */
   readonly commitRetries: number
 }
 
-/** `from` is the peer that has forwarded the write. */
+/** `from` is the peer that forwarded the write. */
 type ForwardedOptions = LogOptions & { readonly from?: PeerId }
 
-/** What a leader does for other peers: the methods `Consensus.*` (docs/go/rpc.md#methods). They are not forwarded. */
+/** The leader's side of the `Consensus.*` methods (docs/go/rpc.md#methods). These calls are never forwarded. */
 export interface LeaderService extends Pick<Consensus, 'addPeer' | 'rmPeer'> {
   logPin(pin: Pin, options?: ForwardedOptions): Promise<void>
   logUnpin(pin: Pin, options?: ForwardedOptions): Promise<void>
   readIndex(options?: AbortOptions): Promise<number>
 }
 
-/** A write: `here` if this peer leads, else `there`. It may be done twice without harm. */
+/** An idempotent write: `local` runs if this peer is the leader, `forward` otherwise. */
 interface Write {
-  here(options: { signal: AbortSignal }): Promise<void>
-  there(leader: PeerId, options: { signal: AbortSignal }): Promise<void>
+  local(options: { signal: AbortSignal }): Promise<void>
+  forward(leader: PeerId, options: { signal: AbortSignal }): Promise<void>
 }
 
 /**
- * After these errors nothing has happened. After those of `MAYBE_DONE`, the write may have happened. Both are tried
- * again.
+ * Retriable errors. After a `NOT_DONE` error nothing was written; after a `MAYBE_DONE` error the write may have been
+ * applied.
  */
 const NOT_DONE = ['NOT_LEADER', 'PROPOSAL_DROPPED', 'PEER_UNREACHABLE'] as const
 const MAYBE_DONE = ['UNKNOWN_OUTCOME', 'RPC_LOST'] as const
-/** With these errors another leader ends. It has not written, and there will be a new one. */
-const LEADER_ENDS = ['STOPPED', 'DISK_FAILED'] as const
+/** Errors from a remote leader that is shutting down. It wrote nothing, and a new leader will be elected. */
+const LEADER_STOPPING = ['STOPPED', 'DISK_FAILED'] as const
 
 /**
- * Writes pins and peerset through raft. If this peer leads, it writes by itself; otherwise it calls the leader. If the
- * leader changes, or cannot be reached, it tries again, until `waitForLeaderMs` has passed.
+ * Writes pins and peerset changes through raft: directly on the leader, and by forwarding on a follower. If the leader
+ * changes or is unreachable, the write is retried until `waitForLeaderMs` has passed.
  */
 export class RaftConsensus implements Consensus {
   readonly #deps: RaftConsensusDeps
   readonly #promotion: Promotion
   readonly #partWrites: PartWrites
   readonly #latest: LatestWrites
-  readonly #shown: ShownHere
+  readonly #readYourWrites: ReadYourWrites
   readonly asLeader: LeaderService
 
   constructor(deps: RaftConsensusDeps) {
@@ -87,10 +87,10 @@ export class RaftConsensus implements Consensus {
     this.#promotion = new Promotion(deps.raft, deps.logger)
     this.#partWrites = new PartWrites(deps.raft, deps.state)
     this.#latest = new LatestWrites(deps.raft)
-    this.#shown = new ShownHere(deps.state, deps.clock)
+    this.#readYourWrites = new ReadYourWrites(deps.state, deps.clock)
     this.asLeader = {
-      logPin: (pin, options) => this.#commitForAnother({ type: 'pin', pin }, options),
-      logUnpin: (pin, options) => this.#commitForAnother({ type: 'unpin', pin }, options),
+      logPin: (pin, options) => this.#commitForwarded({ type: 'pin', pin }, options),
+      logUnpin: (pin, options) => this.#commitForwarded({ type: 'unpin', pin }, options),
       addPeer: (peer, options) => this.#admit(peer, options),
       rmPeer: (peer, options) => this.#expel(peer, options),
       readIndex: (options) => ownReadIndex(deps.raft, options),
@@ -109,8 +109,8 @@ export class RaftConsensus implements Consensus {
     const { remote } = this.#deps
     return this.#write(
       {
-        here: (call) => this.asLeader.addPeer(peer, call),
-        there: (leader, call) => remote.addPeer(leader, peer, call),
+        local: (call) => this.asLeader.addPeer(peer, call),
+        forward: (leader, call) => remote.addPeer(leader, peer, call),
       },
       options,
     )
@@ -120,8 +120,8 @@ export class RaftConsensus implements Consensus {
     const { remote } = this.#deps
     return this.#write(
       {
-        here: (call) => this.asLeader.rmPeer(peer, call),
-        there: (leader, call) => remote.rmPeer(leader, peer, call),
+        local: (call) => this.asLeader.rmPeer(peer, call),
+        forward: (leader, call) => remote.rmPeer(leader, peer, call),
       },
       options,
     )
@@ -143,10 +143,10 @@ export class RaftConsensus implements Consensus {
     return this.#deps.membership.leader()
   }
 
-  /** To be called before the raft node is stopped. */
+  /** Call this before stopping the raft node. */
   stop(): void {
     this.#promotion.stop()
-    this.#shown.stop()
+    this.#readYourWrites.stop()
     this.#deps.membership.stop()
   }
 
@@ -154,7 +154,7 @@ export class RaftConsensus implements Consensus {
     return this.#step(`raft: ${type}`, undefined, (trace) => this.#logTraced(type, pin, trace, options))
   }
 
-  /** `run` gets what others need to go on with the trace. Undefined if this is not traced. */
+  /** Runs `run` in a tracing span. It receives the trace context to propagate, or undefined if tracing is off. */
   #step(name: string, parent: string | undefined, run: (trace: string | undefined) => Promise<void>): Promise<void> {
     const { tracing } = this.#deps
     if (tracing === undefined) return run(undefined)
@@ -171,9 +171,9 @@ export class RaftConsensus implements Consensus {
     const operation = options?.operation
     const method = type === 'pin' ? 'logPin' : 'logUnpin'
     const writeOf = (decided: Pin, decidedAt?: number): Write => ({
-      here: (call) => this.#commit({ type, pin: decided, trace, operation }, { signal: call.signal, decidedAt }),
-      there: (leader, call) =>
-        this.#shown.after(type, decided.cid, call, () =>
+      local: (call) => this.#commit({ type, pin: decided, trace, operation }, { signal: call.signal, decidedAt }),
+      forward: (leader, call) =>
+        this.#readYourWrites.after(type, decided.cid, call, () =>
           remote[method](leader, decided, { signal: call.signal, decidedAt, trace, operation }),
         ),
     })
@@ -186,8 +186,8 @@ export class RaftConsensus implements Consensus {
   }
 
   /**
-   * `next` may be a function, which is called before each try. If it gives undefined, there is nothing to write any
-   * more.
+   * Runs a write with retries. If `next` is a function, it is called before each attempt and may return undefined to
+   * skip the write.
    */
   async #write(
     next: Write | ((options: AbortOptions) => Promise<Write | undefined>),
@@ -196,7 +196,7 @@ export class RaftConsensus implements Consensus {
     const { raft, membership, clock, waitForLeaderMs, commitRetries } = this.#deps
     const deadline = new Deadline(clock, waitForLeaderMs, options)
     const call = { signal: deadline.signal }
-    const answers: unknown[] = []
+    const leaderErrors: unknown[] = []
     let failure: unknown
     let isUncertain = false
     try {
@@ -204,38 +204,38 @@ export class RaftConsensus implements Consensus {
         if (membership.leader() === undefined) await membership.whenLeader(call)
         const write = typeof next === 'function' ? await next(call) : next
         if (write === undefined) return
-        // Meanwhile the leader may have changed. If there is none, `next` has to be asked again, since others may write
-        // before.
+        // The leader may have changed in the meantime. If there is none, call `next` again after the election, since
+        // other writes may get in first.
         const leader = membership.leader()
         if (leader === undefined) continue
         try {
           await (leader === raft.id
-            ? write.here(call)
-            : whileLeads(membership, leader, call, (asked) => write.there(leader, asked)))
+            ? write.local(call)
+            : whileLeader(membership, leader, call, (forwarded) => write.forward(leader, forwarded)))
           return
         } catch (err) {
-          // After such an error the write may have happened, whatever later tries say. An error that is no ClusterError
-          // is the reason of the signal, which has ended a call to another peer.
+          // After such an error the write may have been applied, whatever later attempts return. An error that is not a
+          // ClusterError is the abort reason of a cancelled call to another peer.
           isUncertain ||= isOneOf(err, MAYBE_DONE) || !isClusterError(err)
-          if (isClusterError(err, 'RPC_FAILED')) answers.push(err)
-          const isTriedAgain =
+          if (isClusterError(err, 'RPC_FAILED')) leaderErrors.push(err)
+          const isRetriable =
             isOneOf(err, [...NOT_DONE, ...MAYBE_DONE]) ||
-            (leader !== raft.id && isOneOf(err, LEADER_ENDS)) ||
-            (answers.at(-1) === err && answers.length <= commitRetries)
-          if (!isTriedAgain) throw err
+            (leader !== raft.id && isOneOf(err, LEADER_STOPPING)) ||
+            (leaderErrors.at(-1) === err && leaderErrors.length <= commitRetries)
+          if (!isRetriable) throw err
           failure = err
-          await this.#pause(leader, call)
+          await this.#backOff(leader, call)
         }
       }
     } catch (err) {
-      throw this.#verdict(err, { deadline, failure, isUncertain, answer: answers.at(-1), options })
+      throw this.#finalError(err, { deadline, failure, isUncertain, leaderError: leaderErrors.at(-1), options })
     } finally {
       deadline.end()
     }
   }
 
-  /** Waits until there is another leader, or the delay is over. */
-  async #pause(tried: PeerId, { signal }: { signal: AbortSignal }): Promise<void> {
+  /** Waits until there is a different leader, or the retry delay has passed. */
+  async #backOff(tried: PeerId, { signal }: { signal: AbortSignal }): Promise<void> {
     const { clock, membership, retryDelayMs } = this.#deps
     const delay = new Deadline(clock, retryDelayMs, { signal })
     try {
@@ -250,27 +250,27 @@ export class RaftConsensus implements Consensus {
     }
   }
 
-  /** The error for the caller. It must not say that nothing has happened if that is not certain. */
-  #verdict(
+  /** Picks the error for the caller. It must not imply that nothing was written unless that is certain. */
+  #finalError(
     err: unknown,
     {
       deadline,
       failure,
       isUncertain,
-      answer,
+      leaderError,
       options,
     }: {
       deadline: Deadline
       failure: unknown
       isUncertain: boolean
-      answer: unknown
+      leaderError: unknown
       options: AbortOptions
     },
   ): unknown {
     if (isUncertain)
       return isClusterError(err, 'UNKNOWN_OUTCOME') ? err : new ClusterError('UNKNOWN_OUTCOME', {}, { cause: err })
-    // The answer of a leader says more than that the time is up.
-    if (answer !== undefined) return answer
+    // An error from the leader is more informative than a timeout.
+    if (leaderError !== undefined) return leaderError
     if (options.signal?.aborted) return options.signal.reason
     if (!deadline.signal.aborted || isClusterError(err, 'STOPPED')) return err
     const { membership } = this.#deps
@@ -280,10 +280,10 @@ export class RaftConsensus implements Consensus {
   }
 
   /**
-   * The other peer answers its caller when its own pinset has the pin. So it is told at once that the entry is
-   * committed.
+   * Commits a forwarded write. The forwarding peer replies to its client only after applying the entry, so it is
+   * notified of the commit immediately.
    */
-  async #commitForAnother(op: LogOp, options: ForwardedOptions = {}): Promise<void> {
+  async #commitForwarded(op: LogOp, options: ForwardedOptions = {}): Promise<void> {
     await this.#step('raft: commit', options.trace, (trace) =>
       this.#commit({ type: op.type, pin: op.pin, trace, operation: options.operation }, options),
     )
@@ -310,7 +310,7 @@ export class RaftConsensus implements Consensus {
     if (outcome.type === 'ignored') throw new ClusterError('PIN_INVALID', { why: outcome.why })
   }
 
-  /** Adds the peer as a non-voter. `Promotion` makes it a voter when it keeps up. */
+  /** Adds the peer as a non-voter. `Promotion` promotes it once it has caught up. */
   async #admit(peer: PeerId, options: AbortOptions = {}): Promise<void> {
     await this.#change({ type: 'add-non-voter', id: peer }, (isMember) => isMember, options)
   }
@@ -320,8 +320,8 @@ export class RaftConsensus implements Consensus {
   }
 
   /**
-   * Raft takes one change at a time. Waits for its turn, and resolves when the peerset is as wanted, and that is
-   * committed.
+   * Applies a membership change and resolves when it is committed. Raft allows only one at a time, so this waits for
+   * any pending change.
    */
   async #change(change: ConfChange, isDone: (isMember: boolean) => boolean, options: AbortOptions): Promise<void> {
     const { raft } = this.#deps

@@ -15,10 +15,12 @@ const GO_LOG = 'raft.db'
 const Identity = z.strictObject({ format: z.literal(1), clusterId: z.string().min(1) })
 const Addresses = z.strictObject({
   format: z.literal(1),
-  addresses: z.array(z.string().refine((text) => initPeerOf(text)?.address !== undefined, 'no multiaddress of a peer')),
+  addresses: z.array(
+    z.string().refine((text) => initPeerOf(text)?.address !== undefined, 'not a multiaddress of a peer'),
+  ),
 })
 
-const Beginning = z.strictObject({
+const Start = z.strictObject({
   format: z.literal(1),
   peerset: z.array(z.string()),
   members: z.array(z.string()),
@@ -26,47 +28,44 @@ const Beginning = z.strictObject({
   hadLog: z.boolean().optional(),
 })
 
-/** A note of a peer that has no log yet, or has lost it. */
+/** What a peer remembers while it has no log yet, or after losing it. */
 export interface StartRecord {
-  /** The peers with which it is to found a cluster. */
+  /** The initial peerset with which to bootstrap a cluster. */
   readonly peerset: readonly PeerId[]
-  /** The members of a cluster that lists this peer. It has lost its log, and must not found a cluster. */
+  /** The members of an existing cluster that lists this peer. If set, it has lost its log and must not bootstrap. */
   readonly members: readonly PeerId[]
-  /** Its state was removed with `state cleanup`. So it may found a cluster, whatever it belonged to before. */
+  /** The state was removed with `state cleanup`, so the peer may bootstrap regardless of its previous cluster. */
   readonly isAnew: boolean
-  /** It had a log once. If that is gone, it founds a cluster only if all others have said that they have no log. */
+  /** The peer once had a log. If that is gone, it bootstraps only after all other peers report that they have none. */
   readonly hadLog?: boolean | undefined
 }
 
-/** A join that has not succeeded yet. Until it has, the peer does not found a cluster of its own. */
+/** A pending join. Until it succeeds, the peer does not bootstrap a cluster of its own. */
 export interface JoinIntent {
-  /**
-   * The addresses to join through. Empty for a peer that has left its cluster or was removed, until an operator names
-   * some.
-   */
+  /** The addresses to join through. Empty for a peer that has left or was removed, until an operator supplies some. */
   readonly addresses: readonly MultiaddrText[]
 }
 
 /**
- * The folder `raft` of one peer, and the files beside it:
+ * A peer's `raft` directory and the files next to it:
  *
- * | in it | |
+ * | inside | |
  * | --- | --- |
- * | `wal`, `snapshots` | the log of raft |
+ * | `wal`, `snapshots` | the raft log |
  * | `state` | the pinset |
  * | `pinned` | what the cluster has pinned in IPFS |
  * | `sizes` | a cache of the sizes of pins |
  * | `orphans.txt` | pins of a cluster that IPFS holds and the pinset lacks |
- * | `cluster.json` | the identity of the cluster |
+ * | `cluster.json` | the cluster ID |
  * | `joined.json` | the addresses through which the peer has joined |
  *
- * | beside it | |
+ * | next to it | |
  * | --- | --- |
- * | `raft.old.N` | earlier folders; 0 is the newest |
- * | `raft.join` | a join that has not succeeded yet |
- * | `raft.start` | the note of a peer without a log |
- * | `raft.format` | which version has written all of this; the service has it |
- * | `raft.next` | a folder that is about to take the place of `raft` |
+ * | `raft.old.N` | backups of earlier directories; 0 is the newest |
+ * | `raft.join` | a pending join |
+ * | `raft.start` | the start record of a peer without a log |
+ * | `raft.format` | the version that wrote this data; managed by the service |
+ * | `raft.next` | a staged directory that is about to replace `raft` |
  *
  * If `raft` is a mount point, `raft.old.N` and `raft.next` are inside it.
  */
@@ -101,40 +100,40 @@ export class RaftFolder {
   }
 
   /**
-   * Undefined before the first start, in a cluster that Go peers have founded, and after a join through a Go peer.
-   * Throws DATA_DAMAGED.
+   * Returns undefined before the first start, in a cluster bootstrapped by Go peers, and after joining through a Go
+   * peer. Throws DATA_DAMAGED.
    */
   async clusterId(): Promise<string | undefined> {
     return (await readJson(this.#identityFile, Identity))?.clusterId
   }
 
   /**
-   * Remembers the cluster that this folder belongs to. Throws WRONG_CLUSTER if it belongs to another.
-   * @deprecated For programs written for the first release. The raft log knows its cluster.
+   * Records the cluster that this directory belongs to. Throws WRONG_CLUSTER if it belongs to another.
+   * @deprecated For programs written for the first release. The raft log now records its cluster.
    */
   async claim(clusterId: string): Promise<void> {
     const known = await this.clusterId()
     if (known === clusterId) return
     if (known !== undefined) {
-      const why = `its data is of cluster ${known}, the peers here are of cluster ${clusterId}`
+      const why = `its data belongs to cluster ${known}, but the peers belong to cluster ${clusterId}`
       throw new ClusterError('WRONG_CLUSTER', { folder: this.path, why })
     }
     await this.keepName(clusterId)
   }
 
-  /** Writes the identity of the cluster that raft tells. It replaces any other one. Throws DISK_FAILED. */
+  /** Stores the cluster ID reported by raft, replacing any previous one. Throws DISK_FAILED. */
   async keepName(clusterId: string): Promise<void> {
     await this.create()
     const text = JSON.stringify({ format: 1, clusterId } satisfies z.infer<typeof Identity>)
     await this.#onDisk(this.#identityFile, () => writeDurably(this.#identityFile, `${text}\n`))
   }
 
-  /** For a log that goes on as a new cluster, which has no identity yet. */
+  /** Removes the cluster ID, for a log that continues as a new cluster. */
   async forgetName(): Promise<void> {
     await this.#remove(this.#identityFile)
   }
 
-  /** For an empty log, which belongs to no cluster. A join that was given up may have left files here. */
+  /** Removes the cluster ID and join addresses for an empty log. An abandoned join may have left them behind. */
   async disown(): Promise<void> {
     await this.forgetName()
     await this.#remove(this.#joinedFile)
@@ -145,42 +144,42 @@ export class RaftFolder {
     return readJson(this.#intentFile, Addresses)
   }
 
-  /** To be called before another peer is asked to let this one in. */
+  /** Records a pending join. Call this before asking a member to add this peer. */
   async rememberJoin(addresses: readonly MultiaddrText[]): Promise<void> {
     await this.#writeAddresses(this.#intentFile, addresses)
   }
 
-  /** For a peer that was removed or has left, before its folder is renamed. */
+  /** Records that this peer has left or was removed. Call this before its directory is renamed. */
   async rememberRemoval(): Promise<void> {
     await this.#writeAddresses(this.#intentFile, [])
   }
 
-  /** For a peer that has become a member, or is to begin anew. */
+  /** Clears the pending join, once the peer is a member or is about to start from scratch. */
   async forgetJoin(): Promise<void> {
     await this.#remove(this.#intentFile)
   }
 
   /** Throws DATA_DAMAGED. */
   async startNote(): Promise<StartRecord | undefined> {
-    return readJson(this.#startFile, Beginning)
+    return readJson(this.#startFile, Start)
   }
 
   async writeStartNote({ peerset, members, isAnew, hadLog }: StartRecord): Promise<void> {
-    const note = {
+    const record = {
       format: 1,
       peerset: [...peerset],
       members: [...members],
       isAnew,
       ...(hadLog && { hadLog }),
-    } satisfies z.infer<typeof Beginning>
-    await this.#writeBeside(this.#startFile, note)
+    } satisfies z.infer<typeof Start>
+    await this.#writeBeside(this.#startFile, record)
   }
 
-  /** For a peer that is ready. From now on the note only says that there was a log. */
+  /** Call this when the peer is ready. From then on the start record only states that a log existed. */
   async rememberLog(): Promise<void> {
-    // If the note is damaged, it is replaced.
-    const note = await this.startNote().catch(() => undefined)
-    if (note?.hadLog && note.peerset.length === 0 && note.members.length === 0) return
+    // A corrupt record is overwritten.
+    const record = await this.startNote().catch(() => undefined)
+    if (record?.hadLog && record.peerset.length === 0 && record.members.length === 0) return
     await this.writeStartNote({ peerset: [], members: [], isAnew: false, hadLog: true })
   }
 
@@ -189,14 +188,14 @@ export class RaftFolder {
   }
 
   /**
-   * The addresses through which this peer has joined its cluster; undefined if it was a member from the start. Throws
+   * Returns the addresses through which this peer joined its cluster, or undefined if it is an initial peer. Throws
    * DATA_DAMAGED.
    */
   async joinedThrough(): Promise<readonly MultiaddrText[] | undefined> {
     return (await readJson(this.#joinedFile, Addresses))?.addresses
   }
 
-  /** Notes that this peer joins through these addresses, which fills its empty log. */
+  /** Records the addresses of the join that fills this peer's empty log. */
   async markJoined(addresses: readonly MultiaddrText[]): Promise<void> {
     await this.#writeAddresses(this.#joinedFile, addresses)
   }
@@ -225,26 +224,26 @@ export class RaftFolder {
   }
 
   /**
-   * Renames the folder to `raft.old.0`. Older ones get the next number, and those beyond `keep` are deleted. Gives the
-   * new name, or undefined if there was nothing in the folder. Throws DISK_FAILED.
+   * Renames the directory to `raft.old.0`. Older backups are renumbered, and those beyond `keep` are deleted. Returns
+   * the new path, or undefined if the directory was empty. Throws DISK_FAILED.
    */
   replace(keep: number): Promise<string | undefined> {
-    return this.#onDisk(this.path, () => this.#swap.putAway(keep))
+    return this.#onDisk(this.path, () => this.#swap.moveToBackup(keep))
   }
 
-  /** The folders that `replace` has kept, the newest first. */
+  /** The backups made by `replace`, newest first. */
   backups(): readonly RaftFolder[] {
     return this.#swap.backups().map((path) => new RaftFolder(path))
   }
 
-  /** Where to build a folder for `replaceBy`: on the same volume as this one. Throws DISK_FAILED. */
+  /** Returns a location on the same volume in which to build a directory for `replaceBy`. Throws DISK_FAILED. */
   draft(): Promise<RaftFolder> {
     return this.#onDisk(this.path, async () => new RaftFolder(this.#swap.aside('import')))
   }
 
   /**
-   * Puts another folder in the place of this one, which is kept as in `replace`. If a crash interrupts it, `settle`
-   * completes it: a peer that finds no folder would found an empty cluster.
+   * Replaces this directory with `draft`, backing it up as `replace` does. After a crash, `settle` completes the
+   * replacement: a peer that found no directory would bootstrap an empty cluster.
    */
   async replaceBy(draft: RaftFolder, keep: number): Promise<string | undefined> {
     await this.#onDisk(this.path, () => this.#swap.stage(draft.path))
@@ -253,12 +252,12 @@ export class RaftFolder {
     return backup
   }
 
-  /** What `settle` will do about a replacement that a crash has interrupted. Throws DISK_FAILED. */
+  /** What `settle` will do about a replacement that was interrupted by a crash. Throws DISK_FAILED. */
   pending(): Promise<'complete' | 'discard' | undefined> {
     return this.#onDisk(this.path, async () => this.#swap.pending())
   }
 
-  /** Completes a replacement that a crash has interrupted, or undoes it. To be called before anything is read here. */
+  /** Completes or rolls back a replacement that was interrupted by a crash. Call this before reading the directory. */
   async settle(): Promise<void> {
     const forget = async () => {
       await this.forgetJoin()
@@ -267,7 +266,7 @@ export class RaftFolder {
     await this.#onDisk(this.path, () => this.#swap.settle(forget))
   }
 
-  /** Throws GO_DATA for the folder of a Go peer, whose log cannot be read: this peer would found a cluster of its own. */
+  /** Throws GO_DATA for a Go peer's directory. Its log is unreadable, so this peer would bootstrap a new cluster. */
   refuseGoData(): void {
     if (this.hasGoData()) throw new ClusterError('GO_DATA', { folder: this.path })
   }
@@ -291,8 +290,8 @@ export class RaftFolder {
 }
 
 /**
- * An identity that follows from the list of the founders; a single one adds chance.
- * @deprecated For programs written for the first release. The leader of a new cluster makes up its identity: see docs/raft.md.
+ * Derives a cluster ID from the initial voters, adding random bytes if there is only one.
+ * @deprecated For programs written for the first release. The first leader now generates the ID: see docs/raft.md.
  */
 export const newClusterId = (voters: readonly PeerId[]): string => {
   const hash = createHash('sha256').update(voters.toSorted().join('\n'))

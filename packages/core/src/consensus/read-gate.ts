@@ -5,17 +5,16 @@ import type { Membership } from './membership.ts'
 
 export interface ReadGateDeps {
   readonly membership: Pick<Membership, 'isCaughtUp' | 'whenCaughtUp' | 'assertCaughtUp'>
-  /** Set when this peer is out of service. Then all reads are refused. */
+  /** Set when this peer is out of service, in which case all reads are rejected. */
   readonly divergence?: () => PinsetDivergence | undefined
   readonly clock: Clock
-  /** How long a read waits before it is refused. */
+  /** How long a read waits before it is rejected. */
   readonly waitMs: number
 }
 
 /**
- * Holds back reads for users and other peers while this peer, after its start, does not have everything that was
- * acknowledged before. After some time they are refused with CATCHING_UP. Otherwise it would say that pins do not
- * exist.
+ * Blocks reads from users and other peers after startup, until this peer has applied all previously acknowledged
+ * writes. Otherwise it would report existing pins as missing. Reads that time out fail with CATCHING_UP.
  */
 export class ReadGate {
   readonly #deps: ReadGateDeps

@@ -6,7 +6,7 @@ import { peerIdKey } from './peer-id-key.ts'
 
 export interface ConsensusSettings {
   raft: Omit<RaftConfigInput, 'id'>
-  /** How long a write waits for a leader; 0 means for ever. */
+  /** How long a write waits for a leader; 0 waits forever. */
   waitForLeaderMs: number
   retryDelayMs: number
   commitRetries: number
@@ -19,21 +19,21 @@ export const defaultConsensusSettings: ConsensusSettings = {
   commitRetries: 1,
 }
 
-/** The longest tick. Raft counts time in ticks, so the shortest configured time should be several ticks long. */
+/** Maximum tick length. Raft counts time in ticks, so the shortest configured duration should span several ticks. */
 const TICK_MS_MAX = 50
 /**
- * The lease of a leader is this many times `leader_lease_timeout`. On a long line that loses packets, answers to
- * heartbeats are often half a second late while content is sent. The leader must not step down if all followers are
- * late at once.
+ * The leader lease is this multiple of `leader_lease_timeout`. On a high-latency, lossy link, heartbeat replies are
+ * often half a second late while content is transferred, and the leader must not step down when all followers are late
+ * at the same time.
  */
-const LEASES = 2
+const LEASE_FACTOR = 2
 /**
- * The number of heartbeats that a leader sends within its lease. A follower waits for its leader at least as long. Each
- * heartbeat wakes all peers, which is most of what an idle cluster does.
+ * The number of heartbeats per leader lease. A follower's election timeout is at least as long as the lease. Each
+ * heartbeat wakes all peers, which accounts for most of an idle cluster's work.
  */
 const HEARTBEATS_PER_LEASE = 5
 
-/** hashicorp/raft refuses shorter ones. */
+/** hashicorp/raft rejects shorter timeouts. */
 const timeout = durationAtLeast(5, 'is too low: 5ms at least')
 
 const node = raftConfig.shape
@@ -42,84 +42,81 @@ const electionTimeout = timeout.prefault(formatGoDuration(defaultOf(node.electio
 const keys = z.strictObject({
   data_folder: about(
     z.string().meta({ hidden: true }).prefault(''),
-    'Folder of the log and of the pinset, relative to the configuration folder.',
+    'Directory for the raft log and the pinset, relative to the configuration directory.',
     'Empty: `raft`.',
   ),
   init_peerset: about(
     z.array(peerIdKey).prefault([]),
-    'The peers that found the cluster: their ids, or addresses that end in one. The list is the same on all of them.',
-    'It counts at the very first start only.',
-    'Empty: this peer founds a cluster of its own, or joins one with `--bootstrap`.',
+    'The initial peers of the cluster: peer IDs, or multiaddresses that end in one. Use the same list on all of them.',
+    'Only used on the first start.',
+    'Empty: this peer starts a new cluster, or joins one with `--bootstrap`.',
   ),
   wait_for_leader_timeout: about(
     goDuration.prefault(formatGoDuration(defaultConsensusSettings.waitForLeaderMs)),
-    'How long a first start waits for a majority, a join for a member, and a write for a leader, before they fail.',
-    'Longer: more time for peers that start late. Shorter: users hear sooner that there is no leader.',
-    '`0s`: as long as it takes.',
+    'Timeout for a first start to reach a quorum, for a join to reach a member, and for a write to reach a leader.',
+    'Longer: more time for peers that start late. Shorter: requests fail sooner when there is no leader.',
+    '`0s`: no timeout.',
   ),
-  network_timeout: withoutEffect(
-    positiveDuration.prefault('10s'),
-    'a message of raft is given up after 10 seconds without an answer',
-  ),
+  network_timeout: withoutEffect(positiveDuration.prefault('10s'), 'raft requests always time out after 10 seconds'),
   commit_retries: about(
     wholeNumber.prefault(0),
-    'How often a write is sent again after the leader has answered with an error that this peer does not know, such as one of Go.',
-    'After a lost connection or a change of the leader it is sent again in any case, until `wait_for_leader_timeout` is over.',
+    'Number of retries for a write after an unrecognized error from the leader, such as one from a Go peer.',
+    'After a lost connection or a leader change, a write is always retried until `wait_for_leader_timeout` expires.',
   ),
   commit_retry_delay: about(
     goDuration.prefault(formatGoDuration(defaultConsensusSettings.retryDelayMs)),
-    'Pause before a write is sent again, unless another leader is known before.',
-    'Longer: the write takes longer. Shorter: more requests to a leader that is in trouble.',
+    'Delay before a write is retried, unless a new leader is elected sooner.',
+    'Longer: the write takes longer. Shorter: more requests to a struggling leader.',
   ),
   backups_rotate: about(
     z.int().positive({ error: 'should be larger than 0' }).prefault(6),
-    'How many replaced states are kept, as `raft.old.0` (the latest), `raft.old.1` and so on.',
-    'More: more space on the disk. Fewer: the oldest are deleted earlier.',
+    'Number of backups of replaced state to keep, as `raft.old.0` (the latest), `raft.old.1` and so on.',
+    'Higher: more disk space. Lower: the oldest are deleted earlier.',
   ),
   datastore_namespace: withoutEffect(
     z.string().meta({ hidden: true }).prefault('/r'),
-    'the pinset has a folder of its own',
+    'the pinset has its own directory',
   ),
   heartbeat_timeout: about(
     electionTimeout,
-    'Silence of the leader after which the others elect a new one.',
-    'Longer: nothing can be pinned for longer after the leader has failed.',
-    'Shorter: pauses of the network or of a busy machine lead to elections, in which nothing can be pinned.',
+    'How long followers wait without contact from the leader before they start an election.',
+    'Longer: failover takes longer, and nothing can be pinned meanwhile.',
+    'Shorter: network delays or a busy machine trigger elections, during which nothing can be pinned.',
   ),
   election_timeout: withoutEffect(
     electionTimeout,
-    '`heartbeat_timeout` counts for elections, too, and must not be longer than this',
+    '`heartbeat_timeout` is also the election timeout, and must not be longer than this',
     'heartbeat_timeout',
   ),
   commit_timeout: withoutEffect(
     durationAtLeast(1, 'is too low: 1ms at least').prefault('50ms'),
-    'the leader tells the others of a commit with its next entries, or after a short, fixed time',
+    'the leader announces a commit with its next entries, or after a short fixed delay',
   ),
   max_append_entries: about(
     z.int().min(1).max(1024).prefault(defaultOf(node.appendEntriesMax)),
-    'Most entries of the log in one message of the leader.',
-    'Fewer: a peer that was away needs more messages to catch up.',
+    'Maximum number of log entries in one AppendEntries request.',
+    'Lower: a lagging peer needs more requests to catch up.',
   ),
   trailing_logs: about(
     wholeNumber.prefault(defaultOf(node.trailingEntries)),
-    'Entries of the log that are kept behind a snapshot. A peer that lacks older ones gets the whole pinset.',
-    'More: a peer can be away for longer before that, but each peer needs more memory and disk. At most 125000 count.',
+    'Number of log entries kept after a snapshot. A peer that lags further behind receives the whole pinset.',
+    'Higher: a peer can be offline longer before that, but every peer needs more memory and disk. Capped at 125000.',
   ),
   snapshot_interval: about(
     timeout.prefault(formatGoDuration(defaultOf(node.snapshotIntervalMs))),
-    'Least time between two snapshots of the pinset, unless the log needs too much memory.',
-    'Longer: the log grows larger, and takes longer to read at a start. Shorter: the pinset is written more often.',
+    'Minimum time between two snapshots of the pinset, unless the log needs too much memory.',
+    'Longer: the log grows larger and takes longer to read at startup. Shorter: the pinset is written more often.',
   ),
   snapshot_threshold: about(
     wholeNumber.prefault(defaultOf(node.snapshotThreshold)),
-    'Least number of new entries of the log between two snapshots.',
-    'More: the log grows larger, and takes longer to read at a start. Fewer: the pinset is written more often.',
+    'Minimum number of new log entries between two snapshots.',
+    'Higher: the log grows larger and takes longer to read at startup. Lower: the pinset is written more often.',
   ),
   leader_lease_timeout: about(
     timeout.prefault('500ms'),
-    'A leader that hears from no majority for twice this time, or for `heartbeat_timeout` if that is shorter, steps down.',
+    'A leader steps down if it cannot reach a quorum for twice this time, or for `heartbeat_timeout` if that is shorter.',
     'It must not be longer than `heartbeat_timeout`.',
-    'Longer: a leader that is cut off notices it later. Shorter: more heartbeats, and a short fault of the network ends its term.',
+    'Longer: a partitioned leader steps down later. Shorter: more heartbeats, and a brief network fault forces an election.',
   ),
 })
 
@@ -131,13 +128,13 @@ export const raftSection = about(
     if (section.election_timeout < section.heartbeat_timeout)
       refuseKey(ctx, 'election_timeout', 'must not be shorter than heartbeat_timeout')
   }),
-  'Who founds the cluster, and how the peers agree on the pinset.',
+  'The initial peerset, and the raft settings with which peers agree on the pinset.',
 )
 
 export const raftInit = { commit_retries: defaultConsensusSettings.commitRetries } satisfies z.input<typeof raftSection>
 
 export function consensusSettingsOf(section: z.output<typeof raftSection>): ConsensusSettings {
-  const leaderLeaseMs = Math.round(Math.min(LEASES * section.leader_lease_timeout, section.heartbeat_timeout))
+  const leaderLeaseMs = Math.round(Math.min(LEASE_FACTOR * section.leader_lease_timeout, section.heartbeat_timeout))
   const heartbeatIntervalMs = Math.max(1, Math.round(leaderLeaseMs / HEARTBEATS_PER_LEASE))
   return {
     raft: {

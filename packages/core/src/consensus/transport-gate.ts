@@ -1,8 +1,8 @@
 import type { RaftTransport } from '@cluster/raft'
 
-/** Holds back the messages of raft until it is opened, and cuts raft off for good when it is closed. */
+/** Holds back raft messages until the gate is opened. Closing it disconnects raft permanently. */
 export class TransportGate {
-  /** To be given to the raft node instead of the original transport. */
+  /** Pass this to the raft node instead of the original transport. */
   readonly transport: RaftTransport
   readonly #inner: RaftTransport
   readonly #decided = Promise.withResolvers<void>()
@@ -26,7 +26,7 @@ export class TransportGate {
       start: () => inner.start(),
       send: (request) => (this.#state === 'open' ? inner.send(request) : void later(() => inner.send(request))),
       sendSnapshot: (request, source, options) => {
-        // Raft sends one only to a peer that has answered, so never while it is held. The transport closes `source`.
+        // Raft only sends a snapshot to a peer that has replied, so never while held. The transport closes `source`.
         const signal = this.#state === 'open' ? options?.signal : AbortSignal.abort()
         inner.sendSnapshot(request, source, signal && { signal })
       },
@@ -40,7 +40,7 @@ export class TransportGate {
     this.#decided.resolve()
   }
 
-  /** Also ends a snapshot that is being sent. */
+  /** Also aborts any snapshot transfer in progress. */
   close(): Promise<void> {
     this.#state = 'closed'
     this.#decided.resolve()

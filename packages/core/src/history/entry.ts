@@ -4,12 +4,12 @@ import { differingKeys } from '../state/pinset-difference.ts'
 import type { Write } from '../state/plan.ts'
 import { formatOperation, type Operation, operationId, parseOperation } from './operation.ts'
 
-/** What one log entry has unpinned or overwritten. */
+/** The pin that one log entry unpinned or overwrote. */
 export interface StoredEntry {
   readonly index: number
   readonly change: 'unpin' | 'overwrite'
   readonly operation: Operation
-  /** By the clock of this peer, so that another peer's wrong clock does not shorten the retention. */
+  /** Local time, so that another peer's wrong clock cannot shorten the retention. */
   readonly recordedAt: number
   /** The former pin, as the pinset stored it. */
   readonly record: Uint8Array
@@ -42,11 +42,11 @@ export const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer,
 
 export const formerPin = ({ record }: StoredEntry, cid?: CidText): Pin => decodePinRecord(record, cid)
 
-/** Undefined if the write leaves the options as they are, as a reallocation does. */
+/** Returns undefined if the write leaves the pin options unchanged, as a reallocation does. */
 export function entryOf(write: Write, record: Uint8Array, now: number): StoredEntry | undefined {
   const { index, term, cid, pin } = write
   if (pin !== undefined && differingKeys(pin, decodePinRecord(record, cid)).length === 0) return undefined
-  // Go peers and earlier releases name no operation. Every peer derives the same id for their writes.
+  // Writes from Go peers and earlier releases carry no operation. Every peer derives the same ID for them.
   const operation = parseOperation(write.operation ?? '') ?? {
     id: operationId(term, index, cid),
     command: pin === undefined ? 'unpin' : 'pin',

@@ -25,14 +25,14 @@ const TRUNCATED_MAX = 100
 const RECENT_MAX = 1_000
 
 const Meta = z.object({
-  /** The log index after which nothing is missing, except for `gap`. */
+  /** The history is complete after this log index, except for `gap`. */
   since: z.number(),
   /** The last log index that was seen. */
   through: z.number(),
   bytes: z.number(),
-  /** Log entries that a snapshot has skipped, and that are still to be fetched from other peers. */
+  /** Log entries that were skipped by installing a snapshot, and still have to be fetched from other peers. */
   gap: z.object({ after: z.number(), through: z.number() }).optional(),
-  /** The latest operations of several entries that have lost some of them to the limits. */
+  /** The most recent bulk operations that have lost entries to the retention or size limit. */
   truncated: z.array(z.string()),
 })
 type Meta = z.infer<typeof Meta>
@@ -51,8 +51,8 @@ export interface EntryRange extends AbortOptions {
 }
 
 /**
- * The pins that were unpinned or overwritten, by log index, and the grace periods of bulk removals
- * (docs/operations/undo.md). The pin state flushes it before its own changes, so raft replays whatever a crash loses.
+ * The undo history: pins that were unpinned or overwritten, by log index, and the grace periods of bulk removals
+ * (docs/operations/undo.md). `PinState` flushes it before its own changes, so raft replays anything lost in a crash.
  */
 export class History implements StateJournal {
   readonly holds: Holds
@@ -60,7 +60,7 @@ export class History implements StateJournal {
   readonly #deps: HistoryDeps
   readonly #level: Level
   readonly #meta: Meta
-  /** Undefined deletes the entry. */
+  /** Buffered writes by log index. Undefined deletes the entry. */
   #unwritten = new Map<number, Uint8Array | undefined>()
   #isMetaChanged = false
   #writing = Promise.resolve()
@@ -79,7 +79,7 @@ export class History implements StateJournal {
   /** Throws DISK_FAILED. */
   static async open(deps: HistoryDeps): Promise<History> {
     const level = await deps.stores.open((why) =>
-      deps.logger.warn('the history is damaged, and is fetched again from the other peers', { why }),
+      deps.logger.warn('the history is corrupt; fetching it again from other peers', { why }),
     )
     try {
       const stored = await level.get(META_KEY)
@@ -102,7 +102,7 @@ export class History implements StateJournal {
     this.#onChange = listener
   }
 
-  /** Tells apart the operations that this peer begins in one millisecond. */
+  /** Distinguishes operations that this peer starts in the same millisecond. */
   nextSerial(): number {
     return this.#serial++
   }
@@ -116,7 +116,7 @@ export class History implements StateJournal {
     return this.#meta.gap !== undefined || this.holds.get(cid) !== undefined
   }
 
-  /** The former pin of a CID in its grace period, as far as IPFS needs it. */
+  /** Returns the former pin of a CID in its grace period, with only the fields that IPFS needs. */
   heldPin(cid: CidText): Pin | undefined {
     const hold = this.holds.get(cid)
     return hold && { ...pinOf(cid), maxDepth: hold.maxDepth }
@@ -131,13 +131,13 @@ export class History implements StateJournal {
     return this.#meta.truncated.includes(operation)
   }
 
-  /** Whether an operation that is still running has an entry. */
+  /** Whether a running operation has written at least one history entry. */
   hasRecorded(operation: string): boolean {
     return this.#recent.has(operation)
   }
 
   opened(applied: number): void {
-    // The last index is saved only with entries, so only a history that was never written can have missed some.
+    // The last index is saved only along with entries, so only a never-written history can have missed entries here.
     if (this.#meta.through === 0) this.skipped(0, applied)
   }
 
@@ -153,9 +153,9 @@ export class History implements StateJournal {
   record(write: Write, before: Uint8Array | undefined): void {
     const { index, cid } = write
     const meta = this.#meta
-    // After a crash, raft applies entries again. Their holds may have been purged since.
+    // Skip entries that raft replays after a crash: their holds may have been purged since.
     if (index <= meta.through && this.#level.getSync(entryKey(index)) !== undefined) return
-    // The very first write saves the index, so that a restart does not take this history for a new one.
+    // Save the index on the first write, so that the history is not mistaken for a new one after a restart.
     this.#isMetaChanged ||= meta.through === 0
     meta.through = Math.max(meta.through, index)
     if ((write.pin !== undefined || before !== undefined) && this.holds.end(cid, index)) this.#onChange()
@@ -169,7 +169,7 @@ export class History implements StateJournal {
     if (entry.change === 'unpin') this.#beginGrace(cid, entry)
   }
 
-  /** Adds an entry of the gap. `heldMs` is what is left of its grace period. */
+  /** Adds an entry fetched for the gap. `heldMs` is its remaining grace period. */
   fill(entry: StoredEntry, heldMs: number): void {
     const { index, operation } = entry
     if (this.#unwritten.get(index) === undefined && this.#level.getSync(entryKey(index)) === undefined) this.#put(entry)
@@ -179,7 +179,7 @@ export class History implements StateJournal {
       this.holds.set(cid, { index, operation: operation.id, until, type, maxDepth })
   }
 
-  /** Holds a CID that a snapshot up to `index` has removed. Returns false if it is held already. */
+  /** Holds a CID that was removed by a snapshot at `index`. Returns false if it is already held. */
   holdUnexplained(cid: CidText, index: number): boolean {
     const { clock, settings } = this.#deps
     if (this.holds.get(cid) !== undefined) return false
@@ -188,7 +188,7 @@ export class History implements StateJournal {
     return true
   }
 
-  /** Does nothing if another snapshot has widened the gap meanwhile. */
+  /** Marks the gap as filled. Does nothing if another snapshot has widened it in the meantime. */
   async closeGap(through: number, { isComplete, truncated }: { isComplete: boolean; truncated: readonly string[] }) {
     const meta = this.#meta
     if (meta.gap?.through !== through) return
@@ -204,7 +204,9 @@ export class History implements StateJournal {
     return this.#meta.truncated
   }
 
-  /** Resolves when everything is on disk. Throws DISK_FAILED, then for good: a torn write would hide later ones. */
+  /**
+   * Resolves when everything is on disk. After one DISK_FAILED it always throws: a torn write would hide later ones.
+   */
   flush(): Promise<void> {
     this.#writing = this.#writing.then(() => this.#write())
     return this.#writing
@@ -220,7 +222,7 @@ export class History implements StateJournal {
     }
   }
 
-  /** Ends the holds that match, and returns their CIDs, in chunks. Shards that held content may share go after it. */
+  /** Releases the matching holds and yields their CIDs in chunks. Shards go last, as held roots may share them. */
   async *release(matches: (hold: Hold) => boolean, options: AbortOptions): AsyncGenerator<readonly CidText[]> {
     const { holds } = this
     for (const areParts of [false, true]) {
@@ -241,7 +243,7 @@ export class History implements StateJournal {
     }
   }
 
-  /** Drops the oldest entries beyond the limits. Returns how many of them were within the retention. */
+  /** Drops the oldest entries that exceed the limits. Returns how many were dropped early because of the size limit. */
   async prune(now: number, options: AbortOptions): Promise<number> {
     const { retentionMs, gracePeriodMs, maxBytes } = this.#deps.settings
     const meta = this.#meta
@@ -295,7 +297,7 @@ export class History implements StateJournal {
         else batch.put(entryKey(index), value)
       }
       const written = this.holds.writeTo(batch)
-      // Synced, because the pin state and the log may be compacted without it.
+      // fsync, because the pin state and the log may be compacted independently of the history.
       const options = { sync: true }
       await batch.put(META_KEY, Buffer.from(JSON.stringify(this.#meta))).write(options)
       written()

@@ -4,12 +4,12 @@ import { isPart } from '../part-needs.ts'
 import type { Level } from '../state/stores.ts'
 import { bufferOf } from './entry.ts'
 
-/** Keeps the content of an unpinned CID pinned in IPFS. */
+/** A hold keeps an unpinned CID pinned in IPFS for its grace period, so that the unpin can be undone. */
 export interface Hold {
   /** The log index of the unpin. */
   readonly index: number
   readonly operation: string
-  /** Unix milliseconds. 0 for a shard that is held only because held content may share it. */
+  /** Expiry in Unix milliseconds. 0 for a shard that is held only because a held root may share it. */
   readonly until: number
   readonly type: Pin['type']
   readonly maxDepth: number
@@ -26,14 +26,14 @@ function decode(value: Uint8Array): Hold {
   return { index: Number(index), operation, until: Number(until), maxDepth: Number(maxDepth), type }
 }
 
-/** The CIDs in their grace period. `History` writes the changes together with its entries. */
+/** The CIDs that are in their grace period. `History` writes changes to them in the same batch as its entries. */
 export class Holds {
   readonly #level: Level
-  /** Every CID that has a hold, and some that had one. It spares each pin a lookup. */
+  /** A superset of the held CIDs. It avoids a database lookup for most pins. */
   readonly #known = new CidSet()
   /** The held roots of sharded content, with the log index of their unpin. */
   readonly #roots = new Map<CidText, number>()
-  /** Undefined deletes the hold. */
+  /** Buffered writes. Undefined deletes the hold. */
   readonly #unwritten = new Map<CidText, Hold | undefined>()
 
   private constructor(level: Level) {
@@ -42,7 +42,7 @@ export class Holds {
 
   static async open(level: Level): Promise<Holds> {
     const holds = new Holds(level)
-    for await (const chunk of holds.list()) for (const [cid, hold] of chunk) holds.#note(cid, hold)
+    for await (const chunk of holds.list()) for (const [cid, hold] of chunk) holds.#track(cid, hold)
     return holds
   }
 
@@ -58,24 +58,24 @@ export class Holds {
   }
 
   set(cid: CidText, hold: Hold): void {
-    this.#note(cid, hold)
+    this.#track(cid, hold)
     this.#unwritten.set(cid, hold)
   }
 
   /**
-   * Whether held content may need this shard. Roots share shards: one that was unpinned earlier has left it in the
-   * pinset if another root needed it then.
+   * Whether a held root may need this shard. A root that was unpinned earlier leaves a shared shard in the pinset if
+   * another root still needed it at the time.
    */
   mayBeShared(hold: Pick<Hold, 'type' | 'index'>): boolean {
     return isPart(hold) && this.#roots.values().some((index) => index < hold.index)
   }
 
-  #note(cid: CidText, { type, index }: Hold): void {
+  #track(cid: CidText, { type, index }: Hold): void {
     this.#known.add(cid)
     if (type === PinType.meta) this.#roots.set(cid, index)
   }
 
-  /** Ends the hold of a CID, unless it is from a later log entry than `index`. Returns whether it did. */
+  /** Ends a CID's hold, unless the hold is from a log entry after `index`. Returns whether it was ended. */
   end(cid: CidText, index: number): boolean {
     const hold = this.get(cid)
     if (hold === undefined || hold.index > index) return false
@@ -84,7 +84,7 @@ export class Holds {
     return true
   }
 
-  /** Adds the changes to a batch. Call the result once the batch is written. */
+  /** Adds the buffered changes to a batch. Call the returned function once the batch is written. */
   writeTo(batch: ReturnType<Level['batch']>): () => void {
     const changes = [...this.#unwritten]
     for (const [cid, hold] of changes) {
@@ -100,7 +100,7 @@ export class Holds {
     }
   }
 
-  /** The holds that are written. */
+  /** Lists the holds on disk, excluding buffered changes. */
   async *list({ signal }: AbortOptions = {}): AsyncGenerator<readonly (readonly [CidText, Hold])[]> {
     await using iterator = this.#level.iterator(RANGE)
     for (let chunk = await iterator.nextv(CHUNK); chunk.length > 0; chunk = await iterator.nextv(CHUNK)) {

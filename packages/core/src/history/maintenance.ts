@@ -5,7 +5,7 @@ import { Loop } from '../cluster/loop.ts'
 import { fillGap } from './sync.ts'
 
 const INTERVAL_MS = 60_000
-/** Until the next try to fill a gap, and from a change of the holds until they are measured. */
+/** Delay before retrying to fill a gap, and before measuring the holds after a change. */
 const SOON_MS = 1_000
 
 /** Fills gaps of the history, ends grace periods, enforces the limits, and measures how much content is held. */
@@ -43,7 +43,7 @@ export class HistoryMaintenance implements Startable {
     const { history, tracker, capacity, clock, steadyClock, logger } = this.#deps
     const options = { signal }
     if (!(await fillGap(this.#deps, options))) return SOON_MS
-    // The tracker has left every unpinned CID alone during the gap.
+    // The tracker skipped all unpins while the gap was open, so run them now.
     if (this.#hadGap) await tracker.released.unpinAll(options)
     this.#hadGap = history.gap !== undefined
     const now = steadyClock.now()
@@ -54,11 +54,12 @@ export class HistoryMaintenance implements Startable {
       }
     }
     const dropped = await history.prune(now, options)
-    if (dropped > 0) logger.warn('the history is full and drops entries early: raise history_max_bytes', { dropped })
+    if (dropped > 0)
+      logger.warn('the history is full and is dropping entries early: raise history_max_bytes', { dropped })
     const started = clock.monotonic()
     if (this.#hasChanged && started >= this.#pausedUntil) {
       await this.#measure(options)
-      // A long bulk removal keeps changing the holds. Measuring them takes at most a tenth of the time.
+      // A long bulk removal keeps changing the holds. Spend at most 10% of the time measuring them.
       this.#pausedUntil = clock.monotonic() + Math.max(9 * (clock.monotonic() - started), SOON_MS)
     }
     const next = this.#hasChanged ? this.#pausedUntil - clock.monotonic() : this.#nextExpiry - steadyClock.now()
@@ -87,7 +88,7 @@ export class HistoryMaintenance implements Startable {
     capacity.own.holds(held)
   }
 
-  /** 0 if the root block cannot be read or does not tell: the total is an estimate. */
+  /** Returns 0 if the root block is unreadable or has no size, so the total is an estimate. */
   async #sizeFromRoot(pin: Pin, options: AbortOptions): Promise<number> {
     const { ipfs, capacity } = this.#deps
     const root = await ipfs.blockGet(pin.cid, { ...options, isOffline: true }).catch(() => undefined)

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import type { ChangeOptions, Clock, PeerId } from '@cluster/interface'
 
-/** One request that may unpin or overwrite pins. Its log entries carry it, so that every peer records the same. */
+/** One request that may unpin or overwrite pins. Its log entries carry it, so every peer records the same history. */
 export interface Operation {
   readonly id: string
   readonly command: string
@@ -12,7 +12,7 @@ export interface Operation {
   readonly hasGrace: boolean
 }
 
-/** The value of a tag in a log entry is at most 255 printable ASCII characters (docs/go/raft.md#commands). */
+/** Maximum length of a log entry tag: 255 printable ASCII characters (docs/go/raft.md#commands). */
 const TEXT_MAX = 255
 const COMMAND = /^[a-z][a-z0-9-]{0,31}$/
 const TEXT = /^([0-9a-f]{12}) ([a-z][a-z0-9-]{0,31}) (\d{1,15}) ([01]) (\S*)$/
@@ -28,7 +28,7 @@ export interface OperationDeps {
   readonly history: { nextSerial(): number }
 }
 
-/** The id of the operation that these values identify. */
+/** Derives an operation ID by hashing the given values. */
 export const operationId = (...values: readonly (string | number)[]): string =>
   hash('sha1', values.join(' ')).slice(0, 12)
 
@@ -41,7 +41,7 @@ export function newOperation(
   return { id: operationId(self, time, history.nextSerial()), command, user: by?.user ?? '', time, hasGrace }
 }
 
-/** A user name that does not fit is truncated. */
+/** Serializes an operation as a log entry tag, truncating a user name that does not fit. */
 export function formatOperation({ id, command, time, hasGrace, user }: Operation): string {
   let text = `${id} ${command} ${time} ${Number(hasGrace)} `
   for (const character of user.toWellFormed()) {
@@ -52,7 +52,7 @@ export function formatOperation({ id, command, time, hasGrace, user }: Operation
   return text
 }
 
-/** Undefined for anything that `formatOperation` did not write. */
+/** Returns undefined for any string that `formatOperation` did not produce. */
 export function parseOperation(text: string): Operation | undefined {
   const [, id, command = '', time, grace, user = ''] = (text.length <= TEXT_MAX && TEXT.exec(text)) || []
   if (id === undefined) return undefined
@@ -63,7 +63,7 @@ export function parseOperation(text: string): Operation | undefined {
   }
 }
 
-/** The options for the writes of a new operation. */
+/** Returns write options that tag the writes with a new operation. */
 export const asOperation = <T extends ChangeOptions>(
   deps: OperationDeps,
   command: string,

@@ -1,35 +1,35 @@
 import { type AbortOptions, type ChangeOptions, ClusterError, errorText, type Purged } from '@cluster/interface'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import { askAll } from '../cluster/fan-out.ts'
-import { tellPurge } from '../cluster/log-lines.ts'
+import { logPurge } from '../cluster/log-lines.ts'
 import { refuseFollower } from '../cluster/pin.ts'
 import { completeHistory, listHistory } from './queries.ts'
 import { lacksHistory } from './sync.ts'
 
 /** IPFS may have to unpin a million CIDs. */
-const PURGE_LIMIT_MS = 3_600_000
+const PURGE_TIMEOUT_MS = 3_600_000
 
-/** Ends the grace period of one operation, or of all, on every peer. Go peers and earlier releases hold nothing. */
+/** Ends the grace period of one or all operations on every peer. Go peers and earlier releases hold nothing. */
 export async function purgeAll(
   deps: ClusterDeps,
   { operation, ...options }: { operation?: string | undefined } & ChangeOptions = {},
 ): Promise<readonly Purged[]> {
   const { self, consensus, remote, clock } = deps
   refuseFollower(deps)
-  if (operation !== undefined) await mustExist(deps, operation, options)
-  tellPurge(deps, operation, options)
-  const ask = (peer: string, to: AbortOptions) =>
+  if (operation !== undefined) await assertExists(deps, operation, options)
+  logPurge(deps, operation, options)
+  const call = (peer: string, to: AbortOptions) =>
     peer === self ? purgeHere(deps, operation, to) : remote.purge(peer, operation, to)
   const results: Purged[] = []
-  for await (const answer of askAll(consensus.peers(), ask, { ...options, clock, limitMs: PURGE_LIMIT_MS })) {
-    const { peer } = answer
-    if ('value' in answer) results.push({ peer, pins: answer.value, error: '' })
-    else if (!lacksHistory(answer.error)) results.push({ peer, pins: 0, error: errorText(answer.error) })
+  for await (const reply of askAll(consensus.peers(), call, { ...options, clock, limitMs: PURGE_TIMEOUT_MS })) {
+    const { peer } = reply
+    if ('value' in reply) results.push({ peer, pins: reply.value, error: '' })
+    else if (!lacksHistory(reply.error)) results.push({ peer, pins: 0, error: errorText(reply.error) })
   }
   return results.sort((a, b) => (a.peer < b.peer ? -1 : 1))
 }
 
-async function mustExist(deps: ClusterDeps, operation: string, options: AbortOptions): Promise<void> {
+async function assertExists(deps: ClusterDeps, operation: string, options: AbortOptions): Promise<void> {
   for await (const _ of listHistory(deps, { ...options, operation })) return
   throw new ClusterError('OPERATION_NOT_FOUND', { operation })
 }

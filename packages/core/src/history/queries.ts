@@ -18,12 +18,12 @@ import { fillGap } from './sync.ts'
 
 const OPERATIONS_LIMIT = 100
 
-/** Resolves when the history has everything that was acknowledged before the call. Throws HISTORY_INCOMPLETE. */
+/** Resolves when the history includes every write acknowledged before the call. Throws HISTORY_INCOMPLETE. */
 export async function completeHistory(deps: ClusterDeps, options: AbortOptions): Promise<void> {
   refuseDiverged(deps.divergence())
   await catchUp(deps, options)
   if (await fillGap(deps, options)) return
-  throw new ClusterError('HISTORY_INCOMPLETE', { why: 'this peer is still fetching it from the others' })
+  throw new ClusterError('HISTORY_INCOMPLETE', { why: 'this peer is still fetching it from other peers' })
 }
 
 export async function* listHistory(
@@ -55,7 +55,7 @@ export async function listOperations(
       const later = found.get(entry.operation.id)
       if (later === undefined && found.size >= limit) continue
       const pin = formerPin(entry)
-      // A bulk removal that was cut off may have unpinned only shards. It is listed, so that it can be undone.
+      // An interrupted bulk removal may have unpinned only shards. List it anyway, so that it can be undone.
       if (isPart(pin) && !entry.operation.hasGrace) continue
       const change = isPart(pin) ? undefined : entry.change
       const info = infoOf(deps, entry, pin)

@@ -1,7 +1,7 @@
 export interface HistorySettings {
   readonly retentionMs: number
   readonly maxBytes: number
-  /** How long the content of a bulk removal stays pinned in IPFS. 0: not at all. */
+  /** How long the content of a bulk removal stays pinned in IPFS. 0 disables the grace period. */
   readonly gracePeriodMs: number
 }
 

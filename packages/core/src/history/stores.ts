@@ -13,9 +13,9 @@ export interface TemporaryStore extends AsyncDisposable {
 
 /** Where a peer keeps its history, and the plans of bulk changes while they run. */
 export interface HistoryStores {
-  /** A damaged history is replaced by an empty one, and `onLoss` is told why. Throws DISK_FAILED. */
+  /** A corrupt history is replaced with an empty one, and `onLoss` is called with the reason. Throws DISK_FAILED. */
   open(onLoss: (why: string) => void): Promise<Level>
-  /** It is deleted when it is disposed of, or at the next `open`. */
+  /** Opens a store that is deleted on disposal, or by the next `open`. */
   temporary(): Promise<TemporaryStore>
 }
 
@@ -32,7 +32,7 @@ export function levelHistoryStores(folder: string): HistoryStores {
       return level
     } catch (err) {
       const why = errorText(err instanceof Error && err.cause !== undefined ? err.cause : err)
-      // These are LevelDB's texts for damaged files.
+      // LevelDB's error messages for corrupt or missing files.
       if (/^Corruption|No such file/.test(why)) throw new ClusterError('DATA_DAMAGED', { file: path, offset: 0, why })
       throw new ClusterError('DISK_FAILED', { file: path, why }, { cause: err })
     }
@@ -59,7 +59,7 @@ export function levelHistoryStores(folder: string): HistoryStores {
   }
 }
 
-/** The history outlives the peer that uses it, as files outlive a process. */
+/** In-memory stores. The history survives a restart of the peer that uses them, as files would. */
 export function memoryHistoryStores(): HistoryStores {
   const open = async (level = new MemoryLevel<Uint8Array, Uint8Array>(BYTES)) => level.open().then(() => level)
   let entries: MemoryLevel<Uint8Array, Uint8Array> | undefined

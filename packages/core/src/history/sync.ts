@@ -3,30 +3,30 @@ import { NOT_FOUND } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
 import { CidSet } from '../cid-set.ts'
 import type { ClusterDeps } from '../cluster/deps.ts'
-import { askAll, PEER_LIMIT_MS } from '../cluster/fan-out.ts'
+import { askAll, PEER_TIMEOUT_MS } from '../cluster/fan-out.ts'
 import { refuseDiverged } from '../cluster/quarantine.ts'
 import type { HistoryPage, HistoryRequest } from '../rpc/history.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, formerPin } from './entry.ts'
 
 const PAGE_BYTES = 1 << 20
-const PROBE_LIMIT_MS = 2_000
+const PROBE_TIMEOUT_MS = 2_000
 const LOGGED_MAX = 1_000
 
-/** Whether the error is that of a Go peer or an earlier release, which do not know the methods. */
+/** Whether the error comes from a Go peer or an earlier release, which lack the history methods. */
 export const lacksHistory = (err: unknown): boolean =>
   isClusterError(err, 'RPC_NOT_AUTHORIZED') || (isClusterError(err, 'RPC_FAILED') && err.data.why.includes(NOT_FOUND))
 
-/** The members that are Go peers or earlier releases. A member that does not answer in time is not among them. */
+/** Returns the members that are Go peers or earlier releases. Members that time out are not included. */
 export async function peersWithoutHistory(deps: ClusterDeps, options: AbortOptions): Promise<readonly PeerId[]> {
   const { consensus, remote, clock, self } = deps
   const lacks = (peer: PeerId, to: AbortOptions) =>
     remote.history(peer, { after: 0, through: 0 }, to).then(() => false, lacksHistory)
   const others = consensus.peers().filter((peer) => peer !== self)
-  const answers = await Array.fromAsync(askAll(others, lacks, { ...options, clock, limitMs: PROBE_LIMIT_MS }))
-  return answers.filter((answer) => 'value' in answer && answer.value).map(({ peer }) => peer)
+  const replies = await Array.fromAsync(askAll(others, lacks, { ...options, clock, limitMs: PROBE_TIMEOUT_MS }))
+  return replies.filter((reply) => 'value' in reply && reply.value).map(({ peer }) => peer)
 }
 
-/** The next entries of a range, for a peer that has a gap. */
+/** Returns the next page of entries in a range, for a peer that has a gap. */
 export async function historyPage(
   { history, clock, stateAge, divergence }: ClusterDeps,
   { after, through }: HistoryRequest,
@@ -50,8 +50,8 @@ export async function historyPage(
 }
 
 /**
- * Fetches the entries that a snapshot has skipped. The gap closes when one member has all of them, or a majority has
- * sent what it has. Returns false if it is still open.
+ * Fetches the entries that were skipped by installing a snapshot. The gap closes when one member has sent all of them,
+ * or a majority has sent what it has. Returns false if the gap is still open.
  */
 export async function fillGap(deps: ClusterDeps, options: AbortOptions): Promise<boolean> {
   const { history, consensus, self, logger } = deps
@@ -61,7 +61,7 @@ export async function fillGap(deps: ClusterDeps, options: AbortOptions): Promise
   const leader = consensus.leader()
   const others = members.filter((peer) => peer !== self).sort((a, b) => Number(b === leader) - Number(a === leader))
   const truncated: string[] = []
-  let answers = 1
+  let replies = 1
   let isComplete = false
   for (const peer of others) {
     try {
@@ -69,21 +69,21 @@ export async function fillGap(deps: ClusterDeps, options: AbortOptions): Promise
       truncated.push(...last.truncated)
       isComplete = last.isComplete
       if (isComplete) break
-      answers++
+      replies++
     } catch (err) {
       options.signal?.throwIfAborted()
-      if (lacksHistory(err)) answers++
+      if (lacksHistory(err)) replies++
       else logger.debug('cannot fetch the history', { peer, err })
     }
   }
   if (isComplete && gap.after > 0) await holdUnexplained(deps, gap.through, options)
-  if (isComplete || 2 * answers > members.length) await history.closeGap(gap.through, { isComplete, truncated })
+  if (isComplete || 2 * replies > members.length) await history.closeGap(gap.through, { isComplete, truncated })
   return history.gap === undefined
 }
 
 /**
- * A snapshot may come from a peer with another history, if disks were rolled back and the pinsets could not be
- * compared. Then it removes pins that nobody has unpinned.
+ * Holds content that a snapshot removed although the history has no unpin for it. That happens if the snapshot came
+ * from a diverged peer, when disks were rolled back and the pinsets could not be compared.
  */
 async function holdUnexplained(deps: ClusterDeps, index: number, options: AbortOptions): Promise<void> {
   const { history, tracker, logger } = deps
@@ -97,8 +97,7 @@ async function holdUnexplained(deps: ClusterDeps, index: number, options: AbortO
   }
   unpinned.clear()
   if (found.pins === 0) return
-  const text =
-    'a snapshot has removed pins that the history has no unpin for: their content is held for the grace period'
+  const text = 'a snapshot removed pins that have no unpin in the history: their content is held for the grace period'
   logger.error(`${text}. Pin them again, unless they were unpinned before history_retention`, found)
 }
 
@@ -111,10 +110,10 @@ async function fetchFrom(
   let isComplete = true
   for (let after = first; ; ) {
     const request = { after, through }
-    const page = await within(clock, PEER_LIMIT_MS, options, (to) => remote.history(peer, request, to))
+    const page = await within(clock, PEER_TIMEOUT_MS, options, (to) => remote.history(peer, request, to))
     isComplete &&= page.isComplete
     for (const { index, value, heldMs } of page.entries) {
-      if (index <= after || index > through) throw new RangeError(`log index ${index} was not asked for`)
+      if (index <= after || index > through) throw new RangeError(`log index ${index} is outside the requested range`)
       const entry = decodeEntry(entryKey(index), Buffer.from(value, 'base64'))
       history.fill({ ...entry, recordedAt: Math.min(entry.recordedAt, Math.round(clock.now())) }, heldMs)
       after = index

@@ -1,7 +1,7 @@
 import type { BlockedPins, Pin, PinFault } from '@cluster/interface'
 
 const EXAMPLES_MAX = 10
-/** Names can have any length. */
+/** Pin names can be arbitrarily long, so they are truncated. */
 const NAME_MAX = 200
 
 /** Counts pins, and keeps the first few with their reasons. */

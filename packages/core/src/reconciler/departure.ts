@@ -18,40 +18,42 @@ import { obstacleOf } from './obstacles.ts'
 import { Planner } from './planner.ts'
 import { mayRetain, UnreportedContent } from './unreported.ts'
 
-/** Pins that are looked at one by one: for their size, or to see whether their replicas have arrived meanwhile. */
+/** Maximum number of pins examined individually, to get their size or to recheck their replicas. */
 const EXAMINED_MAX = 1_000
 const SOURCES_SHOWN = 16
-/** With a steady stream of new pins, some are always being replicated. They get this long to arrive. */
+/** With a steady stream of new pins, some are always still replicating. These bound the wait for them. */
 const SETTLE_ROUNDS = 6
 const SETTLE_MS = 500
 
 export interface DepartureOptions extends AbortOptions {
   readonly isLenient?: boolean
-  /** Pins with too few other peers stay, and are not waited for. */
+  /** Do not wait for pins that have too few other peers to move to. */
   readonly skipsShort?: boolean
-  /** Reads every pin. Otherwise only the exceptions, which is complete only for a peer that is departing already. */
+  /**
+   * Reads every pin. By default only `Survey.exceptions` is read, which suffices only if the peer is already draining.
+   */
   readonly readsAll?: boolean
 }
 
-/** What it takes for the cluster to do without a peer's disk. */
+/** What has to happen before the cluster can safely lose a peer's disk. */
 export interface Departure {
-  /** Pins that name the peer in their allocations. */
+  /** Pins allocated to the peer. */
   readonly allocated: number
-  /** Of these, the pins that have not got another peer. */
+  /** Allocated pins that have no replacement peer yet. */
   readonly unplaced: number
-  /** Of these, the pins for which the reconciler has yet to write a move. */
+  /** Allocated pins for which the reconciler has yet to write a move. */
   readonly movable: number
-  /** Pins with factor -1. */
+  /** Pins with replication factor -1. */
   readonly everywhere: number
-  /** Pins whose minimum exceeds the number of other peers. */
+  /** Pins whose minimum replication factor exceeds the number of other peers. */
   readonly short: BlockedPins
-  /** Pins that the peer may hold, and that are not covered without it. */
+  /** Pins that the peer may hold, and that have too few confirmed replicas without it. */
   readonly uncovered: BlockedPins
-  /** The first of them. */
+  /** The CIDs of the first uncovered pins. */
   readonly waiting: readonly CidText[]
-  /** Uncovered pins that will stay so unless something changes. */
+  /** Uncovered pins that cannot make progress without intervention. */
   readonly stuck: BlockedPins
-  /** Pins that the peer may hold, and that no other peer has confirmed, apart from peers that are leaving. */
+  /** Pins that the peer may hold, and that no other peer has confirmed, not counting peers that are leaving. */
   readonly lastReplicas: BlockedPins
 }
 
@@ -64,10 +66,10 @@ export async function assessDeparture(
   const { replicas, adminStates } = deps
   const { guard } = replicas
   const planner = new Planner(deps, survey)
-  const isThere = (other: PeerId) => survey.reports.get(other)?.isReachable || adminStates.has('maintenance', other)
+  const isAvailable = (other: PeerId) => survey.reports.get(other)?.isReachable || adminStates.has('maintenance', other)
   // A peer may have left since it reported its replicas.
-  const isGoing = (other: PeerId) => adminStates.has('leave', other) || !deps.consensus.peers().includes(other)
-  const others = guard.staying(peer).filter(isThere).length
+  const isLeaving = (other: PeerId) => adminStates.has('leave', other) || !deps.consensus.peers().includes(other)
+  const others = guard.staying(peer).filter(isAvailable).length
   const counts = { allocated: 0, unplaced: 0, movable: 0, everywhere: 0 }
   const [short, uncovered, stuck, last] = [new PinTally(), new PinTally(), new PinTally(), new PinTally()]
   const waiting: CidText[] = []
@@ -83,7 +85,7 @@ export async function assessDeparture(
     const isShort = others < cover.needed && (isListed || !isCovered(cover))
     if (isShort) short.add(pin, `not enough peers: it needs ${cover.needed}, and ${others} would be left`)
     const holders = otherHolders(observed, peer).filter((other) => !guard.sharesNode(other, peer))
-    if (holds && holders.every(isGoing))
+    if (holds && holders.every(isLeaving))
       last.add(pin, `no other peer ${holders.length > 0 ? 'that stays ' : ''}has a confirmed replica`)
     const draft = planner.draft(observed)
     const isSized = (draft.move?.added.length ?? 0) > 0 && examined++ < EXAMINED_MAX
@@ -97,13 +99,13 @@ export async function assessDeparture(
     const guarantors = guard.guarantors(pin, peer)
     const sharer = guarantors.find((other) => guard.sharesNode(other, peer))
     const obstacles = [
-      sharer && `${sharer} uses the same IPFS node, so its replica is not another one`,
+      sharer && `${sharer} uses the same IPFS node, so it does not count as a separate replica`,
       move?.added.length ? undefined : obstacleOf(survey, observed, guarantors, cover.needed),
       shortage ?? (guarantors.length === 0 && isEverywhere(pin) ? 'all other peers are draining' : undefined),
     ].filter((why) => why !== undefined)
     if (obstacles.length > 0) stuck.add(pin, obstacles.join('; '))
   }
-  // The assessments that decide read all pins; the others only show progress.
+  // Assessments that gate a removal read all pins; the others only report progress.
   const max = readsAll ? Number.POSITIVE_INFINITY : SOURCES_SHOWN
   const unreported = new UnreportedContent(deps, survey.reports.get(peer), max)
   for await (const chunk of readsAll ? survey.all() : survey.exceptions())
@@ -126,13 +128,13 @@ function isOnDisk(observed: ObservedPin, peer: PeerId): boolean {
 const otherHolders = ({ replicas }: ObservedPin, peer: PeerId): readonly PeerId[] =>
   [...replicas].flatMap(([other, state]) => (other !== peer && isConfirmed(state) ? [other] : []))
 
-/** A survey of the latest pinset, in which every member has compared it with the pins of its IPFS. */
+/** Surveys the latest pinset, with every member first checking it against the pins in its IPFS node. */
 export async function verifiedSurvey(deps: ClusterDeps, options: AbortOptions): Promise<Survey> {
   await catchUp(deps, options)
   return deps.replicas.survey({ ...options, isVerified: true })
 }
 
-/** Whether the uncovered pins of an assessment are covered now, or after a moment. */
+/** Whether an assessment's uncovered pins have enough replicas now, or get them within a few seconds. */
 export async function settles(
   deps: ClusterDeps,
   peer: PeerId,
@@ -143,7 +145,7 @@ export async function settles(
   if (uncovered.count > waiting.length || stuck.count > 0) return false
   const isOpen = async (pin: Pin | undefined) =>
     pin !== undefined && !isCovered(await replicas.guard.confirm(pin, { ...options, without: peer }))
-  // One at a time: the first pin that does not arrive decides.
+  // Check one pin at a time: the first one that stays uncovered decides the result.
   let rounds = SETTLE_ROUNDS
   for (const cid of waiting) {
     while (await isOpen(await state.get(cid))) {

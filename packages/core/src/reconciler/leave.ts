@@ -4,18 +4,18 @@ import type { Survey } from '../replicas/survey.ts'
 import { assessDeparture, settles, verifiedSurvey } from './departure.ts'
 import { removalRefusal } from './obstacles.ts'
 
-/** Takes a peer out of the peerset, whatever it holds. Throws QUORUM_NEEDED. */
+/** Removes a peer from the peerset, regardless of the replicas it holds. Throws QUORUM_NEEDED. */
 export async function expel(deps: ClusterDeps, peer: PeerId, options: AbortOptions): Promise<void> {
   const { consensus, addresses, adminStates, logger } = deps
   await consensus.rmPeer(peer, options)
-  adminStates.closeNotesOf((other) => other === peer)
+  adminStates.revokeRecordsOf((other) => other === peer)
   // The peer is removed even if the peerstore cannot be written.
   await addresses.forget(peer).catch((err: unknown) => logger.error(errorText(err)))
 }
 
 /**
- * Removes a leaving peer if the cluster can do without it, and returns whether it has. Our peers do this for themselves,
- * since only they can keep new content from arriving between the last check and the removal.
+ * Removes a leaving peer if that is safe, and returns whether it did. TypeScript peers remove themselves, because only
+ * the leaving peer can stop new content from arriving between the last check and the removal.
  */
 export async function tryLeave(deps: ClusterDeps, peer: PeerId, options: AbortOptions): Promise<boolean> {
   const { self, replicas, tracker, adminStates } = deps
@@ -24,19 +24,19 @@ export async function tryLeave(deps: ClusterDeps, peer: PeerId, options: AbortOp
     if (!survey.reports.has(peer) || removalRefusal(deps.consensus, survey, peer) !== undefined) return false
     const how = { ...options, readsAll, isLenient: adminStates.get('leave', peer)?.isLenient === true }
     const departure = await assessDeparture(deps, survey, peer, how)
-    // A peer that is reachable stays until its pins have their new peers, so that it can serve as their source.
+    // A reachable peer stays until its pins have been reallocated, so that it can serve as their source.
     if (departure.movable > 0 && survey.reports.get(peer)?.isReachable) return false
     return (await settles(deps, peer, departure, how)) && adminStates.has('leave', peer)
   }
   if (!(await isReady(replicas.survey(options), false))) return false
 
-  if (peer === self && !(await uploadsEnd(deps, options))) return false
-  // A replica that this peer confirmed during the last check could be the only one.
+  if (peer === self && !(await uploadsFinished(deps, options))) return false
+  // Pause the tracker: a pin that completed here during the last check could be the only replica.
   const resume = peer === self ? await tracker.pause({ untilIdle: false, ...options }) : undefined
   using _ = { [Symbol.dispose]: () => resume?.() }
   if (!(await isReady(verifiedSurvey(deps, options), true))) return false
   try {
-    // Without the signal: the removal stops this peer, which must not turn its success into an error.
+    // Omit the signal for self-removal: it stops this peer, and the abort must not turn success into an error.
     await expel(deps, peer, peer === self ? {} : options)
     return true
   } catch (err) {
@@ -46,15 +46,18 @@ export async function tryLeave(deps: ClusterDeps, peer: PeerId, options: AbortOp
   }
 }
 
-/** A leaving peer takes no new uploads. Returns false if earlier ones are still on their way into the pinset. */
-async function uploadsEnd({ intake, state, changes, stateAge }: ClusterDeps, options: AbortOptions): Promise<boolean> {
+/** Waits for the uploads that this leaving peer accepted earlier. Returns false if some are still not in the pinset. */
+async function uploadsFinished(
+  { intake, state, changes, stateAge }: ClusterDeps,
+  options: AbortOptions,
+): Promise<boolean> {
   const untilPinned = async (cid: CidText, { signal }: { signal: AbortSignal }) => {
     const since = stateAge().appliedIndex
     if ((await state.get(cid)) !== undefined) return
     for await (const _ of changes.read({ since, signal })) if ((await state.get(cid)) !== undefined) return
   }
   try {
-    // An upload from before a restart is not waited for: it fails if its peers have left by the time of its pin.
+    // Do not wait for uploads from before a restart: they fail if their peers have left by the time they are pinned.
     const reopen = await intake.close(untilPinned, { isAlone: true, ...options })
     reopen()
     return true

@@ -10,7 +10,7 @@ const OBSTACLES: Partial<Record<ReplicaState, string>> = {
   damaged: 'has a damaged replica',
 }
 
-/** Why fewer than `needed` of these peers can be expected to confirm a replica; undefined if enough are on their way. */
+/** Returns why fewer than `needed` of these peers can confirm a replica, or undefined if enough are making progress. */
 export function obstacleOf(
   survey: Survey,
   observed: ObservedPin,
@@ -28,16 +28,17 @@ export function obstacleOf(
 }
 
 /**
- * The refusal that the removal of a member would get, judged by a survey. The leader decides (`RaftNode.removeMember`);
- * this keeps a hopeless removal from moving any pins, and stands in for leaders that do not check, such as Go's.
+ * Predicts from a survey whether removing a member would be rejected. The leader has the final say
+ * (`RaftNode.removeMember`). This check avoids moving pins for a removal that will fail, and covers leaders that do not
+ * check, such as Go's.
  */
 export function removalRefusal(consensus: Consensus, { reports }: Survey, peer: PeerId): ClusterError | undefined {
   const voters = consensus.voters?.() ?? consensus.peers()
-  // A voter that the survey lacks has only just joined.
+  // A voter that is missing from the survey has only just joined, so it counts as reachable.
   return quorumRefusal(voters, peer, (id) => reports.get(id)?.isReachable !== false)
 }
 
-/** Why the cluster would have no quorum while a member is down; undefined if it would. */
+/** Returns why the cluster would lose its quorum while a member is down, or undefined if it would not. */
 export function quorumObstacle(survey: Survey, peer: PeerId): string | undefined {
   const others = [...survey.reports.values()].filter((report) => report.peer !== peer)
   const unreachable = others.filter(({ isReachable }) => !isReachable).map((report) => report.peer)

@@ -1,13 +1,13 @@
 import { isEverywhere, type PeerId, type PeerState, type Pin } from '@cluster/interface'
 import { confirmedOf, isConfirmed, mayHold, type ObservedPin } from '../replicas/observed.ts'
 
-/** `failed`: it has confirmed nothing for the grace period. `removed`: it is no member any more. */
+/** `failed`: the peer has confirmed no replicas for the whole grace period. `removed`: it is no longer a member. */
 export type Disposition = PeerState | 'failed' | 'removed'
 
 /** The desired state, apart from the pinset. */
 export interface Desired {
   readonly dispositionOf: (peer: PeerId) => Disposition
-  /** Up to `count` peers that can take a replica, the best first, or the reason why there is none. */
+  /** Returns up to `count` peers that can accept a replica, best first, or the reason why there is none. */
   readonly choose: (pin: Pin, count: number, excluded: readonly PeerId[]) => readonly PeerId[] | { why: string }
   /** The safety invariant: whether enough of these allocations have confirmed their replicas. */
   readonly isCovered: (observed: ObservedPin) => boolean
@@ -24,17 +24,17 @@ export interface Move {
 export interface Plan {
   /** Undefined if the allocations stay as they are. */
   readonly move: Move | undefined
-  /** Set if, even after the move, fewer peers than the minimum are there to hold the pin. */
+  /** Set if the pin has fewer usable peers than its minimum even after the move. */
   readonly shortage: string | undefined
 }
 
 const NOTHING: Plan = { move: undefined, shortage: undefined }
 
 /**
- * Decides the next step for one pin, from the desired and the observed state alone (docs/replication.md#moves).
+ * Computes the next step for one pin, purely from the desired and the observed state (docs/replication.md#moves).
  *
- * A move adds the new peer first, and removes the old one in a later step, when the pin is covered without it. The
- * allocations may exceed the maximum meanwhile. So they are the only record of a move, and any peer can continue it.
+ * A move first adds the new peer, and removes the old one in a later step, once the pin has enough replicas without it.
+ * The allocations may exceed the maximum in between. They are the only record of a move, so any peer can resume it.
  */
 export function plan(observed: ObservedPin, desired: Desired): Plan {
   const { pin } = observed
@@ -42,7 +42,7 @@ export function plan(observed: ObservedPin, desired: Desired): Plan {
   const { min, max } = factorsOf(pin)
   const reasons = new Map(pin.allocations.map((peer) => [peer, reasonToReplace(observed, peer, desired)]))
   const usable = pin.allocations.filter((peer) => reasons.get(peer) === undefined)
-  // A failure is repaired only below the minimum, since the peer may return. Otherwise the pin keeps its replicas.
+  // A failed peer may return, so it is replaced only below the minimum. Any other unusable peer is always replaced.
   const wantsMore = usable.length < min || [...reasons.values()].some((why) => why !== undefined && why !== 'failed')
   const { added, why } = targetsOf(observed, wantsMore ? max - usable.length : 0, desired)
   const staying = [...usable, ...added]
@@ -50,17 +50,18 @@ export function plan(observed: ObservedPin, desired: Desired): Plan {
   const isCovered = desired.isCovered({ ...observed, pin: { ...pin, allocations: wanted } }) && wanted.length > 0
   const hasArrived = wanted.every((peer) => observed.replicas.get(peer) === 'pinned')
 
-  const mayGo = (peer: PeerId): boolean => {
+  const canRemove = (peer: PeerId): boolean => {
     const reason = reasons.get(peer)
     if (reason === 'removed') return staying.length > 0
     if (reason === 'departing') return isCovered || (staying.length >= min && !mayHold(observed.replicas.get(peer)))
-    // Until its successor has the pin, so that it is not chosen again. Otherwise the pin would circle among full peers.
+    // Keep a full peer allocated until its replacement has the pin. Otherwise it could be chosen again, and the pin
+    // would bounce between full peers.
     if (reason === 'no-space' && !hasArrived) return false
-    // These keep their place while nobody else takes it.
+    // A peer that has failed, is full or has a corrupt replica keeps its allocation until another peer replaces it.
     if (reason !== undefined) return isCovered && staying.length >= max
     return !wanted.includes(peer) && hasArrived
   }
-  const removed = pin.allocations.filter(mayGo)
+  const removed = pin.allocations.filter(canRemove)
   const allocations = [...new Set([...staying, ...pin.allocations])].filter((peer) => !removed.includes(peer))
   return {
     move: added.length + removed.length === 0 ? undefined : { observed, allocations, added, removed },
@@ -68,11 +69,11 @@ export function plan(observed: ObservedPin, desired: Desired): Plan {
   }
 }
 
-/** Moves that add a replica go first, those of the pins with the fewest replicas first of all. */
+/** Sort key: moves that add a replica come first, starting with the pins that have the fewest replicas. */
 export const urgencyOf = ({ observed, added }: Move): number =>
   added.length === 0 ? Number.MAX_SAFE_INTEGER : confirmedOf(observed)
 
-/** Imported pins can have allocations without positive factors. */
+/** Returns a pin's effective replication factors. Imported pins can have allocations without positive factors. */
 export function factorsOf({ replicationFactorMin, replicationFactorMax, allocations }: Pin): {
   min: number
   max: number
@@ -89,7 +90,7 @@ function reasonToReplace({ replicas }: ObservedPin, peer: PeerId, { dispositionO
   return state === 'no-space' || state === 'damaged' ? state : undefined
 }
 
-/** Peers that still hold the pin come first: they need neither space nor a source. */
+/** Picks new peers for a pin, preferring those that still hold it: they need neither space nor a source. */
 function targetsOf({ pin, replicas }: ObservedPin, count: number, { dispositionOf, choose }: Desired) {
   if (count <= 0) return { added: [], why: '' }
   const isStaying = (peer: PeerId) => ['active', 'full', 'maintenance'].includes(dispositionOf(peer))

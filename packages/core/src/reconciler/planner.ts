@@ -29,24 +29,24 @@ export class Planner {
     this.#evictsAll = evictsAll
   }
 
-  /** Equal for two planners that plan the same, provided that no pin lacks a target and no peer is awaited. */
+  /** Two planners with the same fingerprint produce the same plans, unless `hasRefused` or `awaited` is set. */
   get fingerprint(): string {
     const { adminStates, settings } = this.#deps
     const dispositions = [...this.#survey.reports.keys()].map((peer) => this.#dispositionOf(peer))
     return [this.#survey.fingerprint, dispositions, adminStates.peers('evict'), settings.disableRepinning].join(' ')
   }
 
-  /** Whether any pin has been refused a target, which may change with the metrics of the peers. */
+  /** Whether any pin found no target peer. That can change whenever the peers' metrics do. */
   get hasRefused(): boolean {
     return [...this.#chosen.values()].some((chosen) => 'why' in chosen)
   }
 
-  /** The peers that are no members, and keep their allocations for the grace period. */
+  /** Non-members that keep their allocations for the grace period, in case they join. */
   get awaited(): readonly PeerId[] {
     return [...this.#awaited].sort()
   }
 
-  /** Whether a pin needs a move. It is cheap, but disregards the size of the pin, so its targets are provisional. */
+  /** Plans cheaply, to see whether a pin needs a move. It ignores the pin's size, so the targets are provisional. */
   draft(observed: ObservedPin): Plan {
     return this.#plan(observed, (pin, count, excluded) => {
       const key = `${count} ${excluded.toSorted()}`
@@ -56,7 +56,10 @@ export class Planner {
     })
   }
 
-  /** `use` runs right after the choice, so that the choices for other pins see the space that this one takes. */
+  /**
+   * Plans with the pin's size. `use` runs synchronously after the choice, to reserve the space before other pins
+   * choose.
+   */
   async final(observed: ObservedPin, options: AbortOptions, use?: (plan: Plan, size?: number) => void): Promise<Plan> {
     const draft = this.draft(observed)
     if (!draft.move?.added.length) return draft
@@ -99,7 +102,7 @@ export class Planner {
     const isEvicted = adminStates.has('evict', peer)
     const report = this.#survey.reports.get(peer)
     if (report === undefined) {
-      // It may have joined since the survey.
+      // The peer may have joined since the survey.
       if (consensus.peers().includes(peer)) return 'active'
       if (isEvicted || this.#evictsAll) return 'removed'
       if (settings.disableRepinning) return 'active'
@@ -110,6 +113,6 @@ export class Planner {
     const state = peerStateOf(this.#deps, peer)
     if (report.confirms || (state !== 'active' && state !== 'full')) return state
     if (isEvicted || (this.#evictsAll && !report.isReachable)) return 'failed'
-    return !settings.disableRepinning && (replicas.silenceOf(peer) ?? 0) >= settings.repinGraceMs ? 'failed' : state
+    return !settings.disableRepinning && (replicas.downtimeOf(peer) ?? 0) >= settings.repinGraceMs ? 'failed' : state
   }
 }

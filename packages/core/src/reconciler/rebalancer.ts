@@ -8,30 +8,30 @@ import { lackOfRoom, mustWait, planRebalance, type Transfer, transfer } from './
 import { DUTY_CYCLE, MOVES_PER_SECOND, runMoves } from './runner.ts'
 
 export const REBALANCE_PER_SECOND = 32
-/** A step makes the moves of at most this long, so that repairs never wait behind them. */
+/** A step makes at most this much time's worth of moves, so that repairs do not queue behind a rebalance. */
 const SLICE_MS = 3_000
-/** The shortest pause between two plans while the remaining moves have no room. */
+/** Minimum delay before replanning while the remaining moves have no room. */
 export const REPLAN_MS = 5_000
 
 interface Round {
   readonly queue: Transfer[]
-  /** The queue had room for all moves. */
+  /** The queue holds all remaining moves, so no further round is needed. */
   readonly isLast: boolean
   moved: number
   lacksRoom: boolean
-  /** Monotonic milliseconds up to which the rate has been used. */
+  /** The rate limit is used up until this time, in monotonic milliseconds. */
   usedUntil: number
-  /** Monotonic milliseconds before which a round that lacks room is not followed by another. */
-  readonly restsUntil: number
+  /** If this round lacked room, the earliest start of the next one, in monotonic milliseconds. */
+  readonly idleUntil: number
 }
 
-/** Works off the rebalance that a note asks for, in rounds that are each planned from the pinset. */
+/** Executes the rebalance that an admin record requests, in rounds that are each planned from the current pinset. */
 export class Rebalancer {
   readonly #deps: ClusterDeps
-  /** That of the note which the round is for. */
+  /** The timestamp of the admin record that the current round belongs to. */
   #saidAt: number | undefined
   #round: Round | undefined
-  /** The pins that each peer was given. One that comes back, since it did not fit after all, is not given again. */
+  /** The pins moved to each peer. A pin that bounces back because it did not fit is not sent there again. */
   readonly #given = new Map<PeerId, CidSet>()
 
   constructor(deps: ClusterDeps) {
@@ -41,24 +41,25 @@ export class Rebalancer {
   async step(survey: Survey, options: AbortOptions): Promise<void> {
     const deps = this.#deps
     const { adminStates, logger, clock } = deps
-    const note = adminStates.get('rebalance', WHOLE_CLUSTER)
-    if (note?.saidAt !== this.#saidAt) {
-      this.#saidAt = note?.saidAt
+    const record = adminStates.get('rebalance', WHOLE_CLUSTER)
+    if (record?.saidAt !== this.#saidAt) {
+      this.#saidAt = record?.saidAt
       this.#round = undefined
       this.#given.clear()
     }
-    if (note === undefined) return
-    // A peer that is cut off takes itself for the coordinator. It would find nothing to move, and end the rebalance.
+    if (record === undefined) return
+    // Throws without a leader. A partitioned peer considers itself the coordinator, and would otherwise find nothing to
+    // move and end the rebalance.
     await catchUp(deps, options)
     if (this.#round === undefined || this.#round.queue.length === 0) {
       const checksRoom = this.#round?.lacksRoom === true
-      if (checksRoom && clock.monotonic() < (this.#round?.restsUntil ?? 0)) return
+      if (checksRoom && clock.monotonic() < (this.#round?.idleUntil ?? 0)) return
       this.#round = await this.#plan(survey, { ...options, checksRoom })
     }
     const round = this.#round
-    await this.#advance(round, note.perSecond ?? REBALANCE_PER_SECOND, options)
+    await this.#advance(round, record.perSecond ?? REBALANCE_PER_SECOND, options)
     const isComplete = round.queue.length === 0 && !round.lacksRoom && (round.isLast || round.moved === 0)
-    if (!isComplete || adminStates.get('rebalance', WHOLE_CLUSTER) !== note) return
+    if (!isComplete || adminStates.get('rebalance', WHOLE_CLUSTER) !== record) return
     logger.info('the rebalance has made all its moves')
     await adminStates.say('rebalance', WHOLE_CLUSTER, 0)
   }
@@ -74,11 +75,11 @@ export class Rebalancer {
       moved: 0,
       lacksRoom: stuck.count > 0,
       usedUntil: now,
-      restsUntil: now + Math.max(REPLAN_MS, (now - startedAt) / DUTY_CYCLE),
+      idleUntil: now + Math.max(REPLAN_MS, (now - startedAt) / DUTY_CYCLE),
     }
   }
 
-  /** Makes the moves that the rate allows by now. */
+  /** Executes as many moves as the rate limit currently allows. */
   async #advance(round: Round, perSecond: number, options: AbortOptions): Promise<void> {
     const deps = this.#deps
     const now = deps.clock.monotonic()

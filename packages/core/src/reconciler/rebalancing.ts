@@ -16,9 +16,9 @@ import { PinTally } from './blocked-pins.ts'
 import { factorsOf } from './plan.ts'
 import { writeAllocations } from './runner.ts'
 
-/** Moves that are kept in memory. The rest is planned again when these are done. */
+/** Maximum number of moves kept in memory. The rest are planned again when these are done. */
 const PLANNED_MAX = 20_000
-/** Moves whose size is looked up while planning. */
+/** Maximum number of moves whose pin size is looked up while planning. */
 const EXAMINED_MAX = 1_000
 
 export interface Transfer {
@@ -28,7 +28,7 @@ export interface Transfer {
 }
 
 export interface RebalancePlan {
-  /** The number of moves, of which `transfers` are the first. */
+  /** The total number of moves. `transfers` holds the first ones. */
   readonly count: number
   readonly transfers: readonly Transfer[]
   readonly peers: readonly PeerShare[]
@@ -37,8 +37,8 @@ export interface RebalancePlan {
 }
 
 /**
- * Plans moves to the peers that have few pins for their space. Only pins with all their replicas are moved. With
- * `checksRoom`, which is slower, pins that do not fit are passed over in favour of others.
+ * Plans moves to the peers that have few pins for their capacity. Only fully replicated pins are moved. With
+ * `checksRoom`, which is slower, pins that do not fit are skipped in favour of others.
  */
 export async function planRebalance(
   deps: ClusterDeps,
@@ -68,21 +68,24 @@ export async function planRebalance(
   return { count, transfers, peers, stuck: stuck.result }
 }
 
-/** Whether a member confirms nothing, and does not count as failed yet. */
+/** Whether a member is not confirming replicas, but is still within its grace period. */
 export const isExpectedBack = ({ replicas, settings }: ClusterDeps, peer: PeerId): boolean =>
-  (replicas.silenceOf(peer) ?? Number.POSITIVE_INFINITY) < settings.repinGraceMs
+  (replicas.downtimeOf(peer) ?? Number.POSITIVE_INFINITY) < settings.repinGraceMs
 
-/** A move waits for a source or target that is expected back, and for the metrics of a target that has returned. */
+/** Whether a move must wait for its source or target to come back, or for a returned target to publish metrics. */
 export function mustWait(deps: ClusterDeps, { from, to }: Transfer): boolean {
   const { replicas, allocator, monitor, capacity } = deps
   if (isExpectedBack(deps, from)) return true
   if (!replicas.guard.staying().includes(to)) return false
-  if (replicas.silenceOf(to) !== undefined) return isExpectedBack(deps, to)
+  if (replicas.downtimeOf(to) !== undefined) return isExpectedBack(deps, to)
   const hasMetrics = allocator.metricNames.every((name) => monitor.latest(name).some(({ peer }) => peer === to))
   return !hasMetrics && replicas.reports.get(to)?.kind === 'current' && !capacity.isFull(to)
 }
 
-/** Returns false if the pin has changed or its source has failed. It keeps its timestamp, so that new pins are fetched first. */
+/**
+ * Moves a pin. Returns false if it has changed or its source has failed. The pin keeps its timestamp, so that new pins
+ * are still fetched first.
+ */
 export async function transfer(
   deps: ClusterDeps,
   { pin, from, to }: Transfer,
@@ -93,26 +96,27 @@ export async function transfer(
   if (!replicas.reports.get(from)?.confirms) return false
   inFlight.add([to], size)
   const swapped = withOther(pin.allocations, from, to)
-  // This release retains a replica until it is covered. Go would unpin at once, so others stay until `plan` removes them.
+  // This release retains a replica until enough others exist. Go would unpin immediately, so other kinds of peer stay
+  // allocated until `plan` removes them.
   const allocations = replicas.reports.get(from)?.kind === 'current' ? swapped : [...swapped, from]
   return writeAllocations(deps, pin, { allocations }, options)
 }
 
-/** Why the target cannot take the pin; undefined if it can. */
+/** Returns why the target cannot accept the pin, or undefined if it can. */
 export function lackOfRoom(deps: ClusterDeps, { pin, to }: Transfer, size: number | undefined): string | undefined {
   const report = deps.replicas.reports.get(to)
-  if (!report?.confirms) return `${to} confirms no replicas: ${report?.error ?? 'it is no member'}`
+  if (!report?.confirms) return `${to} confirms no replicas: ${report?.error ?? 'it is not a member'}`
   const others = deps.consensus.peers().filter((other) => other !== to)
   try {
     candidatesFor(deps, pin, { count: 1, excluded: new Map(others.map((other) => [other, 'not the target'])), size })
     return undefined
   } catch (err) {
     if (!isClusterError(err, 'NOT_ENOUGH_PEERS')) throw err
-    return `${to} cannot take it: ${err.data.refused.find(({ peer }) => peer === to)?.why ?? errorText(err)}`
+    return `${to} cannot accept it: ${err.data.refused.find(({ peer }) => peer === to)?.why ?? errorText(err)}`
   }
 }
 
-/** The number of pins that are allocated to each of these peers. Peers that a pin is moving away from do not count. */
+/** Counts the pins allocated to each of these peers, excluding pins that are moving away from a peer. */
 export async function pinsPerPeer(
   { state }: ClusterDeps,
   peers: readonly PeerId[],
@@ -127,7 +131,7 @@ export async function pinsPerPeer(
   return pins
 }
 
-/** The peers that may get pins now, with their pins and their space. If a space is unknown, all count as equal. */
+/** Returns the eligible peers with their pin counts and capacities. If any capacity is unknown, all count as equal. */
 async function factsOf(deps: ClusterDeps, survey: Survey, options: AbortOptions): Promise<BalanceFacts> {
   const { self, monitor, allocator, replicas, adminStates, remote, ipfs, clock } = deps
   await freshMetrics(deps, options)
@@ -141,10 +145,10 @@ async function factsOf(deps: ClusterDeps, survey: Survey, options: AbortOptions)
   const pins = await pinsPerPeer(deps, peers, options)
   const free = new Map(monitor.latest('freespace').map(({ peer, weight }) => [peer, Number(weight)]))
   const space = new Map<PeerId, number>()
-  const ask = (peer: PeerId, to: AbortOptions) => (peer === self ? ipfs.repoStat(to) : remote.repoStat(peer, to))
-  for await (const answer of askAll(peers, ask, { clock, ...options })) {
-    const left = free.get(answer.peer)
-    if ('value' in answer && left !== undefined) space.set(answer.peer, Number(answer.value.repoSize) + left)
+  const call = (peer: PeerId, to: AbortOptions) => (peer === self ? ipfs.repoStat(to) : remote.repoStat(peer, to))
+  for await (const reply of askAll(peers, call, { clock, ...options })) {
+    const left = free.get(reply.peer)
+    if ('value' in reply && left !== undefined) space.set(reply.peer, Number(reply.value.repoSize) + left)
   }
   const groups = levels
     .map((level) => new Map([...level].flatMap(([peer, m]) => (m.partitionable ? [[peer, m.value] as const] : []))))

@@ -14,17 +14,17 @@ import { Planner } from './planner.ts'
 import { Rebalancer } from './rebalancer.ts'
 import { DUTY_CYCLE, MOVES_PER_SECOND, reconcilePin, runMoves } from './runner.ts'
 
-/** A pass makes at most this many moves, so that its survey does not grow old. */
+/** Maximum moves per pass, so that the pass's survey does not go stale. */
 const MOVES_PER_PASS = 5_000
-/** The shortest pause between two passes while a drain, a removal or a rebalance is under way. */
+/** Minimum delay between passes while a drain, removal or rebalance is in progress. */
 const BUSY_INTERVAL_MS = 1_000
 
 export const roleOf = ({ followerMode, disableRepinning }: ClusterSettings): ReconcilerRole =>
   followerMode ? 'none' : disableRepinning ? 'planned' : 'all'
 
 /**
- * The peer that writes the moves: the most willing of the reachable members, and of these the first by ID. Peers that
- * briefly disagree do no harm, since each write is conditional on the allocations that it was planned for.
+ * Returns the peer that writes the moves: the reachable member with the broadest role, with ties broken by ID. Brief
+ * disagreement is harmless, because each write is conditional on the allocations that it was planned for.
  */
 export function coordinatorOf(reports: ReadonlyMap<PeerId, Report>): PeerId | undefined {
   const rank = ({ role, peer }: Report) => `${RECONCILER_ROLES.indexOf(role)} ${peer}`
@@ -42,13 +42,13 @@ export class Reconciler implements Startable {
   readonly #leaves: Loop
   readonly #rebalancer: Rebalancer
   #left = Promise.withResolvers<void>()
-  /** The last survey found exceptions, or the desired state has changed since the last pass. */
+  /** The last survey found pins that need attention, or the desired state has changed since the last pass. */
   #hasWork = false
-  /** Monotonic milliseconds before which `wake` does nothing. */
-  #restsUntil = 0
+  /** Until this time, in monotonic milliseconds, a non-urgent `wake` does not start a pass. */
+  #idleUntil = 0
   #shortage = ''
   #awaited = ''
-  /** The fingerprint of the last plan, if that left nothing to do. */
+  /** The fingerprint of the last plan, if it left nothing to do. */
   #settled: string | undefined
 
   constructor(deps: ClusterDeps) {
@@ -57,7 +57,7 @@ export class Reconciler implements Startable {
     const { clock, logger, settings } = deps
     const common = { intervalMs: settings.monitorPingIntervalMs, clock, logger }
     this.#moves = new Loop({ ...common, name: 'reconciling allocations', run: (signal) => this.#pass({ signal }) })
-    // Apart from the moves, since a leave waits for uploads and for IPFS.
+    // A separate loop, because a removal waits for uploads and for IPFS, and must not block the moves.
     this.#leaves = new Loop({ ...common, name: 'removing leaving peers', run: (signal) => this.#leave({ signal }) })
   }
 
@@ -75,11 +75,11 @@ export class Reconciler implements Startable {
     return this.#left.promise
   }
 
-  /** Call it when the desired state has changed, or a survey has found exceptions. */
+  /** Call this when the desired state has changed, or a survey has found pins that need attention. */
   wake({ isUrgent }: { isUrgent: boolean }): void {
     this.#hasWork = true
     if (isUrgent) this.#leaves.trigger()
-    if (isUrgent || this.#deps.clock.monotonic() >= this.#restsUntil) this.#moves.trigger()
+    if (isUrgent || this.#deps.clock.monotonic() >= this.#idleUntil) this.#moves.trigger()
   }
 
   /** Takes the next step for one pin now, without a grace period for its unreachable peers. */
@@ -94,7 +94,7 @@ export class Reconciler implements Startable {
     }
   }
 
-  /** Returns the pause until the next pass, if there is more to do. */
+  /** Runs one pass. Returns the delay until the next one if there is more to do. */
   async #pass(options: AbortOptions): Promise<number | undefined> {
     const deps = this.#deps
     const { self, replicas, adminStates, clock } = deps
@@ -108,19 +108,19 @@ export class Reconciler implements Startable {
     const { fingerprint } = planner
     const moves = fingerprint === this.#settled ? [] : await this.#plan(survey, planner, options)
     this.#settled = moves.length === 0 && !planner.hasRefused && planner.awaited.length === 0 ? fingerprint : undefined
-    const restMs = (clock.monotonic() - startedAt) / DUTY_CYCLE
+    const idleMs = (clock.monotonic() - startedAt) / DUTY_CYCLE
     const reconcile = ({ observed }: Move) => reconcilePin(deps, planner, observed, options)
     const written = await runMoves(deps, moves, MOVES_PER_SECOND, reconcile, options)
     if (written > 0) deps.logger.info('reallocated pins', { pins: written })
     await this.#rebalancer.step(survey, options)
     this.#hasWork ||= written > 0 || adminStates.has('rebalance', WHOLE_CLUSTER)
-    const pauseMs = moves.length === MOVES_PER_PASS && written > 0 ? 0 : Math.max(BUSY_INTERVAL_MS, restMs)
-    this.#restsUntil = clock.monotonic() + restMs
+    const pauseMs = moves.length === MOVES_PER_PASS && written > 0 ? 0 : Math.max(BUSY_INTERVAL_MS, idleMs)
+    this.#idleUntil = clock.monotonic() + idleMs
     if (written > 0) this.#leaves.trigger()
     return this.#hasWork ? pauseMs : undefined
   }
 
-  /** The most urgent moves. */
+  /** Returns the most urgent moves. */
   async #plan(survey: Survey, planner: Planner, options: AbortOptions): Promise<readonly Move[]> {
     const mostUrgent = (moves: Move[]) => moves.sort((a, b) => urgencyOf(a) - urgencyOf(b)).slice(0, MOVES_PER_PASS)
     const short = new PinTally()
@@ -137,9 +137,9 @@ export class Reconciler implements Startable {
     const shortage = count === 0 ? '' : `${count}`
     if (count > 0 && shortage !== this.#shortage) {
       this.#deps.logger.error('no peer can take a replica of some pins', { pins: count, ...examples[0] })
-      // Right after a start, members have published no metrics yet.
-      const silent = [...survey.reports.values()].filter(({ confirms }) => !confirms)
-      await freshMetrics(this.#deps, options, new Map(silent.map(({ peer, error }) => [peer, error])))
+      // Right after startup, the cause may be that members have not published metrics yet.
+      const notConfirming = [...survey.reports.values()].filter(({ confirms }) => !confirms)
+      await freshMetrics(this.#deps, options, new Map(notConfirming.map(({ peer, error }) => [peer, error])))
     }
     this.#shortage = shortage
     this.#logAwaited(planner.awaited)
@@ -157,7 +157,7 @@ export class Reconciler implements Startable {
     this.#awaited = peers.join()
   }
 
-  /** An eviction is for one outage. The next one gets its grace period again. */
+  /** Revokes the evictions of peers that are back, so that their next outage gets a grace period again. */
   async #endEvictions({ reports }: Survey): Promise<void> {
     const { adminStates } = this.#deps
     for (const peer of adminStates.peers('evict'))
@@ -166,7 +166,7 @@ export class Reconciler implements Startable {
 
   async #leave(options: AbortOptions): Promise<number | undefined> {
     const { self, adminStates, replicas, consensus, clock } = this.#deps
-    adminStates.closeNotesOf((peer) => !consensus.peers().includes(peer))
+    adminStates.revokeRecordsOf((peer) => !consensus.peers().includes(peer))
     const startedAt = clock.monotonic()
     const leaving = adminStates.peers('leave')
     const leavesByItself = (report?: Report) =>

@@ -12,7 +12,7 @@ import type { Planner } from './planner.ts'
 /** The writes of a batch share a commit. */
 const BATCH_SIZE = 32
 export const MOVES_PER_SECOND = 500
-/** Planning takes at most this share of the time. */
+/** Maximum fraction of time spent planning. */
 export const DUTY_CYCLE = 1 / 20
 
 /** Executes moves at a limited rate, and returns how many were written. */
@@ -31,7 +31,9 @@ export async function runMoves<T>(
   return written
 }
 
-/** Plans the next step for a pin with its size, and executes it. Returns whether the pin was written. */
+/**
+ * Plans the next step for a pin, taking its size into account, and executes it. Returns whether the pin was written.
+ */
 export async function reconcilePin(
   deps: ClusterDeps,
   planner: Planner,
@@ -43,19 +45,19 @@ export async function reconcilePin(
   )
   if (move === undefined) return false
   const { pin } = observed
-  // A Go peer unpins as soon as it loses its allocation, so a survey is not enough: the replicas are confirmed again.
+  // A Go peer unpins as soon as it loses its allocation, so confirm the replicas again instead of trusting the survey.
   const dropsReplica = move.removed.some((peer) => mayHold(observed.replicas.get(peer)))
   const next = { ...pin, allocations: move.allocations }
   const mayRemove =
     !dropsReplica || isCovered(await deps.replicas.guard.confirm(next, { ...options, dropping: move.removed }))
   if (!mayRemove && move.added.length === 0) return false
   const allocations = mayRemove ? move.allocations : [...move.allocations, ...move.removed]
-  // The trackers fetch young pins first, and a repair is urgent.
+  // Refresh the timestamp: trackers fetch recent pins first, and a repair is urgent.
   const timestamp = move.added.length > 0 ? now(deps.clock) : pin.timestamp
   return writeAllocations(deps, pin, { allocations, timestamp }, options)
 }
 
-/** Writes the pin as it is now with other allocations, unless its placement has changed since `seen` was read. */
+/** Updates the allocations of the current pin, unless its placement has changed since `seen` was read. */
 export async function writeAllocations(
   deps: ClusterDeps,
   seen: Pin,
@@ -63,7 +65,7 @@ export async function writeAllocations(
   options: AbortOptions,
 ): Promise<boolean> {
   let isWritten = false
-  // The whole pin is written, so it has to be the latest version: otherwise a user's change would be undone.
+  // The whole pin is rewritten, so start from its latest version, or a user's concurrent change would be lost.
   const decide = async (attempt: AbortOptions): Promise<Pin | undefined> => {
     await catchUp(deps, attempt)
     const pin = await deps.state.get(seen.cid)
@@ -74,7 +76,7 @@ export async function writeAllocations(
     await deps.consensus.logPin(decide, options)
     return isWritten
   } catch (err) {
-    // Any other error, such as a lost leader, ends the pass. Otherwise each pin would wait for it in turn.
+    // Any other error, such as a lost leader, aborts the pass. Otherwise every pin would time out in turn.
     if (!isClusterError(err, 'PIN_INVALID')) throw err
     deps.logger.error('cannot reallocate a pin', { cid: seen.cid, err })
     return false

@@ -1,25 +1,25 @@
 import { type AbortOptions, isAllocatedTo, type PeerId } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import type { ClusterDeps } from '../cluster/deps.ts'
-import { isStoredWhole } from '../cluster/gc.ts'
+import { hasAllBlocks } from '../cluster/gc.ts'
 import { confirmedOf, isAwaited, mayHold, type ObservedPin } from '../replicas/observed.ts'
 import type { Report } from '../replicas/report.ts'
 import { hasRoot } from '../tracker/root-checks.ts'
 
 const CONCURRENCY = 8
-/** A peer that is still reading blocks by then has many of them. */
+/** A peer that is still reading blocks after this long has many of them, and is assumed to store the pin. */
 const TIMEOUT_MS = 10_000
 
-/** Whether a peer that cannot tell may have retained a pin that others hold too few replicas of. */
+/** Whether a peer that cannot report retained replicas may have one of this under-replicated pin. */
 export const mayRetain = (observed: ObservedPin, peer: PeerId): boolean =>
   observed.replicas.get(peer) === 'unknown' &&
   !isAllocatedTo(observed.pin, peer) &&
   confirmedOf(observed) < Math.max(1, observed.pin.replicationFactorMin)
 
 /**
- * Asks a departing peer about the content that its report leaves out. That is content which was added to its IPFS
- * without a pin, or after its own attempt, and is the only copy; and, for an earlier release, the replicas that it
- * retains. Go peers cannot be asked.
+ * Queries a departing peer for content that its report omits. This is unpinned content that may be the only copy,
+ * because it was added directly to the peer's IPFS node or arrived after its pin attempt. For an earlier release, it
+ * also covers retained replicas. Go peers cannot be queried.
  */
 export class UnreportedContent {
   readonly #deps: ClusterDeps
@@ -55,25 +55,25 @@ export class UnreportedContent {
     if (!confirms || kind === 'go') return []
     if (kind === 'earlier') return pins.filter((each) => mayRetain(each, peer))
     const unavailable = pins.filter((each) => !mayHold(each.replicas.get(peer)) && confirmedOf(each) === 0)
-    const asked = unavailable.slice(0, this.#budget)
-    this.#budget -= asked.length
-    return asked
+    const queried = unavailable.slice(0, this.#budget)
+    this.#budget -= queried.length
+    return queried
   }
 
   async #mayStore({ peer, kind }: Report, observed: ObservedPin, options: AbortOptions): Promise<boolean> {
     const { pin } = observed
     const needsAll = kind === 'current' && !isAwaited(observed, peer)
     const deps = this.#deps
-    const ask = async (to: AbortOptions) => {
-      if (peer === deps.self) return needsAll ? isStoredWhole(deps, pin, to) : hasRoot(deps.ipfs, pin.cid, to)
+    const call = async (to: AbortOptions) => {
+      if (peer === deps.self) return needsAll ? hasAllBlocks(deps, pin, to) : hasRoot(deps.ipfs, pin.cid, to)
       if (needsAll) return deps.remote.storesWhole(peer, pin.cid, to)
       return (await deps.remote.blockGet(peer, pin.cid, to)).length > 0
     }
     try {
-      return await within(deps.clock, TIMEOUT_MS, options, ask)
+      return await within(deps.clock, TIMEOUT_MS, options, call)
     } catch (err) {
       options.signal?.throwIfAborted()
-      deps.logger.debug('a peer does not say whether it stores a pin, so it is assumed to', { cid: pin.cid, err })
+      deps.logger.debug('cannot find out whether a peer stores a pin; assuming that it does', { cid: pin.cid, err })
       return true
     }
   }

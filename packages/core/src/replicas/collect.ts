@@ -7,21 +7,21 @@ import type { ReportRequest } from '../rpc/replica-report.ts'
 import { type Report, stateOfStatus } from './report.ts'
 
 const IDLE_TIMEOUT_MS = 10_000
-/** A peer that was unreachable last time must not delay each survey for long. */
+/** Shorter timeout for a peer that was unreachable last time, so that it does not slow down every survey. */
 const UNREACHABLE_TIMEOUT_MS = 2_000
-/** IPFS takes minutes to list millions of pins. */
+/** Timeout for a verified report. IPFS takes minutes to list millions of pins. */
 const VERIFY_TIMEOUT_MS = 600_000
 
-/** The CID of no bytes. */
+/** The CID of empty content. */
 const EMPTY_CID = 'bafkqaaa'
 
 const IN_PROGRESS = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerStatus.pinError
 
 export interface CollectDeps {
-  /** Also answers for this peer. */
+  /** Also handles calls addressed to this peer. */
   readonly replicaReport: RemotePeers['replicaReport']
   readonly remote: Pick<RemotePeers, 'statusAll' | 'id' | 'explain'>
-  readonly adminStates: Pick<AdminStates, 'hear'>
+  readonly adminStates: Pick<AdminStates, 'merge'>
   readonly clock: Clock
 }
 
@@ -58,7 +58,7 @@ async function readReport({ replicaReport, adminStates, clock }: CollectDeps, re
     report.isReachable = true
     if (chunk.type === 'head') {
       report.role = chunk.role
-      adminStates.hear(chunk.notes)
+      adminStates.merge(chunk.notes)
     } else if (chunk.type === 'deviations') {
       for (const [cid, deviation] of chunk.pins) report.add(cid, deviation)
     } else {
@@ -70,8 +70,8 @@ async function readReport({ replicaReport, adminStates, clock }: CollectDeps, re
 }
 
 /**
- * For peers without the report call. They answer a filter for operations from memory. They do not say how far they
- * have applied the log, so a verified survey counts only the pins that they confirm by name.
+ * Fallback for peers without the report call: reads their in-progress statuses, which they serve from memory. They do
+ * not report their applied index, so a verified survey counts only the pins that they explicitly list as pinned.
  */
 async function readStatuses({ remote, clock }: CollectDeps, report: Report, options: CollectOptions) {
   const { peer } = report
@@ -79,9 +79,9 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
   using idle = idleTimeout(clock, options)
   using first = timeout(clock, IDLE_TIMEOUT_MS, idle)
   const { ipfs } = await unlessAborted(remote.id(peer, { signal: first.signal }), first.signal)
-  if (ipfs.error !== '') throw new Error(`its IPFS does not answer: ${ipfs.error}`)
+  if (ipfs.error !== '') throw new Error(`its IPFS is unreachable: ${ipfs.error}`)
   report.ipfsId = ipfs.id
-  // Go and earlier releases refuse the report in the same words, but every release has this call.
+  // Go and earlier releases reject the report call with the same error, but only Go also rejects this one.
   const explained = unlessAborted(remote.explain(peer, EMPTY_CID, { signal: first.signal }), first.signal)
   if (await explained.then(() => false, isRefusal)) report.kind = 'go'
   const filter = isVerified ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS

@@ -9,26 +9,26 @@ export interface GuardDeps {
   readonly departing: () => readonly PeerId[]
   /** The IPFS node of a member, as last seen. */
   readonly ipfsIdOf: (peer: PeerId) => PeerId | undefined
-  /** Also answers for this peer. */
+  /** Also handles calls addressed to this peer. */
   readonly status: RemotePeers['status']
   readonly clock: Clock
 }
 
-/** A replica may be given up when `held >= needed`. */
+/** A replica may be dropped when `held >= needed`. */
 export interface Cover {
   readonly held: number
   readonly needed: number
 }
 
 export interface CoverOptions {
-  /** The peer that gives up its replica, if the pin is still allocated to it. */
+  /** The peer that is dropping its replica while the pin is still allocated to it. */
   readonly without?: PeerId
   /** Lowers the minimum to the number of peers that stay, but not below one. */
   readonly isLenient?: boolean
 }
 
 export interface ConfirmOptions extends CoverOptions, AbortOptions {
-  /** The peers that are about to unpin it, and that it is no longer allocated to. */
+  /** Peers that have already lost their allocation and are about to unpin. */
   readonly dropping?: readonly PeerId[]
 }
 
@@ -36,11 +36,11 @@ export const isCovered = ({ held, needed }: Cover): boolean => held >= needed
 
 /**
  * The safety invariant: no peer drops a replica, and no reachable peer leaves, until enough other peers have confirmed
- * theirs. The tracker, the reconciler and the peer check all ask here.
+ * theirs. The tracker, the reconciler and the peer check all enforce it through this class.
  *
- * Only replicas that are meant to stay count: those of members that the pin is allocated to and that are not departing.
- * Otherwise two peers could each give up a replica on the strength of the other's. Nor does a replica count that is
- * on the same IPFS node as one that is given up, or as one that has been counted.
+ * Only replicas that will stay count: those on allocated members that are not departing. Otherwise two peers could each
+ * drop a replica while relying on the other's. A replica also does not count if it is on the same IPFS node as one that
+ * is being dropped or was already counted.
  */
 export class ReplicaGuard {
   readonly #deps: GuardDeps
@@ -49,7 +49,7 @@ export class ReplicaGuard {
     this.#deps = deps
   }
 
-  /** The members that can take over from a peer. */
+  /** Returns the members that are not departing, excluding `without`. */
   staying(without?: PeerId): readonly PeerId[] {
     const departing = this.#deps.departing()
     return this.#deps.members().filter((peer) => peer !== without && !departing.includes(peer))
@@ -67,29 +67,29 @@ export class ReplicaGuard {
     return id !== undefined && other !== undefined && id === this.#deps.ipfsIdOf(other)
   }
 
-  /** By the result of a survey. */
+  /** Counts a pin's replicas from the result of a survey. */
   observed({ pin, replicas }: ObservedPin, options: CoverOptions = {}): Cover {
     const holds = (peer: PeerId) => replicas.get(peer) === 'pinned' && !this.sharesNode(peer, options.without)
     const held = this.guarantors(pin, options.without).filter(holds).length
     return { held, needed: this.#needed(pin, options) }
   }
 
-  /** Asks the peers now, and each of them asks its IPFS. */
+  /** Counts a pin's replicas by querying the peers now. Each peer checks its IPFS node. */
   async confirm(pin: Pin, options: ConfirmOptions = {}): Promise<Cover> {
     const { status, clock, ipfsIdOf } = this.#deps
     const { signal, without, dropping = [] } = options
     const needed = this.#needed(pin, options)
-    const ask = (peer: PeerId, to: AbortOptions) => status(peer, pin.cid, to)
+    const call = (peer: PeerId, to: AbortOptions) => status(peer, pin.cid, to)
     const nodes = new Set(
       [...dropping, ...(without === undefined ? [] : [without])].map((peer) => ipfsIdOf(peer) ?? peer),
     )
     let held = 0
-    for await (const answer of askAll(this.guarantors(pin, without), ask, { clock, ...(signal && { signal }) })) {
-      if (!('value' in answer) || answer.value.status !== TrackerStatus.pinned) continue
-      const node = answer.value.ipfsPeerId ?? ipfsIdOf(answer.peer) ?? answer.peer
+    for await (const reply of askAll(this.guarantors(pin, without), call, { clock, ...(signal && { signal }) })) {
+      if (!('value' in reply) || reply.value.status !== TrackerStatus.pinned) continue
+      const node = reply.value.ipfsPeerId ?? ipfsIdOf(reply.peer) ?? reply.peer
       if (!nodes.has(node)) held++
       nodes.add(node)
-      // The remaining peers may be down, and would delay the answer.
+      // Stop early: the remaining peers may be down, and would delay the result.
       if (held >= needed) break
     }
     return { held, needed }

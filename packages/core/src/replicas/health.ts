@@ -24,9 +24,9 @@ import type { SurveyOptions } from './observer.ts'
 import type { Report } from './report.ts'
 import { type Tally, tallyOf } from './tally.ts'
 
-/** Counting takes at most this share of the time. */
+/** Maximum fraction of time spent counting. */
 const DUTY_CYCLE = 1 / 20
-/** The shortest pause between two surveys. It grows with the cluster, since each peer asks every other. */
+/** Minimum delay between surveys. It grows with the cluster size, since every peer queries every other. */
 const INTERVAL_MIN_MS = 1_000
 const INTERVAL_PER_MEMBER_MS = 150
 /** New pins are under-replicated until they are fetched. The log warns only when the count stays above zero. */
@@ -42,11 +42,11 @@ export class HealthMonitor implements Startable {
   #startedAt: number | undefined
   #intervalMs = 0
   /** Monotonic milliseconds. */
-  #restsUntil = 0
+  #idleUntil = 0
   #soon: Timer | undefined
   #unhealthy: { since: number; hasWarned: boolean } | undefined
 
-  /** `onExceptions` is called after each survey that has found something for the reconciler to look at. */
+  /** `onExceptions` is called after each survey that found work for the reconciler. */
   constructor(deps: ClusterDeps, onExceptions: () => void) {
     const { clock, logger, settings, replicas } = deps
     this.#deps = deps
@@ -76,19 +76,19 @@ export class HealthMonitor implements Startable {
     return this.#alerts
   }
 
-  /** Counts again as soon as the duty cycle allows. */
+  /** Schedules a recount as soon as the duty cycle allows. */
   soon(): void {
     const { clock } = this.#deps
     if (this.#soon !== undefined || this.#startedAt === undefined) return
     this.#intervalMs = 0
-    // The delay lets a new pin arrive before it is counted.
-    this.#soon = clock.schedule(Math.max(this.#shortestMs, this.#restsUntil - clock.monotonic()), () => {
+    // The delay gives a new pin time to replicate before it is counted.
+    this.#soon = clock.schedule(Math.max(this.#shortestMs, this.#idleUntil - clock.monotonic()), () => {
       this.#soon = undefined
       this.#loop.trigger()
     })
   }
 
-  /** Asks all members now. */
+  /** Recounts now, querying all members. */
   async refresh(options: AbortOptions = {}): Promise<ReplicaHealth> {
     const { underReplicated, unavailable } = await this.#count(options)
     if (underReplicated > 0) this.soon()
@@ -125,7 +125,9 @@ export class HealthMonitor implements Startable {
     return Math.max(INTERVAL_MIN_MS, INTERVAL_PER_MEMBER_MS * this.#deps.consensus.peers().length)
   }
 
-  /** Returns the pause until the next survey: the ping interval if all is well, and less while the counts change. */
+  /**
+   * Returns the delay until the next survey: the ping interval when healthy, and less while the counts are changing.
+   */
   async #run(signal: AbortSignal): Promise<number> {
     const { monitor, settings, clock } = this.#deps
     const before = this.#latest?.underReplicated
@@ -136,7 +138,7 @@ export class HealthMonitor implements Startable {
     const backedOff = underReplicated === before ? 2 * this.#intervalMs : 0
     const wantedMs = isSettled ? Number.POSITIVE_INFINITY : Math.max(this.#shortestMs, backedOff)
     this.#intervalMs = Math.min(settings.monitorPingIntervalMs, wantedMs)
-    return Math.max(this.#intervalMs, this.#restsUntil - clock.monotonic())
+    return Math.max(this.#intervalMs, this.#idleUntil - clock.monotonic())
   }
 
   async #count(options: SurveyOptions): Promise<ReplicaHealth & { isSettled: boolean }> {
@@ -146,15 +148,15 @@ export class HealthMonitor implements Startable {
     const tally = await tallyOf(survey, adminStates.peers('maintenance'), this.#latest)
     const { exceptions } = tally
     const now = clock.monotonic()
-    this.#restsUntil = now + (now - startedAt) / DUTY_CYCLE
+    this.#idleUntil = now + (now - startedAt) / DUTY_CYCLE
     const reports = [...survey.reports.values()]
-    // Right after a start the connections are still being made, and members that are up would seem to be down.
+    // Right after startup, connections are still being established, so healthy members would appear to be down.
     const isStarting = now - (this.#startedAt ?? now) < pingLifetimeMs(settings.monitorPingIntervalMs)
     const isEarly = this.#latest === undefined && isStarting && tally.underReplicated > 0
     if (!isEarly || reports.every(({ confirms }) => confirms)) this.#publish(tally, reports)
-    const hasNotes =
+    const hasAdminWork =
       adminStates.has('rebalance', WHOLE_CLUSTER) || reports.some(({ peer }) => adminStates.has('evict', peer))
-    if (exceptions > 0 || hasNotes) this.#onExceptions()
+    if (exceptions > 0 || hasAdminWork) this.#onExceptions()
     return { ...tally, isSettled: exceptions === 0 && !reports.some(({ isBehind }) => isBehind) }
   }
 

@@ -2,8 +2,8 @@ import { isAllocatedTo, isEverywhere, type PeerId, type Pin, type ReplicaCount }
 import type { Deviation } from '../tracker/deviations.ts'
 
 /**
- * The replica of a pin on one member. `absent`: not allocated and not held. `unknown`: the member or its IPFS does not
- * answer, or cannot tell.
+ * The state of a pin's replica on one member. `absent`: neither allocated nor held. `unknown`: the member or its IPFS
+ * node is unreachable, or does not report this.
  */
 export type ReplicaState = 'pinned' | 'absent' | 'unknown' | Deviation
 
@@ -27,16 +27,19 @@ export function confirmedOf({ replicas }: Pick<ObservedPin, 'replicas'>): number
   return confirmed
 }
 
-const HOPEFUL: ReadonlySet<ReplicaState> = new Set(['unknown', 'unchecked', 'fetching', 'stalled'])
+const MAY_COMPLETE: ReadonlySet<ReplicaState> = new Set(['unknown', 'unchecked', 'fetching', 'stalled'])
 
 /**
- * Whether another allocated peer may still complete the pin. Until then even a part of its blocks may be all that is
- * missing, as after `pin update`.
+ * Whether another allocated peer may still complete the pin. Until it has, even a partial copy may hold the only
+ * missing blocks, for example after `pin update`.
  */
 export const isAwaited = ({ pin, replicas }: ObservedPin, except: PeerId): boolean =>
-  [...replicas].some(([peer, state]) => peer !== except && isAllocatedTo(pin, peer) && HOPEFUL.has(state))
+  [...replicas].some(([peer, state]) => peer !== except && isAllocatedTo(pin, peer) && MAY_COMPLETE.has(state))
 
-/** The definition of under-replicated and unavailable. `inMaintenance` are expected back with their replicas. */
+/**
+ * Counts confirmed and required replicas, which defines under-replicated and unavailable. Replicas on peers that are
+ * down for maintenance are expected back, so they lower the requirement.
+ */
 export function countOf(observed: ObservedPin, inMaintenance: readonly PeerId[]): ReplicaCount {
   const { pin, replicas } = observed
   const minimum = pin.replicationFactorMin <= 0 && isEverywhere(pin) ? replicas.size : pin.replicationFactorMin

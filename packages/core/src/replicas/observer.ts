@@ -32,11 +32,11 @@ type Status = RemotePeers['status']
 export interface SurveyOptions extends AbortOptions {
   /** Each member first compares the whole pinset with the pins of its IPFS. */
   readonly isVerified?: boolean
-  /** Members whose pings say that they are in sync. They are not asked again while the pinset stays the same. */
+  /** Members whose pings claim that they are in sync. They are not queried again while the pinset is unchanged. */
   readonly inSync?: ReadonlySet<PeerId>
 }
 
-/** The observed state: the one source for which peers hold a pin, confirmed by IPFS (docs/replication.md). */
+/** The observed state: the single source of truth for which peers hold a pin in IPFS (docs/replication.md). */
 export class ReplicaObserver {
   readonly reporter: Reporter
   readonly guard: ReplicaGuard
@@ -47,11 +47,11 @@ export class ReplicaObserver {
   readonly #listeners = new Set<() => void>()
   #revision = 0
   #latest: { index: number; reports: ReadonlyMap<PeerId, Report> } = { index: -1, reports: new Map() }
-  /** When each member that confirms nothing was first seen so. Monotonic milliseconds. */
-  readonly #silentSince = new Map<PeerId, number>()
+  /** When each member stopped confirming its replicas, in monotonic milliseconds. */
+  readonly #downSince = new Map<PeerId, number>()
   /** Every peer that a survey has found in the peerset. */
   readonly #everMembers = new Set<PeerId>()
-  /** When each peer that has allocations and was never a member was first asked about. Monotonic milliseconds. */
+  /** When this peer started waiting for each allocated peer that was never a member, in monotonic milliseconds. */
   readonly #awaitedSince = new Map<PeerId, number>()
 
   constructor(deps: ObserverDeps) {
@@ -73,15 +73,15 @@ export class ReplicaObserver {
     return this.#latest.reports
   }
 
-  /** For how many milliseconds a member has confirmed nothing; undefined if it did in the last survey. */
-  silenceOf(peer: PeerId): number | undefined {
-    const since = this.#silentSince.get(peer)
+  /** Returns for how many milliseconds a member has confirmed no replicas; undefined if it did in the last survey. */
+  downtimeOf(peer: PeerId): number | undefined {
+    const since = this.#downSince.get(peer)
     return since === undefined ? undefined : this.#deps.clock.monotonic() - since
   }
 
   /**
-   * For how many milliseconds this peer has waited for a peer with allocations to join, as the former holders do after a
-   * restore. The first call starts the wait. Undefined for a peer that it has seen as a member.
+   * Returns for how many milliseconds this peer has waited for an allocated peer to join, as former holders do after a
+   * restore. The first call starts the wait. Returns undefined for a peer that has been seen as a member.
    */
   absenceOf(peer: PeerId): number | undefined {
     if (this.#everMembers.has(peer)) return undefined
@@ -96,7 +96,9 @@ export class ReplicaObserver {
     this.#listeners.add(listener)
   }
 
-  /** Asks all members for their reports. A member that does not answer confirms nothing. Dispose of the result. */
+  /**
+   * Collects the reports of all members. An unreachable member confirms no replicas. The caller disposes of the result.
+   */
   async survey(options: SurveyOptions = {}): Promise<Survey> {
     const { members, log, adminStates } = this.#deps
     const written = new CidSet()
@@ -115,8 +117,8 @@ export class ReplicaObserver {
       const reports = new Map(all.map((report) => [report.peer, report]))
       this.#remember(index, reports)
       const peers = new Set(all.flatMap(({ peer, confirms }) => (confirms && !departing.includes(peer) ? [peer] : [])))
-      const sound = { peers, doAllConfirm: all.every(({ confirms }) => confirms) }
-      return new Survey(this.#surveyDeps, { reports, sound, revision, written, release }, options)
+      const healthy = { peers, doAllConfirm: all.every(({ confirms }) => confirms) }
+      return new Survey(this.#surveyDeps, { reports, healthy, revision, written, release }, options)
     } catch (err) {
       release()
       throw err
@@ -131,7 +133,7 @@ export class ReplicaObserver {
     const report = new Report(peer, listedMaxOf(state))
     report.ipfsId = last?.ipfsId
     await collect(this.#collectDeps, report, {
-      request: { index, isVerified, notes: adminStates.notes },
+      request: { index, isVerified, notes: adminStates.records },
       wasUnreachable: !isVerified && last?.isReachable === false,
       ...(signal && { signal }),
     })
@@ -142,10 +144,9 @@ export class ReplicaObserver {
     this.#latest = { index, reports }
     for (const peer of reports.keys()) this.#everMembers.add(peer)
     const now = this.#deps.clock.monotonic()
-    for (const peer of this.#silentSince.keys())
-      if (reports.get(peer)?.confirms !== false) this.#silentSince.delete(peer)
+    for (const peer of this.#downSince.keys()) if (reports.get(peer)?.confirms !== false) this.#downSince.delete(peer)
     for (const [peer, { confirms }] of reports)
-      if (!confirms && !this.#silentSince.has(peer)) this.#silentSince.set(peer, now)
+      if (!confirms && !this.#downSince.has(peer)) this.#downSince.set(peer, now)
   }
 
   #apply(changes: readonly StateChange[]): void {

@@ -7,13 +7,13 @@ import {
   type ReplicaCount,
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
-import { partsOf, READ_MS } from '../cluster/cluster-dag.ts'
+import { DAG_READ_TIMEOUT_MS, partsOf } from '../cluster/cluster-dag.ts'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import type { HealthMonitor } from './health.ts'
 import { countOf, type ReplicaState } from './observed.ts'
 import { stateOfStatus } from './report.ts'
 
-/** Adds the replica count to the status of one pin. Sharded content has the count of its weakest shard. */
+/** Adds the replica count to a pin's status. Sharded content gets the count of its least replicated shard. */
 export async function withReplicas(
   deps: ClusterDeps,
   health: HealthMonitor,
@@ -28,7 +28,7 @@ export async function withReplicas(
   return { ...info, replicas }
 }
 
-/** Adds the replica count to the under-replicated pins of a list. Other pins cost nothing. */
+/** Adds the replica count to the under-replicated pins in a status stream. Healthy pins need no extra work. */
 export async function* withReplicasIfUnder(
   deps: ClusterDeps,
   health: HealthMonitor,
@@ -43,7 +43,7 @@ export async function* withReplicasIfUnder(
     yield infos.some((info) => health.wasUnderReplicated(info)) ? await Promise.all(infos.map(counted)) : infos
 }
 
-/** A status says nothing about retained replicas, and a filter leaves out peers. The last survey supplies both. */
+/** Counts replicas from a status. The last survey fills in retained replicas and peers that a filter omitted. */
 function countByStatus(
   { consensus, replicas, adminStates }: ClusterDeps,
   pin: Pin,
@@ -61,7 +61,7 @@ function countByStatus(
   return countOf({ pin, replicas: states }, adminStates.peers('maintenance'))
 }
 
-/** Undefined if the cluster DAG, which lists the shards, cannot be read although a peer holds it. */
+/** Returns the count of the least replicated shard, or undefined if the cluster DAG is held but cannot be read. */
 async function weakestShard(deps: ClusterDeps, meta: Pin, options: AbortOptions): Promise<ReplicaCount | undefined> {
   const { state, replicas, adminStates, clock } = deps
   using survey = await replicas.survey(options)
@@ -75,7 +75,7 @@ async function weakestShard(deps: ClusterDeps, meta: Pin, options: AbortOptions)
   const ofDag = await weakest(meta.reference === undefined ? [] : [meta.reference])
   if (ofDag?.confirmed === 0) return ofDag
   try {
-    return await weakest(await within(clock, READ_MS, options, (to) => partsOf(deps, meta, to)))
+    return await weakest(await within(clock, DAG_READ_TIMEOUT_MS, options, (to) => partsOf(deps, meta, to)))
   } catch (err) {
     options.signal?.throwIfAborted()
     deps.logger.debug('cannot read the cluster DAG to count replicas', { cid: meta.cid, err })

@@ -5,25 +5,25 @@ import type { ReconcilerRole } from '../rpc/replica-report.ts'
 import { DEVIATIONS, type Deviation } from '../tracker/deviations.ts'
 import type { ReplicaState } from './observed.ts'
 
-/** What one member said about its replicas. */
+/** One member's report about its replicas. */
 export class Report {
   readonly peer: PeerId
   isReachable = false
-  /** Why it confirms no replica. Empty if it does. */
-  error = 'it has not answered'
-  /** It had not applied all changes that it was asked about. */
+  /** Why the member confirms no replicas. Empty if it does confirm them. */
+  error = 'it has not replied'
+  /** The member had not yet applied the log index in the request. */
   isBehind = false
-  /** Peers of Go and of earlier releases have no reconciler. Only the latter retain replicas, without reporting them. */
+  /** Go peers and earlier releases have no reconciler. Earlier releases retain replicas but do not report them. */
   kind: 'current' | 'earlier' | 'go' = 'current'
   role: ReconcilerRole = 'none'
   ipfsId: PeerId | undefined
-  /** The member that the replicas of its IPFS node are counted for, if that is another one. */
+  /** Set if the member shares its IPFS node with another member, to which the replicas are credited. */
   sharesWith: PeerId | undefined
-  /** For peers without reports of their own, in a verified survey: the pins that they confirmed one by one. */
+  /** In a verified survey of a peer without the report call: the pins that it explicitly listed as pinned. */
   pinned: CidSet | undefined
   readonly #listedMax: number
   readonly #listed = new Map<CidText, Deviation>()
-  /** The deviations beyond `listedMax`, which take a tenth of the memory but cannot be enumerated. */
+  /** Deviations beyond `listedMax`. These sets need a tenth of the memory but cannot be enumerated. */
   readonly #overflow = new Map<Deviation, CidSet>()
   #checksum = 0
 
@@ -40,7 +40,7 @@ export class Report {
     return this.confirms && !this.isBehind && this.#listed.size === 0
   }
 
-  /** Equal for two reports of a peer that say the same, in whatever order. */
+  /** Equal for two reports of a peer with the same content, in any order. */
   get fingerprint(): string {
     return `${this.peer} ${this.confirms} ${this.kind} ${this.#checksum}`
   }
@@ -75,7 +75,7 @@ export class Report {
   }
 }
 
-/** Members that use the same IPFS node have one replica between them. It counts for the first of them. */
+/** Members that share an IPFS node have only one replica between them, which is credited to the first of them. */
 export function discountSharedNodes(reports: readonly Report[]): void {
   const owners = new Map<PeerId, PeerId>()
   for (const report of reports) {
@@ -86,7 +86,7 @@ export function discountSharedNodes(reports: readonly Report[]): void {
   }
 }
 
-/** The state of an allocated replica, by the status that all releases and Go report. */
+/** Derives the state of an allocated replica from its tracker status, which every release and Go report. */
 export function stateOfStatus({ status, error }: Pick<PinInfo, 'status' | 'error'>): ReplicaState {
   switch (status) {
     case TrackerStatus.pinned:

@@ -9,35 +9,37 @@ import {
 } from '@cluster/interface'
 import { pause, unlessAborted, within } from '@cluster/runtime'
 import type { AdminStates } from '../cluster/admin-states.ts'
-import { Recent } from '../cluster/recent.ts'
+import { Cached } from '../cluster/cached.ts'
 import type { ReconcilerRole, ReportChunk, ReportRequest } from '../rpc/replica-report.ts'
 import type { StatePinTracker } from '../tracker/pin-tracker.ts'
 
-/** Together these stay below the idle timeout of the peer that asks. */
+/** The sum of these timeouts stays below the calling peer's idle timeout. */
 const IPFS_TIMEOUT_MS = 5_000
 const CATCH_UP_TIMEOUT_MS = 3_000
-/** The reports to all peers share an answer of IPFS for this long. */
+/** How long the IPFS health check is cached across reports. */
 const IPFS_FRESH_MS = 250
 const POLL_MS = 25
-/** The tracker's own comparison has probably failed if it has not ended by then. */
+/** If the tracker's own comparison with IPFS has not finished after this long, it probably failed, so run another. */
 const COMPARE_AGAIN_MS = 60_000
 
 export interface ReporterDeps {
   readonly tracker: Pick<StatePinTracker, 'deviations' | 'hasCompared' | 'verify'>
   readonly ipfs: Pick<IpfsConnector, 'id'>
-  readonly adminStates: Pick<AdminStates, 'hear' | 'notes'>
+  readonly adminStates: Pick<AdminStates, 'merge' | 'records'>
   readonly appliedIndex: () => number
   readonly role: () => ReconcilerRole
   readonly clock: Clock
 }
 
-/** Reports how the IPFS of this peer deviates from its allocations. Every other allocated pin is a confirmed replica. */
+/**
+ * Reports where this peer's IPFS node deviates from its allocations. Any other allocated pin is a confirmed replica.
+ */
 export class Reporter implements Startable {
   readonly #deps: ReporterDeps
-  readonly #ipfsAnswer: Recent<IpfsId>
+  readonly #ipfsIdentity: Cached<IpfsId>
   #control: AbortController | undefined
   #ipfsId: PeerId | undefined
-  /** IPFS was unreachable or is another node, so it may have lost pins. */
+  /** IPFS was unreachable or its ID changed, so it may have lost pins. */
   #isInDoubt = false
   #verifying: Promise<void> | undefined
   #comparedAt = 0
@@ -47,10 +49,10 @@ export class Reporter implements Startable {
   constructor(deps: ReporterDeps) {
     const { ipfs, clock } = deps
     this.#deps = deps
-    this.#ipfsAnswer = new Recent(clock, IPFS_FRESH_MS, () => within(clock, IPFS_TIMEOUT_MS, {}, (to) => ipfs.id(to)))
+    this.#ipfsIdentity = new Cached(clock, IPFS_FRESH_MS, () => within(clock, IPFS_TIMEOUT_MS, {}, (to) => ipfs.id(to)))
   }
 
-  /** Call it once the tracker runs. */
+  /** Call this once the tracker is running. */
   async start(): Promise<void> {
     this.#control = new AbortController()
     this.#comparedAt = this.#deps.clock.monotonic()
@@ -72,9 +74,10 @@ export class Reporter implements Startable {
 
   async *report(request: ReportRequest, options: AbortOptions = {}): AsyncIterable<ReportChunk> {
     const { tracker, adminStates, role, appliedIndex } = this.#deps
-    // Exchanging notes here means that of two peers departing at once, at least one learns of the other.
-    adminStates.hear(request.notes)
-    yield { type: 'head', role: role(), notes: adminStates.notes }
+    // Exchanging admin records here ensures that, of two peers departing concurrently, at least one learns of the
+    // other.
+    adminStates.merge(request.notes)
+    yield { type: 'head', role: role(), notes: adminStates.records }
     const error = await this.#prepare(request, options).then(() => '', errorText)
     options.signal?.throwIfAborted()
     const isBehind = appliedIndex() < request.index
@@ -108,11 +111,11 @@ export class Reporter implements Startable {
   }
 
   async #checkIpfs(options: AbortOptions): Promise<void> {
-    const unanswered = (err: unknown) => ({ id: undefined, error: errorText(err) })
-    const { id, error } = await unlessAborted(this.#ipfsAnswer.get(), options.signal).catch(unanswered)
+    const failed = (err: unknown) => ({ id: undefined, error: errorText(err) })
+    const { id, error } = await unlessAborted(this.#ipfsIdentity.get(), options.signal).catch(failed)
     options.signal?.throwIfAborted()
     this.#isInDoubt ||= error !== '' || (this.#ipfsId !== undefined && id !== this.#ipfsId)
-    if (error !== '') throw new Error(`its IPFS does not answer: ${error}`)
+    if (error !== '') throw new Error(`its IPFS is unreachable: ${error}`)
     this.#ipfsId = id
   }
 
@@ -121,7 +124,7 @@ export class Reporter implements Startable {
       this.#isInDoubt = isInDoubt
       this.#verifying = undefined
     }
-    // A failure keeps the doubt: the reports say so, and the next one tries again.
+    // On failure `isInDoubt` stays set, so reports keep showing the error and the next one retries.
     this.#verifying ??= this.#deps.tracker.verify({ signal }).then(end(false), end(true))
   }
 }

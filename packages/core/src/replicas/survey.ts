@@ -15,24 +15,24 @@ import { askAll } from '../cluster/fan-out.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ObservedPin, ReplicaState } from './observed.ts'
 import { type Report, stateOfStatus } from './report.ts'
-import { isSuspect, type SoundPeers, type Suspects } from './suspects.ts'
+import { type HealthyPeers, isSuspect, type Suspects } from './suspects.ts'
 
 const CHUNK = 256
-/** Sorting more CIDs would stall the event loop for longer than reading the pinset in order costs. */
+/** Maximum number of CIDs to sort. Sorting more would stall the event loop; the pinset is scanned in order instead. */
 const SORTED_MAX = 20_000
 
 export interface SurveyDeps {
   readonly state: StateReader
   readonly suspects: Suspects
-  /** Also answers for this peer. */
+  /** Also handles calls addressed to this peer. */
   readonly status: RemotePeers['status']
   readonly clock: Clock
 }
 
 export interface SurveyResult {
   readonly reports: ReadonlyMap<PeerId, Report>
-  readonly sound: SoundPeers
-  /** Counts the changes of the pinset up to the start of the survey. */
+  readonly healthy: HealthyPeers
+  /** The number of pinset changes up to the start of the survey. */
   readonly revision: number
   /** The pins that were written since the reports were requested. It keeps growing until `release` is called. */
   readonly written: Pick<CidSet, 'has'>
@@ -59,8 +59,8 @@ export class Survey implements Disposable {
 
   /** Equal for two surveys with the same result, so that an unchanged cluster need not be evaluated again. */
   get fingerprint(): string {
-    const { revision, sound } = this.#result
-    return [revision, ...sound.peers, ...[...this.reports.values()].map(({ fingerprint }) => fingerprint)].join()
+    const { revision, healthy } = this.#result
+    return [revision, ...healthy.peers, ...[...this.reports.values()].map(({ fingerprint }) => fingerprint)].join()
   }
 
   /** Every pin that needs replicas, in key order. */
@@ -69,8 +69,8 @@ export class Survey implements Disposable {
   }
 
   /**
-   * The pins that may be under-replicated or misplaced. All others are held by exactly the peers that they are allocated
-   * to. The pinset is read only if these are a large share of it.
+   * Yields the pins that may be under-replicated or misplaced. All others are held by exactly their allocated peers.
+   * The whole pinset is scanned only if such pins are a large share of it.
    */
   async *exceptions({ inKeyOrder = false } = {}): AsyncIterable<readonly ObservedPin[]> {
     const { state, suspects } = this.#deps
@@ -98,7 +98,7 @@ export class Survey implements Disposable {
     const { written } = this.#result
     const observed = pins.map((pin) => ({ pin, replicas: this.#reported(pin) }))
     const outdated = observed.filter(({ pin }) => written.has(pin.cid))
-    await Promise.all(outdated.map(({ pin, replicas }) => this.#askAgain(pin, replicas)))
+    await Promise.all(outdated.map(({ pin, replicas }) => this.#requery(pin, replicas)))
     return observed
   }
 
@@ -108,20 +108,20 @@ export class Survey implements Disposable {
     return replicas
   }
 
-  /** The silence of a report says nothing about allocations that are newer than the report. */
-  async #askAgain(pin: Pin, replicas: Map<PeerId, ReplicaState>): Promise<void> {
+  /** Queries the replicas of a pin written after the reports: its absence from a report proves nothing. */
+  async #requery(pin: Pin, replicas: Map<PeerId, ReplicaState>): Promise<void> {
     const { status, clock } = this.#deps
-    const silent = [...replicas].flatMap(([peer, state]) => (state === 'pinned' || state === 'absent' ? [peer] : []))
-    for (const peer of silent) replicas.set(peer, 'unknown')
-    const allocated = silent.filter((peer) => isAllocatedTo(pin, peer))
-    for await (const answer of askAll(allocated, (peer, to) => status(peer, pin.cid, to), { clock, ...this.#options }))
-      if ('value' in answer) replicas.set(answer.peer, stateOfStatus(answer.value))
+    const unlisted = [...replicas].flatMap(([peer, state]) => (state === 'pinned' || state === 'absent' ? [peer] : []))
+    for (const peer of unlisted) replicas.set(peer, 'unknown')
+    const allocated = unlisted.filter((peer) => isAllocatedTo(pin, peer))
+    for await (const reply of askAll(allocated, (peer, to) => status(peer, pin.cid, to), { clock, ...this.#options }))
+      if ('value' in reply) replicas.set(reply.peer, stateOfStatus(reply.value))
   }
 
   async #candidates(): Promise<readonly CidText[] | undefined> {
     const lists = [...this.reports.values()].map(({ deviating }) => deviating)
     if (lists.includes(undefined)) return undefined
-    const suspects = await this.#deps.suspects.list(this.#result.sound, this.#options)
+    const suspects = await this.#deps.suspects.list(this.#result.healthy, this.#options)
     if (suspects === undefined) return undefined
     const cids = new Set<CidText>()
     let seen = 0
@@ -140,7 +140,7 @@ export class Survey implements Disposable {
   }
 
   #isException(pin: Pin): boolean {
-    if (isSuspect(pin, this.#result.sound)) return true
+    if (isSuspect(pin, this.#result.healthy)) return true
     for (const report of this.reports.values()) if (report.deviationOf(pin.cid) !== undefined) return true
     return false
   }

@@ -9,29 +9,29 @@ import {
   type StateReader,
 } from '@cluster/interface'
 
-/** The members that need no attention. */
-export interface SoundPeers {
-  /** They confirm their replicas and are not departing. */
+/** The healthy members. */
+export interface HealthyPeers {
+  /** Members that confirm their replicas and are not departing. */
   readonly peers: ReadonlySet<PeerId>
   /** Every member confirms its replicas. */
   readonly doAllConfirm: boolean
 }
 
-/** Beyond this many CIDs, reading the pinset in order is cheaper than keeping them and looking them up. */
+/** Maximum number of CIDs to track. Beyond it, scanning the pinset is cheaper than storing and looking up each CID. */
 export const listedMaxOf = ({ count }: Pick<StateReader, 'count'>): number => Math.max(10_000, count / 10)
 
 /** Whether a pin may need attention although no peer reports a deviation for it. */
-export function isSuspect(pin: Pin, { peers, doAllConfirm }: SoundPeers): boolean {
+export function isSuspect(pin: Pin, { peers, doAllConfirm }: HealthyPeers): boolean {
   const { allocations, replicationFactorMin: min, replicationFactorMax: max } = pin
   if (pin.type === PinType.meta) return false
   if (isEverywhere(pin)) return !doAllConfirm || min > peers.size
   return allocations.length < min || (max > 0 && allocations.length > max) || !allocations.every((p) => peers.has(p))
 }
 
-/** An index of the suspect pins. It follows the changes of the pinset, and is rebuilt only when a peer turns unsound. */
+/** An index of the suspect pins. It is updated incrementally, and rebuilt only when a peer becomes unhealthy. */
 export class Suspects {
   readonly #state: StateReader
-  #index: { sound: SoundPeers; cids: Set<CidText> } | undefined
+  #index: { healthy: HealthyPeers; cids: Set<CidText> } | undefined
   #last: Promise<unknown> = Promise.resolve()
 
   constructor(state: StateReader) {
@@ -44,37 +44,38 @@ export class Suspects {
       if (index === undefined) return
       if (change.type === 'replaced') this.#index = undefined
       else if (change.type === 'unpin') index.cids.delete(change.cid)
-      // A pin that is sound now stays until `review`: a running survey has no report about its new peers.
-      else if (isSuspect(change.pin, index.sound)) this.#add(index.cids, change.pin.cid)
+      // A pin that is healthy now stays indexed until `review`, because a running survey has no report on its new
+      // peers.
+      else if (isSuspect(change.pin, index.healthy)) this.#add(index.cids, change.pin.cid)
     }
   }
 
   /** A superset of the suspect pins; undefined if there are too many to enumerate. */
-  list(sound: SoundPeers, options: AbortOptions): Promise<readonly CidText[] | undefined> {
-    const listing = this.#last.then(() => this.#list(sound, options))
-    // The caller gets the error. The next one only waits for its turn.
+  list(healthy: HealthyPeers, options: AbortOptions): Promise<readonly CidText[] | undefined> {
+    const listing = this.#last.then(() => this.#list(healthy, options))
+    // The error goes to this caller only. The next call just waits for this one to settle.
     this.#last = listing.catch(() => undefined)
     return listing
   }
 
-  /** Call it with each pin that was just read, so that pins of peers that have recovered leave the index. */
+  /** Call this with each pin that was just read, so that the pins of recovered peers leave the index. */
   review(cid: CidText, pin: Pin | undefined): void {
     const index = this.#index
-    if (index !== undefined && (pin === undefined || !isSuspect(pin, index.sound))) index.cids.delete(cid)
+    if (index !== undefined && (pin === undefined || !isSuspect(pin, index.healthy))) index.cids.delete(cid)
   }
 
-  async #list(sound: SoundPeers, options: AbortOptions): Promise<readonly CidText[] | undefined> {
-    if (this.#index !== undefined && !isWorse(sound, this.#index.sound)) this.#index.sound = sound
-    else await this.#rebuild(sound, options)
+  async #list(healthy: HealthyPeers, options: AbortOptions): Promise<readonly CidText[] | undefined> {
+    if (this.#index !== undefined && !isWorse(healthy, this.#index.healthy)) this.#index.healthy = healthy
+    else await this.#rebuild(healthy, options)
     return this.#index && [...this.#index.cids]
   }
 
-  async #rebuild(sound: SoundPeers, options: AbortOptions): Promise<void> {
-    const index = { sound, cids: new Set<CidText>() }
+  async #rebuild(healthy: HealthyPeers, options: AbortOptions): Promise<void> {
+    const index = { healthy, cids: new Set<CidText>() }
     this.#index = index
     try {
       for await (const pins of this.#state.list(options)) {
-        for (const pin of pins) if (isSuspect(pin, sound)) this.#add(index.cids, pin.cid)
+        for (const pin of pins) if (isSuspect(pin, healthy)) this.#add(index.cids, pin.cid)
         if (this.#index !== index) return
       }
     } catch (err) {
@@ -89,5 +90,5 @@ export class Suspects {
   }
 }
 
-const isWorse = (now: SoundPeers, before: SoundPeers): boolean =>
+const isWorse = (now: HealthyPeers, before: HealthyPeers): boolean =>
   (before.doAllConfirm && !now.doAllConfirm) || [...before.peers].some((peer) => !now.peers.has(peer))

@@ -7,13 +7,13 @@ export interface Tally extends ReplicaHealth {
   /** The under-replicated pins. */
   readonly cids: CidSet
   readonly example: { underReplicated?: CidText; unavailable?: CidText }
-  /** Pins that the reconciler should look at. */
+  /** The number of pins that the reconciler should check. */
   readonly exceptions: number
-  /** What it was counted from. */
+  /** Identifies the inputs of this count. */
   readonly fingerprint: string
 }
 
-/** Counts the pins of a survey. Returns `last` if that was counted from the same. */
+/** Counts the unhealthy pins in a survey. Returns `last` if the inputs are unchanged. */
 export async function tallyOf(survey: Survey, inMaintenance: readonly PeerId[], last?: Tally): Promise<Tally> {
   const fingerprint = `${survey.fingerprint} ${inMaintenance}`
   if (last?.fingerprint === fingerprint) return last

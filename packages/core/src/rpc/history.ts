@@ -7,12 +7,12 @@ export const historyRequest = z.object({ after: index, through: index }).readonl
 export type HistoryRequest = z.infer<typeof historyRequest>
 
 export const historyPage = z.object({
-  /** `value` is the stored entry in base64, and `heldMs` what is left of its grace period. */
+  /** `value` is the stored entry in base64, and `heldMs` is its remaining grace period. */
   entries: z.array(z.object({ index, value: z.string(), heldMs: z.number().nonnegative() })).readonly(),
   hasMore: z.boolean(),
   /** Whether the peer has seen every log entry of the range. */
   isComplete: z.boolean(),
-  /** Operations that have lost entries to the limits of its history. */
+  /** Operations that have lost entries to the peer's retention or size limit. */
   truncated: z.array(z.string().max(64)).max(1_000).readonly(),
 })
 export type HistoryPage = z.infer<typeof historyPage>

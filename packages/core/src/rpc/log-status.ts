@@ -4,19 +4,19 @@ import type { RpcClient } from '@cluster/rpc'
 import * as z from 'zod'
 import type { PeerMethods } from './methods.ts'
 
-/** Answers a peer that sends the standing of its log with the standing of this log. Throws STARTING if that is unknown. */
+/** Receives another peer's log status and returns this peer's. Throws STARTING if that is not known yet. */
 export type LogStatusHandler = (from: PeerId, theirs: LogStatus) => LogStatus
 
 /**
- * Sends the standing of this log to a peer, and returns the standing of that peer's log. A peer that does not know the
- * method gives RPC_NOT_AUTHORIZED or RPC_FAILED.
+ * Sends this peer's log status to another peer and returns that peer's. Throws RPC_NOT_AUTHORIZED or RPC_FAILED if the
+ * peer does not support the method.
  */
 export type RequestLogStatus = (peer: PeerId, own: LogStatus, options?: AbortOptions) => Promise<LogStatus>
 
-/** Longer texts are no peer ids. To decode them would take long. */
+/** Longer strings cannot be peer IDs, and would be slow to decode. */
 const PEER_ID_MAX = 128
 
-const standing = z.object({
+const logStatus = z.object({
   log: z.enum(['none', 'lost', 'founding', 'member']),
   group: z
     .string()
@@ -26,14 +26,14 @@ const standing = z.object({
   isNew: z.boolean(),
 })
 
-/** JSON in a text, as in all methods that only our peers have. */
-export const encodeStanding = ({ group, ...rest }: LogStatus): string =>
+/** Encodes as a JSON string, like the other methods that Go lacks. */
+export const encodeLogStatus = ({ group, ...rest }: LogStatus): string =>
   JSON.stringify({ ...rest, group: group ?? null })
 
-/** Throws BAD_REQUEST if a field is missing or wrong. */
-export function decodeStanding(json: string): LogStatus {
+/** Throws BAD_REQUEST if a field is missing or invalid. */
+export function decodeLogStatus(json: string): LogStatus {
   try {
-    return standing.parse(JSON.parse(json))
+    return logStatus.parse(JSON.parse(json))
   } catch (err) {
     const why = err instanceof z.ZodError ? err.issues.map(({ path, message }) => `${path.join('.')}: ${message}`) : []
     throw new ClusterError('BAD_REQUEST', { why: why.join('; ') || errorText(err) }, { cause: err })
@@ -43,4 +43,4 @@ export function decodeStanding(json: string): LogStatus {
 export const requestLogStatus =
   (client: RpcClient<PeerMethods>): RequestLogStatus =>
   async (peer, own, options) =>
-    decodeStanding(await client.call(peer, 'Consensus.Standing', encodeStanding(own), options))
+    decodeLogStatus(await client.call(peer, 'Consensus.Standing', encodeLogStatus(own), options))

@@ -9,35 +9,35 @@ import { decodeLocalExplanation, encodeLocalExplanation } from './pin-explanatio
 import { decodePinsetCheck, decodeVerifyOptions, encodePinsetCheck, encodeVerifyOptions } from './pinset-check.ts'
 import { decodeReportChunk, decodeReportRequest } from './replica-report.ts'
 
-/** JSON in a text. That is enough for methods that only our peers have, and that are not called often. */
+/** A JSON string. That is fast enough for infrequent methods that Go lacks. */
 const json = <T>(decode: (text: string) => T, encode: (value: T) => string): Codec<T> => mapped(text(), decode, encode)
 
-/** The empty text stands for none. */
+/** An optional string, with the empty string standing for undefined. */
 const maybeText = mapped(
   text(),
   (value) => value || undefined,
   (value) => value ?? '',
 )
 
-/** A pin or unpin that is only written if the pin has not changed since this log entry. */
+/** A conditional pin or unpin: it is written only if the pin is unchanged since log index `decidedAt`. */
 const decision = struct('ugorji', {
   type: field('t', text()),
   pin: field('p', pinCodec),
   decidedAt: field('i', uint()),
-  /** The `traceparent` of the request. Peers of earlier releases pass over it. */
+  /** The request's `traceparent`. Earlier releases ignore it. */
   trace: own('s', maybeText),
   operation: own('o', maybeText),
 })
-/** For a write that counts whatever others have written since. */
-export const AT_ANY_TIME = Number.MAX_SAFE_INTEGER
+/** The `decidedAt` value of an unconditional write. */
+export const UNCONDITIONAL = Number.MAX_SAFE_INTEGER
 
-/** The digest of the pinset of a peer after a log entry. With index 0 the peer does not know it. */
+/** The digest of a peer's pinset at a log index. Index 0 means that the digest is unknown. */
 export interface PinsetPoint {
   readonly index: number
   readonly digest: string
-  /** In a reply: the raft term, if the peer follows a leader in it or leads. Otherwise 0. */
+  /** In a reply: the current raft term if the peer knows a leader, otherwise 0. */
   readonly ledTerm?: number
-  /** The applied log entry that is meant, also if its digest is unknown. Earlier releases do not send it. */
+  /** The applied log entry in question, sent even if its digest is unknown. Earlier releases omit it. */
   readonly entry?: { readonly index: number; readonly term: number }
 }
 const pinsetPoint: Codec<PinsetPoint> = mapped(
@@ -63,15 +63,15 @@ const pinsetPoint: Codec<PinsetPoint> = mapped(
   }),
 )
 
-/** The argument is an id, a CID, a number, or nothing. */
+/** Size limit for methods whose argument is an ID, a CID, a number or empty. */
 const small = { argBytesMax: 1_024 }
-/** A list has 200 pins, which may have large metadata. */
+/** Size limit for a list of 200 pins, which may have large metadata. */
 const LIST_BYTES_MAX = 256 << 20
-/** A block that an add can store can also be fetched. */
+/** Any block that an add can store must also be fetchable. */
 const BLOCK_BYTES_MAX = clusterMethods['IPFSConnector.BlockStream'].argBytesMax
-/** A thousand faults, each with the name of its pin. */
+/** Size limit for a verify reply: 1,000 faults, each with its pin's name. */
 const CHECK_BYTES_MAX = 16 << 20
-/** So many CIDs are in one question about sizes. */
+/** Maximum number of CIDs per `Cluster.PinSizes` request. */
 export const SIZES_PER_CALL = 200
 const SIZES_BYTES_MAX = 256 << 10
 const pinSizes = z
@@ -79,23 +79,23 @@ const pinSizes = z
   .max(SIZES_PER_CALL)
   .readonly()
 const lines = z.array(z.string()).readonly()
-/** Some hundred lines, which may have long fields. */
+/** Size limit for a few hundred log lines, which may have long fields. */
 const LOG_BYTES_MAX = 8 << 20
 const configValues = z.array(z.object({ key: z.string(), value: z.string(), origin: z.string() })).readonly()
-/** Lists of users' peers and tags may be long. */
+/** Size limit for a configuration, which may contain long lists of peers and tags. */
 const CONFIG_BYTES_MAX = 1 << 20
-/** An error text may be long. */
+/** Size limit for an overview, which may contain a long error message. */
 const OVERVIEW_BYTES_MAX = 64 << 10
-/** The peerset of some hundred peers. */
-const STANDING_BYTES_MAX = 64 << 10
+/** Size limit for a log status, which may list a few hundred peers. */
+const LOG_STATUS_BYTES_MAX = 64 << 10
 
 /**
- * All that peers ask of each other: the methods of Go, and others, which Go peers refuse. Who may call a method is its
- * `access`. A method with `as` is a function of `RemotePeers` at the caller, and of `LocalPeer` at the callee.
+ * All peer-to-peer RPC methods: Go's, plus extensions that Go peers reject. `access` defines who may call a method. A
+ * method with `as` becomes a function of `RemotePeers` on the caller and of `LocalPeer` on the callee.
  */
 export const peerMethods = defineMethods({
   ...clusterMethods,
-  /** The same as `PinTracker.StatusAll`, but with many statuses in one value, which is several times as fast. */
+  /** Like `PinTracker.StatusAll`, but batches many statuses per message, which is several times faster. */
   'PinTracker.StatusLists': streaming({
     ...small,
     arg: int(),
@@ -103,13 +103,13 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: LIST_BYTES_MAX,
   }),
-  /** How the IPFS of that peer deviates from its allocations. */
+  /** Reports where the peer's IPFS node deviates from its allocations. */
   'PinTracker.ReplicaReport': streaming({
     arg: json(decodeReportRequest, JSON.stringify),
     reply: json(decodeReportChunk, JSON.stringify),
     access: 'trusted',
   }),
-  /** How that peer is, at a glance. */
+  /** Returns a summary of the peer's state. */
   'Cluster.Overview': unary({
     ...small,
     as: 'overview',
@@ -118,7 +118,7 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: OVERVIEW_BYTES_MAX,
   }),
-  /** The latest lines of its log; none where it shows none. */
+  /** Returns the peer's most recent log lines, or none if it does not share its log. */
   'Cluster.Log': unary({
     ...small,
     as: 'log',
@@ -127,7 +127,7 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: LOG_BYTES_MAX,
   }),
-  /** What it runs with, without secrets. */
+  /** Returns the peer's effective configuration, without secrets. */
   'Cluster.Config': unary({
     ...small,
     as: 'config',
@@ -136,7 +136,7 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: CONFIG_BYTES_MAX,
   }),
-  /** Why a pin has its status on that peer. */
+  /** Explains a pin's status on the peer. */
   'PinTracker.Explain': unary({
     ...small,
     as: 'explain',
@@ -145,7 +145,7 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: 1 << 20,
   }),
-  /** A block, if that peer has it undamaged; else no bytes. */
+  /** Returns a block if the peer has an intact copy, otherwise empty bytes. */
   'IPFSConnector.BlockGet': unary({
     ...small,
     as: 'blockGet',
@@ -154,7 +154,7 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: BLOCK_BYTES_MAX,
   }),
-  /** The sizes that this peer knows, in the order of the CIDs; null for the others. */
+  /** Returns the pin sizes in the order of the CIDs, with null for unknown sizes. */
   'Cluster.PinSizes': unary({
     as: 'pinSizes',
     arg: array(requiredCid(), { maxLength: SIZES_PER_CALL }),
@@ -163,7 +163,7 @@ export const peerMethods = defineMethods({
     argBytesMax: SIZES_BYTES_MAX,
     replyBytesMax: SIZES_BYTES_MAX,
   }),
-  /** What that peer holds of the content of each CID, without a search: one byte for each. */
+  /** Returns one byte per CID, stating how much of its content the peer holds locally. */
   'PinTracker.Holdings': unary({
     as: 'holdings',
     arg: array(requiredCid(), { maxLength: HOLDINGS_MAX }),
@@ -172,7 +172,7 @@ export const peerMethods = defineMethods({
     argBytesMax: 64 << 10,
     replyBytesMax: 1_024,
   }),
-  /** Whether the IPFS of that peer stores all blocks of a pin of the pinset, pinned or not. */
+  /** Returns whether the peer's IPFS node stores all blocks of a pin in the pinset, pinned or not. */
   'PinTracker.StoresWhole': unary({
     ...small,
     as: 'storesWhole',
@@ -181,7 +181,7 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: 1_024,
   }),
-  /** Compares the pins that are allocated there with what its IPFS holds. */
+  /** Verifies the peer's allocated pins against its IPFS node. */
   'PinTracker.Verify': unary({
     ...small,
     as: 'verifyLocal',
@@ -190,7 +190,7 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: CHECK_BYTES_MAX,
   }),
-  /** Entries of its history, for a peer that has caught up through a snapshot. */
+  /** Returns history entries, for a peer that caught up from a snapshot. */
   'Cluster.History': unary({
     ...small,
     as: 'history',
@@ -199,13 +199,13 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: LIST_BYTES_MAX,
   }),
-  /** Ends the grace period of one operation, or of all. Replies with the number of CIDs that its IPFS has unpinned. */
+  /** Ends the grace period of one or all operations. Returns the number of CIDs that the peer unpinned from IPFS. */
   'Cluster.Purge': unary({ ...small, as: 'purge', arg: maybeText, reply: uint(), access: 'trusted' }),
-  /** An index that includes everything that was acknowledged before the call. Only the leader can tell it. */
+  /** Returns a log index that includes every write acknowledged before the call. Leader only. */
   'Consensus.ReadIndex': unary({ ...small, as: 'readIndex', arg: empty(), reply: uint(), access: 'trusted' }),
-  /** Writes a decision on a pin, if the pin has not been written since. */
+  /** Writes a pin or unpin, unless the pin has been written since the caller read it. */
   'Consensus.LogDecision': unary({ arg: decision, reply: empty(), access: 'trusted' }),
-  /** The identity of the cluster, for a peer that is about to join, if the asked peer knows it. */
+  /** Returns the cluster ID, if known, for a peer that is about to join. */
   'Consensus.ClusterID': unary({
     ...small,
     as: 'clusterId',
@@ -215,8 +215,8 @@ export const peerMethods = defineMethods({
     replyBytesMax: 1_024,
   }),
   /**
-   * The digest of the pinset after the same log entry, or after the last one that the asked peer has. Anybody may ask:
-   * when a cluster has come apart, its two sides may not count each other as members.
+   * Returns the pinset digest at the caller's log index, or at the callee's last index if that is lower. Open to
+   * non-members: in a split brain, the two sides may have removed each other.
    */
   'Consensus.ComparePinset': unary({
     ...small,
@@ -226,16 +226,13 @@ export const peerMethods = defineMethods({
     access: 'open',
     replyBytesMax: 1_024,
   }),
-  /**
-   * Tells the other peer what this one has of a log, and gives what that one has. A peer answers it while it still
-   * starts.
-   */
+  /** Exchanges log statuses. A peer serves this method even while it is starting. */
   'Consensus.Standing': unary({
     arg: text(),
     reply: text(),
     access: 'open',
-    argBytesMax: STANDING_BYTES_MAX,
-    replyBytesMax: STANDING_BYTES_MAX,
+    argBytesMax: LOG_STATUS_BYTES_MAX,
+    replyBytesMax: LOG_STATUS_BYTES_MAX,
   }),
 })
 export type PeerMethods = typeof peerMethods

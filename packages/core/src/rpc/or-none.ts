@@ -1,4 +1,4 @@
 import type * as z from 'zod'
 
-/** A value that may be absent. On the wire it is then `null`, or it is left out by a release that does not know it. */
+/** An optional value. On the wire it is `null` when absent, or omitted by a release that does not know the field. */
 export const orNone = <T>(schema: z.ZodType<T>) => schema.nullish().transform((value) => value ?? undefined)

@@ -2,8 +2,8 @@ import { PEER_ROLES, type PeerOverview } from '@cluster/interface'
 import * as z from 'zod'
 import { orNone } from './or-none.ts'
 
-/** What a peer tells of itself. Its id is known from the connection. */
-export type ToldOverview = Omit<PeerOverview, 'peer' | 'error'>
+/** The overview that a peer reports about itself. Its ID is known from the connection. */
+export type ReportedOverview = Omit<PeerOverview, 'peer' | 'error'>
 
 const count = z.int().nonnegative()
 const large = orNone(
@@ -43,13 +43,13 @@ const overview = z.object({
   work: z.object({ queued: count, pinning: count, failed: count, unpinning: count, oldest: large }),
   usedBytes: large,
   freeBytes: large,
-  /** Pages show them as links. */
+  /** Restricted to HTTP(S), because the dashboard renders these as links. */
   dashboards: z.array(z.string().regex(/^https?:\/\//)).max(100),
 })
 
-/** Large numbers become texts. */
-export const encodePeerOverview = (value: ToldOverview): string =>
+/** Encodes bigints as strings. */
+export const encodePeerOverview = (value: ReportedOverview): string =>
   JSON.stringify(value, (_, field: unknown) => (typeof field === 'bigint' ? String(field) : field))
 
-/** Throws if a field is missing or wrong. */
-export const decodePeerOverview = (json: string): ToldOverview => overview.parse(JSON.parse(json))
+/** Throws if a field is missing or invalid. */
+export const decodePeerOverview = (json: string): ReportedOverview => overview.parse(JSON.parse(json))

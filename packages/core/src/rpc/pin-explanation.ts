@@ -5,10 +5,10 @@ import { orNone } from './or-none.ts'
 /** The state of a pin on one peer, as that peer explains it. */
 export interface LocalExplanation {
   inPinset: boolean
-  /** How IPFS has pinned it, or the error if IPFS does not answer. */
+  /** The pin's type in IPFS, or the error if IPFS is unreachable. */
   ipfs: string
   tracker: TrackerExplanation
-  /** The most likely cause if something is wrong; else empty. */
+  /** The most likely cause if something is wrong, otherwise empty. */
   cause: string
   fix: string
 }
@@ -30,7 +30,7 @@ const operation = z.object({
   lastProgressAt: orNone(time),
   stalled: z.boolean(),
   lastError: z.string(),
-  // A newer peer may know more of them.
+  // A newer peer may send error codes that this release does not know.
   lastErrorCode: orNone(z.string()).transform((code) => (code !== undefined && isErrorCode(code) ? code : undefined)),
   nextTryAt: orNone(time),
 })
@@ -51,5 +51,5 @@ const localExplanation = z.object({
 
 export const encodeLocalExplanation = (explanation: LocalExplanation): string =>
   JSON.stringify(explanation, (_, value: unknown) => (value === undefined ? null : value))
-/** Throws if a field is missing or wrong. */
+/** Throws if a field is missing or invalid. */
 export const decodeLocalExplanation = (json: string): LocalExplanation => localExplanation.parse(JSON.parse(json))

@@ -17,7 +17,7 @@ const check = z.object({
 const wanted = z.object({ cid: z.string().nullable(), isWhole: z.boolean() })
 
 export const encodePinsetCheck = (value: PinsetCheck): string => JSON.stringify(value)
-/** Throws if a field is missing or wrong. */
+/** Throws if a field is missing or invalid. */
 export const decodePinsetCheck = (json: string): PinsetCheck => check.parse(JSON.parse(json))
 
 export const encodeVerifyOptions = ({ cid, isWhole = false }: VerifyOptions): string =>

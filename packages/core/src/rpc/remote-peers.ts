@@ -13,8 +13,9 @@ import type { PeerMethods } from './methods.ts'
 import type { ReportChunk, ReportRequest } from './replica-report.ts'
 
 /**
- * What one peer asks of another: a function for each method of `peerMethods` that has a name, and those below. Each call
- * throws PEER_UNREACHABLE, RPC_NOT_AUTHORIZED or the error of the remote peer. A peer never calls itself through this port.
+ * Client for calls to other peers: one function per `peerMethods` entry with `as`, plus those below. Each call may
+ * throw PEER_UNREACHABLE, RPC_NOT_AUTHORIZED or the remote peer's error. A peer never calls itself through this
+ * interface.
  */
 export interface RemotePeers extends Callers<PeerMethods> {
   /** The members, as the remote peer sees them. */
@@ -22,7 +23,7 @@ export interface RemotePeers extends Callers<PeerMethods> {
   statusAll(peer: PeerId, filter: StatusFilter, options?: AbortOptions): AsyncIterable<readonly PinInfo[]>
   recoverAllLocal(peer: PeerId, options?: AbortOptions): AsyncIterable<readonly PinInfo[]>
   replicaReport(peer: PeerId, request: ReportRequest, options?: AbortOptions): AsyncIterable<ReportChunk>
-  /** Sends blocks as fast as the remote peer takes them. Resolves when its IPFS has stored all of them. */
+  /** Streams blocks with backpressure. Resolves when the remote peer's IPFS node has stored all of them. */
   blockStream(peer: PeerId, blocks: AsyncIterable<Block>, options?: AbortOptions): Promise<void>
   logPin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
   logUnpin(peer: PeerId, pin: Pin, options?: LogOptions): Promise<void>
@@ -30,15 +31,15 @@ export interface RemotePeers extends Callers<PeerMethods> {
 
 export interface LogOptions extends WriteOptions {
   /**
-   * The last log entry that was known when this was decided. If the pin has been written since, the leader throws
-   * PROPOSAL_DROPPED. A Go leader writes it all the same.
+   * The applied log index on which this write is based. If the pin has been written since, the leader throws
+   * PROPOSAL_DROPPED. A Go leader ignores this and writes unconditionally.
    */
   readonly decidedAt?: number | undefined
-  /** The `traceparent` of the request that writes it. */
+  /** The `traceparent` of the originating request. */
   readonly trace?: string | undefined
 }
 
-/** What this peer answers to others. Whether they may ask is checked before. */
+/** The server side of the peer RPC. Authorization is checked before these methods are called. */
 export interface LocalPeer extends Answers<PeerMethods> {
   peers(options: CallerOptions): AsyncIterable<PeerInfo>
   statusAll(filter: StatusFilter, options: CallerOptions): AsyncIterable<readonly PinInfo[]>

@@ -1,7 +1,7 @@
 import * as z from 'zod'
 import { DEVIATIONS } from '../tracker/deviations.ts'
 
-/** The notes of `cluster/admin-states.ts`, which checks each of them. */
+/** Admin records. `cluster/admin-states.ts` validates each one. */
 const notes = z.array(z.unknown()).readonly()
 
 const request = z.object({
@@ -13,7 +13,7 @@ const request = z.object({
 })
 export type ReportRequest = z.infer<typeof request>
 
-/** What a peer is willing to reconcile: everything, everything but failed peers, or nothing. Most willing first. */
+/** What a peer may reconcile: everything, everything except failed peers, or nothing. Broadest role first. */
 export const RECONCILER_ROLES = ['all', 'planned', 'none'] as const
 export type ReconcilerRole = (typeof RECONCILER_ROLES)[number]
 

@@ -1,17 +1,17 @@
 import { ClusterError } from '@cluster/interface'
 import { answers, type Handlers } from '@cluster/rpc'
-import { decodeStanding, encodeStanding, type LogStatusHandler } from './log-status.ts'
-import { AT_ANY_TIME, type PeerMethods, peerMethods } from './methods.ts'
+import { decodeLogStatus, encodeLogStatus, type LogStatusHandler } from './log-status.ts'
+import { type PeerMethods, peerMethods, UNCONDITIONAL } from './methods.ts'
 import type { LocalPeer } from './remote-peers.ts'
 
-const unknownStanding: LogStatusHandler = () => {
+const unknownLogStatus: LogStatusHandler = () => {
   throw new ClusterError('STARTING', {})
 }
 
-/** Answers other peers with the functions of this one. `local` may throw while the peer still starts. */
+/** Creates the RPC handlers, which delegate to the local peer. `local` may throw while the peer is starting. */
 export function rpcHandlers(
   local: () => LocalPeer,
-  handleLogStatus: LogStatusHandler = unknownStanding,
+  handleLogStatus: LogStatusHandler = unknownLogStatus,
 ): Handlers<PeerMethods> {
   return {
     ...answers(peerMethods, local),
@@ -42,15 +42,15 @@ export function rpcHandlers(
     'Consensus.LogUnpin': async (pin, context) => noReply(local().logUnpin(pin, context)),
     'Consensus.LogDecision': async ({ type, pin, decidedAt, trace, operation }, context) => {
       if (type !== 'pin' && type !== 'unpin')
-        throw new ClusterError('BAD_REQUEST', { why: `a write of type "${type}"` })
-      const options = { ...context, trace, operation, decidedAt: decidedAt === AT_ANY_TIME ? undefined : decidedAt }
+        throw new ClusterError('BAD_REQUEST', { why: `unknown write type "${type}"` })
+      const options = { ...context, trace, operation, decidedAt: decidedAt === UNCONDITIONAL ? undefined : decidedAt }
       return noReply(type === 'pin' ? local().logPin(pin, options) : local().logUnpin(pin, options))
     },
-    'Consensus.Standing': async (theirs, { from }) => encodeStanding(handleLogStatus(from, decodeStanding(theirs))),
+    'Consensus.Standing': async (theirs, { from }) => encodeLogStatus(handleLogStatus(from, decodeLogStatus(theirs))),
   }
 }
 
-/** Go answers these with an empty struct. */
+/** Go replies to these methods with an empty struct. */
 async function noReply(work: Promise<void>): Promise<undefined> {
   await work
   return undefined

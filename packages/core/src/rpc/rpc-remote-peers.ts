@@ -1,12 +1,12 @@
 import { type AbortOptions, type Block, isClusterError, type PeerId, type Pin } from '@cluster/interface'
 import { callers, type RpcClient } from '@cluster/rpc'
 import { oneByOne } from '@cluster/runtime'
-import { AT_ANY_TIME, type PeerMethods, peerMethods } from './methods.ts'
+import { type PeerMethods, peerMethods, UNCONDITIONAL } from './methods.ts'
 import type { LogOptions, RemotePeers } from './remote-peers.ts'
 
 export type PeerClient = Pick<RpcClient<PeerMethods>, 'call' | 'stream' | 'isOurs'>
 
-/** The other peers, over the cluster RPC. */
+/** Implements `RemotePeers` over the cluster RPC. */
 export function createRemotePeers(client: PeerClient): RemotePeers {
   return {
     ...callers(client, peerMethods),
@@ -32,11 +32,11 @@ async function log(
 ): Promise<void> {
   if ((decidedAt ?? trace ?? operation) !== undefined && client.isOurs(peer)) {
     try {
-      const decision = { type, pin, decidedAt: decidedAt ?? AT_ANY_TIME, trace, operation }
+      const decision = { type, pin, decidedAt: decidedAt ?? UNCONDITIONAL, trace, operation }
       await client.call(peer, 'Consensus.LogDecision', decision, options)
       return
     } catch (err) {
-      // The remote peer may be of an older release, which does not know the method.
+      // The remote peer may run an older release that lacks this method.
       if (!isClusterError(err, 'RPC_FAILED')) throw err
     }
   }
@@ -50,7 +50,7 @@ async function sendBlocks(
   options: AbortOptions | undefined,
 ): Promise<void> {
   async function* sent() {
-    // Go needs the size of everything below a block only for sharding, which our peers do themselves.
+    // Go uses the cumulative size only for sharding, which TypeScript peers do on the sending side.
     for await (const block of blocks) yield { ...block, cumulativeSize: BigInt(block.data.length) }
   }
   for await (const _ of client.stream(peer, 'IPFSConnector.BlockStream', sent(), options)) {

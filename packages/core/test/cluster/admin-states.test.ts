@@ -16,23 +16,23 @@ describe('a drained peer', () => {
   let world: World
   afterEach(() => world.stop())
 
-  /** Goes on with the clock until the drain has ended. */
+  /** Advances the clock until the drain has finished. */
   async function drain(peer: string, options = {}): Promise<PeerDrain | undefined> {
     let last: PeerDrain | undefined
-    let isOver = false
+    let isDone = false
     const run = async () => {
       for await (const [progress] of world.first.cluster.peerDrain(peer, options)) last = progress
     }
     const running = run().finally(() => {
-      isOver = true
+      isDone = true
     })
     running.catch(() => undefined)
-    for (let i = 0; i < 100 && !isOver; i++) await world.clock.advance(1_000)
+    for (let i = 0; i < 100 && !isDone; i++) await world.clock.advance(1_000)
     await running
     return last
   }
 
-  it('gives its pins to others and stays a member', async () => {
+  it('has its pins reallocated and stays a member', async () => {
     world = await World.start(3)
     for (let i = 0; i < 50; i++) await world.first.cluster.pin(pinOf(cidOf(`pin ${i}`), factors(2)))
     await world.first.cluster.pin(pinOf(cidOf('on all')))
@@ -47,7 +47,7 @@ describe('a drained peer', () => {
     expect(world.members).toContain(PEERS[2])
   })
 
-  it('gets no new pins from any peer, until it is taken back', async () => {
+  it('gets no new pins from any peer until it is undrained', async () => {
     world = await World.start(3)
     await drain(PEERS[2])
     for (let i = 0; i < 20; i++) await world.peer(1).cluster.pin(pinOf(cidOf(`pin ${i}`), factors(1)))
@@ -61,7 +61,7 @@ describe('a drained peer', () => {
     expect((await world.first.cluster.pin(pinOf(cidOf('many'), factors(3)))).allocations).toContain(PEERS[2])
   })
 
-  it('publishes no space, so that Go peers give it no pins either, and nobody is alerted', async () => {
+  it('publishes no free space, so Go peers allocate nothing to it either, and raises no alert', async () => {
     world = await World.start(3)
     await drain(PEERS[2])
     await world.clock.advance(5 * MINUTE)
@@ -70,7 +70,7 @@ describe('a drained peer', () => {
     expect(world.first.cluster.alerts()).toEqual([])
   })
 
-  it('keeps its pins where too few others are left, unless it is forced', async () => {
+  it('keeps its pins if too few other peers remain, unless the drain is forced', async () => {
     world = await World.start(2)
     await world.first.cluster.pin(pinOf(cidOf('a'), factors(2)))
     expect(await drain(PEERS[1], { isDryRun: true })).toMatchObject({ pending: 0, short: 1 })
@@ -84,7 +84,7 @@ describe('a peer in maintenance', () => {
   let world: World
   afterEach(() => world.stop())
 
-  it('keeps its pins and causes no alerts while it is away; afterwards it counts as failed', async () => {
+  it('keeps its pins and raises no alerts while offline, and counts as failed once maintenance ends', async () => {
     world = await World.start(4)
     for (let i = 0; i < 20; i++) await world.first.cluster.pin(pinOf(cidOf(`pin ${i}`), factors(2)))
     await settle()
@@ -103,7 +103,7 @@ describe('a peer in maintenance', () => {
     expect(world.peer(1).cluster.alerts()).not.toEqual([])
   })
 
-  it('is known to a peer that was away when it was said', async () => {
+  it('becomes known to a peer that was offline when maintenance was set', async () => {
     world = await World.start(3)
     world.crash(2)
     await world.first.cluster.peerMaintenance(PEERS[1], 120 * MINUTE)
@@ -114,13 +114,13 @@ describe('a peer in maintenance', () => {
     expect(world.peer(2).cluster.adminStates()).toMatchObject([{ peer: PEERS[1], isDrained: false }])
   })
 
-  it('cannot be said of a peer that is no member', async () => {
+  it('must be a member', async () => {
     world = await World.start(2)
     await expect(world.first.cluster.peerMaintenance(PEERS[3], MINUTE)).rejects.toMatchObject({ code: 'NOT_A_MEMBER' })
   })
 })
 
-describe('what was said of peers', () => {
+describe('admin records', () => {
   let folder: string
   afterEach(() => rm(folder, { recursive: true, force: true }))
   const logger = new MemoryLogger()
@@ -130,38 +130,38 @@ describe('what was said of peers', () => {
     return adminStates
   }
 
-  it('outlives a restart', async () => {
+  it('survive a restart', async () => {
     folder = await mkdtemp(join(tmpdir(), 'upkeep-'))
     await (await open()).say('drain', PEERS[1], FOR_GOOD)
     expect((await open()).peers('drain')).toEqual([PEERS[1]])
   })
 
-  it('is heard again from the others when its file is damaged', async () => {
+  it('are recovered from other peers when their file is corrupt', async () => {
     folder = await mkdtemp(join(tmpdir(), 'upkeep-'))
     await writeFile(join(folder, 'upkeep.json'), '{"format":1,')
     const adminStates = await open()
     expect(adminStates.list()).toEqual([])
-    adminStates.hear([{ peer: PEERS[1], what: 'drain', until: FOR_GOOD, saidAt: 1 }])
+    adminStates.merge([{ peer: PEERS[1], what: 'drain', until: FOR_GOOD, saidAt: 1 }])
     await adminStates.stop()
     expect((await open()).peers('drain')).toEqual([PEERS[1]])
   })
 
-  it('is replaced only by what was said later, whatever order it is heard in, and by nothing that is no note', async () => {
+  it('are replaced only by newer valid records, regardless of arrival order', async () => {
     folder = await mkdtemp(join(tmpdir(), 'upkeep-'))
     const adminStates = await open()
-    const note = { peer: PEERS[1], what: 'drain' }
-    adminStates.hear([{ ...note, until: 0, saidAt: 5 }, 7, null, { ...note, until: 'x', saidAt: 9 }])
-    adminStates.hear([{ ...note, until: FOR_GOOD, saidAt: 4 }])
+    const record = { peer: PEERS[1], what: 'drain' }
+    adminStates.merge([{ ...record, until: 0, saidAt: 5 }, 7, null, { ...record, until: 'x', saidAt: 9 }])
+    adminStates.merge([{ ...record, until: FOR_GOOD, saidAt: 4 }])
     expect(adminStates.peers('drain')).toEqual([])
-    adminStates.hear([{ ...note, until: FOR_GOOD, saidAt: 6 }])
+    adminStates.merge([{ ...record, until: FOR_GOOD, saidAt: 6 }])
     expect(adminStates.peers('drain')).toEqual([PEERS[1]])
     await adminStates.stop()
   })
 
-  it('can be taken back on a peer whose clock is behind', async () => {
+  it('can be revoked on a peer whose clock is behind', async () => {
     folder = await mkdtemp(join(tmpdir(), 'upkeep-'))
     const adminStates = await open()
-    adminStates.hear([{ peer: PEERS[1], what: 'drain', until: FOR_GOOD, saidAt: Date.now() * 2 }])
+    adminStates.merge([{ peer: PEERS[1], what: 'drain', until: FOR_GOOD, saidAt: Date.now() * 2 }])
     await adminStates.say('drain', PEERS[1], 0)
     expect(adminStates.peers('drain')).toEqual([])
   })

@@ -21,10 +21,10 @@ beforeEach(async () => {
 })
 afterEach(() => world.stop())
 
-/** As Go peers pin it, and releases that gave parts no needs. */
+/** Pins only the top node, as Go peers and releases without `needs` metadata do. */
 async function pinAsGo(): Promise<void> {
   const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1 }
-  // The shards are allocated to another peer, so that this test need not pin thousands of them.
+  // Allocate the shards to another peer, so that this test does not have to pin thousands of them.
   const elsewhere = { replicationFactorMin: 1, replicationFactorMax: 1, allocations: [PEERS[3]] }
   const pins: Pin[] = [
     ...shards.map((cid, i) => ({
@@ -44,8 +44,8 @@ async function pinAsGo(): Promise<void> {
   await settle()
 }
 
-describe('a cluster DAG of which only the top node was pinned', () => {
-  it('is pinned whole by every peer', async () => {
+describe('a cluster DAG with only its top node pinned', () => {
+  it('is pinned completely by every peer', async () => {
     await pinAsGo()
     await unpinExpired(world.first.deps, signal)
     await settle()
@@ -59,7 +59,7 @@ describe('a cluster DAG of which only the top node was pinned', () => {
     expect(world.first.state.count).toBe(0)
   })
 
-  it('is pinned whole before garbage is collected', async () => {
+  it('is pinned completely before garbage collection', async () => {
     await pinAsGo()
     const { cluster, ipfs } = world.first
     expect(await cluster.repoGc({ local: true })).toMatchObject([{ error: '' }])
@@ -68,20 +68,20 @@ describe('a cluster DAG of which only the top node was pinned', () => {
     expect(Math.max(...pinnedAt)).toBeLessThan(ipfs.journal.indexOf('gc'))
   })
 
-  it('tells which shards to unpin', async () => {
+  it('still yields the shards to unpin', async () => {
     await pinAsGo()
     await world.first.cluster.unpin(root)
     expect(world.first.state.count).toBe(0)
   })
 
-  it('holds up garbage collection for no longer where many are lost', async () => {
+  it('does not delay garbage collection further when many such DAGs are lost', async () => {
     const { cluster, ipfs, state } = world.first
     const lost = Array.from({ length: 30 }, (_, i) => cidOf(`lost ${i}`))
     for (const { state } of world.peers.values())
       state.pin(...lost.map((cid) => ({ ...pinOf(cid), type: PinType.clusterDag, maxDepth: 0, reference: root })))
     await settle()
     expect(state.count).toBe(30)
-    // IPFS looks for them in the network.
+    // Simulate IPFS searching the network for them.
     ipfs.blockGet = (_, { signal } = {}) =>
       new Promise((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason)))
     let answer: unknown

@@ -8,7 +8,7 @@ import { testSettings, World } from '../support/world.ts'
 let world: World
 afterEach(() => world.stop())
 
-it('new replication factors count for the next pin, and a new interval from now on', async () => {
+it('applies new replication factors to the next pin, and a new interval immediately', async () => {
   world = await World.start(3, { pinRecoverIntervalMs: 3_600_000 })
   const { cluster, deps } = world.first
   let runs = 0
@@ -27,7 +27,7 @@ it('new replication factors count for the next pin, and a new interval from now 
   expect(deps.settings.peername).toBe('peer0')
 })
 
-it('tags change with the next metrics', async () => {
+it('publishes changed tags with the next metrics', async () => {
   world = await World.start(1)
   const { deps } = world.first
   const informer = new TagsInformer({ metric_ttl: 30_000, tags: { group: 'a' } }, deps)

@@ -32,7 +32,7 @@ const list = async (path: string) =>
     .flat()
     .map(({ name, isFolder }) => `${name}${isFolder ? '/' : ''}`)
 
-it('what was added can be read, file by file', async () => {
+it('reads added content file by file', async () => {
   expect(await list(`/ipfs/${root}`)).toEqual(['sub/', 'ü #1.txt'])
   expect(await list(`/ipfs/${root}/sub`)).toEqual(['long.txt'])
   const [folder] = (await Array.fromAsync(world.first.cluster.entriesAt(`/ipfs/${root}`))).flat()
@@ -42,13 +42,13 @@ it('what was added can be read, file by file', async () => {
   expect(await read(`/ipfs/${root}/sub/long.txt`)).toBe(LONG)
 })
 
-it('a folder is no file, and what is not there is an error', async () => {
+it('rejects reading a directory or a missing path as a file', async () => {
   for (const path of ['', '/sub', '/other', '/ü #1.txt/other'])
     await expect(world.first.cluster.fileAt(`/ipfs/${root}${path}`)).rejects.toMatchObject({ code: 'IPFS_FAILED' })
 })
 
-// Vitest fails the run on an unhandled rejection, which would end a peer.
-it.each(['the reader aborts', 'a block fails'])('only the read of a deep file fails if %s', async (fault) => {
+// Vitest fails the run on an unhandled rejection, which would crash a real peer.
+it.each(['the reader aborts', 'a block fails'])('fails only the read, not the process, if %s', async (fault) => {
   const { cluster, ipfs } = world.first
   const content = Array.from({ length: 40_000 }, (_, i) => i).join(' ')
   const added = await collect(cluster.add(upload(file('deep', content)), addOptions({ chunker: 'size-200' })))

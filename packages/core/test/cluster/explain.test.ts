@@ -11,12 +11,12 @@ afterEach(() => world.stop())
 const explained = async (index = 0): Promise<PeerExplanation> => {
   const { peers } = await world.first.cluster.explain(a)
   const found = peers.find(({ peer }) => peer === PEERS[index])
-  if (found === undefined) throw new Error(`nothing is said of peer ${index}`)
+  if (found === undefined) throw new Error(`no explanation for peer ${index}`)
   return found
 }
 
 describe('explaining a pin', () => {
-  it('has no cause when all is well', async () => {
+  it('reports no cause for a healthy pin', async () => {
     world = await World.start(2)
     await world.first.cluster.pin(pinOf(a))
     await settle()
@@ -31,7 +31,7 @@ describe('explaining a pin', () => {
     })
   })
 
-  it('says what IPFS holds, also where it is not allocated, under way or out of the pinset', async () => {
+  it('reports the IPFS pin state even if the pin is unallocated, in progress or not in the pinset', async () => {
     world = await World.start(2)
     const { cluster } = world.first
     for (const { ipfs } of world.peers.values()) ipfs.pinned.set(a, IpfsPinStatus.direct)
@@ -45,7 +45,7 @@ describe('explaining a pin', () => {
     expect(await explained(1)).toMatchObject(other)
   })
 
-  it('tells what an IPFS that hangs keeps from being known, and the rest', async () => {
+  it('reports a timeout for a hanging IPFS, and everything else as usual', async () => {
     world = await World.start(2)
     await world.first.cluster.pin(pinOf(a))
     await settle()
@@ -56,7 +56,7 @@ describe('explaining a pin', () => {
     expect(await hung).toMatchObject({ inPinset: true, ipfs: 'no answer within 10s', tracker: { ledger: 'held' } })
   })
 
-  it('says of a failed unpin why, and that it is tried again', async () => {
+  it('reports why an unpin failed, and that it is retried', async () => {
     world = await World.start(2)
     await world.first.cluster.pin(pinOf(a))
     await settle()
@@ -71,7 +71,7 @@ describe('explaining a pin', () => {
     })
   })
 
-  it('says that a peer has not applied a pin yet', async () => {
+  it('reports that a peer has not applied a pin yet', async () => {
     world = await World.start(2)
     world.lagging.set(PEERS[1], [])
     await world.first.cluster.pin(pinOf(a))
@@ -79,18 +79,18 @@ describe('explaining a pin', () => {
     expect(await explained(1)).toMatchObject({
       inPinset: false,
       status: TrackerStatus.unpinned,
-      cause: 'its pinset and that of the peer that was asked differ: one of them is behind',
+      cause: 'its pinset differs from that of the queried peer: one of them is behind',
     })
   })
 
-  it('says that it is not in the pinset', async () => {
+  it('reports that a CID is not in the pinset', async () => {
     world = await World.start(1)
     const { pin, peers } = await world.first.cluster.explain(a)
     expect(pin).toBeUndefined()
     expect(peers).toMatchObject([{ allocated: false, allocation: 'it is not in the pinset' }])
   })
 
-  it('says why a peer is not allocated', async () => {
+  it('reports why a peer is not allocated', async () => {
     world = await World.start(2)
     world.peer(1).ipfs.repo = { repoSize: 1n, storageMax: 1n }
     await world.clock.advance(60_000)
@@ -100,21 +100,21 @@ describe('explaining a pin', () => {
     )
   })
 
-  it('says that a peer has left, and how others get its pins', async () => {
+  it('reports that a peer has left, and how to reallocate its pins', async () => {
     world = await World.start(2, { disableRepinning: true })
     const one = { replicationFactorMin: 1, replicationFactorMax: 1 }
     await world.first.cluster.pin(pinOf(a, { ...one, userAllocations: [PEERS[1]] }))
     world.members.splice(1, 1)
     expect(await explained(1)).toMatchObject({
-      allocation: 'it was chosen, but is no member any more',
-      cause: expect.stringContaining('its pins were not given to others'),
+      allocation: 'it was chosen, but is no longer a member',
+      cause: expect.stringContaining('its pins were not reallocated'),
     })
-    // What is advised helps.
+    // The suggested fix works.
     await world.first.cluster.recover(a)
     expect(world.first.state.pins.get(a)?.allocations).toEqual([PEERS[0]])
   })
 
-  it('names content that nobody has', async () => {
+  it('reports content that has no provider', async () => {
     world = await World.start(2)
     world.first.ipfs.stuck.add(a)
     await world.first.cluster.pin(pinOf(a))
@@ -122,13 +122,13 @@ describe('explaining a pin', () => {
     world.first.ipfs.progress.get(a)?.({ blocks: 3, bytes: undefined })
     await world.clock.advance(60_000)
     expect(await explained()).toMatchObject({
-      cause: '3 blocks so far, none for 60 s: nobody seems to have the content',
+      cause: '3 blocks so far, none for 60 s: no provider seems to have the content',
       fix: expect.stringContaining('--origins'),
       tracker: { operation: { stalled: true, attempts: 1 } },
     })
   })
 
-  it('does not guess what a pin waits for of which IPFS does not tell how far it is', async () => {
+  it('does not guess a cause if IPFS reports no progress information', async () => {
     world = await World.start(1)
     world.first.ipfs.stuck.add(a)
     await world.first.cluster.pin(pinOf(a))
@@ -136,19 +136,19 @@ describe('explaining a pin', () => {
     world.first.ipfs.progress.get(a)?.({ blocks: undefined, bytes: undefined })
     for (const ms of [20_000, 200_000]) {
       await world.clock.advance(ms)
-      expect((await explained()).cause).toBe('work on it is under way')
+      expect((await explained()).cause).toBe('an operation on it is in progress')
     }
   })
 
-  it('names an IPFS that is away', async () => {
+  it('reports an unreachable IPFS', async () => {
     world = await World.start(1)
     world.first.ipfs.away = true
     await world.first.cluster.pin(pinOf(a))
     await settle()
-    expect((await explained()).cause).toContain('IPFS of this peer does not answer')
+    expect((await explained()).cause).toContain('IPFS on this peer is unreachable')
   })
 
-  it('names the last error, and what to do about it', async () => {
+  it('reports the last error and its fix', async () => {
     world = await World.start(1)
     world.first.ipfs.failingPins.set(a, new ClusterError('IPFS_NO_PROGRESS', { cid: a, afterMs: 120_000 }))
     await world.first.cluster.pin(pinOf(a))
@@ -160,7 +160,7 @@ describe('explaining a pin', () => {
     })
   })
 
-  it('says how many go first', async () => {
+  it('reports the position in the queue', async () => {
     world = await World.start(1)
     const others = Array.from({ length: 15 }, (_, i) => cidOf(`other ${i}`))
     for (const cid of [...others, a]) world.first.ipfs.stuck.add(cid)
@@ -169,13 +169,13 @@ describe('explaining a pin', () => {
       await settle()
     }
     const slot = 'for a search slot, since no member is known to hold its content'
-    expect((await explained()).cause).toBe(`it waits behind 5 others ${slot}`)
+    expect((await explained()).cause).toBe(`it is queued behind 5 others ${slot}`)
     for (const cid of others.slice(10)) await world.first.cluster.unpin(cid)
     await settle()
-    expect((await explained()).cause).toBe(`it is the next one ${slot}`)
+    expect((await explained()).cause).toBe(`it is next in the queue ${slot}`)
   })
 
-  it('gives the word of the other peers, as far as they can be asked', async () => {
+  it('includes the explanations of the other peers that reply', async () => {
     world = await World.start(3)
     world.peer(1).ipfs.failingPins.set(a, new ClusterError('IPFS_NO_PROGRESS', { cid: a, afterMs: 120_000 }))
     await world.first.cluster.pin(pinOf(a))
@@ -191,11 +191,11 @@ describe('explaining a pin', () => {
     expect(gone.cause).toContain('cannot reach')
   })
 
-  it('says what IPFS lost', async () => {
+  it('reports a pin that IPFS has lost', async () => {
     world = await World.start(1)
     await world.first.cluster.pin(pinOf(a))
     await settle()
     world.first.ipfs.pinned.clear()
-    expect((await explained()).cause).toBe('IPFS does not hold it any more')
+    expect((await explained()).cause).toBe('it is no longer pinned in IPFS')
   })
 })

@@ -12,7 +12,7 @@ let world: World
 afterEach(() => world.stop())
 
 describe('garbage collection', () => {
-  it('runs on one peer after the other, and says what failed where', async () => {
+  it('runs on one peer at a time, and reports failures per peer', async () => {
     world = await World.start(3)
     for (const { ipfs } of world.peers.values()) ipfs.garbage = [{ key: a, error: '' }]
     world.crash(1)
@@ -27,7 +27,7 @@ describe('garbage collection', () => {
     expect(results.find(({ peer }) => peer === PEERS[1])?.peername).toBe('peer1')
   })
 
-  it('names 50,000 blocks of a peer, and counts the others: a longer answer would hold up everything else', async () => {
+  it('lists at most 50,000 blocks per peer and counts the rest, to keep the reply small', async () => {
     world = await World.start(2)
     const fault = { key: undefined, error: 'cannot remove a block' }
     for (const { ipfs } of world.peers.values())
@@ -36,7 +36,7 @@ describe('garbage collection', () => {
       expect([keys.length, more, error]).toEqual([50_000, 3, fault.error])
   })
 
-  it('lets no pin run beside it', async () => {
+  it('blocks pinning while it runs', async () => {
     world = await World.start(1)
     const { cluster, ipfs } = world.first
     const collected = Promise.withResolvers<void>()
@@ -57,8 +57,8 @@ describe('garbage collection', () => {
   })
 })
 
-describe('garbage collection beside an add', () => {
-  /** An add on the only peer, whose upload goes on until `end`. */
+describe('garbage collection during an add', () => {
+  /** Starts an add on the only peer. Its upload continues until `end` is called. */
   const longAdd = async () => {
     world = await World.start(1)
     const end = Promise.withResolvers<void>()
@@ -74,7 +74,7 @@ describe('garbage collection beside an add', () => {
   }
   const journalOf = (ipfs: FakeIpfs) => ipfs.journal.filter((call) => !call.includes('ended'))
 
-  it('waits until the content is pinned, and the next add waits for it', async () => {
+  it('waits until the content is pinned, and blocks the next add', async () => {
     const { adding, cluster, ipfs, end } = await longAdd()
     const collecting = cluster.repoGc({ local: true })
     await settle()
@@ -90,7 +90,7 @@ describe('garbage collection beside an add', () => {
     expect(journalOf(ipfs)).toEqual([`pin ${root}`, 'gc', `pin ${cid}`])
   })
 
-  it('is given up when the add takes long, and harms nothing', async () => {
+  it('gives up without side effects when the add takes too long', async () => {
     const { adding, cluster, ipfs, end } = await longAdd()
     const collecting = cluster.repoGc({ local: true })
     await settle()
@@ -104,8 +104,8 @@ describe('garbage collection beside an add', () => {
   })
 })
 
-describe('garbage collection that cannot know what is needed', () => {
-  it('waits for an add whose pin is not committed yet, however long that takes', async () => {
+describe('garbage collection with pins still in flight', () => {
+  it('waits indefinitely for an add whose pin is not committed yet', async () => {
     world = await World.start(1)
     const { cluster, ipfs } = world.first
     const committed = Promise.withResolvers<void>()
@@ -122,7 +122,7 @@ describe('garbage collection that cannot know what is needed', () => {
     expect(ipfs.journal).toEqual([`pin ${cid}`, `pin ended ${cid}`, 'gc', 'gc ended'])
   })
 
-  it('waits so for an add of another peer, too', async () => {
+  it('also waits for an add on another peer', async () => {
     world = await World.start(2)
     const committed = Promise.withResolvers<void>()
     world.beforeRetry = () => committed.promise
@@ -140,7 +140,7 @@ describe('garbage collection that cannot know what is needed', () => {
     expect(ipfs.journal).toEqual([`pin ${cid}`, `pin ended ${cid}`, 'gc', 'gc ended'])
   })
 
-  it('goes on when the add of another peer has not been pinned after a minute', async () => {
+  it('proceeds when an add on another peer is still not pinned after a minute', async () => {
     world = await World.start(2)
     world.beforeRetry = () => new Promise(() => {})
     void collect(world.first.cluster.add(upload(file('one', 'one')), addOptions()))
@@ -152,7 +152,7 @@ describe('garbage collection that cannot know what is needed', () => {
     expect(ipfs.journal).toEqual(['gc', 'gc ended'])
   })
 
-  it('waits after a restart as long as the pin of blocks may follow that came before it', async () => {
+  it('waits after a restart while blocks received before it may still get pinned', async () => {
     world = await World.start(2)
     const { cluster, deps, ipfs } = world.peer(1)
     deps.intake = new BlockIntake(ipfs, world.clock, { isRestart: true })
@@ -163,19 +163,19 @@ describe('garbage collection that cannot know what is needed', () => {
     expect(await collecting).toMatchObject([{ error: '' }])
   })
 
-  it('waits for nobody after a restart when it is alone', async () => {
+  it('does not wait after a restart in a single-peer cluster', async () => {
     world = await World.start(1)
     const { cluster, deps, ipfs } = world.first
     deps.intake = new BlockIntake(ipfs, world.clock, { isRestart: true })
     expect(await cluster.repoGc({ local: true })).toMatchObject([{ error: '' }])
   })
 
-  it('collects nothing while the cluster has no leader: a pin of what is here may be on its way', async () => {
+  it('collects nothing without a leader, since a pin for local blocks may be in flight', async () => {
     world = await World.start(1)
     const { cluster, ipfs } = world.first
     world.hasLeader = false
     expect(await cluster.repoGc({ local: true })).toMatchObject([
-      { keys: [], error: expect.stringContaining('the newest pins are not known here') },
+      { keys: [], error: expect.stringContaining('cannot catch up with the latest pins') },
     ])
     expect(ipfs.journal).toEqual([])
   })

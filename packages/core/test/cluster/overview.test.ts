@@ -7,7 +7,7 @@ import { PEERS, World } from '../support/world.ts'
 let world: World
 afterEach(() => world.stop())
 
-it('tells how each peer is, and names one that does not answer', async () => {
+it('reports the state of each peer, including an unreachable one', async () => {
   world = await World.start(3)
   const { cluster } = world.first
   await cluster.pin(pinOf(cidOf('a')))

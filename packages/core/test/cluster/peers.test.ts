@@ -11,7 +11,7 @@ afterEach(() => world.stop())
 const factors = (count: number) => ({ replicationFactorMin: count, replicationFactorMax: count })
 
 describe('peers', () => {
-  it('tells of itself, and of an IPFS that fails inside that', async () => {
+  it('reports its own identity, with an IPFS failure as a nested error', async () => {
     world = await World.start(2)
     const { cluster, ipfs } = world.first
     expect(await cluster.id()).toMatchObject({
@@ -31,7 +31,7 @@ describe('peers', () => {
     expect((await cluster.id()).ipfs.error).toBe('')
   })
 
-  it('asks IPFS once for all that ask for it within a second', async () => {
+  it('shares one IPFS ID request among all callers within a second', async () => {
     world = await World.start(1)
     const { cluster, ipfs } = world.first
     const asked = vi.spyOn(ipfs, 'id')
@@ -45,7 +45,7 @@ describe('peers', () => {
     expect(asked).toHaveBeenCalledTimes(2)
   })
 
-  it('lets whoever is no member ask for itself only, and members for others', async () => {
+  it('lets a non-member add only itself, and members add other peers', async () => {
     world = await World.start(3)
     const [self, member, stranger, invented] = PEERS
     await world.run(world.first.cluster.peerRemove(stranger))
@@ -58,7 +58,7 @@ describe('peers', () => {
     expect(world.members).toEqual([self, member, stranger, invented])
   })
 
-  it('lists every member; one that is down has its id and the error', async () => {
+  it('lists every member, with only the ID and the error for one that is down', async () => {
     world = await World.start(3)
     world.crash(2)
     const peers = await Array.fromAsync(world.first.cluster.peers())
@@ -71,7 +71,7 @@ describe('peers', () => {
     )
   })
 
-  it('names the setting for port mappings while others hear a peer that is out of reach', async () => {
+  it('suggests announce_multiaddress for an unreachable peer whose pings still arrive', async () => {
     world = await World.start(2)
     world.crash(1)
     const errorOf = async () =>
@@ -91,7 +91,7 @@ describe('peers', () => {
     expect(peers.find(({ id }) => id === PEERS[1])?.ipfs.error).toBe('no answer within 10s')
   })
 
-  it('adds a peer, and says in the answer when that peer does not answer yet', async () => {
+  it('adds a peer, and reports in the result if it is not reachable yet', async () => {
     world = await World.start(1)
     const info = await world.first.cluster.peerAdd(PEERS[1])
     expect(info).toMatchObject({ id: PEERS[1], error: expect.stringContaining('cannot reach') })
@@ -114,7 +114,7 @@ describe('repinning', () => {
     return [...world.first.state.pins.values()].filter(({ allocations }) => allocations.includes(PEERS[3])).length
   }
 
-  it('replaces a peer that is silent for longer than the grace time, with one write to add its successor and one to drop it', async () => {
+  it('replaces a peer that is down beyond the grace period, with one write to add the new peer and one to drop the old', async () => {
     const affected = await pinned()
     world.log.length = 0
     world.crash(3)
@@ -128,7 +128,7 @@ describe('repinning', () => {
     expect(world.log.filter((line) => line.startsWith('pin'))).toHaveLength(2 * affected)
   })
 
-  it('says once in a pass what cannot be given away, not for each pin', async () => {
+  it('logs pins that cannot be reallocated once per pass, not once per pin', async () => {
     world = await World.start(3)
     for (let i = 0; i < 100; i++) await world.first.cluster.pin(pinOf(cidOf(`pin ${i}`), factors(3)))
     world.crash(2)
@@ -151,7 +151,7 @@ describe('repinning', () => {
     expect(world.log).toEqual([])
   })
 
-  it('does nothing for a peer that answers, though its metrics do not arrive', async () => {
+  it('does nothing for a reachable peer whose metrics do not arrive', async () => {
     await pinned()
     world.log.length = 0
     world.peer(3).monitor.publish = async () => {}
@@ -169,7 +169,7 @@ describe('repinning', () => {
   })
 
   it.each([{ disableRepinning: true }, { followerMode: true }])(
-    'is done by the others when one peer has %o',
+    'is done by the other peers when one peer has %o',
     async (settings) => {
       world = await World.start(4, (i) => (i === 0 ? settings : {}))
       for (let i = 0; i < 40; i++) await world.peer(1).cluster.pin(pinOf(cidOf(`pin ${i}`), factors(2)))
@@ -179,7 +179,7 @@ describe('repinning', () => {
     },
   )
 
-  it('goes on after a time without a leader (resumable)', async () => {
+  it('resumes after a period without a leader', async () => {
     await pinned()
     world.crash(3)
     world.hasLeader = false
@@ -189,7 +189,7 @@ describe('repinning', () => {
     for (const { allocations } of world.first.state.pins.values()) expect(allocations).not.toContain(PEERS[3])
   })
 
-  it('makes the copies that are possible when there are too few peers for all of them', async () => {
+  it('creates as many replicas as possible when there are too few peers', async () => {
     world = await World.start(4)
     const { cluster, state } = world.first
     await cluster.pin(pinOf(a, { ...factors(3), userAllocations: [PEERS[0], PEERS[2], PEERS[3]] }))
@@ -204,7 +204,7 @@ describe('repinning', () => {
     expect(world.log.filter((line) => line.startsWith('pin'))).toEqual([])
   })
 
-  it('counts the copy on a peer whose disk is full', async () => {
+  it('counts the replica on a peer whose disk is full', async () => {
     world = await World.start(4)
     const { cluster, state } = world.first
     await cluster.pin(pinOf(a, { ...factors(3), userAllocations: [PEERS[0], PEERS[2], PEERS[3]] }))
@@ -214,7 +214,7 @@ describe('repinning', () => {
     expect(state.pins.get(a)?.allocations.toSorted()).toEqual([PEERS[0], PEERS[1], PEERS[2]])
   })
 
-  it('moves pins that were made by an update, too', async () => {
+  it('also moves pins created by an update', async () => {
     world = await World.start(3)
     const { cluster, state } = world.first
     await cluster.pin(pinOf(a, { ...factors(1), userAllocations: [PEERS[2]] }))
@@ -226,7 +226,7 @@ describe('repinning', () => {
     expect(state.pins.get(b)?.allocations).not.toContain(PEERS[2])
   })
 
-  it('goes beyond no minimum: a pin with enough peers left stays as it is', async () => {
+  it('leaves a pin unchanged while it still meets its minimum', async () => {
     world = await World.start(3)
     await world.first.cluster.pin(pinOf(a, { replicationFactorMin: 1, replicationFactorMax: 3 }))
     world.log.length = 0
@@ -237,7 +237,7 @@ describe('repinning', () => {
 })
 
 describe('alerts', () => {
-  it('come once per failure, newest first, and go on with disable_repinning', async () => {
+  it('are raised once per failure, newest first, even with disable_repinning', async () => {
     world = await World.start(3, { disableRepinning: true })
     const pings = () =>
       world.first.cluster
@@ -259,7 +259,7 @@ describe('alerts', () => {
 })
 
 describe('metrics of a peer', () => {
-  it('are published while IPFS hangs, with what was last known of it', async () => {
+  it('are published while IPFS hangs, with its last known identity', async () => {
     world = await World.start(2)
     world.peer(1).ipfs.hung = true
     await world.clock.advance(300_000)
@@ -268,8 +268,8 @@ describe('metrics of a peer', () => {
   })
 })
 
-describe('the size of the repositories', () => {
-  it('is that of all peers together, without those that cannot be asked', async () => {
+describe('the total repository size', () => {
+  it('is the sum over all reachable peers', async () => {
     world = await World.start(3)
     expect(await world.first.cluster.repoStat()).toEqual({ repoSize: 3_000n, storageMax: 30_000n })
     world.crash(1)
@@ -277,7 +277,7 @@ describe('the size of the repositories', () => {
     expect(await world.first.cluster.repoStat()).toEqual({ repoSize: 1_000n, storageMax: 10_000n })
   })
 
-  it('has no limit when a peer has none', async () => {
+  it('is unlimited if one peer has no limit', async () => {
     world = await World.start(2)
     world.peer(1).ipfs.repo = { repoSize: 1_000n, storageMax: 2n ** 64n - 1n }
     expect(await world.first.cluster.repoStat()).toEqual({ repoSize: 2_000n, storageMax: 2n ** 64n - 1n })
@@ -306,7 +306,7 @@ describe('the connection graph', () => {
     expect(graph.clusterTrustLinks.get(PEERS[2])).toBe(true)
   })
 
-  it('has the links of the others while one peer hangs', async () => {
+  it('has the links of the other peers while one peer hangs', async () => {
     world = await World.start(3)
     const third = world.peer(2)
     third.local = {

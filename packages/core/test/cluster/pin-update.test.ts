@@ -13,7 +13,7 @@ afterEach(() => world.stop())
 const factors = (min: number, max = min) => ({ replicationFactorMin: min, replicationFactorMax: max })
 
 describe('pin update', () => {
-  it('takes everything from the old pin but name and expiry, and leaves the old one', async () => {
+  it('copies all options of the old pin except name and expiry, and keeps the old pin', async () => {
     world = await World.start(3)
     const { cluster, state } = world.first
     const old = await cluster.pin(pinOf(a, { ...factors(2), name: 'A', metadata: { k: 'v' } }))
@@ -28,7 +28,7 @@ describe('pin update', () => {
     expect(state.pins.has(a)).toBe(true)
   })
 
-  it('leaves a pin of the new version as deep, as lasting and with as many copies as it was', async () => {
+  it('does not reduce the depth, expiry or replication of an existing pin of the new CID', async () => {
     world = await World.start(4)
     const { cluster, state } = world.first
     const soon = BigInt(world.clock.now() + 60_000) * 1_000_000n
@@ -42,7 +42,7 @@ describe('pin update', () => {
       expect(world.peers.get(peer)?.ipfs.pinned.get(b)).toBe(IpfsPinStatus.recursive)
   })
 
-  it('gives a pin of the new version what the old one has more of', async () => {
+  it('raises an existing pin of the new CID to the higher values of the old pin', async () => {
     world = await World.start(4)
     const { cluster } = world.first
     const soon = BigInt(world.clock.now() + 60_000) * 1_000_000n
@@ -56,7 +56,7 @@ describe('pin update', () => {
     expect((await cluster.pin(pinOf(a, { pinUpdate: b }))).allocations).toEqual(old.allocations)
   })
 
-  it('refuses what would be gone at once, and what is pinned in another way', async () => {
+  it('rejects an update that would already be expired, or whose CID is pinned with another type', async () => {
     world = await World.start(1)
     const { cluster, state } = world.first
     await cluster.pin(pinOf(a, { expireAt: BigInt(world.clock.now() + 1_000) * 1_000_000n }))
@@ -68,7 +68,7 @@ describe('pin update', () => {
     expect(state.pins.get(b)?.type).toBe(PinType.meta)
   })
 
-  it('needs a data pin to start from', async () => {
+  it('requires a data pin as its source', async () => {
     world = await World.start(1)
     const { cluster } = world.first
     await expect(cluster.pin(pinOf(b, { pinUpdate: a }))).rejects.toMatchObject({ code: 'PIN_NOT_FOUND' })

@@ -13,7 +13,7 @@ afterEach(() => world.stop())
 const factors = (min: number, max = min) => ({ replicationFactorMin: min, replicationFactorMax: max })
 
 describe('pin', () => {
-  it('pins on every peer by default, and tells every peer', async () => {
+  it('pins on every peer by default, and notifies every peer', async () => {
     world = await World.start(3)
     const pin = await world.first.cluster.pin(pinOf(a, { name: 'A' }))
     expect(pin).toMatchObject({ cid: a, name: 'A', allocations: [], ...factors(-1) })
@@ -31,7 +31,7 @@ describe('pin', () => {
     )
   })
 
-  it('spreads large pins that come one by one, though free space is published before any of them has grown', async () => {
+  it('spreads consecutive large pins, even if free space is published before they are fetched', async () => {
     world = await World.start(3)
     for (const [i, storageMax] of [12_000n, 11_000n, 11_000n].entries()) world.peer(i).ipfs.repo.storageMax = storageMax
     world.first.cluster.publishMetrics()
@@ -46,7 +46,7 @@ describe('pin', () => {
     expect([...given.values()]).toEqual([4, 4, 4])
   })
 
-  it('keeps allocations when a pin is made again, drops and adds by its factors', async () => {
+  it('keeps the allocations of a repinned CID, adjusting them to its replication factors', async () => {
     world = await World.start(4)
     const { cluster } = world.first
     const two = await cluster.pin(pinOf(a, factors(2)))
@@ -58,7 +58,7 @@ describe('pin', () => {
     expect((await cluster.pin(pinOf(a))).allocations).toEqual([])
   })
 
-  it('puts the peers that the user asks for first', async () => {
+  it('prefers user-specified peers', async () => {
     world = await World.start(3)
     const { allocations } = await world.first.cluster.pin(pinOf(a, { ...factors(1), userAllocations: [PEERS[2]] }))
     expect(allocations).toEqual([PEERS[2]])
@@ -70,20 +70,20 @@ describe('pin', () => {
     [{ ...factors(-1, 2) }, 'cluster.replication_factor_min and max must be -1 when one of them is'],
     [{ ...factors(-2, -1) }, 'cluster.replication_factor_min is wrong'],
     [{ expireAt: 1n }, 'pin.ExpireAt set before current time'],
-  ])('refuses %o', async (options, text) => {
+  ])('rejects %o', async (options, text) => {
     world = await World.start(1)
     await expect(world.first.cluster.pin(pinOf(a, options))).rejects.toThrow(text)
     expect(world.log).toEqual([])
   })
 
-  it('refuses the key of an IPNS name, behind which is no content', async () => {
+  it('rejects the key of an IPNS name, which has no content', async () => {
     world = await World.start(1)
     const key = 'bafzaajaiaejcbzdibmxyzdjbbehgvizh6g5tikvy47mshdy6gwbruvgwvd24seje'
     await expect(world.first.cluster.pin(pinOf(key))).rejects.toThrow('is the key of an IPNS name, not content')
     expect(world.log).toEqual([])
   })
 
-  it('replaces a peer that was removed between the choice of peers and the pin, as during a long upload', async () => {
+  it('replaces a peer that was removed between allocation and commit, as during a long upload', async () => {
     world = await World.start(4)
     const { cluster, state } = world.first
     await world.run(cluster.peerRemove(PEERS[3]))
@@ -94,7 +94,7 @@ describe('pin', () => {
     expect(allocations).not.toContain(PEERS[3])
   })
 
-  it('keeps what was uploaded when nobody can take the place of a peer that was removed meanwhile', async () => {
+  it('keeps an upload when a peer that was removed meanwhile cannot be replaced', async () => {
     world = await World.start(2)
     const { cluster, state } = world.first
     await world.run(cluster.peerRemove(PEERS[1]))
@@ -102,7 +102,7 @@ describe('pin', () => {
     expect(state.pins.get(a)?.allocations).toEqual([PEERS[0], PEERS[1]])
   })
 
-  it('refuses a direct pin of what is pinned recursively; the other way is fine', async () => {
+  it('rejects changing a recursive pin to direct, but allows the reverse', async () => {
     world = await World.start(1)
     const { cluster } = world.first
     await cluster.pin(pinOf(a))
@@ -113,7 +113,7 @@ describe('pin', () => {
     expect((await cluster.pin(pinOf(b))).maxDepth).toBe(-1)
   })
 
-  it('refuses another type for what is pinned, and types that contradict themselves', async () => {
+  it('rejects changing the type of a pin, and pins that are invalid for their type', async () => {
     world = await World.start(1)
     const { cluster } = world.first
     await cluster.pin(pinOf(a))
@@ -125,7 +125,7 @@ describe('pin', () => {
     )
   })
 
-  it('names each peer and the reason when there are not enough', async () => {
+  it('lists each peer with a reason when there are not enough peers', async () => {
     world = await World.start(2)
     const pinning = world.first.cluster.pin(pinOf(a, factors(3)))
     const refused = expect(pinning).rejects.toMatchObject({
@@ -136,7 +136,7 @@ describe('pin', () => {
     await refused
   })
 
-  it('says that a peer cannot be reached, and not that its disk is full', async () => {
+  it('reports an unreachable peer as unreachable, not as full', async () => {
     world = await World.start(2)
     world.crash(1)
     await world.clock.advance(60_000)
@@ -145,7 +145,7 @@ describe('pin', () => {
     )
   })
 
-  it('does not wait for each pin anew for a peer that answers and has no metrics to give', async () => {
+  it('does not wait again on every pin for a reachable peer that has no metrics', async () => {
     world = await World.start(2)
     world.peer(1).ipfs.repo = { repoSize: 10n, storageMax: 10n }
     await world.clock.advance(60_000)
@@ -163,26 +163,26 @@ describe('pin', () => {
     })
   })
 
-  it('asks members for metrics before it refuses, since nobody has published after a restart', async () => {
+  it('requests metrics before rejecting a pin, since none are published right after a restart', async () => {
     world = await World.start(3)
     world.crash(1)
     await world.clock.advance(60_000)
     world.revive(1)
-    // Nothing was published since: the next regular push is seconds away.
+    // No metrics have been published since the restart, and the next regular push is seconds away.
     const pinning = world.first.cluster.pin(pinOf(a, factors(3)))
     await settle()
     await settle()
     expect((await pinning).allocations).toHaveLength(3)
   })
 
-  it('passes over a peer whose disk is full', async () => {
+  it('skips a peer whose disk is full', async () => {
     world = await World.start(2)
     world.peer(1).ipfs.repo = { repoSize: 10n, storageMax: 10n }
     await world.clock.advance(60_000)
     expect((await world.first.cluster.pin(pinOf(a, factors(1, 2)))).allocations).toEqual([PEERS[0]])
   })
 
-  it('spreads a burst', async () => {
+  it('spreads a burst of pins over the peers', async () => {
     world = await World.start(3)
     const counts = new Map<string, number>()
     for (let i = 0; i < 300; i++) {
@@ -192,7 +192,7 @@ describe('pin', () => {
     for (const count of counts.values()) expect(count).toBeGreaterThan(80)
   })
 
-  it('refuses writes in follower mode', async () => {
+  it('rejects writes in follower mode', async () => {
     world = await World.start(1, { followerMode: true })
     const { cluster } = world.first
     const text = 'this peer is configured to be in follower mode. Write operations are disabled'
@@ -200,7 +200,7 @@ describe('pin', () => {
     await expect(cluster.unpin(a)).rejects.toThrow(text)
   })
 
-  it('changes nothing of others in follower mode, and lets peers in that ask for it', async () => {
+  it('rejects changes to other peers in follower mode, but admits peers that ask to join', async () => {
     world = await World.start(3, (i) => ({ followerMode: i === 0 }))
     const { cluster, local } = world.first
     const refusal = { code: 'FOLLOWER_MODE' }
@@ -216,7 +216,7 @@ describe('pin', () => {
 })
 
 describe('a dry run', () => {
-  it('gives the pin that would be made, and changes nothing', async () => {
+  it('returns the resulting pin without side effects', async () => {
     world = await World.start(3)
     const { cluster, state } = world.first
     const planned = await cluster.pinDryRun(pinOf(a, { ...factors(2), name: 'A' }))
@@ -229,7 +229,7 @@ describe('a dry run', () => {
 })
 
 describe('by path', () => {
-  it('pins and unpins what the path points to', async () => {
+  it('pins and unpins the CID that the path resolves to', async () => {
     world = await World.start(1)
     const { cluster, ipfs, state } = world.first
     ipfs.paths.set('/ipns/example.org/x', a)
@@ -240,7 +240,7 @@ describe('by path', () => {
 })
 
 describe('unpin', () => {
-  it('gives the pin as it was', async () => {
+  it('returns the former pin', async () => {
     world = await World.start(2)
     const { cluster } = world.first
     await cluster.pin(pinOf(a, { name: 'A' }))
@@ -250,7 +250,7 @@ describe('unpin', () => {
     await expect(cluster.unpin(a)).rejects.toThrow('pin is not part of the pinset')
   })
 
-  it('and pin update know what was acknowledged, also on a peer that has not applied it', async () => {
+  it('sees acknowledged pins on a lagging peer, as does pin update', async () => {
     world = await World.start(2)
     const { cluster, id, state } = world.first
     world.lagging.set(id, [])
@@ -261,7 +261,7 @@ describe('unpin', () => {
     expect([...world.peer(1).state.pins.keys()]).toEqual([a])
   })
 
-  it('refuses parts of sharded content', async () => {
+  it('rejects unpinning a part of sharded content', async () => {
     world = await World.start(1)
     const { cluster } = world.first
     await cluster.pin({ ...pinOf(a), type: PinType.shard, maxDepth: 1 })
@@ -269,8 +269,8 @@ describe('unpin', () => {
   })
 })
 
-describe('a peer by itself', () => {
-  it('unpins what has expired, once', async () => {
+describe('background tasks', () => {
+  it('unpin an expired pin exactly once', async () => {
     world = await World.start(3)
     const { cluster, state } = world.first
     const inAMinute = BigInt(world.clock.now() + 60_000) * 1_000_000n
@@ -281,7 +281,7 @@ describe('a peer by itself', () => {
     expect(world.log.filter((line) => line.startsWith('unpin'))).toEqual([`unpin ${a}`])
   })
 
-  it('unpins what has expired even while the closest peer is down', async () => {
+  it('unpin an expired pin even while the closest peer is down', async () => {
     world = await World.start(3)
     const { state } = world.first
     const soon = BigInt(world.clock.now() + 60_000) * 1_000_000n
@@ -291,7 +291,7 @@ describe('a peer by itself', () => {
     expect(state.count).toBe(0)
   })
 
-  it('does not unpin what was given more time, also when it has not heard of that yet', async () => {
+  it('keep a pin whose expiry was extended, even on a peer that has not applied that yet', async () => {
     world = await World.start(2)
     const soon = BigInt(world.clock.now() + 60_000) * 1_000_000n
     const cids = Array.from({ length: 10 }, (_, i) => cidOf(`pin ${i}`))
@@ -302,7 +302,7 @@ describe('a peer by itself', () => {
     expect(world.peer(1).state.count).toBe(cids.length)
   })
 
-  it('does not unpin what is given more time while a new leader is waited for', async () => {
+  it('keep a pin whose expiry is extended during a leader election', async () => {
     world = await World.start(1)
     const { cluster, state } = world.first
     await cluster.pin(pinOf(a, { expireAt: BigInt(world.clock.now() + 60_000) * 1_000_000n }))
@@ -311,21 +311,18 @@ describe('a peer by itself', () => {
     expect([...state.pins.keys()]).toEqual([a])
   })
 
-  it.each([1, 2, 3])(
-    'unpins nothing before its time because its clock is ahead, in a cluster of %i others',
-    async (others) => {
-      const ahead = 365 * 86_400_000
-      world = await World.start(others + 1, {}, [ahead])
-      const tomorrow = BigInt(world.clock.now() + 86_400_000) * 1_000_000n
-      for (let i = 0; i < 20; i++) await world.peer(1).cluster.pin(pinOf(cidOf(`pin ${i}`), { expireAt: tomorrow }))
-      await world.clock.advance(310_000)
-      expect(world.first.state.count).toBe(20)
-      const text = 'pins have expired by the clock of this peer, but not by those of most members: they stay'
-      expect(world.first.logger.lines).toContainEqual(expect.objectContaining({ text, fields: { pins: 20 } }))
-    },
-  )
+  it.each([1, 2, 3])('unpin nothing early because of one fast clock, with %i other peers', async (others) => {
+    const ahead = 365 * 86_400_000
+    world = await World.start(others + 1, {}, [ahead])
+    const tomorrow = BigInt(world.clock.now() + 86_400_000) * 1_000_000n
+    for (let i = 0; i < 20; i++) await world.peer(1).cluster.pin(pinOf(cidOf(`pin ${i}`), { expireAt: tomorrow }))
+    await world.clock.advance(310_000)
+    expect(world.first.state.count).toBe(20)
+    const text = 'keeping pins that have expired by the local clock but not by the clocks of a majority'
+    expect(world.first.logger.lines).toContainEqual(expect.objectContaining({ text, fields: { pins: 20 } }))
+  })
 
-  it.each([1, 3])('unpins nothing when the clocks of %i peers are set ahead for a while', async (count) => {
+  it.each([1, 3])('unpin nothing when the clocks of %i peers jump forward temporarily', async (count) => {
     world = await World.start(count)
     const { cluster, state, logger } = world.first
     const at = (ms: number) => ({ expireAt: BigInt(world.clock.now() + ms) * 1_000_000n })
@@ -343,7 +340,7 @@ describe('a peer by itself', () => {
     expect(state.count).toBe(0)
   })
 
-  it('unpins nothing before its time because its clock is some seconds ahead', async () => {
+  it('unpin nothing early because a clock is a few seconds ahead', async () => {
     world = await World.start(3, {}, [20_000])
     const soon = BigInt(world.clock.now() + 310_000) * 1_000_000n
     for (let i = 0; i < 20; i++) await world.peer(1).cluster.pin(pinOf(cidOf(`pin ${i}`), { expireAt: soon }))
@@ -351,7 +348,7 @@ describe('a peer by itself', () => {
     expect(world.first.state.count).toBe(20)
   })
 
-  it('unpins what has expired in place of a peer whose clock is behind', async () => {
+  it('unpin an expired pin on behalf of a peer whose clock is behind', async () => {
     world = await World.start(3, {}, [-86_400_000])
     const soon = BigInt(world.clock.now() + 60_000) * 1_000_000n
     for (let i = 0; i < 20; i++) await world.peer(1).cluster.pin(pinOf(cidOf(`pin ${i}`), { expireAt: soon }))
@@ -359,7 +356,7 @@ describe('a peer by itself', () => {
     expect(world.first.state.count).toBe(0)
   })
 
-  it('unpins what has expired in place of a peer in follower mode', async () => {
+  it('unpin an expired pin on behalf of a peer in follower mode', async () => {
     world = await World.start(3, (i) => ({ followerMode: i === 0 }))
     const soon = BigInt(world.clock.now() + 60_000) * 1_000_000n
     for (let i = 0; i < 20; i++) await world.peer(1).cluster.pin(pinOf(cidOf(`pin ${i}`), { expireAt: soon }))
@@ -367,7 +364,7 @@ describe('a peer by itself', () => {
     expect(world.first.state.count).toBe(0)
   })
 
-  it('says once that expired pins must wait for a leader', async () => {
+  it('log only once that expired pins are waiting for a leader', async () => {
     world = await World.start(1)
     const soon = BigInt(world.clock.now() + 60_000) * 1_000_000n
     for (let i = 0; i < 20; i++) await world.first.cluster.pin(pinOf(cidOf(`pin ${i}`), { expireAt: soon }))
@@ -379,7 +376,7 @@ describe('a peer by itself', () => {
     expect(world.first.state.count).toBe(0)
   })
 
-  it('pins again what IPFS lost', async () => {
+  it('restore pins that IPFS has lost', async () => {
     world = await World.start(1)
     await world.first.cluster.pin(pinOf(a))
     await settle()
@@ -392,7 +389,7 @@ describe('a peer by itself', () => {
   })
 })
 
-it('the pinset is listed in key order, from behind a CID on', async () => {
+it('lists the pinset in key order, starting after a given CID', async () => {
   world = await World.start(1)
   const { cluster } = world.first
   for (let i = 0; i < 5; i++) await cluster.pin(pinOf(cidOf(`pin ${i}`)))

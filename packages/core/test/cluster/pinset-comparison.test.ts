@@ -16,13 +16,13 @@ interface Peer {
   readonly comparison: PinsetComparison
 }
 
-/** Peers that compare their pinsets, each with a log of its own. */
+/** Peers that compare their pinsets, each with its own log. */
 class Peers {
   readonly clock = new VirtualClock()
   readonly all = new Map<PeerId, Peer>()
-  /** Whom each takes for the peerset. */
+  /** Each peer's view of the peerset. */
   readonly members = new Map<PeerId, readonly PeerId[]>()
-  readonly away = new Set<PeerId>()
+  readonly offline = new Set<PeerId>()
   readonly diverged = new Map<PeerId, PinsetDivergence>()
   asked = 0
 
@@ -49,7 +49,7 @@ class Peers {
       remote: {
         comparePinset: async (to: PeerId, ours: PinsetPoint) => {
           this.asked++
-          if (this.away.has(to)) throw new Error('away')
+          if (this.offline.has(to)) throw new Error('away')
           return this.at(to).comparison.answer(self, ours)
         },
       },
@@ -66,7 +66,7 @@ class Peers {
     return peer
   }
 
-  /** Appends pins to the logs of some peers: the same to each. */
+  /** Appends the same pins to the logs of the given peers. */
   async write(to: readonly PeerId[], ...numbers: readonly number[]): Promise<void> {
     for (const id of to) {
       const { state } = this.at(id)
@@ -94,7 +94,7 @@ class Peers {
 const errorsOf = ({ logger }: Peer): string[] =>
   logger.lines.filter(({ level }) => level === 'error').map(({ text }) => text)
 
-it('peers with one log agree, however far each of them is', async () => {
+it('peers with the same log agree, regardless of how much of it they have applied', async () => {
   const peers = await Peers.start('a', 'b', 'c')
   await peers.write(['a', 'b', 'c'], 1, 2, 3)
   await peers.write(['a', 'b'], 4, 5)
@@ -107,7 +107,7 @@ it('peers with one log agree, however far each of them is', async () => {
   for (const peer of peers.all.values()) expect(errorsOf(peer)).toEqual([])
 })
 
-it('both sides say it within a minute, whichever is ahead, and once in the log', async () => {
+it('both sides detect a difference within a minute, whichever is ahead, and log it once', async () => {
   const peers = await Peers.start('a', 'b', 'c')
   await peers.write(['a', 'b', 'c'], 1, 2)
   await peers.look()
@@ -123,7 +123,7 @@ it('both sides say it within a minute, whichever is ahead, and once in the log',
   ])
 })
 
-it('a side that does not count the other as members is told by them', async () => {
+it('a side that does not list the other as members learns of the difference from their calls', async () => {
   const peers = await Peers.start('a', 'b', 'c')
   await peers.write(['a', 'b', 'c'], 1, 2)
   peers.members.set('a', ['a'])
@@ -131,7 +131,7 @@ it('a side that does not count the other as members is told by them', async () =
   await peers.write(['b', 'c'], 4, 5, 6)
   await peers.look()
   expect(peers.differing()).toEqual({ a: 'b@3,c@3', b: 'a@3', c: 'a@3' })
-  // They have removed it, and ask no more.
+  // b and c have removed a, and stop calling it.
   for (const id of ['b', 'c']) peers.members.set(id, ['b', 'c'])
   await peers.clock.advance(MINUTE)
   expect(peers.differing()).toEqual({ a: 'b@3,c@3', b: '', c: '' })
@@ -139,14 +139,14 @@ it('a side that does not count the other as members is told by them', async () =
   expect(peers.differing()).toEqual({ a: '', b: '', c: '' })
 })
 
-it('it is gone when the pins are the same again, and stays while a peer is away', async () => {
+it('a difference clears when the pinsets match again, and persists while the peer is unreachable', async () => {
   const peers = await Peers.start('a', 'b')
   await peers.write(['a', 'b'], 1)
   await peers.write(['a'], 2)
   await peers.write(['b'], 3)
   await peers.look()
   expect(peers.differing()).toEqual({ a: 'b@2', b: 'a@2' })
-  peers.away.add('b').add('a')
+  peers.offline.add('b').add('a')
   await peers.clock.advance(10 * MINUTE)
   expect(peers.differing()).toEqual({ a: 'b@2', b: 'a@2' })
 
@@ -156,7 +156,7 @@ it('it is gone when the pins are the same again, and stays while a peer is away'
     .at('b')
     .state.restore({ index: 2, term: 1, configuration: { servers: [] }, configurationIndex: 0 }, snapshot.read())
   await snapshot.close()
-  peers.away.clear()
+  peers.offline.clear()
   await peers.clock.advance(MINUTE)
   expect(peers.differing()).toEqual({ a: '', b: '' })
   expect(peers.at('a').comparison.alerts).toEqual([])
@@ -165,7 +165,7 @@ it('it is gone when the pins are the same again, and stays while a peer is away'
 it.each([
   ['ahead', [3, 4, 5, 6], 3],
   ['behind', [3], 3],
-])('only the peer that differs from the majority has diverged, also if it is %s', async (_, own, index) => {
+])('only the peer that differs from the majority has diverged, even if it is %s', async (_, own, index) => {
   const peers = await Peers.start('a', 'b', 'c')
   await peers.write(['a', 'b', 'c'], 1, 2)
   await peers.write(['a'], ...own)
@@ -183,19 +183,19 @@ it.each([[['a', 'b']], [['a', 'b', 'c']]])('no peer has diverged if all of %j di
   expect([...peers.diverged]).toEqual([])
 })
 
-it('a peer that was away settles within seconds which of two has diverged', async () => {
+it('a returning peer decides within seconds which of two peers has diverged', async () => {
   const peers = await Peers.start('a', 'b', 'c')
   await peers.write(['a'], 1)
   await peers.write(['b', 'c'], 2)
-  peers.away.add('c')
+  peers.offline.add('c')
   await peers.look()
   expect([...peers.diverged]).toEqual([])
-  peers.away.clear()
+  peers.offline.clear()
   await peers.clock.advance(5_000)
   expect([...peers.diverged.keys()]).toEqual(['a'])
 })
 
-it('what strangers say is bounded, and nonsense is no difference', async () => {
+it('differences reported by non-members are bounded, and invalid input is not a difference', async () => {
   const peers = await Peers.start('a')
   const { comparison } = peers.at('a')
   await peers.write(['a'], 1, 2)

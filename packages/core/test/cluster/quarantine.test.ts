@@ -20,19 +20,19 @@ const entry = (index: number, type: 'pin' | 'unpin', cid: string) => ({
   data: encodeLogOp({ type, pin: pinOf(cid) }),
 })
 
-it('a peer that crashed before it saved its pins saves them at the next start, with those that are only in its log', async () => {
+it('a peer that crashed before saving its pins saves them on restart, including those only in its log', async () => {
   const [clock, logger] = [new VirtualClock(), new MemoryLogger()]
   const log = [entry(1, 'pin', APPLIED), entry(2, 'pin', ONLY_IN_LOG), entry(3, 'unpin', APPLIED)]
   const state = await PinState.open({ stores: memoryStores(), clock, logger })
   onTestFinished(() => state.close())
   await state.apply(log.slice(0, 1))
-  let note: PinsetDivergence = DIVERGENCE
+  let marker: PinsetDivergence = DIVERGENCE
   let saved = ''
   const quarantine = new Quarantine({
     quarantine: {
-      read: async () => note,
+      read: async () => marker,
       async write(divergence) {
-        note = divergence
+        marker = divergence
       },
       async savePins(backup) {
         saved = (await Array.fromAsync(backup)).join('')
@@ -49,7 +49,7 @@ it('a peer that crashed before it saved its pins saves them at the next start, w
     logger,
   })
   await quarantine.start(async () => {})
-  expect(note).toEqual({ ...DIVERGENCE, file: 'saved.json' })
+  expect(marker).toEqual({ ...DIVERGENCE, file: 'saved.json' })
   const pins = await Array.fromAsync(pinsOfBackup(ReadableStream.from([Buffer.from(saved)]), 'saved.json'))
   expect(pins.flat().map(({ cid }) => cid)).toEqual([ONLY_IN_LOG, APPLIED])
 })

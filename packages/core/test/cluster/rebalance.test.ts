@@ -6,7 +6,7 @@ import { PEERS, World } from '../support/world.ts'
 let world: World
 afterEach(() => world.stop())
 
-/** Four peers, of which the last one is new: it has no pins. */
+/** Starts four peers. The last one is new and has no pins. */
 async function withNewPeer(): Promise<void> {
   world = await World.start(4)
   world.members.pop()
@@ -22,21 +22,21 @@ const pinsOf = (index: number) =>
 
 async function run(options: { isDryRun?: boolean; perSecond?: number }, stopAfter = Number.POSITIVE_INFINITY) {
   const seen: Rebalance[] = []
-  let isOver = false
+  let isDone = false
   const all = async () => {
     for await (const items of world.first.cluster.rebalance(options)) if (seen.push(...items) >= stopAfter) break
   }
   const startedAt = world.clock.monotonic()
   const running = all().finally(() => {
-    isOver = true
+    isDone = true
   })
-  for (let i = 0; i < 200 && !isOver; i++) await world.clock.advance(500)
+  for (let i = 0; i < 200 && !isDone; i++) await world.clock.advance(500)
   await running
   return { seen, took: world.clock.monotonic() - startedAt }
 }
 
 describe('rebalancing', () => {
-  it('first tells what it comes to, and changes nothing with isDryRun', async () => {
+  it('reports the plan first, and changes nothing with isDryRun', async () => {
     await withNewPeer()
     const { seen } = await run({ isDryRun: true })
     expect(seen).toHaveLength(1)
@@ -45,7 +45,7 @@ describe('rebalancing', () => {
     expect(pinsOf(3)).toBe(0)
   })
 
-  it('fills a new peer, not faster than asked, and keeps name and time of the pins', async () => {
+  it('fills a new peer within the rate limit, keeping the name and timestamp of each pin', async () => {
     await withNewPeer()
     const before = world.first.state.pins.get(cidOf('pin 1'))
     const { seen, took } = await run({ perSecond: 10 })
@@ -56,7 +56,7 @@ describe('rebalancing', () => {
     expect(world.first.state.pins.get(cidOf('pin 1'))?.timestamp).toBe(before?.timestamp)
   })
 
-  it('goes on after it was interrupted, and after the peer that made the moves has failed', async () => {
+  it('continues after the command is interrupted and after the coordinator fails', async () => {
     await withNewPeer()
     const { seen } = await run({ perSecond: 5 }, 8)
     const done = pinsOf(3)
@@ -70,7 +70,7 @@ describe('rebalancing', () => {
     expect(world.peer(1).deps.adminStates.peers('rebalance')).toEqual([])
   })
 
-  it('waits for a target that is down for a while, instead of ending without its moves', async () => {
+  it('waits for a target that is temporarily down instead of skipping its moves', async () => {
     await withNewPeer()
     world.clock.schedule(2_000, () => world.crash(3))
     world.clock.schedule(45_000, () => world.revive(3))
@@ -78,7 +78,7 @@ describe('rebalancing', () => {
     expect(seen.at(-1)).toMatchObject({ moved: seen[0]?.left, left: 0 })
   })
 
-  it('takes no pins from a source that is down, and waits for those that were on their way', async () => {
+  it('moves no pins from a source that is down, and waits for moves in progress', async () => {
     world = await World.start(3)
     const source = world.peer(1)
     const placement = { replicationFactorMin: 1, replicationFactorMax: 1, userAllocations: [source.id] }
@@ -113,7 +113,7 @@ describe('rebalancing', () => {
       expect(large.filter((cid) => world.peer(3).ipfs.pinned.has(cid))).toEqual([])
     })
 
-    it('does not give it a pin again that has come back for lack of space', async () => {
+    it('does not retry a pin that bounced back for lack of space', async () => {
       const large = new Set(await withLargePins(115))
       const { ipfs } = world.peer(3)
       const small = [...world.first.state.pins.keys()].filter((cid) => !large.has(cid))
@@ -126,12 +126,12 @@ describe('rebalancing', () => {
       expect([world.first.state.appliedIndex(), pinsOf(3)]).toEqual([index, 0])
     })
 
-    it('says which pins are stuck and why if none fits, and goes on when there is room', async () => {
+    it('reports stuck pins with a reason if none fits, and resumes when there is room', async () => {
       await withLargePins(120)
       const { seen } = await run({}, 14)
       expect(seen.at(-1)).toMatchObject({ moved: 0, left: seen[0]?.left, stuck: { count: seen[0]?.left } })
       expect(seen.at(-1)?.stuck?.examples[0]?.why).toBe(
-        `${PEERS[3]} cannot take it: it has room for 8.5 kB, and the pin needs 1 MB`,
+        `${PEERS[3]} cannot accept it: it has room for 8.5 kB, and the pin needs 1 MB`,
       )
       world.peer(3).ipfs.repo = { repoSize: 1_000n, storageMax: 10n ** 10n }
       await world.clock.advance(120_000)
@@ -151,7 +151,7 @@ describe('rebalancing', () => {
     expect((await run({ isDryRun: true })).seen[0]?.left).toBeGreaterThan(0)
   })
 
-  it('ends only when the new peer holds the pins, which stay where they are until then', async () => {
+  it('finishes only when the new peer holds the pins, which stay on their old peers until then', async () => {
     await withNewPeer()
     const { ipfs } = world.peer(3)
     for (const cid of world.first.state.pins.keys()) ipfs.stuck.add(cid)
@@ -164,7 +164,7 @@ describe('rebalancing', () => {
     expect(ipfs.pinned.size).toBe(seen[0]?.left)
   })
 
-  it('gives nothing to a drained peer', async () => {
+  it('moves nothing to a drained peer', async () => {
     await withNewPeer()
     await world.run(Array.fromAsync(world.first.cluster.peerDrain(PEERS[3])))
     expect((await run({ isDryRun: true })).seen[0]).toMatchObject({ left: 0 })

@@ -5,16 +5,18 @@ import { RemovalWatch } from '../../src/cluster/removal-watch.ts'
 
 const INTERVAL_MS = 5_000
 
-/** Runs the watch of peer `self` once, whose log names these successors; each answers with the peers it lists, or not at all. */
+/**
+ * Runs the watch of peer `self` once. `answers` maps each remaining voter to its peerset, or undefined if it is down.
+ */
 async function isRemoved(answers: Readonly<Record<PeerId, readonly PeerId[] | undefined>>): Promise<boolean> {
-  let isTold = false
+  let isConfirmed = false
   const clock = new VirtualClock()
   const watch = new RemovalWatch({
     self: 'self',
     membership: {
       successors: () => Object.keys(answers),
       confirmRemoved() {
-        isTold = true
+        isConfirmed = true
       },
     },
     remote: {
@@ -31,22 +33,22 @@ async function isRemoved(answers: Readonly<Record<PeerId, readonly PeerId[] | un
   await watch.start()
   await settle()
   await watch.stop()
-  return isTold
+  return isConfirmed
 }
 
-describe('a peer that has its removal in its log, and hears of no leader', () => {
-  it('is removed when a majority of the others list it no more', async () => {
+describe('a peer with its own removal in its log and no leader', () => {
+  it('is removed once a majority of the other peers no longer list it', async () => {
     expect(await isRemoved({ a: ['a', 'b', 'c'], b: ['a', 'b', 'c'], c: undefined })).toBe(true)
     expect(await isRemoved({ a: ['a'] })).toBe(true)
   })
 
-  it('is not while half of them list it, are away or know of no peers', async () => {
+  it('is not removed while half of them list it, are unreachable or have no peerset', async () => {
     expect(await isRemoved({ a: ['a', 'b'], b: ['a', 'b', 'self'] })).toBe(false)
     expect(await isRemoved({ a: ['a', 'b'], b: undefined })).toBe(false)
     expect(await isRemoved({ a: ['a', 'b'], b: [] })).toBe(false)
   })
 
-  it('is not when its log does not say so', async () => {
+  it('is not removed if its log has no removal', async () => {
     expect(await isRemoved({})).toBe(false)
   })
 })

@@ -11,7 +11,7 @@ afterEach(() => world.stop())
 const factors = (count: number) => ({ replicationFactorMin: count, replicationFactorMax: count })
 
 describe('removing a peer', () => {
-  it('gives its pins to others', async () => {
+  it('reallocates its pins', async () => {
     world = await World.start(4)
     for (let i = 0; i < 100; i++) await world.first.cluster.pin(pinOf(cidOf(`pin ${i}`), factors(2)))
     await settle()
@@ -23,7 +23,7 @@ describe('removing a peer', () => {
     expect(world.members).not.toContain(PEERS[3])
   })
 
-  it('does not take long for pins that no other peer can take', async () => {
+  it('does not wait for pins that no other peer can accept', async () => {
     world = await World.start(3)
     for (let i = 0; i < 200; i++) await world.first.cluster.pin(pinOf(cidOf(`pin ${i}`), factors(3)))
     world.peer(1).ipfs.repo = { repoSize: 10n, storageMax: 10n }
@@ -38,7 +38,7 @@ describe('removing a peer', () => {
     await removing
   })
 
-  it('fails when the leader is lost, and not only after a wait for each pin', async () => {
+  it('fails promptly when the leader is lost, without a timeout per pin', async () => {
     world = await World.start(3)
     for (let i = 0; i < 200; i++) await world.first.cluster.pin(pinOf(cidOf(`pin ${i}`), factors(2)))
     const { clock } = world
@@ -57,7 +57,7 @@ describe('removing a peer', () => {
     expect(world.members).toContain(PEERS[2])
   })
 
-  it('does not bring back what was unpinned, or undo a change, that this peer has not heard of yet', async () => {
+  it('does not revert an unpin or a change that this peer has not applied yet', async () => {
     world = await World.start(3)
     const [changed, unpinned] = [cidOf('changed'), cidOf('unpinned')]
     for (const cid of [changed, unpinned])
@@ -69,7 +69,7 @@ describe('removing a peer', () => {
     expect([...world.peer(1).state.pins.values()]).toMatchObject([{ cid: changed, name: 'new' }])
   })
 
-  it('does not bring back what is unpinned while a new leader is waited for', async () => {
+  it('does not restore a pin that is unpinned during a leader election', async () => {
     world = await World.start(3)
     await world.first.cluster.pin(pinOf(a, { ...factors(1), userAllocations: [PEERS[2]] }))
     world.beforeRetry = () => world.peer(1).cluster.unpin(a)
@@ -77,21 +77,21 @@ describe('removing a peer', () => {
     expect(world.first.state.count).toBe(0)
   })
 
-  it('is done when the peerset is without it, whatever becomes of the peerstore file', async () => {
+  it('succeeds once the peerset has changed, even if the peerstore cannot be written', async () => {
     world = await World.start(2)
     world.hasFullDisk = true
     await world.run(world.first.cluster.peerRemove(PEERS[1]))
     expect(world.members).not.toContain(PEERS[1])
   })
 
-  it('gives its pins to others also with disable_repinning, which is about failures', async () => {
+  it('reallocates its pins even with disable_repinning, which only applies to failures', async () => {
     world = await World.start(3, { disableRepinning: true })
     await world.first.cluster.pin(pinOf(a, { ...factors(1), userAllocations: [PEERS[2]] }))
     await world.run(world.first.cluster.peerRemove(PEERS[2]))
     expect(world.first.state.pins.get(a)?.allocations).not.toContain(PEERS[2])
   })
 
-  it('keeps the copy of a pin on the peer it is taken from until the new one is there', async () => {
+  it('keeps the old replica until the new one exists', async () => {
     world = await World.start(2)
     await world.first.cluster.pin(pinOf(a, { ...factors(1), userAllocations: [PEERS[0]] }))
     await settle()
@@ -106,11 +106,11 @@ describe('removing a peer', () => {
   })
 })
 
-describe('removing a peer without losing a copy', () => {
+describe('removing a peer without losing a replica', () => {
   const removal = (peer: string, options = {}) => Array.fromAsync(world.first.cluster.peerRemoval(peer, options))
   const steps = async (peer: string, options = {}) => (await world.run(removal(peer, options))).flat()
 
-  it('keeps as many copies as there were, not the fewest that are allowed', async () => {
+  it('preserves the number of replicas, not just the minimum', async () => {
     world = await World.start(3)
     const options = { replicationFactorMin: 1, replicationFactorMax: 2, userAllocations: [PEERS[0], PEERS[2]] }
     await world.first.cluster.pin(pinOf(a, options))
@@ -120,7 +120,7 @@ describe('removing a peer without losing a copy', () => {
     expect(world.members).not.toContain(PEERS[2])
   })
 
-  it('waits until the others hold what only that peer has', async () => {
+  it('waits until other peers hold the content that only this peer has', async () => {
     world = await World.start(3)
     await world.first.cluster.pin(pinOf(a, { ...factors(1), userAllocations: [PEERS[2]] }))
     await settle()
@@ -140,7 +140,7 @@ describe('removing a peer without losing a copy', () => {
     expect(world.members).not.toContain(PEERS[2])
   })
 
-  it('asks no more for pins that others hold while it waits for the rest', async () => {
+  it('stops querying replicated pins while it waits for the rest', async () => {
     world = await World.start(3)
     const held = cidOf('held')
     for (const cid of [a, held])
@@ -149,7 +149,7 @@ describe('removing a peer without losing a copy', () => {
     for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(a)
     const removing = removal(PEERS[2])
     await settle()
-    // Then the peer that leaves has dropped its copy.
+    // By then the leaving peer has dropped its replica.
     await world.clock.advance(60_000)
     const asked = [0, 1].map((index) => vi.spyOn(world.peer(index).tracker, 'status'))
     await world.clock.advance(10_000)
@@ -159,7 +159,7 @@ describe('removing a peer without losing a copy', () => {
     expect((await world.run(removing)).flat().at(-1)).toMatchObject({ isRemoved: true, moved: 2, pending: 0 })
   })
 
-  it('does not wait for content that nobody has', async () => {
+  it('does not wait for content that no peer has', async () => {
     world = await World.start(3)
     for (const { ipfs } of world.peers.values()) ipfs.stuck.add(a)
     await world.first.cluster.pin(pinOf(a, { ...factors(1), userAllocations: [PEERS[2]] }))
@@ -167,7 +167,7 @@ describe('removing a peer without losing a copy', () => {
     expect((await steps(PEERS[2])).at(-1)).toMatchObject({ isRemoved: true, moved: 1 })
   })
 
-  it('refuses while too few peers are left, and changes nothing, unless it is forced', async () => {
+  it('is rejected without side effects if too few peers would remain, unless forced', async () => {
     world = await World.start(3)
     await world.first.cluster.pin(pinOf(a, factors(3)))
     await settle()
@@ -183,7 +183,7 @@ describe('removing a peer without losing a copy', () => {
     })
   })
 
-  it('removes a peer that is down at once, and has its pins copied from those that are left', async () => {
+  it('removes a peer that is down immediately, and replicates its pins from the remaining peers', async () => {
     world = await World.start(4)
     await world.first.cluster.pin(pinOf(a, { ...factors(2), userAllocations: [PEERS[0], PEERS[3]] }))
     await settle()
@@ -194,7 +194,7 @@ describe('removing a peer without losing a copy', () => {
     expect(allocations).not.toContain(PEERS[3])
   })
 
-  it('also removes one that is down when too few are left for its pins: it has no copy to keep', async () => {
+  it('removes a peer that is down even if too few remain for its pins, since it serves no replica', async () => {
     world = await World.start(3)
     await world.first.cluster.pin(pinOf(a, factors(3)))
     await settle()
@@ -203,7 +203,7 @@ describe('removing a peer without losing a copy', () => {
     expect(world.members).not.toContain(PEERS[2])
   })
 
-  it('succeeds when there is no such member, and says so', async () => {
+  it('succeeds for a non-member, and reports that it was none', async () => {
     world = await World.start(2)
     expect(await steps(PEERS[3])).toMatchObject([{ isRemoved: true, wasMember: false }])
     expect(world.members).toEqual([PEERS[0], PEERS[1]])
@@ -211,7 +211,7 @@ describe('removing a peer without losing a copy', () => {
 })
 
 describe('recover', () => {
-  it('finds other peers for copies that left with a peer, and keeps the options of the pin', async () => {
+  it('reallocates the replicas of a removed peer, and keeps the pin options', async () => {
     world = await World.start(4, { disableRepinning: true })
     const options = { ...factors(2), name: 'name', metadata: { a: 'b' }, userAllocations: [PEERS[0], PEERS[3]] }
     for (const cid of [a, cidOf('b')]) await world.first.cluster.pin(pinOf(cid, options))
@@ -224,7 +224,7 @@ describe('recover', () => {
     await world.run(Array.fromAsync(world.first.cluster.recoverAll()))
     expect(world.first.state.pins.get(cidOf('b'))?.allocations).not.toContain(PEERS[3])
   })
-  it('also finds others for the copies of a member that has failed, however its own settings are', async () => {
+  it('also reallocates the replicas of a failed member, regardless of the local settings', async () => {
     world = await World.start(4, { disableRepinning: true })
     const options = { ...factors(2), name: 'name', userAllocations: [PEERS[0], PEERS[3]] }
     await world.first.cluster.pin(pinOf(a, options))

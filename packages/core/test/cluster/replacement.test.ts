@@ -10,8 +10,8 @@ let world: World
 
 afterEach(() => world.stop())
 
-/** Every peer looks through the pinset once more. */
-const nextLook = () => world.clock.advance(300_000)
+/** Advances the clock until every peer has scanned the pinset again. */
+const nextScan = () => world.clock.advance(300_000)
 const pinset = () => [...world.peer(1).state.pins.keys()].sort()
 const hold = (cid: string) => {
   for (const { ipfs } of world.peers.values()) ipfs.stuck.add(cid)
@@ -21,7 +21,7 @@ const release = async (cid: string, peers = [...world.peers.values()]) => {
   await settle()
 }
 
-it('keeps the old pin until enough peers hold the new one, also when the peer that was asked is gone', async () => {
+it('keeps the old pin until enough peers hold the new one, even if the peer that got the request is gone', async () => {
   world = await World.start(3, { ...factors(2) })
   const { cluster } = world.first
   const old = await cluster.pin(pinOf(a))
@@ -32,16 +32,16 @@ it('keeps the old pin until enough peers hold the new one, also when the peer th
   const [one, two] = pin.allocations.map((id) => world.peers.get(id))
   if (one === undefined || two === undefined) throw new RangeError('two peers')
   await release(b, [one])
-  await nextLook()
+  await nextScan()
   expect(pinset()).toEqual([a, b].sort())
   await release(b, [two])
   world.lagging.set(world.first.id, [])
   await world.first.cluster.stop()
-  await nextLook()
+  await nextScan()
   expect(pinset()).toEqual([b])
 })
 
-it('makes the new pin no less than was asked, than the old one, and than one that was there', async () => {
+it('gives the new pin the highest replication of the request, the old pin and any existing pin', async () => {
   world = await World.start(4, { ...factors(2) })
   const { cluster, state } = world.first
   const soon = BigInt(world.clock.now() + 60_000) * 1_000_000n
@@ -56,7 +56,7 @@ it('makes the new pin no less than was asked, than the old one, and than one tha
   expect(state.pins.get(a)?.allocations).toHaveLength(3)
 })
 
-it('lets all versions go that came before one that is held', async () => {
+it('unpins all versions older than one that is replicated', async () => {
   world = await World.start(2)
   const { cluster } = world.first
   await cluster.pin(pinOf(a))
@@ -64,14 +64,14 @@ it('lets all versions go that came before one that is held', async () => {
   await cluster.replace(a, pinOf(b))
   hold(c)
   await cluster.replace(b, pinOf(c))
-  await nextLook()
+  await nextScan()
   expect(pinset()).toEqual([a, b, c].sort())
   await release(c)
-  await nextLook()
+  await nextScan()
   expect(pinset()).toEqual([c])
 })
 
-it('keeps the old pin for good when it is pinned anew, or when the new one is given up', async () => {
+it('keeps the old pin permanently if it is pinned again or its replacement is unpinned', async () => {
   world = await World.start(2)
   const { cluster, state } = world.first
   for (const cid of [a, b]) await cluster.pin(pinOf(cid, { metadata: { k: 'v' } }))
@@ -79,15 +79,15 @@ it('keeps the old pin for good when it is pinned anew, or when the new one is gi
   for (const cid of [a, b]) await cluster.replace(cid, pinOf(c))
   await cluster.pin(pinOf(a))
   await cluster.unpin(c)
-  await nextLook()
+  await nextScan()
   await cluster.pin(pinOf(c))
   await release(c)
-  await nextLook()
+  await nextScan()
   expect(pinset()).toEqual([a, b, c].sort())
   expect(state.pins.get(b)?.metadata).toEqual({ k: 'v' })
 })
 
-it('lets no pin go that was made with the metadata of one that is replaced', async () => {
+it('does not unpin a pin that was created with metadata copied from a replaced pin', async () => {
   world = await World.start(2)
   const { cluster, state } = world.first
   await cluster.pin(pinOf(a))
@@ -96,11 +96,11 @@ it('lets no pin go that was made with the metadata of one that is replaced', asy
   await cluster.pin(pinOf(c, { pinUpdate: a }))
   expect(successorOf(state.pins.get(c) ?? pinOf(c))).toBeUndefined()
   await release(b)
-  await nextLook()
+  await nextScan()
   expect(pinset()).toEqual([b, c].sort())
 })
 
-it('replaces a pin by itself, and none that is not there or stands for shards', async () => {
+it('allows replacing a pin with itself, and rejects a missing or sharded pin', async () => {
   world = await World.start(1)
   const { cluster, state } = world.first
   await cluster.pin(pinOf(a))

@@ -24,7 +24,7 @@ const restore = async ({ cluster }: Peer, backup: string, options: RestoreOption
 
 const pinsOf = async ({ state }: Peer): Promise<readonly Pin[]> => (await Array.fromAsync(state.list())).flat()
 
-it('a backup has all pins with their options, and says of which log entry it is', async () => {
+it('a backup contains all pins with their options, and its log index', async () => {
   world = await World.start(2)
   const { cluster, state } = world.first
   const options = { name: 'ü "x"', metadata: { __proto__x: 'y' }, replicationFactorMin: 1, replicationFactorMax: 2 }
@@ -45,7 +45,7 @@ it('a backup has all pins with their options, and says of which log entry it is'
 })
 
 describe('restoring', () => {
-  it('adds and changes back, and leaves or removes what is not in the backup', async () => {
+  it('adds and reverts pins, and keeps or removes those that are not in the backup', async () => {
     world = await World.start(1)
     const { cluster } = world.first
     for (const cid of [a, b, c]) await cluster.pin(pinOf(cid, { name: 'old' }))
@@ -88,7 +88,7 @@ describe('restoring', () => {
     expect((await pinsOf(world.first)).map(({ cid }) => cid).sort()).toEqual(cids.slice(0, 100).sort())
   })
 
-  it('gives pins of another cluster to the peers of this one', async () => {
+  it('allocates pins from another cluster to the peers of this one', async () => {
     world = await World.start(3)
     const factors = { replicationFactorMin: 2, replicationFactorMax: 2 }
     await world.first.cluster.pin(pinOf(a, factors))
@@ -103,7 +103,7 @@ describe('restoring', () => {
     expect(timestamp).toBe(pin.timestamp)
   })
 
-  it('tells what cannot be done, goes on, and passes over what has expired', async () => {
+  it('reports failed pins and continues, and skips expired pins', async () => {
     world = await World.start(1)
     const { cluster } = world.first
     await cluster.pin(pinOf(a, { mode: 'direct' }))
@@ -121,7 +121,7 @@ describe('restoring', () => {
     await expect(cluster.pinGet(c)).rejects.toMatchObject({ code: 'PIN_NOT_FOUND' })
   })
 
-  it('brings sharded content back, with what its root needs and nothing of an upload that had not ended', async () => {
+  it('restores sharded content with the parts its root needs, but no parts of an unfinished upload', async () => {
     world = await World.start(1)
     const { state, cluster } = world.first
     const part = { ...pinOf(b), type: PinType.shard, maxDepth: 1 }
@@ -138,7 +138,7 @@ describe('restoring', () => {
     expect(await restore(world.first, backup)).toEqual([])
   })
 
-  it('changes nothing if the backup is cut off, not in order, or given to a follower', async () => {
+  it('changes nothing if the backup is truncated, unsorted, or sent to a peer in follower mode', async () => {
     world = await World.start(1, { followerMode: true })
     await expect(restore(world.first, '')).rejects.toMatchObject({ code: 'FOLLOWER_MODE' })
     await world.stop()

@@ -3,7 +3,7 @@ import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { PinsetComparison } from '../../src/cluster/pinset-comparison.ts'
 
-/** What a peer concludes after a crash, with only its latest digest and a last log entry of term 9. */
+/** Returns the divergence that a peer detects after a crash, with only its latest digest and a last log term of 9. */
 async function divergenceWith(ledTerms: Readonly<Record<string, number | undefined>>) {
   let found: PinsetDivergence | undefined
   const voters = () => ['self', ...Object.keys(ledTerms)]
@@ -37,14 +37,14 @@ it('a peer has diverged if a majority has a leader in a term before its last log
 })
 
 it.each([
-  ['only a minority has', { a: 5, b: 9 }],
+  ['only a minority has such a leader', { a: 5, b: 9 }],
   ['the others have no leader', { a: undefined, b: undefined }],
   ['the others are in a later term', { a: 10, b: 10 }],
-])('it has not if %s', async (_, ledTerms) => {
+])('a peer has not diverged if %s', async (_, ledTerms) => {
   expect(await divergenceWith(ledTerms)).toBeUndefined()
 })
 
-/** The pinset of `a` differs. The peers in `agreeing` have the same as this one, and the others do not answer. */
+/** Peer `a` has a different pinset. The peers in `agreeing` match this one, and the rest are unreachable. */
 async function afterFindingDifference(voters: readonly string[], agreeing: readonly string[] = []) {
   const clock = new VirtualClock()
   const comparison = new PinsetComparison({

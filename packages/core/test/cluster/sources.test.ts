@@ -31,15 +31,15 @@ const refuse = async (): Promise<never> => {
   throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'unknown' })
 }
 
-it('a member says what it holds', async () => {
+it('a member reports what it holds', async () => {
   expect(await asking({ blockGet: refuse, status: refuse })()).toEqual(['pin', 'root', 'none'])
 })
 
-it('a peer of an earlier release is asked for the root blocks', async () => {
+it('falls back to requesting root blocks from an earlier release', async () => {
   expect(await asking({ holdings: refuse })()).toEqual(['pin', 'root', 'none'])
 })
 
-it('a Go peer is asked for statuses, and not again for what it has refused', async () => {
+it('falls back to statuses for a Go peer, and does not repeat rejected calls', async () => {
   const ask = asking({ holdings: refuse, blockGet: refuse })
   expect(await ask()).toEqual(['pin', 'none', 'none'])
   refusals = 0
@@ -47,7 +47,7 @@ it('a Go peer is asked for statuses, and not again for what it has refused', asy
   expect(refusals).toBe(0)
 })
 
-it('a member that is down gives no answer, so that it is asked again', async () => {
+it('a member that is down yields no result, so that it is queried again', async () => {
   world.crash(1)
   await expect(asking({})()).rejects.toMatchObject({ code: 'PEER_UNREACHABLE' })
 })

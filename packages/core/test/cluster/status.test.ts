@@ -24,7 +24,7 @@ describe('status of one CID', () => {
     expect(info.created).toBeDefined()
   })
 
-  it('asks the allocated peers and says remote for the others', async () => {
+  it('queries the allocated peers and reports remote for the rest', async () => {
     world = await World.start(3)
     await world.first.cluster.pin(
       pinOf(a, { name: 'A', replicationFactorMin: 1, replicationFactorMax: 1, userAllocations: [PEERS[1]] }),
@@ -41,7 +41,7 @@ describe('status of one CID', () => {
     expect(info.peerMap.get(PEERS[1])?.peername).toBe('peer1')
   })
 
-  it('is cluster_error for a peer that cannot be asked, with what its last ping said', async () => {
+  it('is cluster_error for an unreachable peer, with the details from its last ping', async () => {
     world = await World.start(2)
     await world.first.cluster.pin(pinOf(a))
     await settle()
@@ -55,7 +55,7 @@ describe('status of one CID', () => {
     })
   })
 
-  it('gives up on a peer that hangs after 15 s', async () => {
+  it('times out on a hanging peer after 15 s', async () => {
     world = await World.start(2)
     await world.first.cluster.pin(pinOf(a))
     await settle()
@@ -68,7 +68,7 @@ describe('status of one CID', () => {
     expect(info.peerMap.get(PEERS[1])?.error).toBe('no answer within 15s')
   })
 
-  it('of a meta pin is sharded', async () => {
+  it('is sharded for a meta pin', async () => {
     world = await World.start(2)
     await world.first.cluster.pin({ ...pinOf(a), type: PinType.meta, reference: b })
     expect(statuses(await world.first.cluster.status(a))).toEqual({
@@ -77,7 +77,7 @@ describe('status of one CID', () => {
     })
   })
 
-  it('is that of this peer on request, and in follower mode', async () => {
+  it('covers only this peer with the local option, and in follower mode', async () => {
     world = await World.start(2)
     await world.first.cluster.pin(pinOf(a))
     await settle()
@@ -88,7 +88,7 @@ describe('status of one CID', () => {
   })
 })
 
-describe('statuses of all', () => {
+describe('statuses of all pins', () => {
   it('are one object per CID with every peer', async () => {
     world = await World.start(3)
     await world.first.cluster.pin(pinOf(a, { name: 'A' }))
@@ -111,7 +111,7 @@ describe('statuses of all', () => {
     expect(all).toHaveLength(2)
   })
 
-  it('have cluster_error for a peer that is down, where it is allocated', async () => {
+  it('have cluster_error for the pins allocated to a peer that is down', async () => {
     world = await World.start(3)
     await world.first.cluster.pin(pinOf(a))
     await world.first.cluster.pin(
@@ -126,7 +126,7 @@ describe('statuses of all', () => {
     expect(byCid.get(b)?.peer1).toBe(TrackerStatus.remote)
   })
 
-  it('do not wait for ever for a peer that hangs', async () => {
+  it('time out on a hanging peer', async () => {
     world = await World.start(2)
     await world.first.cluster.pin(pinOf(a))
     await settle()
@@ -151,7 +151,7 @@ describe('statuses of all', () => {
 })
 
 describe('recover', () => {
-  it('queues again what failed, on every peer, and names only that', async () => {
+  it('requeues failed pins on every peer, and reports only those', async () => {
     world = await World.start(2)
     const { ipfs } = world.peer(1)
     ipfs.failingPins.set(a, new ClusterError('IPFS_FAILED', { why: 'no' }))
@@ -165,7 +165,7 @@ describe('recover', () => {
     expect(ipfs.pinned.has(a)).toBe(true)
   })
 
-  it('of one CID reaches the peers that it is allocated to', async () => {
+  it('reaches the allocated peers of a single CID', async () => {
     world = await World.start(2)
     world.peer(1).ipfs.failingPins.set(a, new ClusterError('IPFS_FAILED', { why: 'no' }))
     await world.first.cluster.pin(pinOf(a))
@@ -176,7 +176,7 @@ describe('recover', () => {
     expect(world.peer(1).ipfs.pinned.has(a)).toBe(true)
   })
 
-  it('of what is not in the pinset any more does its failed unpins again', async () => {
+  it('retries the failed unpins of a CID that is no longer in the pinset', async () => {
     world = await World.start(2)
     const { ipfs } = world.peer(1)
     await world.first.cluster.pin(pinOf(a))
@@ -192,7 +192,7 @@ describe('recover', () => {
     expect(ipfs.pinned.has(a)).toBe(false)
   })
 
-  it('of an unknown CID is an error on this peer alone', async () => {
+  it('fails for an unknown CID only with the local option', async () => {
     world = await World.start(2)
     await expect(world.first.cluster.recover(a, { local: true })).rejects.toMatchObject({ code: 'PIN_NOT_FOUND' })
     expect(statuses(await world.first.cluster.recover(a))).toEqual({
@@ -229,7 +229,7 @@ describe('merging streams', () => {
     idleMs: 30_000,
   })
 
-  it('keeps peers in step: a peer that is far ahead waits for the others', async () => {
+  it('applies backpressure to a peer that is far ahead', async () => {
     world = await World.start(1)
     let fast = 0
     let slow = 0
@@ -255,7 +255,7 @@ describe('merging streams', () => {
     expect(mostAhead).toBeLessThan(5_000)
   })
 
-  it('does not stop when peers list in different orders', async () => {
+  it('does not deadlock when peers list in different orders', async () => {
     world = await World.start(1)
     const merged = mergeStatuses(
       ['up', 'down'],
@@ -266,7 +266,7 @@ describe('merging streams', () => {
     )
     const seen = new Set<string>()
     for await (const infos of merged) {
-      // Thousands are complete at once here, and each list is handled in one go.
+      // Thousands of CIDs complete at once here. Each batch is processed synchronously, so it must stay small.
       expect(infos.length).toBeLessThanOrEqual(256)
       for (const { cid, peerMap } of infos) {
         seen.add(cid)
@@ -276,7 +276,7 @@ describe('merging streams', () => {
     expect(seen.size).toBe(cids.length)
   })
 
-  it('ends the streams when its reader leaves', async () => {
+  it('closes the streams when the consumer stops reading', async () => {
     world = await World.start(1)
     let ended = 0
     const merged = mergeStatuses(

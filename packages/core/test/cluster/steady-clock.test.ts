@@ -35,7 +35,7 @@ function machine(given?: TrustedTimeStore) {
   return { real, wall, start, log: () => logger.lines.map(({ text }) => text).join('\n') }
 }
 
-it('a jump ahead is still doubted after restarts, and is forgotten when the clock is corrected', async () => {
+it('a forward jump stays untrusted across restarts, and is forgotten when the clock is corrected', async () => {
   const { real, wall, start } = machine()
   let steady = await start()
   wall.aheadMs = 400 * DAY
@@ -50,12 +50,12 @@ it('a jump ahead is still doubted after restarts, and is forgotten when the cloc
   expect(steady.now()).toBe(real.now())
 })
 
-it('a peer that was off for days says what it waits for, and catches up after an hour in all', async () => {
+it('a peer that was down for days logs the wait, and catches up after an hour of total uptime', async () => {
   const { real, start, log } = machine()
   await (await start()).stop()
   await real.advance(3 * DAY)
   const first = await start()
-  expect(log()).toContain('expired since 2026-01-01T00:00:00.000Z stay until it has run for 60 more minutes')
+  expect(log()).toContain('expired since 2026-01-01T00:00:00.000Z are kept until it has run for 60 more minutes')
   await real.advance(40 * MINUTE)
   await first.stop()
   const second = await start()
@@ -65,7 +65,7 @@ it('a peer that was off for days says what it waits for, and catches up after an
   expect(second.now()).toBe(real.now())
 })
 
-it('a further jump gets an hour of its own', async () => {
+it('a further jump starts its own one-hour wait', async () => {
   const { real, wall, start } = machine()
   const steady = await start()
   wall.aheadMs = DAY
@@ -75,7 +75,7 @@ it('a further jump gets an hour of its own', async () => {
   expect(steady.now() - real.now()).toBe(DAY)
 })
 
-it('the time is kept in a file, whose damage costs only the guard; a short restart is believed', async () => {
+it('persists the time in a file, tolerates a corrupt file, and trusts a short downtime', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'clock-'))
   onTestFinished(() => rm(folder, { recursive: true }))
   const { real, wall, start, log } = machine(trustedTimeFile(folder))

@@ -7,16 +7,16 @@ import { SwarmLinks } from '../../src/cluster/swarms.ts'
 const INTERVAL_MS = 30_000
 const address = '/ip4/10.0.0.2/tcp/4001'
 
-/** Where the peers are. */
+/** The addresses of the cluster peers. */
 let known: readonly MultiaddrText[]
 let connected: string[]
-/** Those of them that IPFS asks for content. Undefined if it asks everybody. */
+/** The connected nodes that IPFS requests content from. Undefined means all of them. */
 let asked: string[] | undefined
 let dialled: (readonly MultiaddrText[])[]
 let isReachable: boolean
-let news: number
+let notifications: number
 let clock: VirtualClock
-let hear: (metric: Metric) => void
+let receive: (metric: Metric) => void
 
 const pingOf = (peer: string, addresses: readonly MultiaddrText[]): Metric => ({
   name: 'ping',
@@ -49,7 +49,7 @@ const start = async (intervalMs: number): Promise<SwarmLinks> => {
     monitor: {
       latest: () => [...pings.values()],
       onMetric(listener) {
-        hear = (metric) => {
+        receive = (metric) => {
           pings.set(metric.peer, metric)
           listener(metric)
         }
@@ -60,7 +60,7 @@ const start = async (intervalMs: number): Promise<SwarmLinks> => {
     addresses: { addressesOf: () => known },
     intervalMs,
     onConnected: () => {
-      news++
+      notifications++
     },
     clock,
     logger: new MemoryLogger(),
@@ -75,36 +75,36 @@ beforeEach(() => {
   known = []
   dialled = []
   isReachable = true
-  news = 0
+  notifications = 0
   clock = new VirtualClock()
-  hear = () => {}
+  receive = () => {}
 })
 
-it('connects with the IPFS of a member as soon as it is known, and again when it has moved', async () => {
+it('connects to the IPFS node of a member as soon as it is known, and again when its address changes', async () => {
   await start(INTERVAL_MS)
-  hear(pingOf('other', [address]))
+  receive(pingOf('other', [address]))
   await settle()
   expect(dialled).toEqual([[`${address}/p2p/ipfs of other`]])
-  hear(pingOf('other', [address]))
+  receive(pingOf('other', [address]))
   await settle()
   expect(dialled).toHaveLength(1)
   connected = []
-  hear(pingOf('other', ['/ip4/10.0.0.3/tcp/4001']))
+  receive(pingOf('other', ['/ip4/10.0.0.3/tcp/4001']))
   await settle()
   expect(dialled).toHaveLength(2)
 })
 
-it('also looks for it where its peer is, if it does not know that address itself', async () => {
+it('also dials the host of the cluster peer, if the IPFS node does not announce that address', async () => {
   known = ['/ip4/192.0.2.2/tcp/9096/p2p/other']
   await start(INTERVAL_MS)
-  hear(pingOf('other', ['/ip4/127.0.0.1/tcp/4001/p2p/X', '/ip4/172.17.0.2/tcp/4001/p2p/X']))
+  receive(pingOf('other', ['/ip4/127.0.0.1/tcp/4001/p2p/X', '/ip4/172.17.0.2/tcp/4001/p2p/X']))
   await settle()
   expect(dialled).toEqual([['/ip4/172.17.0.2/tcp/4001/p2p/X', '/ip4/192.0.2.2/tcp/4001/p2p/X']])
 })
 
-it('connects anew when the own IPFS has forgotten the others: at once when told, else at the next look', async () => {
+it('reconnects after IPFS loses its connections: immediately if notified, otherwise at the next check', async () => {
   const links = await start(INTERVAL_MS)
-  hear(pingOf('other', [address]))
+  receive(pingOf('other', [address]))
   await settle()
   connected = []
   links.connectNow()
@@ -115,31 +115,31 @@ it('connects anew when the own IPFS has forgotten the others: at once when told,
   expect(dialled).toHaveLength(3)
 })
 
-it('tells IPFS to ask a member for content with which it was connected by chance', async () => {
+it('makes IPFS request content from a member that it already happened to be connected to', async () => {
   connected = ['ipfs of other']
   asked = []
   await start(INTERVAL_MS)
-  hear(pingOf('other', [address]))
+  receive(pingOf('other', [address]))
   await settle()
   expect(asked).toEqual(['ipfs of other'])
   await clock.advance(INTERVAL_MS)
   expect(dialled).toHaveLength(1)
-  expect(news).toBe(1)
+  expect(notifications).toBe(1)
 })
 
-it('does not say that it has connected a node that it cannot reach', async () => {
+it('does not report a connection to an unreachable node', async () => {
   isReachable = false
   await start(INTERVAL_MS)
-  hear(pingOf('other', [address]))
+  receive(pingOf('other', [address]))
   await settle()
   expect(dialled).toHaveLength(1)
-  expect(news).toBe(0)
+  expect(notifications).toBe(0)
 })
 
-it('leaves the nodes alone when it is switched off', async () => {
+it('connects nothing when disabled', async () => {
   const links = await start(0)
   links.connectNow()
-  hear(pingOf('other', [address]))
+  receive(pingOf('other', [address]))
   await clock.advance(INTERVAL_MS)
   expect(dialled).toEqual([])
 })

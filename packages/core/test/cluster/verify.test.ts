@@ -24,7 +24,7 @@ const verified = async (options = {}): Promise<PinsetCheck[]> => {
 const statusOn = async (index: number) => (await world.peer(index).tracker.status(a)).status
 
 describe('comparing the pinset with what IPFS holds', () => {
-  it('has each peer say how much it looked at, and that nothing is wrong', async () => {
+  it('reports how much each peer checked, and no faults', async () => {
     await pinned(2)
     const well = { pins: 2, pending: 0, blocks: 2, bytes: 20, faults: [], more: 0, error: '' }
     expect(await verified()).toEqual([
@@ -35,7 +35,7 @@ describe('comparing the pinset with what IPFS holds', () => {
     expect(await verified({ cid: a })).toMatchObject([{ pins: 1 }, { pins: 1 }])
   })
 
-  it('finds what a user has unpinned, and pins it again', async () => {
+  it('detects a pin that a user removed from IPFS, and pins it again', async () => {
     await pinned(2)
     world.peer(1).ipfs.pinned.delete(a)
     const [, second] = await verified()
@@ -44,7 +44,7 @@ describe('comparing the pinset with what IPFS holds', () => {
     expect(await statusOn(1)).toBe(TrackerStatus.pinned)
   })
 
-  it('fetches what a disk has lost from another peer', async () => {
+  it('fetches lost blocks from another peer', async () => {
     await pinned(2)
     world.peer(1).ipfs.lost.add(a)
     const [first, second] = await verified()
@@ -55,7 +55,7 @@ describe('comparing the pinset with what IPFS holds', () => {
     expect((await verified())[1]?.faults).toEqual([])
   })
 
-  it('calls nothing pinned that no disk has any more, until a peer that has it is back', async () => {
+  it('does not report a pin as pinned while no peer has its blocks, until a holder returns', async () => {
     await pinned(3)
     world.crash(2)
     for (const index of [0, 1]) world.peer(index).ipfs.lost.add(a)
@@ -87,7 +87,7 @@ describe('comparing the pinset with what IPFS holds', () => {
     expect(await statusOn(1)).toBe(TrackerStatus.pinned)
   })
 
-  it('sends what was not checked to other peers, and reads results that lack the field', async () => {
+  it('sends unchecked pins to other peers, and accepts results without that field', async () => {
     await pinned(1)
     const [check] = await verified()
     const notChecked = { count: 3, examples: [{ cid: a, name: '', why: 'unknown codec' }] }
@@ -99,7 +99,7 @@ describe('comparing the pinset with what IPFS holds', () => {
   it.each([
     ['verify', () => verified({ cid: a })],
     ['the auditor', () => world.clock.advance(600_000)],
-  ])('by %s repairs a corrupt block that keeps IPFS from pinning', async (_, look) => {
+  ])('%s repairs a corrupt block that prevents pinning', async (_, run) => {
     world = await World.start(1)
     const { ipfs, cluster } = world.first
     ipfs.failingPins.set(a, new Error('pin: proto: invalid field number'))
@@ -111,12 +111,12 @@ describe('comparing the pinset with what IPFS holds', () => {
     await cluster.pin(pinOf(a))
     await settle()
     expect(await statusOn(0)).toBe(TrackerStatus.pinError)
-    await look()
+    await run()
     await settle()
     expect(await statusOn(0)).toBe(TrackerStatus.pinned)
   })
 
-  it('by the auditor records damage of a pin that is queued again', async () => {
+  it('the auditor records corruption in a pin that is queued again', async () => {
     world = await World.start(1)
     const { ipfs, cluster, tracker } = world.first
     await cluster.pin(pinOf(a))
@@ -130,7 +130,7 @@ describe('comparing the pinset with what IPFS holds', () => {
     expect(await statusOn(0)).toBe(TrackerStatus.pinError)
   })
 
-  it('tells why a peer did not look', async () => {
+  it('reports why a peer could not verify', async () => {
     await pinned(3)
     world.crash(1)
     world.peer(2).ipfs.away = true
@@ -140,12 +140,12 @@ describe('comparing the pinset with what IPFS holds', () => {
     expect(third?.error).toContain('connection refused')
   })
 
-  it('looks for nothing that is not in the pinset', async () => {
+  it('rejects a CID that is not in the pinset', async () => {
     await pinned(1)
     await expect(verified({ cid: cidOf('c') })).rejects.toMatchObject({ code: 'PIN_NOT_FOUND' })
   })
 
-  it('of sharded content looks at the parts', async () => {
+  it('checks the parts of sharded content', async () => {
     await pinned(1)
     const { state, ipfs } = world.first
     const root = cidOf('root')
@@ -155,12 +155,12 @@ describe('comparing the pinset with what IPFS holds', () => {
   })
 })
 
-describe('looking at a few pins all the time', () => {
-  it('notices within a week what a disk has lost, and says so', async () => {
+describe('the background auditor', () => {
+  it('detects and logs lost blocks within a week', async () => {
     await pinned(2)
     const { ipfs, logger } = world.peer(1)
     ipfs.lost.add(a)
-    // Of two pins one has its turn a minute.
+    // With two pins, one is audited per minute.
     await world.clock.advance(180_000)
     await settle()
     expect(ipfs.lost.size).toBe(0)

@@ -5,19 +5,19 @@ import { stateHash } from '../../src/index.ts'
 import { cidOf } from '../state/commands.ts'
 import { Group, type Peer } from './group.ts'
 
-/** More: `SEEDS=500 npx pnpm exec vitest run --project sim packages/core/test/consensus/chaos`. */
+/** To run more seeds: `SEEDS=500 npx pnpm exec vitest run --project sim packages/core/test/consensus/chaos`. */
 const SEEDS = Number(process.env.SEEDS ?? 25)
 const STEPS = 60
 const ids = ['a', 'b', 'c', 'd', 'e']
 
-type Fate = 'pending' | 'done' | 'not done' | 'unknown'
+type Outcome = 'pending' | 'done' | 'not done' | 'unknown'
 
-/** Writes from all sides while peers are cut off, restarted and deposed. */
+/** Writes through all peers while they are partitioned, restarted and deposed. */
 class Chaos {
   readonly random: SeededRandom
   readonly group: Group
-  /** What callers were told about the one write of each CID. */
-  readonly fates = new Map<CidText, Fate>()
+  /** The outcome reported to the caller for the single write of each CID. */
+  readonly outcomes = new Map<CidText, Outcome>()
   readonly #writes: Promise<void>[] = []
   #next = 0
 
@@ -29,14 +29,14 @@ class Chaos {
   async step(): Promise<void> {
     const { random, group } = this
     const dice = random.next()
-    if (dice < 0.6) for (let n = random.int(1, 5); n > 0; n--) this.#write(this.#anyone())
+    if (dice < 0.6) for (let n = random.int(1, 5); n > 0; n--) this.#write(this.#randomPeer())
     else if (dice < 0.76) group.isolate(random.pick(ids))
     else if (dice < 0.84) await this.#cutWhileWriting()
     else if (dice < 0.88) group.heal()
     else if (dice < 0.94) await this.#restart(random.pick(ids))
     else
       void group
-        .at(this.#anyone().id)
+        .at(this.#randomPeer().id)
         .raft.transferLeadership()
         .catch(() => undefined)
     await group.advance(random.int(0, 400))
@@ -46,9 +46,9 @@ class Chaos {
     this.group.heal()
     await this.group.outcome(Promise.all(this.#writes))
     await this.group.untilLeader()
-    // Leadership may move once more; then it stays.
+    // Leadership may change once more before it is stable.
     await this.group.advance(5_000)
-    await this.group.outcome(this.#anyone().consensus.logPin(pinOf(cidOf(1_000_000))))
+    await this.group.outcome(this.#randomPeer().consensus.logPin(pinOf(cidOf(1_000_000))))
     const peers = [...this.group.peers.values()]
     await this.group.until(() => {
       const last = Math.max(...peers.map(({ raft }) => raft.status().lastIndex))
@@ -56,27 +56,27 @@ class Chaos {
     })
   }
 
-  /** The leader is cut off between the steps of a write: in its log, at the others, committed, or answered. */
+  /** Partitions the leader at some stage of a write: appended, replicated, committed or acknowledged. */
   async #cutWhileWriting(): Promise<void> {
     const leader = [...this.group.peers.values()].find(({ raft }) => raft.isLeader)
     if (leader === undefined) return
-    for (let n = 0; n < 4; n++) this.#write(this.#anyone())
+    for (let n = 0; n < 4; n++) this.#write(this.#randomPeer())
     for (let turns = this.random.int(0, 60); turns > 0; turns--) await undefined
     this.group.isolate(leader.id)
     await this.group.advance(this.random.int(0, 1_500))
   }
 
-  #anyone(): Peer {
+  #randomPeer(): Peer {
     return this.group.at(this.random.pick(ids))
   }
 
   #write(by: Peer): void {
     const cid = cidOf(this.#next++)
-    this.fates.set(cid, 'pending')
-    const told = (fate: Fate) => void this.fates.set(cid, fate)
+    this.outcomes.set(cid, 'pending')
+    const reported = (fate: Outcome) => void this.outcomes.set(cid, fate)
     const failed = (err: unknown) =>
-      told(isClusterError(err) && err.code !== 'UNKNOWN_OUTCOME' ? 'not done' : 'unknown')
-    this.#writes.push(by.consensus.logPin(pinOf(cid)).then(() => told('done'), failed))
+      reported(isClusterError(err) && err.code !== 'UNKNOWN_OUTCOME' ? 'not done' : 'unknown')
+    this.#writes.push(by.consensus.logPin(pinOf(cid)).then(() => reported('done'), failed))
   }
 
   async #restart(id: string): Promise<void> {
@@ -86,9 +86,9 @@ class Chaos {
   }
 }
 
-describe('writes through a cluster in trouble', () => {
+describe('writes under random faults', () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
-    test(`seed ${seed}: what was said to be done is there, what was said not to be done is not, on all peers`, async () => {
+    test(`seed ${seed}: all peers have every acknowledged write, and no write that was reported as not applied`, async () => {
       const group = await Group.start(ids, { seed, waitForLeaderMs: 700 })
       const chaos = new Chaos(seed, group)
       for (let step = 0; step < STEPS; step++) await chaos.step()
@@ -96,7 +96,7 @@ describe('writes through a cluster in trouble', () => {
       const hashes = await Promise.all([...group.peers.values()].map(({ state }) => stateHash(state)))
       expect(new Set(hashes).size).toBe(1)
       const { state } = group.at('a')
-      for (const [cid, fate] of chaos.fates) {
+      for (const [cid, fate] of chaos.outcomes) {
         const isThere = (await state.get(cid)) !== undefined
         if (fate === 'done') expect(isThere, cid).toBe(true)
         if (fate === 'not done') expect(isThere, cid).toBe(false)

@@ -6,7 +6,7 @@ const append = (from: string, commit: number): Request => ({
   ...{ type: 'append', id: 1, from, to: 'a', term: 2, prevIndex: commit, prevTerm: 2, entries: [], commit },
 })
 
-it('raft does not get what is refused, and nothing is learnt from it', async () => {
+it('a rejected request does not reach raft and is not tracked', async () => {
   let receive: Parameters<RaftTransport['onRequest']>[0] = async () => undefined
   const nothing = () => {}
   const transport: RaftTransport = {

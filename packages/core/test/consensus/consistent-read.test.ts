@@ -15,7 +15,7 @@ const codeOf = async (group: Group, read: Promise<void>): Promise<string | undef
   )
 
 describe('a consistent read', () => {
-  test('sees on every peer what any peer has acknowledged before', async () => {
+  test('sees, on every peer, all writes that any peer has acknowledged', async () => {
     const group = await Group.start(ids)
     await group.untilLeader()
     for (let n = 0; n < 30; n++) {
@@ -26,7 +26,7 @@ describe('a consistent read', () => {
     }
   })
 
-  test('of the leader needs a majority: one that is cut off does not answer from what it has', async () => {
+  test('needs a quorum: a partitioned leader does not serve stale state', async () => {
     const group = await Group.start(ids, { waitForLeaderMs: 2_000 })
     const old = await group.untilLeader()
     group.isolate(old.id)
@@ -38,7 +38,7 @@ describe('a consistent read', () => {
     expect(await old.state.get(cidOf(1))).toBeUndefined()
   })
 
-  test('goes on with the next leader', async () => {
+  test('continues with the next leader', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     const [reader] = others(group, leader)
@@ -50,7 +50,7 @@ describe('a consistent read', () => {
     expect(asked).toBeGreaterThan(0)
   })
 
-  test('is refused by name where a Go peer leads', async () => {
+  test('fails with NO_CONSISTENT_READ under a Go leader', async () => {
     const group = await Group.start(ids)
     await group.untilLeader()
     const follower = await group.untilFollower()
@@ -60,7 +60,7 @@ describe('a consistent read', () => {
     expect(await codeOf(group, follower.consensus.readBarrier())).toBe('NO_CONSISTENT_READ')
   })
 
-  test('ends when nobody waits for it any more', async () => {
+  test('stops when its signal aborts', async () => {
     const group = await Group.start(ids)
     const follower = await group.untilFollower()
     for (const peer of others(group, follower)) group.isolate(peer.id)
@@ -72,7 +72,7 @@ describe('a consistent read', () => {
 })
 
 describe('the age of the state', () => {
-  test('is nothing on the leader, and less than two heartbeats on a follower', async () => {
+  test('is zero on the leader, and less than two heartbeats on a follower', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
@@ -84,7 +84,7 @@ describe('the age of the state', () => {
     expect(ageMs).toBeLessThan(1_000)
   })
 
-  test('grows on a peer that is cut off, whether it leads or follows', async () => {
+  test('grows on a partitioned peer, whether leader or follower', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     await group.outcome(leader.consensus.logPin(pin(1)))
@@ -102,9 +102,9 @@ describe('the age of the state', () => {
     for (const { freshness } of group.peers.values()) expect(freshness.now().ageMs).toBeLessThan(1_000)
   })
 
-  test('is not known before anything was heard of a leader', async () => {
+  test('is unknown before the first contact with a leader', async () => {
     const group = new Group()
-    const lonely = await group.add('d')
-    expect(lonely.freshness.now()).toEqual({ appliedIndex: 0, ageMs: undefined })
+    const isolated = await group.add('d')
+    expect(isolated.freshness.now()).toEqual({ appliedIndex: 0, ageMs: undefined })
   })
 })

@@ -19,10 +19,10 @@ const untilEqual = async (group: Group): Promise<void> => {
   const hashes = await Promise.all(peers.map(({ state }) => stateHash(state)))
   expect(new Set(hashes).size).toBe(1)
 }
-/** They live in real time. */
+/** Short timeouts, because these peers run in real time. */
 const QUICK = { electionTimeoutMs: 300, heartbeatIntervalMs: 50, leaderLeaseMs: 200, tickMs: 25 }
 
-describe('peers with files', () => {
+describe('peers with on-disk storage', () => {
   let everything: string
   let root: string
   beforeAll(async () => {
@@ -31,10 +31,10 @@ describe('peers with files', () => {
   beforeEach(async () => {
     root = await mkdtemp(join(everything, 'test-'))
   })
-  // Not after each test: the peers of a test are stopped behind its hooks.
+  // Not `afterEach`: a test's peers are stopped after its hooks have run.
   afterAll(() => rm(everything, { recursive: true, force: true }))
 
-  test('a peer that lags gets a snapshot, and what was unpinned meanwhile is gone', async () => {
+  test('a lagging peer gets a snapshot, and drops what was unpinned in the meantime', async () => {
     const raft = { ...QUICK, snapshotThreshold: 100, snapshotIntervalMs: 100, trailingEntries: 10 }
     const group = await Group.start(ids, { raft, folderOf: (id) => join(root, id) })
     const leader = await group.untilLeader()
@@ -60,7 +60,7 @@ describe('peers with files', () => {
     await untilEqual(group)
   })
 
-  test('all peers stop and start again with everything', async () => {
+  test('all peers keep their state across a full restart', async () => {
     const group = await Group.start(ids, { raft: QUICK, folderOf: (id) => join(root, id) })
     await write(group, await group.untilLeader(), range(0, 100))
     await untilEqual(group)
@@ -72,7 +72,7 @@ describe('peers with files', () => {
     await untilEqual(group)
   })
 
-  test('a peer whose LevelDB lost its end takes it from the log again', async () => {
+  test('a peer whose LevelDB lost its latest writes replays them from the log', async () => {
     const group = await Group.start(ids, { raft: QUICK, folderOf: (id) => join(root, id) })
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()

@@ -19,15 +19,15 @@ export interface Peer {
 }
 
 export interface GroupOptions {
-  /** Raft settings beyond the defaults. */
+  /** Overrides for the default raft settings. */
   readonly raft?: Omit<ConstructorParameters<typeof RaftNode>[1], 'id'>
   readonly waitForLeaderMs?: number
-  /** Where the files of a peer are; without it everything is in memory. */
+  /** Returns a peer's data directory. Without it, everything is in memory. */
   readonly folderOf?: (id: PeerId) => string
   readonly seed?: number
 }
 
-/** Peers of one process: raft over a memory network, and calls between them that the same cuts stop. In virtual time. */
+/** An in-process cluster in virtual time: raft over a memory network, plus RPC calls subject to the same partitions. */
 export class Group {
   readonly clock: Clock
   readonly network = new MemoryNetwork()
@@ -35,7 +35,7 @@ export class Group {
   readonly peers = new Map<PeerId, Peer>()
   /** Calls to the leader, as `from->to method`. */
   readonly calls: string[] = []
-  /** Called before a call is answered; may throw in its place. */
+  /** Runs before a call is handled. Throwing fails the call. */
   intercept: (from: PeerId, to: PeerId, method: keyof LeaderService) => Promise<void> | void = () => undefined
   readonly #options: GroupOptions
   readonly #disks = new Map<PeerId, { raft: MemoryDisk; state: StateStores }>()
@@ -57,7 +57,7 @@ export class Group {
     return group
   }
 
-  /** Starts a peer. It founds a cluster of `voters`, restarts, or waits to be let in. */
+  /** Starts a peer, which bootstraps a cluster of `voters`, restarts, or waits to be added. */
   async add(id: PeerId, voters: readonly PeerId[] = []): Promise<Peer> {
     const { storage, stores } = this.#filesOf(id)
     const state = await PinState.open({ stores, clock: this.clock, logger: this.logger })
@@ -88,11 +88,11 @@ export class Group {
 
   at(id: PeerId): Peer {
     const peer = this.peers.get(id)
-    if (peer === undefined) throw new Error(`${id} does not run`)
+    if (peer === undefined) throw new Error(`${id} is not running`)
     return peer
   }
 
-  /** A clean stop, which hands leadership over. */
+  /** Stops a peer cleanly, transferring leadership. */
   async stop(id: PeerId): Promise<void> {
     const { consensus, raft, state, freshness } = this.at(id)
     consensus.stop()
@@ -133,7 +133,7 @@ export class Group {
     return follower
   }
 
-  /** Lets time pass until `check` holds. */
+  /** Advances time until `check` holds. */
   async until(check: () => boolean, limitMs = 60_000): Promise<void> {
     if (this.clock === systemClock) {
       await eventually(check, { timeoutMs: 10_000, intervalMs: 5 })
@@ -142,7 +142,7 @@ export class Group {
     for (let ms = 0; ms < limitMs; ms += 10) {
       if (check()) return
       await this.#virtual.advance(10)
-      // Stores take real turns of the event loop.
+      // The stores need real event-loop iterations.
       for (let i = 0; i < 4; i++) await settle()
     }
     throw new Error(`not within ${limitMs} ms of virtual time`)
@@ -153,7 +153,7 @@ export class Group {
     return this.#virtual.advance(ms)
   }
 
-  /** Lets time pass until it settles. */
+  /** Advances time until the promise settles. */
   async outcome<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false
     const mark = () => {
@@ -237,7 +237,7 @@ export class Group {
 
 const pointOf = ({ decidedAt }: LogOptions = {}): LogOptions => (decidedAt === undefined ? {} : { decidedAt })
 
-/** As the RPC client: the reason of the signal, whatever becomes of the call. */
+/** Like the RPC client, rejects with the signal's reason regardless of the call's outcome. */
 const cancellable = <T>(call: Promise<T>, { signal }: AbortOptions = {}): Promise<T> =>
   new Promise((resolve, reject) => {
     const abort = () => reject(signal?.reason)
@@ -246,7 +246,7 @@ const cancellable = <T>(call: Promise<T>, { signal }: AbortOptions = {}): Promis
     call.then(resolve, reject).finally(() => signal?.removeEventListener('abort', abort))
   })
 
-/** The answer, unless the connection is cut before it comes: then it is lost, and the call goes on at the other end. */
+/** Returns the reply, unless a partition comes first. Then the reply is lost, but the callee still runs the call. */
 const orLost = <T>(call: Promise<T>, lost: Error, onCut: Set<() => void>, isLost: () => boolean): Promise<T> =>
   new Promise((resolve, reject) => {
     const look = () => {

@@ -7,7 +7,7 @@ const cid = cidOf(1)
 const peer = '12D3KooWKVPxPdHKZxHXJc82becvn7fBuL6DzgKSCxurjXa4QyuE'
 const first = pinOf(cid, { name: 'first' })
 
-/** A peer changes a pin that it has read, and what users do reaches the leader before that. */
+/** Runs a peer's read-modify-write, with a user's write reaching the leader in between. */
 async function overtaken(
   decided: (peer: Peer) => Promise<void>,
   byUsers: (leader: Peer) => Promise<void>,
@@ -28,25 +28,25 @@ async function overtaken(
   return leader.state.get(cid)
 }
 
-/** As repinning does it. */
+/** Reallocates a pin, as the reconciler does. */
 const moved = ({ consensus, state }: Peer): Promise<void> =>
   consensus.logPin(async () => {
     const known = await state.get(cid)
     return known && { ...known, allocations: [peer] }
   })
 
-describe('what was decided on a pin', () => {
-  it('does not bring it back when it was unpinned meanwhile', async () => {
+describe('a conditional write', () => {
+  it('does not restore a pin that was unpinned in the meantime', async () => {
     const stored = await overtaken(moved, ({ consensus }) => consensus.logUnpin(first))
     expect(stored).toBeUndefined()
   })
 
-  it('keeps what was changed meanwhile', async () => {
+  it('preserves a concurrent change', async () => {
     const stored = await overtaken(moved, ({ consensus }) => consensus.logPin({ ...first, name: 'second' }))
     expect(stored).toMatchObject({ name: 'second', allocations: [peer] })
   })
 
-  it('does not unpin what was given more time meanwhile', async () => {
+  it('does not unpin a pin whose expiry was extended in the meantime', async () => {
     const expired = (peer: Peer): Promise<void> =>
       peer.consensus.logUnpin(async () => {
         const known = await peer.state.get(cid)
@@ -57,7 +57,7 @@ describe('what was decided on a pin', () => {
     expect(stored).toMatchObject({ expireAt: longer.expireAt })
   })
 
-  it('is decided anew on the leader itself, when a user was faster', async () => {
+  it('is recomputed on the leader itself when a user writes first', async () => {
     const group = await Group.start(['a', 'b', 'c'])
     const leader = await group.untilLeader()
     await group.outcome(leader.consensus.logPin(first))
@@ -71,7 +71,7 @@ describe('what was decided on a pin', () => {
     expect(await leader.state.get(cid)).toBeUndefined()
   })
 
-  it('is written after a change of the leader, too', async () => {
+  it('still succeeds after a leader change', async () => {
     const group = await Group.start(['a', 'b', 'c'])
     const old = await group.untilLeader()
     await group.outcome(old.consensus.logPin(first))

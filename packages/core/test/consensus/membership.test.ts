@@ -19,8 +19,8 @@ const untilEqual = async (group: Group): Promise<void> => {
 const suffrages = (peer: Peer) =>
   peer.raft.status().configuration.servers.map(({ id, suffrage }) => `${id} ${suffrage}`)
 
-describe('being ready', () => {
-  test('a single peer is ready as soon as it leads', async () => {
+describe('readiness', () => {
+  test('a single peer is ready as soon as it is the leader', async () => {
     const group = await Group.start(['a'])
     const before = group.clock.monotonic()
     await group.outcome(group.at('a').membership.whenReady())
@@ -28,7 +28,7 @@ describe('being ready', () => {
     expect(group.at('a').membership.status()).toMatchObject({ ready: true, role: 'leader', leader: 'a' })
   })
 
-  test('the peers of a fixed list are ready, started in any order', async () => {
+  test('the initial peers become ready in any start order', async () => {
     const group = new Group()
     await group.add('c', ids)
     const waits: Waiting[] = []
@@ -42,7 +42,7 @@ describe('being ready', () => {
     expect(group.at('b').membership.status()).toMatchObject({ ready: true, role: 'follower' })
   })
 
-  test('a peer that joins while others write is ready, with all that was acknowledged before', async () => {
+  test('a peer that joins during writes has all previously acknowledged writes when it is ready', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     await write(group, leader, range(0, 500))
@@ -67,7 +67,7 @@ describe('being ready', () => {
     await untilEqual(group)
   })
 
-  test('a peer that comes back says so only when it has everything that was acknowledged before', async () => {
+  test('a restarted peer is ready only once it has all previously acknowledged writes', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
@@ -81,7 +81,7 @@ describe('being ready', () => {
     expect(waits.map((waiting) => waiting.for)).toEqual(expect.arrayContaining(['leader', 'log']))
   })
 
-  test('reads of a peer that comes back wait, and are refused when that takes too long', async () => {
+  test('reads on a restarted peer wait for it to catch up, and are rejected after a timeout', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
@@ -103,7 +103,7 @@ describe('being ready', () => {
     expect(await gated.get(cidOf(2))).toMatchObject({ name: 'pin 2' })
   })
 
-  test('the wait ends with its signal, and with the peer', async () => {
+  test('the wait ends when its signal aborts or the peer stops', async () => {
     const group = new Group()
     const { membership, consensus } = await group.add('a', ids)
     const abort = new AbortController()
@@ -117,7 +117,7 @@ describe('being ready', () => {
 })
 
 describe('the peerset', () => {
-  test('a peer is let in through any member, as a non-voter first', async () => {
+  test('a peer can join through any member, first as a non-voter', async () => {
     const group = await Group.start(ids)
     const follower = await group.untilFollower()
     const seen: string[] = []
@@ -130,7 +130,7 @@ describe('the peerset', () => {
     expect(follower.membership.isMember('d')).toBe(true)
   })
 
-  test('adding a member and removing a stranger is a success that writes nothing', async () => {
+  test('adding a member or removing a non-member succeeds without a write', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     const { lastIndex } = leader.raft.status()
@@ -139,7 +139,7 @@ describe('the peerset', () => {
     expect(leader.raft.status().lastIndex).toBe(lastIndex)
   })
 
-  test('several join at once, through different members', async () => {
+  test('several peers join concurrently through different members', async () => {
     const group = await Group.start(ids)
     await group.untilLeader()
     for (const id of ['d', 'e', 'f']) await group.add(id)
@@ -148,7 +148,7 @@ describe('the peerset', () => {
     expect(group.at('d').consensus.peers()).toEqual(['a', 'b', 'c', 'd', 'e', 'f'])
   })
 
-  test('a joiner that vanishes costs the others nothing, and can be removed', async () => {
+  test('a joining peer that disappears does not affect the cluster, and can be removed', async () => {
     const group = await Group.start(['a'])
     const a = await group.untilLeader()
     await group.outcome(a.consensus.addPeer('ghost'))
@@ -159,7 +159,7 @@ describe('the peerset', () => {
     expect(a.consensus.peers()).toEqual(['a'])
   })
 
-  test('a promotion that a leader had begun is finished by the next one', async () => {
+  test('the next leader completes a promotion that the previous one started', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     await group.outcome(leader.consensus.addPeer('d'))
@@ -188,7 +188,7 @@ describe('the peerset', () => {
   })
 
   test.each(['leader', 'follower'] as const)(
-    'the %s is not removed while the third peer is down, even if that was heard a moment ago',
+    'the %s is not removed while the third peer is down, even if that peer was reachable a moment ago',
     async (role) => {
       const group = await Group.start(ids)
       const running = { leader: await group.untilLeader(), follower: await group.untilFollower() }
@@ -206,7 +206,7 @@ describe('the peerset', () => {
     },
   )
 
-  test('of two removals at once that are safe only one by one, the second is refused', async () => {
+  test('the second of two concurrent removals is rejected if only one is safe', async () => {
     const group = await Group.start([...ids, 'd'])
     const leader = await group.untilLeader()
     const [down = '', ...others] = [...group.peers.keys()].filter((id) => id !== leader.id)
@@ -216,7 +216,7 @@ describe('the peerset', () => {
     await write(group, leader, [1])
   })
 
-  test('a peer without a vote does not count for the quorum of a removal, and may be removed twice at once', async () => {
+  test('a non-voter does not count towards the quorum of a removal, and can be removed twice concurrently', async () => {
     const group = await Group.start(['a', 'b'])
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
@@ -232,43 +232,43 @@ describe('the peerset', () => {
     await expect(removal).rejects.toSatisfy((err) => isClusterError(err, 'LAST_PEER'))
   })
 
-  test('a removed peer learns it once, from the committed peerset', async () => {
+  test('a removed peer is notified once, from the committed peerset', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
-    const told: string[] = []
-    for (const { id, membership } of group.peers.values()) membership.onRemoved(() => told.push(id))
+    const notified: string[] = []
+    for (const { id, membership } of group.peers.values()) membership.onRemoved(() => notified.push(id))
     await group.outcome(leader.consensus.rmPeer(follower.id))
-    await group.until(() => told.length > 0)
+    await group.until(() => notified.length > 0)
     expect(follower.membership.status().role).toBe('outsider')
     await group.outcome(leader.consensus.rmPeer(leader.id))
     await group.advance(5_000)
-    expect(told).toEqual([follower.id, leader.id])
-    // A listener that is added later is called, too: a peer may hear of its removal in the moment in which it starts.
-    follower.membership.onRemoved(() => told.push('late'))
-    expect(told.at(-1)).toBe('late')
+    expect(notified).toEqual([follower.id, leader.id])
+    // A listener added later is called too, because a peer may learn of its removal right as it starts.
+    follower.membership.onRemoved(() => notified.push('late'))
+    expect(notified.at(-1)).toBe('late')
   })
 
-  test('what the leader of another cluster says, which still lists a peer, does not count for it', async () => {
+  test('a peer ignores the leader of another cluster that still lists it', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
     await group.stop(follower.id)
-    const stranger = group.network.transport('stranger')
-    await stranger.start()
+    const nonMember = group.network.transport('stranger')
+    await nonMember.start()
     const back = await group.add(follower.id)
     const header = { type: 'append', id: 1, from: 'stranger', to: back.id } as const
-    stranger.send({ ...header, term: 1_000, prevIndex: 9_000, prevTerm: 1_000, commit: 9_000, entries: [] })
+    nonMember.send({ ...header, term: 1_000, prevIndex: 9_000, prevTerm: 1_000, commit: 9_000, entries: [] })
     await group.outcome(back.membership.whenReady())
-    let isTold = false
+    let isNotified = false
     back.membership.onRemoved(() => {
-      isTold = true
+      isNotified = true
     })
     await group.outcome(leader.consensus.rmPeer(back.id))
-    await group.until(() => isTold)
+    await group.until(() => isNotified)
   })
 
-  test('a peer that was removed and let in again while it was away is not told to leave', async () => {
+  test('a peer that was removed and re-added while offline is not notified of a removal', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
@@ -278,13 +278,13 @@ describe('the peerset', () => {
     await group.outcome(leader.consensus.addPeer(follower.id))
     await write(group, leader, range(300, 400))
     const back = await group.add(follower.id)
-    let isTold = false
+    let isNotified = false
     back.membership.onRemoved(() => {
-      isTold = true
+      isNotified = true
     })
     await group.outcome(back.membership.whenReady())
     await group.advance(3_000)
-    expect(isTold).toBe(false)
+    expect(isNotified).toBe(false)
     await untilEqual(group)
   })
 })

@@ -12,7 +12,7 @@ const joining =
     return withNeeds(shard, stored, { isRooted: false, adds: [...needsOf(stored).adds, add] })
   }
 
-/** What a peer decides, and then what comes before it to the leader. */
+/** Runs a peer's read-modify-write, with `first` reaching the leader in between. */
 async function overtaken(write: (peer: Peer) => Promise<void>, first: (leader: Peer) => Promise<void>) {
   const group = await Group.start(['a', 'b', 'c'])
   const leader = await group.untilLeader()
@@ -32,8 +32,8 @@ async function overtaken(write: (peer: Peer) => Promise<void>, first: (leader: P
 
 const addsOf = (pin: Pin | undefined): readonly CidText[] => needsOf(pin).adds
 
-describe('writes of parts of sharded content', () => {
-  it('of two peers at once: neither loses what the other one needs', async () => {
+describe('writes to the parts of sharded content', () => {
+  it('preserve the needs of both peers when two write concurrently', async () => {
     const { stored, calls } = await overtaken(
       (peer) => peer.consensus.logPin(joining(peer, 'two')),
       (leader) => leader.consensus.logPin(joining(leader, 'three')),
@@ -42,7 +42,7 @@ describe('writes of parts of sharded content', () => {
     expect(calls).toBe(2)
   })
 
-  it('an unpin that an add has overtaken is decided anew', async () => {
+  it('recompute an unpin that races with an add', async () => {
     const { stored } = await overtaken(
       (peer) =>
         peer.consensus.logUnpin(async () => {
@@ -55,7 +55,7 @@ describe('writes of parts of sharded content', () => {
     expect(addsOf(stored)).toEqual(['one', 'two'])
   })
 
-  it('a change that an unpin has overtaken brings nothing back', async () => {
+  it('do not restore a part that was unpinned in the meantime', async () => {
     const { stored } = await overtaken(
       (peer) =>
         peer.consensus.logPin(async () => {
@@ -71,7 +71,7 @@ describe('writes of parts of sharded content', () => {
     expect(stored).toBeUndefined()
   })
 
-  it('of Go peers are taken, which copy the needs when they change other fields, or tell none', async () => {
+  it('are accepted from Go peers, which either copy the needs or omit them', async () => {
     const group = await Group.start(['a'])
     const { consensus, state } = await group.untilLeader()
     await group.outcome(consensus.logPin(withNeeds(shard, undefined, { isRooted: true, adds: ['one'] })))
@@ -84,7 +84,7 @@ describe('writes of parts of sharded content', () => {
     expect(state.count).toBe(0)
   })
 
-  it('what a user writes into the metadata of a pin is left alone', async () => {
+  it('do not affect user metadata on a regular pin', async () => {
     const group = await Group.start(['a'])
     const { consensus, state } = await group.untilLeader()
     for (const name of ['version=1 me', 'version=2 you', 'us']) {

@@ -3,8 +3,8 @@ import { MemoryLogger, settle } from '@cluster/testkit'
 import { expect, test } from 'vitest'
 import { Promotion } from '../../src/consensus/promotion.ts'
 
-test('a peer that is removed and let in again before its promotion has ended is promoted all the same', async () => {
-  let tell: (change: RaftChange) => void = () => undefined
+test('a peer that is removed and re-added during its promotion is still promoted', async () => {
+  let notify: (change: RaftChange) => void = () => undefined
   const attempts: { readonly signal: AbortSignal | undefined; readonly end: PromiseWithResolvers<void> }[] = []
   const promotion = new Promotion(
     {
@@ -15,7 +15,7 @@ test('a peer that is removed and let in again before its promotion has ended is 
         return end.promise
       },
       onChange(listener) {
-        tell = listener
+        notify = listener
         return () => undefined
       },
     },
@@ -24,9 +24,9 @@ test('a peer that is removed and let in again before its promotion has ended is 
   const isLed = { role: 'leader', leader: 'a', term: 1, group: undefined, applied: 1 } as const
   const without = { servers: [{ id: 'a', suffrage: 'voter' }] } as const
   const joining = { servers: [...without.servers, { id: 'b', suffrage: 'non-voter' }] } as const
-  for (const configuration of [joining, without, joining]) tell({ ...isLed, configuration })
+  for (const configuration of [joining, without, joining]) notify({ ...isLed, configuration })
   expect(attempts[0]?.signal?.aborted).toBe(true)
-  // Raft looks at the signal with its next tick only.
+  // Raft only checks the signal on its next tick.
   attempts[0]?.end.reject(attempts[0].signal?.reason)
   await settle()
   expect(attempts).toHaveLength(2)

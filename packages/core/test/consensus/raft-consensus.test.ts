@@ -15,7 +15,7 @@ const untilEqual = async (group: Group): Promise<void> => {
   const hashes = await Promise.all(peers.map(({ state }) => stateHash(state)))
   expect(new Set(hashes).size).toBe(1)
 }
-/** The error of a write, once time has passed. */
+/** Advances time until the write fails, and returns its error. */
 const failure = async (group: Group, write: Promise<void>): Promise<unknown> =>
   group.outcome(
     write.then(
@@ -26,7 +26,7 @@ const failure = async (group: Group, write: Promise<void>): Promise<unknown> =>
 const others = (group: Group, peer: Peer): Peer[] => [...group.peers.values()].filter((other) => other !== peer)
 
 describe('writes', () => {
-  test('are done by the leader itself, and by followers with one call to it', async () => {
+  test('run locally on the leader, and take one forwarded call on a follower', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
@@ -39,7 +39,7 @@ describe('writes', () => {
     await untilEqual(group)
   })
 
-  test('are seen by whoever made them, on the peer that acknowledged them', async () => {
+  test('are readable on the peer that acknowledged them', async () => {
     const group = await Group.start(ids)
     await group.untilLeader()
     const follower = await group.untilFollower()
@@ -58,7 +58,7 @@ describe('writes', () => {
     }
   })
 
-  test('many at once from every peer end in the same state everywhere', async () => {
+  test('converge to the same state when all peers write concurrently', async () => {
     const group = await Group.start(ids)
     await group.untilLeader()
     const writes = ids.flatMap((id, at) => range(100).map((n) => group.at(id).consensus.logPin(pin(at * 1_000 + n))))
@@ -67,14 +67,14 @@ describe('writes', () => {
     expect(group.at('a').state.count).toBe(300)
   })
 
-  test('wait for a leader, and go through as soon as there is one', async () => {
+  test('wait for a leader, and complete as soon as there is one', async () => {
     const group = await Group.start(ids)
     const write = group.at('a').consensus.logPin(pin(1))
     await group.outcome(write)
     expect(group.at('a').raft.leader).toBeDefined()
   })
 
-  test('without a majority fail at the timeout, and name who is missing', async () => {
+  test('time out without a quorum, naming the missing peers', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     for (const peer of others(group, leader)) group.isolate(peer.id)
@@ -86,7 +86,7 @@ describe('writes', () => {
     expect(group.clock.monotonic() - before).toBeGreaterThanOrEqual(15_000)
   })
 
-  test('a timeout of 0 waits as long as it takes', async () => {
+  test('wait indefinitely with a timeout of 0', async () => {
     const group = await Group.start(ids, { waitForLeaderMs: 0 })
     const leader = await group.untilLeader()
     for (const peer of others(group, leader)) group.isolate(peer.id)
@@ -97,7 +97,7 @@ describe('writes', () => {
     await group.outcome(write)
   })
 
-  test('go on when the leader changes under them: none is lost, the states are equal', async () => {
+  test('survive a leader change: none is lost, and all peers converge', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     const [writer] = others(group, leader)
@@ -110,11 +110,11 @@ describe('writes', () => {
     expect(leader.state.count).toBe(60)
   })
 
-  test('and reads that an old leader does not answer are done as soon as another one leads', async () => {
+  test('and reads stuck on an unresponsive leader complete as soon as a new one is elected', async () => {
     const group = await Group.start(ids, { waitForLeaderMs: 60_000 })
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
-    // Its connection looks alive.
+    // The old leader's connection still looks alive.
     group.intercept = (_, to) => (to === leader.id ? new Promise(() => undefined) : undefined)
     const write = follower.consensus.logPin(pin(1))
     const read = follower.consensus.readBarrier()
@@ -125,11 +125,11 @@ describe('writes', () => {
     expect(group.clock.monotonic() - started).toBeLessThan(5_000)
   })
 
-  test('do not wait for a leader that another one has followed while they were decided', async () => {
+  test('do not wait for a leader that was replaced while they were being computed', async () => {
     const group = await Group.start(ids, { waitForLeaderMs: 60_000 })
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
-    // Its connection looks alive.
+    // The old leader's connection still looks alive.
     group.intercept = (_, to) => (to === leader.id ? new Promise(() => undefined) : undefined)
     const started = group.clock.monotonic()
     const write = follower.consensus.logPin(async (options) => {
@@ -141,7 +141,7 @@ describe('writes', () => {
     expect(group.clock.monotonic() - started).toBeLessThan(15_000)
   })
 
-  test('a new leader is tried at once, not after the pause', async () => {
+  test('are retried on a new leader immediately, without the retry delay', async () => {
     const group = await Group.start(ids, { waitForLeaderMs: 60_000 })
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
@@ -158,7 +158,7 @@ describe('writes', () => {
     expect(group.calls.at(-1)).toBe(`${follower.id}->${next?.id} logPin`)
   })
 
-  test('whose outcome nobody knows are repeated: pinning twice is harmless', async () => {
+  test('are retried after an unknown outcome, since pinning is idempotent', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
@@ -174,7 +174,7 @@ describe('writes', () => {
     expect(leader.state.count).toBe(1)
   })
 
-  test('by what was read are decided anew before each try, and may come to nothing', async () => {
+  test('that are conditional are recomputed before each attempt, and may be skipped', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
@@ -194,7 +194,7 @@ describe('writes', () => {
     expect(leader.state.count).toBe(0)
   })
 
-  test('that may have happened are never reported as failed for certain', async () => {
+  test('that may have been applied are never reported as definite failures', async () => {
     const group = await Group.start(ids, { waitForLeaderMs: 3_000 })
     await group.untilLeader()
     const follower = await group.untilFollower()
@@ -207,7 +207,7 @@ describe('writes', () => {
     expect(isClusterError(err, 'UNKNOWN_OUTCOME')).toBe(true)
   })
 
-  test('whose call was lost after it was sent are repeated, and uncertain if nothing answers any more', async () => {
+  test('are retried after a lost call, and have an unknown outcome if no retry succeeds', async () => {
     const group = await Group.start(ids, { waitForLeaderMs: 3_000 })
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
@@ -232,7 +232,7 @@ describe('writes', () => {
     }
   })
 
-  test('go on with the next leader when the one that was asked is ending', async () => {
+  test('continue with the next leader when the current one is shutting down', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
@@ -246,7 +246,7 @@ describe('writes', () => {
     expect(leader.state.count).toBe(1)
   })
 
-  test('are sent once more to a leader whose answer means nothing here; then its words come through', async () => {
+  test('are retried once after an unrecognized leader error, which is then passed through', async () => {
     const group = await Group.start(ids, { waitForLeaderMs: 3_000 })
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
@@ -268,16 +268,16 @@ describe('writes', () => {
       throw new ClusterError('NOT_LEADER', {})
     }
     const err = await failure(group, follower.consensus.logPin(pin(2)))
-    expect(err, 'it may have been done the first time').toMatchObject({ message: 'stream reset' })
+    expect(err, 'the first attempt may have been applied').toMatchObject({ message: 'stream reset' })
   })
 
-  test('that are cut short by the end of their time are uncertain, too', async () => {
+  test('have an unknown outcome if they time out in flight', async () => {
     const group = await Group.start(ids, { waitForLeaderMs: 1_000 })
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
     group.intercept = async () => {
       await leader.consensus.asLeader.logPin(pin(1))
-      // The leader hangs after it has written.
+      // The leader hangs after committing the write.
       await new Promise(() => undefined)
     }
     const err = await failure(group, follower.consensus.logPin(pin(1)))
@@ -285,7 +285,7 @@ describe('writes', () => {
     expect(leader.state.count).toBe(1)
   })
 
-  test('a leader that cannot be called is named when the time is over', async () => {
+  test('report an unreachable leader when they time out', async () => {
     const group = await Group.start(ids, { waitForLeaderMs: 2_000 })
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
@@ -296,7 +296,7 @@ describe('writes', () => {
     expect(isClusterError(err, 'PEER_UNREACHABLE') && err.data.peer).toBe(leader.id)
   })
 
-  test('other errors of the leader come through at once', async () => {
+  test('fail immediately on any other leader error', async () => {
     const group = await Group.start(ids)
     const follower = await group.untilFollower()
     group.intercept = () => {
@@ -308,7 +308,7 @@ describe('writes', () => {
     expect(group.clock.monotonic() - before).toBeLessThan(100)
   })
 
-  test('end with the signal of the caller', async () => {
+  test('stop when the signal of the caller aborts', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     for (const peer of others(group, leader)) group.isolate(peer.id)
@@ -320,14 +320,14 @@ describe('writes', () => {
     expect(await failure(group, write)).toMatchObject({ message: 'the client has gone' })
   })
 
-  test('end when the peer stops', async () => {
+  test('fail when the peer stops', async () => {
     const group = await Group.start(ids)
     const write = group.at('a').consensus.logPin(pin(1))
     group.at('a').consensus.stop()
     expect(isClusterError(await failure(group, write), 'STOPPED')).toBe(true)
   })
 
-  test('what no peer could read is refused before it is in the log', async () => {
+  test('that no peer could decode are rejected before they reach the log', async () => {
     const group = await Group.start(ids)
     const leader = await group.untilLeader()
     const { lastIndex } = leader.raft.status()
@@ -336,7 +336,7 @@ describe('writes', () => {
     expect(leader.raft.status().lastIndex).toBe(lastIndex)
   })
 
-  test('a leader does for others what it can do itself, and does not send them on', async () => {
+  test('forwarded by another peer are handled by the leader, and never forwarded again', async () => {
     const group = await Group.start(ids)
     const follower = await group.untilFollower()
     const err = await failure(group, follower.consensus.asLeader.logPin(pin(1)))

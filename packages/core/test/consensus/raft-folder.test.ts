@@ -14,22 +14,22 @@ beforeEach(async () => {
 })
 afterEach(() => rm(base, { recursive: true, force: true }))
 
-/** A folder whose only file tells which one it was. */
+/** Fills the directory with a single file that identifies it. */
 const fill = async (mark: string): Promise<void> => {
   await folder.create()
   await writeFile(join(folder.path, 'mark'), mark)
 }
 const markOf = (name: string): Promise<string> => readFile(join(base, name, 'mark'), 'utf8')
 
-describe('replacing the raft folder', () => {
-  test('it is renamed, never deleted, also without any snapshot', async () => {
+describe('replacing the raft directory', () => {
+  test('renames it and never deletes it, even without a snapshot', async () => {
     await fill('first')
     expect(await folder.replace(6)).toBe(join(base, 'raft.old.0'))
     expect(await markOf('raft.old.0')).toBe('first')
     expect(await readdir(base)).toEqual(['raft.old.0'])
   })
 
-  test('older ones move up, and the one beyond the limit goes: eight rounds leave six', async () => {
+  test('rotates older backups up to the limit: eight rounds leave six', async () => {
     for (let round = 1; round <= 8; round++) {
       await fill(`round ${round}`)
       await folder.replace(6)
@@ -38,7 +38,7 @@ describe('replacing the raft folder', () => {
     expect(await Promise.all([0, 5].map((n) => markOf(`raft.old.${n}`)))).toEqual(['round 8', 'round 3'])
   })
 
-  test('a smaller limit than before removes the rest', async () => {
+  test('deletes the excess backups when the limit is lowered', async () => {
     for (let round = 1; round <= 4; round++) {
       await fill(`round ${round}`)
       await folder.replace(6)
@@ -49,14 +49,14 @@ describe('replacing the raft folder', () => {
     expect(await Promise.all([0, 1].map((n) => markOf(`raft.old.${n}`)))).toEqual(['last', 'round 4'])
   })
 
-  test('nothing is done for a folder that is missing or empty', async () => {
+  test('does nothing for a missing or empty directory', async () => {
     expect(await folder.replace(6)).toBeUndefined()
     await folder.create()
     expect(await folder.replace(6)).toBeUndefined()
     expect(await readdir(base)).toEqual(['raft'])
   })
 
-  test('a folder that was built beside it takes its place, and the old one is kept', async () => {
+  test('installs a draft and keeps the old directory as a backup', async () => {
     await fill('old')
     const draft = new RaftFolder(join(base, 'draft'))
     await draft.claim('new')
@@ -65,7 +65,7 @@ describe('replacing the raft folder', () => {
     expect((await readdir(base)).sort()).toEqual(['raft', 'raft.old.0'])
   })
 
-  test('what can take no place leaves nothing that a later start would try again', async () => {
+  test('leaves nothing for a later start to retry when a draft cannot be installed', async () => {
     await writeFile(folder.path, 'no folder')
     const draft = new RaftFolder(join(base, 'draft'))
     await draft.claim('new')
@@ -74,20 +74,20 @@ describe('replacing the raft folder', () => {
   })
 
   test.each([
-    ['before the old one was away: the old one stays', true, 'old'],
-    ['when there was no folder: the new one is in its place', false, 'new'],
-  ])('a replacement can be cut short by a crash %s', async (_, hasOld, expected) => {
+    ['before the old directory was moved: keeps the old one', true, 'old'],
+    ['when there was no directory: installs the new one', false, 'new'],
+  ])('recovers from a crash %s', async (_, hasOld, expected) => {
     await folder.rememberJoin([])
     const next = new RaftFolder(`${folder.path}.next`)
     await next.claim('new')
     if (hasOld) await folder.claim('old')
     await folder.settle()
     expect(await folder.clusterId()).toBe(expected)
-    // What a peer was told to join is forgotten with its old log, not before.
+    // The pending join is cleared together with the old log, not before.
     expect((await readdir(base)).sort()).toEqual(hasOld ? ['raft', 'raft.join'] : ['raft'])
   })
 
-  test('what is no folder at all is an error, not a loss', async () => {
+  test('fails without data loss if the path is not a directory', async () => {
     const file = new RaftFolder(join(base, 'file'))
     await writeFile(join(base, 'file'), 'content')
     await expect(file.replace(6)).rejects.toSatisfy((err) => isClusterError(err, 'DISK_FAILED'))
@@ -95,8 +95,8 @@ describe('replacing the raft folder', () => {
   })
 })
 
-describe('the identity of the cluster', () => {
-  test('a folder belongs to the cluster that claimed it, and to no other', async () => {
+describe('the cluster ID', () => {
+  test('binds a directory to the cluster that claimed it', async () => {
     expect(await folder.clusterId()).toBeUndefined()
     await folder.claim('one')
     await folder.claim('one')
@@ -104,14 +104,14 @@ describe('the identity of the cluster', () => {
     expect(await new RaftFolder(folder.path).clusterId()).toBe('one')
   })
 
-  test('goes with the folder when that is replaced', async () => {
+  test('moves with the directory when that is replaced', async () => {
     await folder.claim('one')
     await folder.replace(6)
     await folder.claim('two')
     expect(await folder.clusterId()).toBe('two')
   })
 
-  test('is not that of a join that was given up, when the log is begun anew', async () => {
+  test('of an abandoned join is cleared when the log starts from scratch', async () => {
     await folder.claim('one')
     await folder.markJoined(['/ip4/10.0.0.1/tcp/9096/p2p/12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'])
     await folder.disown()
@@ -121,16 +121,16 @@ describe('the identity of the cluster', () => {
     expect(await folder.clusterId()).toBe('two')
   })
 
-  test('peers that start from the same list come to the same identity, in any order', () => {
+  test('is the same for peers with the same initial list, in any order', () => {
     expect(newClusterId([PEERS[0], PEERS[1]])).toBe(newClusterId([PEERS[1], PEERS[0]]))
     expect(newClusterId([PEERS[0], PEERS[1]])).not.toBe(newClusterId([PEERS[0], PEERS[2]]))
   })
 
-  test('a single peer has a new one each time', () => {
+  test('is random for a single peer', () => {
     expect(newClusterId([PEERS[0]])).not.toBe(newClusterId([PEERS[0]]))
   })
 
-  test('is what raft says, whatever was known before, until the log goes on as another cluster', async () => {
+  test('is overwritten by the one from raft, until the log continues as a new cluster', async () => {
     await folder.claim('one')
     await folder.markJoined(['/ip4/10.0.0.1/tcp/9096/p2p/12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'])
     await folder.keepName('two')
@@ -140,17 +140,17 @@ describe('the identity of the cluster', () => {
     expect(await folder.joinedThrough()).toHaveLength(1)
   })
 
-  test('a damaged file is named', async () => {
+  test('is reported with its file name when corrupt', async () => {
     await mkdir(folder.path)
     await writeFile(join(folder.path, 'cluster.json'), '{"format":1')
     await expect(folder.clusterId()).rejects.toThrow(/cluster\.json is damaged/)
   })
 })
 
-describe('the intent to join', () => {
+describe('a pending join', () => {
   const addresses = ['/ip4/127.0.0.1/tcp/9096/p2p/12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M']
 
-  test('survives restarts and a replaced folder, until it is forgotten', async () => {
+  test('survives restarts and a replaced directory, until it is cleared', async () => {
     await folder.rememberJoin(addresses)
     await fill('old state')
     await folder.replace(6)
@@ -160,47 +160,47 @@ describe('the intent to join', () => {
     expect(await folder.joinIntent()).toBeUndefined()
   })
 
-  test('of a peer that was removed has no address, until it is told one', async () => {
+  test('has no addresses for a removed peer, until one is supplied', async () => {
     await folder.rememberRemoval()
     expect(await folder.joinIntent()).toEqual({ format: 1, addresses: [] })
     await folder.rememberJoin(addresses)
     expect(await folder.joinIntent()).toMatchObject({ addresses })
   })
 
-  test('can be written before there is any folder', async () => {
+  test('can be written before the directory exists', async () => {
     const deep = new RaftFolder(join(base, 'a', 'b', 'raft'))
     await deep.rememberJoin(addresses)
     expect(await deep.joinIntent()).toMatchObject({ addresses })
   })
 })
 
-describe('the note of a peer without a log', () => {
-  const note = { peerset: [PEERS[0], PEERS[1]], members: [PEERS[2]], isAnew: false }
+describe('the start record of a peer without a log', () => {
+  const record = { peerset: [PEERS[0], PEERS[1]], members: [PEERS[2]], isAnew: false }
 
-  test('is there before any folder, and outlives one that is replaced', async () => {
+  test('can exist before the directory, and survives its replacement', async () => {
     expect(await folder.startNote()).toBeUndefined()
-    await folder.writeStartNote(note)
+    await folder.writeStartNote(record)
     await fill('old state')
     await folder.replace(6)
-    expect(await new RaftFolder(folder.path).startNote()).toMatchObject(note)
+    expect(await new RaftFolder(folder.path).startNote()).toMatchObject(record)
     await folder.forgetStart()
     expect(await folder.startNote()).toBeUndefined()
   })
 
-  test('goes when a log that was built beside it takes the place of the folder', async () => {
-    await folder.writeStartNote(note)
+  test('is cleared when a draft replaces the directory', async () => {
+    await folder.writeStartNote(record)
     await new RaftFolder(`${folder.path}.next`).create()
     await folder.settle()
     expect(await readdir(base)).toEqual(['raft'])
   })
 
-  test('is named when it is damaged', async () => {
+  test('is reported with its file name when corrupt', async () => {
     await writeFile(join(base, 'raft.start'), '{"format":1}')
     await expect(folder.startNote()).rejects.toThrow(/raft\.start is damaged/)
   })
 })
 
-test('a log that a join fills remembers where; the mark goes with the folder', async () => {
+test('the addresses of a join are recorded, and move with the directory', async () => {
   expect(await folder.joinedThrough()).toBeUndefined()
   await folder.markJoined(['/ip4/10.0.0.1/tcp/9096/p2p/12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'])
   expect(await folder.joinedThrough()).toEqual([
@@ -210,7 +210,7 @@ test('a log that a join fills remembers where; the mark goes with the folder', a
   expect(await folder.joinedThrough()).toBeUndefined()
 })
 
-test('an intent is forgotten also where there is none, and no folder for it', async () => {
+test('clearing a pending join succeeds even if neither it nor the directory exists', async () => {
   await folder.forgetJoin()
   await new RaftFolder(join(base, 'missing', 'raft')).forgetJoin()
   await folder.rememberJoin(['/ip4/10.0.0.1/tcp/9096/p2p/12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'])
@@ -218,7 +218,7 @@ test('an intent is forgotten also where there is none, and no folder for it', as
   expect(await folder.joinIntent()).toBeUndefined()
 })
 
-test('an intent that names no peer is damage, with its file', async () => {
+test('a pending join without a peer ID is reported as corrupt, with its file name', async () => {
   for (const text of ['', '{"format":1,', '{"format":1,"addresses":["nonsense"]}']) {
     await writeFile(join(base, 'raft.join'), text)
     await expect(folder.joinIntent()).rejects.toMatchObject({
@@ -228,7 +228,7 @@ test('an intent that names no peer is damage, with its file', async () => {
   }
 })
 
-describe('a raft folder that is the root of a volume', () => {
+describe('a raft directory that is a mount point', () => {
   const put = async (...files: readonly string[]) => {
     for (const file of files) {
       await mkdir(join(folder.path, file, '..'), { recursive: true })
@@ -238,7 +238,7 @@ describe('a raft folder that is the root of a volume', () => {
   const files = async () => (await readdir(folder.path, { recursive: true })).filter((name) => /\d$/.test(name)).sort()
   beforeEach(() => mkdir(join(folder.path, 'lost+found'), { recursive: true }))
 
-  test('keeps its former states inside, which are no content', async () => {
+  test('keeps its backups inside, and does not count them as content', async () => {
     for (const name of ['a1', 'a2', 'a3']) {
       await put(name)
       expect(await folder.replace(2)).toBe(join(folder.path, 'raft.old.0'))
@@ -248,10 +248,10 @@ describe('a raft folder that is the root of a volume', () => {
   })
 
   test.each([
-    ['the old state was leaving', ['raft.leaving/old1', 'old2', 'raft.next/new1', 'raft.next/new2']],
-    ['the old state had left', ['raft.old.0/old1', 'raft.old.0/old2', 'raft.next/new1', 'raft.next/new2']],
-    ['the new state was arriving', ['raft.old.0/old1', 'raft.old.0/old2', 'new1', 'raft.arriving/new2']],
-  ])('gets the whole new state after a crash when %s', async (_, left) => {
+    ['the old state was being moved out', ['raft.leaving/old1', 'old2', 'raft.next/new1', 'raft.next/new2']],
+    ['the old state had been moved out', ['raft.old.0/old1', 'raft.old.0/old2', 'raft.next/new1', 'raft.next/new2']],
+    ['the new state was being moved in', ['raft.old.0/old1', 'raft.old.0/old2', 'new1', 'raft.arriving/new2']],
+  ])('has the complete new state after a crash when %s', async (_, left) => {
     await put(...left)
     expect(await folder.pending()).toBe('complete')
     await folder.settle()

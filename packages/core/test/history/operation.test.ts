@@ -13,7 +13,7 @@ const operations = fc.record({
   hasGrace: fc.boolean(),
 })
 
-it('an operation survives a log entry, and only a long user name is truncated', () => {
+it('an operation round-trips through a log entry, with only a long user name truncated', () => {
   fc.assert(
     fc.property(operations, (operation) => {
       const command = encodeLogOp({ type: 'unpin', pin: pinOf(cidOf('a')), operation: formatOperation(operation) })
@@ -25,7 +25,7 @@ it('an operation survives a log entry, and only a long user name is truncated', 
   )
 })
 
-it('any other text is no operation, and does not throw', () => {
+it('any other string parses to undefined without throwing', () => {
   expect(parseOperation('0123456789ab pin 1 0 %E0%')).toBeUndefined()
   fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => parseOperation(text) === undefined),

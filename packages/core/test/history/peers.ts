@@ -23,7 +23,7 @@ const disks = () => ({
 
 type Handler = (arg: unknown, context: unknown) => Promise<never> & AsyncIterable<never>
 
-/** Whole peers with real raft, in memory and in virtual time. Their stores outlive a restart. */
+/** Complete peers with real raft, in memory and in virtual time. Their stores survive a restart. */
 export class Peers {
   readonly clock = new VirtualClock()
   readonly logger = new MemoryLogger()
@@ -62,7 +62,7 @@ export class Peers {
 
   at(index: number): ComposedPeer {
     const peer = this.#running.get(this.ids[index] ?? '')
-    if (peer === undefined) throw new RangeError(`peer ${index} does not run`)
+    if (peer === undefined) throw new RangeError(`peer ${index} is not running`)
     return peer
   }
 
@@ -81,7 +81,7 @@ export class Peers {
     return this.run(this.#start(index))
   }
 
-  /** Lets time pass until the promise settles. */
+  /** Advances time until the promise settles. */
   async run<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false
     const mark = () => {
@@ -89,7 +89,7 @@ export class Peers {
     }
     promise.then(mark, mark)
     for (let step = 0; step < 6_000 && !isSettled; step++) await this.pass(10)
-    if (!isSettled) throw new Error('it has not settled within a minute')
+    if (!isSettled) throw new Error('the promise did not settle within a minute')
     return promise
   }
 
@@ -100,7 +100,7 @@ export class Peers {
   async pass(ms: number): Promise<void> {
     for (let left = ms; left > 0; left -= 100) {
       await this.clock.advance(Math.min(left, 100))
-      // Stores take real turns of the event loop.
+      // The stores need real event-loop iterations.
       for (let i = 0; i < 4; i++) await settle()
     }
   }

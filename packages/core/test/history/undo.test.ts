@@ -30,7 +30,7 @@ async function removeInBulk(peers: Peers, cids: readonly CidText[], options = {}
   return steps[0]?.operation ?? ''
 }
 
-/** Files with more chunks share the shards of those with fewer. */
+/** Adds a sharded file. A file with more chunks shares the shards of one with fewer. */
 async function addSharded(peers: Peers, chunks: number): Promise<CidText> {
   const content = Buffer.concat(Array.from({ length: chunks }, (_, i) => Buffer.alloc(400, i)))
   const options = addOptions({ shard: true, shardSize: 1_500n, chunker: 'size-400', rawLeaves: true })
@@ -40,7 +40,7 @@ async function addSharded(peers: Peers, chunks: number): Promise<CidText> {
 }
 
 describe('the history', () => {
-  it('has each unpin and overwrite with the former pin, the user and the time, the same on every peer', async () => {
+  it('records each unpin and overwrite with the former pin, user and time, identically on every peer', async () => {
     const peers = await Peers.start(3)
     await pin(peers, a, b, c)
     const [formerA, formerB] = [await peers.at(0).state.get(a), await peers.at(0).state.get(b)]
@@ -66,7 +66,7 @@ describe('the history', () => {
     expect(await peers.all(peers.at(0).cluster.history({ cid: a }))).toEqual(entries.slice(-1))
   })
 
-  it('drops entries after the retention', async () => {
+  it('drops entries after the retention period', async () => {
     const peers = await Peers.start(1, { retentionMs: MINUTE, gracePeriodMs: 0 })
     await pin(peers, a)
     const operation = await removeInBulk(peers, [a])
@@ -75,7 +75,7 @@ describe('the history', () => {
     await expect(undo(peers, operation)).rejects.toMatchObject({ code: 'OPERATION_NOT_FOUND' })
   })
 
-  it('keeps to its size, and an undo of what is left does not pass for complete', async () => {
+  it('enforces its size limit, and reports the undo of a truncated operation as incomplete', async () => {
     const peers = await Peers.start(1, { maxBytes: 200 })
     await pin(peers, a, b, c)
     const operation = await removeInBulk(peers, [a, b, c], { command: 'unpin' })
@@ -84,13 +84,13 @@ describe('the history', () => {
     expect(await pinset(peers)).toHaveLength(1)
   })
 
-  it('reaches a peer that catches up through a snapshot, which unpins nothing until then', async () => {
+  it('is fetched by a peer that catches up from a snapshot, which unpins nothing until then', async () => {
     const peers = await Peers.start(3)
     await pin(peers, a, b)
     await peers.stop(2)
     const operation = await removeInBulk(peers, [a])
     await peers.run(peers.at(0).cluster.unpin(b))
-    // The others take snapshots, and drop their logs.
+    // The other peers take snapshots and compact their logs.
     await peers.pass(30_000)
     peers.blocked.add('Cluster.History')
     await peers.resume(2)
@@ -119,7 +119,7 @@ describe('the grace period', () => {
     expect(inIpfs(peers)).toEqual([])
   })
 
-  it('is skipped or ended by a purge, which names a peer that has not confirmed it', async () => {
+  it('is skipped or ended by a purge, which reports peers that did not confirm it', async () => {
     const peers = await Peers.start(3)
     await pin(peers, a, b, c)
     await removeInBulk(peers, [a], { purges: true })
@@ -132,7 +132,7 @@ describe('the grace period', () => {
     expect(purged.filter(({ error }) => error !== '')).toMatchObject([{ peer: peers.ids[2] }])
   })
 
-  it('is not reported as purged while IPFS is down, however often that is asked', async () => {
+  it('is not reported as purged while IPFS is down, even on repeated requests', async () => {
     const peers = await Peers.start(1)
     await pin(peers, a)
     await removeInBulk(peers, [a])
@@ -140,11 +140,11 @@ describe('the grace period', () => {
     for (const _ of [1, 2]) expect((await peers.run(peers.at(0).cluster.purge()))[0]?.error).toContain('cannot unpin')
   })
 
-  it('covers a pin that a snapshot removes although nobody has unpinned it', async () => {
+  it('covers a pin that a snapshot removes although it was never unpinned', async () => {
     const peers = await Peers.start(3)
     await pin(peers, a)
     await peers.stop(2)
-    // As if this peer had acknowledged the pin in another history.
+    // Simulate a pin that this peer acknowledged in a diverged log.
     await peers.disks[2]?.ledger.set(b, 'held')
     await peers.ipfs(2).pin(pinOf(b))
     await peers.run(peers.at(0).cluster.unpin(a))
@@ -163,7 +163,7 @@ describe('the grace period', () => {
     expect(inIpfs(peers)).toEqual([])
   })
 
-  it('refuses a direct pin, which would drop held content', async () => {
+  it('rejects a direct pin, which would drop held content', async () => {
     const peers = await Peers.start(1)
     await pin(peers, a)
     const operation = await removeInBulk(peers, [a])
@@ -213,7 +213,7 @@ describe('the grace period', () => {
     expect(inIpfs(peers)).toEqual([a])
   })
 
-  it('is named by a peer that is short of space', async () => {
+  it('is mentioned when a peer is short of space', async () => {
     const peers = await Peers.start(1)
     const root = await addSharded(peers, 6)
     await removeInBulk(peers, [root])
@@ -229,7 +229,7 @@ describe('the grace period', () => {
 })
 
 describe('undo', () => {
-  it('brings back what a restore removed and overwrote, with all options and peers', async () => {
+  it('restores the pins that a restore removed or overwrote, with all options and allocations', async () => {
     const peers = await Peers.start(3)
     await pin(peers, a)
     const backup = await backupOf(peers)
@@ -245,7 +245,7 @@ describe('undo', () => {
     expect(await undo(peers, operation)).toEqual([])
   })
 
-  it('brings back shards that another root had kept in the pinset, and that have gone with it since', async () => {
+  it('restores shared shards that were unpinned later, with another root', async () => {
     const peers = await Peers.start(1)
     const first = await addSharded(peers, 6)
     const before = (await pinset(peers)).map(({ cid }) => cid)
@@ -271,7 +271,7 @@ describe('a bulk change', () => {
     expect(await pinset(other)).toEqual([])
   })
 
-  it('says in its plan if the leader cannot record it', async () => {
+  it('warns in its plan if the leader cannot record it', async () => {
     const peers = await Peers.start(3)
     await pin(peers, a)
     const { cluster } = peers.at(peers.at(0).raft.isLeader ? 1 : 0)

@@ -14,7 +14,7 @@ const on = (...peers: string[]) => ({
   userAllocations: peers,
 })
 
-/** Three peers, of which only the third can get `a` until `release` is called. */
+/** Starts three peers. Only the third can fetch `a` until `release` is called. */
 async function withOnlyReplica(options = {}): Promise<void> {
   world = await World.start(3)
   for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(a)
@@ -27,7 +27,7 @@ const release = () => {
 const holders = (cid: string) =>
   [...world.peers.values()].filter(({ ipfs }) => ipfs.pinned.has(cid)).map(({ id }) => id)
 
-/** A command that runs in the background, as in a terminal. */
+/** Runs a command in the background. */
 function start<T>(command: (options: { signal: AbortSignal }) => AsyncIterable<readonly T[]>) {
   const control = new AbortController()
   const run = {
@@ -56,7 +56,7 @@ describe.each([
     ['drain', drain, drain],
     ['drain, then removal', drain, remove],
     ['removal', remove, remove],
-  ])('holds up an interrupted and repeated %s', async (_, before, again) => {
+  ])('blocks an interrupted and repeated %s', async (_, before, again) => {
     await withOnlyReplica(options)
     const interrupted = before(third)
     await world.clock.advance(5_000)
@@ -72,7 +72,7 @@ describe.each([
     expect(holders(a).some((peer) => peer !== third)).toBe(true)
   })
 
-  it('is named first by a forced removal', async () => {
+  it('is reported before a forced removal', async () => {
     await withOnlyReplica(options)
     const removal = remove(third, { isForced: true })
     await world.clock.advance(10_000)
@@ -80,7 +80,7 @@ describe.each([
     expect([removal.outcome, world.members]).toEqual(['done', [first, second]])
   })
 
-  it('is named by the removal of its dead peer, also after the pin was reallocated', async () => {
+  it('is reported when its dead peer is removed, even after the pin was reallocated', async () => {
     await withOnlyReplica(options)
     await world.first.cluster.pin(pinOf(b, on(first, third)))
     await world.clock.advance(1_000)
@@ -98,7 +98,7 @@ describe.each([
     expect(await world.run(world.first.cluster.peerCheck(third))).toMatchObject({ stop: refused, wipe: refused })
   })
 
-  it('keeps a peer from leaving when it is stopped, and the peer stays active', async () => {
+  it('prevents its peer from leaving on shutdown, and the peer stays active', async () => {
     await withOnlyReplica(options)
     const control = new AbortController()
     world.clock.schedule(10_000, () => control.abort())
@@ -110,7 +110,7 @@ describe.each([
 })
 
 describe('a removal', () => {
-  it('is completed after it was interrupted, even if the peer that was asked is gone', async () => {
+  it('completes after an interruption, even if the peer that got the request is gone', async () => {
     world = await World.start(4)
     for (const index of [0, 1, 3]) world.peer(index).ipfs.stuck.add(a)
     await world.first.cluster.pin(pinOf(a, on(second, third)))
@@ -125,7 +125,7 @@ describe('a removal', () => {
     expect(holders(a)).toEqual(expect.arrayContaining([second, PEERS[3]]))
   })
 
-  it('gives the peer no new pins and no uploads', async () => {
+  it('stops new pins and uploads to the peer', async () => {
     await withOnlyReplica(on(third))
     remove(third)
     await world.clock.advance(1_000)
@@ -148,7 +148,7 @@ describe('a removal', () => {
   })
 
   it.each([0, 2])(
-    'through peer %i waits for content that the peer stores unpinned and that others have yet to fetch',
+    'requested through peer %i waits for unpinned content that other peers still have to fetch',
     async (through) => {
       await withOnlyReplica(on(second))
       world.peer(2).ipfs.blocks.set(a, Uint8Array.of(1))
@@ -163,14 +163,14 @@ describe('a removal', () => {
     },
   )
 
-  it('is not called safe for a peer that has got the content since its own attempt stalled', async () => {
+  it('is not considered safe for a peer that received the content after its pin attempt stalled', async () => {
     await withOnlyReplica(on(second))
     await world.clock.advance(30_000)
     world.peer(1).ipfs.blocks.set(a, Uint8Array.of(1))
     expect((await world.run(world.first.cluster.peerCheck(second))).wipe.isSafe).toBe(false)
   })
 
-  it('of two peers at once does not let each rely on the other', async () => {
+  it('of two peers concurrently does not let each rely on the other', async () => {
     world = await World.start(4)
     for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(a)
     await world.first.cluster.pin(pinOf(a))
@@ -181,7 +181,7 @@ describe('a removal', () => {
     expect(world.members.filter((peer) => holders(a).includes(peer))).not.toEqual([])
   })
 
-  it('does not trust a replica that IPFS has lost without telling', async () => {
+  it('does not trust a replica that IPFS has silently lost', async () => {
     world = await World.start(2)
     await world.first.cluster.pin(pinOf(a))
     await world.clock.advance(20_000)
@@ -192,7 +192,7 @@ describe('a removal', () => {
     expect([removal.outcome, world.members]).toEqual(['running', [first, second]])
   })
 
-  it('does not take a peer that dies meanwhile with the only replica', async () => {
+  it('does not remove a peer that dies in the meantime with the only replica', async () => {
     await withOnlyReplica(on(third))
     const removal = remove(third)
     await world.clock.advance(5_000)
@@ -202,7 +202,7 @@ describe('a removal', () => {
     expect(removal.seen.at(-1)).toMatchObject({ waitingFor: expect.stringContaining('cannot reach') })
   })
 
-  it('waits for a quorum that is lost after it has begun', async () => {
+  it('waits if the quorum is lost after it has started', async () => {
     await withOnlyReplica()
     const removal = remove(third)
     await world.clock.advance(3_000)
@@ -218,9 +218,9 @@ describe('a removal', () => {
   it.each<[string, () => Promise<unknown>]>([
     ['a graceful removal', () => Array.fromAsync(world.first.cluster.peerRemoval(third))],
     ['a forced removal', () => Array.fromAsync(world.first.cluster.peerRemoval(third, { isForced: true }))],
-    ['the call of Go', () => world.first.cluster.peerRemove(third)],
+    ['a removal through the Go API', () => world.first.cluster.peerRemove(third)],
     ['a leave', () => world.peer(2).cluster.leave({})],
-  ])('refuses %s that would lose the quorum, and changes nothing', async (_, command) => {
+  ])('rejects %s that would lose the quorum, and changes nothing', async (_, command) => {
     world = await World.start(3)
     await world.first.cluster.pin(pinOf(a, on(third)))
     world.crash(1)
@@ -233,7 +233,7 @@ describe('a removal', () => {
     expect(await world.first.cluster.pinGet(a)).toMatchObject({ allocations: [third] })
   })
 
-  it('does not go on by itself after the leader has refused it', async () => {
+  it('does not resume after the leader has rejected it', async () => {
     world = await World.start(3)
     const refuse = () => Promise.reject(new ClusterError('QUORUM_NEEDED', { peer: third, voters: 2, unreachable: [] }))
     const refusals = [0, 2].map((index) =>
@@ -248,7 +248,7 @@ describe('a removal', () => {
     expect(world.first.cluster.adminStates()).toEqual([])
   })
 
-  it('says within seconds which pins have no room elsewhere, and goes on when there is some', async () => {
+  it('reports pins that fit nowhere else within seconds, and resumes when there is room', async () => {
     world = await World.start(2)
     await world.first.cluster.pin(pinOf(a, on(second)))
     const { repo } = world.first.ipfs
@@ -262,7 +262,7 @@ describe('a removal', () => {
     expect([removal.outcome, world.first.ipfs.pinned.has(a)]).toEqual(['done', true])
   })
 
-  it('says within seconds which pins the new peer finds no source for', async () => {
+  it('reports within seconds which pins the new peer finds no source for', async () => {
     await withOnlyReplica(on(third))
     const removal = remove(third)
     await world.clock.advance(10_000)
@@ -271,7 +271,7 @@ describe('a removal', () => {
     ])
   })
 
-  it('is cancelled by undoing the drain, and does not report success', async () => {
+  it('is cancelled by undraining the peer, and does not report success', async () => {
     await withOnlyReplica(on(third))
     const removal = remove(third)
     await world.clock.advance(5_000)
@@ -281,7 +281,7 @@ describe('a removal', () => {
     expect([removal.outcome, world.members]).toMatchObject([{ code: 'CANCELLED' }, [first, second, third]])
   })
 
-  it('is not repeated when the peer joins again, even if a member has missed its end', async () => {
+  it('is not repeated when the peer rejoins, even if a member missed its completion', async () => {
     world = await World.start(4)
     await world.first.cluster.pin(pinOf(a, on(third)))
     await world.clock.advance(1_000)
@@ -289,7 +289,7 @@ describe('a removal', () => {
     const stale = world.first.deps.adminStates
     await world.clock.advance(20_000)
     await world.run(world.first.cluster.peerAdd(third))
-    stale.hear(['leave', 'drain'].map((what) => ({ peer: third, what, until: Number.MAX_SAFE_INTEGER, saidAt: 1 })))
+    stale.merge(['leave', 'drain'].map((what) => ({ peer: third, what, until: Number.MAX_SAFE_INTEGER, saidAt: 1 })))
     await world.clock.advance(60_000)
     expect([world.members.includes(third), world.first.cluster.adminStates()]).toEqual([true, []])
   })
@@ -307,7 +307,7 @@ describe('a peer check', () => {
     expect(await check()).toMatchObject({ stop: { isSafe: true }, wipe: { isSafe: true } })
   })
 
-  it('refuses both if the quorum would be lost', async () => {
+  it('rejects both stopping and wiping if the quorum would be lost', async () => {
     world = await World.start(3)
     world.crash(1)
     const refused = { isSafe: false, reasons: [expect.stringContaining(`unreachable: ${second}`)] }
@@ -332,7 +332,7 @@ describe('a removal that does not wait', () => {
     expect(warnedOf(...removals)).toContain(a)
   })
 
-  it('warns of a pin that has arrived since its first warning', async () => {
+  it('warns about a pin that arrived after its first warning', async () => {
     world = await World.start(3)
     for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(a)
     const progress = world.first.cluster.peerRemoval(third, { isForced: true })[Symbol.asyncIterator]()

@@ -12,18 +12,18 @@ afterEach(() => world.stop())
 
 const allocations = () => world.first.state.pins.get(cid)?.allocations
 
-/** One peer with a pin of a peer that has not joined, as after `state restore`. */
+/** Starts one peer, with a pin allocated to a peer that has not joined, as after `state restore`. */
 async function restored(): Promise<void> {
   world = await World.start(1, { repinGraceMs: GRACE_MS })
   await world.first.deps.consensus.logPin({ ...pinOf(cid, once), allocations: [second] })
   await world.clock.advance(GRACE_MS - 60_000)
 }
 
-it('a former holder keeps its pins for the grace period, and the log says so once', async () => {
+it('a former holder keeps its allocations for the grace period, which is logged once', async () => {
   await restored()
   expect(allocations()).toEqual([second])
-  const told = world.first.logger.lines.filter(({ text }) => text.includes('not members'))
-  expect(told).toMatchObject([{ fields: { peers: [second] } }])
+  const logged = world.first.logger.lines.filter(({ text }) => text.includes('not members'))
+  expect(logged).toMatchObject([{ fields: { peers: [second] } }])
   await world.clock.advance(120_000)
   expect(allocations()).toEqual([first])
 })
@@ -34,7 +34,7 @@ it('`recover` does not wait for a former holder', async () => {
   expect(allocations()).toEqual([first])
 })
 
-it('a peer that was drained, removed and has joined anew takes pins again', async () => {
+it('a peer that was drained and removed gets pins again after it rejoins', async () => {
   world = await World.start(2)
   const { cluster } = world.first
   await world.run(Array.fromAsync(cluster.peerDrain(second)))

@@ -82,7 +82,7 @@ describe('a move', () => {
     expect(planOf({ ...one, allocations: ['A'], dispositions })).toMatchObject({ move: undefined, shortage: 'no room' })
   })
 
-  it('is the more urgent the fewer replicas a pin has, and least of all if it only drops a peer', () => {
+  it('is more urgent the fewer replicas a pin has, and least urgent if it only drops a peer', () => {
     const dispositions = { A: 'failed', B: 'failed' } as const
     const urgencies = [
       { min: 3, max: 3, allocations: ['A', 'B', 'C'], dispositions },
@@ -117,7 +117,7 @@ describe('any plan', () => {
       return { ...rest, max: rest.min + extra, states: Object.fromEntries(allocated) }
     })
 
-  it('takes a pin from a member that may hold it only if the minimum is confirmed on the peers that remain', () => {
+  it('removes a possible holder only if the remaining peers have confirmed the minimum', () => {
     fc.assert(
       fc.property(cases, (of) => {
         const { move, observed } = planOf(of)
@@ -132,7 +132,7 @@ describe('any plan', () => {
     )
   })
 
-  it('comes to rest when the new peers fetch the pin', () => {
+  it('converges when the new peers fetch the pin', () => {
     fc.assert(
       fc.property(cases, (of) => {
         let { allocations, states } = of

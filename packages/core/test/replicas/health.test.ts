@@ -16,7 +16,7 @@ const on = (...peers: string[]) => ({
 const listed = async (options: PinListOptions, index = 0) =>
   (await world.run(Array.fromAsync(world.peer(index).cluster.pins(PinType.all, options)))).flat().map(({ cid }) => cid)
 
-/** Everything that a peer says about the health of the pins. */
+/** Asserts every way in which a peer reports pin health: counts, lists and alerts. */
 async function expectHealth(index: number, underReplicated: string[], unavailable: string[]): Promise<void> {
   const { cluster } = world.peer(index)
   const counts = { underReplicated: underReplicated.length, unavailable: unavailable.length }
@@ -131,13 +131,13 @@ describe('counting', () => {
   async function withHealthyPins(): Promise<void> {
     world = await World.start(3, { stateSyncIntervalMs: 1e9, pinRecoverIntervalMs: 1e9, disableRepinning: true })
     for (let n = 0; n < 300; n++) await world.first.cluster.pin(pinOf(cidOf(`pin ${n}`), on(PEERS[0], PEERS[2])))
-    // It reads pins to learn their sizes.
+    // Stop the capacity tracker, which reads pins to learn their sizes.
     await world.first.deps.capacity.stop()
-    // Up to a moment between two runs of the auditor, which reads the pinset too.
+    // Advance to a point between two runs of the auditor, which also reads the pinset.
     await world.clock.advance(61_000)
   }
 
-  it('reads no pin and asks no peer while all is well', async () => {
+  it('reads no pins and queries no peers while all pins are healthy', async () => {
     await withHealthyPins()
     const { state } = world.first
     const spies = [vi.spyOn(state, 'list'), vi.spyOn(state, 'get'), vi.spyOn(world.peer(1).local, 'replicaReport')]
@@ -156,7 +156,7 @@ describe('counting', () => {
     expect(new Set(get.mock.calls.flat())).toEqual(new Set([a]))
   })
 
-  it('does not read the pins of a peer that is down again while nothing changes', async () => {
+  it('does not re-read the pins of a peer that is down while nothing changes', async () => {
     await withHealthyPins()
     world.crash(2)
     await world.clock.advance(60_000)

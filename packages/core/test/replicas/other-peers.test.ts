@@ -23,7 +23,7 @@ describe.each([
     third.local.replicaReport = refuse
     if (kind === 'go') Object.assign(third.local, { explain: refuse, blockGet: refuse })
     await world.clock.advance(1_000)
-    third.deps.adminStates.hear = () => {}
+    third.deps.adminStates.merge = () => {}
   }
 
   it('is counted by its statuses', async () => {
@@ -63,7 +63,7 @@ describe.each([
     expect(allocated()).toHaveLength(3)
   })
 
-  it('is not held up by an unretrievable pin of another peer', async () => {
+  it('is not blocked by an unretrievable pin of another peer', async () => {
     await start()
     world.first.ipfs.stuck.add(a)
     await world.first.cluster.pin(pinOf(a, { ...onThird, userAllocations: [PEERS[0]] }))
@@ -72,7 +72,7 @@ describe.each([
     expect(world.members).not.toContain(PEERS[2])
   })
 
-  it('keeps its allocation until another peer holds the pin, and is then removed by the others', async () => {
+  it('keeps its allocation until another peer holds the pin, and is then removed by another peer', async () => {
     await start()
     for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(a)
     await world.first.cluster.pin(pinOf(a, onThird))

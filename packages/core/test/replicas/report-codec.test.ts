@@ -9,11 +9,11 @@ const chunk = fc.oneof(
   fc.record({ type: fc.constant('end'), error: fc.string(), isBehind: fc.boolean() }),
 )
 
-it('a chunk of a report survives the wire', () => {
+it('a report chunk round-trips through the codec', () => {
   fc.assert(fc.property(chunk, (sent) => void expect(decodeReportChunk(JSON.stringify(sent))).toEqual(sent)))
 })
 
-it('anything else is refused', () => {
+it('a malformed chunk is rejected', () => {
   fc.assert(
     fc.property(fc.oneof(fc.json(), fc.string()), (text) => {
       expect(() => decodeReportChunk(text)).toThrow()
@@ -22,7 +22,7 @@ it('anything else is refused', () => {
   )
 })
 
-it('a deviation of a later release counts neither as a replica nor as none', () => {
+it('an unknown deviation from a later release counts as unchecked', () => {
   const text = JSON.stringify({ type: 'deviations', pins: [['cid', 'frozen']] })
   expect(decodeReportChunk(text)).toEqual({ type: 'deviations', pins: [['cid', 'unchecked']] })
 })

@@ -21,7 +21,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { HistoryRequest } from '../../src/rpc/history.ts'
 import { type LogStatusHandler, type RequestLogStatus, requestLogStatus } from '../../src/rpc/log-status.ts'
 import { type PinsetPoint, peerMethods } from '../../src/rpc/methods.ts'
-import type { ToldOverview } from '../../src/rpc/peer-overview.ts'
+import type { ReportedOverview } from '../../src/rpc/peer-overview.ts'
 import type { LocalExplanation } from '../../src/rpc/pin-explanation.ts'
 import type { LocalPeer, LogOptions, RemotePeers } from '../../src/rpc/remote-peers.ts'
 import type { ReportChunk, ReportRequest } from '../../src/rpc/replica-report.ts'
@@ -78,7 +78,7 @@ const EXPLANATION: LocalExplanation = {
   fix: 'f',
 }
 
-const OVERVIEW: ToldOverview = {
+const OVERVIEW: ReportedOverview = {
   ...{ peername: 'one ☃', version: '1.1.6', ipfsError: 'refused' },
   status: {
     ...{ ready: true, role: 'follower', leader: PEERS[1], appliedIndex: 5, commitIndex: 6, leaderContactMs: undefined },
@@ -90,7 +90,7 @@ const OVERVIEW: ToldOverview = {
   freeBytes: undefined,
 }
 
-/** Answers with what it was asked, and remembers it. */
+/** A fake peer that records the calls it receives. */
 class RecordingPeer implements LocalPeer {
   readonly calls: unknown[][] = []
   failure: Error | undefined
@@ -163,7 +163,7 @@ class RecordingPeer implements LocalPeer {
   }
   async blockGet(cid: string) {
     this.#take('blockGet', cid)
-    // An add can store it: a CAR may have larger blocks than files are cut into.
+    // An add can store a block this large: a CAR may contain blocks above the chunker's limit.
     return new Uint8Array(7 << 20).fill(7)
   }
   async pinSizes(cids: readonly string[]) {
@@ -221,11 +221,11 @@ class RecordingPeer implements LocalPeer {
   }
 }
 
-describe('what one peer asks of another', () => {
+describe('peer RPC', () => {
   let nodes: Libp2p[]
   let local: RecordingPeer
   let remote: RemotePeers
-  /** Asks as a Go peer has to be asked. */
+  /** A client that treats the remote peer as a Go peer. */
   let remoteOfGo: RemotePeers
   let ask: RequestLogStatus
   let tell: LogStatusHandler
@@ -234,7 +234,7 @@ describe('what one peer asks of another', () => {
   let isTrusted: boolean
 
   beforeAll(async () => {
-    // Each node its own: libp2p writes the key into it.
+    // Each node needs its own options object, because libp2p writes the key into it.
     const options = () => ({
       addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
       transports: [tcp()],
@@ -252,7 +252,7 @@ describe('what one peer asks of another', () => {
     remote = createRemotePeers(client(true))
     ask = requestLogStatus(client(true))
     remoteOfGo = createRemotePeers(client(false))
-    // Each test has a recorder of its own behind the one server.
+    // Each test gets its own recorder behind the shared server.
     const handlers = rpcHandlers(
       () => local,
       (from, theirs) => tell(from, theirs),
@@ -307,7 +307,7 @@ describe('what one peer asks of another', () => {
     ])
   })
 
-  test('a write that was decided on what a pin was says so, unless a Go peer leads', async () => {
+  test('a conditional write carries its condition, except to a Go leader', async () => {
     const pin = pinOf(cidOf(1), { name: 'moved' })
     await remote.logPin(to, pin, { decidedAt: 2 ** 40 })
     await remote.logUnpin(to, pin, { decidedAt: 7 })
@@ -319,25 +319,25 @@ describe('what one peer asks of another', () => {
     ])
   })
 
-  test('the index for a consistent read comes back', async () => {
+  test('returns the read index', async () => {
     expect(await remote.readIndex(to)).toBe(2 ** 40)
   })
 
-  test('who is no member yet learns the identity of the cluster, if there is one', async () => {
+  test('a non-member can get the cluster ID, if there is one', async () => {
     isTrusted = false
     expect(await remote.clusterId(to)).toBe('c1')
     local.knownCluster = undefined
     expect(await remote.clusterId(to)).toBeUndefined()
   })
 
-  test('two peers tell each other what their pins came to, whoever counts as a member of whom', async () => {
+  test('two peers exchange pinset digests, regardless of membership', async () => {
     isTrusted = false
     const ours = { index: 2 ** 40, digest: 'fedcba9876543210' }
     expect(await remote.comparePinset(to, ours)).toEqual({ index: 2 ** 40 - 1, digest: '0123456789abcdef' })
     expect(local.calls).toEqual([['comparePinset', nodes[0]?.peerId.toString(), ours]])
   })
 
-  test('two peers tell each other in one call what they have of a log, whoever they are', async () => {
+  test('two peers exchange log statuses in one call, regardless of membership', async () => {
     isTrusted = false
     const members = [{ id: PEERS[0], suffrage: 'voter' } as const, { id: PEERS[1], suffrage: 'non-voter' } as const]
     const none: LogStatus = { log: 'none', group: undefined, members: [], isNew: false }
@@ -355,7 +355,7 @@ describe('what one peer asks of another', () => {
     await expect(ask(to, none)).rejects.toMatchObject({ code: 'STARTING' })
   })
 
-  test('a peer’s explanation of a pin comes back whole', async () => {
+  test('returns a pin explanation with every field', async () => {
     expect(await remote.explain(to, cidOf(1))).toEqual(EXPLANATION)
     expect(await remote.log(to)).toEqual(await local.log())
     expect(await remote.config(to)).toEqual(await local.config())
@@ -363,26 +363,26 @@ describe('what one peer asks of another', () => {
     expect(local.calls).toEqual([['explain', cidOf(1)], ['overview']])
   })
 
-  test('a peer tells the sizes that it knows', async () => {
+  test('returns the known pin sizes', async () => {
     expect(await remote.pinSizes(to, [cidOf(1), cidOf(2)])).toEqual([{ depth: -1, bytes: 2 ** 40 }, null])
     expect(local.calls.at(-1)).toEqual(['pinSizes', [cidOf(1), cidOf(2)]])
   })
 
-  test('a peer says what it holds of a bounded list of CIDs', async () => {
+  test('returns the holdings for a bounded list of CIDs', async () => {
     expect([...(await remote.holdings(to, [cidOf(2), cidOf(1)]))]).toEqual([0, 2])
     expect([await remote.storesWhole(to, cidOf(1)), await remote.storesWhole(to, cidOf(2))]).toEqual([true, false])
     await expect(remote.holdings(to, Array(33).fill(cidOf(1)))).rejects.toThrow()
   })
 
-  test('a peer sends its history, and purges one operation or all', async () => {
+  test('returns history pages, and purges one or all operations', async () => {
     expect((await remote.history(to, { after: 1, through: 9 })).entries).toEqual([
       { index: 9, value: 'AA==', heldMs: 5 },
     ])
     expect([await remote.purge(to, 'a1'), await remote.purge(to, undefined)]).toEqual([1, 7])
   })
 
-  test('a peer gives a block, and says what it found wrong with its pins', async () => {
-    // To compare so many bytes with `toEqual` takes long.
+  test('returns a block, and the result of a verification', async () => {
+    // `toEqual` is too slow for this many bytes.
     expect(Buffer.compare(await remote.blockGet(to, cidOf(1)), await local.blockGet(cidOf(1)))).toBe(0)
     expect(await remote.verifyLocal(to, {})).toEqual(await local.verifyLocal({}))
     await remote.verifyLocal(to, { cid: cidOf(1), isWhole: true })
@@ -390,7 +390,7 @@ describe('what one peer asks of another', () => {
     expect(local.calls.at(-1)).toEqual(['verifyLocal', { cid: cidOf(1), isWhole: true }])
   })
 
-  test('identities, statuses and statistics come back as they were given', async () => {
+  test('identities, statuses and statistics round-trip unchanged', async () => {
     expect(await remote.id(to)).toEqual(info(PEERS[0]))
     expect(await Array.fromAsync(remote.peers(to))).toEqual([info(PEERS[0]), info(PEERS[1])])
     expect(await remote.peerAdd(to, PEERS[1])).toEqual(info(PEERS[1]))
@@ -411,7 +411,7 @@ describe('what one peer asks of another', () => {
     expect(local.calls).toContainEqual(['statusAll', TrackerStatus.pinned])
   })
 
-  test('blocks arrive in order, and the call ends when they are stored', async () => {
+  test('blocks arrive in order, and the call resolves when they are stored', async () => {
     async function* blocks(): AsyncGenerator<Block> {
       for (let n = 0; n < 20; n++) yield { cid: cidOf(n), data: new Uint8Array(100_000).fill(n) }
     }
@@ -419,7 +419,7 @@ describe('what one peer asks of another', () => {
     expect(local.calls).toEqual(Array.from({ length: 20 }, (_, n) => ['block', cidOf(n), 100_000]))
   })
 
-  test('who is no member may only call what is open', async () => {
+  test('a non-member may only call open methods', async () => {
     isTrusted = false
     expect((await remote.id(to)).id).toBe(PEERS[0])
     expect((await remote.peerAdd(to, PEERS[1])).id).toBe(PEERS[1])
@@ -431,7 +431,7 @@ describe('what one peer asks of another', () => {
     expect(local.calls).toEqual([['peerAdd', nodes[0]?.peerId.toString(), PEERS[1]]])
   })
 
-  test('errors of the other peer keep their code and data', async () => {
+  test('remote errors keep their code and data', async () => {
     local.failure = new ClusterError('NOT_LEADER', { leader: PEERS[1] })
     await expect(remote.logPin(to, pinOf(cidOf(1)))).rejects.toMatchObject({
       code: 'NOT_LEADER',
@@ -441,7 +441,7 @@ describe('what one peer asks of another', () => {
     await expect(remote.rmPeer(to, PEERS[1])).rejects.toMatchObject({ code: 'RPC_FAILED', message: 'something else' })
   })
 
-  test('a peer that is not there is unreachable, with nothing asked', async () => {
+  test('a call to an absent peer fails as unreachable, without being sent', async () => {
     await expect(remote.logPin(PEERS[1], pinOf(cidOf(1)))).rejects.toSatisfy((err) =>
       isClusterError(err, 'PEER_UNREACHABLE'),
     )
