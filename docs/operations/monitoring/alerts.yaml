@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. Each says in its summary what to look at first.
+# Prometheus alerting rules. Each summary describes the problem and what to check first.
 groups:
   - name: ipfs-cluster
     rules:
@@ -7,13 +7,13 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: No peer leads. Nothing can be pinned until a majority of the peers is up.
+          summary: The cluster has no leader. Writes fail until a quorum of peers is up.
       - alert: ClusterPeerBehind
         expr: ipfscluster_raft_commit_index - ipfscluster_raft_applied_index > 10000
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not keep up with the pinset. Look at its disk."
+          summary: "{{ $labels.instance }} is falling behind in applying the Raft log. Check its disk performance."
       # A new pin counts as unavailable, and then as under-replicated, until its replicas are complete.
       - alert: ClusterPinsUnavailable
         expr: max(ipfscluster_pins_unavailable) > 0
@@ -26,22 +26,22 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} pins have too few confirmed replicas. `ipfs-cluster-ctl status --under-replicated` lists them."
+          summary: "{{ $value }} pins are under-replicated. `ipfs-cluster-ctl status --under-replicated` lists them."
       - alert: ClusterPinsFail
         expr: ipfscluster_pins_pin_error > 0
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "IPFS of {{ $labels.instance }} cannot make some pins. `ipfs-cluster-ctl status --filter error` lists them."
+          summary: "Some pins are failing on {{ $labels.instance }}. `ipfs-cluster-ctl status --filter error` lists them."
       - alert: ClusterPinsWait
         expr: ipfscluster_pins_oldest_wait_seconds > 6 * 3600
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "A pin waits for hours on {{ $labels.instance }}. `ipfs-cluster-ctl pin explain CID` says why."
+          summary: "A pin has been pending on {{ $labels.instance }} for over 6 hours. `ipfs-cluster-ctl pin explain CID` shows the cause."
       - alert: ClusterDiskFull
         expr: predict_linear(ipfscluster_informer_disk[3d], 14 * 86400) < 0
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "IPFS of {{ $labels.instance }} is full within two weeks, if it goes on like this."
+          summary: "At the current rate, the IPFS node of {{ $labels.instance }} will run out of space within two weeks."
