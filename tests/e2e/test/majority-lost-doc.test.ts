@@ -8,71 +8,71 @@ import { cidOf, expectPins, pin } from '../src/pins.ts'
 
 const PAGE = new URL('../../../docs/operations/majority-lost.md', import.meta.url)
 
-it('each command of the page on a lost majority does what the page says', async () => {
+it('the commands in majority-lost.md recover a cluster that has lost its quorum', async () => {
   await using cluster = await TestCluster.create()
   const peers = await cluster.addPeers(3, { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } })
   await cluster.startFixed()
-  const [left, found, lost] = peers
-  if (!left || !found || !lost) throw new Error('three peers')
+  const [survivor, returning, lost] = peers
+  if (!survivor || !returning || !lost) throw new Error('expected three peers')
   const cids = Array.from({ length: 5 }, (_, n) => cidOf(`kept ${n}`))
-  for (const cid of cids) await pin(left, cid)
-  await Promise.all([found.kill(), lost.kill()])
-  const ok = async (peer: Peer, ...words: string[]) => {
-    const { code, stdout, stderr } = await peer.service(words)
-    expect(code, `${words.join(' ')}: ${stdout}${stderr}`).toBe(0)
+  for (const cid of cids) await pin(survivor, cid)
+  await Promise.all([returning.kill(), lost.kill()])
+  const ok = async (peer: Peer, ...args: string[]) => {
+    const { code, stdout, stderr } = await peer.service(args)
+    expect(code, `${args.join(' ')}: ${stdout}${stderr}`).toBe(0)
     return stdout
   }
-  const joining = [await cluster.addPeer({ ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } }), found]
+  const joining = [await cluster.addPeer({ ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } }), returning]
   const joined: Peer[] = []
   const run: [RegExp, () => Promise<unknown>][] = [
     [
       /^ipfs-cluster-service doctor$/,
       async () => {
-        const { stdout } = await left.service(['doctor'])
+        const { stdout } = await survivor.service(['doctor'])
         expect(stdout).toMatch(/WARN {2}majority: 1 of 3 peers .*; no leader for \d/)
-        // The peer knows how long it has had no leader. After a few seconds it must not advise giving up the others.
+        // The leader was lost only seconds ago, which is too early for doctor to recommend a recovery.
         expect(stdout).not.toContain('state recover')
-        await left.stop()
-        expect((await left.service(['doctor'])).stdout).toContain(`state recover --peers ${left.id}\``)
+        await survivor.stop()
+        expect((await survivor.service(['doctor'])).stdout).toContain(`state recover --peers ${survivor.id}\``)
       },
     ],
     [
       / state export --file pins\.json$/,
-      () => ok(left, 'state', 'export', '--file', join(cluster.folder, 'pins.json')),
+      () => ok(survivor, 'state', 'export', '--file', join(cluster.folder, 'pins.json')),
     ],
-    [/ state recover --peers \w+$/, () => ok(left, 'state', 'recover', '--force', '--peers', left.id)],
+    [/ state recover --peers \w+$/, () => ok(survivor, 'state', 'recover', '--force', '--peers', survivor.id)],
     [
       / daemon$/,
       async () => {
-        left.start()
-        await left.ready()
-        await expectPins(left, cids)
+        survivor.start()
+        await survivor.ready()
+        await expectPins(survivor, cids)
       },
     ],
-    [/ status$/, async () => expect(await ok(left, 'status')).toMatch(/^READY/)],
+    [/ status$/, async () => expect(await ok(survivor, 'status')).toMatch(/^READY/)],
     [/ init$/, async () => undefined],
     [
       / daemon --bootstrap \/ip4\/\S+$/,
       async () => {
         const peer = joining.shift()
-        if (!peer) throw new Error('the page lets more peers join')
-        peer.start({ args: ['--bootstrap', left.address] })
+        if (!peer) throw new Error('the page joins more peers than this test provides')
+        peer.start({ args: ['--bootstrap', survivor.address] })
         await peer.ready()
         joined.push(peer)
         await expectPins(peer, cids)
       },
     ],
-    [/^ipfs-cluster-ctl recover$/, () => left.ctlOk('recover')],
-    [/^ipfs-cluster-ctl status --filter error$/, () => left.ctlOk('status', '--filter', 'error')],
-    [/ state cleanup$/, () => ok(found, 'state', 'cleanup', '--force')],
+    [/^ipfs-cluster-ctl recover$/, () => survivor.ctlOk('recover')],
+    [/^ipfs-cluster-ctl status --filter error$/, () => survivor.ctlOk('status', '--filter', 'error')],
+    [/ state cleanup$/, () => ok(returning, 'state', 'cleanup', '--force')],
   ]
   const text = await readFile(PAGE, 'utf8')
   const commands = [...text.matchAll(/^\$ (.*)$/gm)].map(([, command = '']) => command)
   expect(commands).toHaveLength(11)
   for (const command of commands) {
     const [, step] = run.find(([pattern]) => pattern.test(command)) ?? []
-    if (step === undefined) throw new Error(`the page has a command that this test does not know: ${command}`)
+    if (step === undefined) throw new Error(`no test step for this command: ${command}`)
     await step()
   }
-  await expectGoodStart([left, ...joined])
+  await expectGoodStart([survivor, ...joined])
 })

@@ -9,7 +9,7 @@ import type { Peer } from '../src/peer.ts'
 import { cidOf, pin } from '../src/pins.ts'
 
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
-/** The page on a whole cluster has a test with Kubo, which runs these, too. */
+/** Kubo commands are skipped here: whole-cluster-doc.kubo.test.ts runs them. */
 const isForKubo = (line: string) => line.startsWith('ipfs ')
 
 async function pinsOf(peer: Peer): Promise<Record<string, string>> {
@@ -18,15 +18,15 @@ async function pinsOf(peer: Peer): Promise<Record<string, string>> {
   return Object.fromEntries(pins.map((line) => JSON.parse(line)).map(({ cid, name }) => [cid, name]))
 }
 
-/** Restarts one peer after the other while others are asked to pin. Gives all that was acknowledged. */
-async function restartInTurn(peers: readonly Peer[]): Promise<string[]> {
+/** Restarts the peers one at a time under a continuous write load. Returns the CIDs of the acknowledged pins. */
+async function rollingRestart(peers: readonly Peer[]): Promise<string[]> {
   const acknowledged: string[] = []
-  let isOver = false
+  let isDone = false
   const writing = (async () => {
-    for (let n = 0; !isOver; n++) {
+    for (let n = 0; !isDone; n++) {
       const peer = peers.find(({ running }) => running)
       const cid = cidOf(`while peers are restarted ${n}`)
-      // What a peer that stops refuses was never acknowledged, and a client would ask another one.
+      // A stopping peer may reject the write. It is then unacknowledged, and a real client would retry elsewhere.
       const done =
         peer &&
         (await pin(peer, cid).then(
@@ -42,25 +42,25 @@ async function restartInTurn(peers: readonly Peer[]): Promise<string[]> {
     const { code, stdout } = await peer.service(['status', '--wait', '1m'])
     expect({ code, stdout }).toMatchObject({ code: 0, stdout: expect.stringMatching(/^READY/) })
   }
-  isOver = true
+  isDone = true
   await writing
   return acknowledged
 }
 
-it('each command of the pages on backups, troubles and upgrades does what the page says, and no write is lost', async () => {
+it('the commands in backup.md, troubleshooting.md and upgrading.md work and lose no write', async () => {
   await using cluster = await TestCluster.create()
   const peers = await cluster.addPeers(3, NO_IPFS)
   const [first] = peers
   const fresh = await cluster.addPeer({ ...NO_IPFS, secret: '11'.repeat(32) })
-  if (first === undefined) throw new Error('a peer')
+  if (first === undefined) throw new Error('expected a peer')
   await cluster.startFixed(peers)
   const names = Object.fromEntries(Array.from({ length: 100 }, (_, n) => [cidOf(`pin ${n}`), `pin ${n}`]))
   for (const [cid, name] of Object.entries(names)) await pin(first, cid, `?name=${encodeURIComponent(name)}`)
   const file = join(cluster.folder, 'pins.backup')
 
   const service = async (peer: Peer, line: string, input = ''): Promise<string> => {
-    const words = line.replace('pins.backup', file).split(' ').slice(1)
-    const { code, stdout, stderr } = await peer.service(words, {}, input)
+    const args = line.replace('pins.backup', file).split(' ').slice(1)
+    const { code, stdout, stderr } = await peer.service(args, {}, input)
     expect({ line, code, stderr }).toMatchObject({ code: 0 })
     return stdout
   }
@@ -94,7 +94,7 @@ it('each command of the pages on backups, troubles and upgrades does what the pa
       await fresh.ready()
       expect(await pinsOf(fresh)).toEqual(names)
     },
-    // Without IPFS it finds faults, which is what it is for.
+    // Without IPFS, verify reports errors, so its exit code is not checked.
     'ipfs-cluster-ctl verify': async (line) => {
       expect((await first.ctl(...line.split(' ').slice(1))).stdout).toContain('peer0')
     },
@@ -118,12 +118,12 @@ it('each command of the pages on backups, troubles and upgrades does what the pa
       await ctl(line)
     },
     'ipfs-cluster-service upgrade-check': async (line) => {
-      const found = await service(first, line)
-      expect(found).toMatch(/PASS {2}data: .* has format 2/)
-      expect(found).toMatch(/PASS {2}peers: 3 of 3 are up/)
+      const report = await service(first, line)
+      expect(report).toMatch(/PASS {2}data: .* has format 2/)
+      expect(report).toMatch(/PASS {2}peers: 3 of 3 are up/)
     },
     'ipfs-cluster-service status --wait 5m': async () => {
-      const acknowledged = await restartInTurn(peers)
+      const acknowledged = await rollingRestart(peers)
       expect(acknowledged.length).toBeGreaterThan(10)
       const held = await pinsOf(first)
       expect(acknowledged.filter((cid) => !(cid in held))).toEqual([])
@@ -145,7 +145,7 @@ it('each command of the pages on backups, troubles and upgrades does what the pa
       await writeFile(join(first.setup.folder, 'service.json'), '{')
       first.signal('SIGHUP')
       await eventually(() => first.log.includes('nothing is changed'))
-      // Without IPFS nobody can hold it. The refusal says which factor counts.
+      // Without IPFS no peer is eligible. The error shows that the last valid replication factor is in effect.
       await expect(pin(first, cidOf('after reloads'))).rejects.toThrow('Wanted at most: 3')
     },
   }
@@ -153,18 +153,18 @@ it('each command of the pages on backups, troubles and upgrades does what the pa
     for (const line of await commandsOf(page)) {
       if (isForKubo(line)) continue
       const step = steps[line]
-      expect(step, `no test runs this command of ${page}.md: ${line}`).toBeDefined()
+      expect(step, `no test step for this command in ${page}.md: ${line}`).toBeDefined()
       await step?.(line)
     }
   }
 })
 
-it('a folder of the first release is opened, after its pins were saved', async () => {
+it('a peer backs up and migrates data in format 1', async () => {
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer(NO_IPFS)
   const archive = new URL('first-release.tar.gz', import.meta.url).pathname
   execFileSync('tar', ['-xzf', archive, '-C', peer.setup.folder])
-  // The folder has the ports of the machine on which it was made.
+  // Override the ports in the archived service.json, which may be in use on this machine.
   peer.start({ env: peer.initEnv })
   await peer.ready()
   expect(await pinsOf(peer)).toEqual({

@@ -1,23 +1,15 @@
-import { readFile } from 'node:fs/promises'
 import { expect, it } from 'vitest'
 import { expectGoodStart } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
+import { commandsOf } from '../src/pages.ts'
 import type { Peer } from '../src/peer.ts'
 
-const DOC = new URL('../../../docs/operations/starting.md', import.meta.url)
-const A_PEER_ID = '12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'
+const EXAMPLE_PEER_ID = '12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'
 
-/** The commands of the page, in order, as they stand there. */
-async function commandsOfThePage(): Promise<string[]> {
-  const text = await readFile(DOC, 'utf8')
-  const blocks = [...text.matchAll(/```console\n([\s\S]*?)```/g)].map((match) => match[1] ?? '')
-  return blocks.flatMap((block) => [...block.matchAll(/^\$ (.*)$/gm)].map((match) => match[1] ?? ''))
-}
-
-it('each command of the page on starting does what the page says', async () => {
+it('the commands in starting.md work as documented', async () => {
   await using cluster = await TestCluster.create()
   const [first, second] = await cluster.addPeers(2, { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } })
-  if (!first || !second) throw new Error('two peers')
+  if (!first || !second) throw new Error('expected two peers')
   const stopped = async (peer: Peer) => {
     if (peer.running) expect(await peer.stop()).toBe(0)
   }
@@ -37,7 +29,8 @@ it('each command of the page on starting does what the page says', async () => {
     [
       /^ipfs-cluster-service daemon$/,
       async () => {
-        // First the first peer; then the fixed peerset, which the e2e tests of that name start; then both again.
+        // The first `daemon` starts the first peer, and later ones restart both. fixed-peerset.test.ts covers the
+        // fixed peerset.
         const peers = daemons++ === 0 ? [first] : [first, second]
         for (const peer of peers) await stopped(peer)
         for (const peer of peers) peer.start()
@@ -68,7 +61,7 @@ it('each command of the page on starting does what the page says', async () => {
       },
     ],
     [
-      new RegExp(`^ipfs-cluster-ctl peers rm ${A_PEER_ID}$`),
+      new RegExp(`^ipfs-cluster-ctl peers rm ${EXAMPLE_PEER_ID}$`),
       async () => {
         await first.ctlOk('peers', 'rm', second.id)
         expect(await second.exited()).toBe(0)
@@ -82,11 +75,11 @@ it('each command of the page on starting does what the page says', async () => {
       },
     ],
   ]
-  const lines = await commandsOfThePage()
+  const lines = await commandsOf('starting')
   expect(lines.length).toBeGreaterThan(5)
   for (const line of lines) {
     const step = run.find(([pattern]) => pattern.test(line))
-    expect(step, `no test runs this command of the page: ${line}`).toBeDefined()
+    expect(step, `no test step for this command: ${line}`).toBeDefined()
     await step?.[1](line)
   }
 })

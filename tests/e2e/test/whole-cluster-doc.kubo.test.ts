@@ -22,7 +22,7 @@ const merged = (into: Json, from: Json): Json => {
   return result
 }
 
-/** Adds keys to the service.json of a peer, as a person does who follows the page. */
+/** Merges a JSON snippet from the tutorial into a peer's service.json. */
 async function addKeys({ setup }: LabPeer, keys = ''): Promise<void> {
   const file = join(setup.folder, 'service.json')
   await writeFile(file, JSON.stringify(merged(JSON.parse(await readFile(file, 'utf8')), JSON.parse(keys))))
@@ -30,20 +30,20 @@ async function addKeys({ setup }: LabPeer, keys = ''): Promise<void> {
 
 const obstacle = (await labObstacle()) ?? (await kuboMissing())
 
-row('who follows the page on a whole cluster gets one, and its pins again on a fresh machine', obstacle, async () => {
+row('the tutorial builds a cluster and restores its pins on a new machine', obstacle, async () => {
   await using resources = new AsyncDisposableStack()
   const cluster = resources.use(await LabCluster.create({ ipfs: 'kubo' }))
-  const desk = await mkdtemp(join(tmpdir(), 'desk-'))
-  resources.defer(() => rm(desk, { recursive: true }))
-  await writeFile(join(desk, 'notes.txt'), 'notes')
-  const text = (await pageText('whole-cluster')).replace('/mnt/backup', join(desk, 'backup'))
+  const workdir = await mkdtemp(join(tmpdir(), 'workdir-'))
+  resources.defer(() => rm(workdir, { recursive: true }))
+  await writeFile(join(workdir, 'notes.txt'), 'notes')
+  const text = (await pageText('whole-cluster')).replace('/mnt/backup', join(workdir, 'backup'))
   const [settings, nightly] = [...text.matchAll(/```json\n([\s\S]*?)```/g)].map(([, json]) => json)
   const kubo = await kuboProgram()
   const env: Record<string, string> = {}
 
   const run = async ({ setup }: LabPeer, program: string, ...args: readonly string[]): Promise<string> => {
-    // A process that enters the mounts of a host starts in their root folder.
-    const enter = [...(setup.enter ?? []), 'env', '-C', desk]
+    // Entering a host's mount namespace resets the working directory to its root.
+    const enter = [...(setup.enter ?? []), 'env', '-C', workdir]
     const { code, stdout, stderr } = await runCommand(program, args, { env, enter })
     expect(code, `${args.join(' ')}: ${stdout}${stderr}`).toBe(0)
     return stdout
@@ -55,9 +55,9 @@ row('who follows the page on a whole cluster gets one, and its pins again on a f
     peer.start({ args })
     await peer.ready()
   }
-  // Each host gets an IPFS node that runs, and `init`.
+  // addPeer starts IPFS and runs `init`, so those commands of the tutorial are no-ops below.
   const [first, second, third] = await Promise.all([1, 2, 3].map((n) => cluster.addPeer(`10.0.0.${n}/24`)))
-  if (!first || !second || !third) throw new Error('three peers')
+  if (!first || !second || !third) throw new Error('expected three peers')
   const all = [first, second, third]
   let fresh = first
   const addFresh = async () => {
@@ -65,14 +65,14 @@ row('who follows the page on a whole cluster gets one, and its pins again on a f
     fresh = await cluster.addPeer('10.0.0.4/24')
     await fresh.configure({ 'cluster.secret': '11'.repeat(32) })
     await started(fresh)
-    const folder = join(desk, 'backup')
+    const folder = join(workdir, 'backup')
     const [latest = ''] = (await readdir(folder)).sort().reverse()
-    await cp(join(folder, latest), join(desk, 'pins.backup'))
+    await cp(join(folder, latest), join(workdir, 'pins.backup'))
     for (const name of Object.keys(env)) delete env[name]
   }
   const restart = async (line: string) => {
     for (const [n, peer] of all.entries()) {
-      for (const name of ['cluster.pem', 'cluster.key']) await cp(join(desk, name), join(peer.setup.folder, name))
+      for (const name of ['cluster.pem', 'cluster.key']) await cp(join(workdir, name), join(peer.setup.folder, name))
       await addKeys(peer, settings?.replace('10.0.0.1', `10.0.0.${n + 1}`))
       expect(await peer.stop()).toBe(0)
       peer.start()
@@ -107,8 +107,8 @@ row('who follows the page on a whole cluster gets one, and its pins again on a f
       'ipfs-cluster-ctl --host /ip4/10.0.0.1/tcp/9094 status',
       async (line) => {
         expect((await ctl(third, line)).match(/: PINNED/g)).toHaveLength(3)
-        const figures = "fetch('http://10.0.0.1:8888/metrics').then((found) => found.text()).then(console.log)"
-        expect(await run(third, process.execPath, '-e', figures)).toMatch(/^ipfscluster_pins 1$/m)
+        const scrape = "fetch('http://10.0.0.1:8888/metrics').then((res) => res.text()).then(console.log)"
+        expect(await run(third, process.execPath, '-e', scrape)).toMatch(/^ipfscluster_pins 1$/m)
       },
     ],
     [
@@ -143,12 +143,12 @@ row('who follows the page on a whole cluster gets one, and its pins again on a f
   expect(lines.map((line, n) => line.slice(0, steps[n]?.[0].length))).toEqual(steps.map(([start]) => start))
   for (const [n, [, step]] of steps.entries()) await step(lines[n] ?? '')
 
-  // The page on backups has commands for a pinned backup.
+  // Also run the commands in backup.md that fetch a pinned backup from IPFS.
   const [, cid = ''] = /the backup is pinned in the cluster\t\{"cid":"(\w+)"/.exec(first.log) ?? []
-  const saved = await readFile(join(desk, 'pins.backup'))
-  await rm(join(desk, 'pins.backup'))
+  const saved = await readFile(join(workdir, 'pins.backup'))
+  await rm(join(workdir, 'pins.backup'))
   for (const line of await commandsOf('backup'))
     if (line.startsWith('ipfs ')) await ipfs(fresh, line.replace('CID', cid))
-  expect(await readFile(join(desk, 'pins.backup'))).toEqual(saved)
-  expect(await readFile(join(desk, 'pins.car'))).toSatisfy((car: Buffer) => car.includes(saved))
+  expect(await readFile(join(workdir, 'pins.backup'))).toEqual(saved)
+  expect(await readFile(join(workdir, 'pins.car'))).toSatisfy((car: Buffer) => car.includes(saved))
 })

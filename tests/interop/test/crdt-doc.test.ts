@@ -17,7 +17,7 @@ const PINS = 10_000
 const PARALLEL = 50
 const run = promisify(execFile)
 
-/** Peers, and so allocations, are others in the new cluster. Both keep the time at which they got a pin. */
+/** Blanks the fields that differ by design: the new cluster has other peer IDs, and sets its own timestamps. */
 const comparable = (pins: ReadonlyMap<string, PinFields>) =>
   new Map([...pins].map(([cid, fields]) => [cid, { ...fields, allocations: [], timestamp: 0 }]))
 
@@ -41,14 +41,14 @@ async function pinMany(go: Speaker): Promise<void> {
   await Promise.all(Array.from({ length: PARALLEL }, worker))
 }
 
-async function ended(child: ChildProcess): Promise<void> {
+async function interrupt(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return
   child.kill('SIGINT')
   await once(child, 'close')
 }
 
 it.skipIf(!GO_SERVICE)(
-  'the commands of the page take over a Go cluster in crdt mode that is written to',
+  'the commands in replacing-go.md migrate a Go crdt cluster under write load',
   async () => {
     const page = await readFile(join(ROOT, 'docs/operations/replacing-go.md'), 'utf8')
     const [, section = ''] = page.split('## A cluster in crdt mode\n')
@@ -99,7 +99,7 @@ it.skipIf(!GO_SERVICE)(
       await eventually(async () => expect((await pinset(fresh)).size).toBeGreaterThan(PINS), { timeoutMs: 400_000 })
       await unpin(go, cidOf('old 1'))
       const acknowledged = await writer.stop()
-      await ended(following)
+      await interrupt(following)
 
       expect(await sh(rest)).toMatch(/ 0 failed$/m)
       const [before, after] = [await pinset(go), await pinset(fresh)]
@@ -108,7 +108,7 @@ it.skipIf(!GO_SERVICE)(
       expect(comparable(after)).toEqual(comparable(before))
       await eventually(async () => expect(await sh(status)).toBe(''), { timeoutMs: 60_000 })
     } finally {
-      for (const child of started.reverse()) await ended(child)
+      for (const child of started.reverse()) await interrupt(child)
       await go.kill()
       await rm(home, { recursive: true, force: true })
     }

@@ -7,14 +7,14 @@ import { equalPinsets, MixedCluster } from '../src/mixed.ts'
 import { call } from '../src/rest.ts'
 
 const DOC = new URL('../../../docs/operations/replacing-go.md', import.meta.url)
-const A_PEER_ID = '12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'
-const AN_ADDRESS = `/ip4/192.0.2.1/tcp/9096/p2p/${A_PEER_ID}`
+const EXAMPLE_PEER_ID = '12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'
+const EXAMPLE_ADDRESS = `/ip4/192.0.2.1/tcp/9096/p2p/${EXAMPLE_PEER_ID}`
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
 const portOf = (address: string): number => Number(/\/tcp\/(\d+)|:(\d+)$/.exec(address)?.slice(1).find(Boolean))
 
-/** Our program, and ctl, on the folder and the ports of a Go peer. */
-const onFolderOf = (go: GoService): Peer =>
+/** A TypeScript peer that uses a Go peer's configuration directory and ports. */
+const replacementFor = (go: GoService): Peer =>
   new Peer({
     name: `${go.name}, replaced`,
     folder: go.folder,
@@ -24,11 +24,11 @@ const onFolderOf = (go: GoService): Peer =>
     env: {},
   })
 
-it.skipIf(!GO_SERVICE)("the commands of the page replace Go's own services on their folders", async () => {
+it.skipIf(!GO_SERVICE)('the commands in replacing-go.md replace Go raft peers in place', async () => {
   const [, section = ''] = (await readFile(DOC, 'utf8')).split(/^## .*$/m)
-  const commands = [...section.matchAll(/^\$ (\S+) (.*)$/gm)].map(([, program, words = '']) => ({
+  const commands = [...section.matchAll(/^\$ (\S+) (.*)$/gm)].map(([, program, args = '']) => ({
     program,
-    words: words.split(' '),
+    args: args.split(' '),
   }))
   expect(commands.map(({ program }) => program)).toEqual([
     'ipfs-cluster-ctl',
@@ -36,24 +36,24 @@ it.skipIf(!GO_SERVICE)("the commands of the page replace Go's own services on th
     'ipfs-cluster-ctl',
   ])
   const [remove, start, list] = commands
-  if (!remove || !start || !list) throw new Error('three commands')
+  if (!remove || !start || !list) throw new Error('expected three commands')
 
   await using cluster = await MixedCluster.create()
   const group = (await cluster.foundGo('ipfs-cluster-service', 3)).filter((peer) => peer instanceof GoService)
-  const peers = group.map(onFolderOf)
+  const peers = group.map(replacementFor)
   const [first] = group
-  if (!first) throw new Error('three peers')
+  if (!first) throw new Error('expected three peers')
   await call(first, 'POST', `/pins/${CID}`)
   try {
     for (const [n, go] of group.entries()) {
       const [member, peer] = [peers[(n + 1) % peers.length], peers[n]]
-      if (!member || !peer) throw new Error('three peers')
-      await member.ctlOk(...remove.words.map((word) => (word === A_PEER_ID ? go.id : word)))
+      if (!member || !peer) throw new Error('expected three peers')
+      await member.ctlOk(...remove.args.map((arg) => (arg === EXAMPLE_PEER_ID ? go.id : arg)))
       await go.exited()
-      const [, ...args] = start.words.map((word) => (word === AN_ADDRESS ? member.address : word))
-      peer.start({ args })
+      const [, ...flags] = start.args.map((arg) => (arg === EXAMPLE_ADDRESS ? member.address : arg))
+      peer.start({ args: flags })
       await peer.ready()
-      expect(await peer.ctlOk(...list.words)).toContain('Sees 2 other peers')
+      expect(await peer.ctlOk(...list.args)).toContain('Sees 2 other peers')
     }
     await expectGoodStart(peers)
     expect([...(await equalPinsets(peers)).keys()]).toEqual([CID])
