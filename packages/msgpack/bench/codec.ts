@@ -1,5 +1,5 @@
 /**
- * How fast values are written and read, against JSON of the same values and the copying of the same bytes.
+ * Measures encoding and decoding speed, compared with JSON and with a plain copy of the same bytes.
  * Run: node --conditions=@cluster/source packages/msgpack/bench/codec.ts
  */
 import { array, bytes, field, nullable, struct, text, uint } from '../src/index.ts'
@@ -23,7 +23,7 @@ const value = {
 const encoded = message.encode(value)
 const json = JSON.stringify(value, (_, v) => (v instanceof Uint8Array ? Buffer.from(v).toString('base64') : v))
 
-/** Nanoseconds of one run, the best of several rounds. */
+/** Nanoseconds per run, best of several rounds. */
 const measure = (run: () => unknown): number => {
   let best = Number.POSITIVE_INFINITY
   for (let round = 0; round < 15; round++) {

@@ -13,7 +13,7 @@ export const run = (print: (line: string) => void): void => {
   print(Buffer.from(encoded).toString('hex'))
   print(String(person.decode(encoded).balance))
 
-  // Values that arrive in pieces, with something else behind them.
+  // Decode a value that arrives in chunks and is followed by other data.
   const decoder = new Decoder({ maxValueBytes: 10_000 })
   decoder.push(encoded.subarray(0, 5))
   print(`complete: ${decoder.hasValue()}`)

@@ -7,49 +7,49 @@ import type { Writer } from './writer.ts'
 
 interface Slot {
   readonly name: string
-  /** Which bit says that the field follows. */
+  /** The field's bit in the presence bitmask. */
   readonly bit: number
   readonly codec: Codec<unknown>
 }
 
 type Item = Readonly<Record<string, unknown>>
 
-/** Operators such as `&` work on 32 bits, one of which is the sign. */
+/** Bitwise operators work on 32 bits, including the sign bit. */
 const FIELDS_MAX = 31
 
 /**
- * A list of structs in which neighbours have mostly the same values. Of each struct, only the fields that differ from
- * the struct before are written. This takes much less space and time than `array(struct(…))`. Go cannot read it.
+ * A delta-encoded list of structs: each struct stores only the fields that differ from the previous one. When
+ * neighbours are similar, this is much smaller and faster than `array(struct(…))`. Go cannot read it.
  *
- * Each struct becomes an array. First comes a number with a bit for each field that follows, then these fields. Later
- * versions may add fields at the end. The structs that are read share their equal values.
+ * Each struct is an array: a bitmask of the fields present, then those fields. Later versions may append fields.
+ * Decoded structs share their unchanged values.
  */
 export const alike = <F extends Readonly<Record<string, Field<unknown>>>>(
   fields: F,
   { maxLength }: CollectionOptions = {},
 ): Codec<readonly FieldsOf<F>[]> => {
   const slots = Object.entries(fields).map(([name, { codec }], i): Slot => ({ name, bit: 1 << i, codec }))
-  if (slots.length > FIELDS_MAX) throw new RangeError(`${slots.length} fields, at most ${FIELDS_MAX} are possible`)
+  if (slots.length > FIELDS_MAX) throw new RangeError(`${slots.length} fields exceed the maximum of ${FIELDS_MAX}`)
   const zero = (): Item => Object.fromEntries(slots.map(({ name, codec }) => [name, codec.zero()]))
   return codec<readonly FieldsOf<F>[]>({
     write: (writer, items) => {
       writer.arrayHeader(items.length)
-      let before = zero()
+      let previous = zero()
       for (const item of items) {
-        writeDifference(slots, writer, item, before)
-        before = item
+        writeDifference(slots, writer, item, previous)
+        previous = item
       }
     },
     read: (reader) => {
       const at = reader.offset
       const count = lengthWithin(reader.arrayHeader(), maxLength, at)
       const items: Item[] = []
-      let before = zero()
+      let previous = zero()
       for (let i = 0; i < count; i++) {
-        before = readDifference(slots, reader, before)
-        items.push(before)
+        previous = readDifference(slots, reader, previous)
+        items.push(previous)
       }
-      // Each item has all fields, since the first one started with the zero value of each field.
+      // Every item has all fields, because decoding starts from a struct of zero values.
       return items as readonly FieldsOf<F>[]
     },
     zero: () => [],
@@ -57,11 +57,11 @@ export const alike = <F extends Readonly<Record<string, Field<unknown>>>>(
   })
 }
 
-const writeDifference = (slots: readonly Slot[], writer: Writer, item: Item, before: Item): void => {
+const writeDifference = (slots: readonly Slot[], writer: Writer, item: Item, previous: Item): void => {
   let bits = 0
   let count = 0
   for (const { name, bit, codec } of slots) {
-    if (isAlike(codec, item[name], before[name])) continue
+    if (isAlike(codec, item[name], previous[name])) continue
     bits |= bit
     count++
   }
@@ -70,19 +70,19 @@ const writeDifference = (slots: readonly Slot[], writer: Writer, item: Item, bef
   for (const { name, bit, codec } of slots) if ((bits & bit) !== 0) codec.write(writer, item[name])
 }
 
-const readDifference = (slots: readonly Slot[], reader: Reader, before: Item): Item => {
+const readDifference = (slots: readonly Slot[], reader: Reader, previous: Item): Item => {
   const at = reader.offset
   let left = reader.arrayHeader() - 1
   const bits = reader.unsigned()
-  const item: Record<string, unknown> = { ...before }
+  const item: Record<string, unknown> = { ...previous }
   for (const { name, bit, codec } of slots) {
     if ((bits & bit) === 0) continue
     // Without this check, the start of the next item would be read as the field.
-    if (left === 0) throw new MsgpackError('invalid', 'a field is missing that was announced', at)
+    if (left === 0) throw new MsgpackError('invalid', 'a field listed in the bitmask is missing', at)
     item[name] = codec.read(reader)
     left--
   }
-  // A later version may have sent more fields.
+  // Skip fields added by a later version.
   for (; left > 0; left--) reader.skip()
   return item
 }

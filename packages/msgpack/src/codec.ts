@@ -7,58 +7,57 @@ export interface Codec<T> {
   write(writer: Writer, value: T): void
   /** Reads nil as `zero()`. Throws `MsgpackError`. */
   read(reader: Reader): T
-  /** The value of a missing key or of nil. If the value can be changed, each call makes a new one. */
+  /** The value for nil or a missing key. Mutable values are created anew on each call. */
   zero(): T
-  /** Whether Go leaves this value out if the field has the tag `omitempty`. */
+  /** Whether Go omits this value from a field tagged `omitempty`. */
   isZero(value: T): boolean
-  /** True for a Go map. When Go reads into an object that it has used before, it adds to the entries of its map. */
+  /** True for Go maps: when Go decodes into a reused object, it merges the new entries into the existing map. */
   readonly merges: boolean
-  /** Gives the bytes of a value. */
   encode(value: T): Uint8Array<ArrayBuffer>
-  /** Reads a value that must take up all of `bytes`. Throws `MsgpackError`. */
+  /** Decodes a value that must span all of `bytes`. Throws `MsgpackError`. */
   decode(bytes: Uint8Array): T
 }
 
 export type CodecOf<C> = C extends Codec<infer T> ? T : never
 
-/** Bytes. A writer with a larger buffer is not used again, so that one large value does not take up memory for ever. */
-const KEPT_CAPACITY = 1 << 20
+/** Maximum size in bytes of the pooled writer, so that one large value does not hold on to memory indefinitely. */
+const POOLED_BYTES_MAX = 1 << 20
 let idle: Writer | undefined = new Writer(4096)
 
-/** Calls `fill` with a writer, and returns the bytes that were written. `fill` may call `written` itself. */
+/** Calls `fill` with a writer and returns the bytes written. Reentrant: `fill` may call `written`. */
 export const written = (fill: (writer: Writer) => void): Uint8Array<ArrayBuffer> => {
   const writer = idle ?? new Writer()
   idle = undefined
   writer.truncate(0)
   fill(writer)
   const out = writer.take()
-  if (out.length <= KEPT_CAPACITY) idle = writer
+  if (out.length <= POOLED_BYTES_MAX) idle = writer
   return out
 }
 
-/** Makes a codec: adds `encode` and `decode` to what is given. */
+/** Builds a codec from `write` and `read`, adding `encode` and `decode`. */
 export const codec = <T>(
-  ways: Pick<Codec<T>, 'write' | 'zero' | 'isZero'> & { read(reader: Reader): T; merges?: boolean },
+  impl: Pick<Codec<T>, 'write' | 'zero' | 'isZero'> & { read(reader: Reader): T; merges?: boolean },
 ): Codec<T> => ({
-  write: ways.write,
-  read: (reader) => (reader.takeNil() ? ways.zero() : ways.read(reader)),
-  zero: ways.zero,
-  isZero: ways.isZero,
-  merges: ways.merges ?? false,
-  encode: (value) => written((writer) => ways.write(writer, value)),
+  write: impl.write,
+  read: (reader) => (reader.takeNil() ? impl.zero() : impl.read(reader)),
+  zero: impl.zero,
+  isZero: impl.isZero,
+  merges: impl.merges ?? false,
+  encode: (value) => written((writer) => impl.write(writer, value)),
   decode(bytes) {
     const reader = new Reader(bytes)
     const value = this.read(reader)
     if (reader.remaining > 0) {
-      throw new MsgpackError('trailing', `${reader.remaining} more bytes than the value`, reader.offset)
+      throw new MsgpackError('trailing', `${reader.remaining} trailing bytes after the value`, reader.offset)
     }
     return value
   },
 })
 
 /**
- * A codec for another form of the values of `inner`. `decode` gets the zero value for nil and for missing keys. If it
- * throws, this becomes a MsgpackError with the code `invalid`. `isZero` is optional: it saves a call of `encode`.
+ * Wraps `inner` with a conversion to and from another type. `decode` receives the zero value for nil and missing keys,
+ * and anything it throws becomes a MsgpackError with code `invalid`. Passing `isZero` saves a call to `encode`.
  */
 export const mapped = <W, T>(
   inner: Codec<W>,

@@ -2,13 +2,13 @@ import { type Codec, codec } from './codec.ts'
 import { MsgpackError } from './errors.ts'
 
 export interface CollectionOptions {
-  /** The most elements that may be read; more are an error. Default 65,536. */
+  /** Maximum number of elements to decode; more is an error. Default 65,536. */
   maxLength?: number
 }
 
 const MAX_LENGTH = 65_536
 
-/** Gives back the length that a peer has stated. Throws if it is too large. */
+/** Validates an untrusted length and returns it. Throws if it exceeds `max`. */
 export const lengthWithin = (count: number, max = MAX_LENGTH, at = 0): number => {
   if (count > max) throw new MsgpackError('too-large', `${count} elements, at most ${max} are allowed`, at)
   return count
@@ -32,7 +32,7 @@ export const array = <T>(element: Codec<T>, { maxLength }: CollectionOptions = {
     isZero: (values) => values.length === 0,
   })
 
-/** A Go map with text keys as an object; nil is read as empty. Keys are written in the order of the object. */
+/** A Go map with string keys, as an object; nil is read as empty. Keys are written in property order. */
 export const record = <T>(value: Codec<T>, { maxLength }: CollectionOptions = {}): Codec<Readonly<Record<string, T>>> =>
   codec<Readonly<Record<string, T>>>({
     write: (w, values) => {
@@ -40,7 +40,7 @@ export const record = <T>(value: Codec<T>, { maxLength }: CollectionOptions = {}
       w.mapHeader(keys.length)
       for (const key of keys) {
         w.text(key)
-        // Every key comes from the object itself, so that there is a value.
+        // The key comes from `Object.keys`, so the value exists.
         value.write(w, values[key] as T)
       }
     },
@@ -66,7 +66,7 @@ export const record = <T>(value: Codec<T>, { maxLength }: CollectionOptions = {}
     },
   })
 
-/** A Go map; nil is read as empty. Entries are written in the order of the map. */
+/** A Go map; nil is read as empty. Entries are written in insertion order. */
 export const map = <K, V>(
   key: Codec<K>,
   value: Codec<V>,

@@ -4,19 +4,19 @@ import { Reader } from './reader.ts'
 import { readShape, type TokenShape } from './tokens.ts'
 
 export interface DecoderOptions {
-  /** The most bytes of one value. A larger one is an error as soon as its size is known. Default 4 MiB. */
+  /** Maximum size of one value in bytes. Larger values fail as soon as their size is known. Default 4 MiB. */
   maxValueBytes?: number
 }
 
 /**
- * Reads values from bytes that arrive in pieces. When a value is not complete, the search for its end later continues
- * where it stopped, so that no byte is searched twice.
+ * Incremental decoder for input that arrives in chunks. The scan for the end of an incomplete value resumes where it
+ * stopped, so no byte is scanned twice.
  */
 export class Decoder {
   #buffer: Uint8Array = new Uint8Array(0)
   #start = 0
   #end = 0
-  /** The search for the end of a value: its position, and how many values are left, with those within others. */
+  /** State of the scan for the end of a value: its position, and the number of values left, including nested ones. */
   #scanned = 0
   #pending = 1
   readonly #maxValueBytes: number
@@ -36,7 +36,7 @@ export class Decoder {
     return this.#scanned - this.#start
   }
 
-  /** Adds bytes that have arrived. Do not change them afterwards: they may not be copied. */
+  /** Appends received bytes. Do not modify them afterwards: the decoder may keep them without copying. */
   push(chunk: Uint8Array): void {
     if (this.#start === this.#end) {
       this.#buffer = chunk
@@ -47,7 +47,7 @@ export class Decoder {
     }
     const held = this.#end - this.#start
     if (!this.#own || this.#end + chunk.length > this.#buffer.length) {
-      // It gets 50% more room than needed now, so that not every small piece leads to a copy.
+      // Grow by an extra 50%, so that small chunks do not each cause a copy.
       const grown = new Uint8Array(Math.ceil((held + chunk.length) * 1.5))
       grown.set(this.#buffer.subarray(this.#start, this.#end))
       this.#buffer = grown
@@ -62,12 +62,12 @@ export class Decoder {
 
   #own = false
 
-  /** Whether a whole value has arrived. Throws if the value is larger than `maxBytes`. */
+  /** Whether a complete value is buffered. Throws if the value is larger than `maxBytes`. */
   hasValue(maxBytes = this.#maxValueBytes): boolean {
     const shape = this.#shape
     while (this.#pending > 0) {
       const room = maxBytes - (this.#scanned - this.#start)
-      // Each of the values that are left has at least one byte.
+      // Every remaining value takes at least one byte.
       if (this.#pending > room) throw tooLarge(maxBytes)
       if (!readShape(this.#buffer, this.#scanned, this.#end, shape)) return false
       const size = shape.head + shape.body
@@ -79,17 +79,18 @@ export class Decoder {
     return true
   }
 
-  /** Reads the next value. Throws `truncated` if it is not complete. After an error nothing more can be read. */
+  /** Reads the next value. Throws `truncated` if it is incomplete. The decoder is unusable after an error. */
   read<T>(codec: Codec<T>): T {
     if (this.#pending > 0 && !this.hasValue()) throw new MsgpackError('truncated', 'the value is incomplete')
     const reader = new Reader(this.#buffer, this.#start, this.#scanned)
     const value = codec.read(reader)
-    if (reader.remaining > 0) throw new MsgpackError('invalid', 'bytes are left over in a value', reader.offset)
+    if (reader.remaining > 0)
+      throw new MsgpackError('invalid', 'the codec did not consume the entire value', reader.offset)
     this.#consume(this.#scanned)
     return value
   }
 
-  /** Gives the raw bytes that have arrived, at most `max`. The next value is then searched after them. */
+  /** Consumes and returns up to `max` buffered bytes without decoding them. */
   take(max: number): Uint8Array {
     const end = Math.min(this.#end, this.#start + max)
     const out = this.#buffer.subarray(this.#start, end)
@@ -112,4 +113,4 @@ export class Decoder {
 }
 
 const tooLarge = (maxBytes: number): MsgpackError =>
-  new MsgpackError('too-large', `a value of more than ${maxBytes} bytes`)
+  new MsgpackError('too-large', `value exceeds the limit of ${maxBytes} bytes`)

@@ -1,12 +1,16 @@
 /**
- * Why bytes could not be read, or a value not written.
- * `truncated`: the input ends inside a value; `too-large`: a bound was exceeded; `type`: another kind of value was
- * expected; `range`: a number or time that the target cannot hold; `unknown-key`: a struct that refuses them;
- * `trailing`: more bytes than the value; `invalid`: a byte or content that no reader accepts.
+ * Why decoding or encoding failed.
+ * - `truncated`: the input ends inside a value.
+ * - `too-large`: a size limit was exceeded.
+ * - `type`: the value has an unexpected type.
+ * - `range`: a number or time is out of range for the target type.
+ * - `unknown-key`: a strict struct has an unknown key.
+ * - `trailing`: extra bytes follow the value.
+ * - `invalid`: the input is malformed.
  */
 export type MsgpackErrorCode = 'truncated' | 'too-large' | 'type' | 'range' | 'unknown-key' | 'trailing' | 'invalid'
 
-/** All errors of this package. Compare `code`, never the text. */
+/** The error type of this package. Match on `code`, never on the message. */
 export class MsgpackError extends Error {
   override readonly name = 'MsgpackError'
   readonly code: MsgpackErrorCode

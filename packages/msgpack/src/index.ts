@@ -1,5 +1,5 @@
 /**
- * Codecs for the two dialects of msgpack that Go peers speak. A schema gives the type of the values, too.
+ * Codecs for the two msgpack dialects that Go peers use. TypeScript types are inferred from the schema.
  *
  * @example
  * ```ts

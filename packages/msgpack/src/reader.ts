@@ -5,21 +5,21 @@ const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })
 const SHORT_TEXT = 24
 
 /**
- * Reads values from bytes. It accepts what Go accepts (docs/go/rpc.md#msgpack): integers of any width, text as bytes
- * and bytes as text, floats without a fraction as integers, 0 and 1 as booleans. Skipping a value does not recurse, so
- * that one with very many levels cannot exhaust the stack.
+ * Decodes msgpack values as leniently as Go (docs/go/rpc.md#msgpack): integers of any width, strings as bytes and vice
+ * versa, integral floats as integers, 0 and 1 as booleans. `skip` is iterative, so deep nesting cannot overflow the
+ * stack.
  */
 export class Reader {
   readonly #bytes: Uint8Array
   readonly #view: DataView
   readonly #end: number
   #at: number
-  /** The position of the last text or bytes that `raw` has read. */
+  /** The range of the last string or byte array read by `raw`. */
   rawStart = 0
   rawEnd = 0
 
   constructor(bytes: Uint8Array, start = 0, end = bytes.length) {
-    // The code below copies with `slice`. Of a Buffer, that would be a view, not a copy.
+    // The code below copies with `slice`, but `Buffer.slice` returns a view.
     this.#bytes = Buffer.isBuffer(bytes) ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length) : bytes
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#at = start
@@ -40,7 +40,7 @@ export class Reader {
     return this.#bytes[this.#at] ?? 0
   }
 
-  /** Reads the next value if it is nil. */
+  /** Consumes the next value if it is nil. */
   takeNil(): boolean {
     if (this.peek() !== 0xc0) return false
     this.#at++
@@ -100,7 +100,7 @@ export class Reader {
     return this.#number(code, at)
   }
 
-  /** Reads text or bytes of any code. The position of the content is then in `rawStart` and `rawEnd`. */
+  /** Reads a string or byte array of any format and stores the range of its content in `rawStart` and `rawEnd`. */
   raw(): void {
     const at = this.#at
     const code = this.peek()
@@ -109,21 +109,21 @@ export class Reader {
     if (code >= 0xa0 && code <= 0xbf) size = code & 0x1f
     else if (code === 0xd9 || code === 0xc4) {
       head = 2
-      size = this.#ahead(2) ? this.#view.getUint8(at + 1) : 0
+      size = this.#ensure(2) ? this.#view.getUint8(at + 1) : 0
     } else if (code === 0xda || code === 0xc5) {
       head = 3
-      size = this.#ahead(3) ? this.#view.getUint16(at + 1) : 0
+      size = this.#ensure(3) ? this.#view.getUint16(at + 1) : 0
     } else if (code === 0xdb || code === 0xc6) {
       head = 5
-      size = this.#ahead(5) ? this.#view.getUint32(at + 1) : 0
+      size = this.#ensure(5) ? this.#view.getUint32(at + 1) : 0
     } else throw this.mismatch('a string', at)
-    this.#ahead(head + size)
+    this.#ensure(head + size)
     this.rawStart = at + head
     this.rawEnd = at + head + size
     this.#at = this.rawEnd
   }
 
-  /** Reads UTF-8 text. Wrong bytes become U+FFFD. */
+  /** Reads a UTF-8 string. Invalid bytes become U+FFFD. */
   text(): string {
     this.raw()
     const start = this.rawStart
@@ -145,13 +145,13 @@ export class Reader {
     return new Uint8Array(this.view())
   }
 
-  /** Reads bytes without a copy. As long as they are used, the whole input stays in memory. */
+  /** Reads bytes without copying. The view keeps the entire input in memory. */
   view(): Uint8Array {
     this.raw()
     return this.#bytes.subarray(this.rawStart, this.rawEnd)
   }
 
-  /** Reads the number of elements. Throws if fewer bytes than that are left, since each element has at least one. */
+  /** Reads the element count. Throws if it exceeds the remaining bytes, since each element takes at least one. */
   arrayHeader(): number {
     return this.#count('an array', 0x90, 0xdc, 1)
   }
@@ -165,32 +165,32 @@ export class Reader {
     return (code >= 0x90 && code <= 0x9f) || code === 0xdc || code === 0xdd
   }
 
-  /** Reads the data of an extension of `type`. If the next value is not one, reads nothing and gives undefined. */
+  /** Reads the data of an extension of `type`. Returns undefined, consuming nothing, if no extension is next. */
   extension(type: number): Uint8Array<ArrayBuffer> | undefined {
     const at = this.#at
     const code = this.peek()
     if (!((code >= 0xc7 && code <= 0xc9) || (code >= 0xd4 && code <= 0xd8))) return undefined
     const shape: TokenShape = { head: 0, body: 0, children: 0 }
     if (!readShape(this.#bytes, at, this.#end, shape)) throw this.#truncated()
-    this.#ahead(shape.head + shape.body)
+    this.#ensure(shape.head + shape.body)
     const found = this.#view.getInt8(at + shape.head)
     if (found !== type) throw new MsgpackError('type', `extension ${found} instead of ${type}`, at)
     this.#at = at + shape.head + shape.body
     return this.#bytes.slice(at + shape.head + 1, this.#at)
   }
 
-  /** Passes over the next value, whatever it is. */
+  /** Skips the next value, whatever its type. */
   skip(): void {
     const shape: TokenShape = { head: 0, body: 0, children: 0 }
     for (let pending = 1; pending > 0; pending--) {
       if (!readShape(this.#bytes, this.#at, this.#end, shape)) throw this.#truncated()
-      this.#ahead(shape.head + shape.body)
+      this.#ensure(shape.head + shape.body)
       this.#at += shape.head + shape.body
       pending += shape.children
     }
   }
 
-  /** Passes over `bytes` if exactly these are next. */
+  /** Consumes `bytes` if the input continues with exactly those bytes. */
   takeExactly(bytes: Uint8Array): boolean {
     const size = bytes.length
     if (this.#at + size > this.#end) return false
@@ -199,7 +199,7 @@ export class Reader {
     return true
   }
 
-  /** Whether the last text or bytes that `raw` has read are these. */
+  /** Whether the content last read by `raw` equals `content`. */
   rawEquals(content: Uint8Array): boolean {
     if (this.rawEnd - this.rawStart !== content.length) return false
     for (let i = 0; i < content.length; i++) if (this.#bytes[this.rawStart + i] !== content[i]) return false
@@ -214,25 +214,25 @@ export class Reader {
   #number(code: number, at: number): number {
     switch (code) {
       case 0xca:
-        return this.#ahead(5) ? this.#view.getFloat32(this.#step(5)) : 0
+        return this.#ensure(5) ? this.#view.getFloat32(this.#step(5)) : 0
       case 0xcb:
-        return this.#ahead(9) ? this.#view.getFloat64(this.#step(9)) : 0
+        return this.#ensure(9) ? this.#view.getFloat64(this.#step(9)) : 0
       case 0xcc:
-        return this.#ahead(2) ? this.#view.getUint8(this.#step(2)) : 0
+        return this.#ensure(2) ? this.#view.getUint8(this.#step(2)) : 0
       case 0xcd:
-        return this.#ahead(3) ? this.#view.getUint16(this.#step(3)) : 0
+        return this.#ensure(3) ? this.#view.getUint16(this.#step(3)) : 0
       case 0xce:
-        return this.#ahead(5) ? this.#view.getUint32(this.#step(5)) : 0
+        return this.#ensure(5) ? this.#view.getUint32(this.#step(5)) : 0
       case 0xcf:
-        return this.#ahead(9) ? Number(this.#view.getBigUint64(this.#step(9))) : 0
+        return this.#ensure(9) ? Number(this.#view.getBigUint64(this.#step(9))) : 0
       case 0xd0:
-        return this.#ahead(2) ? this.#view.getInt8(this.#step(2)) : 0
+        return this.#ensure(2) ? this.#view.getInt8(this.#step(2)) : 0
       case 0xd1:
-        return this.#ahead(3) ? this.#view.getInt16(this.#step(3)) : 0
+        return this.#ensure(3) ? this.#view.getInt16(this.#step(3)) : 0
       case 0xd2:
-        return this.#ahead(5) ? this.#view.getInt32(this.#step(5)) : 0
+        return this.#ensure(5) ? this.#view.getInt32(this.#step(5)) : 0
       case 0xd3:
-        return this.#ahead(9) ? Number(this.#view.getBigInt64(this.#step(9))) : 0
+        return this.#ensure(9) ? Number(this.#view.getBigInt64(this.#step(9))) : 0
       default:
         throw this.mismatch('a number', at)
     }
@@ -241,8 +241,8 @@ export class Reader {
   #big(): bigint {
     const at = this.#at
     const code = this.peek()
-    if (code === 0xcf && this.#ahead(9)) return this.#view.getBigUint64(this.#step(9))
-    if (code === 0xd3 && this.#ahead(9)) return this.#view.getBigInt64(this.#step(9))
+    if (code === 0xcf && this.#ensure(9)) return this.#view.getBigUint64(this.#step(9))
+    if (code === 0xd3 && this.#ensure(9)) return this.#view.getBigInt64(this.#step(9))
     const value = this.float()
     if (!Number.isInteger(value)) throw new MsgpackError('range', `${value} is not an integer`, at)
     const big = BigInt(value)
@@ -258,24 +258,24 @@ export class Reader {
       this.#at++
       count = code & 0x0f
     } else if (code === code16) {
-      this.#ahead(3)
+      this.#ensure(3)
       count = this.#view.getUint16(this.#step(3))
     } else if (code === code16 + 1) {
-      this.#ahead(5)
+      this.#ensure(5)
       count = this.#view.getUint32(this.#step(5))
     } else throw this.mismatch(expected, at)
     if (count * valuesEach > this.remaining) throw this.#truncated()
     return count
   }
 
-  /** Passes over a code and the `size` bytes after it. Gives the position of these bytes. */
+  /** Skips `size` bytes, including the format code. Returns the offset just after the code. */
   #step(size: number): number {
     const at = this.#at + 1
     this.#at += size
     return at
   }
 
-  #ahead(size: number): true {
+  #ensure(size: number): true {
     if (this.#at + size > this.#end) throw this.#truncated()
     return true
   }

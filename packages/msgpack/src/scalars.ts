@@ -9,7 +9,7 @@ export const bool = (): Codec<boolean> =>
     isZero: (value) => !value,
   })
 
-/** A Go `int` or `int64`. It is an error to write or read one that is not a safe integer. */
+/** A Go `int` or `int64`. Values that are not safe integers are an error, in both directions. */
 export const int = (): Codec<number> =>
   codec({
     write: (w, value) => w.int(value),
@@ -18,7 +18,7 @@ export const int = (): Codec<number> =>
     isZero: (value) => value === 0,
   })
 
-/** A Go `uint` or `uint64`. It is an error to write or read one that is not a safe integer. */
+/** A Go `uint` or `uint64`. Values that are not safe integers are an error, in both directions. */
 export const uint = (): Codec<number> =>
   codec({
     write: (w, value) => w.uint(value),
@@ -27,7 +27,7 @@ export const uint = (): Codec<number> =>
     isZero: (value) => value === 0,
   })
 
-/** A Go `int64`, exact. */
+/** A Go `int64`, as a bigint. */
 export const int64 = (): Codec<bigint> =>
   codec({
     write: (w, value) => w.int64(value),
@@ -36,7 +36,7 @@ export const int64 = (): Codec<bigint> =>
     isZero: (value) => value === 0n,
   })
 
-/** A Go `uint64`, exact. */
+/** A Go `uint64`, as a bigint. */
 export const uint64 = (): Codec<bigint> =>
   codec({
     write: (w, value) => w.uint64(value),
@@ -72,12 +72,12 @@ export const bytes = (): Codec<Uint8Array> =>
   })
 
 /**
- * Like `bytes`, but read without a copy, which is twice as fast for many small values. As long as the bytes are used,
- * the whole message stays in memory. Use it where the message has little else, or where the bytes are copied later.
+ * Like `bytes`, but zero-copy, which is twice as fast for many small values. The view keeps the entire message in
+ * memory, so use it when the bytes make up most of the message or are copied later.
  */
 export const bytesView = (): Codec<Uint8Array> => codec<Uint8Array>({ ...bytes(), read: (r) => r.view() })
 
-/** Keeps nil apart from the zero value: nil is `undefined`. With `omitEmpty`, only `undefined` is left out. */
+/** Distinguishes nil (`undefined`) from the zero value. With `omitEmpty`, only `undefined` is omitted. */
 export const nullable = <T>(inner: Codec<T>): Codec<T | undefined> =>
   codec<T | undefined>({
     write: (w, value) => (value === undefined ? w.nil() : inner.write(w, value)),
@@ -96,10 +96,10 @@ const EMPTY = codec<undefined>({
   zero: () => undefined,
   isZero: () => true,
 })
-/** A Go `struct{}`, which is an empty map. Entries that a peer sends are skipped. It is the same codec each time. */
+/** A Go `struct{}`, encoded as an empty map. Entries sent by a peer are skipped. Always returns the same instance. */
 export const empty = (): Codec<undefined> => EMPTY
 
-/** Skips any value, and writes nil. It is for values that are not used. */
+/** For unused values: skips anything when decoding, and encodes nil. */
 export const ignored = (): Codec<undefined> =>
   codec<undefined>({
     write: (w) => w.nil(),
@@ -111,7 +111,7 @@ export const ignored = (): Codec<undefined> =>
     isZero: () => true,
   })
 
-/** `inner` with a further check. `why` is the text of the error. */
+/** Validates the values that `inner` decodes. `why` is the error message. */
 export const checked = <T>(inner: Codec<T>, check: (value: T) => boolean, why: string): Codec<T> =>
   codec<T>({
     write: inner.write,

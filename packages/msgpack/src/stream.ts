@@ -6,76 +6,76 @@ import { MsgpackError } from './errors.ts'
 import type { Writer } from './writer.ts'
 
 /**
- * Options of `handle` and `dialProtocol` for protocols that open a stream for each call. The defaults of js-libp2p are
- * 32 incoming and 64 outgoing streams for each connection.
+ * Options for `handle` and `dialProtocol`, for protocols that open one stream per call. js-libp2p defaults to 32
+ * inbound and 64 outbound streams per connection.
  */
 export const STREAM_LIMITS = { maxInboundStreams: 1_000, maxOutboundStreams: 1_000 } as const
 
 /**
- * Opens a stream of `protocol` to a peer (a base58 id), and connects to it first if necessary. Rejects with the error
- * of the network. Raft and RPC reach other peers only by this function.
+ * Opens a `protocol` stream to a peer (a base58 ID), dialing it if necessary. Rejects with the network error. Raft and
+ * RPC reach other peers only through this function.
  */
 export type OpenStream = (peer: string, protocol: string, options: { signal: AbortSignal }) => Promise<Stream>
 
 /**
- * Bytes. libp2p resets a stream when more wait to be read. yamux lets the sender send at most 16 MiB ahead, so that
- * this does not happen to a reader that pauses.
+ * libp2p resets a stream that buffers more unread bytes than this. The yamux window is at most 16 MiB, so a paused
+ * reader never reaches the limit.
  */
 const READ_BUFFER = 17 * 1024 * 1024
-/** When so many bytes wait to be read, the sender is made to wait. */
+/** High-water mark: the stream is paused once this many bytes are unread. */
 const PAUSE_AT = 256 * 1024
 /**
- * The decoder gets at most so many bytes at once. After a pause libp2p gives all that has arrived, up to 16 MiB. To copy
- * that in one turn holds up the event loop for 30 ms.
+ * Maximum bytes pushed to the decoder at a time. After a pause, libp2p delivers up to 16 MiB in one event, and copying
+ * that in one go blocks the event loop for 30 ms.
  */
-const PIECE_BYTES = 256 * 1024
-/** After so many values without a pause, other work of the process is let in. Promises alone would keep it out. */
+const CHUNK_BYTES = 256 * 1024
+/** Yield to the event loop after this many values. Awaiting promises alone would starve timers and I/O. */
 const BURST = 64
-/** Bytes after which other work is let in, too. To read so many takes a millisecond or two. */
+/** Also yield after this many bytes, which take a millisecond or two to decode. */
 const BURST_BYTES = 64 * 1_024
-/** Frames wait for the end of the tick, but only until there are so many bytes. */
+/** Frames are batched until the end of the tick, or until the batch exceeds this size. */
 const BATCH_BYTES = 60_000
 
-/** Removes the limits of libp2p that end a quiet or slow stream. The caller sets its own deadlines. */
+/** Lifts the libp2p limits that reset an idle or slow stream. The caller sets its own deadlines. */
 export const prepareStream = (stream: Stream): Stream => {
   stream.inactivityTimeout = Number.POSITIVE_INFINITY
   stream.maxReadBufferLength = READ_BUFFER
   return stream
 }
 
-/** The stream has ended early: the other side reset it or is gone, or it was aborted here. */
+/** The stream ended prematurely: it was reset by the remote peer, aborted locally, or lost its connection. */
 export class StreamResetError extends Error {
   override readonly name = 'StreamResetError'
 }
 
-/** An array of bytes, or a list of such arrays. */
+/** A `Uint8Array` or `Uint8ArrayList`. */
 type Bytes = StreamMessageEvent['data']
 
-/** Cuts bytes into pieces, and copies nothing. */
-function piecesOf(data: Bytes): Bytes[] {
-  if (data.byteLength <= PIECE_BYTES) return [data]
-  return Array.from({ length: Math.ceil(data.byteLength / PIECE_BYTES) }, (_, n) => {
-    const [from, to] = [n * PIECE_BYTES, Math.min(data.byteLength, (n + 1) * PIECE_BYTES)]
+/** Splits `data` into chunks without copying. */
+function chunksOf(data: Bytes): Bytes[] {
+  if (data.byteLength <= CHUNK_BYTES) return [data]
+  return Array.from({ length: Math.ceil(data.byteLength / CHUNK_BYTES) }, (_, n) => {
+    const [from, to] = [n * CHUNK_BYTES, Math.min(data.byteLength, (n + 1) * CHUNK_BYTES)]
     return data instanceof Uint8Array ? data.subarray(from, to) : data.sublist(from, to)
   })
 }
 
 export interface StreamReaderOptions {
-  /** The most bytes of one value. Default 4 MiB. */
+  /** Maximum size of one value in bytes. Default 4 MiB. */
   maxValueBytes?: number
 }
 
 /**
- * Reads values and raw bytes from a stream. Only one caller may read at a time. While nothing is read, it takes in some
- * 100 KiB, and then the sender must wait. To end a read that waits, for a deadline or a signal, abort the stream.
+ * Reads values and raw bytes from a stream, for one caller at a time. It buffers a few hundred KiB of unread input and
+ * then applies backpressure. To cancel a pending read, on a deadline or signal, abort the stream.
  */
 export class StreamReader {
   readonly #stream: Stream
   readonly #decoder: Decoder
-  /** Received bytes that wait for the decoder. The oldest piece comes first. */
-  readonly #pieces: Bytes[] = []
+  /** Received chunks not yet pushed to the decoder, oldest first. */
+  readonly #chunks: Bytes[] = []
   #failure: Error | undefined
-  /** The other side has ended the stream properly. `remoteWriteStatus` is `closed` also if the connection was lost. */
+  /** The remote peer closed the stream cleanly. `remoteWriteStatus` is also `closed` after a connection loss. */
   #isEnded: boolean
   #waiting: PromiseWithResolvers<void> | undefined
   #burst = 0
@@ -97,10 +97,10 @@ export class StreamReader {
 
   /** The number of bytes that have arrived and were not read yet. */
   get buffered(): number {
-    return this.#pieces.reduce((sum, { byteLength }) => sum + byteLength, this.#decoder.buffered)
+    return this.#chunks.reduce((sum, { byteLength }) => sum + byteLength, this.#decoder.buffered)
   }
 
-  /** Waits for the next byte or the end of the stream. True at the end. Throws `StreamResetError`. */
+  /** Waits for the next byte or the end of the stream. Resolves to true at the end. Throws `StreamResetError`. */
   async ended(): Promise<boolean> {
     while (this.#decoder.buffered === 0 && !this.#feed()) {
       if (this.#inputEnded()) return true
@@ -125,14 +125,14 @@ export class StreamReader {
     return this.#decoder.read(codec)
   }
 
-  /** Whether `readNow` can be called. Also false if other work should be let in first: then call `read`. */
+  /** Whether `readNow` can be called. Also false when it is time to yield to the event loop; call `read` instead. */
   isReady(maxBytes?: number): boolean {
     if (this.#burst >= BURST || !this.#hasValue(maxBytes)) return false
     this.#burst += 1 + Math.floor((this.#decoder.ready * BURST) / BURST_BYTES)
     return true
   }
 
-  /** Reads the next value without waiting. Call it only after `isReady` has given true. */
+  /** Reads the next value synchronously. Call it only after `isReady` returned true. */
   readNow<T>(codec: Codec<T>): T {
     return this.#decoder.read(codec)
   }
@@ -152,17 +152,17 @@ export class StreamReader {
     return true
   }
 
-  /** Gives the next piece to the decoder. False if no piece waits. */
+  /** Pushes the next chunk to the decoder. Returns false if there is none. */
   #feed(): boolean {
-    const piece = this.#pieces.shift()
-    if (piece !== undefined) this.#decoder.push(piece.subarray())
-    return piece !== undefined
+    const chunk = this.#chunks.shift()
+    if (chunk !== undefined) this.#decoder.push(chunk.subarray())
+    return chunk !== undefined
   }
 
   /**
-   * Whether the stream has ended and everything was read. Throws `StreamResetError` if the connection was lost before.
-   * The events of js-libp2p are not enough for this: if the other side sends and closes at once, they come before
-   * anybody listens, and while there is still data to read.
+   * Whether the stream has ended and all data was read. Throws `StreamResetError` if the connection was lost first.
+   * js-libp2p's events are not enough: if the remote peer sends and closes immediately, they fire before any listener
+   * is attached and while data is still unread.
    */
   #inputEnded(): boolean {
     const { remoteWriteStatus, readBufferLength } = this.#stream
@@ -181,8 +181,8 @@ export class StreamReader {
   }
 
   #arrived(data: Bytes): void {
-    this.#pieces.push(...piecesOf(data))
-    while (this.#decoder.buffered < PIECE_BYTES && this.#feed());
+    this.#chunks.push(...chunksOf(data))
+    while (this.#decoder.buffered < CHUNK_BYTES && this.#feed());
     if (this.#waiting !== undefined) this.#wakeUp()
     else if (this.buffered > PAUSE_AT && this.#stream.readStatus === 'readable') this.#stream.pause()
   }
@@ -206,8 +206,8 @@ export class StreamReader {
 }
 
 /**
- * Writes frames. The first frame of a tick is sent at once, and all others of the same tick together at its end. Each
- * piece that is sent must be encrypted, so that this is several times faster than to send every frame alone.
+ * Batches outgoing frames. The first frame of a tick is sent immediately, the rest together at the end of the tick.
+ * Every send is encrypted separately, so this is several times faster than sending each frame on its own.
  */
 export class FrameWriter {
   readonly #stream: Stream
@@ -221,8 +221,8 @@ export class FrameWriter {
   }
 
   /**
-   * Sends what `fill` writes as one frame. If it gives false, await `drained` before the next frame: the stream is
-   * full, or other work should be let in. Throws if the stream is closed.
+   * Sends what `fill` writes as one frame. If it returns false, await `drained` before the next frame: either the
+   * stream is full or it is time to yield to the event loop. Throws if the stream is closed.
    */
   send(fill: (writer: Writer) => void): boolean {
     return this.sendBytes(written(fill))
@@ -231,7 +231,7 @@ export class FrameWriter {
   sendBytes(frame: Uint8Array): boolean {
     if (!this.#scheduled) {
       this.#scheduled = true
-      // A microtask would be too early: it would send each answer alone when several are awaited one after the other.
+      // A microtask would run too early: responses that are awaited in sequence would each be sent on their own.
       setImmediate(() => {
         this.#scheduled = false
         this.#flushQuietly()
@@ -245,7 +245,7 @@ export class FrameWriter {
     return ++this.#burst < BURST && !this.#stream.writableNeedsDrain
   }
 
-  /** Sends all frames that wait for the end of the tick. */
+  /** Sends the batched frames now. */
   flush(): void {
     const batch = this.#batch
     if (batch.length === 0) return
@@ -255,7 +255,7 @@ export class FrameWriter {
     this.#stream.send(batch.length === 1 && only !== undefined ? only : Buffer.concat(batch))
   }
 
-  /** Nobody awaits this call. If sending fails, it aborts the stream, so that the reader gets the error. */
+  /** There is no caller to throw to. A failed send aborts the stream, so the reader sees the error. */
   #flushQuietly(): void {
     try {
       this.flush()
@@ -275,11 +275,11 @@ export class FrameWriter {
       this.#burst = 0
       await otherTurns()
     }
-    // Not `stream.onDrain()`: once resolved, it stays so for ever (libp2p 3.3.11).
+    // `stream.onDrain()` is unusable: once resolved, it stays resolved (libp2p 3.3.11).
     while (this.#stream.writableNeedsDrain) await nextDrain(this.#stream)
   }
 
-  /** Sends everything that waits, and closes this side of the stream. */
+  /** Flushes the batch and closes the write side of the stream. */
   async close(): Promise<void> {
     this.flush()
     await this.#stream.close()
@@ -294,7 +294,7 @@ const nextDrain = (stream: Stream): Promise<void> =>
       finish()
     }
     const drained = done(resolve)
-    const closed = done(() => reject(new StreamResetError('the stream closed before it took everything')))
+    const closed = done(() => reject(new StreamResetError('the stream closed before all data was sent')))
     stream.addEventListener('drain', drained)
     stream.addEventListener('close', closed)
     if (stream.status !== 'open' && stream.status !== 'closing') closed()

@@ -9,7 +9,7 @@ export interface Field<T> {
   readonly codec: Codec<T>
   /** A zero value is not written, as with Go's `omitempty`. */
   readonly omitEmpty: boolean
-  /** Go does not have this field. A zero value is then not written in any dialect. */
+  /** An extension field that Go does not have. Its zero value is omitted in both dialects. */
   readonly isOwn?: boolean
 }
 
@@ -26,17 +26,16 @@ export const field = <T>(key: string, codec: Codec<T>, { omitEmpty = false }: Fi
 /** A `field` whose zero value is not written. */
 export const optional = <T>(key: string, codec: Codec<T>): Field<T> => ({ key, codec, omitEmpty: true })
 
-/** A field that Go peers do not have. They skip keys that they do not know. */
+/** An extension field that Go peers do not have. They skip unknown keys. */
 export const own = <T>(key: string, codec: Codec<T>): Field<T> => ({ key, codec, omitEmpty: true, isOwn: true })
 
 export type FieldsOf<F> = { [K in keyof F]: F[K] extends Field<infer T> ? T : never }
 
 /**
- * Go peers use two libraries for msgpack, which write structs differently:
+ * Go peers use two msgpack libraries, which encode structs differently:
  *
- * - `ugorji` keeps the order of the fields, and leaves out zero values with `omitEmpty` (docs/go/rpc.md#msgpack).
- * - `hashicorp` sorts the keys, and writes all of them (docs/go/raft.md#msgpack). Only fields that Go does not have are
- *   left out if they are zero.
+ * - `ugorji` keeps the field order and omits zero values with `omitEmpty` (docs/go/rpc.md#msgpack).
+ * - `hashicorp` sorts the keys and writes all of them (docs/go/raft.md#msgpack), except extension fields that are zero.
  */
 export type Dialect = 'ugorji' | 'hashicorp'
 
@@ -44,9 +43,8 @@ export interface StructOptions {
   /** What to do with an unknown key. Go skips it nearly everywhere. Default `skip`. */
   unknownKeys?: 'skip' | 'refuse'
   /**
-   * Writes every key: a zero value as nil, and a map that is not empty twice, first as nil. Go reads all log entries
-   * into the same object. Without this, that object would keep values of the entry before
-   * (docs/go/raft.md#fields-that-a-command-leaves-out).
+   * Writes every key: zero values as nil, and non-empty maps twice, first as nil. Go decodes all log entries into the
+   * same object, which would otherwise keep values from the previous entry (docs/go/raft.md#omitted-fields).
    */
   explicit?: boolean
 }
@@ -74,7 +72,7 @@ const slotsOf = (dialect: Dialect, fields: Readonly<Record<string, Field<unknown
   return slots.sort((a, b) => (a.key < b.key ? -1 : 1))
 }
 
-/** A Go struct, which is a map from field names to values. It can also be read from an array in the order of the fields. */
+/** A Go struct, encoded as a map from field names to values. It can also be decoded from an array in field order. */
 export const struct = <F extends Readonly<Record<string, Field<unknown>>>>(
   dialect: Dialect,
   fields: F,
@@ -82,23 +80,22 @@ export const struct = <F extends Readonly<Record<string, Field<unknown>>>>(
 ): Codec<FieldsOf<F>> => {
   type T = FieldsOf<F>
   const slots = slotsOf(dialect, fields)
-  // The slots were built from the fields that T is made of.
-  const { blank, open } = zeroOf(slots)
+  // The casts are safe: the slots are built from the fields that define T.
+  const { template, unshared } = zeroOf(slots)
   const write = (explicit ? explicitWriter(slots) : plainWriter(slots)) as (writer: Writer, value: T) => void
   return codec<T>({
     write,
     read: (reader) => {
-      // All objects get all properties at once and in the same order. V8 handles such objects faster, and copies them
-      // in one step.
-      const value = { ...blank }
+      // Copying a template gives all objects the same hidden class, which V8 accesses faster and clones in one step.
+      const value = { ...template }
       if (reader.isArray()) readArray(slots, reader, value)
       else readMap(slots, reader, value, unknownKeys === 'refuse')
-      fillUp(open, value)
+      fillMissing(unshared, value)
       return value as T
     },
     zero: () => {
-      const value = { ...blank }
-      fillUp(open, value)
+      const value = { ...template }
+      fillMissing(unshared, value)
       return value as T
     },
     isZero: (value) => {
@@ -109,27 +106,27 @@ export const struct = <F extends Readonly<Record<string, Field<unknown>>>>(
 }
 
 /**
- * `blank` has the fields whose zero value can be shared by all structs. `open` are the others: their zero value must be
- * a new object each time, or is an error.
+ * `template` holds the zero values that all structs can share. `unshared` lists the other fields, whose zero value is a
+ * new object each time or throws.
  */
-const zeroOf = (slots: readonly Slot[]): { blank: Record<string, unknown>; open: readonly Slot[] } => {
-  const blank: Record<string, unknown> = {}
-  const open: Slot[] = []
+const zeroOf = (slots: readonly Slot[]): { template: Record<string, unknown>; unshared: readonly Slot[] } => {
+  const template: Record<string, unknown> = {}
+  const unshared: Slot[] = []
   for (const slot of slots) {
-    blank[slot.name] = undefined
+    template[slot.name] = undefined
     try {
       const zero = slot.codec.zero()
-      if (typeof zero === 'object') open.push(slot)
-      else blank[slot.name] = zero
+      if (typeof zero === 'object') unshared.push(slot)
+      else template[slot.name] = zero
     } catch {
-      open.push(slot)
+      unshared.push(slot)
     }
   }
-  return { blank, open }
+  return { template, unshared }
 }
 
-/** Sets the fields that were not in the input to their zero values. */
-const fillUp = (slots: readonly Slot[], value: Record<string, unknown>): void => {
+/** Sets the fields missing from the input to their zero values. */
+const fillMissing = (slots: readonly Slot[], value: Record<string, unknown>): void => {
   for (const slot of slots) if (value[slot.name] === undefined) value[slot.name] = slot.codec.zero()
 }
 
@@ -196,7 +193,7 @@ const readMap = (slots: readonly Slot[], reader: Reader, value: Record<string, u
     const index = takeKey(slots, reader, expected)
     const slot = slots[index]
     if (slot === undefined) {
-      if (strict) throw new MsgpackError('unknown-key', 'a key that this struct does not have', at)
+      if (strict) throw new MsgpackError('unknown-key', 'unknown struct key', at)
       reader.skip()
       continue
     }
@@ -206,8 +203,8 @@ const readMap = (slots: readonly Slot[], reader: Reader, value: Record<string, u
 }
 
 /**
- * Reads a key, and gives the index of its slot, or -1. Keys mostly come in order, so that the next slots are tried
- * first.
+ * Reads a key and returns the index of its slot, or -1. Keys usually arrive in order, so the search starts at
+ * `expected`.
  */
 const takeKey = (slots: readonly Slot[], reader: Reader, expected: number): number => {
   const next = slots[expected]

@@ -3,7 +3,7 @@ import { MsgpackError } from './errors.ts'
 import type { Reader } from './reader.ts'
 
 const SECOND = 1_000_000_000n
-/** Seconds from year 1, where Go's zero time lies, to the unix epoch. */
+/** Seconds from Go's zero time (year 1) to the Unix epoch. */
 const YEAR_ONE = 62_135_596_800n
 const ZERO_TIME = -YEAR_ONE * SECOND
 
@@ -19,7 +19,7 @@ const split = (nanos: bigint): { seconds: bigint; nanos: number } => {
 
 const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
 
-// Bytes are combined by hand here: to make a DataView for a few bytes would take longer than everything else.
+// Manual byte arithmetic: creating a DataView for a few bytes would dominate the run time.
 
 const uint32At = (bytes: Uint8Array, at: number): number =>
   (((bytes[at] ?? 0) << 24) | ((bytes[at + 1] ?? 0) << 16) | ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0)) >>> 0
@@ -57,7 +57,7 @@ const fromCompact = (bytes: Uint8Array, at: number): bigint => {
   }
   const view = viewOf(bytes)
   if (bytes.length === 12) return view.getBigInt64(4) * SECOND + BigInt(view.getUint32(0))
-  throw new MsgpackError('invalid', `a time of ${bytes.length} bytes`, at)
+  throw new MsgpackError('invalid', `invalid time length of ${bytes.length} bytes`, at)
 }
 
 const readTimeBytes = (reader: Reader): Uint8Array => reader.extension(-1) ?? reader.view()
@@ -75,7 +75,7 @@ export const compactTime = (): Codec<bigint | undefined> =>
     isZero: (value) => value === undefined || value === ZERO_TIME,
   })
 
-/** A time with its time zone. The zone is only needed to write the same bytes again. */
+/** A time with its zone. The zone is kept only so that re-encoding yields the same bytes. */
 export interface ZonedTime {
   /** Nanoseconds since the unix epoch. */
   readonly unixNanos: bigint
@@ -84,8 +84,8 @@ export interface ZonedTime {
 }
 
 /**
- * The format of Go's `time.Time.MarshalBinary`: version 1 has 15 bytes. Version 2 has 16, and is for time zones with
- * seconds.
+ * The format of Go's `time.Time.MarshalBinary`. Version 1 has 15 bytes; version 2 has 16 and is used for zone offsets
+ * that are not whole minutes.
  */
 const binaryBytes = ({ unixNanos, zoneSeconds }: ZonedTime): Uint8Array => {
   const { seconds, nanos } = split(unixNanos)
@@ -107,7 +107,7 @@ const fromBinary = (bytes: Uint8Array, at: number): ZonedTime => {
     return { unixNanos: fromCompact(bytes, at), zoneSeconds: undefined }
   }
   const nanos = view.getInt32(9)
-  if (nanos < 0 || nanos >= 1e9) throw new MsgpackError('invalid', `${nanos} nanoseconds in a time`, at)
+  if (nanos < 0 || nanos >= 1e9) throw new MsgpackError('invalid', `nanoseconds out of range in a time: ${nanos}`, at)
   const minutes = view.getInt16(13)
   const odd = version === 2 ? view.getInt8(15) : 0
   return {
@@ -116,7 +116,7 @@ const fromBinary = (bytes: Uint8Array, at: number): ZonedTime => {
   }
 }
 
-/** The zero time in UTC. Nearly all raft entries have it, so that it is compared first, which is fast. */
+/** The zero time in UTC. Nearly all Raft entries carry it, so it gets a fast path. */
 const ZERO_BYTES = binaryBytes({ unixNanos: ZERO_TIME, zoneSeconds: undefined })
 const isZeroBytes = (bytes: Uint8Array): boolean => {
   if (bytes.length !== ZERO_BYTES.length) return false
@@ -124,14 +124,14 @@ const isZeroBytes = (bytes: Uint8Array): boolean => {
   return true
 }
 
-/** Go's `time.Time` in the messages of raft (docs/go/raft.md#msgpack); `undefined` is the zero time in UTC. */
+/** Go's `time.Time` in Raft messages (docs/go/raft.md#msgpack); `undefined` is the zero time in UTC. */
 export const binaryTime = (): Codec<ZonedTime | undefined> =>
   codec<ZonedTime | undefined>({
     write: (w, value) => w.bytes(value === undefined ? ZERO_BYTES : binaryBytes(value)),
     read: (r) => {
       const at = r.offset
       const bytes = readTimeBytes(r)
-      if (bytes.length === 0) throw new MsgpackError('invalid', 'an empty time', at)
+      if (bytes.length === 0) throw new MsgpackError('invalid', 'empty time value', at)
       if (isZeroBytes(bytes)) return undefined
       const value = fromBinary(bytes, at)
       return value.unixNanos === ZERO_TIME && value.zoneSeconds === undefined ? undefined : value

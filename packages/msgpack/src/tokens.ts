@@ -1,6 +1,6 @@
 import { MsgpackError } from './errors.ts'
 
-/** The parts of a value: `head` bytes of header, then `body` raw bytes, then `children` further values. */
+/** The layout of a value: `head` header bytes, then `body` raw bytes, then `children` nested values. */
 export interface TokenShape {
   head: number
   body: number
@@ -26,7 +26,7 @@ const FIXED_BODY: Readonly<Record<number, number>> = {
   216: 17,
 }
 
-/** The number of bytes of the length that follows the code. */
+/** Width in bytes of the length field that follows each format code. */
 const LENGTH_WIDTH: Readonly<Record<number, number>> = {
   196: 1,
   197: 2,
@@ -50,8 +50,8 @@ const lengthAt = (bytes: Uint8Array, at: number, width: number): number => {
 }
 
 /**
- * Reads the header at `at`, and sets `shape`. False if the header is not complete before `end`. The numbers come from
- * the sender and may be wrong, so that no memory must be reserved for them.
+ * Parses the header at `at` into `shape`. Returns false if the header extends past `end`. The sizes are untrusted, so
+ * never allocate memory based on them.
  */
 export const readShape = (bytes: Uint8Array, at: number, end: number, shape: TokenShape): boolean => {
   const code = bytes[at]
@@ -79,7 +79,7 @@ export const readShape = (bytes: Uint8Array, at: number, end: number, shape: Tok
     return true
   }
   const width = LENGTH_WIDTH[code]
-  if (width === undefined) throw new MsgpackError('invalid', `0x${code.toString(16)} starts no value`, at)
+  if (width === undefined) throw new MsgpackError('invalid', `invalid format code 0x${code.toString(16)}`, at)
   if (at + 1 + width > end) return false
   const length = lengthAt(bytes, at + 1, width)
   shape.head = 1 + width

@@ -1,12 +1,12 @@
 import { MsgpackError } from './errors.ts'
 
-/** For shorter texts, a loop over the characters is faster than TextEncoder. */
+/** Up to this length, looping over a string's characters is faster than TextEncoder. */
 const SHORT_TEXT = 64
 const encoder = new TextEncoder()
 
 /**
- * Writes values into a buffer that grows. It uses the old form of msgpack, as Go does (docs/go/rpc.md#msgpack): text
- * and bytes have the same codes, and signed and unsigned integers have different ones.
+ * Encodes values into a growing buffer. Like Go, it uses the old msgpack spec (docs/go/rpc.md#msgpack): strings and
+ * bytes share format codes, while signed and unsigned integers have separate ones.
  */
 export class Writer {
   #bytes: Uint8Array<ArrayBuffer>
@@ -22,7 +22,7 @@ export class Writer {
     return this.#length
   }
 
-  /** Gives everything that was written, and empties the writer. The bytes will not change any more. */
+  /** Returns a copy of the bytes written and resets the writer. */
   take(): Uint8Array<ArrayBuffer> {
     const out = copyOf(this.#bytes, this.#length)
     this.#length = 0
@@ -151,7 +151,7 @@ export class Writer {
   /** Writes bytes without a header. */
   verbatim(value: Uint8Array): void {
     this.#reserve(value.length)
-    // Most of these are the keys of structs. For so few bytes a loop is faster than `set`.
+    // These are mostly struct keys, and for so few bytes a loop is faster than `set`.
     if (value.length <= 24) {
       for (let i = 0; i < value.length; i++) this.#bytes[this.#length + i] = value[i] ?? 0
     } else {
@@ -166,7 +166,7 @@ export class Writer {
     this.#bytes[this.#length++] = value
   }
 
-  /** Changes the byte at `offset`. This is for a header whose value is known only later. */
+  /** Overwrites the byte at `offset`, for headers whose value is only known later. */
   patch(offset: number, value: number): void {
     this.#bytes[offset] = value
   }
@@ -183,7 +183,7 @@ export class Writer {
     }
   }
 
-  /** Writes the header of a text or of bytes, and makes room for the `size` bytes that follow. */
+  /** Writes a string or bytes header and reserves space for the `size` bytes that follow. */
   #rawHeader(size: number): void {
     this.#reserve(size + 5)
     if (size < 32) {
@@ -216,15 +216,15 @@ export class Writer {
 }
 
 /**
- * Bytes. V8 keeps arrays up to this size with its objects. For larger ones it asks the system for memory, which takes
- * ten times as long.
+ * V8 stores typed arrays of up to this many bytes on its own heap. Larger ones need a system allocation, which is ten
+ * times slower.
  */
 const INLINE_MAX = 64
 const SHARED = 8_192
 let shared = new Uint8Array(SHARED)
 let used = 0
 
-/** Copies the first `length` bytes. Small copies share a larger piece of memory, as small Buffers do. */
+/** Copies the first `length` bytes. Small copies are carved from a shared pool, like small Buffers. */
 const copyOf = (bytes: Uint8Array<ArrayBuffer>, length: number): Uint8Array<ArrayBuffer> => {
   if (length <= INLINE_MAX || length > SHARED / 4) return bytes.slice(0, length)
   if (used + length > SHARED) {
@@ -237,7 +237,7 @@ const copyOf = (bytes: Uint8Array<ArrayBuffer>, length: number): Uint8Array<Arra
   return out
 }
 
-/** The length of a text if it is short and has only ASCII characters, or else -1. */
+/** The length of a short ASCII string, or -1 for any other string. */
 const asciiLength = (value: string): number => {
   if (value.length > SHORT_TEXT) return -1
   for (let i = 0; i < value.length; i++) if (value.charCodeAt(i) > 0x7f) return -1

@@ -12,8 +12,8 @@ const fields = {
 }
 const codec = alike(fields)
 
-describe('a list of structs that are alike', () => {
-  test('has of each item only what differs from the one before', () => {
+describe('delta-encoded struct lists', () => {
+  test('encode only the fields that differ from the previous item', () => {
     const numbers = alike({ a: field('a', int()), b: field('b', int()) })
     const items = [
       { a: 1, b: 0 },
@@ -25,7 +25,7 @@ describe('a list of structs that are alike', () => {
     expect(numbers.decode(numbers.encode(items))).toEqual(items)
   })
 
-  test('comes back as it was given', () => {
+  test('round-trip', () => {
     const few = fc.constantFrom('', 'a', 'b')
     const item = fc.record({
       id: fc.string({ unit: 'grapheme' }),
@@ -41,7 +41,7 @@ describe('a list of structs that are alike', () => {
     )
   })
 
-  test('may come from a later version, which has more fields', () => {
+  test('tolerate extra fields from a later version', () => {
     const later = alike({ ...fields, more: field('x', text()), other: field('y', text()) })
     const item = { id: 'a', peers: ['b'], metadata: {}, at: undefined, count: 3 }
     const items = [
@@ -52,7 +52,7 @@ describe('a list of structs that are alike', () => {
     expect(later.decode(codec.encode([item]))).toEqual([{ ...item, more: '', other: '' }])
   })
 
-  test('is refused when it is longer than allowed, cut off, or no list of that kind', () => {
+  test('reject oversized, truncated and malformed input', () => {
     const short = alike(fields, { maxLength: 1 })
     const item = { id: 'a', peers: [], metadata: {}, at: undefined, count: 0 }
     const two = codec.encode([item, item])
@@ -60,12 +60,12 @@ describe('a list of structs that are alike', () => {
     expect(() => codec.decode(two.subarray(0, -1))).toThrow(expect.objectContaining({ name: 'MsgpackError' }))
     expect(() => codec.decode(text().encode('a'))).toThrow(expect.objectContaining({ name: 'MsgpackError' }))
     expect(() => codec.decode(Uint8Array.of(0x91, 0x90))).toThrow(expect.objectContaining({ name: 'MsgpackError' }))
-    // Two items, of which the first announces a field and has none.
+    // Two items; the first has a bit set for a field that is missing.
     const missing = Uint8Array.of(0x92, 0x91, 0x01, 0x91, 0x00)
     expect(() => codec.decode(missing)).toThrow(expect.objectContaining({ code: 'invalid' }))
   })
 
-  test('has 31 fields at most', () => {
+  test('support at most 31 fields', () => {
     const many = Object.fromEntries(Array.from({ length: 32 }, (_, i) => [`f${i}`, field(`f${i}`, int())]))
     expect(() => alike(many)).toThrow(RangeError)
   })

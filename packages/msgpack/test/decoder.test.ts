@@ -11,8 +11,8 @@ const person = struct('ugorji', {
 })
 const alice = { name: 'alice', age: 300, tags: ['x', 'y'], extra: { k: 'v' }, photo: new Uint8Array(40).fill(1) }
 
-describe('decoding from pieces', () => {
-  test('a value cut at any place is read when its last byte comes', () => {
+describe('incremental decoding', () => {
+  test('decodes a value split at any offset once its last byte arrives', () => {
     const frame = person.encode(alice)
     for (let cut = 1; cut < frame.length; cut++) {
       const decoder = new Decoder()
@@ -24,7 +24,7 @@ describe('decoding from pieces', () => {
     }
   })
 
-  test('byte by byte, several values are read, and raw bytes between them', () => {
+  test('decodes several values and the raw bytes between them, one byte at a time', () => {
     const all = [...person.encode(alice), 1, 2, 3, ...text().encode('after')]
     const decoder = new Decoder()
     const seen: unknown[] = []
@@ -37,7 +37,7 @@ describe('decoding from pieces', () => {
     expect(seen).toEqual([alice, [1, 2, 3], 'after'])
   })
 
-  test('what was taken does not change when more arrives', () => {
+  test('does not modify returned bytes when more input arrives', () => {
     const decoder = new Decoder()
     decoder.push(new Uint8Array([1]))
     decoder.push(new Uint8Array([2, 3]))
@@ -51,7 +51,7 @@ describe('decoding from pieces', () => {
     ['an array of 4 billion', [0xdd, 0xff, 0xff, 0xff, 0xff]],
     ['a map of 4 billion', [0xdf, 0xff, 0xff, 0xff, 0xff]],
     ['arrays in arrays', Array.from({ length: 300 }, () => [0xdc, 0x03, 0xff]).flat()],
-  ])('the mere claim of %s is refused', (_, claim) => {
+  ])('rejects a header announcing %s before the data arrives', (_, claim) => {
     const decoder = new Decoder({ maxValueBytes: 100_000 })
     decoder.push(new Uint8Array(claim))
     expect(() => decoder.hasValue()).toThrow(expect.objectContaining({ code: 'too-large' }))
@@ -69,7 +69,7 @@ describe('decoding from pieces', () => {
 })
 
 describe('hostile input', () => {
-  test('damaged values are errors of this package, or values', () => {
+  test('either decodes corrupt input or throws a MsgpackError', () => {
     const frame = person.encode(alice)
     for (let seed = 1; seed <= 20_000; seed++) {
       const random = new SeededRandom(seed)
@@ -92,13 +92,13 @@ describe('hostile input', () => {
     }
   })
 
-  test('a collection longer than its bound is refused', () => {
+  test('rejects a collection longer than its limit', () => {
     const codec = array(text(), { maxLength: 2 })
     expect(codec.decode(new Uint8Array([0x92, 0xa0, 0xa0]))).toEqual(['', ''])
     expect(() => codec.decode(new Uint8Array([0x93, 0xa0, 0xa0, 0xa0]))).toThrow(MsgpackError)
   })
 
-  test('a key named __proto__ is a key', () => {
+  test('treats __proto__ as an ordinary key', () => {
     const value = record(text()).decode(new Uint8Array([0x81, 0xa9, ...Buffer.from('__proto__'), 0xa1, 0x78]))
     expect(Object.keys(value)).toEqual(['__proto__'])
     expect(Object.getPrototypeOf(value)).toBe(Object.prototype)

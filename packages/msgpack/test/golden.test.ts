@@ -19,7 +19,7 @@ import {
 } from '../src/index.ts'
 import { fromHex, toHex, type Vector, vectors } from './golden.ts'
 
-/** A codec for each Go type of the recordings, and how the recording shows its values. */
+/** For each recorded Go type: its codec, and how to convert a value to the recording's format. */
 const kinds: Record<string, { codec: Codec<unknown>; shown: (value: never) => unknown }> = {
   int64: { codec: int64(), shown: String },
   uint64: { codec: uint64(), shown: String },
@@ -52,7 +52,7 @@ const all = [...vectors('gorpc-scalars'), ...vectors('gorpc-decode')].filter(
   (vector) => kinds[vector.types[0] ?? ''] !== undefined,
 )
 
-describe('what Go writes and reads', () => {
+describe('values recorded from Go', () => {
   for (const vector of all) {
     const kind = kinds[vector.types[0] ?? '']
     if (kind === undefined) continue

@@ -29,15 +29,15 @@ export const streamPair = async (): Promise<{ near: Stream; far: Stream }> => {
 }
 
 /**
- * The two ends of one stream, and what ends its connection as the kernel does for a process that was killed: without a word
- * of libp2p or yamux.
+ * The two ends of a stream, and `die`, which drops the connection as if the process were killed: without a libp2p or
+ * yamux close message.
  */
-export const mortalStream = async (): Promise<{ near: Stream; far: Stream; die: () => void }> => {
+export const killableStream = async (): Promise<{ near: Stream; far: Stream; die: () => void }> => {
   const [a, b] = await Promise.all([node(), node()])
   const far = Promise.withResolvers<Stream>()
   await b.handle('/test', (stream) => far.resolve(stream))
   const [address] = b.getMultiaddrs()
-  if (address === undefined) throw new Error('the node listens nowhere')
+  if (address === undefined) throw new Error('the node has no listen address')
   const sockets: Socket[] = []
   const relay = createServer((socket) => {
     const onward = connect(Number(address.toString().split('/')[4]), '127.0.0.1')

@@ -3,22 +3,22 @@ import type { Stream } from '@libp2p/interface'
 import { describe, expect, test } from 'vitest'
 import { bytes, text } from '../src/index.ts'
 import { FrameWriter, StreamReader, StreamResetError } from '../src/stream.ts'
-import { mortalStream, streamPair } from './nodes.ts'
+import { killableStream, streamPair } from './nodes.ts'
 
-/** Brings a stream into the state in which Go's calls arrive that send and close at once: ended, and still unread. */
+/** Leaves a stream closed with its data still unread, as when a Go caller sends and closes immediately. */
 const endedWithUnreadData = async (stream: Stream): Promise<void> => {
   const held: Uint8Array[] = []
   const hold = ({ data }: { data: { subarray(): Uint8Array } }): void => void held.push(data.subarray())
   stream.addEventListener('message', hold)
   await eventually(() => held.length > 0)
-  // Only afterwards does the end come, as a frame of its own.
+  // The close arrives later, in a separate frame.
   await eventually(() => stream.readableEnded)
   stream.removeEventListener('message', hold)
   for (const data of held.reverse()) stream.unshift(data)
 }
 
 describe('reading a stream', () => {
-  test('values and the end are found when the stream had ended before anybody looked', async () => {
+  test('reads the values and the end of a stream that closed before the first read', async () => {
     const { near, far } = await streamPair()
     near.send(text().encode('hello'))
     const ready = endedWithUnreadData(far)
@@ -35,7 +35,7 @@ describe('reading a stream', () => {
     expect(await reader.ended()).toBe(true)
   })
 
-  test('a value in many pieces is read whole, and what follows it is not lost', async () => {
+  test('reassembles a value from many chunks and keeps the data after it', async () => {
     const { near, far } = await streamPair()
     const sent = new Uint8Array(300_000).fill(7)
     const frame = bytes().encode(sent)
@@ -46,7 +46,7 @@ describe('reading a stream', () => {
     expect(await reader.byte()).toBe(9)
   })
 
-  test('megabytes that libp2p gives at once are read in their order, and are never joined', async () => {
+  test('reads a multi-megabyte delivery in order, without concatenating it', async () => {
     const { far } = await streamPair()
     const reader = new StreamReader(far)
     const values = Array.from({ length: 20 }, (_, n) => Buffer.alloc(100_000 + n * 20_000, n))
@@ -66,22 +66,22 @@ describe('reading a stream', () => {
     )
   })
 
-  test('an end inside a value is an error', async () => {
+  test('fails if the stream ends inside a value', async () => {
     const { near, far } = await streamPair()
     near.send(text().encode('cut short').subarray(0, 4))
     await near.close()
     await expect(new StreamReader(far).read(text())).rejects.toMatchObject({ code: 'truncated' })
   })
 
-  test('a reset by the other side ends the wait', async () => {
+  test('fails a pending read when the remote peer resets the stream', async () => {
     const { near, far } = await streamPair()
     const waiting = new StreamReader(far).ended()
     near.abort(new Error('gone'))
     await expect(waiting).rejects.toThrow(StreamResetError)
   })
 
-  test('a process that was killed at the other end has not ended its stream', async () => {
-    const { near, far, die } = await mortalStream()
+  test('does not mistake a killed peer for a clean end of the stream', async () => {
+    const { near, far, die } = await killableStream()
     const reader = new StreamReader(near)
     far.send(text().encode('the first'))
     expect(await reader.read(text())).toBe('the first')
@@ -90,8 +90,8 @@ describe('reading a stream', () => {
     await expect(waiting).rejects.toThrow(StreamResetError)
   })
 
-  test('what a process had sent before it was killed is read', async () => {
-    const { near, far, die } = await mortalStream()
+  test('reads the data that a peer sent before it was killed', async () => {
+    const { near, far, die } = await killableStream()
     far.send(text().encode('the last'))
     await eventually(() => near.readBufferLength > 0)
     die()
@@ -101,41 +101,41 @@ describe('reading a stream', () => {
     await expect(reader.ended()).rejects.toThrow(StreamResetError)
   })
 
-  test('an abort on this side ends the wait with its reason', async () => {
+  test('fails a pending read with the reason of a local abort', async () => {
     const { far } = await streamPair()
     const waiting = new StreamReader(far).ended()
     far.abort(new Error('took too long'))
     await expect(waiting).rejects.toThrow('took too long')
   })
 
-  test('a value beyond the bound is refused before it has arrived', async () => {
+  test('rejects an oversized value before it has fully arrived', async () => {
     const { near, far } = await streamPair()
     near.send(new Uint8Array([0xdb, 0x7f, 0xff, 0xff, 0xff]))
     const reader = new StreamReader(far, { maxValueBytes: 1000 })
     await expect(reader.read(bytes())).rejects.toMatchObject({ code: 'too-large' })
   })
 
-  test('many values lie ready, and others still have their turn between them', async () => {
+  test('yields to the event loop while reading many buffered values', async () => {
     const { near, far } = await streamPair()
     const writer = new FrameWriter(near)
     const reader = new StreamReader(far)
-    let turns = 0
+    let iterations = 0
     const count = (): void => {
-      turns++
-      if (turns < 1_000_000) setImmediate(count)
+      iterations++
+      if (iterations < 1_000_000) setImmediate(count)
     }
     setImmediate(count)
     const values = 1_000
     for (let i = 0; i < values; i++) if (!writer.sendBytes(text().encode('x'))) await writer.drained()
-    expect(turns).toBeGreaterThan(10)
+    expect(iterations).toBeGreaterThan(10)
     await eventually(() => near.writeBufferLength === 0)
-    turns = 0
+    iterations = 0
     for (let i = 0; i < values; i++) await reader.read(text())
-    expect(turns).toBeGreaterThan(10)
-    turns = Number.POSITIVE_INFINITY
+    expect(iterations).toBeGreaterThan(10)
+    iterations = Number.POSITIVE_INFINITY
   })
 
-  test('a sender waits while nobody reads, and goes on when somebody does', async () => {
+  test('applies backpressure to the sender until reading resumes', async () => {
     const { near, far } = await streamPair()
     const reader = new StreamReader(far)
     const writer = new FrameWriter(near)
@@ -147,7 +147,7 @@ describe('reading a stream', () => {
       await writer.close()
     })()
     let before = -1
-    // It has come to a halt when nothing more is sent from one look to the next.
+    // The sender is blocked once nothing more is sent between two polls.
     await eventually(() => {
       const halted = writer.isFull && sent === before
       before = sent
@@ -167,7 +167,7 @@ describe('reading a stream', () => {
 })
 
 describe('writing frames', () => {
-  test('frames of one tick arrive in order, in few pieces', async () => {
+  test('batches the frames of one tick and keeps their order', async () => {
     const { near, far } = await streamPair()
     const pieces: Uint8Array[] = []
     far.addEventListener('message', ({ data }) => void pieces.push(data.subarray()))

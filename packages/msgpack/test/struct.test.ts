@@ -18,7 +18,7 @@ import {
 import { toHex } from './golden.ts'
 
 describe('structs', () => {
-  test('ugorji keeps the order of declaration and leaves out what is zero', () => {
+  test('ugorji keeps the declaration order and omits zero values', () => {
     const codec = struct('ugorji', { z: field('z', int()), n: optional('n', text()), a: optional('a', int()) })
     expect(toHex(codec.encode({ z: 0, n: '', a: 200 }))).toBe('82a17a00a161d100c8')
   })
@@ -28,7 +28,7 @@ describe('structs', () => {
     expect(toHex(codec.encode({ z: 200, a: undefined }))).toBe('82a141c0a15accc8')
   })
 
-  test('a key of our own is left out when it is zero, in every dialect', () => {
+  test('omits zero extension fields in both dialects', () => {
     const codec = struct('hashicorp', { z: field('Z', uint()), a: own('A', nullable(text())) })
     expect(toHex(codec.encode({ z: 200, a: undefined }))).toBe('81a15accc8')
     expect(toHex(codec.encode({ z: 200, a: '' }))).toBe('82a141a0a15accc8')
@@ -41,20 +41,20 @@ describe('structs', () => {
     expect(toHex(codec.encode({ n: 'b', m: { k: 'v' }, a: 1 }))).toBe('84a16ea162a16dc0a16d81a16ba176a16101')
   })
 
-  test('keys are taken in any order, unknown ones skipped, the last of two wins, absent ones are zero', () => {
+  test('accepts keys in any order, skips unknown ones, uses the last duplicate and zeroes absent ones', () => {
     const codec = struct('ugorji', { a: field('a', int()), b: field('b', text()), c: field('c', int()) })
     const input = Buffer.from('84a162a178a17893c0c303a16102a16105', 'hex')
     expect(codec.decode(input)).toEqual({ a: 5, b: 'x', c: 0 })
   })
 
-  test('unknown keys are refused where that is asked for', () => {
+  test('rejects unknown keys in strict mode', () => {
     const codec = struct('ugorji', { a: field('a', int()) }, { unknownKeys: 'refuse' })
     expect(() => codec.decode(Buffer.from('82a16101a16202', 'hex'))).toThrow(
       expect.objectContaining({ code: 'unknown-key' }),
     )
   })
 
-  test('a mapped codec gives another form of the value; its failures are decoding errors', () => {
+  test('a mapped codec converts values and reports failures as decoding errors', () => {
     const upper = mapped(
       text(),
       (value) => {
@@ -67,7 +67,7 @@ describe('structs', () => {
     expect(() => upper.decode(text().encode('bad'))).toThrow(expect.objectContaining({ code: 'invalid' }))
   })
 
-  test('maps keep their order; encoding may nest', () => {
+  test('maps keep their order, and encoding is reentrant', () => {
     const inner = mapped(
       bytes(),
       (b) => text().decode(b),
@@ -83,7 +83,7 @@ describe('structs', () => {
 })
 
 describe('numbers', () => {
-  test('what a target cannot hold is an error, both ways', () => {
+  test('rejects out-of-range values when encoding and decoding', () => {
     expect(() => int().encode(2 ** 53)).toThrow()
     expect(() => uint().encode(-1)).toThrow()
     expect(() => int().decode(uint64().encode(2n ** 53n))).toThrow(expect.objectContaining({ code: 'range' }))
@@ -91,12 +91,12 @@ describe('numbers', () => {
     expect(uint64().decode(uint64().encode(2n ** 64n - 1n))).toBe(2n ** 64n - 1n)
   })
 
-  test.each([-(2 ** 53) + 1, -(2 ** 40), -(2 ** 32) - 1, 2 ** 32 + 7, 2 ** 53 - 1])('%d survives', (value) => {
+  test.each([-(2 ** 53) + 1, -(2 ** 40), -(2 ** 32) - 1, 2 ** 32 + 7, 2 ** 53 - 1])('round-trips %d', (value) => {
     expect(int().decode(int().encode(value))).toBe(value)
   })
 })
 
-test('a view of bytes is a part of what arrived, other bytes are a copy', () => {
+test('bytesView returns a view of the input, and bytes a copy', () => {
   const codec = struct('hashicorp', { copy: field('Copy', bytes()), view: field('View', bytesView()) })
   const arrived = codec.encode({ copy: Uint8Array.of(1, 2), view: Uint8Array.of(3, 4) })
   const { copy, view } = codec.decode(arrived)

@@ -4,14 +4,14 @@ import { expect, test } from 'vitest'
 
 const SECOND = 1_000_000_000n
 
-/** The form of docs/go/rpc.md#times, made the slow way: seconds, or 30 bits of nanoseconds and 34 of seconds. */
+/** A naive reference encoder for docs/go/rpc.md#times: seconds, or 30 bits of nanoseconds and 34 of seconds. */
 const reference = (seconds: bigint, nanos: bigint): string => {
   const short = nanos === 0n && seconds < 1n << 32n
   const value = short ? seconds : (nanos << 34n) | seconds
   return value.toString(16).padStart(short ? 8 : 16, '0')
 }
 
-test('times of all usual lengths are those of the format, and come back', () => {
+test('times of all common lengths match the reference encoding and round-trip', () => {
   const random = new SeededRandom(11)
   const codec = compactTime()
   for (let i = 0; i < 3_000; i++) {
@@ -24,7 +24,7 @@ test('times of all usual lengths are those of the format, and come back', () => 
   }
 })
 
-test('times before 1970 and far from now come back', () => {
+test('round-trips times before 1970 and in the distant future', () => {
   const codec = compactTime()
   for (const time of [-1n, -SECOND, -5_000_000_001n, (1n << 34n) * SECOND, (1n << 40n) * SECOND + 7n]) {
     expect(codec.decode(codec.encode(time))).toBe(time)
