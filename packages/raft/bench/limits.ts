@@ -3,7 +3,7 @@ import { closeSync, fdatasyncSync, openSync, rmSync, writeSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 
-/** Appends of 512 B with fdatasync that one thread of this machine does in a second, in `folder`. */
+/** Baseline: single-threaded 512 B appends with fdatasync per second, in `folder`. */
 export function syncsPerSecond(folder: string, seconds = 1): number {
   const path = join(folder, 'limit')
   const fd = openSync(path, 'w')
@@ -21,7 +21,7 @@ export function syncsPerSecond(folder: string, seconds = 1): number {
   return rate
 }
 
-/** Milliseconds that 64 B take over TCP on loopback and back, between two ends in this process. */
+/** Baseline: the round-trip time in milliseconds for 64 B over loopback TCP, within this process. */
 export async function roundTrip(): Promise<number> {
   const server = createServer((socket) => socket.setNoDelay().pipe(socket)).listen(0, '127.0.0.1')
   await once(server, 'listening')

@@ -15,10 +15,10 @@ export interface Load {
 export const PROPOSERS = [1, 16, 64, 256]
 const COMMAND = Buffer.alloc(300, 7)
 
-/** Between two looks at the event loop's delay. Node counts it as part of the delay. */
+/** Sampling interval of the event-loop delay monitor. Node includes it in the reported delay. */
 const RESOLUTION_MS = 1
 
-/** What callers on the leader get that each wait for their last proposal, then for their last read. */
+/** Measures closed-loop clients on the leader: first with proposals, then with reads. */
 export async function measureLoad(leader: RaftNode, proposers: number, seconds: number): Promise<Load> {
   const latencies: number[] = []
   const delay = monitorEventLoopDelay({ resolution: RESOLUTION_MS })
@@ -38,13 +38,13 @@ export async function measureLoad(leader: RaftNode, proposers: number, seconds: 
 export const LOAD_HEAD = [
   'proposers',
   'commits/s',
-  'of the limit',
+  'vs. baseline',
   'p50',
-  'of one sync',
+  'vs. one fsync',
   'p99',
   'event loop p99',
   'reads/s',
-  'of the commits',
+  'vs. commits',
 ]
 
 export const loadRow = ({ proposers, commits, p50, p99, loopP99, reads }: Load, limit: number): string[] => [
@@ -59,7 +59,7 @@ export const loadRow = ({ proposers, commits, p50, p99, loopP99, reads }: Load, 
   ratio(reads, commits),
 ]
 
-/** Calls a second of `parallel` callers. */
+/** Calls per second achieved by `parallel` concurrent callers. */
 async function callers(parallel: number, seconds: number, call: () => Promise<unknown>): Promise<number> {
   const start = performance.now()
   let done = 0

@@ -11,8 +11,8 @@ async function startGroup(folder: string): Promise<RaftNode[]> {
   const ids = ['a', 'b', 'c']
   const nodes = ids.map((id) => {
     const storage = new FileStorage({ folder: join(folder, id), nodeId: id, logger: silentLogger })
-    const surroundings = { clock: systemClock, random: systemRandom, logger: silentLogger }
-    const deps = { storage, transport: network.transport(id), stateMachine: new Counter(), ...surroundings }
+    const runtime = { clock: systemClock, random: systemRandom, logger: silentLogger }
+    const deps = { storage, transport: network.transport(id), stateMachine: new Counter(), ...runtime }
     return new RaftNode(deps, { id })
   })
   for (const node of nodes) {
@@ -38,7 +38,7 @@ async function withGroup<T>(folder: string, use: (leader: RaftNode) => Promise<T
   }
 }
 
-/** Three nodes in this process: what raft and the disk allow, without a network. */
+/** Three nodes in this process: the throughput of Raft and the disk, without a network. */
 export const memoryGroupBench = (folder: string, limit: number, seconds: number): Promise<string> =>
   withGroup(folder, async (leader) => {
     const rows = [LOAD_HEAD]
@@ -50,7 +50,7 @@ const MILLIONS = 5
 const TOGETHER = 1_000
 const AT_ONCE = 8
 
-/** What the three nodes keep in memory while their log grows, and is compacted. */
+/** Heap usage of the three nodes while their log grows and is compacted. */
 export const heapBench = (folder: string): Promise<string> =>
   withGroup(folder, async (leader) => {
     const commands = Array.from({ length: TOGETHER }, () => Buffer.alloc(30, 7))

@@ -19,20 +19,20 @@ export type Order =
   | { readonly type: 'write' }
   | { readonly type: 'stop' }
 
-export type Word =
+export type Report =
   | { readonly type: 'leader'; readonly isLeader: boolean; readonly leader: string | undefined }
   | { readonly type: 'load'; readonly load: Load }
   /** Milliseconds since the epoch. */
   | { readonly type: 'accepted'; readonly at: number }
 
-/** A node in a process of its own. */
+/** A node in a child process. */
 export class PeerProcess {
   readonly id: string
   readonly #setup: PeerSetup
   #child: ChildProcess | undefined
   isLeader = false
   leader: string | undefined
-  onWord: (word: Word) => void = () => undefined
+  onReport: (report: Report) => void = () => undefined
 
   constructor(id: string, setup: PeerSetup) {
     this.id = id
@@ -42,12 +42,12 @@ export class PeerProcess {
   start(): void {
     const path = fileURLToPath(new URL('./peer.ts', import.meta.url))
     this.#child = fork(path, [JSON.stringify(this.#setup)], { execArgv: ['--conditions=@cluster/source'] })
-    this.#child.on('message', (word: Word) => {
-      if (word.type === 'leader') {
-        this.isLeader = word.isLeader
-        this.leader = word.leader
+    this.#child.on('message', (report: Report) => {
+      if (report.type === 'leader') {
+        this.isLeader = report.isLeader
+        this.leader = report.leader
       }
-      this.onWord(word)
+      this.onReport(report)
     })
     this.#child.on('exit', () => {
       this.isLeader = false
@@ -70,13 +70,13 @@ export class PeerProcess {
 
   load(proposers: number, seconds: number): Promise<Load> {
     return new Promise((resolve) => {
-      this.onWord = (word) => word.type === 'load' && resolve(word.load)
+      this.onReport = (report) => report.type === 'load' && resolve(report.load)
       this.order({ type: 'load', proposers, seconds })
     })
   }
 }
 
-/** So many peers, not started, that know each other's addresses. */
+/** Creates `count` unstarted peers that know each other's addresses. */
 export async function createPeers(folder: string, count: number): Promise<readonly PeerProcess[]> {
   const members = await Promise.all(
     Array.from({ length: count }, async () => {
@@ -101,7 +101,7 @@ async function freePort(): Promise<number> {
   return address.port
 }
 
-/** The one that all others follow. */
+/** Waits for a leader that all other peers follow. */
 export async function untilLed(peers: readonly PeerProcess[]): Promise<PeerProcess> {
   for (;;) {
     const leader = peers.find(({ isLeader }) => isLeader)

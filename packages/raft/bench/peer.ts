@@ -1,5 +1,5 @@
 /*
- * One node of the groups of several processes, told what to do over IPC by its parent (peer-process.ts).
+ * One node of a multi-process group, controlled over IPC by its parent (peer-process.ts).
  */
 import { fastNoise, pacedYamux, privateNetwork } from '@cluster/host'
 import { FileStorage, Libp2pTransport, RaftNode, silentLogger, systemClock, systemRandom } from '@cluster/raft'
@@ -9,10 +9,10 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { Counter } from './counter.ts'
 import { measureLoad } from './load.ts'
-import type { Order, PeerSetup, Word } from './peer-process.ts'
+import type { Order, PeerSetup, Report } from './peer-process.ts'
 
 const setup: PeerSetup = JSON.parse(process.argv[2] ?? '')
-const say = (word: Word) => process.send?.(word)
+const say = (report: Report) => process.send?.(report)
 
 const libp2p = await createLibp2p({
   privateKey: privateKeyFromProtobuf(Buffer.from(setup.key, 'hex')),
@@ -34,13 +34,13 @@ const transport = new Libp2pTransport({
   logger: silentLogger,
 })
 const storage = new FileStorage({ folder: setup.folder, nodeId: id, logger: silentLogger })
-const surroundings = { clock: systemClock, random: systemRandom, logger: silentLogger }
-const node = new RaftNode({ storage, transport, stateMachine: new Counter(), ...surroundings }, { id })
+const runtime = { clock: systemClock, random: systemRandom, logger: silentLogger }
+const node = new RaftNode({ storage, transport, stateMachine: new Counter(), ...runtime }, { id })
 await node.bootstrap({ servers: setup.members.map((member) => ({ id: member.id, suffrage: 'voter' })) })
 await node.start()
 
 let isWriting = false
-/** One write after the other, as long as this node leads; tells when each was accepted. */
+/** Writes sequentially while this node is the leader, and reports when each write is accepted. */
 async function write(): Promise<void> {
   if (isWriting) return
   isWriting = true
@@ -55,12 +55,12 @@ async function write(): Promise<void> {
 }
 
 let writes = false
-let told = ''
+let reported = ''
 node.onChange(({ role, leader }) => {
-  // Not with each entry that is applied.
+  // Report only role and leader changes, not every applied entry.
   const change = `${role} ${leader}`
-  if (change !== told) say({ type: 'leader', isLeader: role === 'leader', leader })
-  told = change
+  if (change !== reported) say({ type: 'leader', isLeader: role === 'leader', leader })
+  reported = change
   if (writes && role === 'leader') void write()
 })
 say({ type: 'leader', isLeader: node.isLeader, leader: node.leader })

@@ -19,14 +19,14 @@ async function withPeers<T>(folder: string, use: (peers: readonly PeerProcess[])
 }
 
 /**
- * Three processes over libp2p: TCP, a private network, noise and yamux. The limit is measured anew before each row: a
- * machine that others use is twice as fast a minute later.
+ * Three processes over libp2p: TCP, a private network, noise and yamux. The baseline is remeasured for each row, since
+ * the speed of a shared machine can double within a minute.
  */
 export const processGroupBench = (folder: string, seconds: number): Promise<string> =>
   withPeers(folder, async (peers) => {
     const leader = await untilLed(peers)
     const rows = [[...LOAD_HEAD, 'limit']]
-    // What a group does in its first seconds is compiled meanwhile.
+    // Warm up the JIT.
     await leader.load(1, seconds)
     for (const proposers of PROPOSERS) {
       const limit = syncsPerSecond(folder)
@@ -35,44 +35,47 @@ export const processGroupBench = (folder: string, seconds: number): Promise<stri
     return table(rows)
   })
 
-type Blow = 'kill -9' | 'SIGSTOP' | 'planned stop'
+type KillSignal = 'kill -9' | 'SIGSTOP' | 'planned stop'
 
-/** Time without an accepted write after the leader is struck, over so many rounds of each kind. `trip`: milliseconds over loopback. */
+/**
+ * Measures how long writes are unavailable after each kind of leader failure. `trip` is the loopback round trip in
+ * milliseconds.
+ */
 export const failoverBench = (folder: string, trip: number, rounds: number): Promise<string> =>
   withPeers(folder, async (peers) => {
-    const rows = [['the leader gets', 'median', 'worst', 'median in round trips']]
-    for (const blow of ['kill -9', 'SIGSTOP', 'planned stop'] as const) {
+    const rows = [['signal to leader', 'median', 'worst', 'median in round trips']]
+    for (const killSignal of ['kill -9', 'SIGSTOP', 'planned stop'] as const) {
       const gaps: number[] = []
-      for (let round = 0; round < rounds; round++) gaps.push(await gapAfter(peers, blow))
+      for (let round = 0; round < rounds; round++) gaps.push(await gapAfter(peers, killSignal))
       gaps.sort((a, b) => a - b)
       const median = quantile(gaps, 0.5)
-      rows.push([blow, ms(median), ms(gaps.at(-1) ?? Number.NaN), count(median / trip)])
+      rows.push([killSignal, ms(median), ms(gaps.at(-1) ?? Number.NaN), count(median / trip)])
     }
     return table(rows)
   })
 
-async function gapAfter(peers: readonly PeerProcess[], blow: Blow): Promise<number> {
+async function gapAfter(peers: readonly PeerProcess[], killSignal: KillSignal): Promise<number> {
   const leader = await untilLed(peers)
   for (const peer of peers) peer.order({ type: 'write' })
   const others = peers.filter((peer) => peer !== leader)
-  // Writes are being accepted when the blow falls.
+  // Make sure that writes are being accepted when the signal is sent.
   let lastBefore = 0
   await new Promise<void>((resolve) => {
-    leader.onWord = (word) => {
-      if (word.type !== 'accepted') return
-      lastBefore = word.at
+    leader.onReport = (report) => {
+      if (report.type !== 'accepted') return
+      lastBefore = report.at
       resolve()
     }
   })
   await new Promise((resolve) => setTimeout(resolve, 500))
   const next = new Promise<number>((resolve) => {
-    for (const other of others) other.onWord = (word) => word.type === 'accepted' && resolve(word.at)
+    for (const other of others) other.onReport = (report) => report.type === 'accepted' && resolve(report.at)
   })
-  if (blow === 'kill -9') leader.signal('SIGKILL')
-  else if (blow === 'SIGSTOP') leader.signal('SIGSTOP')
+  if (killSignal === 'kill -9') leader.signal('SIGKILL')
+  else if (killSignal === 'SIGSTOP') leader.signal('SIGSTOP')
   else leader.order({ type: 'stop' })
   const accepted = await next
-  if (blow === 'SIGSTOP') leader.signal('SIGKILL')
+  if (killSignal === 'SIGSTOP') leader.signal('SIGKILL')
   await leader.ended()
   leader.start()
   return accepted - lastBefore

@@ -4,7 +4,7 @@ export const count = (value: number): string => number.format(value)
 export const ms = (value: number): string => `${value.toFixed(2)} ms`
 export const ratio = (value: number, limit: number): string => `${(value / limit).toFixed(2)} x`
 
-/** A table of texts, the first row as its head. */
+/** Formats a table whose first row is the header. */
 export function table(rows: readonly (readonly string[])[]): string {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => (row[column] ?? '').length)))
   return rows
@@ -16,6 +16,6 @@ export function table(rows: readonly (readonly string[])[]): string {
     .join('\n')
 }
 
-/** The value that a share of `sorted` does not exceed. */
+/** The `share` quantile of `sorted`. */
 export const quantile = (sorted: readonly number[], share: number): number =>
   sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN

@@ -4,15 +4,15 @@ import { FileStorage, MemoryNetwork, RaftNode, silentLogger, systemClock, system
 import { Counter } from './counter.ts'
 import { ms, quantile, ratio } from './report.ts'
 
-/** From the start of the only voter to its leadership, over so many restarts. */
+/** Measures the time from the start of a sole voter to its leadership, over `rounds` restarts. */
 export async function soleVoterBench(folder: string, limit: number, rounds: number): Promise<string> {
   const own = await mkdtemp(join(folder, 'sole-'))
   const took: number[] = []
   for (let round = 0; round < rounds; round++) {
     const storage = new FileStorage({ folder: own, nodeId: 'a', logger: silentLogger })
-    const surroundings = { clock: systemClock, random: systemRandom, logger: silentLogger }
+    const runtime = { clock: systemClock, random: systemRandom, logger: silentLogger }
     const transport = new MemoryNetwork().transport('a')
-    const node = new RaftNode({ storage, transport, stateMachine: new Counter(), ...surroundings }, { id: 'a' })
+    const node = new RaftNode({ storage, transport, stateMachine: new Counter(), ...runtime }, { id: 'a' })
     await node.bootstrap({ servers: [{ id: 'a', suffrage: 'voter' }] })
     const start = performance.now()
     const leads = new Promise<void>((resolve) => node.onChange(({ role }) => role === 'leader' && resolve()))
@@ -24,5 +24,5 @@ export async function soleVoterBench(folder: string, limit: number, rounds: numb
   await rm(own, { recursive: true, force: true })
   took.sort((a, b) => a - b)
   const median = quantile(took, 0.5)
-  return `leader after ${ms(median)} in the median (${ratio(median, 1_000 / limit)} an append), ${ms(took.at(-1) ?? Number.NaN)} at worst`
+  return `median time to leadership ${ms(median)} (${ratio(median, 1_000 / limit)} an append), ${ms(took.at(-1) ?? Number.NaN)} at worst`
 }

@@ -20,9 +20,9 @@ async function withStorage<T>(
   }
 }
 
-/** Durable steps and entries a second, by entries per step. */
+/** Measures durable writes and entries per second, by batch size. */
 export async function appendBench(folder: string, limit: number, seconds: number): Promise<string> {
-  const rows = [['entries a step', 'steps/s', 'of the limit', 'entries/s']]
+  const rows = [['entries/write', 'writes/s', 'vs. baseline', 'entries/s']]
   for (const batch of [1, 16, 256]) {
     const rate = await withStorage(folder, async (reopen) => {
       const storage = reopen()
@@ -43,13 +43,13 @@ export async function appendBench(folder: string, limit: number, seconds: number
   return table(rows)
 }
 
-/** Reads all files below a folder, and does nothing with them: the limit of whatever starts from them. */
+/** Reads and discards all files in a directory tree: the baseline for startup time. */
 async function readAll(folder: string): Promise<void> {
   for (const entry of await readdir(folder, { recursive: true, withFileTypes: true }))
     if (entry.isFile()) await readFile(join(entry.parentPath, entry.name))
 }
 
-/** How fast a log is read and checked at the start. */
+/** Measures how fast a log is read and verified at startup. */
 export async function restartBench(folder: string, megabytes: number): Promise<string> {
   return withStorage(folder, async (reopen, own) => {
     const storage = reopen()

@@ -10,7 +10,7 @@ import {
   systemRandom,
 } from '@cluster/raft'
 
-/** A map that is the same on all nodes. A command is `key=value` and returns the value that it replaced. */
+/** A replicated map. A command is `key=value` and returns the previous value. */
 class ReplicatedMap implements StateMachine {
   readonly values = new Map<string, string>()
   #applied = 0
@@ -56,8 +56,8 @@ const ids = ['anna', 'ben', 'cleo']
 const network = new MemoryNetwork()
 const nodes = ids.map((id) => {
   const map = new ReplicatedMap()
-  const surroundings = { clock: systemClock, random: systemRandom, logger: silentLogger }
-  const deps = { storage: new MemoryStorage(), transport: network.transport(id), stateMachine: map, ...surroundings }
+  const runtime = { clock: systemClock, random: systemRandom, logger: silentLogger }
+  const deps = { storage: new MemoryStorage(), transport: network.transport(id), stateMachine: map, ...runtime }
   return { id, map, raft: new RaftNode(deps, { id }) }
 })
 
@@ -80,18 +80,18 @@ const write = async (text: string): Promise<unknown> => {
   return replaced
 }
 
-// Nothing else keeps this process alive: nodes of one process need no sockets.
+// Keep the process alive: in-process nodes hold no sockets.
 const alive = setInterval(() => undefined, 1_000)
 
 await write('colour=red')
 console.log('replaced', await write('colour=blue'))
 
-// A linearizable read: no answer from a leader that has been replaced without knowing it.
+// A linearizable read: a deposed leader cannot serve stale data.
 const first = await leader()
 await first.raft.readIndex()
 console.log('colour is', first.map.values.get('colour'))
 
-// A planned stop hands leadership over; the two that are left go on.
+// A graceful stop transfers leadership, and the two remaining nodes continue.
 await first.raft.stop()
 nodes.splice(nodes.indexOf(first), 1)
 console.log('replaced', await write('colour=green'))

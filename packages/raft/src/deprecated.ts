@@ -37,11 +37,11 @@ export {
 export type {
   /** @deprecated Use `LogStatus`. */
   LogStatus as LogStanding,
-} from './start/standing.ts'
+} from './start/log-status.ts'
 export {
   /** @deprecated Use `newerLogStatus`. */
   newerLogStatus as laterWord,
-} from './start/standing.ts'
+} from './start/log-status.ts'
 export type {
   /** @deprecated Use `Libp2pTransportDeps`. */
   Libp2pTransportDeps as Libp2pTransportParts,

@@ -1,6 +1,6 @@
 /**
- * Raft for Node: a group of processes that agree on one log, and go on while a majority of them lives. `RaftNode` runs it on
- * a state machine of yours, with files or memory, and libp2p or memory, below it.
+ * Raft consensus for Node.js: a replicated log that stays available while a quorum of servers is up. `RaftNode` drives
+ * your state machine, with file or in-memory storage and a libp2p or in-memory transport.
  *
  * @example
  * ```ts
@@ -68,7 +68,7 @@ export type {
 } from './ports.ts'
 export { decideStart, type StartInput, type StartStep } from './start/decide.ts'
 export { type LogAvailability, logAvailabilityOf } from './start/log-availability.ts'
-export { type LogStatus, newerLogStatus } from './start/standing.ts'
+export { type LogStatus, newerLogStatus } from './start/log-status.ts'
 export { FileStorage, type FileStorageOptions } from './storage/file-storage.ts'
 export type { FileSystem, OpenFile } from './storage/file-system.ts'
 export { MemoryDisk, MemoryStorage } from './storage/memory-storage.ts'

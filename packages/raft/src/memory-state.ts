@@ -2,8 +2,8 @@ import type { Index } from './core/types.ts'
 import type { ApplyResult, Entry, SnapshotMeta, StateMachine } from './ports.ts'
 
 /**
- * A state machine for a small state that JSON can hold. `step` gives the state after a command, which is also what its
- * proposer gets. The state is in memory, and after a restart comes from the log.
+ * An in-memory state machine for a small, JSON-serializable state. `step` returns the state after a command, which is
+ * also the result for the proposer. After a restart the state is rebuilt from the log.
  */
 export class MemoryState<S> implements StateMachine {
   #value: S

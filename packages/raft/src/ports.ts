@@ -11,18 +11,18 @@ import type {
   SnapshotMeta,
 } from './core/types.ts'
 
-/** One change of the files: after a crash all of it is there, or nothing. */
+/** One atomic write: after a crash, either all of it is on disk or none. */
 export interface StorageWrite {
-  /** Entries from here on are deleted before `entries` are written. */
+  /** Entries from this index on are deleted before `entries` are written. */
   readonly truncateFrom: Index | undefined
   readonly entries: readonly Entry[]
   readonly hardState: HardState | undefined
 }
 
 export interface SnapshotSink {
-  /** Throws DISK_FAILED. Then the snapshot can only be aborted; the log is not affected. */
+  /** Throws DISK_FAILED, after which the snapshot can only be aborted. The log is unaffected. */
   write(chunk: Uint8Array): Promise<void>
-  /** Resolves when the snapshot is on disk, and `newestSnapshot` finds it. */
+  /** Resolves when the snapshot is durable and visible to `newestSnapshot`. */
   commit(): Promise<void>
   /** Deletes what was written. */
   abort(): Promise<void>
@@ -30,82 +30,82 @@ export interface SnapshotSink {
 
 export interface SnapshotSource {
   readonly meta: SnapshotMeta
-  /** Bytes. */
+  /** Size in bytes. */
   readonly size: number
   read(): AsyncIterable<Uint8Array>
   close(): Promise<void>
 }
 
-/** Log, hard state and snapshots of one node. One caller, one call of `write` at a time. */
+/** Stores the log, hard state and snapshots of one node. Calls to `write` must not overlap. */
 export interface RaftStorage {
-  /** Where the log is, for error messages. */
+  /** The location of the log, for error messages. */
   readonly location?: string
-  /** Reads everything. Removes what is left of an unfinished write at the end; throws DATA_DAMAGED for any other damage. */
+  /** Loads the stored state. Discards a torn write at the end of the log; throws DATA_DAMAGED for other corruption. */
   open(): Promise<Omit<RaftInitialState, 'applied'>>
   /**
-   * Resolves when it is on disk; all of it is there after a crash, or nothing. Throws DISK_FAILED, after which only `close` may
-   * be called. Calls of `compact` and of snapshots may overlap it.
+   * Writes atomically, and resolves once the write is durable. Throws DISK_FAILED, after which only `close` may be
+   * called. Compaction and snapshot calls may run concurrently.
    *
-   * Every field of the hard state has to come back from `open`: a server that forgets one may vote when it must not. The suite
-   * in `@cluster/raft/testing` checks it.
+   * `open` must return every field of the hard state: a server that loses one may vote when it must not. The suite in
+   * `@cluster/raft/testing` checks this.
    */
   write(write: StorageWrite): Promise<void>
-  /** Deletes files of the log whose entries are all below `index`. A snapshot on disk covers these. */
+  /** Deletes log segments whose entries are all below `index`. A durable snapshot must cover them. */
   compact(index: Index): Promise<void>
   createSnapshot(meta: SnapshotMeta): Promise<SnapshotSink>
   /** The snapshot with the highest index. */
   newestSnapshot(): Promise<SnapshotSource | undefined>
-  /** Empties the log, which goes on after `meta.index`, since a snapshot of the leader takes its place. */
+  /** Empties the log after installing the leader's snapshot. The next entry is `meta.index + 1`. */
   resetTo(meta: SnapshotMeta, hardState: HardState | undefined): Promise<void>
   close(): Promise<void>
 }
 
-/** What the state machine returns for a command. Raft only passes it on to the caller that has proposed the command. */
+/** The state machine's result for a command. Raft passes it to the proposer unchanged. */
 export type ApplyResult = unknown
 
 /**
- * The replicated state. The same entries have to give the same state on all nodes. A bad command is a result, not an
- * exception, which would stop the node. All calls come from the loop of the node, one at a time.
+ * The replicated state machine. It must be deterministic: the same entries yield the same state on all nodes. Report an
+ * invalid command as a result, since an exception stops the node. The node makes one call at a time.
  */
 export interface StateMachine {
-  /** The state machine has applied everything up to here already, if it has a storage of its own. */
+  /** The last applied index. Non-zero at startup if the state machine has its own persistent storage. */
   appliedIndex(): Index
-  /** Gives one result for each entry, in order. All entries are commands. */
+  /** Returns one result per entry, in order. All entries are commands. */
   apply(entries: readonly Entry[]): Promise<readonly ApplyResult[]>
-  /** Entries up to `index` are no commands: only the applied index changes. */
+  /** Advances the applied index past entries that are not commands. */
   skipTo(index: Index): void
-  /** The state at this moment. `apply` goes on while it is read. */
+  /** A point-in-time view of the state. `apply` continues while it is being read. */
   snapshot(): Promise<{ read(): AsyncIterable<Uint8Array>; close(): Promise<void> }>
-  /** Replaces the whole state. If it fails, the old state stays. */
+  /** Replaces the entire state. On failure, the old state must be kept. */
   restore(meta: SnapshotMeta, data: AsyncIterable<Uint8Array>): Promise<void>
 }
 
 export interface IncomingSnapshot {
-  /** Bytes. */
+  /** Size in bytes. */
   readonly size: number
-  /** Gives exactly `size` bytes, or throws. Called once, or not at all: the transport skips what is not read. */
+  /** Yields exactly `size` bytes or throws. Call it at most once; the transport discards unread bytes. */
   read(): AsyncIterable<Uint8Array>
 }
 
-/** Answers one request. The transport sends the answers of one stream in the order of the requests. */
+/** Handles one request. On each stream, the transport sends responses in request order. */
 export type RequestHandler = (request: Request, payload: IncomingSnapshot | undefined) => Promise<Response | undefined>
 
-/** Carries messages between nodes. For a peer that is away it does not throw: it tells `onUnreachable`. */
+/** Carries messages between nodes. Unreachable peers are reported through `onUnreachable`, not by throwing. */
 export interface RaftTransport {
-  /** Requests from others. `undefined` as the answer closes the stream. Must be set before `start`. */
+  /** Sets the handler for inbound requests; call it before `start`. Returning `undefined` closes the stream. */
   onRequest(handler: RequestHandler): void
-  /** Answers to own requests, with the id of the request. */
+  /** Reports responses to this node's requests, each with the ID of its request. */
   onResponse(listener: (response: Response) => void): void
-  /** A request that will get no answer. */
+  /** Reports a request that will get no response. */
   onUnreachable(listener: (to: NodeId, id: number) => void): void
   /** The last connection to a peer closed. */
   onDisconnected(listener: (peer: NodeId) => void): void
   start(): Promise<void>
-  /** Queues a request. Each peer has a queue of its own; a request that does not fit is reported to `onUnreachable`. */
+  /** Queues a request on the peer's own queue. If the queue is full, the request is reported to `onUnreachable`. */
   send(request: Exclude<Request, { type: 'snapshot' }>): void
-  /** Sends a snapshot as fast as the receiver takes it. Closes `source` in any case. */
+  /** Streams a snapshot with backpressure. Always closes `source`. */
   sendSnapshot(request: Extract<Request, { type: 'snapshot' }>, source: SnapshotSource, options?: AbortOptions): void
-  /** Reports nothing any more once it resolves. */
+  /** No listener is called after this resolves. */
   stop(): Promise<void>
 }
 

@@ -4,38 +4,41 @@ import type { Campaign, RaftState } from './state.ts'
 import { stepDown } from './step-down.ts'
 import type { NodeId, TimeoutNow, VoteRequest, VoteResponse } from './types.ts'
 
-/** A follower whose connection to the leader closed asks for pre-votes after a random time of at most so many ticks. */
-const HASTE_TICKS_MAX = 2
+/** Maximum random delay, in ticks, between losing the connection to the leader and starting a pre-vote. */
+const DISCONNECT_TICKS_MAX = 2
 
 /**
- * After so many election timeouts without a leader, this server votes for candidates that it does not know: new members
- * may have joined while it was away.
+ * After this many election timeouts without a leader, this server also votes for unknown candidates, which may have
+ * joined while it was offline.
  */
-const STRANGER_ELECTIONS = 4
+const UNKNOWN_CANDIDATE_ELECTIONS = 4
 
-/** More would make a collision rarer, but would sooner take the terms beyond the reach of a server that is away. */
+/**
+ * Range of the random term skip. A wider range makes collisions rarer, but offline servers fall `TERMS_MAX` behind
+ * sooner.
+ */
 const TERM_SPREAD = 1_000
 
-/** One tick of a server that does not lead. */
+/** Advances the election timer of a follower or candidate by one tick. */
 export function tickElection(state: RaftState): void {
   state.ticksSinceLeader++
   state.electionTicks++
-  // The only voter need not wait for votes. But if it hears a leader, its log is old, and there are other voters now.
+  // A sole voter campaigns immediately, unless it hears from a leader: then its log is stale and other voters exist.
   if (state.membership.isSoleVoter(state.id) && state.mayCampaign && !state.hearsFromLeader) {
     if (state.role.name !== 'candidate') campaign(state, false)
     return
   }
   if (state.electionTicks < state.electionTimeout) return
   state.resetElectionTimer()
-  if (state.leader !== undefined) state.trace('leader is silent', { leader: state.leader, term: state.term })
+  if (state.leader !== undefined) state.trace('leader timed out', { leader: state.leader, term: state.term })
   state.leader = undefined
-  if (state.mayCampaign) askForPreVotes(state)
+  if (state.mayCampaign) preCampaign(state)
   else state.role = { name: 'follower' }
 }
 
 /**
- * The connection to the leader closed, so most likely its process has ended. Without a leader this server can give
- * votes.
+ * The connection to the leader closed, so its process has probably exited. Forgetting the leader allows this server to
+ * grant votes.
  */
 export function onLeaderDisconnected(state: RaftState): void {
   state.trace('leader disconnected', { leader: state.leader, term: state.term })
@@ -44,14 +47,14 @@ export function onLeaderDisconnected(state: RaftState): void {
   state.isLeaderMissing = true
   if (!state.mayCampaign) return
   state.resetElectionTimer()
-  state.electionTimeout = Math.min(state.electionTimeout, 1 + Math.floor(state.config.random() * HASTE_TICKS_MAX))
+  state.electionTimeout = Math.min(state.electionTimeout, 1 + Math.floor(state.config.random() * DISCONNECT_TICKS_MAX))
 }
 
 /**
- * Asks whether a majority would vote for this server, before it raises its term (dissertation 9.6). So a server that
- * was cut off does not end the term of the leader when it comes back.
+ * Pre-vote (dissertation 9.6): checks that a quorum would vote for this server before incrementing the term, so that a
+ * partitioned server does not disrupt the leader when it reconnects.
  */
-function askForPreVotes(state: RaftState): void {
+function preCampaign(state: RaftState): void {
   const asked: Campaign = { term: state.term + 1, votes: new Map(), asked: new Map(), isTransfer: false }
   state.role = { name: 'pre-candidate', campaign: asked }
   state.trace('became pre-candidate', { term: asked.term, lastIndex: state.log.lastIndex })
@@ -60,22 +63,22 @@ function askForPreVotes(state: RaftState): void {
   countVotes(state)
 }
 
-/** Stands for election (paper 5.2). Its own vote counts when it is on disk: `onTermPersisted`. */
+/** Starts an election (paper 5.2). The candidate's own vote counts once it is persisted: see `onTermPersisted`. */
 export function campaign(state: RaftState, isTransfer: boolean): void {
   state.saveTerm(state.term + 1 + termsToSkip(state), state.id)
   const asked: Campaign = { term: state.term, votes: new Map(), asked: new Map(), isTransfer }
   state.role = { name: 'candidate', campaign: asked }
   state.leader = undefined
-  // Not the short timeout: voters write their votes to disk first, which can take long.
+  // Use the full timeout: voters must persist their votes before replying, which can be slow.
   state.resetElectionTimer(false)
   state.trace('became candidate', { term: state.term, lastIndex: state.log.lastIndex, isTransfer })
   requestVotes(state, asked, 'vote')
 }
 
 /**
- * The disk may be a restored copy, and the next terms may have been used since it was made. Different entries would
- * then have the same index and term, and pass for equal. So a random number of terms is skipped, unless this process
- * has seen a leader in the current term (docs/raft.md#two-histories).
+ * The disk may have been restored from an old copy, and the following terms may already have been used. Different
+ * entries could then share an index and term and be taken as identical. To avoid this, skip a random number of terms
+ * unless this process has seen a leader in the current term (docs/raft.md#split-brain).
  */
 function termsToSkip({ config, term, lastLedTerm }: RaftState): number {
   const { termSpread = TERM_SPREAD } = config
@@ -90,14 +93,14 @@ function requestVotes(state: RaftState, asked: Campaign, type: VoteRequest['type
     const id = state.newId()
     asked.asked.set(to, id)
     const request: VoteRequest = { type, id, from: state.id, to, term, lastIndex, lastTerm, leadershipTransfer }
-    // Not before the term is on disk. After a crash this server would ask in the same term again, with another log, and
-    // could count votes that were given to the first one.
+    // Persist the term first. Otherwise, after a crash, this server could campaign in the same term with a different
+    // log and count votes from the earlier campaign.
     if (type === 'vote') state.sendAfterPersist(request)
     else state.send(request)
   }
 }
 
-/** The own vote is on disk. */
+/** Counts the candidate's own vote, now that it is persisted. */
 export function onTermPersisted(state: RaftState): void {
   const { role } = state
   if (role.name !== 'candidate' || role.campaign.votes.has(state.id)) return
@@ -112,7 +115,7 @@ export function onVoteResponse(state: RaftState, message: VoteResponse): void {
   // A granted pre-vote echoes the proposed term, which no server has yet. It may arrive after the campaign has ended.
   const isEcho = message.type === 'pre-vote-response' && message.granted
   if (!isEcho && message.term > proposed && state.membership.contains(message.from)) {
-    stepDown(state, message.term, undefined, 'vote answered in a higher term')
+    stepDown(state, message.term, undefined, 'higher term in vote response')
     return
   }
   if (role.name !== wanted || !('campaign' in role)) return
@@ -121,7 +124,7 @@ export function onVoteResponse(state: RaftState, message: VoteResponse): void {
   countVotes(state)
 }
 
-/** A peer that cannot be reached counts as a refusal, as in hashicorp/raft. */
+/** An unreachable peer counts as a rejection, as in hashicorp/raft. */
 export function onVoteUnreachable(state: RaftState, peer: NodeId, id: number): void {
   const { role } = state
   if (!('campaign' in role) || role.campaign.asked.get(peer) !== id || role.campaign.votes.has(peer)) return
@@ -139,13 +142,13 @@ function countVotes(state: RaftState): void {
   else becomeLeader(state)
 }
 
-/** The leader asks this server to take over, which then stands at once, without a pre-vote (dissertation 3.10). */
+/** Leadership transfer (dissertation 3.10): at the leader's request, campaign immediately, without a pre-vote. */
 export function onTimeoutNow(state: RaftState, message: TimeoutNow): void {
   const { id, from: to } = message
   const accepted = state.leader === message.from && state.role.name === 'follower' && state.mayCampaign
   if (accepted) campaign(state, true)
-  else state.trace('takeover refused', { from: message.from, leader: state.leader })
-  state.answer({ type: 'timeout-now-response', id, from: state.id, to, term: state.term }, 'term')
+  else state.trace('timeout-now rejected', { from: message.from, leader: state.leader })
+  state.respond({ type: 'timeout-now-response', id, from: state.id, to, term: state.term }, 'term')
 }
 
 type Verdict = { readonly granted: boolean; readonly reason?: string }
@@ -153,43 +156,43 @@ type Verdict = { readonly granted: boolean; readonly reason?: string }
 /** Raft paper 5.4.1, with the rules that hashicorp/raft adds (docs/go/raft.md#rules). */
 export function onVoteRequest(state: RaftState, message: VoteRequest): void {
   const isPreVote = message.type === 'pre-vote'
-  const { granted, reason } = judge(state, message)
+  const { granted, reason } = decideVote(state, message)
   const { id, from: to } = message
   const text = isPreVote ? 'pre-vote' : 'vote'
   state.trace(granted ? `${text} granted` : `${text} refused`, { to, term: message.term, reason })
   if (isPreVote) {
-    // The candidate is likely to win, so this server waits with an election of its own. If both ask at the same moment,
-    // they could split the votes: the one with the greater id gives way.
-    if (granted && state.isHastened) state.resetElectionTimer()
+    // The candidate is likely to win, so postpone this server's own election. If both are pre-candidates, the one with
+    // the greater ID backs off to avoid a split vote.
+    if (granted && state.usesFastTimeout) state.resetElectionTimer()
     if (granted && state.role.name === 'pre-candidate' && to < state.id) {
-      stepDown(state, state.term, undefined, 'gave way')
+      stepDown(state, state.term, undefined, 'avoiding split vote')
     }
     const term = granted ? message.term : state.term
     state.send({ type: 'pre-vote-response', id, from: state.id, to, term, granted })
     return
   }
-  state.answer(
+  state.respond(
     { type: 'vote-response', id, from: state.id, to, term: state.term, granted },
     granted ? 'persist' : 'term',
   )
 }
 
 /**
- * Whether a candidate that is no member by this log may be one all the same. It may have joined while this server was
- * away. If this server refused it, there could be no majority for ever (docs/raft.md#changes-of-the-peerset). So it
- * gets the vote if there was no leader for long, and its log is ahead. Where the group has a name, it also has to tell
- * the name: it could belong to another group that still lists this server.
+ * Whether to vote for a candidate missing from the local configuration. It may have joined while this server was
+ * offline, and rejecting it could block elections permanently (docs/raft.md#membership-changes). It qualifies if its
+ * log is ahead and there has been no leader for a long time. If the group has an ID, the candidate must present it,
+ * since it could belong to another group that still lists this server.
  */
-function mayKnowMore(state: RaftState, message: VoteRequest): boolean {
+function mayBeNewMember(state: RaftState, message: VoteRequest): boolean {
   const { log, config } = state
   const isAhead =
     message.lastTerm > log.lastTerm || (message.lastTerm === log.lastTerm && message.lastIndex > log.lastIndex)
-  const isSilent = state.ticksSinceLeader >= config.electionTicks * STRANGER_ELECTIONS
-  const isOurs = state.group.isShared(message.group) ?? !state.group.inForce
-  return isOurs && isAhead && isSilent && !state.isBeyondReach(message.term)
+  const isLeaderless = state.ticksSinceLeader >= config.electionTicks * UNKNOWN_CANDIDATE_ELECTIONS
+  const isOurs = state.group.isShared(message.group) ?? !state.group.committed
+  return isOurs && isAhead && isLeaderless && !state.isImplausibleTerm(message.term)
 }
 
-function judge(state: RaftState, message: VoteRequest): Verdict {
+function decideVote(state: RaftState, message: VoteRequest): Verdict {
   const { membership } = state
   const isPreVote = message.type === 'pre-vote'
   const candidate = message.from
@@ -197,16 +200,17 @@ function judge(state: RaftState, message: VoteRequest): Verdict {
   if (state.hearsFromLeader && state.leader !== candidate && !isTransfer) {
     return { granted: false, reason: 'hears from leader' }
   }
-  if (state.memory !== 'whole') return { granted: false, reason: 'may have promised otherwise' }
-  if (!membership.contains(candidate) && !mayKnowMore(state, message)) return { granted: false, reason: 'not a member' }
+  if (state.memory !== 'whole') return { granted: false, reason: 'may have lost state' }
+  if (!membership.contains(candidate) && !mayBeNewMember(state, message))
+    return { granted: false, reason: 'not a member' }
   if (message.term < state.term) return { granted: false, reason: 'old term' }
-  if (!isPreVote && message.term > state.term) stepDown(state, message.term, undefined, 'vote asked in a higher term')
+  if (!isPreVote && message.term > state.term) stepDown(state, message.term, undefined, 'higher term in vote request')
   const votedInTerm = message.term === state.term ? state.vote : undefined
   if (!isPreVote && votedInTerm === candidate) return { granted: true }
   if (!isPreVote && votedInTerm !== undefined) return { granted: false, reason: 'voted already' }
   if (!state.log.isNotAheadOf(message.lastIndex, message.lastTerm)) return { granted: false, reason: 'older log' }
-  // Even if this log is as short. This or the other disk may have been put back to an earlier copy.
-  if (message.lastIndex < state.heardCommit) return { granted: false, reason: 'lacks what is committed' }
+  // Reject even if the local log is just as short: either disk may have been rolled back to an older copy.
+  if (message.lastIndex < state.heardCommit) return { granted: false, reason: 'log is behind the commit index' }
   if (!isPreVote) {
     state.saveTerm(message.term, candidate)
     stepDown(state, message.term, undefined, 'voted')

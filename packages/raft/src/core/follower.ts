@@ -1,33 +1,33 @@
+import { requestsAdmission } from './admission.ts'
 import { DivergedLogError } from './invariants.ts'
 import { entryBytes } from './log.ts'
-import { asksToBeLetIn } from './newcomer.ts'
-import { entryToCompare, isOfThisGroup } from './outside.ts'
 import { type RaftState, resetToSnapshot } from './state.ts'
 import { stepDown } from './step-down.ts'
 import type { AppendRequest, Entry, Heartbeat, Index, NodeId, SnapshotMeta, SnapshotRequest, Term } from './types.ts'
+import { entryToCompare, isOfThisGroup } from './unknown-leader.ts'
 
 /**
- * The log of a follower may take so many times the memory that the leader's may take. It can be longer, since the
- * follower takes its snapshots at other times, and it must not refuse what the leader has accepted.
+ * A follower's in-memory log may exceed the leader's limit by this factor. Followers compact at different times, and
+ * must not reject entries that the leader has accepted.
  */
 const FOLLOWER_TAIL_FACTOR = 2
 
 type FromLeader = AppendRequest | Heartbeat | SnapshotRequest
 
-/** Whether this server follows the sender from now on, or does so already. */
+/** Returns whether the sender is accepted as the leader, and follows it if so. */
 function accepts(state: RaftState, message: FromLeader): boolean {
   if (message.term < state.term) return false
   const { membership, leader } = state
   const isMember = !state.knowsMembers || membership.knows(message.from)
   const isOther = leader !== message.from
-  // Only one leader is elected in a term. If a member and a non-member both claim to lead, the member is followed.
+  // A term has only one leader. If a member and a non-member both claim to be it, follow the member.
   const isFirst = !state.isLeader && (leader === undefined || (isMember && !membership.knows(leader)))
   if (message.term === state.term && isOther && !isFirst) {
-    state.trace('second leader refused', { from: message.from, term: message.term, leader })
+    state.trace('second leader in this term rejected', { from: message.from, term: message.term, leader })
     return false
   }
-  if (!isMember && (state.isBeyondReach(message.term) || !isOfThisGroup(state, message))) {
-    state.trace('leader from outside refused', { from: message.from, term: message.term, leader })
+  if (!isMember && (state.isImplausibleTerm(message.term) || !isOfThisGroup(state, message))) {
+    state.trace('non-member leader rejected', { from: message.from, term: message.term, leader })
     return false
   }
   follow(state, message.from, message.term)
@@ -45,23 +45,23 @@ function follow(state: RaftState, leader: NodeId, term: Term): void {
 }
 
 export function onHeartbeat(state: RaftState, message: Heartbeat): void {
-  if (asksToBeLetIn(state, message)) return
+  if (requestsAdmission(state, message)) return
   const { lastIndex } = state.log
   const success = accepts(state, message)
   const { id, from: to } = message
   const { term, wouldReturn: isReturning } = state
-  state.answer({ type: 'heartbeat-response', id, from: state.id, to, term, success, lastIndex, isReturning }, 'term')
+  state.respond({ type: 'heartbeat-response', id, from: state.id, to, term, success, lastIndex, isReturning }, 'term')
 }
 
-/** Raft paper 5.3. The answer tells where the log ended before this request, as with Go (docs/go/raft.md#rules). */
+/** Paper 5.3. As in Go, the response carries the last index from before this request (docs/go/raft.md#rules). */
 export function onAppend(state: RaftState, message: AppendRequest): void {
-  if (asksToBeLetIn(state, message)) return
+  if (requestsAdmission(state, message)) return
   const { id, from: to } = message
-  const answer = { type: 'append-response', id, from: state.id, to } as const
+  const header = { type: 'append-response', id, from: state.id, to } as const
   const compared = entryToCompare(state, message)
   if (compared !== undefined) {
     const conflict = { success: false, lastIndex: compared - 1, noRetryBackoff: true }
-    state.answer({ ...answer, term: message.term, ...conflict }, 'term')
+    state.respond({ ...header, term: message.term, ...conflict }, 'term')
     return
   }
   const { lastIndex } = state.log
@@ -70,21 +70,21 @@ export function onAppend(state: RaftState, message: AppendRequest): void {
   const noRetryBackoff = verdict === 'conflict'
   const isReturning = success ? state.isReturning : state.wouldReturn
   const rest = { term: state.term, success, lastIndex, noRetryBackoff, isReturning }
-  state.answer({ ...answer, ...rest }, success ? 'persist' : 'term')
+  state.respond({ ...header, ...rest }, success ? 'persist' : 'term')
 }
 
 function appendFromLeader(state: RaftState, message: AppendRequest): 'success' | 'conflict' | 'refused' {
   if (!state.log.matches(message.prevIndex, message.prevTerm)) {
-    if (state.log.termAt(message.prevIndex) !== undefined) checkHistory(state, message.prevIndex, message.prevTerm)
+    if (state.log.termAt(message.prevIndex) !== undefined) checkDivergence(state, message.prevIndex, message.prevTerm)
     return 'conflict'
   }
   if (isFull(state, message.entries)) {
-    state.trace('append refused: log full', { entries: state.log.length, bytes: state.log.bytes })
+    state.trace('append rejected: log full', { entries: state.log.length, bytes: state.log.bytes })
     return 'refused'
   }
   appendMissing(state, message.entries)
   state.heardCommit = Math.max(state.heardCommit, message.commit)
-  // Only as far as this message has shown the logs to be equal. Entries behind that may be left from an older term.
+  // Commit only the prefix that this message proved to match. Later entries may be left over from an older term.
   state.commitTo(Math.min(message.commit, message.prevIndex + message.entries.length))
   return 'success'
 }
@@ -97,12 +97,12 @@ function isFull(state: RaftState, entries: readonly Entry[]): boolean {
   const isOver =
     log.length + entries.length > config.tailEntriesMax * FOLLOWER_TAIL_FACTOR ||
     log.bytes + bytes > config.tailBytesMax * FOLLOWER_TAIL_FACTOR
-  // A refusal only helps if a snapshot can make room, that is if there are committed entries to delete. The others
-  // become committed by further entries, so refusing those would never end.
+  // Reject only if compaction can free space, i.e. there are committed entries to drop. Uncommitted entries need
+  // further appends to commit, so rejecting those would deadlock.
   return isOver && state.compactionPoint(log.commit, config.tailEntriesMax) > log.baseIndex
 }
 
-/** Entries that are here already stay, with all that follow: an old message must not shorten the log. */
+/** Truncates only on a conflict: a delayed message with entries that already exist must not shorten the log. */
 function appendMissing(state: RaftState, entries: readonly Entry[]): void {
   for (const entry of entries) {
     if (state.log.matches(entry.index, entry.term)) continue
@@ -111,8 +111,8 @@ function appendMissing(state: RaftState, entries: readonly Entry[]): void {
   }
 }
 
-/** A leader of this group has everything that is committed. If it has another entry there, two logs went on separately. */
-function checkHistory({ log, leader = '', term: currentTerm }: RaftState, index: Index, termOfLeader: Term): void {
+/** The leader has every committed entry, so a conflict at a committed index means that the logs have diverged. */
+function checkDivergence({ log, leader = '', term: currentTerm }: RaftState, index: Index, termOfLeader: Term): void {
   const { commit } = log
   if (index > commit) return
   throw new DivergedLogError(index, leader, { commit, termHere: log.termAt(index), termOfLeader, currentTerm })
@@ -120,7 +120,7 @@ function checkHistory({ log, leader = '', term: currentTerm }: RaftState, index:
 
 function truncate(state: RaftState, index: Index, term: Term): void {
   const { log, membership, outbox, group } = state
-  checkHistory(state, index, term)
+  checkDivergence(state, index, term)
   state.trace('log truncated', { from: index, last: log.lastIndex })
   log.truncateFrom(index)
   outbox.truncateFrom(index)
@@ -129,18 +129,18 @@ function truncate(state: RaftState, index: Index, term: Term): void {
 }
 
 /**
- * By its log this server is the only voter, but another server leads. So its disk was put back to a copy from before
- * the others joined. The entries that it has committed since then are in no other log. A snapshot would delete them,
- * and cannot be compared with them.
+ * Detects divergence when this server is the sole voter in its own log, yet another server leads. Its disk was then
+ * rolled back to before the others joined, and the entries it has committed since exist in no other log. Installing a
+ * snapshot would discard them, and a snapshot cannot be compared with them.
  */
-function checkLoneHistory(state: RaftState, meta: SnapshotMeta): void {
+function checkSoleVoterDivergence(state: RaftState, meta: SnapshotMeta): void {
   const { log, membership, id, leader = '', term } = state
-  // A server that is getting its log again may be at the part from when it was alone.
+  // A server that is catching up after readmission may be replaying the period when it was the sole voter.
   if (!membership.isSoleVoter(id) || log.commit === 0 || state.isReturning) return
   throw new DivergedLogError(log.commit, leader, { commit: log.commit, snapshot: meta.index, currentTerm: term })
 }
 
-/** The bytes of the snapshot are on disk already. It is not used if the log has everything that it covers (paper 7). */
+/** The snapshot data is already on disk. It is not installed if the log has all the entries it covers (paper 7). */
 export function onSnapshot(state: RaftState, message: SnapshotRequest): void {
   const { meta, id, from: to } = message
   const success = state.memory !== 'blank' && accepts(state, message)
@@ -149,12 +149,12 @@ export function onSnapshot(state: RaftState, message: SnapshotRequest): void {
     if (state.log.termAt(meta.index) === meta.term) {
       state.commitTo(meta.index)
     } else {
-      checkLoneHistory(state, meta)
+      checkSoleVoterDivergence(state, meta)
       resetToSnapshot(state, meta, message.group)
       state.trace('snapshot accepted', { index: meta.index, term: meta.term })
     }
   }
-  state.answer(
+  state.respond(
     { type: 'snapshot-response', id, from: state.id, to, term: state.term, success, index: meta.index },
     after,
   )

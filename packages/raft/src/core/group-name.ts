@@ -1,128 +1,129 @@
 import type { Entry, Index, NodeId } from './types.ts'
 import { EntryType } from './types.ts'
 
-/** A server that does not know whether its group has a name says this. */
+/** Sent by a server that does not know whether its group has an ID. */
 const UNKNOWN = '?'
 
-const bytesOf = (name: string): Uint8Array => new TextEncoder().encode(name)
+const bytesOf = (groupId: string): Uint8Array => new TextEncoder().encode(groupId)
 
-/** The name in the first entry of a term, if it has one. Those of Go leaders are empty. */
-function nameIn({ type, data }: Entry): string | undefined {
+/** The group ID carried by a noop entry, if any. The noops of Go leaders are empty. */
+function groupIdIn({ type, data }: Entry): string | undefined {
   if (type !== EntryType.noop || data.length === 0) return undefined
-  const name = new TextDecoder().decode(data)
-  return isName(name) ? name : undefined
+  const groupId = new TextDecoder().decode(data)
+  return isGroupId(groupId) ? groupId : undefined
 }
 
-const isName = (text: string | undefined): text is string => text !== undefined && /^[0-9a-f]{32}$/.test(text)
+const isGroupId = (text: string | undefined): text is string => text !== undefined && /^[0-9a-f]{32}$/.test(text)
 
 /** 128 random bits. */
-const newName = (random: () => number): string =>
+const newGroupId = (random: () => number): string =>
   Array.from({ length: 32 }, () => Math.floor(random() * 16).toString(16)).join('')
 
 /**
- * The name of the group (docs/raft.md#the-name-of-the-group). The first leader makes it up and writes it into the log,
- * so that all members have the same one. The first name that is committed counts for ever. A name whose entry was
- * deleted has never counted.
+ * Tracks the group ID (docs/raft.md#group-id). The first leader generates it and writes it to the log, so that all
+ * members agree on it. The first committed ID is permanent; an ID whose entry is truncated never takes effect.
  */
-export class GroupName {
-  /** The name that others have told, while it is not known here. */
-  readonly #heard = new Map<NodeId, string>()
-  #inForce: string | undefined
-  #proposed: { readonly index: Index; readonly name: string } | undefined
+export class GroupId {
+  /** The ID reported by each peer, collected while this server does not know it. */
+  readonly #reports = new Map<NodeId, string>()
+  #committed: string | undefined
+  #proposed: { readonly index: Index; readonly groupId: string } | undefined
 
-  /** '' for a group that has no name yet; undefined where it is not known whether it has one. */
+  /** `known` is '' if the group has no ID yet, and undefined if it is unknown whether it has one. */
   constructor(known: string | undefined) {
-    this.#inForce = known
+    this.#committed = known
   }
 
-  /** As in the hard state. */
-  get inForce(): string | undefined {
-    return this.#inForce
+  /** The committed ID, as stored in the hard state. */
+  get committed(): string | undefined {
+    return this.#committed
   }
 
-  /** The name that requests have. A leader may have it only in its log yet, and still leads the group with this name. */
-  get toldAsking(): string {
-    return this.#proposed?.name ?? this.#inForce ?? UNKNOWN
+  /** The ID to put in requests. It may be uncommitted, since a leader already uses the ID that it has proposed. */
+  get forRequests(): string {
+    return this.#proposed?.groupId ?? this.#committed ?? UNKNOWN
   }
 
-  /** The name that answers have: only a committed one. The others may have given up a name that is only in this log. */
-  get toldAnswering(): string {
-    return this.#inForce ?? UNKNOWN
+  /** The ID to put in responses. Only a committed ID is used: other servers may have discarded an uncommitted one. */
+  get forResponses(): string {
+    return this.#committed ?? UNKNOWN
   }
 
-  /** The name that is sent with a snapshot, which replaces the entry that has it. */
-  get toldForCertain(): string {
-    return this.#inForce || UNKNOWN
+  /** The ID to send with a snapshot, which replaces the entry that carries it. */
+  get forSnapshots(): string {
+    return this.#committed || UNKNOWN
   }
 
-  /** Whether the group is new, and no leader has proposed a name. */
-  get isNameless(): boolean {
-    return this.toldAsking === ''
+  /** Whether the group is new and no leader has proposed an ID. */
+  get isUnassigned(): boolean {
+    return this.forRequests === ''
   }
 
   append(entry: Entry): void {
-    if (isName(this.toldAsking)) return
-    const name = nameIn(entry)
-    if (name !== undefined) this.#proposed = { index: entry.index, name }
+    if (isGroupId(this.forRequests)) return
+    const groupId = groupIdIn(entry)
+    if (groupId !== undefined) this.#proposed = { index: entry.index, groupId }
   }
 
   truncateFrom(index: Index): void {
     if (this.#proposed !== undefined && this.#proposed.index >= index) this.#proposed = undefined
   }
 
-  /** True if the group has got its name. */
+  /** Returns true if this commits the group ID. */
   commitTo(index: Index): boolean {
     if (this.#proposed === undefined || this.#proposed.index > index) return false
-    this.#inForce = this.#proposed.name
+    this.#committed = this.#proposed.groupId
     this.#proposed = undefined
     return true
   }
 
   /**
-   * Takes over the committed name from a leader, if this server will never get the entry that has it. A Go leader
-   * cannot tell it, and then it stays unknown whether there is one. Gives true if something has changed.
+   * Adopts the committed ID from a leader, for a server that will never receive the entry that carries it. Go leaders
+   * send no ID, which leaves it unknown whether there is one. Returns true if the ID changed.
    */
-  learn(told: string | undefined): boolean {
+  learn(reported: string | undefined): boolean {
     this.#proposed = undefined
-    if (isName(this.#inForce)) return false
-    const before = this.#inForce
-    this.#inForce = isName(told) ? told : undefined
-    return this.#inForce !== before
+    if (isGroupId(this.#committed)) return false
+    const before = this.#committed
+    this.#committed = isGroupId(reported) ? reported : undefined
+    return this.#committed !== before
   }
 
   /**
-   * A founder that was away since the beginning does not know the name, and may not know the present leader. But the
-   * other founders answer it. Gives true if a majority of the voters that it knows has told the same name.
+   * Records the ID in a peer's response. This is how an initial peer that has been offline since bootstrap learns the
+   * ID, even if it does not know the current leader. Returns true once a quorum of its known voters reports the same
+   * ID.
    */
-  hear(from: NodeId, told: string | undefined, hasMajority: (holds: (id: NodeId) => boolean) => boolean): boolean {
-    if (isName(this.#inForce) || !isName(told)) return false
-    this.#heard.set(from, told)
-    return hasMajority((id) => this.#heard.get(id) === told)
+  recordReport(
+    from: NodeId,
+    reported: string | undefined,
+    hasMajority: (holds: (id: NodeId) => boolean) => boolean,
+  ): boolean {
+    if (isGroupId(this.#committed) || !isGroupId(reported)) return false
+    this.#reports.set(from, reported)
+    return hasMajority((id) => this.#reports.get(id) === reported)
   }
 
-  /** Whether the sender of a request belongs to this group. Undefined if the name does not tell it, and its log has to. */
-  isShared(told: string | undefined): boolean | undefined {
-    if (this.#proposed !== undefined && this.#proposed.name === told) return true
-    if (!isName(this.#inForce) || told === undefined || told === UNKNOWN) return undefined
-    return told === this.#inForce
+  /** Whether a request's sender belongs to this group. Undefined if the ID is inconclusive and the log must decide. */
+  isShared(reported: string | undefined): boolean | undefined {
+    if (this.#proposed !== undefined && this.#proposed.groupId === reported) return true
+    if (!isGroupId(this.#committed) || reported === undefined || reported === UNKNOWN) return undefined
+    return reported === this.#committed
+  }
+
+  /** Whether a response comes from another group. A missing ID does not count: a new member may not know it yet. */
+  isForeignResponse(reported: string | undefined): boolean {
+    return isGroupId(reported) && this.isShared(reported) === false
   }
 
   /**
-   * Whether an answer comes from another group. An answer without a name does not: a new member may not know the name
-   * yet.
-   */
-  isForeignAnswer(told: string | undefined): boolean {
-    return isName(told) && this.isShared(told) === false
-  }
-
-  /**
-   * The data of an entry that names the group, if the leader has to write one. In a new group it does so at once. Where
-   * it is not known whether there is a name, it waits until each member has told what it knows: one of them may know a
-   * name.
+   * The data for an entry that assigns the group ID, if the leader should append one. A new group gets its ID
+   * immediately. If it is unknown whether an ID exists, the leader first waits for every member to report, in case one
+   * of them knows it.
    */
   toPropose(random: () => number, others: readonly (string | undefined)[] | undefined): Uint8Array | undefined {
-    if (this.isNameless) return bytesOf(newName(random))
-    if (this.toldAsking !== UNKNOWN || others === undefined || others.includes(undefined)) return undefined
-    return bytesOf(others.find(isName) ?? newName(random))
+    if (this.isUnassigned) return bytesOf(newGroupId(random))
+    if (this.forRequests !== UNKNOWN || others === undefined || others.includes(undefined)) return undefined
+    return bytesOf(others.find(isGroupId) ?? newGroupId(random))
   }
 }

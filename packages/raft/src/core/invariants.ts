@@ -1,20 +1,20 @@
 export type InvariantNumbers = Readonly<Record<string, number | string | boolean | undefined>>
 
-/** Raft does not keep its promises on this node any more, so it has to stop. The numbers say what is wrong. */
+/** A Raft safety invariant was violated and the node must stop. `numbers` holds the offending values. */
 export class RaftInvariantError extends Error {
   readonly numbers: InvariantNumbers
 
   constructor(rule: string, numbers: InvariantNumbers) {
     const list = Object.entries(numbers).map(([name, value]) => `${name}=${value}`)
-    super(`raft invariant broken: ${rule} (${list.join(' ')})`)
+    super(`raft invariant violated: ${rule} (${list.join(' ')})`)
     this.name = 'RaftInvariantError'
     this.numbers = numbers
   }
 }
 
 /**
- * The leader of this group has another entry where one is committed here. So there are two histories, and each has
- * writes that users were told of (docs/raft.md#two-histories). Neither may be deleted.
+ * Split brain: the leader's log conflicts with a locally committed entry (docs/raft.md#split-brain). Both logs contain
+ * acknowledged writes, so neither may be discarded.
  */
 export class DivergedLogError extends RaftInvariantError {
   readonly index: number
@@ -27,7 +27,7 @@ export class DivergedLogError extends RaftInvariantError {
   }
 }
 
-/** Checked in production, too: a node that is wrong has to stop before it answers. */
+/** Also checked in production: a node in an inconsistent state must stop before it responds. */
 export function invariant(condition: boolean, rule: string, numbers: InvariantNumbers): asserts condition {
   if (!condition) throw new RaftInvariantError(rule, numbers)
 }

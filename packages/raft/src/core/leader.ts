@@ -8,11 +8,11 @@ import type { Index, NodeId } from './types.ts'
 import { EntryType } from './types.ts'
 
 /**
- * Entries are sent again after so many election timeouts without an answer. The transport should report the loss long
- * before.
+ * Resend entries after this many election timeouts without a response. A fallback: the transport normally reports the
+ * loss much sooner.
  */
 const RESEND_ELECTIONS = 2
-/** A removed peer that does not answer for so many election timeouts is not told of its removal any more. */
+/** Stop notifying a removed peer of its removal after this many election timeouts without a response. */
 const REMOVED_ELECTIONS = 4
 
 export function becomeLeader(state: RaftState): void {
@@ -36,7 +36,7 @@ export function becomeLeader(state: RaftState): void {
   for (const peer of leadership.peers.values()) heartbeat(state, peer)
 }
 
-/** Writes an entry of the current term. A configuration counts from now on (dissertation 4.1). */
+/** Appends an entry in the current term. A configuration takes effect immediately (dissertation 4.1). */
 export function appendOwn(
   state: RaftState,
   leadership: Leadership,
@@ -46,13 +46,13 @@ export function appendOwn(
   state.appendEntry({ ...entry, index, term: state.term })
   if (entry.type === EntryType.configuration) {
     syncPeers(state, leadership)
-    // Fewer voters need a smaller majority, which may have some entries already.
+    // With fewer voters the quorum is smaller, so more entries may be committed already.
     advanceCommit(state, leadership)
   }
   return index
 }
 
-/** New members are asked first for the end of the log. Removed ones still get it up to the entry that removes them. */
+/** Starts probing new members at the end of the log. Removed members are replicated to up to their removal entry. */
 function syncPeers(state: RaftState, { peers }: Leadership): void {
   const { membership, log } = state
   for (const { id } of membership.latest.servers) {
@@ -70,25 +70,25 @@ export function tickLeader(state: RaftState, leadership: Leadership): void {
   const { electionTicks, heartbeatTicks, leaseTicks } = state.config
   for (const peer of leadership.peers.values()) peer.tick(electionTicks * RESEND_ELECTIONS)
   if (state.isDiskStuck) {
-    giveWay(state, leadership, 'the disk does not answer')
+    handOver(state, leadership, 'disk write stalled')
     return
   }
-  const isHeard = (id: NodeId) => {
+  const isActive = (id: NodeId) => {
     const peer = leadership.peers.get(id)
     return id === state.id || peer === undefined || (peer.counts && peer.silentTicks < leaseTicks)
   }
-  // If no majority was heard lately, it may have elected another leader (dissertation 6.2).
-  if (!isQuorum(state.membership.voters, isHeard)) {
-    stepDown(state, state.term, undefined, 'lost contact with the majority')
+  // CheckQuorum: without recent contact with a quorum, another leader may have been elected (dissertation 6.2).
+  if (!isQuorum(state.membership.voters, isActive)) {
+    stepDown(state, state.term, undefined, 'lost quorum')
     return
   }
   dropRemovedPeers(state, leadership)
   tickTransfer(state, leadership)
   announce(state, leadership)
   leadership.ticks++
-  if (leadership.ticks % electionTicks === 0) mayName(state, leadership)
+  if (leadership.ticks % electionTicks === 0) maybeAssignGroupId(state, leadership)
   for (const peer of leadership.peers.values()) {
-    // A follower may have restarted unnoticed, and does not know what is committed. So each is told again now and then.
+    // Resend the commit index periodically: a follower may have restarted unnoticed and lost it.
     if (leadership.ticks % electionTicks === 0) peer.commitAcked = 0
     if (leadership.ticks % heartbeatTicks !== 0) continue
     peer.paused = false
@@ -96,8 +96,8 @@ export function tickLeader(state: RaftState, leadership: Leadership): void {
   }
 }
 
-/** Names a group from before there were names, when all members can tell whether they know one. */
-function mayName(state: RaftState, leadership: Leadership): void {
+/** Assigns an ID to a group that predates group IDs, once every member has reported whether it knows one. */
+function maybeAssignGroupId(state: RaftState, leadership: Leadership): void {
   const others = state.membership.latest.servers.flatMap(({ id }) =>
     id === state.id ? [] : [leadership.peers.get(id)],
   )
@@ -108,19 +108,19 @@ function mayName(state: RaftState, leadership: Leadership): void {
   if (data !== undefined) appendOwn(state, leadership, { type: EntryType.noop, data })
 }
 
-/** Tells all followers, or only `to`, what is committed by now: by a message of its own if there are no entries to send. */
+/** Schedules sending the commit index to all followers, or only `to`, in an empty append if there are no entries. */
 export function announce({ log }: RaftState, leadership: Leadership, to?: NodeId): void {
-  const told = to === undefined ? leadership : leadership.peers.get(to)
-  if (told !== undefined) told.announced = log.commit
+  const target = to === undefined ? leadership : leadership.peers.get(to)
+  if (target !== undefined) target.announced = log.commit
 }
 
 function dropRemovedPeers(state: RaftState, { peers }: Leadership): void {
-  const patience = state.config.electionTicks * REMOVED_ELECTIONS
+  const timeoutTicks = state.config.electionTicks * REMOVED_ELECTIONS
   for (const peer of peers.values()) {
     const { removedAt } = peer
     if (removedAt === undefined || removedAt > state.log.commit) continue
     const isToldAll = peer.commitAcked >= removedAt || !peer.counts
-    if (!isToldAll && peer.silentTicks < patience) continue
+    if (!isToldAll && peer.silentTicks < timeoutTicks) continue
     peers.delete(peer.id)
     state.trace('removed peer dropped', { peer: peer.id, removedAt, isToldAll })
   }
@@ -141,31 +141,31 @@ export function abortTransfer(state: RaftState, leadership: Leadership, reason: 
   state.refuse(transfer.context, 'PROPOSAL_DROPPED')
 }
 
-/** Only entries of the current term are committed by counting; with them all that are before them (paper 5.4.2). */
+/** Only current-term entries are committed by counting replicas; earlier ones commit indirectly (paper 5.4.2). */
 export function advanceCommit(state: RaftState, leadership: Leadership): void {
   const { log, membership } = state
   const matchOf = (id: NodeId) => (id === state.id ? log.persisted : (leadership.peers.get(id)?.match ?? 0))
   const index = quorumIndex(membership.voters, matchOf)
   if (index <= log.commit || log.termAt(index) !== state.term) return
   state.commitTo(index)
-  if (membership.latestIndex <= log.commit && !membership.isVoter(state.id)) leaveOffice(state, leadership)
+  if (membership.latestIndex <= log.commit && !membership.isVoter(state.id)) stepDownAfterRemoval(state, leadership)
 }
 
-/** A leader that was removed leads until that is committed, and then asks a follower to take over (dissertation 4.2.2). */
-function leaveOffice(state: RaftState, leadership: Leadership): void {
+/** A removed leader keeps leading until its removal commits, then transfers leadership (dissertation 4.2.2). */
+function stepDownAfterRemoval(state: RaftState, leadership: Leadership): void {
   announce(state, leadership)
   for (const peer of leadership.peers.values()) replicate(state, leadership, peer)
-  giveWay(state, leadership, 'not a voter any more')
+  handOver(state, leadership, 'not a voter any more')
 }
 
-/** Steps down, and asks a follower to take over at once, without an election timeout in between. */
-function giveWay(state: RaftState, leadership: Leadership, reason: string): void {
+/** Steps down and sends TimeoutNow to the best follower, so that the group need not wait for an election timeout. */
+function handOver(state: RaftState, leadership: Leadership, reason: string): void {
   const successor = bestSuccessor(state, leadership)
   if (successor !== undefined) sendTimeoutNow(state, successor)
   stepDown(state, state.term, undefined, reason)
 }
 
-/** The voter that has most of the log, besides this server. */
+/** The reachable voter with the highest match index, other than this server. */
 export function bestSuccessor(state: RaftState, leadership: Leadership): NodeId | undefined {
   let best: Progress | undefined
   for (const id of state.membership.voters) {
@@ -176,7 +176,7 @@ export function bestSuccessor(state: RaftState, leadership: Leadership): NodeId 
   return best?.id
 }
 
-/** Hands over as soon as the successor has the whole log. */
+/** Sends TimeoutNow as soon as the transfer target has caught up. */
 export function continueTransfer(state: RaftState, { transfer, peers }: Leadership): void {
   if (transfer === undefined || transfer.sentId !== undefined) return
   if (peers.get(transfer.to)?.match !== state.log.lastIndex) return
@@ -184,8 +184,8 @@ export function continueTransfer(state: RaftState, { transfer, peers }: Leadersh
 }
 
 /**
- * A read is answered when a majority has answered a request that was sent after the read came: then this server still
- * led at that time (dissertation 6.4).
+ * ReadIndex (dissertation 6.4): a read is released once a quorum has acknowledged a request sent after the read
+ * arrived, which proves that this server was still the leader.
  */
 export function continueReads(state: RaftState, { reads, peers, firstIndex }: Leadership): void {
   const confirm = () => {
@@ -200,7 +200,7 @@ export function continueReads(state: RaftState, { reads, peers, firstIndex }: Le
     reads.finishRound()
   }
   confirm()
-  // Before an entry of this term is committed, the leader may not know of everything that is.
+  // Until an entry of this term is committed, the leader's commit index may be stale.
   if (reads.round !== undefined || !reads.isWaiting || state.log.commit < firstIndex) return
   reads.startRound(state.newId(), state.log.commit)
   if (!state.membership.isSoleVoter(state.id)) {

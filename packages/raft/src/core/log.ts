@@ -1,20 +1,19 @@
 import { invariant } from './invariants.ts'
 import type { Entry, Index, SnapshotMeta, Term } from './types.ts'
 
-/** What an entry costs in memory and on the wire besides its data. */
+/** Per-entry overhead in memory and on the wire, in addition to the data. */
 const ENTRY_OVERHEAD_BYTES = 64
 const SERVER_BYTES = 80
 
-/** The size of an entry wherever bytes are limited. */
+/** The size of an entry, as counted against all byte limits. */
 export function entryBytes(entry: Pick<Entry, 'data' | 'configuration'>): number {
   const servers = entry.configuration?.servers.length ?? 0
   return ENTRY_OVERHEAD_BYTES + entry.data.length + servers * SERVER_BYTES
 }
 
 /**
- * The entries after `base`, the last one that was deleted because a snapshot covers it. `commit` is how far they are
- * committed, `handed` how far they were given to the state machine, which is only done with entries that are on disk
- * here, and `applied` how far it has applied them.
+ * The in-memory log: the entries after `base`, the last compacted entry. `commit` is the commit index, `handed` the
+ * last entry passed to the state machine (only locally persisted entries are), and `applied` the last entry applied.
  */
 export class RaftLog {
   #entries: Entry[] = []
@@ -38,7 +37,7 @@ export class RaftLog {
   get commit(): Index {
     return this.#commit
   }
-  /** Durable up to here. */
+  /** The last index that is durable on the local disk. */
   get persisted(): Index {
     return this.#persisted
   }
@@ -56,29 +55,26 @@ export class RaftLog {
     return this.#entries[index - this.#baseIndex - 1]
   }
 
-  /** Undefined if the log does not have the entry, or not any more. */
+  /** Undefined if the entry does not exist or was compacted. */
   termAt(index: Index): Term | undefined {
     if (index === this.#baseIndex) return this.#baseTerm
     return this.#entries[index - this.#baseIndex - 1]?.term
   }
 
-  /**
-   * Whether the entry at `index` is of `term`. That is true of everything that a snapshot covers, since it is
-   * committed.
-   */
+  /** Whether the entry at `index` has `term`. Compacted entries always match, since they are committed. */
   matches(index: Index, term: Term): boolean {
     return index < this.#baseIndex || this.termAt(index) === term
   }
 
-  /** Whether a log that ends so has everything that could be committed here (paper 5.4.1). */
+  /** Whether a log ending at `lastIndex` and `lastTerm` is at least as up to date as this one (paper 5.4.1). */
   isNotAheadOf(lastIndex: Index, lastTerm: Term): boolean {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex)
   }
 
-  /** Entries from `from` on: one at least, if there is one, and no more than both limits allow. */
+  /** Entries starting at `from`, within both limits. Returns at least one entry if any exists. */
   slice(from: Index, entriesMax: number, bytesMax: number): readonly Entry[] {
     const start = from - this.#baseIndex - 1
-    invariant(start >= 0, 'entries are read after the base', { from, base: this.#baseIndex })
+    invariant(start >= 0, 'compacted entries are never read', { from, base: this.#baseIndex })
     let bytes = 0
     let end = start
     while (end < this.#entries.length && end - start < entriesMax) {
@@ -96,8 +92,11 @@ export class RaftLog {
   }
 
   append(entry: Entry): void {
-    invariant(entry.index === this.lastIndex + 1, 'the log has no holes', { index: entry.index, last: this.lastIndex })
-    invariant(entry.term >= this.lastTerm, 'terms never fall along the log', { term: entry.term, last: this.lastTerm })
+    invariant(entry.index === this.lastIndex + 1, 'the log has no gaps', { index: entry.index, last: this.lastIndex })
+    invariant(entry.term >= this.lastTerm, 'terms never decrease along the log', {
+      term: entry.term,
+      last: this.lastTerm,
+    })
     this.#entries.push(entry)
     this.#bytes += entryBytes(entry)
   }
@@ -108,20 +107,20 @@ export class RaftLog {
     this.#persisted = Math.min(this.#persisted, index - 1)
   }
 
-  /** True if the commit index rose. */
+  /** Returns true if the commit index advanced. */
   commitTo(index: Index): boolean {
     if (index <= this.#commit) return false
-    invariant(index <= this.lastIndex, 'only what is in the log is committed', { index, last: this.lastIndex })
+    invariant(index <= this.lastIndex, 'the commit index is within the log', { index, last: this.lastIndex })
     this.#commit = index
     return true
   }
 
   persistedTo(index: Index): void {
-    invariant(index <= this.lastIndex, 'only what is in the log is durable', { index, last: this.lastIndex })
+    invariant(index <= this.lastIndex, 'the persisted index is within the log', { index, last: this.lastIndex })
     this.#persisted = Math.max(this.#persisted, index)
   }
 
-  /** The entries that may be applied now. Each is given once, in order. */
+  /** The entries that are ready to apply. Each is returned once, in order. */
   takeCommitted(): readonly Entry[] {
     const to = Math.min(this.#commit, this.#persisted)
     if (to <= this.#handed) return []
@@ -131,26 +130,29 @@ export class RaftLog {
   }
 
   appliedTo(index: Index): void {
-    // A snapshot may have been installed meanwhile, which covers what was still being applied.
+    // A snapshot installed in the meantime may already cover the entries that were being applied.
     if (index <= this.#applied) return
-    invariant(index <= this.#handed, 'only what was handed out is applied', { index, handed: this.#handed })
+    invariant(index <= this.#handed, 'only entries passed to the state machine are applied', {
+      index,
+      handed: this.#handed,
+    })
     this.#applied = index
   }
 
   /** Deletes the entries up to `index`, which a snapshot on disk covers. */
   dropTo(index: Index): void {
     if (index <= this.#baseIndex) return
-    invariant(index <= this.#applied, 'only what was applied is compacted', { index, applied: this.#applied })
+    invariant(index <= this.#applied, 'only applied entries are compacted', { index, applied: this.#applied })
     const term = this.termAt(index)
-    invariant(term !== undefined, 'a compaction ends in the log', { index, last: this.lastIndex })
+    invariant(term !== undefined, 'the compaction index is within the log', { index, last: this.lastIndex })
     for (const entry of this.#entries.splice(0, index - this.#baseIndex)) this.#bytes -= entryBytes(entry)
     this.#baseIndex = index
     this.#baseTerm = term
   }
 
   /**
-   * Up to where the log may be deleted when a snapshot covers `snapshotIndex`. Some entries stay for followers that
-   * lag.
+   * The index up to which the log can be compacted, given a snapshot at `snapshotIndex`. `keep` bounds the trailing
+   * entries retained for slow followers.
    */
   compactionPoint(snapshotIndex: Index, keep: { entries: number; bytes: number }): Index {
     let index = snapshotIndex
@@ -165,9 +167,11 @@ export class RaftLog {
     return index
   }
 
-  /** A snapshot replaces everything, and counts as applied. It is on disk when its write is done. */
+  /**
+   * Replaces the log with a snapshot, which counts as applied. It counts as persisted only once its write completes.
+   */
   reset(meta: Pick<SnapshotMeta, 'index' | 'term'>): void {
-    invariant(meta.index > this.#commit, 'a snapshot that is installed is ahead', {
+    invariant(meta.index > this.#commit, 'an installed snapshot is ahead of the commit index', {
       index: meta.index,
       commit: this.#commit,
     })
@@ -181,7 +185,7 @@ export class RaftLog {
     this.#persisted = 0
   }
 
-  /** The log as it was found on disk. It is committed as far as the snapshot and the state machine reach. */
+  /** Rebuilds the log from disk. Entries covered by the snapshot or the state machine are known to be committed. */
   static restore(
     snapshot: Pick<SnapshotMeta, 'index' | 'term'> | undefined,
     entries: readonly Entry[],
@@ -190,13 +194,13 @@ export class RaftLog {
     const log = new RaftLog()
     const [first, ...rest] = entries
     const reachesBelow = first !== undefined && first.index > 1 && first.index <= (snapshot?.index ?? 0)
-    // The term of the entry before the first one is not known, so the first one becomes the base.
+    // The term preceding the first entry is unknown, so the first entry becomes the base.
     const base = reachesBelow ? first : first?.index === 1 ? undefined : snapshot
     log.#baseIndex = base?.index ?? 0
     log.#baseTerm = base?.term ?? 0
     for (const entry of reachesBelow ? rest : entries) log.append(entry)
     if (snapshot !== undefined) {
-      invariant(log.matches(snapshot.index, snapshot.term), 'log and snapshot belong together', {
+      invariant(log.matches(snapshot.index, snapshot.term), 'the log matches the snapshot', {
         snapshotIndex: snapshot.index,
         snapshotTerm: snapshot.term,
         logTerm: log.termAt(snapshot.index),
@@ -204,7 +208,7 @@ export class RaftLog {
         last: log.lastIndex,
       })
     }
-    invariant(applied >= log.#baseIndex && applied <= log.lastIndex, 'the state machine continues in the log', {
+    invariant(applied >= log.#baseIndex && applied <= log.lastIndex, 'the applied index is within the log', {
       applied,
       base: log.#baseIndex,
       last: log.lastIndex,

@@ -17,8 +17,8 @@ function numbered(index: Index, configuration: Configuration): Numbered {
 }
 
 /**
- * Which configuration counts: the latest in the log, committed or not (dissertation 4.1). If its entry is deleted, the
- * one before counts again. So they are kept in a stack, from the last that is known to be committed on.
+ * Tracks the active configuration: the latest one in the log, committed or not (dissertation 4.1). Truncating its entry
+ * reverts to the previous one, so configurations are kept in a stack with the last committed one at the bottom.
  */
 export class Membership {
   #stack: [Numbered, ...Numbered[]] = [numbered(0, noServers)]
@@ -52,7 +52,7 @@ export class Membership {
     return this.latest.servers.some((server) => server.id === id)
   }
 
-  /** Also true for a member that is being removed, until that is committed. */
+  /** Like `contains`, but also true for a member whose removal is not committed yet. */
   knows(id: NodeId): boolean {
     return this.#stack.some(({ configuration }) => configuration.servers.some((server) => server.id === id))
   }
@@ -62,24 +62,22 @@ export class Membership {
   }
 
   /**
-   * Whether `id` may lead: as a voter of the latest configuration, or as a voter that is being removed, until that is
-   * committed. Otherwise there could be no leader for ever (dissertation 4.2.2): of two voters, the leader removes
-   * itself, and crashes before the other one has the entry. Its log is longer, so it refuses the other one, and has to
-   * lead again by itself.
+   * Whether `id` may lead: it is a voter, or its removal is not committed yet (dissertation 4.2.2). The second case
+   * prevents a deadlock. With two voters, the leader may remove itself and crash before replicating the entry. Its
+   * longer log makes it reject the other voter, so it must be electable again.
    */
   mayLead(id: NodeId): boolean {
     return this.#stack.some((one) => one.voters.includes(id))
   }
 
   /**
-   * Whether these are a majority of the voters of each configuration that may count: of the last one that is known to
-   * be committed, and of each one after it.
+   * Whether `holds` is true for a quorum of every configuration that may be active: the last committed one and all
+   * later ones.
    */
   hasMajority(holds: (id: NodeId) => boolean): boolean {
     return this.#stack.every(({ voters }) => voters.length === 0 || isQuorum(voters, holds))
   }
 
-  /** Whether `id` is the only voter. */
   isSoleVoter(id: NodeId): boolean {
     return this.voters.length === 1 && this.voters[0] === id
   }
@@ -87,14 +85,14 @@ export class Membership {
   append(entry: Entry): void {
     if (entry.type !== EntryType.configuration) return
     invariant(entry.configuration !== undefined, 'a configuration entry has a configuration', { index: entry.index })
-    invariant(entry.index > this.latestIndex, 'configurations come in order', {
+    invariant(entry.index > this.latestIndex, 'configurations are appended in order', {
       index: entry.index,
       latest: this.latestIndex,
     })
     this.#stack.push(numbered(entry.index, entry.configuration))
   }
 
-  /** Entries from `index` on are gone. True if the latest configuration changed. */
+  /** Drops configurations at or after `index`. Returns true if the latest configuration changed. */
   truncateFrom(index: Index): boolean {
     const before = this.#stack.length
     while (this.#stack.length > 1 && this.latestIndex >= index) this.#stack.pop()
@@ -105,7 +103,7 @@ export class Membership {
     return this.#stack.length !== before
   }
 
-  /** Everything up to `index` is committed. True if the committed configuration changed. */
+  /** Marks everything up to `index` as committed. Returns true if the committed configuration changed. */
   commitTo(index: Index): boolean {
     const before = this.#stack[0]
     for (let next = this.#stack[1]; next !== undefined && next.index <= index; next = this.#stack[1]) {
@@ -125,13 +123,13 @@ export class Membership {
   }
 }
 
-/** Changes one server. So any majority before the change shares a server with any majority after it (dissertation 4.1). */
+/** Applies a single-server change, so that the old and new quorums always overlap (dissertation 4.1). */
 export function changeConfiguration(configuration: Configuration, change: ConfChange): Configuration | RefusalCode {
   const { servers } = configuration
   const known = servers.find((server) => server.id === change.id)
   switch (change.type) {
     case 'add-non-voter':
-      // As in hashicorp/raft, a voter is not demoted by being added once more.
+      // As in hashicorp/raft, re-adding a voter does not demote it.
       return { servers: known === undefined ? [...servers, { id: change.id, suffrage: 'non-voter' }] : servers }
     case 'add-voter':
       return { servers: withServer(servers, { id: change.id, suffrage: 'voter' }) }
@@ -153,7 +151,7 @@ function keepingAVoter(servers: readonly Server[]): Configuration | RefusalCode 
   return servers.some((server) => server.suffrage === 'voter') ? { servers } : 'LAST_VOTER'
 }
 
-/** Whether what another node has sent is a configuration: each server once, and at least one voter. */
+/** Validates a configuration received from another node: no duplicate servers, and at least one voter. */
 export function isConfiguration(configuration: Configuration | undefined): configuration is Configuration {
   if (configuration === undefined) return false
   const ids = new Set(configuration.servers.map((server) => server.id))
@@ -163,8 +161,8 @@ export function isConfiguration(configuration: Configuration | undefined): confi
 }
 
 /**
- * The first entry of a new cluster. Every founder writes it by itself, with term 1 as its current term. The order of
- * the servers may differ, since only index and term of entries are compared (docs/go/raft.md#configurations).
+ * The first entry of a new cluster. Each initial peer writes it independently, in term 1. The server order may differ
+ * between peers, since entries are compared only by index and term (docs/go/raft.md#configurations).
  */
 export function bootstrapEntry(configuration: Configuration): Entry {
   return { index: 1, term: 1, type: EntryType.configuration, data: new Uint8Array(0), configuration }

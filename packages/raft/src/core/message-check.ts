@@ -2,17 +2,17 @@ import { isConfiguration } from './membership.ts'
 import type { AppendRequest, Message, SnapshotRequest } from './types.ts'
 import { EntryType } from './types.ts'
 
-/** No log gets so long. A larger term or index could bring this server to the end of the safe integers. */
+/** Upper bound for terms and indexes. No real log reaches it, and larger values risk overflowing safe integers. */
 const NUMBER_MAX = 2 ** 48
 
 const isNumber = (value: number): boolean => Number.isSafeInteger(value) && value >= 0 && value <= NUMBER_MAX
 
-/** A name has 32 characters, and what is sent instead of a name has fewer. */
+/** A group ID has 32 characters; the placeholders for a missing ID are shorter. */
 const isGroup = (group: string | undefined): boolean => group === undefined || group.length <= 32
 
 /**
- * Checks what another node has sent. A wrong message is dropped; otherwise it could break an invariant, and stop this
- * node.
+ * Validates a message from another node. Malformed messages are dropped, since they could violate an invariant and stop
+ * this node.
  */
 export function isWellFormed(message: Message): boolean {
   if (!isNumber(message.term) || !isNumber(message.id) || !isGroup(message.group)) return false

@@ -16,16 +16,16 @@ import type {
   TraceEvent,
 } from './types.ts'
 
-/** A write that is under way, and what will be on disk after it. Entries that the log has deleted since do not count. */
+/** An in-flight write and the state it makes durable. `lastIndex` excludes entries truncated in the meantime. */
 interface PendingWrite {
   readonly seq: number
   lastIndex: Index
   readonly term: Term
-  /** The tick at which it was handed out. */
+  /** The tick at which the write was issued. */
   readonly at: number
 }
 
-export interface Standing {
+export interface SoftState {
   readonly role: Role
   readonly leader: NodeId | undefined
   readonly term: Term
@@ -41,7 +41,7 @@ interface Collected {
   trace: TraceEvent[]
 }
 
-const nothing = (): Collected => ({
+const emptyCollected = (): Collected => ({
   messages: [],
   messagesAfterPersist: [],
   snapshotsToSend: [],
@@ -51,22 +51,22 @@ const nothing = (): Collected => ({
   trace: [],
 })
 
-/** Collects the next output, and remembers which writes are under way. */
+/** Accumulates the next output and tracks in-flight writes. */
 export class Outbox {
-  #collected = nothing()
+  #collected = emptyCollected()
   #entries: Entry[] = []
   #truncateFrom: Index | undefined
   #snapshot: SnapshotMeta | undefined
   #hardState: HardState | undefined
-  /** Where the log on disk ends after the writes that were handed out. */
+  /** The last index on disk once all issued writes complete. */
   #writtenTo: Index
   #pending: PendingWrite[] = []
   #seq = 0
-  #standing: Standing
+  #softState: SoftState
 
-  constructor(writtenTo: Index, standing: Standing) {
+  constructor(writtenTo: Index, softState: SoftState) {
     this.#writtenTo = writtenTo
-    this.#standing = standing
+    this.#softState = softState
   }
 
   send(message: Message): void {
@@ -109,11 +109,11 @@ export class Outbox {
     this.#snapshot = meta
     this.#entries = []
     this.#truncateFrom = undefined
-    // What is still being written belongs to the log that the snapshot replaces.
+    // In-flight writes belong to the log that the snapshot replaces.
     for (const write of this.#pending) write.lastIndex = 0
   }
 
-  take(log: RaftLog, standing: Standing, now: number): RaftOutput | undefined {
+  take(log: RaftLog, softState: SoftState, now: number): RaftOutput | undefined {
     const committed = log.takeCommitted()
     const writes =
       this.#entries.length > 0 ||
@@ -124,7 +124,7 @@ export class Outbox {
     const idle =
       !writes &&
       committed.length === 0 &&
-      isSame(standing, this.#standing) &&
+      isSame(softState, this.#softState) &&
       messages.length + messagesAfterPersist.length + snapshotsToSend.length === 0 &&
       reads.length + proposed.length + refused.length + trace.length === 0
     if (idle) return undefined
@@ -143,26 +143,26 @@ export class Outbox {
       refused,
       trace,
       committed,
-      role: standing.role,
-      leader: standing.leader,
-      term: standing.term,
+      role: softState.role,
+      leader: softState.leader,
+      term: softState.term,
     }
     if (writes) {
-      this.#pending.push({ seq, lastIndex: log.lastIndex, term: standing.term, at: now })
+      this.#pending.push({ seq, lastIndex: log.lastIndex, term: softState.term, at: now })
       this.#writtenTo = log.lastIndex
     }
-    this.#collected = nothing()
+    this.#collected = emptyCollected()
     this.#entries = []
     this.#truncateFrom = undefined
     this.#snapshot = undefined
     this.#hardState = undefined
-    this.#standing = standing
+    this.#softState = softState
     return output
   }
 
   /**
-   * The writes up to `seq` are done. Gives what is on disk now: the end of the log, and the term. Undefined if there
-   * were none.
+   * Marks the writes up to `seq` as complete. Returns the durable last index and term, or undefined if no such write
+   * was pending.
    */
   persisted(seq: number): { lastIndex: Index; term: Term } | undefined {
     let newest: PendingWrite | undefined
@@ -172,17 +172,17 @@ export class Outbox {
     return newest
   }
 
-  /** The tick at which the oldest write was handed out that is not done. */
+  /** The tick at which the oldest in-flight write was issued. */
   get writingSince(): number | undefined {
     return this.#pending[0]?.at
   }
 
-  /** The highest number given to an output. */
+  /** The sequence number of the latest output. */
   get seq(): number {
     return this.#seq
   }
 }
 
-function isSame(a: Standing, b: Standing): boolean {
+function isSame(a: SoftState, b: SoftState): boolean {
   return a.role === b.role && a.leader === b.leader && a.term === b.term
 }

@@ -1,68 +1,70 @@
 import type { Admission, Index, NodeId } from './types.ts'
 
-/** A request with entries. The answer does not repeat it, so the leader has to remember it. */
+/** An in-flight append. Responses do not echo the request, so the leader must remember it. */
 export interface Sent {
   readonly id: number
   readonly prevIndex: Index
   readonly lastIndex: Index
-  /** The commit index that it carried. */
+  /** The commit index that the request carried. */
   readonly commit: Index
-  /** Up to where the peer was known to have the log at that time. */
+  /** The peer's match index when the request was sent. */
   readonly matchThen: Index
   ageTicks: number
-  /** The leader does not wait for the answer any more. If it comes, a success still counts, and a refusal does not. */
+  /** The leader no longer waits for the response. A late success still counts; a late rejection is ignored. */
   expired: boolean
 }
 
-/** A peer that has lost its log, or a part of it that it had acknowledged. */
-interface Forgetful {
+/** Readmission state of a peer that lost its log, or entries that it had acknowledged. */
+interface Readmission {
   /**
-   * The random number of the peer's process that has reported the loss. Undefined if the leader noticed the loss
-   * itself: then the peer keeps its log.
+   * The incarnation number of the peer process that reported the loss. Undefined if the leader detected the loss
+   * itself, in which case the peer keeps its log.
    */
   readonly life: number | undefined
-  /** The entry that was written for its return (docs/raft.md#the-rule). */
+  /** The index of the entry appended for the peer's readmission (docs/raft.md#readmission). */
   since: Index | undefined
 }
 
-/** What the leader knows of one peer. */
+/** The leader's view of one follower. */
 export class Progress {
   readonly id: NodeId
-  /** The peer has the log of the leader on disk up to here. */
+  /** The highest index known to be replicated on the peer's disk. */
   match: Index = 0
   /** The first entry of the next request. */
   next: Index
   /**
-   * Probe: one request at a time, until one fits the log of the peer. Replicate: several at a time. Snapshot: one is on
-   * its way.
+   * `probe`: one request at a time, until one matches the peer's log. `replicate`: requests are pipelined. `snapshot`:
+   * a snapshot is in flight.
    */
   state: 'probe' | 'replicate' | 'snapshot' = 'probe'
-  /** Nothing is sent until the next heartbeat. A peer that is away, or refuses, would be asked in a loop otherwise. */
+  /** Send nothing until the next heartbeat. This avoids a busy loop with a peer that is down or keeps rejecting. */
   paused = false
   silentTicks = 0
-  /** Whether the peer has answered anything in this term. */
+  /** Whether the peer has responded in this term. */
   heard = false
-  /** The highest id of a request that was answered in this term. */
+  /** The highest request ID acknowledged in this term. */
   ackedId = 0
   /** The commit index that the peer has acknowledged. */
   commitAcked: Index = 0
-  /** The commit index that this peer has to learn at once, before the others do. */
+  /** A commit index to send to this peer immediately, ahead of the other followers. */
   announced: Index = 0
   snapshotId = 0
-  /** The entry that has removed the peer. It still gets the log up to there, so that it learns of it. */
+  /**
+   * The index of the entry that removed the peer. Replication continues up to it, so the peer learns of its removal.
+   */
   removedAt: Index | undefined
-  /** Set from when the peer has lost its log until it is let in again. Meanwhile nothing that it says counts. */
-  forgot: Forgetful | undefined
-  /** The peer has said in this term that it still lacks entries that it may have acknowledged. */
+  /** Set from the loss of the peer's log until its readmission. Its responses do not count during that time. */
+  readmission: Readmission | undefined
+  /** The peer reported in this term that it still lacks entries it may once have acknowledged. */
   isReturning = false
-  /** The name of the group that the peer has sent in this term. */
+  /** The group ID that the peer reported in this term. */
   group: string | undefined
   #newestId = 0
   #sent: Sent[] = []
   #step = 1
-  #isLetIn = false
-  /** The number of the process that was let in last. */
-  #backInLife: number | undefined
+  #isAdmitted = false
+  /** The incarnation number that was admitted last. */
+  #admittedLife: number | undefined
 
   constructor(id: NodeId, next: Index) {
     this.id = id
@@ -86,30 +88,30 @@ export class Progress {
     }
   }
 
-  /** Whether its answers count, for the majority and for commits. */
+  /** Whether the peer's responses count towards quorums and commits. */
   get counts(): boolean {
-    return this.forgot === undefined
+    return this.readmission === undefined
   }
 
   get isWaiting(): boolean {
-    return !this.counts && !this.#isLetIn
+    return !this.counts && !this.#isAdmitted
   }
 
   /**
-   * Whether the peer may become a voter. Not before it was heard in this term, since the leader does not know what it
-   * has.
+   * Whether the peer may be promoted to voter. It must have responded in this term, or the leader would not know the
+   * state of its log.
    */
   get mayVote(): boolean {
     return this.heard && this.counts && !this.isReturning
   }
 
-  /** The fields with which the next request lets the peer in. */
+  /** The admission to attach to the next append request. */
   get admission(): Omit<Admission, 'group'> | undefined {
-    const { life, since } = this.forgot ?? {}
+    const { life, since } = this.readmission ?? {}
     return life === undefined || since === undefined ? undefined : { life, since }
   }
 
-  /** Gives true if the peer has answered a later request already. Then what this answer says of its log is out of date. */
+  /** Records a response. Returns true if it is stale, because the peer has already responded to a later request. */
   heardFrom(id: number): boolean {
     const isLate = id < this.#newestId
     this.#newestId = Math.max(this.#newestId, id)
@@ -119,35 +121,35 @@ export class Progress {
     return isLate
   }
 
-  /** The peer has lost its log, or a part of it. Answers to requests from before do not count any more. */
+  /** Records that the peer lost all or part of its log. Responses to earlier requests no longer count. */
   forget(life: number | undefined, lastIndex: Index): void {
-    // This process was let in already. The answer is from before that, and comes late.
-    if (life !== undefined && (life === this.forgot?.life || life === this.#backInLife)) return
-    if (this.forgot !== undefined && life === undefined) return
-    this.forgot = { life, since: undefined }
+    // This incarnation is already known or admitted, so the response is a delayed one from before that.
+    if (life !== undefined && (life === this.readmission?.life || life === this.#admittedLife)) return
+    if (this.readmission !== undefined && life === undefined) return
+    this.readmission = { life, since: undefined }
     this.match = 0
     this.commitAcked = 0
-    this.#isLetIn = false
+    this.#isAdmitted = false
     this.#sent = []
     this.probeFrom(lastIndex + 1)
   }
 
-  /** The peer has answered the request that lets it in. */
+  /** Completes readmission: the peer has responded to the request that admits it. */
   hasReturned(): void {
-    if (this.forgot === undefined) return
-    this.#backInLife = this.forgot.life
-    this.forgot = undefined
+    if (this.readmission === undefined) return
+    this.#admittedLife = this.readmission.life
+    this.readmission = undefined
   }
 
-  /** The peer may be let in when the entry that was written for its return is committed. */
+  /** Allows the peer's admission once its readmission entry is committed. */
   mayReturn(commit: Index): void {
-    const { forgot } = this
-    if (forgot?.since === undefined || forgot.since > commit) return
-    this.#isLetIn = true
-    if (forgot.life === undefined) this.forgot = undefined
+    const { readmission } = this
+    if (readmission?.since === undefined || readmission.since > commit) return
+    this.#isAdmitted = true
+    if (readmission.life === undefined) this.readmission = undefined
   }
 
-  /** Remembers a request, and forgets the oldest ones beyond `rememberedMax`. */
+  /** Records a sent request, evicting the oldest beyond `rememberedMax`. */
   record(sent: Sent, rememberedMax: number): void {
     this.#sent.push(sent)
     if (this.#sent.length > rememberedMax) this.#sent.shift()
@@ -159,7 +161,7 @@ export class Progress {
     return at < 0 ? undefined : this.#sent.splice(at, 1)[0]
   }
 
-  /** True if the peer has more than before. */
+  /** Returns true if the match index advanced. */
   succeeded(sent: Sent): boolean {
     const more = sent.lastIndex > this.match
     this.match = Math.max(this.match, sent.lastIndex)
@@ -172,9 +174,9 @@ export class Progress {
   }
 
   /**
-   * The peer does not have the entry before those that were sent. If its log is shorter, the next request begins at its
-   * end. If it has entries of other terms there, the leader goes back in steps that double: answers do not tell how
-   * far. It stops at `lowest`, the first entry that is still in memory, since a step beyond it needs a snapshot.
+   * Handles a failed consistency check. If the peer's log is shorter, continue from its end. If it has conflicting
+   * entries, back up in doubling steps, since responses carry no conflict hint. Stop at `lowest`, the first entry in
+   * memory, because going further would require a snapshot.
    */
   conflicted(sent: Sent, peerLastIndex: Index, lowest: Index): void {
     const shorter = peerLastIndex < sent.prevIndex
@@ -192,19 +194,19 @@ export class Progress {
     for (const sent of this.#sent) sent.expired = true
   }
 
-  /** The peer needs a snapshot. Answers to earlier requests must not end the wait for it. */
+  /** Enters the snapshot state. Responses to earlier requests must not end it. */
   awaitSnapshot(id: number): void {
     this.probeFrom(this.next)
     this.state = 'snapshot'
     this.snapshotId = id
   }
 
-  /** The peer may have been restarted. Then it has its log, and does not know what is committed. */
+  /** The peer may have restarted, which preserves its log but loses its commit index. */
   lostContact(): void {
     this.commitAcked = 0
   }
 
-  /** A request was lost. With the next heartbeat the leader sends again what the peer is not known to have. */
+  /** Handles a lost request: after the next heartbeat, resend everything that the peer has not acknowledged. */
   lost(): void {
     this.probeFrom(this.state === 'replicate' ? this.match + 1 : this.next)
     this.paused = true

@@ -1,18 +1,18 @@
 import type { Index, NodeId } from './types.ts'
 
-/** How many voters are a majority: any two such groups share a voter. */
+/** The size of a majority. Any two majorities overlap. */
 export function quorumSize(voters: number): number {
   return Math.floor(voters / 2) + 1
 }
 
-/** The highest index that a majority of the voters has; 0 if there are no voters. */
+/** The highest index replicated on a quorum; 0 if there are no voters. */
 export function quorumIndex(voters: readonly NodeId[], matchOf: (id: NodeId) => Index): Index {
   if (voters.length === 0) return 0
   const matches = voters.map(matchOf).sort((a, b) => b - a)
   return matches[quorumSize(voters.length) - 1] ?? 0
 }
 
-/** Whether `holds` is true of a majority of the voters; false if there are no voters. */
+/** Whether `holds` is true for a majority of the voters; false if there are no voters. */
 export function isQuorum(voters: readonly NodeId[], holds: (id: NodeId) => boolean): boolean {
   let count = 0
   for (const id of voters) if (holds(id)) count++
@@ -21,7 +21,7 @@ export function isQuorum(voters: readonly NodeId[], holds: (id: NodeId) => boole
 
 export type VoteResult = 'won' | 'lost' | 'open'
 
-/** The state of an election. It is open while the missing votes can still decide it. */
+/** The outcome of an election so far: `open` while the outstanding votes can still decide it. */
 export function voteResult(voters: readonly NodeId[], votes: ReadonlyMap<NodeId, boolean>): VoteResult {
   if (isQuorum(voters, (id) => votes.get(id) === true)) return 'won'
   const stillPossible = isQuorum(voters, (id) => votes.get(id) !== false)

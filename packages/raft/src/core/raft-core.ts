@@ -15,7 +15,7 @@ import { isWellFormed } from './message-check.ts'
 import { readmitPeers } from './readmission.ts'
 import { changeMembers, propose, read, transfer } from './requests.ts'
 import { onPeerResponse, onUnreachable } from './responses.ts'
-import { isAnswer, RaftState } from './state.ts'
+import { isResponse, RaftState } from './state.ts'
 import type {
   Index,
   Message,
@@ -30,9 +30,9 @@ import type {
 } from './types.ts'
 
 /**
- * Decides for one raft server. It has no clock, disk or network: it gets inputs and gives outputs (types.ts), and the
- * same inputs with the same random numbers give the same outputs. Throws `RaftInvariantError` when raft's promises are
- * broken. Then it must not be used any more.
+ * The Raft algorithm for one server, as a deterministic state machine without clock, disk or network. The same inputs
+ * and random numbers yield the same outputs (types.ts). Throws `RaftInvariantError` on a safety violation, and must not
+ * be used afterwards.
  */
 export class RaftCore {
   readonly #state: RaftState
@@ -71,20 +71,20 @@ export class RaftCore {
     }
   }
 
-  /** What the node has to do after the inputs so far; undefined if there is nothing. */
+  /** The work resulting from the inputs so far (etcd's `Ready`); undefined if there is none. */
   takeOutput(): RaftOutput | undefined {
     const state = this.#state
     if (state.role.name === 'leader') {
       readmitPeers(state, state.role.leadership)
       flushLeader(state, state.role.leadership)
     }
-    return state.outbox.take(state.log, state.standing, state.ticks)
+    return state.outbox.take(state.log, state.softState, state.ticks)
   }
 
   /** The node has written all outputs up to `seq` to disk. */
   persisted(seq: number): void {
     const state = this.#state
-    invariant(seq <= state.outbox.seq, 'only what was handed out is durable', { seq, last: state.outbox.seq })
+    invariant(seq <= state.outbox.seq, 'only emitted outputs are persisted', { seq, last: state.outbox.seq })
     const durable = state.outbox.persisted(seq)
     if (durable === undefined) return
     state.persisted(seq, durable.lastIndex)
@@ -98,7 +98,10 @@ export class RaftCore {
     this.#state.log.appliedTo(index)
   }
 
-  /** So many ticks from now on only count: the server follows a leader, and would not miss it before the next one. */
+  /**
+   * The number of upcoming ticks that only advance counters: this server is a follower and its election timer will not
+   * fire.
+   */
   get idleTicks(): number {
     const { id, role, leader, membership, electionTicks, electionTimeout } = this.#state
     const follows = role.name === 'follower' && leader !== undefined && !membership.isSoleVoter(id)
@@ -114,7 +117,7 @@ export class RaftCore {
     const { log, membership, role } = state
     return {
       id: state.id,
-      group: state.group.inForce || undefined,
+      group: state.group.committed || undefined,
       memory: state.memory,
       term: state.term,
       role: role.name,
@@ -162,10 +165,10 @@ function onMessage(state: RaftState, message: Message): void {
     return
   }
   if (isOfAnotherGroup(state, message)) {
-    state.trace('message of another group', { type: message.type, from: message.from, group: message.group })
+    state.trace('message from another group', { type: message.type, from: message.from, group: message.group })
     return
   }
-  if (isAnswer(message) && state.membership.knows(message.from)) state.hearName(message.from, message.group)
+  if (isResponse(message) && state.membership.knows(message.from)) state.recordGroupId(message.from, message.group)
   switch (message.type) {
     case 'append':
       onAppend(state, message)
@@ -198,21 +201,24 @@ function onMessage(state: RaftState, message: Message): void {
 
 function isOfAnotherGroup(state: RaftState, message: Message): boolean {
   const { group } = state
-  if (isAnswer(message)) return group.isForeignAnswer(message.group)
-  return group.isShared(message.group) === false && !isLateFounder(state, message)
+  if (isResponse(message)) return group.isForeignResponse(message.group)
+  return group.isShared(message.group) === false && !isLateInitialPeer(state, message)
 }
 
 /**
- * A founder that was away since the founding learns the name from the answer. It gets no vote, since its log is too
- * short.
+ * An initial peer that has been offline since bootstrap learns the group ID from the pre-vote response. It cannot win
+ * the vote, because its log is too short.
  */
-const isLateFounder = ({ membership }: RaftState, message: Message): boolean =>
+const isLateInitialPeer = ({ membership }: RaftState, message: Message): boolean =>
   message.type === 'pre-vote' && message.group === '' && message.lastIndex <= 1 && membership.contains(message.from)
 
 function compact(state: RaftState, meta: SnapshotMeta, keepEntries: number): void {
   const { log } = state
   if (meta.index <= state.snapshotIndex) return
-  invariant(meta.index <= log.applied, 'a snapshot holds what was applied', { index: meta.index, applied: log.applied })
+  invariant(meta.index <= log.applied, 'a snapshot covers only applied entries', {
+    index: meta.index,
+    applied: log.applied,
+  })
   state.snapshotIndex = meta.index
   state.compact(keepEntries)
   state.trace('log compacted', { snapshot: meta.index, base: log.baseIndex, entries: log.length })

@@ -1,19 +1,18 @@
 import type { Index } from './types.ts'
 
-/** So many reads may wait until it is proved that this server leads. More are refused. */
+/** Maximum number of reads awaiting leadership confirmation. Further reads are rejected. */
 export const READS_WAITING_MAX = 65_536
 
 interface Round {
-  /** An answer to a request with this id, or a later one, proves that the peer still followed after the reads had come. */
+  /** A response to this or a later request ID proves that the peer still followed after the reads arrived. */
   readonly id: number
   readonly index: Index
   readonly contexts: readonly number[]
 }
 
 /**
- * Linearizable reads without a log entry (dissertation 6.4). Reads that come while a round of heartbeats is under way
- * wait for the next round. An answer to the current one may have been given before they came, and proves nothing for
- * them.
+ * Linearizable reads without a log entry (dissertation 6.4). Reads that arrive during a heartbeat round wait for the
+ * next round, because responses to the current one may predate them.
  */
 export class ReadIndex {
   #waiting: number[] = []
@@ -29,7 +28,7 @@ export class ReadIndex {
     return this.#waiting.length + (this.#round?.contexts.length ?? 0)
   }
 
-  /** False if too many wait. */
+  /** Returns false if too many reads are pending. */
   add(context: number): boolean {
     if (this.size >= READS_WAITING_MAX) return false
     this.#waiting.push(context)
@@ -45,7 +44,7 @@ export class ReadIndex {
     this.#round = undefined
   }
 
-  /** All contexts that will not be answered. */
+  /** Removes and returns all pending reads. */
   drain(): readonly number[] {
     const contexts = [...(this.#round?.contexts ?? []), ...this.#waiting]
     this.#round = undefined

@@ -6,34 +6,33 @@ import type { Configuration } from './types.ts'
 import { EntryType } from './types.ts'
 
 /**
- * Lets servers in that may have forgotten what they promised (docs/raft.md#the-rule). First such a server loses its
- * vote, by a change that the others commit without it. So no majority depends on its promises any more. Then it gets
- * the log, as every new server does.
+ * Readmits servers that may have lost votes or acknowledged entries (docs/raft.md#readmission). Such a server is first
+ * demoted, by a change that the others commit without it, so that no quorum depends on its lost state. It then catches
+ * up like any new server.
  */
 export function readmitPeers(state: RaftState, leadership: Leadership): void {
   for (const peer of leadership.peers.values()) {
     if ((peer.counts && !peer.isReturning) || peer.removedAt !== undefined) continue
-    if (state.membership.isVoter(peer.id)) takeVote(state, leadership, peer)
-    // The peer has no vote to lose. An empty entry marks the point: entries that were committed before may have needed
-    // its promises.
-    else if (peer.forgot)
-      peer.forgot.since ??= appendOwn(state, leadership, { type: EntryType.noop, data: new Uint8Array(0) })
+    if (state.membership.isVoter(peer.id)) demote(state, leadership, peer)
+    // A non-voter needs no demotion. Append a noop as the marker instead: earlier commits may have relied on this peer.
+    else if (peer.readmission)
+      peer.readmission.since ??= appendOwn(state, leadership, { type: EntryType.noop, data: new Uint8Array(0) })
     peer.mayReturn(state.log.commit)
   }
 }
 
-function takeVote(state: RaftState, leadership: Leadership, peer: Progress): void {
+function demote(state: RaftState, leadership: Leadership, peer: Progress): void {
   const { log, membership } = state
   if (leadership.transfer !== undefined || log.commit < leadership.firstIndex) return
   const configuration = changeConfiguration(membership.latest, { type: 'demote', id: peer.id })
   if (typeof configuration === 'string') return
-  // One change at a time. But if the pending one has made this peer a voter, it may wait for this peer for ever. The
-  // change that takes it back is allowed, since it leads to the voters that are committed.
+  // Only one change may be pending. But a pending promotion of this very peer could wait for it forever, so reverting
+  // that one is allowed: the result has the same voters as the committed configuration.
   if (membership.latestIndex > log.commit && !hasSameVoters(configuration, membership.committed)) return
   const entry = { type: EntryType.configuration, data: new Uint8Array(0), configuration }
   const index = appendOwn(state, leadership, entry)
-  if (peer.forgot) peer.forgot.since = index
-  state.trace('forgetful voter demoted', { peer: peer.id, index })
+  if (peer.readmission) peer.readmission.since = index
+  state.trace('demoted a voter that lost its state', { peer: peer.id, index })
 }
 
 const votersOf = ({ servers }: Configuration) => servers.flatMap(({ id, suffrage }) => (suffrage === 'voter' ? id : []))

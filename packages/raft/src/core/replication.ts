@@ -2,7 +2,7 @@ import type { Progress } from './progress.ts'
 import type { Leadership, RaftState } from './state.ts'
 import type { NodeId } from './types.ts'
 
-/** So many times the requests that may be unanswered are remembered, so that late answers are still understood. */
+/** Remember this many in-flight windows of requests, so that late responses can still be matched. */
 const REMEMBERED_WINDOWS = 4
 
 export function heartbeat(state: RaftState, peer: Progress): void {
@@ -12,18 +12,18 @@ export function heartbeat(state: RaftState, peer: Progress): void {
 export function sendTimeoutNow(state: RaftState, to: NodeId): number {
   const id = state.newId()
   state.send({ type: 'timeout-now', id, from: state.id, to, term: state.term })
-  state.trace('takeover asked', { to, term: state.term })
+  state.trace('timeout-now sent', { to, term: state.term })
   return id
 }
 
-/** Sends what the peer lacks and its window has room for: entries, the commit index, or a snapshot. */
+/** Sends the peer what it lacks, within its in-flight window: entries, the commit index, or a snapshot. */
 export function replicate(state: RaftState, leadership: Leadership, peer: Progress): void {
   if (peer.isWaiting) return
-  // A peer that has lost its log is let in by a request for entries, and takes no snapshot before. So it is first sent
-  // the end of the log, which is always there.
+  // A peer that lost its log is admitted by an append request and accepts no snapshot before that. So probe at the end
+  // of the log, which is never compacted.
   if (!peer.counts) peer.next = state.log.lastIndex + 1
   while (peer.hasRoom(state.config.inflightMax) && needsAppend(state, leadership, peer)) {
-    if (peer.next - 1 < state.log.baseIndex || isShorterWay(state, peer)) {
+    if (peer.next - 1 < state.log.baseIndex || isSnapshotCheaper(state, peer)) {
       requestSnapshot(state, peer)
       return
     }
@@ -31,8 +31,8 @@ export function replicate(state: RaftState, leadership: Leadership, peer: Progre
   }
 }
 
-/** A peer that has nothing at all gets the snapshot, even if all entries are still here: that is less to send. */
-const isShorterWay = ({ snapshotIndex }: RaftState, { next, match }: Progress): boolean =>
+/** A peer with an empty log gets the snapshot even if no entries were compacted, because it is smaller. */
+const isSnapshotCheaper = ({ snapshotIndex }: RaftState, { next, match }: Progress): boolean =>
   next === 1 && match === 0 && snapshotIndex > 0
 
 function needsAppend({ log }: RaftState, { announced }: Leadership, peer: Progress): boolean {
@@ -40,7 +40,7 @@ function needsAppend({ log }: RaftState, { announced }: Leadership, peer: Progre
   const last = peer.removedAt ?? log.lastIndex
   if (peer.state === 'probe') return peer.match < last || peer.commitAcked < Math.min(log.commit, last)
   if (peer.next <= last) return true
-  // If entries are on their way, the next request with entries will carry the commit index.
+  // While appends are in flight, the next append with entries will carry the commit index.
   return peer.waiting === 0 && peer.commitAcked < Math.min(Math.max(announced, peer.announced), peer.match, last)
 }
 
@@ -51,7 +51,7 @@ function sendAppend(state: RaftState, peer: Progress): void {
   const entries = log.slice(peer.next, Math.min(config.appendEntriesMax, Math.max(room, 0)), config.appendBytesMax)
   const id = state.newId()
   const lastIndex = prevIndex + entries.length
-  // A removed peer is told of no commit beyond its removal. It would wait for entries that it never gets.
+  // Cap the commit index at the peer's removal, or it would wait for entries that it never receives.
   const commit = Math.min(log.commit, peer.removedAt ?? log.commit)
   peer.record(
     { id, prevIndex, lastIndex, commit, matchThen: peer.match, ageTicks: 0, expired: false },
@@ -68,13 +68,12 @@ function sendAppend(state: RaftState, peer: Progress): void {
     prevTerm: log.termAt(prevIndex) ?? 0,
     entries,
     commit,
-    ...(admission && { admits: { ...admission, group: state.group.inForce } }),
+    ...(admission && { admits: { ...admission, group: state.group.committed } }),
   })
 }
 
 /**
- * Asks the node to send a snapshot, but not to a peer that is away or was removed: it would be read from disk for
- * nothing.
+ * Tells the node to send a snapshot. Skips unreachable and removed peers, to avoid reading it from disk for nothing.
  */
 function requestSnapshot(state: RaftState, peer: Progress): void {
   if (peer.removedAt !== undefined || !peer.heard || peer.silentTicks >= state.config.leaseTicks) {
@@ -86,7 +85,7 @@ function requestSnapshot(state: RaftState, peer: Progress): void {
     to: peer.id,
     id: peer.snapshotId,
     term: state.term,
-    group: state.group.toldForCertain,
+    group: state.group.forSnapshots,
   })
   state.trace('snapshot requested', { peer: peer.id, next: peer.next, base: state.log.baseIndex })
 }

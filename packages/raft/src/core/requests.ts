@@ -6,9 +6,9 @@ import type { RaftState } from './state.ts'
 import type { ConfChange, Entry, Index, NodeId, RefusalCode } from './types.ts'
 import { EntryType } from './types.ts'
 
-// Requests from callers in this process. Each returns why it was refused, if it was. Then it has changed nothing.
+// Handlers for local requests. Each returns a refusal code if it rejects the request, which then has no effect.
 
-/** Writes all items as entries, or none of them. */
+/** Appends all items as entries, or none of them. */
 export function propose(state: RaftState, context: number, data: readonly Uint8Array[]): RefusalCode | undefined {
   if (state.role.name !== 'leader') return 'NOT_LEADER'
   const { leadership } = state.role
@@ -16,7 +16,7 @@ export function propose(state: RaftState, context: number, data: readonly Uint8A
   if (data.length === 0) return 'PROPOSAL_DROPPED'
   const payloads = data.map((bytes) => ({ data: bytes }))
   if (!hasRoom(state, payloads)) {
-    // Only a snapshot makes room. If the disk hangs, there will be none. This write shows whether it does.
+    // Only a snapshot frees space, and a stalled disk never completes one. Issue a write so that a stall is detected.
     state.saveTerm(state.term, state.vote)
     return 'LOG_FULL'
   }
@@ -37,9 +37,8 @@ function proposed(state: RaftState, context: number, first: Index, last: Index):
 }
 
 /**
- * One change at a time, and only after an entry of this term is committed. Otherwise two leaders could each commit a
- * change, and the two new configurations could have majorities that share no server (Ongaro's correction of 2015 to
- * dissertation 4.1).
+ * Allows one change at a time, and only after an entry of this term is committed. Otherwise two leaders could each
+ * commit a change, yielding configurations with disjoint quorums (Ongaro's 2015 correction to dissertation 4.1).
  */
 export function changeMembers(state: RaftState, context: number, change: ConfChange): RefusalCode | undefined {
   if (state.role.name !== 'leader') return 'NOT_LEADER'
@@ -50,8 +49,9 @@ export function changeMembers(state: RaftState, context: number, change: ConfCha
     return 'CONF_CHANGE_PENDING'
   }
   const peer = leadership.peers.get(change.id)
-  // Otherwise the peer could vote before it has all entries again that it once acknowledged.
-  if (change.type === 'add-voter' && peer && !(peer.mayVote && knowsOfItself(state, peer))) return 'CONF_CHANGE_PENDING'
+  // Otherwise the peer could vote before it has recovered all the entries that it once acknowledged.
+  if (change.type === 'add-voter' && peer && !(peer.mayVote && knowsOwnMembership(state, peer)))
+    return 'CONF_CHANGE_PENDING'
   const configuration = changeConfiguration(membership.latest, change)
   if (typeof configuration === 'string') return configuration
   const payload = { data: new Uint8Array(0), configuration }
@@ -61,10 +61,10 @@ export function changeMembers(state: RaftState, context: number, change: ConfCha
 }
 
 /**
- * Whether the peer knows that it is a member. A peer that was removed and added again may only have the entry that
- * removes it, and would put its log away.
+ * Whether the peer knows that it is a member. A peer that was removed and re-added may have only the removal entry so
+ * far, and would discard its log.
  */
-const knowsOfItself = ({ membership }: RaftState, peer: Progress): boolean =>
+const knowsOwnMembership = ({ membership }: RaftState, peer: Progress): boolean =>
   !membership.contains(peer.id) || peer.match >= membership.latestIndex
 
 export function read(state: RaftState, context: number): RefusalCode | undefined {
@@ -73,8 +73,8 @@ export function read(state: RaftState, context: number): RefusalCode | undefined
 }
 
 /**
- * Hands leadership over (dissertation 3.10). New proposals are refused until the other server leads, or did not take
- * over within an election timeout.
+ * Transfers leadership (dissertation 3.10). Proposals are rejected until the target takes over or an election timeout
+ * passes.
  */
 export function transfer(state: RaftState, context: number, to: NodeId | undefined): RefusalCode | undefined {
   if (state.role.name !== 'leader') return 'NOT_LEADER'

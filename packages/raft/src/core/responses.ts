@@ -5,18 +5,17 @@ import type { AppendResponse, HeartbeatResponse, NodeId, SnapshotResponse } from
 
 type PeerResponse = AppendResponse | HeartbeatResponse | SnapshotResponse
 
-/** The answer of a follower to its leader. */
+/** Handles a follower's response on the leader. */
 export function onPeerResponse(state: RaftState, message: PeerResponse): void {
   if (message.term > state.term) {
-    // Only members can end the term of a leader. A peer that was removed may have raised its own in vain.
-    if (state.membership.contains(message.from)) stepDown(state, message.term, undefined, 'answered in a higher term')
+    // Only members can depose the leader. A removed peer may have raised its term in failed elections.
+    if (state.membership.contains(message.from)) stepDown(state, message.term, undefined, 'higher term in response')
     return
   }
   if (state.role.name !== 'leader') return
   const { leadership } = state.role
   if (message.term < state.term) {
-    // A server that does not follow this leader yet has refused its snapshot. The leader must not wait for that any
-    // longer.
+    // A server that does not follow this leader yet has rejected its snapshot. Stop waiting for that snapshot.
     if (message.type === 'snapshot-response') onSnapshotResponse(state, leadership, message)
     return
   }
@@ -52,7 +51,7 @@ function onAppendResponse(state: RaftState, leadership: Leadership, message: App
   }
   if (sent.expired) return
   if (message.noRetryBackoff && sent.prevIndex <= sent.matchThen) {
-    state.trace('peer has lost what it had acknowledged', {
+    state.trace('peer lost acknowledged entries', {
       peer: peer.id,
       had: sent.matchThen,
       has: message.lastIndex,
@@ -71,7 +70,7 @@ function onAppendResponse(state: RaftState, leadership: Leadership, message: App
 function onSnapshotResponse(state: RaftState, leadership: Leadership, message: SnapshotResponse): void {
   const peer = leadership.peers.get(message.from)
   if (peer === undefined || peer.state !== 'snapshot' || peer.snapshotId !== message.id) return
-  state.trace('snapshot answered', { peer: peer.id, index: message.index, success: message.success })
+  state.trace('snapshot response', { peer: peer.id, index: message.index, success: message.success })
   if (!message.success) {
     peer.lost()
     return

@@ -1,8 +1,8 @@
-import { GroupName } from './group-name.ts'
+import { GroupId } from './group-name.ts'
 import { invariant } from './invariants.ts'
 import { RaftLog } from './log.ts'
 import { Membership } from './membership.ts'
-import { Outbox, type Standing } from './outbox.ts'
+import { Outbox, type SoftState } from './outbox.ts'
 import type { Progress } from './progress.ts'
 import type { ReadIndex } from './read-index.ts'
 import type {
@@ -23,10 +23,10 @@ import type {
 import { EntryType } from './types.ts'
 
 export interface Campaign {
-  /** The term that is asked for: the next one while it is only a pre-vote. */
+  /** The term being campaigned for. During a pre-vote, this is the current term plus one. */
   readonly term: Term
   readonly votes: Map<NodeId, boolean>
-  /** The id of the request that each peer was sent. */
+  /** The ID of the vote request sent to each peer. */
   readonly asked: Map<NodeId, number>
   readonly isTransfer: boolean
 }
@@ -43,62 +43,63 @@ export interface Leadership {
   readonly peers: Map<NodeId, Progress>
   readonly reads: ReadIndex
   /**
-   * The first entry of this term, which is empty. Until it is committed the leader may not know which entries are
-   * committed (paper 8).
+   * The index of the noop that starts this term. Until it commits, the leader's commit index may be stale (paper 8).
    */
   readonly firstIndex: Index
   ticks: number
-  /** The commit index that followers are sent, also if there are no entries to send with it. */
+  /** The commit index to send to followers even when there are no entries to carry it. */
   announced: Index
   transfer: Transfer | undefined
 }
 
-/** Each role with the state that only this role has. */
+/** The current role and its role-specific state. */
 export type RoleState =
   | { readonly name: 'follower' }
   | { readonly name: 'pre-candidate' | 'candidate'; readonly campaign: Campaign }
   | { readonly name: 'leader'; readonly leadership: Leadership }
 
-/** The random numbers that stand for processes of a server are below this, so that two are hardly ever the same. */
+/** Upper bound of the random incarnation numbers; large enough to make collisions negligible. */
 const LIFE_MAX = 2 ** 48
-/** How far the term of a server that is no member may be ahead. It takes a thousand cold starts at least to get there. */
+/** How far a non-member's term may be ahead of the local one. Reaching it takes at least a thousand cold starts. */
 const TERMS_MAX = 2 ** 20
-/** When the leader is most likely gone, elections begin so many times sooner, */
-const HASTE = 6
-/** until so many election timeouts have passed without a leader. */
-const HASTY_ELECTIONS = 3
+/** The election timeout is divided by this factor when the leader is probably gone. */
+const FAST_ELECTION_DIVISOR = 6
+/** The shortened timeout applies until this many election timeouts have passed without a leader. */
+const FAST_ELECTIONS = 3
 
-/** Everything that a core knows. Only the functions of the roles change it. */
+/** All state of a `RaftCore`. Only the per-role handlers modify it. */
 export class RaftState {
   readonly config: RaftCoreConfig
   readonly log: RaftLog
   readonly membership: Membership
   readonly outbox: Outbox
-  readonly group: GroupName
-  /** A random number that stands for this process: it remembers what it has said, and the next one may not. */
+  readonly group: GroupId
+  /** The incarnation number: a random ID of this process, to tell it from earlier ones whose state it may have lost. */
   readonly life: number
   term: Term
   vote: NodeId | undefined
-  /** As in the hard state. Until the log on disk reaches this entry, a crash takes away what the server once promised. */
+  /**
+   * Mirrors the hard state. Until the log is durable up to this index, a crash would lose acknowledged entries again.
+   */
   since: Index | undefined
-  /** The term that is on disk. */
+  /** The persisted term. */
   durableTerm: Term
   role: RoleState = { name: 'follower' }
   leader: NodeId | undefined
   ticksSinceLeader: number
-  /** The last term in which this process has led, or followed a leader. */
+  /** The last term in which this process was the leader or followed one. */
   lastLedTerm: Term | undefined
-  /** Ticks since the election timer was set, and when it fires. */
+  /** Ticks since the election timer was reset, and the count at which it fires. */
   electionTicks = 0
   electionTimeout = 0
-  /** The leader is most likely gone: this server has just started, or the connection to the leader closed. */
+  /** The leader is probably gone: this server has just started, or its connection to the leader closed. */
   isLeaderMissing = true
   snapshotIndex: Index
-  /** The highest index that a leader has called committed. This log may not reach so far yet. */
+  /** The highest commit index received from a leader. It may be beyond the end of the local log. */
   heardCommit: Index = 0
   ticks = 0
-  /** The output that writes the name of the group to disk. Until then the entry that has the name must stay in the log. */
-  #nameSavedIn: number | undefined
+  /** The output that persists the group ID. Until it is durable, the entry carrying the ID must not be compacted. */
+  #groupIdSavedIn: number | undefined
   #keepEntries: number
   #nextId = 1
 
@@ -111,7 +112,7 @@ export class RaftState {
     this.vote = initial.hardState.vote
     this.since = initial.hardState.since
     this.#settle()
-    this.group = restoreName(initial)
+    this.group = restoreGroupId(initial)
     this.life = 1 + Math.floor(config.random() * LIFE_MAX)
     this.durableTerm = this.term
     this.snapshotIndex = initial.snapshot?.index ?? 0
@@ -122,9 +123,9 @@ export class RaftState {
     })
     this.#keepEntries = config.tailEntriesMax
     this.compact(config.tailEntriesMax)
-    this.outbox = new Outbox(this.log.lastIndex, this.standing)
-    // A crash may have come before the name was in the hard state, and its entry will be deleted from the log.
-    if (this.group.commitTo(this.log.commit)) this.#named()
+    this.outbox = new Outbox(this.log.lastIndex, this.softState)
+    // After a crash the group ID may be only in the log. Save it to the hard state before its entry is compacted.
+    if (this.group.commitTo(this.log.commit)) this.#saveGroupId()
     this.resetElectionTimer()
   }
 
@@ -134,10 +135,7 @@ export class RaftState {
   get isLeader(): boolean {
     return this.role.name === 'leader'
   }
-  /**
-   * Whether this server may stand for election. It has to be a voter, to have everything that it ever promised, and its
-   * disk has to answer.
-   */
+  /** Whether this server may start an election: it must be a voter, with its state intact and a responsive disk. */
   get mayCampaign(): boolean {
     return this.membership.mayLead(this.id) && this.memory === 'whole' && !this.isDiskStuck
   }
@@ -145,31 +143,31 @@ export class RaftState {
     if (this.since !== undefined) return this.log.lastIndex >= this.since ? 'whole' : 'returning'
     return this.log.lastIndex === 0 ? 'blank' : 'whole'
   }
-  /** A server that is getting its log again has old peersets in it. The leader that has let it in need not be in them. */
+  /** False while catching up after readmission: the log then has old configurations, which may not list the leader. */
   get knowsMembers(): boolean {
     return !this.membership.isEmpty && !this.isReturning
   }
-  /** This server was let in, and still lacks entries that it may have acknowledged. */
+  /** This server was readmitted, but still lacks entries that it may once have acknowledged. */
   get isReturning(): boolean {
     return this.memory === 'returning'
   }
-  /** Whether this server would be `returning` after a crash. Answers that do not wait for the disk tell the leader this. */
+  /** Whether this server would be `returning` after a crash. Reported in responses that do not wait for the disk. */
   get wouldReturn(): boolean {
     return this.since !== undefined
   }
-  /** A write takes longer than others wait for a leader. This does not matter if there is no other voter to take over. */
+  /** A write has been pending for an election timeout. Always false for a sole voter, since no other can take over. */
   get isDiskStuck(): boolean {
     const { writingSince } = this.outbox
     if (writingSince === undefined || this.membership.isSoleVoter(this.id)) return false
     return this.ticks - writingSince >= this.config.electionTicks
   }
-  get standing(): Standing {
+  get softState(): SoftState {
     return { role: this.role.name, leader: this.leader, term: this.term }
   }
 
   /**
-   * Up to where the log is deleted when a snapshot covers `index`. The entries that stay for lagging followers take
-   * half of the room at most. The other half is for new proposals.
+   * The index up to which to compact, given a snapshot at `index`. Trailing entries for slow followers may use at most
+   * half of the in-memory limit; the rest is for new proposals.
    */
   compactionPoint(index: Index, keepEntries: number): Index {
     const { tailEntriesMax, tailBytesMax } = this.config
@@ -177,10 +175,10 @@ export class RaftState {
     return this.log.compactionPoint(index, { entries, bytes: Math.floor(tailBytesMax / 2) })
   }
 
-  /** Deletes what the snapshot covers from the log, but for the last entries, which followers may lack. */
+  /** Drops the entries covered by the snapshot, except for trailing entries that followers may still need. */
   compact(keepEntries: number): void {
     this.#keepEntries = keepEntries
-    if (this.#nameSavedIn !== undefined) return
+    if (this.#groupIdSavedIn !== undefined) return
     this.log.dropTo(this.compactionPoint(Math.min(this.snapshotIndex, this.log.applied), keepEntries))
   }
 
@@ -188,8 +186,8 @@ export class RaftState {
   persisted(seq: number, lastIndex: Index): void {
     this.log.persistedTo(lastIndex)
     this.#settle()
-    if (this.#nameSavedIn === undefined || seq < this.#nameSavedIn) return
-    this.#nameSavedIn = undefined
+    if (this.#groupIdSavedIn === undefined || seq < this.#groupIdSavedIn) return
+    this.#groupIdSavedIn = undefined
     this.compact(this.#keepEntries)
   }
 
@@ -202,55 +200,55 @@ export class RaftState {
   }
 
   /**
-   * Whether to ask for votes soon, since the leader is most likely gone. If it is not, the others refuse the pre-vote,
-   * and nothing has happened. After some timeouts it is a majority that is missing. Then there is no reason to hurry.
+   * Whether to use the shortened election timeout because the leader is probably gone. A wrong guess is harmless: the
+   * others reject the pre-vote. After a few timeouts the problem is a missing quorum, and hurrying no longer helps.
    */
-  get isHastened(): boolean {
-    return this.isLeaderMissing && this.ticksSinceLeader < this.config.electionTicks * HASTY_ELECTIONS
+  get usesFastTimeout(): boolean {
+    return this.isLeaderMissing && this.ticksSinceLeader < this.config.electionTicks * FAST_ELECTIONS
   }
 
-  resetElectionTimer(isHasty = this.isHastened): void {
+  resetElectionTimer(isFast = this.usesFastTimeout): void {
     const { electionTicks, random } = this.config
-    const least = isHasty ? Math.ceil(electionTicks / HASTE) : electionTicks
+    const least = isFast ? Math.ceil(electionTicks / FAST_ELECTION_DIVISOR) : electionTicks
     this.electionTicks = 0
     this.electionTimeout = least + Math.floor(random() * least)
   }
 
-  /** The leader was heard within the shortest election timeout, so no election is needed (dissertation 4.2.3). */
+  /** The leader was heard from within the minimum election timeout, so no election is needed (dissertation 4.2.3). */
   get hearsFromLeader(): boolean {
     return this.isLeader || (this.leader !== undefined && this.ticksSinceLeader < this.config.electionTicks)
   }
 
   /**
-   * Whether a term is so high that no elections can have led to it. If the group took it over from a server that is no
-   * member, it could run out of terms.
+   * Whether a term is too high to have resulted from real elections. Adopting such a term from a non-member could
+   * exhaust the group's terms.
    */
-  isBeyondReach(term: Term): boolean {
+  isImplausibleTerm(term: Term): boolean {
     return term > this.term + TERMS_MAX
   }
 
   saveTerm(term: Term, vote: NodeId | undefined): void {
-    invariant(term >= this.term, 'terms never fall', { term, current: this.term })
-    invariant(term > this.term || this.vote === undefined || this.vote === vote, 'one vote in a term', { term })
+    invariant(term >= this.term, 'terms never decrease', { term, current: this.term })
+    invariant(term > this.term || this.vote === undefined || this.vote === vote, 'at most one vote per term', { term })
     this.term = term
     this.vote = vote
     this.#saveHardState()
   }
 
   /**
-   * A leader lets in this server, which has lost its log. The server has no vote left in this term: before the loss it
-   * may have voted for another candidate.
+   * Records that a leader has admitted this server after it lost its log. This uses up its vote for the term, since it
+   * may have voted for another candidate before the loss.
    */
   admit(leader: NodeId, term: Term, since: Index, group: string | undefined): void {
     this.since = since
     this.group.learn(group)
     this.saveTerm(term, (term === this.term ? this.vote : undefined) ?? leader)
-    this.trace('let in', { by: leader, term, since })
+    this.trace('admitted', { by: leader, term, since })
   }
 
   #saveHardState(): void {
     const { term, vote, since } = this
-    const group = this.group.inForce
+    const group = this.group.committed
     this.outbox.saveHardState({
       term,
       vote,
@@ -274,24 +272,24 @@ export class RaftState {
       const { committed, committedIndex } = this.membership
       this.trace('configuration committed', { index: committedIndex, servers: describe(committed) })
     }
-    if (this.group.commitTo(index)) this.#named()
+    if (this.group.commitTo(index)) this.#saveGroupId()
     return true
   }
 
-  learnName(name: string | undefined): void {
-    if (this.group.learn(name)) this.#named()
+  learnGroupId(name: string | undefined): void {
+    if (this.group.learn(name)) this.#saveGroupId()
   }
 
-  hearName(from: NodeId, told: string | undefined): void {
+  recordGroupId(from: NodeId, reported: string | undefined): void {
     const hasMajority = (holds: (id: NodeId) => boolean) =>
       this.membership.hasMajority((id) => id === this.id || holds(id))
-    if (this.group.hear(from, told, hasMajority)) this.learnName(told)
+    if (this.group.recordReport(from, reported, hasMajority)) this.learnGroupId(reported)
   }
 
-  #named(): void {
+  #saveGroupId(): void {
     this.#saveHardState()
-    this.#nameSavedIn = this.outbox.seq + 1
-    this.trace('the group has a name', { group: this.group.inForce ?? 'unknown' })
+    this.#groupIdSavedIn = this.outbox.seq + 1
+    this.trace('group ID assigned', { group: this.group.committed ?? 'unknown' })
   }
 
   send(message: Message): void {
@@ -303,15 +301,15 @@ export class RaftState {
   }
 
   #withGroup(message: Message): Message {
-    const { toldAnswering, toldAsking } = this.group
-    return { ...message, group: isAnswer(message) ? toldAnswering : toldAsking }
+    const { forResponses, forRequests } = this.group
+    return { ...message, group: isResponse(message) ? forResponses : forRequests }
   }
 
   /**
-   * An answer that promises something waits until that is on disk. An answer that only tells the term need not wait, if
-   * the term is there already.
+   * Sends a response. With `persist`, it waits for pending writes, because it acknowledges them. With `term`, it waits
+   * only if the current term is not durable yet.
    */
-  answer(response: Response, after: 'persist' | 'term'): void {
+  respond(response: Response, after: 'persist' | 'term'): void {
     if (after === 'persist' || this.durableTerm < this.term) this.sendAfterPersist(response)
     else this.send(response)
   }
@@ -325,7 +323,7 @@ export class RaftState {
   }
 }
 
-export const isAnswer = ({ type }: Message): boolean => type.endsWith('response')
+export const isResponse = ({ type }: Message): boolean => type.endsWith('response')
 
 function checkConfig(config: RaftCoreConfig): void {
   const { electionTicks, heartbeatTicks, leaseTicks, appendEntriesMax, appendBytesMax, inflightMax } = config
@@ -333,7 +331,7 @@ function checkConfig(config: RaftCoreConfig): void {
   const numbers = { electionTicks, heartbeatTicks, leaseTicks, appendEntriesMax, appendBytesMax, inflightMax }
   const all = { ...numbers, tailBytesMax, tailEntriesMax, termSpread }
   for (const value of Object.values(all))
-    invariant(Number.isSafeInteger(value) && value > 0, 'a bound is positive', all)
+    invariant(Number.isSafeInteger(value) && value > 0, 'all limits are positive integers', all)
   invariant(heartbeatTicks < leaseTicks && leaseTicks <= electionTicks, 'heartbeat < lease <= election', all)
 }
 
@@ -345,8 +343,8 @@ function restoreMembership(initial: RaftInitialState, commit: Index): Membership
   return membership
 }
 
-function restoreName({ hardState, entries }: RaftInitialState): GroupName {
-  const name = new GroupName(hardState.group)
+function restoreGroupId({ hardState, entries }: RaftInitialState): GroupId {
+  const name = new GroupId(hardState.group)
   for (const entry of entries) name.append(entry)
   return name
 }
@@ -355,11 +353,11 @@ function describe(configuration: Configuration): string {
   return configuration.servers.map((server) => `${server.id}:${server.suffrage}`).join(' ')
 }
 
-/** The snapshot replaces log and configuration. The entry with the name of the group may be among what it replaces. */
+/** Replaces the log and configuration with a snapshot, which may cover the entry that carries the group ID. */
 export function resetToSnapshot(state: RaftState, meta: SnapshotMeta, group: string | undefined): void {
   state.log.reset(meta)
   state.membership.reset(meta)
-  state.learnName(group)
+  state.learnGroupId(group)
   state.outbox.saveSnapshot(meta)
   state.snapshotIndex = meta.index
 }

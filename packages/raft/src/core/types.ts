@@ -1,14 +1,13 @@
 /**
- * The types of the core. Everything that enters it is a `RaftInput`, and everything that leaves it is in a
- * `RaftOutput`. The core does no I/O, reads no clock and has no promises. Time is counted in ticks. Log positions and
- * terms are safe integers.
+ * Types of the Raft core, which consumes `RaftInput`s and produces `RaftOutput`s. The core is synchronous, does no I/O
+ * and reads no clock. Time is counted in ticks. Indexes and terms are safe integers.
  */
 
 export type NodeId = string
 export type Index = number
 export type Term = number
 
-/** The numbers that Go peers have for these types, since both read one log (docs/go/raft.md#messages). */
+/** Same numeric values as hashicorp/raft, since Go peers share the log (docs/go/raft.md#messages). */
 export const EntryType = { command: 0, noop: 1, barrier: 4, configuration: 5 } as const
 export type EntryType = (typeof EntryType)[keyof typeof EntryType]
 
@@ -16,11 +15,11 @@ export interface Entry {
   readonly index: Index
   readonly term: Term
   readonly type: EntryType
-  /** The core never reads the data. The peerset of a configuration entry is in `configuration`. */
+  /** Opaque to the core. A configuration entry stores its servers in `configuration` instead. */
   readonly data: Uint8Array
   /**
-   * Present exactly when `type` is configuration. Then `data` is empty: storage and transport encode this in their own
-   * way.
+   * Set if and only if `type` is `configuration`. `data` is then empty, since storage and transport each have their own
+   * encoding.
    */
   readonly configuration?: Configuration
 }
@@ -30,21 +29,21 @@ export interface Server {
   readonly id: NodeId
   readonly suffrage: Suffrage
 }
-/** The whole peerset. Each configuration entry has all of it, in the order in which servers were added. */
+/** The full membership, in the order in which servers were added. Every configuration entry holds all of it. */
 export interface Configuration {
   readonly servers: readonly Server[]
 }
 
-/** What has to survive a crash, besides the log. It is on disk before any answer that depends on it leaves. */
+/** Persistent state other than the log. It is durable before any response that depends on it is sent. */
 export interface HardState {
   readonly term: Term
   /** The candidate that got this node's vote in `term`. */
   readonly vote: NodeId | undefined
-  /** The name of the group: '' while it has none, undefined while this server does not know whether it has one. */
+  /** The group ID: '' if the group has none yet, undefined if this server does not know whether it has one. */
   readonly group?: string
   /**
-   * This server has lost what it had promised. Until its log reaches this entry it gives no votes and does not stand
-   * for election (docs/raft.md#the-rule).
+   * Set after this server lost its state. It neither votes nor campaigns until its log reaches this index
+   * (docs/raft.md#readmission).
    */
   readonly since?: Index
 }
@@ -59,14 +58,14 @@ export interface SnapshotMeta {
 
 interface Header {
   /**
-   * Pairs an answer with its request. The sender of the request chooses it. It is never on the wire: the transport
-   * remembers it for each request, since answers do not repeat what they answer (docs/go/raft.md#messages).
+   * Correlates a response with its request; chosen by the sender. It is not on the wire: responses do not echo their
+   * request, so the transport tracks it (docs/go/raft.md#messages).
    */
   readonly id: number
   readonly from: NodeId
   readonly to: NodeId
   readonly term: Term
-  /** The group of the sender, as `GroupName` tells it. Undefined if the sender cannot tell it, as Go peers. */
+  /** The sender's group ID (see `GroupId`). Undefined for senders without group IDs, such as Go peers. */
   readonly group?: string | undefined
 }
 
@@ -76,29 +75,29 @@ export interface AppendRequest extends Header {
   readonly prevTerm: Term
   readonly entries: readonly Entry[]
   readonly commit: Index
-  /** Lets in a server that has lost its log: it may follow this leader now. */
+  /** Admits a server that lost its log, allowing it to follow this leader. */
   readonly admits?: Admission | undefined
 }
 export interface Admission {
-  /** Which process of the server is let in: earlier and later ones have made other promises. */
+  /** The incarnation number of the admitted process. The admission is not valid for earlier or later ones. */
   readonly life: number
-  /** When its log has this entry, it has everything that it may ever have acknowledged. */
+  /** Once the server's log reaches this index, it has every entry that it may ever have acknowledged. */
   readonly since: Index
-  /** The name of the group, if that is committed. */
+  /** The group ID, if committed. */
   readonly group: string | undefined
 }
 export interface AppendResponse extends Header {
   readonly type: 'append-response'
   readonly success: boolean
-  /** Where the log of the follower ended before this request. */
+  /** The follower's last index before this request. */
   readonly lastIndex: Index
   readonly noRetryBackoff: boolean
-  /** The follower has no log, and asks to be let in. The number is random, and stands for its process. */
+  /** Set by a follower without a log to request admission. The value is its random incarnation number. */
   readonly blank?: number | undefined
-  /** The follower was let in, and must not become a voter yet: its log does not reach far enough. */
+  /** The follower was readmitted but is still catching up, and must not be promoted to voter yet. */
   readonly isReturning?: boolean | undefined
 }
-/** An append that only says that the leader lives (docs/go/raft.md#heartbeats). Answered without a write to the disk. */
+/** An empty append that only asserts leadership (docs/go/raft.md#heartbeats). Its response needs no disk write. */
 export interface Heartbeat extends Header {
   readonly type: 'heartbeat'
 }
@@ -106,7 +105,7 @@ export interface HeartbeatResponse extends Header {
   readonly type: 'heartbeat-response'
   readonly success: boolean
   readonly lastIndex: Index
-  /** Both as in the answer to an append. */
+  /** `blank` and `isReturning` are as in `AppendResponse`. */
   readonly blank?: number | undefined
   readonly isReturning?: boolean | undefined
 }
@@ -128,10 +127,10 @@ export interface SnapshotRequest extends Header {
 export interface SnapshotResponse extends Header {
   readonly type: 'snapshot-response'
   readonly success: boolean
-  /** `meta.index` of the request. It is never on the wire: like `id`, the transport takes it from the request. */
+  /** The request's `meta.index`. Like `id`, it is not on the wire; the transport copies it from the request. */
   readonly index: Index
 }
-/** This message has no term on the wire. Its `term` and that of the answer are 0 when they arrive, and are never read. */
+/** Has no term on the wire. On arrival, `term` is 0 in both request and response, and is never read. */
 export interface TimeoutNow extends Header {
   readonly type: 'timeout-now'
 }
@@ -145,31 +144,28 @@ export type Message = Request | Response
 
 export type ConfChange =
   | { readonly type: 'add-non-voter'; readonly id: NodeId }
-  /** Adds as voter, or promotes. */
+  /** Adds a voter, or promotes a non-voter. */
   | { readonly type: 'add-voter'; readonly id: NodeId }
   | { readonly type: 'demote'; readonly id: NodeId }
   | { readonly type: 'remove'; readonly id: NodeId }
 
 export type RaftInput =
   | { readonly type: 'tick' }
-  /**
-   * The leader is to tell its followers now what is committed, also if it has no entries to send. Each tick does it,
-   * too.
-   */
+  /** Makes the leader send its commit index now, even without entries. Every tick does this too. */
   | { readonly type: 'announce'; readonly to?: NodeId | undefined }
   | { readonly type: 'message'; readonly message: Message }
-  /** `context` names the proposal in `refused` and in `proposed`. */
+  /** `context` identifies the proposal in the output's `refused` and `proposed` lists. */
   | { readonly type: 'propose'; readonly context: number; readonly data: readonly Uint8Array[] }
   | { readonly type: 'conf-change'; readonly context: number; readonly change: ConfChange }
   /** Linearizable read: answered in `reads` when leadership is confirmed (dissertation 6.4). */
   | { readonly type: 'read'; readonly context: number }
   | { readonly type: 'transfer'; readonly context: number; readonly to: NodeId | undefined }
   /**
-   * The request with this id will never be answered. The node has to say so of every such request, snapshots included:
-   * the leader sends no second snapshot before it knows what became of the first.
+   * The request with this ID will get no response. The node must report every such request, including snapshots: the
+   * leader sends no second snapshot until it knows the outcome of the first.
    */
   | { readonly type: 'unreachable'; readonly to: NodeId; readonly id: number }
-  /** The connection to `peer` closed. If that was the leader, its followers ask for pre-votes at once. */
+  /** The connection to `peer` closed. If it was the leader, this follower starts a pre-vote almost immediately. */
   | { readonly type: 'disconnected'; readonly peer: NodeId }
   /** A snapshot of the state machine at `meta.index` is on disk: the log before it may be deleted. */
   | { readonly type: 'compact'; readonly meta: SnapshotMeta; readonly keepEntries: number }
@@ -182,7 +178,7 @@ export type RefusalCode =
   | 'UNKNOWN_SERVER'
   | 'TRANSFER_IN_PROGRESS'
   | 'LOG_FULL'
-/** A request that was refused. It has changed nothing. */
+/** A rejected request. It had no effect. */
 export interface Refusal {
   readonly context: number
   readonly code: RefusalCode
@@ -199,7 +195,7 @@ export interface Proposed {
 
 export interface ReadState {
   readonly context: number
-  /** The read sees everything when the state machine has applied this index. */
+  /** The read is linearizable once the state machine has applied this index. */
   readonly index: Index
 }
 
@@ -210,32 +206,31 @@ export interface TraceEvent {
   readonly data: Readonly<Record<string, number | string | boolean | undefined>>
 }
 
-/** A peer that needs a snapshot. These are the fields of the request that do not come from the snapshot itself. */
+/** A snapshot to send to a peer: the request fields that do not come from the snapshot itself. */
 export interface SnapshotToSend extends Pick<Header, 'to' | 'id' | 'term' | 'group'> {}
 
 /**
- * What the node has to do after the inputs since the last output:
+ * The work that the node must do for the inputs since the last output:
  *
  * 1. Send `messages`.
- * 2. Write `snapshot`, `truncateFrom`, `entries` and `hardState` to disk, all of it or nothing.
- * 3. Call `persisted(seq)`, and send `messagesAfterPersist`. These may promise what was just written.
+ * 2. Atomically write `snapshot`, `truncateFrom`, `entries` and `hardState` to disk.
+ * 3. Call `persisted(seq)` and send `messagesAfterPersist`, which may acknowledge the write.
  *
- * `committed` may be applied at any time, since all of it is on the disk of this node already. Sending and writing may
- * overlap, and the node may take further outputs meanwhile. But writes happen in the order of `seq`, and
- * `persisted(seq)` stands for all outputs before it, too. So the `messagesAfterPersist` of an output without anything
- * to write wait for the writes before it.
+ * `committed` may be applied at any time, since it is already on the local disk. Sending and writing may overlap, and
+ * the node may take further outputs meanwhile. Writes must happen in `seq` order, and `persisted(seq)` covers all
+ * earlier outputs. So even if an output has nothing to write, its `messagesAfterPersist` wait for earlier writes.
  */
 export interface RaftOutput {
   readonly seq: number
-  /** A received snapshot replaces log and state machine. */
+  /** A received snapshot that replaces the log and the state machine. */
   readonly snapshot: SnapshotMeta | undefined
-  /** Log entries from here on are deleted: the leader has others in their place. */
+  /** Delete the entries from this index on, which conflict with the leader's. */
   readonly truncateFrom: Index | undefined
   readonly entries: readonly Entry[]
   readonly hardState: HardState | undefined
   readonly messages: readonly Message[]
   readonly messagesAfterPersist: readonly Message[]
-  /** Peers that need a snapshot: the node sends its newest with a `SnapshotRequest` of this id. */
+  /** Peers that need a snapshot. The node sends its newest one in a `SnapshotRequest` with the given ID. */
   readonly snapshotsToSend: readonly SnapshotToSend[]
   readonly committed: readonly Entry[]
   readonly reads: readonly ReadState[]
@@ -253,24 +248,24 @@ export interface PeerProgress {
   readonly match: Index
   readonly next: Index
   readonly state: 'probe' | 'replicate' | 'snapshot'
-  /** Ticks since anything was heard from the peer. */
+  /** Ticks since the peer's last response. */
   readonly silentTicks: number
-  /** Rises whenever the peer answers a new request. It stands still while the peer has lost its log. */
+  /** Increases whenever the peer responds to a newer request, except while it awaits readmission. */
   readonly ackedId: number
 }
 
 /**
- * Whether a server has everything that it ever promised (docs/raft.md#the-rule).
+ * Whether a server still has its votes and acknowledged entries (docs/raft.md#readmission).
  *
- * - `blank`: it has no log, and waits until a leader lets it in.
- * - `returning`: it was let in, and its log does not reach far enough yet.
- * - `whole`: it has everything.
+ * - `blank`: it has no log and is waiting for a leader to admit it.
+ * - `returning`: it was admitted and is still catching up.
+ * - `whole`: its state is intact.
  */
 export type Memory = 'blank' | 'returning' | 'whole'
 
 export interface RaftStatus {
   readonly id: NodeId
-  /** The identity of the group, once it has one. */
+  /** The group ID, once assigned. */
   readonly group: string | undefined
   readonly memory: Memory
   readonly term: Term
@@ -284,11 +279,11 @@ export interface RaftStatus {
   readonly lastTerm: Term
   readonly configuration: Configuration
   readonly configurationIndex: Index
-  /** Only needed to decide whether a removed peer stops. */
+  /** The last committed configuration. Used only to decide when a removed peer stops. */
   readonly committedConfiguration: Configuration
-  /** Only on the leader. */
+  /** Replication progress per follower. Empty unless this server is the leader. */
   readonly progress: readonly PeerProgress[]
-  /** Bytes and entries of the part of the log that is in memory. */
+  /** Size of the in-memory log, in bytes and entries. */
   readonly tailBytes: number
   readonly tailEntries: number
   readonly ticksSinceLeader: number
@@ -297,37 +292,40 @@ export interface RaftStatus {
 export interface RaftCoreConfig {
   readonly id: NodeId
   /**
-   * A follower that has not heard from its leader for so long asks for pre-votes. The real time is random, from n to
+   * Ticks without leader contact before a follower starts a pre-vote. The actual timeout is randomized between n and
    * 2n.
    */
   readonly electionTicks: number
   readonly heartbeatTicks: number
-  /** A leader that has not heard from a majority for so long steps down. At most `electionTicks`. */
+  /** A leader steps down after this many ticks without contact with a quorum. At most `electionTicks`. */
   readonly leaseTicks: number
-  /** Bounds of one append message. */
+  /** Size limits of one append message. */
   readonly appendEntriesMax: number
   readonly appendBytesMax: number
-  /** Unanswered append messages per peer. */
+  /** Maximum in-flight append messages per peer. */
   readonly inflightMax: number
-  /** Most that the log may take in memory. Beyond it proposals are refused with LOG_FULL until a snapshot makes room. */
+  /** Limits of the in-memory log. Beyond them, proposals are rejected with LOG_FULL until the log is compacted. */
   readonly tailBytesMax: number
   readonly tailEntriesMax: number
-  /** An election after a start takes one of so many next terms at random; 1,000 by default. 1 is plain raft. */
+  /**
+   * The first election after a start picks one of the next `termSpread` terms at random. Default 1,000; 1 is standard
+   * Raft.
+   */
   readonly termSpread?: number
-  /** From 0 to 1, without 1. The only source of chance in the core. */
+  /** Returns a number in [0, 1). The core's only source of randomness. */
   readonly random: () => number
 }
 
 /**
- * What was found on disk at the start. If all of it is empty, the node belongs to no cluster, and waits to be added.
- * The storage has finished an interrupted reset: `entries` are empty, or contain the snapshot's last entry, or start
- * right after it.
+ * The state loaded from disk at startup. If it is empty, the node belongs to no cluster and waits to be added. The
+ * storage has completed any interrupted snapshot installation: `entries` is empty, contains the snapshot's last entry,
+ * or starts right after it.
  */
 export interface RaftInitialState {
   readonly hardState: HardState
   readonly snapshot: SnapshotMeta | undefined
-  /** The log after the snapshot. It may begin before its end. */
+  /** The log after the snapshot. It may overlap the snapshot. */
   readonly entries: readonly Entry[]
-  /** The state machine has everything up to here. The entries after it are in `entries`. */
+  /** The last index applied to the state machine. All later entries are in `entries`. */
   readonly applied: Index
 }

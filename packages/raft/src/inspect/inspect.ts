@@ -11,14 +11,16 @@ import { openSnapshot } from '../storage/snapshot-files.ts'
 
 export interface Inspection {
   readonly text: string
-  /** The storage would refuse to open because of this. */
+  /** Whether this line reports corruption that would keep the storage from opening. */
   readonly isDamage: boolean
 }
 
-const fine = (text: string): Inspection => ({ text, isDamage: false })
+const info = (text: string): Inspection => ({ text, isDamage: false })
 const damage = (err: unknown): Inspection => ({ text: `  DAMAGED: ${errorText(err)}`, isDamage: true })
 
-/** Describes everything in the folder of a `FileStorage`, line by line. Reads only: a torn tail is told, not cut. */
+/**
+ * Describes the contents of a `FileStorage` directory, line by line. Read-only: a torn write is reported, not removed.
+ */
 export async function* inspect(fs: FileSystem, folder: string): AsyncGenerator<Inspection> {
   const image = new LogImage()
   const hasFile = yield* inspectLog(fs, join(folder, 'wal'), image)
@@ -26,7 +28,7 @@ export async function* inspect(fs: FileSystem, folder: string): AsyncGenerator<I
   yield* inspectSnapshots(fs, join(folder, 'snapshots'), snapshots)
   snapshots.sort((a, b) => a.index - b.index)
   const { hardState, entries } = image
-  yield fine(`in sum: ${hardStateText(hardState)}, ${rangeText(entries)}, ${newestText(snapshots.at(-1))}`)
+  yield info(`summary: ${hardStateText(hardState)}, ${rangeText(entries)}, ${newestText(snapshots.at(-1))}`)
   const gap = image.gapTo(snapshots.at(-1), hasFile)
   if (gap) yield damage(new Error(gap))
 }
@@ -37,7 +39,7 @@ async function* inspectLog(fs: FileSystem, folder: string, image: LogImage): Asy
   let firstFrame: number | undefined
   for (const [i, sequence] of sequences.entries()) {
     const name = segmentName(sequence)
-    yield fine(`segment ${name}`)
+    yield info(`segment ${name}`)
     const expected = (sequences[0] ?? 0) + i
     if (sequence !== expected) yield damage(new Error(`${segmentName(expected)} is missing`))
     const lines: Inspection[] = []
@@ -54,7 +56,7 @@ async function* inspectLog(fs: FileSystem, folder: string, image: LogImage): Asy
   return sequences.length > 0
 }
 
-interface SegmentPlace {
+interface SegmentContext {
   readonly sequence: number
   readonly isLast: boolean
   readonly firstFrame: number | undefined
@@ -62,9 +64,9 @@ interface SegmentPlace {
   readonly lines: Inspection[]
 }
 
-/** The number that the next frame must have. */
-async function inspectSegment(fs: FileSystem, path: string, place: SegmentPlace) {
-  const { sequence, isLast, firstFrame, image, lines } = place
+/** Returns the expected number of the next frame. */
+async function inspectSegment(fs: FileSystem, path: string, context: SegmentContext) {
+  const { sequence, isLast, firstFrame, image, lines } = context
   const file = await fs.open(path, 'read')
   let next = firstFrame
   try {
@@ -72,15 +74,15 @@ async function inspectSegment(fs: FileSystem, path: string, place: SegmentPlace)
       const reader = new ByteReader(payload)
       while (!reader.done) {
         const record = readRecord(reader)
-        lines.push(fine(`  byte ${offset}, frame ${number}: ${recordText(record)}`))
+        lines.push(info(`  byte ${offset}, frame ${number}: ${recordText(record)}`))
         image.apply(record)
       }
       next = number + 1
     }
     const scan = await scanSegment(file, { path, sequence, isLast, firstFrame, onFrame })
-    lines.push(fine(`  written by ${scan.header.nodeId}, ${scan.frames} frames up to byte ${scan.end}`))
+    lines.push(info(`  written by ${scan.header.nodeId}, ${scan.frames} frames up to byte ${scan.end}`))
     if (scan.tornEnd !== undefined) {
-      lines.push(fine(`  remains of an unfinished write up to byte ${scan.tornEnd}: the next start cuts them off`))
+      lines.push(info(`  torn write up to byte ${scan.tornEnd}: it will be discarded at the next start`))
     }
     return next
   } finally {
@@ -90,16 +92,16 @@ async function inspectSegment(fs: FileSystem, path: string, place: SegmentPlace)
 
 async function* inspectSnapshots(fs: FileSystem, folder: string, found: SnapshotMeta[]): AsyncGenerator<Inspection> {
   for (const name of await fs.list(folder)) {
-    yield fine(`snapshot ${name}`)
+    yield info(`snapshot ${name}`)
     if (!name.endsWith('.snapshot')) {
-      yield fine('  unfinished: the next start removes it')
+      yield info('  incomplete: it will be deleted at the next start')
       continue
     }
     try {
       const source = await openSnapshot(fs, join(folder, name))
       const { index, term, configuration, configurationIndex } = source.meta
-      yield fine(`  index ${index}, term ${term}, ${source.size} bytes`)
-      yield fine(`  peerset of entry ${configurationIndex}: ${configurationText(configuration)}`)
+      yield info(`  index ${index}, term ${term}, ${source.size} bytes`)
+      yield info(`  peerset of entry ${configurationIndex}: ${configurationText(configuration)}`)
       found.push(source.meta)
       try {
         for await (const _ of source.read());
@@ -119,9 +121,9 @@ function recordText(record: LogRecord): string {
     case 'hard-state':
       return hardStateText(record.hardState)
     case 'truncate':
-      return `entries from ${record.from} on are dropped`
+      return `truncate from entry ${record.from}`
     case 'reset':
-      return `the log is emptied and goes on after entry ${record.index} of term ${record.term}`
+      return `reset the log to after entry ${record.index} of term ${record.term}`
     case 'entry':
       return entryText(record.entry)
   }
@@ -133,12 +135,12 @@ function entryText({ index, term, type, data, configuration }: Entry): string {
 }
 
 const configurationText = ({ servers }: Configuration): string =>
-  servers.map(({ id, suffrage }) => `${id} (${suffrage})`).join(', ') || 'nobody'
+  servers.map(({ id, suffrage }) => `${id} (${suffrage})`).join(', ') || 'none'
 
 function hardStateText({ term, vote, group, since }: HardState): string {
   const parts = [`term ${term}`, vote === undefined ? 'no vote' : `vote for ${vote}`]
-  if (group !== undefined) parts.push(group === '' ? 'group without a name' : `group ${group}`)
-  if (since !== undefined) parts.push(`began without memory and is no voter before entry ${since}`)
+  if (group !== undefined) parts.push(group === '' ? 'no group ID yet' : `group ${group}`)
+  if (since !== undefined) parts.push(`readmitted, cannot vote before entry ${since}`)
   return parts.join(', ')
 }
 

@@ -6,11 +6,11 @@ import { inspect } from './inspect.ts'
 
 const USAGE = `raft inspect DIR
 
-Prints what a node of @cluster/raft has on disk: segments with entries, terms and votes, snapshots, and any damage.
-Changes nothing. The node should be stopped. Ends with status 1 if the node would not start on these files.
+Prints the on-disk state of a @cluster/raft node: log segments with entries, terms and votes, snapshots, and corruption.
+Read-only. Stop the node first. Exits with status 1 if the node would fail to start from these files.
 `
 
-/** Status of the process. */
+/** Returns the exit status. */
 async function main(args: readonly string[]): Promise<number> {
   const { positionals } = parseArgs({ args: [...args], allowPositionals: true })
   const [command, folder] = positionals

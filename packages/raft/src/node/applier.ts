@@ -6,13 +6,13 @@ export interface ApplierDeps {
   readonly stateMachine: StateMachine
   /** The newest durable snapshot. */
   newestSnapshot(): Promise<SnapshotSource | undefined>
-  /** The entries were applied. `results` has an item for each, which is undefined for an entry that is no command. */
+  /** Called after applying `entries`. `results` has one item per entry, undefined for entries other than commands. */
   onApplied(entries: readonly Entry[], results: readonly ApplyResult[]): void
   onRestored(meta: SnapshotMeta): void
   onFailed(err: unknown): void
 }
 
-/** One call of `apply` gets no more than this, so that reads and snapshots need not wait long. */
+/** Batch limits for one `apply` call, so that reads and snapshots are not delayed for long. */
 const BATCH_ENTRIES_MAX = 512
 const BATCH_BYTES_MAX = 1 << 20
 
@@ -21,10 +21,7 @@ type Job =
   | { readonly type: 'restore'; readonly index: Index }
   | { readonly type: 'call'; readonly run: () => Promise<void> }
 
-/**
- * Makes all calls of the state machine: one at a time, in the order of the log, while the next entries are being
- * written.
- */
+/** Serializes all calls to the state machine, in log order, concurrently with the writing of later entries. */
 export class Applier {
   readonly #deps: ApplierDeps
   readonly #jobs: Job[] = []
@@ -38,14 +35,13 @@ export class Applier {
     this.#at = at
   }
 
-  /** How far the state machine is, as a snapshot of it would say. */
+  /** The state machine's current position, in the form of snapshot metadata. */
   get at(): SnapshotMeta {
     return this.#at
   }
 
   apply(entries: readonly Entry[]): void {
-    // While a call is slow, entries come in many small pieces. They are put together, since each call has a cost of its
-    // own.
+    // Small batches pile up behind a slow call. Merge them, since each call has a fixed overhead.
     const last = this.#jobs.at(-1)
     if (last?.type === 'apply') {
       this.#jobs.pop()
@@ -53,19 +49,19 @@ export class Applier {
     } else this.#addBatches(entries)
   }
 
-  /** A snapshot of `index` was installed: the state machine takes the newest one. */
+  /** Restores the state machine from the newest snapshot, after a snapshot at `index` was installed. */
   restore(index: Index): void {
-    // What waits is contained in the snapshot.
+    // The snapshot supersedes queued entries and restores.
     this.#jobs.splice(0, this.#jobs.length, ...this.#jobs.filter((job) => job.type === 'call'))
     this.#add({ type: 'restore', index })
   }
 
-  /** Runs between two batches: nothing is applied meanwhile. */
+  /** Runs `run` between two batches, while nothing is being applied. */
   call(run: () => Promise<void>): void {
     this.#add({ type: 'call', run })
   }
 
-  /** Resolves when the state machine is not called any more. */
+  /** Resolves once no call to the state machine is in progress. */
   async stop(): Promise<void> {
     this.#isStopped = true
     this.#jobs.length = 0
@@ -112,10 +108,10 @@ export class Applier {
   }
 
   async #restore(index: Index): Promise<void> {
-    // The state machine may have got a newer snapshot already.
+    // The state machine may already have been restored from a newer snapshot.
     if (this.#at.index >= index) return
     const source = await this.#deps.newestSnapshot()
-    if (!source || source.meta.index < index) throw new Error(`snapshot ${index} has gone`)
+    if (!source || source.meta.index < index) throw new Error(`snapshot ${index} is missing`)
     try {
       await this.#deps.stateMachine.restore(source.meta, source.read())
     } finally {
@@ -136,7 +132,7 @@ export class Applier {
     this.#deps.onApplied(entries, results)
   }
 
-  /** Applies entries that are all commands, or all something else. */
+  /** Applies a run of entries that are either all commands or all non-commands. */
   async #applyRun(run: readonly Entry[]): Promise<readonly ApplyResult[]> {
     const { stateMachine } = this.#deps
     const last = run.at(-1)
@@ -144,7 +140,7 @@ export class Applier {
     let results: readonly ApplyResult[]
     if (last.type === EntryType.command) {
       results = await stateMachine.apply(run)
-      if (results.length !== run.length) throw new Error(`${run.length} commands gave ${results.length} results`)
+      if (results.length !== run.length) throw new Error(`${run.length} commands produced ${results.length} results`)
     } else {
       stateMachine.skipTo(last.index)
       results = run.map(() => undefined)
@@ -154,7 +150,7 @@ export class Applier {
   }
 }
 
-/** Where a state machine is that has applied `entries` after `at`. */
+/** The position of a state machine at `at` after applying `entries`. */
 export function advance(at: SnapshotMeta, entries: readonly Entry[]): SnapshotMeta {
   let { index, term, configuration, configurationIndex } = at
   for (const entry of entries) {
@@ -167,11 +163,11 @@ export function advance(at: SnapshotMeta, entries: readonly Entry[]): SnapshotMe
   return { index, term, configuration, configurationIndex }
 }
 
-const NOBODY = { servers: [] }
+const NO_SERVERS = { servers: [] }
 
-/** Where the state machine is at the start. */
+/** The state machine's position at startup. */
 export function positionOf({ snapshot, entries, applied }: RaftInitialState): SnapshotMeta {
-  const start = snapshot ?? { index: 0, term: 0, configuration: NOBODY, configurationIndex: 0 }
+  const start = snapshot ?? { index: 0, term: 0, configuration: NO_SERVERS, configurationIndex: 0 }
   return advance(
     start,
     entries.filter(({ index }) => index > start.index && index <= applied),

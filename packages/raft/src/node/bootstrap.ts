@@ -3,17 +3,17 @@ import { bootstrapEntry } from '../core/membership.ts'
 import { type Configuration, type Entry, EntryType, type HardState, type RaftInitialState } from '../core/types.ts'
 import type { RaftStorage, SnapshotSink, SnapshotSource } from '../ports.ts'
 
-type Found = Omit<RaftInitialState, 'applied'>
+type StoredState = Omit<RaftInitialState, 'applied'>
 
 /**
- * Writes the first entry of a new group. Gives what the storage has then; undefined if it had a log already, which
- * stays.
+ * Writes the first entry of a new group and returns the resulting state. Returns undefined, writing nothing, if the
+ * storage already has a log.
  */
 export async function bootstrapStorage(
   storage: RaftStorage,
-  found: Found,
+  found: StoredState,
   configuration: Configuration,
-): Promise<Found | undefined> {
+): Promise<StoredState | undefined> {
   if (found.entries.length > 0 || found.snapshot || found.hardState.term > 0) return undefined
   checkVoter(configuration)
   const entries = [bootstrapEntry(configuration)]
@@ -23,13 +23,12 @@ export async function bootstrapStorage(
 }
 
 /**
- * Lets a minority that is left go on by itself, with `configuration` as its peerset and with all of its data. To be run
- * on each node that is left, with the same configuration, while the node is stopped. The others must not come back with
- * their old data.
+ * Forces a new `configuration` on a surviving minority, keeping all its data. Run it on each surviving node, while
+ * stopped, with the same configuration. The other nodes must not return with their old data.
  *
- * All peersets in the log are replaced in place. So entries keep their indexes and terms, by which logs are compared,
- * and the node with the longest log wins the election. The next leader gives the group a new name, so that it never
- * mixes with those who were left out. After a crash it can be repeated.
+ * All configurations in the log are rewritten in place. Entries keep their indexes and terms, so the node with the
+ * longest log wins the election. The next leader assigns a new group ID, which fences off the excluded nodes. It is
+ * safe to repeat after a crash.
  */
 export async function recover(storage: RaftStorage, configuration: Configuration): Promise<void> {
   checkVoter(configuration)
@@ -41,14 +40,13 @@ export async function recover(storage: RaftStorage, configuration: Configuration
     const recovered = entries.map((entry) => recoveredEntry(entry, configuration))
     const firstAt = recovered.findIndex((entry, i) => entry !== entries[i])
     const rewritten = firstAt < 0 ? [] : recovered.slice(firstAt)
-    // Without `since`: a server that was getting its log again has a vote now, since nobody may be left who has the
-    // rest.
+    // Drop `since`: a server that was still catching up gets its vote back, as no survivor may have the missing
+    // entries.
     const { term, vote } = hardState
     const newest = await storage.newestSnapshot()
     const copy = newest && (await copySnapshot(storage, newest, configuration))
     try {
-      // In one write: a crash must not leave the log without its end, or the new peerset with the old name of the
-      // group.
+      // One atomic write: a crash must not leave a truncated log, or the new configuration with the old group ID.
       const truncateFrom = rewritten[0]?.index
       await storage.write({ truncateFrom, entries: rewritten, hardState: { term, vote, group: '' } })
       await copy?.commit()
@@ -61,15 +59,15 @@ export async function recover(storage: RaftStorage, configuration: Configuration
   }
 }
 
-/** The entry with another peerset, or without the name of the group. */
+/** Replaces the entry's configuration, or strips its group ID. */
 function recoveredEntry(entry: Entry, configuration: Configuration): Entry {
   if (entry.configuration) return { ...entry, configuration }
   return entry.type === EntryType.noop && entry.data.length > 0 ? { ...entry, data: new Uint8Array(0) } : entry
 }
 
 /**
- * Copies the snapshot, and leaves it to the caller to finish. If it is damaged, or the disk is full, nothing has
- * changed yet.
+ * Copies the snapshot and leaves the commit to the caller, so that a corrupt snapshot or a full disk fails before
+ * anything has changed.
  */
 async function copySnapshot(
   storage: RaftStorage,
@@ -90,12 +88,12 @@ async function copySnapshot(
   }
 }
 
-/** If this fails as well, the caller only reports the first error. The next start deletes what is left. */
+/** Ignores errors, so that the caller reports the original one. The next start removes any leftovers. */
 async function discard(sink: SnapshotSink | undefined): Promise<void> {
   await sink?.abort().catch(() => undefined)
 }
 
 function checkVoter({ servers }: Configuration): void {
   if (servers.some(({ suffrage }) => suffrage === 'voter')) return
-  throw new ClusterError('BAD_REQUEST', { why: 'a peerset needs a voter' })
+  throw new ClusterError('BAD_REQUEST', { why: 'a peerset needs at least one voter' })
 }

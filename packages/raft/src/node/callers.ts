@@ -1,23 +1,23 @@
 import type { AbortOptions } from '@cluster/interface'
 
-/** A caller that waits for an outcome. Only the first outcome counts. */
+/** An abortable promise for a waiting caller. Only the first outcome counts. */
 export class Caller<T> {
   readonly promise: Promise<T>
   readonly #signal: AbortSignal | undefined
   #settle: PromiseWithResolvers<T> | undefined
   readonly #onAbort: (reason: unknown) => void
 
-  /** `onAbort` is called when the caller gives up waiting, and must then settle it. */
+  /** `onAbort` is called when the signal aborts, and must settle the promise. */
   constructor({ signal }: AbortOptions, onAbort: (reason: unknown) => void) {
     this.#signal = signal
     this.#settle = Promise.withResolvers()
     this.promise = this.#settle.promise
     this.#onAbort = onAbort
-    // V8 puts a function that is assigned to a field among the old objects, where it would keep the whole request alive.
+    // Use `this` as the listener: V8 allocates a closure assigned to a field in old space, retaining the whole request.
     signal?.addEventListener('abort', this)
   }
 
-  /** The signal has fired. */
+  /** The abort listener. */
   handleEvent(): void {
     this.#onAbort(this.#signal?.reason)
   }

@@ -1,21 +1,21 @@
 import type { Configuration, Index, NodeId, RaftOutput, RaftStatus, Role, Term } from '../core/types.ts'
-import type { ChangeLines } from './change-lines.ts'
+import type { ChangeLogger } from './change-logger.ts'
 
-/** What listeners are told of a node. */
+/** The node state passed to change listeners. */
 export interface RaftChange {
   readonly role: Role
   readonly leader: NodeId | undefined
   readonly term: Term
-  /** The identity of the group, once it has one. */
+  /** The group ID, once assigned. */
   readonly group: string | undefined
-  /** The latest one in the log, which counts whether it is committed or not. */
+  /** The latest configuration in the log, which is active whether or not it is committed. */
   readonly configuration: Configuration
   readonly applied: Index
 }
 
-/** The last known state of a node, told to listeners when it changes. A listener must not throw and not wait. */
+/** Holds a node's last known state and notifies listeners of changes. Listeners must not throw or block. */
 export class Changes {
-  readonly #lines: ChangeLines
+  readonly #changeLogger: ChangeLogger
   readonly #listeners = new Set<(change: RaftChange) => void>()
   #current: RaftChange = {
     role: 'follower',
@@ -26,8 +26,8 @@ export class Changes {
     applied: 0,
   }
 
-  constructor(lines: ChangeLines) {
-    this.#lines = lines
+  constructor(changeLogger: ChangeLogger) {
+    this.#changeLogger = changeLogger
   }
 
   get current(): RaftChange {
@@ -45,28 +45,28 @@ export class Changes {
 
   update(status: RaftStatus, applied: Index): void {
     const { role, leader, term, group, configuration } = status
-    this.#lines.update(this.#current, status)
-    this.#tell({ role, leader, term, group, configuration, applied })
+    this.#changeLogger.update(this.#current, status)
+    this.#notify({ role, leader, term, group, configuration, applied })
   }
 
-  /** The node has stopped, and does not lead any more. */
+  /** Notifies listeners that the node has stopped and is no longer the leader. */
   end(): void {
     const { role, leader } = this.#current
     const isOwn = role === 'leader'
-    this.#tell({ ...this.#current, role: 'follower', leader: isOwn ? undefined : leader })
+    this.#notify({ ...this.#current, role: 'follower', leader: isOwn ? undefined : leader })
   }
 
   updateApplied(applied: Index): void {
-    if (applied > this.#current.applied) this.#tell({ ...this.#current, applied })
+    if (applied > this.#current.applied) this.#notify({ ...this.#current, applied })
   }
 
-  #tell(change: RaftChange): void {
+  #notify(change: RaftChange): void {
     this.#current = change
     for (const listener of this.#listeners) listener(change)
   }
 }
 
-/** Whether an output of the core changes more of its status than the end of the log and the commit index. */
+/** Whether a core output changes any status field other than the last index and the commit index. */
 export const changesStatus = (output: RaftOutput): boolean =>
   output.hardState !== undefined ||
   output.snapshot !== undefined ||

@@ -1,7 +1,7 @@
 import type { RaftInput } from '../core/types.ts'
 import { isRequest } from './requests.ts'
 
-/** Inputs that wait for the core. Event handlers put them in, and the loop takes them out. */
+/** The core's input queue, filled by event handlers and drained by the loop. */
 export class Inbox {
   readonly #max: number
   #inputs: RaftInput[] = []
@@ -15,17 +15,17 @@ export class Inbox {
   }
 
   /**
-   * Gives false if the inbox is full. That happens only to requests of other nodes, which repeat them. Everything else
-   * must not be lost, since it comes only once, and there is no more of it than this node has asked for.
+   * Returns false if the inbox is full. Only requests from other nodes are dropped, since they are retried. Other
+   * inputs arrive only once, and their number is bounded by this node's own requests.
    */
   put(input: RaftInput): boolean {
-    const isRepeated = input.type === 'message' && isRequest(input.message)
-    if (isRepeated && this.#inputs.length >= this.#max) return false
+    const isRetried = input.type === 'message' && isRequest(input.message)
+    if (isRetried && this.#inputs.length >= this.#max) return false
     this.#inputs.push(input)
     return true
   }
 
-  /** Up to `count`, in order. */
+  /** Dequeues up to `count` inputs, in order. */
   take(count: number): readonly RaftInput[] {
     if (this.#inputs.length > count) return this.#inputs.splice(0, count)
     const all = this.#inputs

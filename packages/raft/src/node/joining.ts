@@ -5,13 +5,12 @@ import { notLeader } from './refusals.ts'
 
 type Group = Pick<RaftNode, 'status' | 'changeMembership' | 'nextTick'>
 
-/** A peer that lacks no more entries than this has caught up: one or two messages bring them. */
+/** A peer within this many entries of the leader counts as caught up: one or two messages close the gap. */
 const LAG_MAX = 64
 
 /**
- * Makes a peer a non-voter first, and a voter when it has caught up (dissertation 4.2.1). So a peer that is away or far
- * behind is never needed for a majority. Others may change the peerset at the same time, so each step begins with a
- * look at it.
+ * Adds a peer as a non-voter and promotes it once it has caught up (dissertation 4.2.1), so that the quorum never
+ * depends on an offline or lagging peer. Each step rereads the configuration, which may change concurrently.
  */
 export async function addMember(group: Group, id: NodeId, options: AbortOptions): Promise<void> {
   let isAdded = false
@@ -36,7 +35,7 @@ function hasCaughtUp(group: Group, id: NodeId): boolean {
   return peer?.state === 'replicate' && lastIndex - peer.match <= LAG_MAX
 }
 
-/** False if another change is under way. */
+/** Returns false if another membership change is pending. */
 async function tryChange(group: Group, wanted: ConfChange, options: AbortOptions): Promise<boolean> {
   try {
     await group.changeMembership(wanted, options)

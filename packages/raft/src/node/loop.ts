@@ -15,16 +15,16 @@ import type {
 } from '../core/types.ts'
 import type { ApplyResult, IncomingSnapshot } from '../ports.ts'
 import { Applier, positionOf } from './applier.ts'
+import { Batcher } from './batcher.ts'
 import { type Changes, changesStatus } from './changes.ts'
 import { Inbox } from './inbox.ts'
-import { Losses } from './losses.ts'
-import { Pace } from './pace.ts'
+import { LossReporter } from './loss-reporter.ts'
 import { Proposals } from './proposals.ts'
 import type { RaftNodeDeps } from './raft-node.ts'
 import { Reads } from './reads.ts'
 import { fatalError, refusalErrors } from './refusals.ts'
 import { isRequest, OpenRequests } from './requests.ts'
-import { isFromStranger, mayNeed, type SnapshotRequest, Snapshots } from './snapshots.ts'
+import { isFromNonMember, mayNeed, type SnapshotRequest, Snapshots } from './snapshots.ts'
 import { Ticks } from './ticks.ts'
 import { Transfers } from './transfers.ts'
 import { Writer } from './writer.ts'
@@ -36,17 +36,17 @@ export interface LoopDeps extends RaftNodeDeps {
   readonly onFatal: (error: ClusterError) => void
 }
 
-/** So much one turn of the loop works on at most, so that other work of the process is not held up. */
-const TURN_INPUTS_MAX = 256
-const TURN_ENTRIES_MAX = 1_024
-const TURN_BYTES_MAX = 1 << 20
-/** Bytes of proposals that may wait for a turn. */
+/** Limits on the work per loop iteration, to avoid blocking the event loop. */
+const ITERATION_INPUTS_MAX = 256
+const ITERATION_ENTRIES_MAX = 1_024
+const ITERATION_BYTES_MAX = 1 << 20
+/** Maximum total size of queued proposals. */
 const QUEUED_BYTES_MAX = 64 << 20
 
 /**
- * Connects the core, which decides, with disk, network and state machine. Event handlers only put inputs into the
- * inbox. Each turn takes inputs out, gives them to the core, and does what the core says: send messages, write to disk,
- * send the messages that had to wait for that, apply entries, answer callers. Writing, sending and applying overlap.
+ * Connects the Raft core to disk, network and state machine. Event handlers only enqueue inputs. Each iteration feeds
+ * inputs to the core and processes its output: send messages, write to disk, send the messages that depend on the
+ * write, apply entries, resolve callers. Writing, sending and applying run concurrently.
  */
 export class Loop {
   readonly #deps: LoopDeps
@@ -54,10 +54,10 @@ export class Loop {
   readonly #core: RaftCore
   readonly #applier: Applier
   readonly #snapshots: Snapshots
-  readonly #losses: Losses
+  readonly #losses: LossReporter
   readonly #writer: Writer
   readonly #inbox: Inbox
-  readonly #pace: Pace
+  readonly #batcher: Batcher
   readonly #requests = new OpenRequests()
   readonly #proposals: Proposals
   readonly #reads: Reads
@@ -81,11 +81,11 @@ export class Loop {
       onTick: () => void this.#put({ type: 'tick' }),
     })
     this.#applier = this.#createApplier(initial)
-    this.#losses = new Losses(deps.clock, (to, id) => void this.#put({ type: 'unreachable', to, id }))
+    this.#losses = new LossReporter(deps.clock, (to, id) => void this.#put({ type: 'unreachable', to, id }))
     this.#snapshots = this.#createSnapshots(initial.snapshot?.index ?? 0)
     this.#writer = this.#createWriter()
     this.#inbox = new Inbox(config.inboxMax)
-    this.#pace = new Pace(deps.clock, {
+    this.#batcher = new Batcher(deps.clock, {
       onGathered: () => void (this.#proposals.hasQueued && this.#wake()),
       onAnnounce: () => void this.#put({ type: 'announce' }),
     })
@@ -110,7 +110,7 @@ export class Loop {
     transport.onUnreachable((to, id) => this.#losses.onLost(to, id))
     transport.onDisconnected((peer) => this.#put({ type: 'disconnected', peer }))
     await transport.start()
-    // With the first tick a node that is the only voter leads.
+    // A sole voter becomes leader on the first tick.
     this.#ticks.start()
   }
 
@@ -122,9 +122,9 @@ export class Loop {
 
   add(what: Parameters<Proposals['add']>[0], options: AbortOptions): Promise<readonly ApplyResult[]> {
     const proposal = this.#proposals.add(what, options)
-    this.#pace.onQueued()
-    // If the loop takes no proposals now, it wakes up by itself when it does again.
-    if (this.#takesProposals) this.#wake()
+    this.#batcher.onQueued()
+    // If the loop is not accepting proposals, it wakes itself as soon as it is.
+    if (this.#acceptsProposals) this.#wake()
     return proposal
   }
 
@@ -218,7 +218,7 @@ export class Loop {
 
   async #onRequest(request: Request, payload: IncomingSnapshot | undefined): Promise<Response | undefined> {
     if (this.#ended || this.#requests.size >= this.#config.inboxMax) return undefined
-    if (request.type === 'snapshot' && isFromStranger(request, this.#core.status())) return undefined
+    if (request.type === 'snapshot' && isFromNonMember(request, this.#core.status())) return undefined
     if (request.type === 'snapshot' && mayNeed(request, this.#core.status())) {
       const isTaken = payload && (await this.#snapshots.receive(request, payload))
       if (!isTaken || this.#ended) return undefined
@@ -247,20 +247,19 @@ export class Loop {
   #wake(): void {
     if (this.#isAwake || this.#ended) return
     this.#isAwake = true
-    queueMicrotask(() => this.#turn())
+    queueMicrotask(() => this.#iterate())
   }
 
-  /** One turn of the loop. */
-  #turn(): void {
+  #iterate(): void {
     this.#isAwake = false
     if (this.#ended) return
     try {
       this.#ticks.catchUp()
-      const inputs = this.#inbox.take(TURN_INPUTS_MAX)
+      const inputs = this.#inbox.take(ITERATION_INPUTS_MAX)
       for (const input of inputs) this.#core.step(input)
       this.#stepOwn()
       const output = this.#core.takeOutput()
-      if (output) this.#carryOut(output)
+      if (output) this.#process(output)
       this.#closeUnanswered(inputs, output)
       this.#ticks.adjust()
       const taken = inputs.findLast(({ type }) => type === 'compact')
@@ -268,27 +267,27 @@ export class Loop {
     } catch (err) {
       this.#fail(err)
     }
-    // Not as a microtask: timers and sockets would wait for as long as messages come in.
+    // Not a microtask, which would starve timers and sockets for as long as messages keep arriving.
     if (!this.#inbox.isEmpty) setImmediate(() => this.#wake())
   }
 
-  /** New proposals wait while a write is under way, and while others gather. All of them go into the next write. */
-  get #takesProposals(): boolean {
-    return !this.#writer.isWriting && !this.#pace.isGathering
+  /** Group commit: proposals are held during a write and while a batch is filling, then go into the next write. */
+  get #acceptsProposals(): boolean {
+    return !this.#writer.isWriting && !this.#batcher.isGathering
   }
 
   #stepOwn(): void {
-    if (this.#proposals.hasQueued && this.#takesProposals) {
-      for (const input of this.#proposals.take(TURN_ENTRIES_MAX, TURN_BYTES_MAX)) this.#core.step(input)
+    if (this.#proposals.hasQueued && this.#acceptsProposals) {
+      for (const input of this.#proposals.take(ITERATION_ENTRIES_MAX, ITERATION_BYTES_MAX)) this.#core.step(input)
     }
     if (this.#reads.hasQueued) this.#core.step({ type: 'read', context: this.#reads.takeContext() })
     for (const input of this.#transfers.take()) this.#core.step(input)
   }
 
-  #carryOut(output: RaftOutput): void {
+  #process(output: RaftOutput): void {
     const { logger } = this.#deps
     if (logger.debugEnabled()) for (const { text, data } of output.trace) logger.debug(text, data)
-    // The write begins first, so that the disk works while the messages are made (dissertation 10.2.1).
+    // Start the write first, so that it overlaps with encoding and sending messages (dissertation 10.2.1).
     this.#writer.add(output)
     this.#send(output.messages)
     for (const wanted of output.snapshotsToSend) {
@@ -296,14 +295,14 @@ export class Loop {
       this.#snapshots.send(wanted)
     }
     for (const proposed of output.proposed) this.#proposals.onProposed(proposed)
-    this.#pace.onProposed(output.proposed)
+    this.#batcher.onProposed(output.proposed)
     for (const refusal of output.refused) this.#onRefused(refusal)
     for (const read of output.reads) this.#reads.onReadState(read)
     const last = output.committed.at(-1)
     if (last) {
       this.#committed = last.index
       this.#applier.apply(output.committed)
-      this.#pace.onCommitted(last.index, output.role === 'leader')
+      this.#batcher.onCommitted(last.index, output.role === 'leader')
     }
     this.#noteChanges(output)
   }
@@ -353,11 +352,11 @@ export class Loop {
 
   #refuseSnapshot(request: SnapshotRequest): void {
     this.#snapshots.refuse(request).catch((err: unknown) => {
-      this.#deps.logger.warn('cannot remove a refused snapshot', { err })
+      this.#deps.logger.warn('cannot remove a rejected snapshot', { err })
     })
   }
 
-  /** Deletes files of the log up to `covered`, the snapshot on disk. The core may know a newer one already. */
+  /** Deletes log segments up to `covered`, the index of the snapshot on disk. The core may already know a newer one. */
   #compact(covered: Index): void {
     const { lastIndex, tailEntries } = this.#core.status()
     const firstKept = Math.min(lastIndex - tailEntries, covered) + 1
@@ -367,19 +366,19 @@ export class Loop {
   #fail(cause: unknown): void {
     if (this.#ended) return
     const error = fatalError(cause)
-    this.#deps.logger.error('raft stops', { err: error })
+    this.#deps.logger.error('raft is stopping after a fatal error', { err: error })
     this.#end(error)
     this.#shuttingDown ??= this.#shutDown()
-    this.#shuttingDown.catch((err: unknown) => this.#deps.logger.warn('the stop was not clean', { err }))
+    this.#shuttingDown.catch((err: unknown) => this.#deps.logger.warn('raft did not shut down cleanly', { err }))
     this.#deps.onFatal(error)
   }
 
-  /** From now on the node takes no inputs, and gives no answers. */
+  /** Stops accepting inputs and sending responses. */
   #end(error: ClusterError): void {
     if (this.#ended) return
     this.#ended = error
     this.#ticks.end()
-    this.#pace.stop()
+    this.#batcher.stop()
     this.#losses.stop()
     this.#proposals.end(error)
     this.#reads.end(error)
@@ -389,7 +388,7 @@ export class Loop {
   }
 
   async #shutDown(): Promise<void> {
-    // In this order. Each is stopped even if the one before has failed.
+    // The order matters. Each component is stopped even if an earlier one failed.
     const { transport, storage } = this.#deps
     const steps = [transport, this.#snapshots, this.#writer, this.#applier, { stop: () => storage.close() }]
     const failures: unknown[] = []

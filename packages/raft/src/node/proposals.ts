@@ -4,37 +4,39 @@ import type { ApplyResult } from '../ports.ts'
 import { Caller } from './callers.ts'
 
 type ProposalInput = Extract<RaftInput, { type: 'propose' | 'conf-change' }>
-type What = Pick<Extract<RaftInput, { type: 'propose' }>, 'type' | 'data'> | { type: 'conf-change'; change: ConfChange }
+type ProposalContent =
+  | Pick<Extract<RaftInput, { type: 'propose' }>, 'type' | 'data'>
+  | { type: 'conf-change'; change: ConfChange }
 
 interface Proposal {
   readonly input: ProposalInput
   readonly bytes: number
   readonly caller: Caller<readonly ApplyResult[]>
-  /** Its place in the log, once it has one. */
+  /** The proposal's position in the log, once appended. */
   at: { readonly term: Term; readonly first: Index; readonly last: Index } | undefined
   readonly results: ApplyResult[]
 }
 
 export interface ProposalLimits {
   readonly proposalsMax: number
-  /** Of all that wait. */
+  /** Maximum total size of queued proposals. */
   readonly bytesMax: number
-  /** Of one item. */
+  /** Maximum size of one item. */
   readonly entryBytesMax: number
   readonly refusalError: (refusal: Refusal, target?: NodeId) => ClusterError
 }
 
 /**
- * Proposals whose callers wait for the outcome. Each caller gets the result, or learns that the proposal was not
- * applied, or that its outcome is unknown.
+ * Tracks pending proposals. Each ends in one of three ways: applied with a result, definitely not applied, or with an
+ * unknown outcome.
  */
 export class Proposals {
   readonly #limits: ProposalLimits
-  /** Not given to the core yet. */
+  /** Not yet passed to the core. */
   readonly #queued: Proposal[] = []
-  /** Given to the core, which says within the same turn what became of them. */
+  /** Passed to the core, which appends or rejects them in the same loop iteration. */
   #stepping = new Map<number, Proposal>()
-  /** In the log, in the same order. If a caller gives up, its proposal stays here until its entries are applied. */
+  /** Appended to the log, in log order. An aborted proposal stays here until its entries are applied. */
   #logged: Proposal[] = []
   #queuedBytes = 0
   #nextContext = 1
@@ -48,20 +50,22 @@ export class Proposals {
   }
 
   /** Resolves with one result per item. */
-  add(what: What, options: AbortOptions): Promise<readonly ApplyResult[]> {
+  add(content: ProposalContent, options: AbortOptions): Promise<readonly ApplyResult[]> {
     const { proposalsMax, bytesMax, entryBytesMax } = this.#limits
-    const bytes = what.type === 'propose' ? what.data.reduce((sum, item) => sum + item.length, 0) : 0
+    const bytes = content.type === 'propose' ? content.data.reduce((sum, item) => sum + item.length, 0) : 0
     if (options.signal?.aborted) return Promise.reject(dropped(options.signal.reason))
-    if (what.type === 'propose' && what.data.some((item) => item.length > entryBytesMax)) {
-      // Once in the log it could not be removed any more, and no message could carry it to the followers.
-      return Promise.reject(new ClusterError('BAD_REQUEST', { why: `an entry has at most ${entryBytesMax} bytes` }))
+    if (content.type === 'propose' && content.data.some((item) => item.length > entryBytesMax)) {
+      // Reject it now: once appended, an oversized entry could be neither removed nor replicated.
+      return Promise.reject(
+        new ClusterError('BAD_REQUEST', { why: `the entry exceeds the limit of ${entryBytesMax} bytes` }),
+      )
     }
     if (this.#queued.length + this.#logged.length >= proposalsMax) return this.#busy('proposal', proposalsMax)
     if (this.#queuedBytes > 0 && this.#queuedBytes + bytes > bytesMax) return this.#busy('proposal byte', bytesMax)
     const proposal: Proposal = {
-      input: { ...what, context: this.#nextContext++ },
+      input: { ...content, context: this.#nextContext++ },
       bytes,
-      caller: new Caller(options, (reason) => this.#giveUp(proposal, reason)),
+      caller: new Caller(options, (reason) => this.#abort(proposal, reason)),
       at: undefined,
       results: [],
     }
@@ -70,7 +74,7 @@ export class Proposals {
     return proposal.caller.promise
   }
 
-  /** The next proposals for the core, in order: one at least, if there is one, and no more than both limits allow. */
+  /** Dequeues the next proposals for the core, within both limits. Returns at least one if any is queued. */
   take(entriesMax: number, bytesMax: number): readonly ProposalInput[] {
     let count = 0
     let entries = 0
@@ -82,8 +86,8 @@ export class Proposals {
       count++
     }
     const taken = this.#queued.splice(0, count)
-    // A Map links each table that it has outgrown to the next one. In a Map that lives long, that chain would keep all
-    // proposals alive until V8 searches its whole memory.
+    // V8 links each outgrown hash table of a Map to its successor. In a long-lived Map, that chain retains all
+    // proposals until the next major GC.
     this.#stepping = new Map(this.#stepping)
     for (const proposal of taken) {
       this.#queuedBytes -= proposal.bytes
@@ -100,7 +104,7 @@ export class Proposals {
     this.#logged.push(proposal)
   }
 
-  /** False if it is not the refusal of a proposal. */
+  /** Returns false if the refusal does not belong to a proposal. */
   onRefused(refusal: Refusal): boolean {
     const proposal = this.#stepping.get(refusal.context)
     if (!proposal) return false
@@ -128,8 +132,7 @@ export class Proposals {
   }
 
   /**
-   * This node does not lead any more. Entries up to `committed` are still applied here; what becomes of the others is
-   * unknown.
+   * Called on losing leadership. Entries up to `committed` will still be applied; the outcome of later ones is unknown.
    */
   onDeposed(committed: Index, leader: NodeId | undefined): void {
     const open = this.#logged.findIndex(({ at }) => at !== undefined && at.last > committed)
@@ -146,16 +149,16 @@ export class Proposals {
       caller.reject(unknownOutcome())
   }
 
-  /** Nothing is applied here any more. */
+  /** Rejects all pending proposals, because the node has stopped. */
   end(notDone: ClusterError): void {
     for (const { caller } of this.#queued.splice(0)) caller.reject(notDone)
-    const begun = [...this.#stepping.values(), ...this.#logged.splice(0)]
+    const submitted = [...this.#stepping.values(), ...this.#logged.splice(0)]
     this.#stepping.clear()
-    for (const { caller } of begun) caller.reject(unknownOutcome(notDone))
+    for (const { caller } of submitted) caller.reject(unknownOutcome(notDone))
     this.#queuedBytes = 0
   }
 
-  #giveUp(proposal: Proposal, reason: unknown): void {
+  #abort(proposal: Proposal, reason: unknown): void {
     const at = this.#queued.indexOf(proposal)
     if (at < 0) {
       proposal.caller.reject(unknownOutcome(reason))

@@ -22,7 +22,7 @@ import type { ApplyResult, RaftStorage, RaftTransport, StateMachine } from '../p
 import { MemoryStorage } from '../storage/memory-storage.ts'
 import { MemoryNetwork } from '../transport/memory.ts'
 import { bootstrapStorage } from './bootstrap.ts'
-import { ChangeLines } from './change-lines.ts'
+import { ChangeLogger } from './change-logger.ts'
 import { Changes, type RaftChange } from './changes.ts'
 import { addMember } from './joining.ts'
 import { Loop } from './loop.ts'
@@ -38,25 +38,24 @@ export interface RaftNodeDeps {
   readonly logger: Logger
 }
 
-/** What is left out is kept in memory, or taken from the system; nothing is logged. */
+/** Omitted dependencies default to in-memory storage and transport, the system clock and RNG, and no logging. */
 export type RaftNodeOptions = Pick<RaftNodeDeps, 'stateMachine'> & Partial<RaftNodeDeps>
 
-type Found = Omit<RaftInitialState, 'applied'>
+type StoredState = Omit<RaftInitialState, 'applied'>
 
 /**
- * One server of a raft group. It is started once and stopped once. All methods may be called at any time, by any number
- * of callers. What cannot be done is refused with a `ClusterError`; before the start and after the stop that is
- * STOPPED.
+ * One server of a Raft group. It can be started and stopped only once. All methods may be called at any time, also
+ * concurrently. Failures are `ClusterError`s, with code STOPPED before `start` and after `stop`.
  */
 export class RaftNode implements Startable {
   readonly id: NodeId
   readonly #deps: RaftNodeDeps
   readonly #config: RaftConfig
   readonly #logger: Logger
-  readonly #lines: ChangeLines
+  readonly #changeLogger: ChangeLogger
   readonly #changes: Changes
   readonly #removals: Removals
-  #found: Found | undefined
+  #found: StoredState | undefined
   #loop: Loop | undefined
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
@@ -75,15 +74,15 @@ export class RaftNode implements Startable {
       logger: options.logger ?? silentLogger,
     }
     this.#logger = this.#deps.logger.child('raft')
-    this.#lines = new ChangeLines(this.#logger, coreConfig(this.#config, this.#deps.random).electionTicks)
-    this.#changes = new Changes(this.#lines)
-    const patienceMs = 2 * this.#config.electionTimeoutMs
-    this.#removals = new Removals({ node: this, clock: this.#deps.clock, patienceMs })
+    this.#changeLogger = new ChangeLogger(this.#logger, coreConfig(this.#config, this.#deps.random).electionTicks)
+    this.#changes = new Changes(this.#changeLogger)
+    const timeoutMs = 2 * this.#config.electionTimeoutMs
+    this.#removals = new Removals({ node: this, clock: this.#deps.clock, timeoutMs })
   }
 
   /**
-   * Makes this node a founder of a new group. To be called on each founder, before `start`. Does nothing, and resolves
-   * with false, if the storage has a log already.
+   * Bootstraps a new group. Call it on each initial peer, before `start`. If the storage already has a log, it does
+   * nothing and resolves to false.
    */
   async bootstrap(configuration: Configuration): Promise<boolean> {
     const found = await bootstrapStorage(this.#deps.storage, await this.#open(), configuration)
@@ -93,27 +92,27 @@ export class RaftNode implements Startable {
   }
 
   /**
-   * Reads log and snapshot, brings the state machine up to the snapshot, and joins the group. Throws DATA_DAMAGED, also
-   * for a state machine that is ahead of the log, WRONG_CLUSTER, DISK_FAILED.
+   * Loads the log and snapshot, restores the state machine if it is behind the snapshot, and joins the group. Throws
+   * WRONG_CLUSTER, DISK_FAILED or DATA_DAMAGED (also if the state machine is ahead of the log).
    */
   start(): Promise<void> {
     this.#starting = this.#start()
     return this.#starting
   }
 
-  /** A leader first hands over to another voter, if there is one. */
+  /** Stops the node. A leader first transfers leadership to another voter, if there is one. */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop()
     return this.#stopping
   }
 
   /**
-   * Resolves when the items are committed and applied here, with what the state machine returned for each. The items of
-   * one call stand side by side in the log.
+   * Resolves with the state machine's result for each item, once all are committed and applied locally. The items of
+   * one call are contiguous in the log.
    *
-   * NOT_LEADER, PROPOSAL_DROPPED, BUSY, STOPPED and DISK_FAILED mean that nothing has happened, and nothing will. After
-   * UNKNOWN_OUTCOME it may have happened, or may yet, also only to the first items: what must be atomic is one item. An
-   * abort gives PROPOSAL_DROPPED or UNKNOWN_OUTCOME, with its reason as the cause.
+   * NOT_LEADER, PROPOSAL_DROPPED, BUSY, STOPPED and DISK_FAILED mean that nothing was or will be applied. After
+   * UNKNOWN_OUTCOME, the items or a prefix of them may still be applied, so put anything atomic in a single item.
+   * Aborting rejects with PROPOSAL_DROPPED or UNKNOWN_OUTCOME, with the abort reason as the cause.
    */
   async propose(data: Uint8Array | readonly Uint8Array[], options: AbortOptions = {}): Promise<readonly ApplyResult[]> {
     const items = data instanceof Uint8Array ? [data] : data
@@ -121,7 +120,10 @@ export class RaftNode implements Startable {
     return this.#leading().add({ type: 'propose', data: items }, options)
   }
 
-  /** Resolves when it is committed. Rejects like `propose`, and with MEMBERSHIP_CHANGE_PENDING, LAST_PEER, NOT_A_MEMBER. */
+  /**
+   * Resolves when the change is committed. Rejects like `propose`, or with MEMBERSHIP_CHANGE_PENDING, LAST_PEER or
+   * NOT_A_MEMBER.
+   */
   async changeMembership(change: ConfChange, options: AbortOptions = {}): Promise<void> {
     const loop = this.#leading()
     if (change.type === 'add-non-voter') await loop.freshen()
@@ -129,9 +131,9 @@ export class RaftNode implements Startable {
   }
 
   /**
-   * Makes `id` a voter. It first gets the log as a non-voter, so that a peer that is away or far behind is not needed
-   * for a majority. Resolves when it is a voter. If the signal fires before, it stays a non-voter, and a later call
-   * goes on from there.
+   * Adds `id` as a voter and resolves once it is one. The peer first catches up as a non-voter, so that the quorum
+   * never depends on an offline or lagging peer. If the signal aborts first, it stays a non-voter, and a later call
+   * resumes from there.
    */
   async addMember(id: NodeId, options: AbortOptions = {}): Promise<void> {
     this.#leading()
@@ -139,8 +141,8 @@ export class RaftNode implements Startable {
   }
 
   /**
-   * Removes `id`, if a majority of the voters that would remain answers within two election timeouts. Otherwise it
-   * rejects with QUORUM_NEEDED, and nothing has changed. Also rejects like `changeMembership`.
+   * Removes `id` if a quorum of the remaining voters responds within two election timeouts. Otherwise rejects with
+   * QUORUM_NEEDED and changes nothing. Also rejects like `changeMembership`.
    */
   async removeMember(id: NodeId, options: AbortOptions = {}): Promise<void> {
     this.#leading()
@@ -148,33 +150,33 @@ export class RaftNode implements Startable {
   }
 
   /**
-   * Resolves when the state machine here has everything that was committed at the time of the call. What is read after
-   * that is linearizable. Rejects with NOT_LEADER or BUSY, and may be repeated.
+   * Resolves once the local state machine has applied everything committed at the time of the call, so that a
+   * subsequent read is linearizable. Rejects with NOT_LEADER or BUSY, and is safe to retry.
    */
   async readIndex(options: AbortOptions = {}): Promise<void> {
     return this.#leading().read(options)
   }
 
-  /** Lets a leader tell its followers, or only `to`, at once what is committed, without waiting for the next entries. */
+  /** Makes a leader send its commit index to all followers, or only `to`, without waiting for the next append. */
   announceCommit(to?: NodeId): void {
     this.#loop?.announce(to)
   }
 
-  /** Resolves when the state machine here has applied `index`. */
+  /** Resolves when the local state machine has applied `index`. */
   async waitApplied(index: Index, options: AbortOptions = {}): Promise<void> {
     return this.#running().until(index, options)
   }
 
   /**
-   * Hands leadership over to `to`, or to the voter with the longest log. Resolves when this node does not lead any
-   * more. Rejects with PROPOSAL_DROPPED if nobody has taken over within an election timeout. Proposals are refused
+   * Transfers leadership to `to`, or to the voter with the longest log. Resolves when this node is no longer the
+   * leader. Rejects with PROPOSAL_DROPPED if no voter takes over within an election timeout. Proposals are rejected
    * meanwhile.
    */
   async transferLeadership(to?: NodeId): Promise<void> {
     return this.#leading().transfer(to)
   }
 
-  /** Resolves when this node leads. Until then the process is kept running, which timers of raft do not. */
+  /** Resolves when this node is the leader. Keeps the process alive until then, which Raft's own timers do not. */
   whenLeading(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
     const end = this.onChange(() => this.isLeader && resolve())
@@ -182,7 +184,7 @@ export class RaftNode implements Startable {
     return keepRunning(promise.finally(end))
   }
 
-  /** Resolves after the next tick, for callers that look at `status` again and again until something has changed. */
+  /** Resolves after the next tick, for callers that poll `status`. */
   async nextTick({ signal }: AbortOptions = {}): Promise<void> {
     signal?.throwIfAborted()
     await this.#running().nextTick()
@@ -198,18 +200,18 @@ export class RaftNode implements Startable {
     return this.#changes.current.leader
   }
 
-  /** The state machine here has applied everything up to this index. */
+  /** The last index applied to the local state machine. */
   get appliedIndex(): Index {
     return this.#changes.current.applied
   }
 
-  /** Everything that the core knows, and how long ago the leader was last heard from, in milliseconds (0 on the leader). */
+  /** The core's status, plus the milliseconds since the last contact with the leader (0 on the leader). */
   status(): RaftStatus & { readonly leaderContactMs: number } {
     const status = this.#running().status()
     return { ...status, leaderContactMs: status.ticksSinceLeader * this.#config.tickMs }
   }
 
-  /** The entries after `index` that the log still has. They may be uncommitted, so this is for recovery only. */
+  /** The uncompacted entries after `index`. They may be uncommitted, so use this for recovery only. */
   entriesAfter(index: Index): readonly Entry[] {
     return this.#running().log().entriesAfter(index)
   }
@@ -219,14 +221,17 @@ export class RaftNode implements Startable {
     return this.#running().log().termAt(index)
   }
 
-  /** Called after each change of role, leader, term, configuration or applied index. Returns what ends it. */
+  /**
+   * Calls `listener` after each change of role, leader, term, configuration or applied index. Returns a function that
+   * unsubscribes.
+   */
   onChange(listener: (change: RaftChange) => void): () => void {
     return this.#changes.add(listener)
   }
 
   /**
-   * Called when the node has stopped itself, because the disk, the state machine or an invariant of raft has failed. If
-   * that has happened already, it is called at once.
+   * Calls `listener` when the node stops itself after a disk failure, state machine error or invariant violation;
+   * immediately if that has already happened.
    */
   onFatal(listener: (error: ClusterError) => void): void {
     this.#fatalListeners.push(listener)
@@ -253,22 +258,22 @@ export class RaftNode implements Startable {
     await this.#loop.start()
   }
 
-  async #open(): Promise<Found> {
+  async #open(): Promise<StoredState> {
     this.#found ??= await this.#deps.storage.open()
     return this.#found
   }
 
-  async #restoreIfBehind({ snapshot, entries }: Found): Promise<Index> {
+  async #restoreIfBehind({ snapshot, entries }: StoredState): Promise<Index> {
     const { stateMachine, storage } = this.#deps
     const last = entries.at(-1)?.index ?? snapshot?.index ?? 0
     const applied = stateMachine.appliedIndex()
     if (applied > last) {
-      const why = `the log ends at entry ${last}, but the state machine holds everything up to ${applied}: its end is missing`
+      const why = `the log ends at entry ${last}, but the state machine has applied entry ${applied}: the log is truncated`
       throw new ClusterError('DATA_DAMAGED', { file: storage.location ?? 'the log', offset: 0, why })
     }
     if (!snapshot || applied >= snapshot.index) return applied
     const source = await storage.newestSnapshot()
-    if (!source) throw new ClusterError('INTERNAL', { why: `snapshot ${snapshot.index} has gone` })
+    if (!source) throw new ClusterError('INTERNAL', { why: `snapshot ${snapshot.index} is missing` })
     try {
       this.#logger.info('restoring the state from a snapshot', { index: snapshot.index, bytes: source.size })
       await stateMachine.restore(source.meta, source.read())
@@ -291,15 +296,15 @@ export class RaftNode implements Startable {
   }
 
   async #stop(): Promise<void> {
-    // A start that is under way still uses storage and state machine. Its caller is told if it fails.
+    // Wait for a pending start, which still uses the storage and state machine. Its errors go to its own caller.
     await this.#starting?.catch(() => undefined)
-    this.#lines.stopping()
+    this.#changeLogger.stopping()
     const loop = this.#loop
     if (!loop) return this.#deps.storage.close()
     const others = this.#changes.voters.filter((id) => id !== this.id)
     if (!loop.ended && this.isLeader && others.length > 0) {
       await loop.transfer(undefined).catch((err: unknown) => {
-        this.#logger.info('nobody took over the leadership', { err })
+        this.#logger.info('leadership transfer failed; stopping anyway', { err })
       })
     }
     await loop.stop()

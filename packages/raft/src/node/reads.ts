@@ -8,16 +8,13 @@ interface Wait {
   readonly caller: Caller<void>
 }
 
-/** More are refused. */
+/** Maximum number of waiting callers. Further ones are rejected with BUSY. */
 const WAITING_MAX = 65_536
 
-/**
- * Callers that wait until the state machine has applied an index, and reads that first have to learn which index that
- * is.
- */
+/** Tracks callers waiting for an index to be applied, and linearizable reads waiting for their read index. */
 export class Reads {
   #waits: Wait[] = []
-  /** Reads that came since the last turn. They share one question to the core. */
+  /** Reads received since the last loop iteration. They share one ReadIndex request to the core. */
   #queued: Caller<void>[] = []
   readonly #asked = new Map<number, readonly Caller<void>[]>()
   #nextContext = -1
@@ -31,7 +28,7 @@ export class Reads {
     return this.#queued.length > 0
   }
 
-  /** Resolves when everything that was committed at the time of the call is applied here. */
+  /** Resolves once everything committed at the time of the call is applied locally. */
   read(options: AbortOptions): Promise<void> {
     if (options.signal?.aborted) return Promise.reject(options.signal.reason)
     if (this.#queued.length + this.#waits.length >= WAITING_MAX) return busy()
@@ -50,8 +47,8 @@ export class Reads {
   }
 
   /**
-   * The number under which the core answers all reads that came since the last call. It is negative, unlike those of
-   * proposals.
+   * Batches the queued reads under a new context and returns it. Read contexts are negative, so they never collide with
+   * those of proposals.
    */
   takeContext(): number {
     const context = this.#nextContext--
@@ -82,7 +79,7 @@ export class Reads {
     this.#waits = later
   }
 
-  /** This node does not lead any more. A read changes nothing, so the caller can ask the new leader. */
+  /** Called on losing leadership. Reads have no side effects, so callers can retry on the new leader. */
   onDeposed(leader: NodeId | undefined): void {
     for (const caller of this.#queued.splice(0)) caller.reject(notLeader(leader))
   }

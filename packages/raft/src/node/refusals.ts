@@ -5,7 +5,7 @@ import type { NodeId, Refusal, RefusalCode } from '../core/types.ts'
 
 type Table = Record<RefusalCode, (leader: NodeId | undefined, target: NodeId | undefined) => ClusterError>
 
-/** Turns refusals of the core, which imports nothing, into errors of the product. */
+/** Maps the core's refusal codes to `ClusterError`s, which the dependency-free core cannot import. */
 export function refusalErrors({ tailEntriesMax }: RaftConfig) {
   const table: Table = {
     NOT_LEADER: (leader) => notLeader(leader),
@@ -13,14 +13,14 @@ export function refusalErrors({ tailEntriesMax }: RaftConfig) {
     CONF_CHANGE_PENDING: () => new ClusterError('MEMBERSHIP_CHANGE_PENDING', {}),
     LAST_VOTER: () => new ClusterError('LAST_PEER', {}),
     UNKNOWN_SERVER: (_, target) => new ClusterError('NOT_A_MEMBER', { peer: target ?? 'another voter' }),
-    // The caller may repeat it: the new leader takes it.
+    // Safe to retry on the new leader.
     TRANSFER_IN_PROGRESS: () => new ClusterError('PROPOSAL_DROPPED', {}),
     LOG_FULL: () => new ClusterError('BUSY', { queue: 'raft log', limit: tailEntriesMax }),
   }
   return ({ code, leader }: Refusal, target?: NodeId): ClusterError => table[code](leader, target)
 }
 
-/** Why a node has stopped itself. */
+/** Converts the cause of a fatal stop to a `ClusterError`. */
 export function fatalError(cause: unknown): ClusterError {
   if (isClusterError(cause)) return cause
   if (cause instanceof DivergedLogError) {

@@ -4,14 +4,14 @@ import type { NodeId, RaftStatus } from '../core/types.ts'
 import type { RaftNode } from './raft-node.ts'
 import { notLeader } from './refusals.ts'
 
-/** The error for a removal after which the reachable voters would be no majority; undefined if they would be one. */
+/** Returns an error if the reachable voters would not form a quorum after removing `peer`. */
 export function quorumRefusal(
   voters: readonly NodeId[],
   peer: NodeId,
   isReachable: (id: NodeId) => boolean,
 ): ClusterError<'QUORUM_NEEDED'> | undefined {
   const remaining = voters.filter((id) => id !== peer)
-  // A non-voter counts for no quorum, and the last voter gets an error of its own.
+  // Removing a non-voter cannot affect the quorum, and removing the last voter has its own error.
   if (!voters.includes(peer) || remaining.length === 0 || isQuorum(remaining, isReachable)) return undefined
   const unreachable = remaining.filter((id) => !isReachable(id))
   return new ClusterError('QUORUM_NEEDED', { peer, voters: remaining.length, unreachable })
@@ -20,13 +20,13 @@ export function quorumRefusal(
 interface RemovalsDeps {
   readonly node: Pick<RaftNode, 'status' | 'changeMembership' | 'nextTick'>
   readonly clock: Clock
-  /** How long the voters get to answer. */
-  readonly patienceMs: number
+  /** How long to wait for the voters to respond. */
+  readonly timeoutMs: number
 }
 
 /**
- * Removes members without losing the quorum. A configuration counts as soon as it is in the log, so one whose majority
- * is down can neither be committed nor taken back.
+ * Removes members without losing the quorum. A configuration takes effect as soon as it is appended, so one without a
+ * reachable quorum can be neither committed nor reverted.
  */
 export class Removals {
   readonly #deps: RemovalsDeps
@@ -49,11 +49,11 @@ export class Removals {
     }
   }
 
-  /** Only answers from now on count: a voter that was heard a moment ago may just have been stopped. */
+  /** Counts only responses received from now on: a voter that responded a moment ago may have just been stopped. */
   async #awaitQuorumWithout(removed: NodeId, options: AbortOptions): Promise<void> {
-    const { node, clock, patienceMs } = this.#deps
+    const { node, clock, timeoutMs } = this.#deps
     const before = node.status()
-    const end = clock.monotonic() + patienceMs
+    const end = clock.monotonic() + timeoutMs
     for (let now = before; ; now = node.status()) {
       if (now.role !== 'leader' || now.term !== before.term) throw notLeader(now.leader)
       const voters = now.configuration.servers.flatMap(({ id, suffrage }) => (suffrage === 'voter' ? id : []))

@@ -6,8 +6,8 @@ interface Open {
 }
 
 /**
- * Requests of other nodes that wait for the answer of the core. Each gets a new id for the core, since the senders have
- * chosen theirs independently of each other.
+ * Inbound requests awaiting the core's response. Each gets a new local ID, since the IDs chosen by different senders
+ * may collide.
  */
 export class OpenRequests {
   readonly #open = new Map<number, Open>()
@@ -17,7 +17,7 @@ export class OpenRequests {
     return this.#open.size
   }
 
-  /** The answer is undefined if there will be none. */
+  /** `answer` resolves to undefined if the request is dropped. */
   add(request: Request): { readonly request: Request; readonly answer: Promise<Response | undefined> } {
     const id = this.#nextId++
     const { promise, resolve } = Promise.withResolvers<Response | undefined>()
@@ -32,13 +32,13 @@ export class OpenRequests {
     open.resolve({ ...response, id: open.originalId })
   }
 
-  /** The core does not answer it. */
+  /** Completes a request without a response. */
   drop(id: number): void {
     this.#open.get(id)?.resolve(undefined)
     this.#open.delete(id)
   }
 
-  /** The core gives no answer to some requests, as to malformed ones. Their senders must not wait for it. */
+  /** Drops the requests that the core ignored, such as malformed ones, so that their senders do not keep waiting. */
   dropUnanswered(inputs: readonly RaftInput[], output: RaftOutput | undefined): void {
     let answered: ReadonlySet<number> | undefined
     for (const input of inputs) {
@@ -62,9 +62,8 @@ const REQUEST_TYPES: ReadonlySet<Message['type']> = new Set<Request['type']>([
   'timeout-now',
 ])
 
-/** Whether the message wants an answer. */
 export const isRequest = (message: Message): message is Request => REQUEST_TYPES.has(message.type)
 
-/** The ids of the requests that an output answers, at once or after a write. */
+/** The IDs of the requests that an output responds to, immediately or after its write. */
 const answeredBy = ({ messages, messagesAfterPersist }: RaftOutput): ReadonlySet<number> =>
   new Set([...messages, ...messagesAfterPersist].filter((message) => !isRequest(message)).map(({ id }) => id))

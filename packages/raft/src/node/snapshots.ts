@@ -17,24 +17,24 @@ export interface SnapshotDeps {
   readonly stateMachine: StateMachine
   readonly clock: Clock
   readonly logger: Logger
-  /** Runs it between two calls of `apply`. */
+  /** Runs `run` between two `apply` calls. */
   readonly call: (run: () => Promise<void>) => void
-  /** Where the state machine is now. */
+  /** The state machine's current position. */
   readonly at: () => SnapshotMeta
   readonly onTaken: (meta: SnapshotMeta) => void
   readonly onUnreachable: (to: NodeId, id: number) => void
 }
 
 /**
- * When the log takes more than this share of its room in memory, a snapshot is taken at once. The entries that stay for
- * followers take half of the room at most. So at least a quarter of it is filled between two snapshots.
+ * Snapshot immediately when the in-memory log exceeds this fraction of its limit. Trailing entries use at most half of
+ * the limit, so at least a quarter of it is filled between two snapshots.
  */
 const FULL_SHARE = 0.75
 
-/** A new member waits so long at most for a fresh snapshot. That of a large state takes seconds. */
+/** Maximum time that a joining member waits for a fresh snapshot. A large state takes seconds to snapshot. */
 const FRESHEN_MS = 500
 
-/** After a snapshot that has failed, as on a full disk, the next one is tried after this time. */
+/** Delay before retrying a failed snapshot, for example on a full disk. */
 const RETRY_MS = 5_000
 
 interface Tail {
@@ -44,7 +44,7 @@ interface Tail {
 
 type View = Awaited<ReturnType<StateMachine['snapshot']>>
 
-/** Takes snapshots of the state machine, sends the newest to followers that are behind, and receives them. */
+/** Takes snapshots of the state machine, sends them to lagging followers, and receives them from the leader. */
 export class Snapshots {
   readonly #deps: SnapshotDeps
   readonly #config: RaftConfig
@@ -53,13 +53,13 @@ export class Snapshots {
   #lastIndex: number
   #lastTime: number
   #retryTime = 0
-  /** Tries a snapshot again without waiting for new entries: a full log takes none, and an idle cluster writes none. */
+  /** Retries without waiting for new entries, which never arrive if the log is full or the cluster is idle. */
   #retry: Timer | undefined
   #seen: { readonly applied: number; readonly tail: Tail } | undefined
-  /** A snapshot that was received, until the core has decided whether to use it. */
+  /** A received snapshot, held until the core decides whether to install it. */
   #received: { readonly meta: SnapshotMeta; readonly sink: SnapshotSink } | undefined
   #isReceiving = false
-  #giveUp: () => void = () => undefined
+  #cancelView: () => void = () => undefined
 
   constructor(deps: SnapshotDeps, config: RaftConfig, lastIndex: number) {
     this.#deps = deps
@@ -68,7 +68,7 @@ export class Snapshots {
     this.#lastTime = deps.clock.monotonic()
   }
 
-  /** Called when entries were applied: takes a snapshot if one is due, and looks again when the next one may be. */
+  /** Called after entries are applied. Takes a snapshot if one is due, or schedules a check for when it will be. */
   consider(applied: number, tail: Tail): void {
     this.#seen = { applied, tail }
     const { snapshotThreshold, snapshotIntervalMs, tailEntriesMax, tailBytesMax } = this.#config
@@ -80,13 +80,12 @@ export class Snapshots {
       now >= this.#retryTime &&
       (tail.tailEntries > tailEntriesMax * FULL_SHARE || tail.tailBytes > tailBytesMax * FULL_SHARE)
     if (isFilling || (isEnough && waitMs <= 0)) void this.take()
-    else if (isEnough) this.#retry ??= this.#lookAgain(waitMs)
+    else if (isEnough) this.#retry ??= this.#scheduleCheck(waitMs)
   }
 
   /**
-   * Takes a fresh snapshot for a server that is about to join, if it gets the state faster that way. To apply an entry
-   * of the log takes about seven times as long as to send and read an item of a snapshot. Waits for `FRESHEN_MS` at
-   * most.
+   * Takes a fresh snapshot for a joining server if that lets it catch up faster. Applying a log entry takes about seven
+   * times as long as sending and restoring a snapshot item. Waits at most `FRESHEN_MS`.
    */
   async freshen(): Promise<void> {
     const since = this.#deps.at().index - this.#lastIndex
@@ -100,13 +99,13 @@ export class Snapshots {
     })
   }
 
-  /** Resolves when the snapshot is on disk, or has failed, which is logged. The log goes on in both cases. */
+  /** Resolves when the snapshot is durable or has failed. A failure is logged and does not affect the log. */
   take(): Promise<void> {
     this.#taking ??= this.#take()
       .catch((err: unknown) => {
         this.#retryTime = this.#deps.clock.monotonic() + RETRY_MS
         this.#retry?.cancel()
-        this.#retry = this.#lookAgain(RETRY_MS)
+        this.#retry = this.#scheduleCheck(RETRY_MS)
         if (!this.#abort.signal.aborted) this.#deps.logger.error('cannot take a snapshot', { err })
       })
       .finally(() => {
@@ -117,7 +116,7 @@ export class Snapshots {
     return this.#taking
   }
 
-  #lookAgain(afterMs: number): Timer {
+  #scheduleCheck(afterMs: number): Timer {
     return this.#deps.clock.schedule(afterMs, () => {
       this.#retry = undefined
       this.#considerAgain()
@@ -137,7 +136,7 @@ export class Snapshots {
     })
   }
 
-  /** Writes a snapshot to disk. The core decides later whether to use it. Gives false if another one is under way. */
+  /** Writes a received snapshot to disk, pending the core's decision. Returns false if another one is in progress. */
   async receive(request: SnapshotRequest, payload: IncomingSnapshot): Promise<boolean> {
     if (this.#isReceiving || this.#received || this.#abort.signal.aborted) return false
     this.#isReceiving = true
@@ -152,15 +151,16 @@ export class Snapshots {
         throw err
       }
     } catch (err) {
-      // The sender does not learn the reason.
-      if (isClusterError(err, 'DISK_FAILED')) this.#deps.logger.error('cannot store a snapshot of the leader', { err })
+      // Log it locally, since the sender is not told the reason.
+      if (isClusterError(err, 'DISK_FAILED'))
+        this.#deps.logger.error('cannot store the snapshot received from the leader', { err })
       throw err
     } finally {
       this.#isReceiving = false
     }
   }
 
-  /** The core uses the snapshot that was received: finishes its file. */
+  /** Commits the received snapshot's file, once the core has decided to install it. */
   async accept(meta: SnapshotMeta): Promise<void> {
     const received = this.#received
     if (!received) throw new Error(`snapshot ${meta.index} was accepted, but not received`)
@@ -169,15 +169,15 @@ export class Snapshots {
     this.#lastIndex = Math.max(this.#lastIndex, meta.index)
   }
 
-  /** The core does not use this snapshot. It may have decided to use another one, which still has to be finished. */
+  /** Discards a snapshot that the core rejected, but keeps a different one that is still waiting to be committed. */
   async refuse({ meta }: SnapshotRequest): Promise<void> {
     if (this.#received?.meta === meta) await this.#discard()
   }
 
-  /** Resolves when storage and state machine are not used any more. */
+  /** Resolves once the storage and state machine are no longer in use. */
   async stop(): Promise<void> {
     this.#abort.abort()
-    this.#giveUp()
+    this.#cancelView()
     await this.#taking
     this.#retry?.cancel()
     await this.#discard().catch((err: unknown) => {
@@ -214,7 +214,7 @@ export class Snapshots {
   #view(): Promise<{ meta: SnapshotMeta; view: View }> {
     const { call, at, stateMachine } = this.#deps
     const { promise, resolve, reject } = Promise.withResolvers<{ meta: SnapshotMeta; view: View }>()
-    this.#giveUp = () => reject(new Error('the node stops'))
+    this.#cancelView = () => reject(new Error('the node is stopping'))
     call(async () => {
       const meta = at()
       const view = await stateMachine.snapshot().catch(reject)
@@ -253,7 +253,7 @@ export class Snapshots {
     }
   }
 
-  /** Takes a new snapshot in place of a damaged one. Otherwise no follower could get one until the next is due. */
+  /** Replaces a corrupt snapshot right away. Otherwise no follower could get one until the next is due. */
   #renewIfDamaged(err: unknown): void {
     if (isClusterError(err, 'DATA_DAMAGED') && !this.#abort.signal.aborted) void this.take()
   }
@@ -262,20 +262,20 @@ export class Snapshots {
 export type SnapshotRequest = Extract<Request, { type: 'snapshot' }>
 
 /**
- * Whether the sender of a snapshot is neither a member nor a leader that this server follows. Its snapshot is refused
- * before it is written to disk: it could fill the disk, or keep the snapshot of the leader from coming. A leader that
- * is no member by this log tells the name of the group, or was followed before it sends a snapshot. To a server without
- * a log a leader sends one only after it has let it in.
+ * Whether a snapshot's sender is neither a member nor the current leader. Such snapshots are rejected before being
+ * written, since they could fill the disk or block the leader's snapshot. A legitimate leader missing from the local
+ * configuration either presents the group ID or is already being followed. A server without a log must be admitted
+ * before it is sent a snapshot.
  */
-export function isFromStranger({ from, group: told }: SnapshotRequest, status: RaftStatus): boolean {
+export function isFromNonMember({ from, group: reported }: SnapshotRequest, status: RaftStatus): boolean {
   const { configuration, leader, group, memory } = status
   const { servers } = configuration
   if (memory === 'blank') return true
-  if (leader === from || servers.length === 0 || memory === 'returning' || (group !== undefined && told === group))
+  if (leader === from || servers.length === 0 || memory === 'returning' || (group !== undefined && reported === group))
     return false
   return !servers.some(({ id }) => id === from)
 }
 
-/** Whether the core could use the snapshot. If not, it is not written to disk. */
+/** Whether the core might install the snapshot. If not, it is not written to disk. */
 export const mayNeed = ({ term, meta }: SnapshotRequest, status: RaftStatus): boolean =>
   term >= status.term && meta.index > status.commit

@@ -3,22 +3,22 @@ import type { Clock, Timer } from '@cluster/interface'
 export interface TickDeps {
   readonly clock: Clock
   readonly tickMs: number
-  /** How many ticks from now on do nothing but count. */
+  /** The number of upcoming ticks that only advance counters. */
   readonly idleTicks: () => number
-  /** Counts one of those. */
+  /** Delivers one idle tick. */
   readonly count: () => void
-  /** Called for each other tick. */
+  /** Delivers one regular tick. */
   readonly onTick: () => void
 }
 
 /**
- * Gives the core its ticks. Those that only count are not waited for one by one, since each would wake the process: they are
- * counted together, when something else happens or when they are over.
+ * Drives the core's clock. Idle ticks get no timer of their own, to avoid waking the process. They are delivered in a
+ * batch on the next event, or when the idle period ends.
  */
 export class Ticks {
   readonly #deps: TickDeps
   #timer: Timer | undefined
-  /** So many idle ticks are not counted yet, from this time on. */
+  /** The idle ticks not yet delivered, and the time at which they start. */
   #idle = { left: 0, from: 0 }
   #waiting: (() => void)[] = []
   #hasEnded = false
@@ -27,7 +27,7 @@ export class Ticks {
     this.#deps = deps
   }
 
-  /** The first tick comes at once. */
+  /** Delivers the first tick immediately. */
   start(): void {
     this.#deps.onTick()
     this.#schedule()
@@ -36,26 +36,26 @@ export class Ticks {
   end(): void {
     this.#hasEnded = true
     this.#timer?.cancel()
-    this.#goOn()
+    this.#resolveWaiting()
   }
 
-  /** Resolves after the time of a tick. */
+  /** Resolves after one tick interval. */
   next(): Promise<void> {
     const next = new Promise<void>((resolve) => this.#waiting.push(resolve))
     if (this.#idle.left > 0) this.#schedule()
     return next
   }
 
-  /** Counts the idle ticks that are over. */
+  /** Delivers the idle ticks that have elapsed. */
   catchUp(): void {
     const { clock, tickMs, count } = this.#deps
     const { left, from } = this.#idle
-    const over = Math.min(left, Math.floor((clock.monotonic() - from) / tickMs))
-    for (let i = 0; i < over; i++) count()
-    this.#idle = { left: left - over, from: from + over * tickMs }
+    const elapsed = Math.min(left, Math.floor((clock.monotonic() - from) / tickMs))
+    for (let i = 0; i < elapsed; i++) count()
+    this.#idle = { left: left - elapsed, from: from + elapsed * tickMs }
   }
 
-  /** To be called after each input: a server that has lost its leader has fewer idle ticks than before. */
+  /** Call after each input: losing the leader ends the idle period early. */
   adjust(): void {
     if (this.#idle.left > this.#deps.idleTicks()) this.#schedule()
   }
@@ -71,13 +71,13 @@ export class Ticks {
   }
 
   #elapsed(wereIdle: boolean): void {
-    // After idle ticks the next one comes by itself: if the process was held up, it reads its messages first.
+    // Wait one more tick after an idle period, so that a stalled process reads its messages before it times out.
     if (!wereIdle) this.#deps.onTick()
-    this.#goOn()
+    this.#resolveWaiting()
     this.#schedule()
   }
 
-  #goOn(): void {
+  #resolveWaiting(): void {
     for (const resolve of this.#waiting.splice(0)) resolve()
   }
 }

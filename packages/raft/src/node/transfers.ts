@@ -3,10 +3,10 @@ import type { NodeId, RaftInput, Refusal } from '../core/types.ts'
 
 type TransferInput = Extract<RaftInput, { type: 'transfer' }>
 
-/** The numbers of transfers are greater than those of proposals. */
+/** Transfer contexts start here, so that they never collide with those of proposals. */
 const FIRST_CONTEXT = 2 ** 52
 
-/** Callers that wait until another node leads. */
+/** Tracks callers waiting for a leadership transfer. */
 export class Transfers {
   readonly #waiting = new Map<number, { resolve(): void; reject(err: unknown): void }>()
   #queued: TransferInput[] = []
@@ -25,7 +25,7 @@ export class Transfers {
     return taken
   }
 
-  /** False if it is not the refusal of a transfer. */
+  /** Returns false if the refusal does not belong to a transfer. */
   onRefused({ context }: Refusal, error: ClusterError): boolean {
     const waiting = this.#waiting.get(context)
     this.#waiting.delete(context)

@@ -2,19 +2,19 @@ import type { Entry, HardState, Index, Message, RaftOutput, SnapshotMeta } from 
 import type { StorageWrite } from '../ports.ts'
 
 export interface WriterDeps {
-  /** Writes to disk: after a crash all of it is there, or nothing. */
+  /** Writes to disk atomically. */
   write(write: StorageWrite): Promise<void>
-  /** Replaces the log by a snapshot that was received. The hard state that belongs to it is on disk before. */
+  /** Replaces the log with a received snapshot. Its hard state has already been persisted. */
   install(meta: SnapshotMeta, hardState: HardState | undefined): Promise<void>
   /** All outputs up to `seq` are on disk, so these messages may be sent. */
   onDurable(seq: number, messages: readonly Message[]): void
   onFailed(err: unknown): void
 }
 
-/** One write has no more bytes of entries than this, so that it does not hold up the event loop. */
+/** Maximum entry bytes per write, to avoid blocking the event loop. */
 const WRITE_BYTES_MAX = 2 << 20
 
-/** Writes outputs to disk in their order, one write at a time. All outputs that wait go into the next write together. */
+/** Persists outputs in order, one write at a time. Queued outputs are merged into the next write (group commit). */
 export class Writer {
   readonly #deps: WriterDeps
   #waiting: RaftOutput[] = []
@@ -40,7 +40,7 @@ export class Writer {
     if (!this.#isWriting) void this.#run()
   }
 
-  /** Resolves when the write that is under way has ended. Outputs that wait are not written any more. */
+  /** Resolves when the current write has finished. Queued outputs are discarded. */
   async stop(): Promise<void> {
     this.#isStopped = true
     this.#waiting = []
@@ -53,7 +53,7 @@ export class Writer {
       while (this.#isWriting) {
         const outputs = this.#take()
         await this.#write(outputs)
-        // Before the callback, which may check whether a write is under way.
+        // Update the flag first, since the callback may read `isWriting`.
         this.#isWriting = this.#waiting.length > 0
         if (this.#isStopped) break
         const messages = outputs.flatMap((output) => output.messagesAfterPersist)
@@ -72,8 +72,7 @@ export class Writer {
     const snapshotOutput = outputs.find(({ snapshot }) => snapshot)
     if (snapshotOutput?.snapshot) {
       const { snapshot, hardState } = snapshotOutput
-      // The hard state comes first. Otherwise a crash in between could leave a new snapshot with an older term, or
-      // without the name of the group.
+      // Write the hard state first. Otherwise a crash could leave the new snapshot with an older term or no group ID.
       if (hardState) await this.#deps.write({ truncateFrom: undefined, entries: [], hardState })
       await this.#deps.install(snapshot, hardState)
     }
@@ -81,7 +80,7 @@ export class Writer {
     if (snapshotOutput ? write.entries.length > 0 : !isEmpty(write)) await this.#deps.write(write)
   }
 
-  /** The outputs of the next write. An output with a snapshot is written by itself. */
+  /** Dequeues the outputs for the next write. An output with a snapshot is written on its own. */
   #take(): readonly RaftOutput[] {
     let count = 0
     let bytes = 0
@@ -101,7 +100,7 @@ const needsWrite = ({ snapshot, truncateFrom, entries, hardState }: RaftOutput):
 const isEmpty = ({ truncateFrom, entries, hardState }: StorageWrite): boolean =>
   truncateFrom === undefined && entries.length === 0 && hardState === undefined
 
-/** One write with the same effect as these outputs one after the other. */
+/** Merges consecutive outputs into one equivalent write. */
 export function merge(outputs: readonly Pick<RaftOutput, 'truncateFrom' | 'entries' | 'hardState'>[]): StorageWrite {
   const [only] = outputs
   if (only && outputs.length === 1) return only

@@ -1,89 +1,87 @@
 import { isQuorum, quorumSize } from '../core/quorum.ts'
 import type { NodeId } from '../core/types.ts'
-import { type LogStatus, lists } from './standing.ts'
+import { type LogStatus, lists } from './log-status.ts'
 
 /** The input of `decideStart`, for a server that was not told to join a group. */
 export interface StartInput {
   readonly self: NodeId
-  /** The log on the disk of this server. `lost`: a note that this server has found out before that its log is lost. */
+  /** The state of the local log. `lost` means that an earlier run recorded the loss of the log. */
   readonly disk: LogStatus['log']
-  /** A note that this server had a log once. Servers that do not answer may have the entries that it has lost. */
+  /** A marker on disk shows that this server once had a log. Unreachable servers may hold the entries that it lost. */
   readonly hadLog?: boolean
-  /** The voters of the group that this server would found, itself among them. */
+  /** The initial voters of the group that this server would bootstrap, including itself. */
   readonly list: readonly NodeId[]
   /** Other servers that may have been in a group with this server. */
   readonly known: readonly NodeId[]
-  /** The answer of each other server to this process. `newerLogStatus` chooses between two answers. */
+  /** The log status received from each server by this process. `newerLogStatus` picks between two replies. */
   readonly heard: ReadonlyMap<NodeId, LogStatus>
-  /** Where a majority is enough, servers that have not answered by now are not waited for any more. */
+  /** The grace period has expired: where a quorum suffices, stop waiting for servers that have not replied. */
   readonly isPatienceOver: boolean
 }
 
 export type StartStep =
-  /** The server starts with the log that it has. */
+  /** Start with the existing log. */
   | { readonly type: 'go-on' }
-  /** The server founds a group whose voters are `list`. */
+  /** Bootstrap a group with `list` as its voters. */
   | { readonly type: 'found'; readonly list: readonly NodeId[] }
-  /**
-   * The server starts without a log. A group lists it, and the leader lets it in again. `through` are the servers that
-   * have said so.
-   */
+  /** Start without a log and wait for readmission. `through` are the servers whose group lists this one. */
   | { readonly type: 'return'; readonly through: readonly NodeId[] }
-  /** The server does not start. The group of `by` runs without this server, or is to be founded with another list. */
+  /** Do not start: `by` is in a group without this server, or plans to bootstrap with a different list. */
   | { readonly type: 'refuse'; readonly by: NodeId }
-  /** These have to answer first. */
+  /** Wait for replies from these servers. */
   | { readonly type: 'ask'; readonly whom: readonly NodeId[] }
 
-type Word = LogStatus & { readonly id: NodeId }
+type Reply = LogStatus & { readonly id: NodeId }
 
 /**
- * Decides how a server starts (docs/raft.md#founding). It founds a group only if none of the others has a log. A server
- * that has lost its disk cannot know that, and takes itself for new. If it founded the group once more, acknowledged
- * entries could be lost.
+ * Decides how a server starts (docs/raft.md#bootstrapping). It bootstraps only if no other server has a log. A server
+ * that lost its disk cannot tell that it is not new, and bootstrapping the group again could lose acknowledged entries.
  */
-export function decideStart(facts: StartInput): StartStep {
-  const { self, disk, list, known, heard } = facts
+export function decideStart(input: StartInput): StartStep {
+  const { self, disk, list, known, heard } = input
   if (disk === 'founding' || disk === 'member') return { type: 'go-on' }
   const others = [...new Set([...list, ...known])].filter((id) => id !== self)
-  const silent = others.filter((id) => !heard.has(id))
-  const words = others.flatMap((id): Word[] => {
-    const word = heard.get(id)
-    return word === undefined ? [] : [{ id, ...word }]
+  const unreachable = others.filter((id) => !heard.has(id))
+  const replies = others.flatMap((id): Reply[] => {
+    const reply = heard.get(id)
+    return reply === undefined ? [] : [{ id, ...reply }]
   })
-  const said = (...logs: readonly LogStatus['log'][]) => words.filter(({ log }) => logs.includes(log))
-  const listing = (found: readonly Word[]) => found.filter((word) => lists(word, self)).map(({ id }) => id)
+  const withLog = (...logs: readonly LogStatus['log'][]) => replies.filter(({ log }) => logs.includes(log))
+  const listing = (found: readonly Reply[]) => found.filter((reply) => lists(reply, self)).map(({ id }) => id)
 
-  const through = [...listing(said('member')), ...listing(said('lost'))]
+  const through = [...listing(withLog('member')), ...listing(withLog('lost'))]
   if (through.length > 0) return { type: 'return', through }
-  const [without] = said('member')
+  const [without] = withLog('member')
   if (without !== undefined) {
-    // The log of that member may be old, and the silent servers may list this server.
-    const isCertain = silent.length === 0 || facts.isPatienceOver
-    return isCertain ? { type: 'refuse', by: without.id } : { type: 'ask', whom: silent }
+    // That member's log may be stale, and the servers that have not replied may list this one.
+    const isCertain = unreachable.length === 0 || input.isPatienceOver
+    return isCertain ? { type: 'refuse', by: without.id } : { type: 'ask', whom: unreachable }
   }
-  const founders = listing(said('founding'))
+  const bootstrapped = listing(withLog('founding'))
   if (disk === 'lost')
-    return founders.length > 0 ? { type: 'return', through: founders } : { type: 'ask', whom: others }
-  const differing = words.find((word) => isOtherPlan(word, facts))
+    return bootstrapped.length > 0 ? { type: 'return', through: bootstrapped } : { type: 'ask', whom: others }
+  const differing = replies.find((reply) => hasOtherPeerset(reply, input))
   if (differing !== undefined) return { type: 'refuse', by: differing.id }
-  // These founders can elect a leader without this server. And this server may have founded the group with them before
-  // it lost its disk.
-  if (founders.length >= quorumSize(list.length)) return { type: 'return', through: founders }
-  return silent.length === 0 || (founders.length === 0 && mayLeaveOut(silent, facts))
+  // These peers can elect a leader without this server, which may have bootstrapped with them before losing its disk.
+  if (bootstrapped.length >= quorumSize(list.length)) return { type: 'return', through: bootstrapped }
+  return unreachable.length === 0 || (bootstrapped.length === 0 && mayBootstrapWithout(unreachable, input))
     ? { type: 'found', list }
-    : { type: 'ask', whom: silent }
+    : { type: 'ask', whom: unreachable }
 }
 
-/** Whether two servers that are to found a group together have different lists. */
-function isOtherPlan(word: Word, { self, list }: StartInput): boolean {
-  const { id, members } = word
-  if (members.length === 0 || !(list.includes(id) || lists(word, self))) return false
+/** Whether two servers that are about to bootstrap together disagree on the initial peerset. */
+function hasOtherPeerset(reply: Reply, { self, list }: StartInput): boolean {
+  const { id, members } = reply
+  if (members.length === 0 || !(list.includes(id) || lists(reply, self))) return false
   return members.length !== list.length || members.some((member) => !list.includes(member.id))
 }
 
 /**
- * Whether the group may be founded without the silent servers. A majority of the list is enough in the end. But a
- * server that is only known from before, and not in the list, could have the log.
+ * Whether to bootstrap without the unreachable servers. After the grace period a quorum of the list is enough, unless
+ * an unreachable server is known but not in the list: that one could have the log.
  */
-const mayLeaveOut = (silent: readonly NodeId[], { list, hadLog, isPatienceOver }: StartInput): boolean =>
-  isPatienceOver && !hadLog && silent.every((id) => list.includes(id)) && isQuorum(list, (id) => !silent.includes(id))
+const mayBootstrapWithout = (unreachable: readonly NodeId[], { list, hadLog, isPatienceOver }: StartInput): boolean =>
+  isPatienceOver &&
+  !hadLog &&
+  unreachable.every((id) => list.includes(id)) &&
+  isQuorum(list, (id) => !unreachable.includes(id))

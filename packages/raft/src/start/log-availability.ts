@@ -3,17 +3,17 @@ import type { NodeId, Server } from '../core/types.ts'
 
 /** Which members of a group without a leader still have the log. */
 export interface LogAvailability {
-  /** Voters that have the log, as far as they have said so. */
+  /** Voters that report having the log. */
   readonly withLog: readonly NodeId[]
-  /** Voters that have not said anything: each may have more of the log than the others. */
+  /** Voters that have not replied. Any of them may have a longer log than the others. */
   readonly silent: readonly NodeId[]
   /** Members that have lost the log. */
   readonly lost: readonly NodeId[]
-  /** Too many voters have lost their log: there is no majority that could let them in, even if all other voters come back. */
+  /** So many voters lost their log that no quorum can readmit them, even if all others return. An operator must act. */
   readonly needsDecision: boolean
 }
 
-/** `hasLog` gives undefined for a server that has not answered. */
+/** `hasLog` returns undefined for a server that has not replied. */
 export function logAvailabilityOf(
   members: readonly Server[],
   hasLog: (id: NodeId) => boolean | undefined,

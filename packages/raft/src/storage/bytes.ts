@@ -1,12 +1,12 @@
-/** The bytes are not in this format. The reader of the file turns this error into DATA_DAMAGED, with the place. */
+/** Malformed data. The file reader converts this to DATA_DAMAGED, adding the file and offset. */
 export class FormatError extends Error {
   override readonly name = 'FormatError'
 }
 
-/** Bytes that an unsigned LEB128 number up to 2^53 takes at most. */
+/** Maximum size of an unsigned LEB128 number up to 2^53. */
 export const VARINT_BYTES_MAX = 8
 
-/** Writes into a buffer, which has to be large enough. */
+/** Writes into a buffer, which must be large enough. */
 export class ByteWriter {
   readonly bytes: Buffer
   at: number
@@ -21,7 +21,7 @@ export class ByteWriter {
   }
 
   varint(value: number): void {
-    if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`${value} is no log number`)
+    if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`${value} is not a non-negative safe integer`)
     let rest = value
     while (rest >= 0x80) {
       this.bytes[this.at++] = (rest % 0x80) | 0x80
@@ -41,7 +41,7 @@ export class ByteWriter {
   }
 }
 
-/** Reads the bytes from `at` to `end`, and none beyond. */
+/** A bounds-checked reader for the bytes from `at` to `end`. */
 export class ByteReader {
   readonly bytes: Buffer
   at: number
@@ -58,7 +58,7 @@ export class ByteReader {
   }
 
   byte(): number {
-    if (this.at >= this.end) throw new FormatError('a record ends too early')
+    if (this.at >= this.end) throw new FormatError('a record is truncated')
     return this.bytes[this.at++] ?? 0
   }
 
@@ -71,12 +71,12 @@ export class ByteReader {
       value += (byte & 0x7f) * factor
       if (!Number.isSafeInteger(value)) throw new FormatError('a number is larger than 2^53')
       if (byte < 0x80) return value
-      // Only the shortest form is written; a longer one could go on for ever.
+      // Only the shortest encoding is ever written. Without this limit, zero padding could continue indefinitely.
       if (factor >= 2 ** 49) throw new FormatError('a number is longer than 8 bytes')
     }
   }
 
-  /** The next `length` bytes, not copied. A log has millions of such views, and a Uint8Array takes less than a Buffer. */
+  /** A view of the next `length` bytes. A log has millions of these, and a Uint8Array is smaller than a Buffer. */
   view(length: number): Uint8Array {
     const at = this.#skip(length)
     return new Uint8Array(this.bytes.buffer, this.bytes.byteOffset + at, length)
@@ -92,7 +92,7 @@ export class ByteReader {
     return this.bytes.toString('utf8', at, at + length)
   }
 
-  /** Where the skipped bytes began. */
+  /** Skips `length` bytes and returns their offset. */
   #skip(length: number): number {
     const { at } = this
     if (at + length > this.end) throw new FormatError('a record is longer than its frame')

@@ -9,19 +9,19 @@ import { SnapshotFiles } from './snapshot-files.ts'
 import { Wal } from './wal.ts'
 
 export interface FileStorageOptions {
-  /** Is created if it does not exist. Only one node, and one process, may use it at a time. */
+  /** The data directory, created if missing. Only one node in one process may use it at a time. */
   readonly folder: string
-  /** If the log in the folder is of another node, `open` throws WRONG_CLUSTER. */
+  /** `open` throws WRONG_CLUSTER if the existing log belongs to a different node. */
   readonly nodeId: NodeId
   readonly logger: Logger
-  /** Size of the preallocated files of the log. Default 16 MiB. */
+  /** Size of the preallocated log segments. Default 16 MiB. */
   readonly segmentBytes?: number
   /** Default 2. */
   readonly snapshotsKept?: number
   readonly fs?: FileSystem
 }
 
-/** Log and snapshots in files, in the subfolders `wal` and `snapshots`. Format: packages/raft/docs/wal-format.md. */
+/** Stores the log in `wal/` and snapshots in `snapshots/`. Format: packages/raft/docs/wal-format.md. */
 export class FileStorage implements RaftStorage {
   readonly location: string
   readonly #options: FileStorageOptions
@@ -113,7 +113,7 @@ export class FileStorage implements RaftStorage {
     return newest?.meta
   }
 
-  /** Puts log and newest snapshot together, and finishes what a crash has interrupted. */
+  /** Reconciles the log with the newest snapshot, completing an installation that a crash interrupted. */
   async #join(wal: Wal, snapshot: SnapshotMeta | undefined, file: string) {
     const { image } = wal
     const gap = image.gapTo(snapshot, !wal.isNew)

@@ -3,44 +3,43 @@ import { mkdir, open, readdir, rename, unlink } from 'node:fs/promises'
 import { promisify } from 'node:util'
 
 export interface OpenFile {
-  /** Fills `into` from `position`. Gives the number of bytes, which is less than asked for only at the end of the file. */
+  /** Fills `into` from `position`. Returns the number of bytes read, which is short only at the end of the file. */
   read(into: Uint8Array, position: number): Promise<number>
   /**
-   * Writes all of `data`. If the file was opened as `durable`, it is on disk then. After a failure the file may hold
-   * anything.
+   * Writes all of `data`, durably if the file was opened as `durable`. After a failure, the file's content is
+   * undefined.
    */
   write(data: Uint8Array, position: number): Promise<void>
-  /** Resolves when everything that was written is on disk. After a failure the file may hold anything. */
+  /** Resolves when all writes are durable. After a failure, the file's content is undefined. */
   datasync(): Promise<void>
   size(): Promise<number>
   close(): Promise<void>
 }
 
-/** `create` makes a file, or empties it. `durable` opens an existing file, and each write to it waits for the disk. */
+/** `create` creates or truncates a file. `durable` opens an existing file for synchronous writes. */
 export type FileMode = 'read' | 'create' | 'durable'
 
-/** The calls that the storage makes. A test can replace them by a disk that is slow, full or broken. */
+/** The file operations that the storage uses. Tests substitute a slow, full or failing disk. */
 export interface FileSystem {
   open(path: string, mode: FileMode): Promise<OpenFile>
-  /** Names, sorted. */
+  /** The sorted names of the directory's entries. */
   list(folder: string): Promise<readonly string[]>
   makeFolder(path: string): Promise<void>
   rename(from: string, to: string): Promise<void>
   remove(path: string): Promise<void>
-  /** Resolves when it is on disk which files the folder has. */
+  /** Fsyncs the directory, making created, renamed and removed entries durable. */
   syncFolder(path: string): Promise<void>
 }
 
 /**
- * With O_DSYNC one call writes and waits for the disk, which takes three quarters of the time of two calls. On macOS
- * such a write only gets to the cache of the disk, and Windows does not have it. There a write is followed by a sync.
+ * A write with O_DSYNC takes three quarters of the time of a separate write and sync. On macOS it only reaches the
+ * drive's cache, and Windows lacks it, so there each write is followed by a sync.
  */
 const { O_RDWR, O_DSYNC } = fs.constants
-const isDurableAtOnce = process.platform !== 'darwin' && O_DSYNC !== undefined
-const flags = { read: 'r', create: 'w+', durable: isDurableAtOnce ? O_RDWR | O_DSYNC : O_RDWR } as const
+const usesDsync = process.platform !== 'darwin' && O_DSYNC !== undefined
+const flags = { read: 'r', create: 'w+', durable: usesDsync ? O_RDWR | O_DSYNC : O_RDWR } as const
 
-// These take fewer turns of the event loop than FileHandle does, which matters when each small write waits for the
-// disk.
+// These need fewer event-loop iterations than FileHandle, which matters for small synchronous writes.
 const write = promisify(fs.write)
 const read = promisify(fs.read)
 const fdatasync = promisify(fs.fdatasync)
@@ -55,7 +54,7 @@ class NodeFile implements OpenFile {
 
   constructor(fd: number, mode: FileMode) {
     this.#fd = fd
-    this.#syncsEachWrite = mode === 'durable' && !isDurableAtOnce
+    this.#syncsEachWrite = mode === 'durable' && !usesDsync
   }
 
   async read(into: Uint8Array, position: number): Promise<number> {

@@ -3,13 +3,13 @@ import { ByteWriter } from './bytes.ts'
 import { contentBytesMax, type FrameContent, writeContent } from './record.ts'
 
 /**
- * A frame is what one write puts into the log. By its checksum it is whole, or does not count, so that a crash leaves
- * all of a write or nothing.
+ * A frame holds one write to the log. A frame with a bad checksum is ignored, which makes writes atomic across a
+ * crash.
  *
  *     u32 payload length (never 0) | u32 crc32 | u64 frame number | payload | zeros up to a multiple of 8
  *
- * Numbers are little endian. The checksum covers everything from the number to the end of the payload, and begins with
- * the salt of the segment. So nobody can write an entry whose bytes are taken for a frame.
+ * Numbers are little endian. The checksum covers the frame number and the payload, and is seeded with
+ * the segment's salt, so that a client cannot craft an entry whose bytes parse as a frame.
  */
 export const FRAME_HEADER_BYTES = 16
 const ALIGNMENT = 8
@@ -51,7 +51,7 @@ export type FrameAt =
   | { readonly kind: 'whole'; readonly number: number; readonly payload: Buffer; readonly next: number }
   /** Zeros: nothing was written here. */
   | { readonly kind: 'none' }
-  /** The frame is longer than the buffer, which may not have all of the file yet. */
+  /** The frame extends past the buffer, which may not hold the entire file yet. */
   | { readonly kind: 'beyond' }
   | { readonly kind: 'bad'; readonly why: string }
 
@@ -81,12 +81,12 @@ const frameNumber = (bytes: Buffer, at: number): number =>
 
 const FRAME_BYTES_MIN = aligned(FRAME_HEADER_BYTES + 1)
 
-/** The first whole frame in [from, end) with a number above `above`, if there is one. `from` is aligned. */
+/** The first intact frame in [from, end) with a number greater than `above`, if any. `from` must be aligned. */
 export function findFrameAbove(bytes: Buffer, from: number, end: number, salt: number, above: number) {
   const highest = above + Math.ceil((end - from) / FRAME_BYTES_MIN) + 1
   for (let at = from; at + FRAME_HEADER_BYTES < end; at += ALIGNMENT) {
     if (bytes.readUInt32LE(at) === 0) continue
-    // Most places that are no frame end here, so that few checksums are computed, whatever the bytes are.
+    // This rules out most non-frames cheaply, so few checksums are computed on any input.
     const number = frameNumber(bytes, at)
     if (number <= above || number > highest) continue
     const frame = frameAt(bytes, at, end, salt)

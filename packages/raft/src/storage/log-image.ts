@@ -2,18 +2,18 @@ import type { Entry, HardState, Index, SnapshotMeta } from '../core/types.ts'
 import { FormatError } from './bytes.ts'
 import type { LogRecord } from './record.ts'
 
-/** The state that the records of a log lead to. */
+/** The in-memory state built by replaying log records. */
 export class LogImage {
   hardState: HardState = { term: 0, vote: undefined }
   entries: Entry[] = []
-  /** The index before the first entry. Undefined until a record tells where the log begins. */
+  /** The index before the first entry. Undefined until a record establishes it. */
   #base: Index | undefined
 
   get lastIndex(): Index {
     return (this.#base ?? 0) + this.entries.length
   }
 
-  /** Throws FormatError for a record that cannot follow the ones before. */
+  /** Throws FormatError if the record is inconsistent with the preceding ones. */
   apply(record: LogRecord): void {
     switch (record.type) {
       case 'hard-state':
@@ -44,7 +44,7 @@ export class LogImage {
     this.entries.length = Math.min(this.entries.length, from - 1 - this.#base)
   }
 
-  /** The log is empty and goes on after `index`. */
+  /** Empties the log. The next entry is `index + 1`. */
   reset(index: Index): void {
     this.entries = []
     this.#base = index
@@ -58,7 +58,7 @@ export class LogImage {
     this.#base += dropped
   }
 
-  /** Why entries are missing between the newest snapshot and the log, if some are. */
+  /** Describes the gap between the newest snapshot and the log, if there is one. */
   gapTo(snapshot: SnapshotMeta | undefined, hasFile: boolean): string | undefined {
     if (snapshot && !hasFile) return 'there is a snapshot, but no log'
     const covered = snapshot?.index ?? 0
@@ -68,8 +68,8 @@ export class LogImage {
   }
 
   /**
-   * Whether `snapshot` replaces the whole log (paper 7), because a crash came after the snapshot was written and before
-   * the log was emptied. Then the log ends before the snapshot, or has an entry of another term at its index.
+   * Whether `snapshot` replaces the entire log (paper 7): the log ends before it, or has a different term at its index.
+   * This happens after a crash between writing a snapshot and resetting the log.
    */
   isSupersededBy(snapshot: SnapshotMeta): boolean {
     if (this.lastIndex < snapshot.index) return true
@@ -80,17 +80,17 @@ export class LogImage {
 }
 
 /**
- * The hard state after a crash that has interrupted the installation of `snapshot`. The term of the snapshot may not
- * have been written. Then no vote of that term was written either, so none was given.
+ * The hard state after a crash interrupted the installation of `snapshot`. If the snapshot's term was not persisted,
+ * then no vote in that term was persisted or granted either.
  */
 export const hardStateWith = (hardState: HardState, { term }: SnapshotMeta): HardState =>
   hardState.term >= term ? hardState : { ...hardState, term, vote: undefined }
 
-/** Throws if these entries do not follow the last one, before anything is written. */
+/** Throws unless `entries` directly follow `last`. Called before anything is written. */
 export function checkContinues(last: Index, entries: readonly Entry[]): void {
   let expected = last + 1
   for (const { index } of entries) {
-    if (index !== expected) throw new RangeError(`entry ${index} is to follow entry ${expected - 1}`)
+    if (index !== expected) throw new RangeError(`entry ${index} cannot follow entry ${expected - 1}`)
     expected++
   }
 }

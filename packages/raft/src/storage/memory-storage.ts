@@ -8,7 +8,7 @@ interface MemorySnapshot {
   readonly chunks: readonly Uint8Array[]
 }
 
-/** What stays when a `MemoryStorage` ends, as a disk stays when a process ends. */
+/** The data that outlives a `MemoryStorage`, as a disk outlives a process. */
 export class MemoryDisk {
   readonly image = new LogImage()
   snapshots: readonly MemorySnapshot[] = []
@@ -96,5 +96,5 @@ export class MemoryStorage implements RaftStorage {
   }
 }
 
-/** The caller may change its buffer later, which does not change what is on a disk. */
+/** Copies the data as a real disk would, since the caller may reuse its buffer. */
 const copyOf = (entry: Entry): Entry => ({ ...entry, data: Uint8Array.from(entry.data) })

@@ -6,14 +6,14 @@ import { type ByteReader, type ByteWriter, FormatError, VARINT_BYTES_MAX } from 
 /** The first byte of a record. For an entry it is `entry` plus the type of the entry. */
 const Tag = { hardState: 1, truncate: 2, reset: 3, groupState: 4, entry: 0x10 } as const
 
-/** Which parts a `groupState` has. So a group without a name is not confused with one whose name is not known. */
-const Part = { group: 1, since: 2 } as const
-const ALL_PARTS = Part.group | Part.since
+/** Flags for the optional fields of a `groupState` record. They distinguish an empty group ID from an unknown one. */
+const Flag = { group: 1, since: 2 } as const
+const ALL_FLAGS = Flag.group | Flag.since
 
 export type LogRecord =
   | { readonly type: 'hard-state'; readonly hardState: HardState }
   | { readonly type: 'truncate'; readonly from: Index }
-  /** The log is empty and goes on after this index, whose entry had this term. */
+  /** Empties the log, which resumes after the entry with this index and term. */
   | { readonly type: 'reset'; readonly index: Index; readonly term: Term }
   | { readonly type: 'entry'; readonly entry: Entry }
 
@@ -50,7 +50,7 @@ export function readConfiguration(from: ByteReader): Configuration {
   const servers = []
   for (let i = 0; i < count; i++) {
     const suffrage = SUFFRAGES[from.byte()]
-    if (suffrage === undefined) throw new FormatError('a suffrage is unknown')
+    if (suffrage === undefined) throw new FormatError('a server has an unknown suffrage')
     servers.push({ id: from.text(), suffrage })
   }
   return { servers }
@@ -67,7 +67,7 @@ function hardStateBytesMax({ vote = '', group = '' }: HardState): number {
   return 2 + 4 * VARINT_BYTES_MAX + Buffer.byteLength(vote) + Buffer.byteLength(group)
 }
 
-/** The most bytes that this content takes in a frame. */
+/** An upper bound on the encoded size of `content`. */
 export function contentBytesMax(content: FrameContent): number {
   let bytes = 1 + 2 * VARINT_BYTES_MAX // reset
   bytes += 1 + VARINT_BYTES_MAX // truncate
@@ -81,7 +81,8 @@ function writeEntry(to: ByteWriter, entry: Entry): void {
   to.varint(entry.index)
   to.varint(entry.term)
   if (entry.type === EntryType.configuration) {
-    if (!entry.configuration) throw new TypeError(`entry ${entry.index} is a configuration without one`)
+    if (!entry.configuration)
+      throw new TypeError(`entry ${entry.index} has the configuration type but no configuration`)
     writeConfiguration(to, entry.configuration)
     return
   }
@@ -96,14 +97,14 @@ function writeHardState(to: ByteWriter, hardState: HardState): void {
   const { term, vote, group, since } = hardState
   const isGroup = isGroupState(hardState)
   to.byte(isGroup ? Tag.groupState : Tag.hardState)
-  if (isGroup) to.byte((group === undefined ? 0 : Part.group) | (since === undefined ? 0 : Part.since))
+  if (isGroup) to.byte((group === undefined ? 0 : Flag.group) | (since === undefined ? 0 : Flag.since))
   to.varint(term)
   to.text(vote ?? '')
   if (group !== undefined) to.text(group)
   if (since !== undefined) to.varint(since)
 }
 
-/** Records in the order in which they take effect. */
+/** Writes the records in the order in which they take effect. */
 export function writeContent(to: ByteWriter, content: FrameContent): void {
   if (content.reset) {
     to.byte(Tag.reset)
@@ -118,15 +119,15 @@ export function writeContent(to: ByteWriter, content: FrameContent): void {
   if (content.hardState) writeHardState(to, content.hardState)
 }
 
-function readHardState(from: ByteReader, parts: number): HardState {
-  if (parts > ALL_PARTS) throw new FormatError(`a hard state has the unknown parts ${parts}`)
+function readHardState(from: ByteReader, flags: number): HardState {
+  if (flags > ALL_FLAGS) throw new FormatError(`a hard state has the unknown flags ${flags}`)
   const term = from.varint()
   const vote = from.text()
   return {
     term,
     vote: vote === '' ? undefined : vote,
-    ...(parts & Part.group && { group: from.text() }),
-    ...(parts & Part.since && { since: from.varint() }),
+    ...(flags & Flag.group && { group: from.text() }),
+    ...(flags & Flag.since && { since: from.varint() }),
   }
 }
 
@@ -134,7 +135,7 @@ const ENTRY_TYPES: ReadonlyMap<number, EntryType> = new Map(
   Object.values(EntryType).map((type) => [Tag.entry + type, type]),
 )
 
-/** The next record. Data of entries are views into the buffer of `from`. Throws FormatError. */
+/** Reads the next record. Entry data is a view into the buffer of `from`. Throws FormatError. */
 export function readRecord(from: ByteReader): LogRecord {
   const tag = from.byte()
   switch (tag) {

@@ -4,13 +4,13 @@ import { ByteReader, ByteWriter, FormatError } from './bytes.ts'
 import type { OpenFile } from './file-system.ts'
 import { aligned, findFrameAbove, frameAt } from './frame.ts'
 
-/** Version 1 cannot hold the name of the group. A file of version 1 is written to until there is a name to hold. */
+/** Version 1 cannot store the group ID. A version 1 segment stays in use until there is an ID to store. */
 export type SegmentVersion = 1 | 2
 
-/** Each file of the log begins with this: packages/raft/docs/wal-format.md has the bytes. */
+/** The header of each log segment. Layout: packages/raft/docs/wal-format.md. */
 export interface SegmentHeader {
   readonly version: SegmentVersion
-  /** 1, 2, 3 … without a gap among the files of a log. */
+  /** The segment's number: 1, 2, 3 … without gaps. */
   readonly sequence: number
   readonly salt: number
   /** The size with which the file was created. */
@@ -31,7 +31,8 @@ export const sequenceOf = (name: string): number | undefined => {
 
 export function encodeSegmentHeader({ version, sequence, salt, size, nodeId }: SegmentHeader): Buffer {
   const idBytes = Buffer.byteLength(nodeId)
-  if (idBytes === 0 || idBytes > NODE_ID_BYTES_MAX) throw new RangeError(`a node id has 1 to 255 bytes, not ${idBytes}`)
+  if (idBytes === 0 || idBytes > NODE_ID_BYTES_MAX)
+    throw new RangeError(`a node ID must have 1 to 255 bytes, not ${idBytes}`)
   const writer = new ByteWriter(Buffer.alloc(HEADER_BYTES_MAX))
   writer.raw(MAGIC)
   writer.bytes.writeUInt32LE(version, 8)
@@ -47,7 +48,7 @@ export function encodeSegmentHeader({ version, sequence, salt, size, nodeId }: S
 /** Throws FormatError. */
 export function decodeSegmentHeader(bytes: Buffer): SegmentHeader & { readonly bytes: number } {
   if (bytes.length < FIXED_BYTES || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) {
-    throw new FormatError('it is no log segment')
+    throw new FormatError('it is not a log segment')
   }
   const version = bytes.readUInt32LE(8)
   if (version !== 1 && version !== 2) {
@@ -67,10 +68,10 @@ export function decodeSegmentHeader(bytes: Buffer): SegmentHeader & { readonly b
 
 export interface SegmentScan {
   readonly header: SegmentHeader
-  /** Where the next frame goes. */
+  /** The offset for the next frame. */
   readonly end: number
   readonly frames: number
-  /** If a write was not finished, what is left of it lies between `end` and this. */
+  /** The end of a torn write, whose remains start at `end`. Undefined if there is none. */
   readonly tornEnd: number | undefined
 }
 
@@ -78,19 +79,19 @@ export interface SegmentScanOptions {
   readonly path: string
   /** The sequence number in the file name. */
   readonly sequence: number
-  /** Only the last segment may end in an unfinished write. */
+  /** Only the last segment may end in a torn write. */
   readonly isLast: boolean
-  /** The number of its first frame; undefined: any. */
+  /** The expected number of the first frame; undefined accepts any. */
   readonly firstFrame: number | undefined
   readonly onFrame: (number: number, payload: Buffer, offset: number) => void
 }
 
-/** Bytes of one read. To parse them must not hold up the event loop. */
+/** Bytes per read; small enough that parsing them does not block the event loop. */
 const READ_BYTES = 1 << 20
 
 /**
- * Reads and checks one segment. Payloads are views of one buffer, which is as large as the file. An unfinished write at
- * the end is no damage. For everything else that is wrong it throws DATA_DAMAGED, with file and offset.
+ * Reads and verifies one segment. Payloads are views into a single buffer the size of the file. A torn write at the end
+ * is tolerated; any other corruption throws DATA_DAMAGED with the file and offset.
  */
 export async function scanSegment(file: OpenFile, options: SegmentScanOptions): Promise<SegmentScan> {
   const source = new ReadAhead(file, Buffer.allocUnsafeSlow(await file.size()))
@@ -101,7 +102,7 @@ export async function scanSegment(file: OpenFile, options: SegmentScanOptions): 
   }
 }
 
-/** Reads a file piece by piece. The next piece is being read while the last one is used. */
+/** Reads a file in chunks, prefetching the next chunk while the current one is processed. */
 class ReadAhead {
   readonly bytes: Buffer
   filled = 0
@@ -114,7 +115,7 @@ class ReadAhead {
     this.#next = this.#read()
   }
 
-  /** False at the end. `filled` does not grow if the file has become shorter. */
+  /** Returns false at the end of the file. `filled` does not advance if the file has shrunk. */
   async more(): Promise<boolean> {
     if (this.filled === this.bytes.length) return false
     this.filled += await this.#next
@@ -157,11 +158,11 @@ async function scan(
     const frame = frameAt(bytes, at, source.filled, header.salt)
     if (frame.kind === 'beyond' && (await more())) continue
     if (frame.kind !== 'whole') {
-      why = frame.kind === 'bad' ? frame.why : 'there is something beyond the end'
+      why = frame.kind === 'bad' ? frame.why : 'unexpected data after the last frame'
       break
     }
     if (number !== undefined && frame.number !== number) {
-      throw damaged(at, `frame ${frame.number} stands where frame ${number} should be`)
+      throw damaged(at, `found frame ${frame.number}, expected frame ${number}`)
     }
     parse(damaged, at, () => onFrame(frame.number, frame.payload, at))
     number = frame.number + 1
@@ -173,15 +174,14 @@ async function scan(
   const tornEnd = lastNonZero(bytes, at)
   if (tornEnd !== undefined) {
     if (!isLast) throw damaged(at, why)
-    // There is only one write at a time. So if a whole frame follows, this one was on disk, and was damaged later.
+    // Writes never overlap, so if an intact frame follows, this one was durable and got corrupted later.
     const later = findFrameAbove(bytes, aligned(at + 8), bytes.length, header.salt, number ?? 0)
-    if (later) throw damaged(at, `${why}, but frame ${later.number} at byte ${later.offset} is whole`)
+    if (later) throw damaged(at, `${why}, but frame ${later.number} at byte ${later.offset} is intact`)
   }
-  if (header.sequence !== sequence) throw damaged(16, `the file is segment ${header.sequence}`)
-  // The file had its full size before it got its name. If it is shorter, it has lost its end, and not an unfinished
-  // write.
+  if (header.sequence !== sequence) throw damaged(16, `its header says it is segment ${header.sequence}`)
+  // A segment is fully preallocated before it is renamed into place, so a shorter file was truncated, not torn.
   if (bytes.length < header.size) {
-    throw damaged(bytes.length, `the file ends here, but was made with ${header.size} bytes`)
+    throw damaged(bytes.length, `the file is truncated: it was created with ${header.size} bytes`)
   }
   return { header, end: at, frames, tornEnd }
 }
@@ -197,7 +197,7 @@ function parse<T>(damaged: (offset: number, why: string) => Error, offset: numbe
 
 const ZEROS = Buffer.alloc(64 << 10)
 
-/** The end of the last byte after `from` that is not zero. */
+/** The offset just past the last non-zero byte after `from`. */
 function lastNonZero(bytes: Buffer, from: number): number | undefined {
   for (let end = bytes.length; end > from; ) {
     const start = Math.max(from, end - ZEROS.length)
@@ -209,11 +209,11 @@ function lastNonZero(bytes: Buffer, from: number): number | undefined {
   return undefined
 }
 
-/** Writes zeros in pieces, and waits for the disk after each. One large wait would hold up the writes of the log. */
+/** Writes zeros in chunks, syncing after each. One large sync would stall log writes. */
 export async function writeZeros(file: OpenFile, from: number, to: number): Promise<void> {
-  const piece = Buffer.alloc(Math.min(READ_BYTES, Math.max(0, to - from)))
-  for (let at = from; at < to; at += piece.length) {
-    await file.write(piece.subarray(0, Math.min(piece.length, to - at)), at)
+  const chunk = Buffer.alloc(Math.min(READ_BYTES, Math.max(0, to - from)))
+  for (let at = from; at < to; at += chunk.length) {
+    await file.write(chunk.subarray(0, Math.min(chunk.length, to - at)), at)
     await file.datasync()
   }
 }

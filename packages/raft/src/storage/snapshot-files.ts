@@ -20,7 +20,7 @@ const HEAD_BYTES = 12
 const TRAILER_BYTES = 28
 const META_BYTES_MAX = 16 << 20
 const READ_BYTES = 64 << 10
-/** After so many bytes a snapshot waits for the disk. With more at once, writes of the log would wait long. */
+/** Sync a snapshot after this many bytes. Larger syncs would stall log writes. */
 const SYNC_EVERY_BYTES = 4 << 20
 
 const HEAD = Buffer.concat([MAGIC, Buffer.from([VERSION, 0, 0, 0])])
@@ -57,10 +57,7 @@ function decodeMeta(bytes: Buffer): SnapshotMeta {
   return { index, term, configurationIndex, configuration: readConfiguration(reader) }
 }
 
-/**
- * The snapshots of one node, in a folder of their own. Only the newest are kept. Format:
- * packages/raft/docs/wal-format.md.
- */
+/** The snapshot directory of one node. Only the newest snapshots are kept. Format: packages/raft/docs/wal-format.md. */
 export class SnapshotFiles {
   readonly #folder: string
   readonly #kept: number
@@ -82,7 +79,7 @@ export class SnapshotFiles {
     }
   }
 
-  /** Throws DATA_DAMAGED if the newest one cannot be read. Its data is checked while it is read. */
+  /** Throws DATA_DAMAGED if the newest snapshot cannot be opened. Its data is verified as it is read. */
   async newest(): Promise<SnapshotSource | undefined> {
     const newest = (await this.#names())[0]
     return newest && openSnapshot(this.#fs, join(this.#folder, newest.name))
@@ -114,7 +111,7 @@ export class SnapshotFiles {
 
   async #prune(): Promise<void> {
     try {
-      // A snapshot that is still being read can be deleted, too: an open file can be read to its end.
+      // Safe even while a snapshot is being read: an unlinked file stays readable through open descriptors.
       for (const { name } of (await this.#names()).slice(this.#kept)) await this.#fs.remove(join(this.#folder, name))
     } catch (err) {
       this.#logger.warn('cannot remove an old snapshot', { err })
@@ -138,7 +135,7 @@ class FileSink implements SnapshotSink {
   #synced = 0
   #crc = 0
   #isClosed = false
-  /** The file was finished, or deleted. */
+  /** The file was committed or deleted. */
   #done = false
 
   constructor(deps: SinkDeps) {
@@ -198,7 +195,7 @@ class FileSink implements SnapshotSink {
   }
 }
 
-/** Opens one file and checks all but its data. Throws DATA_DAMAGED. */
+/** Opens a snapshot and verifies everything except its data. Throws DATA_DAMAGED. */
 export async function openSnapshot(fs: FileSystem, path: string): Promise<SnapshotSource> {
   const file = await fs.open(path, 'read')
   try {
@@ -220,10 +217,10 @@ async function readEnds(file: OpenFile, path: string): Promise<{ meta: SnapshotM
   const trailer = Buffer.alloc(TRAILER_BYTES)
   await file.read(head, 0)
   await file.read(trailer, trailerAt)
-  if (!head.subarray(0, 8).equals(MAGIC)) throw damaged(0, 'it is no snapshot')
+  if (!head.subarray(0, 8).equals(MAGIC)) throw damaged(0, 'it is not a snapshot')
   const version = head.readUInt32LE(8)
   if (version !== VERSION) throw damaged(8, `its format has version ${version}, this program reads ${VERSION}`)
-  if (!trailer.subarray(20).equals(END_MAGIC)) throw damaged(trailerAt, 'its end is missing')
+  if (!trailer.subarray(20).equals(END_MAGIC)) throw damaged(trailerAt, 'its trailer is missing')
   const size = Number(trailer.readBigUInt64LE(0))
   const metaBytes = trailer.readUInt32LE(12)
   if (metaBytes > META_BYTES_MAX || HEAD_BYTES + size + metaBytes !== trailerAt) {
@@ -232,8 +229,7 @@ async function readEnds(file: OpenFile, path: string): Promise<{ meta: SnapshotM
   const meta = Buffer.alloc(metaBytes)
   await file.read(meta, HEAD_BYTES + size)
   const crc = crc32(trailer.subarray(0, 16), crc32(meta, crc32(head)))
-  if (crc !== trailer.readUInt32LE(16))
-    throw damaged(HEAD_BYTES + size, 'the checksum of its description does not match')
+  if (crc !== trailer.readUInt32LE(16)) throw damaged(HEAD_BYTES + size, 'the checksum of its metadata does not match')
   try {
     return { meta: decodeMeta(meta), size, crc: trailer.readUInt32LE(8) }
   } catch (err) {
@@ -245,19 +241,19 @@ async function readEnds(file: OpenFile, path: string): Promise<{ meta: SnapshotM
 async function* readData(file: OpenFile, path: string, size: number, crc: number): AsyncGenerator<Uint8Array> {
   let seen = 0
   for (let at = 0; at < size; ) {
-    // A new buffer each time, since the reader may keep it.
+    // Allocate a buffer per chunk, since the consumer may keep it.
     const chunk = Buffer.allocUnsafeSlow(Math.min(READ_BYTES, size - at))
     const read = await file.read(chunk, HEAD_BYTES + at)
     if (read < chunk.length) {
       throw new ClusterError('DATA_DAMAGED', {
         file: path,
         offset: HEAD_BYTES + at + read,
-        why: 'the data end too early',
+        why: 'the data is truncated',
       })
     }
     seen = crc32(chunk, seen)
     at += chunk.length
-    // Before the last piece is given: a follower that gets all pieces takes the snapshot for whole.
+    // Verify before yielding the last chunk: a follower that receives every chunk treats the snapshot as intact.
     if (at === size && seen !== crc) {
       const why = 'the checksum of the data does not match'
       throw new ClusterError('DATA_DAMAGED', { file: path, offset: HEAD_BYTES, why })

@@ -22,11 +22,11 @@ interface Segment {
   readonly sequence: number
   /** Only the last segment may have no frames. */
   frames: number
-  /** The highest index of its entries, without those that were replaced later; 0 if there are none. */
+  /** The highest index in this segment, excluding entries truncated later; 0 if there are none. */
   lastIndex: Index
 }
 
-/** A segment that was prepared, and has no name yet. */
+/** A preallocated segment that has not been renamed into place yet. */
 interface SpareSegment {
   readonly file: OpenFile
   readonly version: SegmentVersion
@@ -40,13 +40,13 @@ interface WritableSegment extends Segment, Omit<SpareSegment, 'end'> {
   end: number
 }
 
-/** The size of a segment that a write has to wait for. It is small, since the next one is prepared meanwhile. */
+/** Size of a segment that is allocated while a write waits. It can be small, as the next one is preallocated. */
 const AWAITED_SEGMENT_BYTES_MAX = 1 << 20
 
 export interface WalOptions {
   readonly folder: string
   readonly nodeId: NodeId
-  /** Size of a segment. A segment that a write waits for is smaller, and a write that is larger gets a longer one. */
+  /** Segment size. Segments allocated while a write waits are smaller, and an oversized write extends its segment. */
   readonly segmentBytes: number
   readonly fs: FileSystem
   readonly logger: Logger
@@ -55,9 +55,9 @@ export interface WalOptions {
 const SPARE_NAME = 'spare.tmp'
 
 /**
- * The log on disk, in segment files to which it only appends. Format: packages/raft/docs/wal-format.md. One call at a
- * time, except `removeBelow`. After a failure all calls but `close` throw the same error: the system may have lost what
- * it could not write.
+ * The write-ahead log, in append-only segment files. Format: packages/raft/docs/wal-format.md. Calls must not overlap,
+ * except `removeBelow`. After a failure, every call but `close` throws the same error, because the kernel may have
+ * dropped the unwritten pages.
  */
 export class Wal {
   readonly image = new LogImage()
@@ -87,12 +87,12 @@ export class Wal {
     return wal
   }
 
-  /** Whether there was no file of the log. A log without records has a file. */
+  /** Whether no segment existed at open. An empty log still has one. */
   get isNew(): boolean {
     return this.#isNew
   }
 
-  /** Resolves when the content is on disk. After a crash all of it is there, or nothing. */
+  /** Appends `content` atomically, and resolves when it is durable. */
   async append(content: FrameContent): Promise<void> {
     if (this.#failure) throw this.#failure
     if (isEmpty(content)) return
@@ -173,16 +173,16 @@ export class Wal {
       segment.frames = scan.frames
       this.#segments.push(segment)
       if (scan.tornEnd !== undefined) {
-        this.#options.logger.warn('cut the remains of an unfinished write off the log', {
+        this.#options.logger.warn('discarded a torn write at the end of the log', {
           file: path,
           from: scan.end,
           to: scan.tornEnd,
         })
-        // Otherwise the rest of this write could stand behind the next frame, if that is shorter.
+        // Otherwise remains of the torn write could follow the next frame, if that frame is shorter.
         await writeZeros(file, scan.end, scan.tornEnd)
       }
       if (!isLast) return
-      if (lastFrame !== undefined) await writeAgain(file, lastFrame, scan.end)
+      if (lastFrame !== undefined) await rewrite(file, lastFrame, scan.end)
       const { version, size, salt } = scan.header
       this.#current = Object.assign(segment, { file, version, size, salt, end: scan.end })
       keepOpen = true
@@ -205,7 +205,7 @@ export class Wal {
     }
   }
 
-  /** Entries from `from` on were replaced. */
+  /** Records that the entries from `from` on were truncated. */
   #forgetFrom(from: Index): void {
     for (const segment of this.#segments) segment.lastIndex = Math.min(segment.lastIndex, from - 1)
   }
@@ -215,8 +215,7 @@ export class Wal {
     // Each segment begins with the hard state, so that older segments can be deleted.
     const withState = { ...content, hardState: content.hardState ?? this.image.hardState }
     const isFull = current.frames > 0 && current.end + FrameEncoder.bytesMax(withState) > current.size
-    // With a new version an older program says that it cannot read the log. With an unknown record it would say that
-    // the log is damaged.
+    // Bump the segment version, so that an older release reports an unsupported format instead of corruption.
     const version = isGroupState(withState.hardState) ? 2 : current.version
     if (isFull || version !== current.version) {
       await this.#rotate(current.frames > 0 ? current.sequence + 1 : current.sequence, version)
@@ -239,7 +238,7 @@ export class Wal {
     return this.#current
   }
 
-  /** Goes on in the next segment. If the current one has no frames, the next one takes its place. */
+  /** Switches to the next segment, which replaces the current one if that has no frames. */
   async #rotate(sequence: number, version: SegmentVersion): Promise<void> {
     const { fs, folder, segmentBytes } = this.#options
     let spare = await this.#spare
@@ -248,7 +247,7 @@ export class Wal {
       await spare.file.close()
       spare = undefined
     }
-    // If the prepared segment has failed, this tries once more: the disk may have room again.
+    // If preallocation failed, try again: the disk may have free space by now.
     spare ??= await this.#makeSpare(sequence, version, Math.min(segmentBytes, AWAITED_SEGMENT_BYTES_MAX))
     const path = join(folder, segmentName(sequence))
     await fs.rename(join(folder, SPARE_NAME), path)
@@ -259,11 +258,11 @@ export class Wal {
     this.#segments.push(this.#current)
   }
 
-  /** Prepares the next segment while the current one is being filled, so that no write has to wait for it. */
+  /** Preallocates the next segment in the background, so that no write has to wait for it. */
   #prepareSpare(): void {
     const { sequence, version } = this.#writable()
     this.#spare = this.#makeSpare(sequence + 1, version, this.#options.segmentBytes).catch((err: unknown) => {
-      this.#options.logger.warn('cannot prepare the next log segment', { err })
+      this.#options.logger.warn('cannot preallocate the next log segment', { err })
       return undefined
     })
   }
@@ -279,8 +278,8 @@ export class Wal {
       await writeZeros(file, header.length, size)
       await file.datasync()
     } catch (err) {
-      // The file may take the last room on the disk. A snapshot needs that, after which old segments can be deleted. If
-      // it cannot be removed either, the first error is reported.
+      // The partial file may occupy the last free space, which is needed for the snapshot that lets old segments be
+      // deleted. If removing it fails too, report the original error.
       await fs.remove(path).catch(() => undefined)
       throw err
     } finally {
@@ -295,7 +294,7 @@ export class Wal {
       const [oldest, next] = this.#segments
       if (!oldest || !next || oldest.lastIndex >= index || next.frames === 0) return
       await fs.remove(oldest.path)
-      // The oldest first, and each on disk before the next. So a crash leaves no gap between the segments.
+      // Delete oldest first and sync after each, so that a crash leaves no gap between segments.
       await fs.syncFolder(folder)
       this.#segments.shift()
     }
@@ -303,12 +302,11 @@ export class Wal {
 }
 
 /**
- * Writes the last frame again. The write of the process before may have failed, and the frame may only be in the memory
- * of the system: after such a failure, Linux takes these pages for written. A power cut would then take entries away on
- * which others were built. All frames before it are on disk, since each write begins after the one before has
- * succeeded.
+ * Rewrites the last frame. The previous process's write may have failed and left the frame only in the page cache,
+ * where Linux marks the pages clean after such a failure. A power failure would then lose entries that later ones
+ * depend on. All earlier frames are durable, since a write starts only after the previous one succeeded.
  */
-async function writeAgain(file: OpenFile, from: number, to: number): Promise<void> {
+async function rewrite(file: OpenFile, from: number, to: number): Promise<void> {
   const frame = Buffer.allocUnsafe(to - from)
   await file.read(frame, from)
   await file.write(frame, from)

@@ -34,6 +34,6 @@ export const snapshotMeta = (index: Index, term: Term): SnapshotMeta => ({
   configurationIndex: 1,
 })
 
-/** For comparison: plain data, whatever kind of byte array an implementation returns. */
+/** Converts entries to plain data for comparison, regardless of the byte array type an implementation returns. */
 export const plain = (entries: readonly Entry[]): unknown[] =>
   entries.map(({ data, ...rest }) => ({ ...rest, data: Buffer.from(data).toString('latin1') }))

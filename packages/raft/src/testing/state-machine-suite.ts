@@ -8,9 +8,9 @@ export interface StateMachineSuite {
   /** Creates an empty state machine. */
   create(): Promise<StateMachine>
   destroy(stateMachine: StateMachine): Promise<void>
-  /** The n-th of a row of different, valid commands. */
+  /** The n-th of a sequence of distinct, valid commands. */
   command(n: number): Uint8Array
-  /** A copy of everything it holds, for comparison. */
+  /** A copy of the entire state, for comparison. */
   content(stateMachine: StateMachine): Promise<unknown>
 }
 
@@ -27,7 +27,7 @@ async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Arr
   yield* chunks
 }
 
-/** What every `StateMachine` promises. */
+/** Conformance tests for `StateMachine` implementations. */
 export function stateMachineSuite(suite: StateMachineSuite): void {
   describe(`${suite.name} as StateMachine`, () => {
     const made: StateMachine[] = []
@@ -62,28 +62,28 @@ function applyTests(suite: StateMachineSuite, { state, create, apply }: Context)
     expect(state().appliedIndex()).toBe(0)
   })
 
-  test('answers each command and remembers how far it is', async () => {
+  test('returns a result per command and tracks the applied index', async () => {
     expect(await apply(state(), 1, 3)).toHaveLength(3)
     expect(state().appliedIndex()).toBe(3)
     expect(await apply(state(), 4, 4)).toHaveLength(1)
     expect(state().appliedIndex()).toBe(4)
   })
 
-  test('passes over entries that are no commands', async () => {
+  test('skips entries that are not commands', async () => {
     state().skipTo(2)
     expect(state().appliedIndex()).toBe(2)
     await apply(state(), 3, 3)
     expect(state().appliedIndex()).toBe(3)
   })
 
-  test('comes to the same state however the commands are cut into batches', async () => {
+  test('reaches the same state however commands are batched', async () => {
     await apply(state(), 1, 20)
     const other = await create()
     for (let index = 1; index <= 20; index++) await apply(other, index, index)
     expect(await suite.content(other)).toEqual(await suite.content(state()))
   })
 
-  test('takes a command that it does not understand as one without effect', async () => {
+  test('treats an invalid command as a no-op', async () => {
     await apply(state(), 1, 3)
     const before = await suite.content(state())
     const junk = [new Uint8Array(0), Uint8Array.of(0xff), new Uint8Array(1000).fill(0xc1)]
@@ -108,7 +108,7 @@ function snapshotTests(suite: StateMachineSuite, { state, create, apply }: Conte
     expect(await suite.content(other)).toEqual(await suite.content(state()))
   })
 
-  test('replaces everything it held', async () => {
+  test('replaces its entire state on restore', async () => {
     const empty = await create()
     const chunks = await bytesOf(await empty.snapshot())
     await apply(state(), 1, 10)
@@ -117,16 +117,16 @@ function snapshotTests(suite: StateMachineSuite, { state, create, apply }: Conte
     expect(await suite.content(state())).toEqual(await suite.content(empty))
   })
 
-  test('takes a snapshot in pieces of any size', async () => {
+  test('restores from chunks of any size', async () => {
     await apply(state(), 1, 10)
     const bytes = Buffer.concat(await bytesOf(await state().snapshot()))
-    const pieces = Array.from({ length: Math.ceil(bytes.length / 7) }, (_, i) => bytes.subarray(i * 7, i * 7 + 7))
+    const chunks = Array.from({ length: Math.ceil(bytes.length / 7) }, (_, i) => bytes.subarray(i * 7, i * 7 + 7))
     const other = await create()
-    await other.restore(snapshotMeta(10, 1), streamOf(pieces))
+    await other.restore(snapshotMeta(10, 1), streamOf(chunks))
     expect(await suite.content(other)).toEqual(await suite.content(state()))
   })
 
-  test('snapshots the state of one moment, while commands go on', async () => {
+  test('takes a point-in-time snapshot while commands are applied', async () => {
     await apply(state(), 1, 10)
     const content = await suite.content(state())
     const view = await state().snapshot()
@@ -138,7 +138,7 @@ function snapshotTests(suite: StateMachineSuite, { state, create, apply }: Conte
     expect(state().appliedIndex()).toBe(20)
   })
 
-  test('keeps the old state if a snapshot breaks off', async () => {
+  test('keeps the old state if the snapshot stream fails', async () => {
     await apply(state(), 1, 10)
     const content = await suite.content(state())
     const chunks = await bytesOf(await state().snapshot())

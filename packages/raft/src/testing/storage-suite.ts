@@ -38,7 +38,7 @@ async function newestText(storage: RaftStorage): Promise<string | undefined> {
   return data.toString()
 }
 
-/** What every `RaftStorage` promises. */
+/** Conformance tests for `RaftStorage` implementations. */
 export function storageSuite(suite: StorageSuite): void {
   describe(`${suite.name} as RaftStorage`, () => {
     let storage: RaftStorage
@@ -66,13 +66,13 @@ export function storageSuite(suite: StorageSuite): void {
 type Restart = () => ReturnType<RaftStorage['open']>
 
 function logTests(storage: () => RaftStorage, restart: Restart): void {
-  test('is empty at first', async () => {
+  test('is initially empty', async () => {
     const nothing = { hardState: state(0), snapshot: undefined, entries: [] }
     expect(await storage().open()).toEqual(nothing)
     expect(await restart()).toEqual(nothing)
   })
 
-  test('gives back entries of every type, bytes and configurations as they were', async () => {
+  test('round-trips entries of every type, with their data and configurations', async () => {
     await storage().open()
     const configuration = {
       servers: [
@@ -99,7 +99,7 @@ function logTests(storage: () => RaftStorage, restart: Restart): void {
     expect((await restart()).hardState).toEqual(state(8))
   })
 
-  test('keeps the group of a hard state, and tells one without a name from one that is not known', async () => {
+  test('persists the group ID, distinguishing an empty ID from an unknown one', async () => {
     await storage().open()
     const states: readonly HardState[] = [
       { ...state(1), group: '' },
@@ -114,7 +114,7 @@ function logTests(storage: () => RaftStorage, restart: Restart): void {
     }
   })
 
-  test('goes on after a restart', async () => {
+  test('appends after a restart', async () => {
     await storage().open()
     await storage().write(write(commands(1, 3, 1)))
     await restart()
@@ -132,7 +132,7 @@ function logTests(storage: () => RaftStorage, restart: Restart): void {
     expect(found.hardState).toEqual(state(2, 'a'))
   })
 
-  test('drops the end of the log, or all of it, without a replacement', async () => {
+  test('truncates part or all of the log without appending', async () => {
     await storage().open()
     await storage().write(write(commands(1, 5, 1)))
     await storage().write(write([], { truncateFrom: 4 }))
@@ -143,7 +143,7 @@ function logTests(storage: () => RaftStorage, restart: Restart): void {
     expect(plain((await restart()).entries)).toEqual(plain(commands(1, 1, 3)))
   })
 
-  test('refuses entries that leave a gap, and stays usable', async () => {
+  test('rejects entries that leave a gap, and stays usable', async () => {
     await storage().open()
     await storage().write(write(commands(1, 2, 1)))
     await expect(storage().write(write(commands(4, 4, 1)))).rejects.toThrow(RangeError)
@@ -151,7 +151,7 @@ function logTests(storage: () => RaftStorage, restart: Restart): void {
     expect(plain((await restart()).entries)).toEqual(plain(commands(1, 3, 1)))
   })
 
-  test('takes a step without anything in it', async () => {
+  test('accepts an empty write', async () => {
     await storage().open()
     await storage().write(write())
     await storage().write(write(commands(1, 1, 1)))
@@ -160,7 +160,7 @@ function logTests(storage: () => RaftStorage, restart: Restart): void {
     expect(plain((await restart()).entries)).toEqual(plain(commands(1, 2, 1)))
   })
 
-  test('is not touched by what the caller does with its buffers later', async () => {
+  test('is unaffected when the caller reuses its buffers', async () => {
     await storage().open()
     const data = Buffer.from('original')
     await storage().write(write([{ ...command(1, 1, ''), data }]))
@@ -168,7 +168,7 @@ function logTests(storage: () => RaftStorage, restart: Restart): void {
     expect(plain((await restart()).entries)).toEqual(plain([command(1, 1, 'original')]))
   })
 
-  test('holds a step of several megabytes', async () => {
+  test('stores a write of several megabytes', async () => {
     await storage().open()
     const large = [1, 2, 3].map((index) => ({ ...command(index, 1, ''), data: Buffer.alloc(1 << 20, index) }))
     await storage().write(write(large))
@@ -182,7 +182,7 @@ function logTests(storage: () => RaftStorage, restart: Restart): void {
     ])
   })
 
-  test('refuses writes once it is closed', async () => {
+  test('rejects writes after close', async () => {
     await storage().open()
     await storage().close()
     const refused = async () => storage().write(write(commands(1, 1, 1)))
@@ -191,7 +191,7 @@ function logTests(storage: () => RaftStorage, restart: Restart): void {
 }
 
 function snapshotTests(storage: () => RaftStorage, restart: Restart): void {
-  test('has a snapshot once it is committed, also after a restart', async () => {
+  test('exposes a snapshot only once committed, also after a restart', async () => {
     await storage().open()
     await storage().write(write(commands(1, 3, 1)))
     expect(await storage().newestSnapshot()).toBeUndefined()
@@ -207,7 +207,7 @@ function snapshotTests(storage: () => RaftStorage, restart: Restart): void {
     expect(await newestText(storage())).toBe('first, second')
   })
 
-  test('forgets a snapshot that was aborted or not finished', async () => {
+  test('discards aborted and unfinished snapshots', async () => {
     await storage().open()
     await storage().write(write(commands(1, 3, 1)))
     const aborted = await storage().createSnapshot(snapshotMeta(2, 1))
@@ -220,7 +220,7 @@ function snapshotTests(storage: () => RaftStorage, restart: Restart): void {
     await unfinished.abort().catch(() => undefined)
   })
 
-  test('holds an empty and a large snapshot', async () => {
+  test('stores empty and large snapshots', async () => {
     await storage().open()
     await storage().write(write(commands(1, 3, 1)))
     await snapshotOf(storage(), snapshotMeta(1, 1))
@@ -230,7 +230,7 @@ function snapshotTests(storage: () => RaftStorage, restart: Restart): void {
     expect(await newestText(storage())).toBe(chunk.repeat(20))
   })
 
-  test('chooses the snapshot with the highest index, whatever the order of writing', async () => {
+  test('returns the snapshot with the highest index, regardless of write order', async () => {
     await storage().open()
     await storage().write(write(commands(1, 30, 1)))
     await snapshotOf(storage(), snapshotMeta(9, 1), 'nine')
@@ -248,7 +248,7 @@ function snapshotTests(storage: () => RaftStorage, restart: Restart): void {
     expect(await newestText(storage())).toBe('new')
   })
 
-  test('lets a reader finish while newer snapshots come', async () => {
+  test('lets a reader finish while newer snapshots are written', async () => {
     await storage().open()
     await storage().write(write(commands(1, 9, 1)))
     await snapshotOf(storage(), snapshotMeta(1, 1), 'one')
@@ -291,7 +291,7 @@ function installTests(storage: () => RaftStorage, restart: Restart): void {
     expect(plain(found.entries)).toEqual(plain(commands(101, 102, 4)))
   })
 
-  test('keeps the hard state if the reset brings none', async () => {
+  test('keeps the hard state if the reset passes none', async () => {
     await storage().open()
     await storage().write(write(commands(1, 5, 1), { hardState: state(6, 'a') }))
     await snapshotOf(storage(), snapshotMeta(100, 4), 'installed')
@@ -309,7 +309,7 @@ function installTests(storage: () => RaftStorage, restart: Restart): void {
     expect(plain((await restart()).entries)).toEqual(plain(commands(11, 12, 4)))
   })
 
-  test('finishes an installation that a crash cut off between snapshot and log', async () => {
+  test('completes an installation interrupted between snapshot commit and log reset', async () => {
     await storage().open()
     const group = { group: 'g', since: 50 }
     await storage().write(write(commands(1, 5, 1), { hardState: { ...state(4, 'a'), ...group } }))
@@ -319,13 +319,13 @@ function installTests(storage: () => RaftStorage, restart: Restart): void {
     expect(found.hardState).toStrictEqual({ ...state(4, 'a'), ...group })
     await storage().write(write(commands(101, 101, 4)))
     expect(plain((await restart()).entries)).toEqual(plain(commands(101, 101, 4)))
-    // The term of the leader was to be written together with the log.
+    // The crash also lost the leader's term, which is written with the log reset.
     await snapshotOf(storage(), snapshotMeta(200, 6), 'installed')
     expect((await restart()).hardState).toStrictEqual({ ...state(6), ...group })
     expect((await restart()).hardState).toStrictEqual({ ...state(6), ...group })
   })
 
-  test('drops a log that disagrees with an installed snapshot, keeps one that agrees', async () => {
+  test('drops a log that conflicts with an installed snapshot, and keeps one that matches', async () => {
     await storage().open()
     await storage().write(write(commands(1, 20, 1)))
     await snapshotOf(storage(), snapshotMeta(8, 1), 'agrees')

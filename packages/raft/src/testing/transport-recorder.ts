@@ -3,7 +3,7 @@ import type { Entry, NodeId, Request, Response } from '../core/types.ts'
 import type { IncomingSnapshot, RaftTransport, SnapshotSource } from '../ports.ts'
 import { snapshotMeta } from './entries.ts'
 
-/** A transport with what it reported. */
+/** Wraps a transport and records everything it reports. */
 export class Recorder {
   readonly id: NodeId
   readonly transport: RaftTransport
@@ -36,7 +36,7 @@ export class Recorder {
   }
 }
 
-/** An answer that agrees. */
+/** A successful response to `request`. */
 export function answerTo(request: Request): Response {
   const header = { id: request.id, from: request.to, to: request.from, term: 9 }
   switch (request.type) {

@@ -12,13 +12,13 @@ export interface TransportUnderTest {
 
 export interface TransportSuite {
   readonly name: string
-  /** So many transports that can reach each other once started. */
+  /** Creates `count` transports that can reach each other once started. */
   create(count: number): Promise<readonly TransportUnderTest[]>
   /** Called after each test; the suite has stopped the transports. */
   destroy(): Promise<void>
 }
 
-/** What every `RaftTransport` promises. */
+/** Conformance tests for `RaftTransport` implementations. */
 export function transportSuite(suite: TransportSuite): void {
   describe(`${suite.name} as RaftTransport`, () => {
     let nodes: readonly Recorder[] = []
@@ -45,7 +45,7 @@ export function transportSuite(suite: TransportSuite): void {
 type Node = (i: number) => Recorder
 
 function messageTests(node: Node): void {
-  test('carries an append with entries of every type, and its answer', async () => {
+  test('delivers an append with entries of every type, and its response', async () => {
     const entries: Entry[] = [
       command(5, 3, 'x'.repeat(100_000)),
       noop(6, 4),
@@ -84,7 +84,7 @@ function messageTests(node: Node): void {
     ])
   })
 
-  test('tells an empty append and a heartbeat apart', async () => {
+  test('distinguishes an empty append from a heartbeat', async () => {
     node(0).append(node(1), 1)
     node(0).transport.send({ ...node(0).header(node(1), 2), type: 'heartbeat' })
     await until(() => expect(node(0).responses).toHaveLength(2))
@@ -100,7 +100,7 @@ function messageTests(node: Node): void {
     })
   })
 
-  test('carries refusals', async () => {
+  test('delivers rejections', async () => {
     node(1).answer = async (request) => ({
       ...answerTo(request),
       type: 'append-response',
@@ -113,7 +113,7 @@ function messageTests(node: Node): void {
     expect(node(0).responses[0]).toMatchObject({ id: 1, success: false, lastIndex: 3, noRetryBackoff: true })
   })
 
-  test('carries votes, pre-votes and the call to campaign', async () => {
+  test('delivers votes, pre-votes and TimeoutNow', async () => {
     const [from, to] = [node(0), node(1)]
     const requests: Request[] = [
       { ...from.header(to, 1), type: 'vote', lastIndex: 4, lastTerm: 3, leadershipTransfer: true },
@@ -134,7 +134,7 @@ function messageTests(node: Node): void {
     expect(byId.get(3)).toMatchObject({ type: 'timeout-now-response' })
   })
 
-  test('gives answers to appends in the order of the requests, however long each takes', async () => {
+  test('delivers append responses in request order, however long each takes', async () => {
     const waiting: (() => void)[] = []
     node(1).answer = async (request) => {
       await new Promise<void>((resolve) => waiting.push(resolve))
@@ -149,7 +149,7 @@ function messageTests(node: Node): void {
     expect(node(0).responses.map(({ id }) => id)).toEqual([1, 2])
   })
 
-  test('lets a heartbeat pass an append that is not answered yet', async () => {
+  test('does not block a heartbeat behind a pending append', async () => {
     const gate = Promise.withResolvers<void>()
     node(1).answer = async (request) => {
       if (request.type === 'append') await gate.promise
@@ -162,7 +162,7 @@ function messageTests(node: Node): void {
     await until(() => expect(node(0).responses.map(({ id }) => id)).toEqual([2, 1]))
   })
 
-  test('answers hundreds of requests between all nodes, each once', async () => {
+  test('delivers exactly one response each to hundreds of requests between all nodes', async () => {
     const pairs = [0, 1, 2].flatMap((a) => [0, 1, 2].filter((b) => b !== a).map((b) => [node(a), node(b)] as const))
     for (let round = 0; round < 50; round++) {
       for (const [from, to] of pairs) from.append(to, round * 10 + (to === node(0) ? 1 : to === node(1) ? 2 : 3))
@@ -178,7 +178,7 @@ function messageTests(node: Node): void {
 }
 
 function failureTests(node: Node): void {
-  test('reports a request that the other side does not answer', async () => {
+  test('reports a request that the receiver drops', async () => {
     node(1).answer = async () => undefined
     node(0).append(node(1), 1)
     await until(() => expect(node(0).unreachable).toEqual([{ to: node(1).id, id: 1 }]))
@@ -187,7 +187,7 @@ function failureTests(node: Node): void {
     await until(() => expect(node(0).responses.map(({ id }) => id)).toEqual([2]))
   })
 
-  test('reports a request that the handler throws at', async () => {
+  test('reports a request whose handler throws', async () => {
     node(1).answer = async () => {
       throw new Error('broken')
     }
@@ -195,7 +195,7 @@ function failureTests(node: Node): void {
     await until(() => expect(node(0).unreachable).toEqual([{ to: node(1).id, id: 1 }]))
   })
 
-  test('reports requests to a peer that is not there, and does not throw', async () => {
+  test('reports requests to a stopped peer without throwing', async () => {
     await node(2).transport.stop()
     node(0).append(node(2), 1)
     node(0).transport.send({ ...node(0).header(node(2), 2), type: 'heartbeat' })
@@ -208,7 +208,7 @@ function failureTests(node: Node): void {
     expect(node(0).responses).toEqual([])
   })
 
-  test('tells when the last connection to a peer closed, and what stays unanswered', async () => {
+  test('reports a disconnect and the requests that were pending', async () => {
     node(1).answer = () => new Promise(() => undefined)
     node(0).append(node(1), 1)
     await until(() => expect(node(1).requests).toHaveLength(1))
@@ -217,7 +217,7 @@ function failureTests(node: Node): void {
     await until(() => expect(node(0).unreachable).toEqual([{ to: node(1).id, id: 1 }]))
   })
 
-  test('a peer that does not answer holds up no other, and is not queued for without end', async () => {
+  test('bounds the queue of an unresponsive peer, without blocking other peers', async () => {
     node(1).answer = () => new Promise(() => undefined)
     for (let id = 1; id <= 5_000; id++) node(0).append(node(1), id)
     node(0).append(node(2), 10_000)
@@ -225,7 +225,7 @@ function failureTests(node: Node): void {
     await until(() => expect(node(0).unreachable.length).toBeGreaterThan(0))
   })
 
-  test('reports nothing once it is stopped', async () => {
+  test('reports nothing after stop', async () => {
     const gate = Promise.withResolvers<void>()
     node(1).answer = async (request) => {
       await gate.promise
@@ -271,8 +271,8 @@ function streamTests(node: Node): void {
     await until(() => expect(state.closed).toBe(1))
   })
 
-  test('sends a snapshot no faster than it is taken, while other messages pass', async () => {
-    // More than twice the 16 MiB that yamux lets be on their way where a round trip takes long.
+  test('applies backpressure to a snapshot without blocking other messages', async () => {
+    // More than twice the maximum yamux window of 16 MiB.
     const chunks = Array.from({ length: 700 }, () => Buffer.alloc(64 << 10))
     const { source, state } = sourceOf(chunks)
     const gate = Promise.withResolvers<void>()
@@ -293,7 +293,7 @@ function streamTests(node: Node): void {
     await until(() => expect(node(0).responses.map(({ id }) => id)).toEqual([2, 1]))
   })
 
-  test('lets the receiver refuse a snapshot without reading it', async () => {
+  test('lets the receiver reject a snapshot without reading it', async () => {
     const { source, state } = sourceOf([Buffer.alloc(300_000), Buffer.alloc(300_000)])
     node(1).answer = async (request) => ({ ...answerTo(request), type: 'snapshot-response', success: false, index: 40 })
     node(0).transport.sendSnapshot(snapshotRequest(node(0), node(1), 1), source)
@@ -302,10 +302,10 @@ function streamTests(node: Node): void {
     await until(() => expect(state.closed).toBe(1))
   })
 
-  test('reports a snapshot whose source breaks, and the receiver learns it', async () => {
+  test('fails a snapshot on both ends when its source fails', async () => {
     let reads = 0
     const { source, state } = sourceOf([Buffer.alloc(100_000), Buffer.alloc(100_000)], async () => {
-      if (++reads === 2) throw new Error('cannot read on')
+      if (++reads === 2) throw new Error('read failed')
     })
     let failure: unknown
     node(1).answer = async (_request, payload) => {
@@ -322,7 +322,7 @@ function streamTests(node: Node): void {
     expect(state.closed).toBe(1)
   })
 
-  test('closes the source of a snapshot for a peer that is not there', async () => {
+  test('closes the snapshot source when the peer is unreachable', async () => {
     await node(2).transport.stop()
     const { source, state } = sourceOf([Buffer.alloc(10)])
     node(0).transport.sendSnapshot(snapshotRequest(node(0), node(2), 1), source)

@@ -1,7 +1,7 @@
 import { array, type Codec, field, int, mapped, struct, text } from '@cluster/msgpack'
 import type { Configuration, Server } from '../core/types.ts'
 
-/** Go's staging servers (2) are a stage of becoming a voter, and have no vote either. */
+/** Go's third value, staging (2), also has no vote and is decoded as a non-voter. */
 const SUFFRAGE = { voter: 0, 'non-voter': 1 } as const
 
 const server: Codec<Server> = mapped(
@@ -11,7 +11,7 @@ const server: Codec<Server> = mapped(
     suffrage: field('Suffrage', int()),
   }),
   ({ id, address, suffrage }): Server => ({
-    // In a cluster both are the peer id; the address is what hashicorp/raft dials.
+    // In a cluster, ID and address are both the peer ID. hashicorp/raft dials the address.
     id: id === '' ? address : id,
     suffrage: suffrage === SUFFRAGE.voter ? 'voter' : 'non-voter',
   }),
@@ -23,7 +23,7 @@ export const configurationCodec: Codec<Configuration> = struct('hashicorp', {
   servers: field('Servers', array(server, { maxLength: 10_000 })),
 })
 
-/** The older form that InstallSnapshot still carries: the addresses of the voters. */
+/** The legacy configuration format that InstallSnapshot still carries: the voters' addresses. */
 export const votersCodec: Codec<readonly string[]> = array(text(), { maxLength: 10_000 })
 
 export const votersOf = ({ servers }: Configuration): string[] =>

@@ -1,19 +1,18 @@
 import type { NodeId } from '../core/types.ts'
 
 export interface IntakeLimits {
-  /** For all streams and connections of one peer together. */
+  /** Maximum request bytes per peer, across all its streams and connections. */
   readonly peerBytesMax: number
-  /** For all peers together. */
+  /** Maximum request bytes across all peers. */
   readonly bytesMax: number
-  /** Open streams of one peer, over all its connections. */
+  /** Maximum open streams per peer, across all its connections. */
   readonly peerStreamsMax: number
 }
 
 /**
- * Counts the memory that requests take: those that have arrived in part, and those that are not answered yet. Each
- * stream and each connection has limits of its own; these are for all of them together. If a peer takes too much, its
- * stream is cut. If all peers together take too much, the peer that takes most is cut off, so that no peer takes the
- * room of the others.
+ * Bounds the memory held by inbound requests, partially received or awaiting a response, on top of the per-stream and
+ * per-connection limits. A peer over its limit has its stream aborted. When the global limit is exceeded, the largest
+ * consumer loses all its streams, so that no peer can starve the others.
  */
 export class Intake {
   readonly #limits: IntakeLimits
@@ -28,13 +27,13 @@ export class Intake {
     return this.#bytes
   }
 
-  /** Counts a new stream, which `cut` aborts. Gives undefined if the peer has too many. */
-  open(peer: NodeId, cut: (why: Error) => void): StreamIntake | undefined {
+  /** Registers a stream, which `abort` aborts. Returns undefined if the peer has too many streams. */
+  open(peer: NodeId, abort: (why: Error) => void): StreamIntake | undefined {
     const known = this.#peers.get(peer)
     if (known !== undefined && known.streams.size >= this.#limits.peerStreamsMax) return undefined
     const all = known ?? { id: peer, bytes: 0, held: 0, streams: new Set() }
     this.#peers.set(peer, all)
-    const stream = new StreamIntake(all, cut, (bytes) => this.#changed(all, stream, bytes))
+    const stream = new StreamIntake(all, abort, (bytes) => this.#changed(all, stream, bytes))
     all.streams.add(stream)
     return stream
   }
@@ -42,51 +41,52 @@ export class Intake {
   #changed(peer: PeerIntake, stream: StreamIntake, bytes: number): void {
     peer.bytes += bytes
     this.#bytes += bytes
-    // If the peer has come back since, it is counted in a new object.
+    // If the peer has reconnected in the meantime, it is tracked by a new object.
     const isKnown = this.#peers.get(peer.id) === peer
     if (isKnown && peer.bytes === 0 && peer.streams.size === 0) this.#peers.delete(peer.id)
     if (bytes <= 0) return
     const { peerBytesMax, bytesMax } = this.#limits
-    if (peer.bytes > peerBytesMax) stream.cut(new Error(`requests of ${peer.bytes} bytes from one peer`))
-    if (this.#bytes > bytesMax) this.#cutLargest()
+    if (peer.bytes > peerBytesMax)
+      stream.abort(new Error(`per-peer request memory limit exceeded (${peer.bytes} bytes)`))
+    if (this.#bytes > bytesMax) this.#abortLargest()
   }
 
-  /** Cuts all streams of the peer that takes most. */
-  #cutLargest(): void {
-    const why = new Error(`requests of ${this.#bytes} bytes, most of them from this peer`)
+  /** Aborts all streams of the peer that uses the most memory. */
+  #abortLargest(): void {
+    const why = new Error(`request memory limit exceeded (${this.#bytes} bytes); this peer uses the most`)
     const [first, ...others] = this.#peers.values()
     const largest = others.reduce((most, peer) => (most && most.bytes >= peer.bytes ? most : peer), first)
-    for (const stream of [...(largest?.streams ?? [])]) stream.cut(why)
+    for (const stream of [...(largest?.streams ?? [])]) stream.abort(why)
   }
 }
 
 interface PeerIntake {
   readonly id: NodeId
   bytes: number
-  /** The part of `bytes` that is in whole requests. */
+  /** The share of `bytes` held by fully received requests. */
   held: number
   readonly streams: Set<StreamIntake>
 }
 
-/** The memory that the requests of one stream take. */
+/** Tracks the request memory of one stream. */
 export class StreamIntake {
   readonly #peer: PeerIntake
-  readonly #cut: (why: Error) => void
+  readonly #abort: (why: Error) => void
   readonly #changed: (bytes: number) => void
   #arriving = 0
 
-  constructor(peer: PeerIntake, cut: (why: Error) => void, changed: (bytes: number) => void) {
+  constructor(peer: PeerIntake, abort: (why: Error) => void, changed: (bytes: number) => void) {
     this.#peer = peer
-    this.#cut = cut
+    this.#abort = abort
     this.#changed = changed
   }
 
-  /** Bytes of whole requests of this peer that are not answered. */
+  /** Bytes of this peer's fully received requests that await a response. */
   get heldOfPeer(): number {
     return this.#peer.held
   }
 
-  /** So many bytes have arrived that are no whole request yet. A stream that is closed does not count any more. */
+  /** Sets the number of buffered bytes that do not form a complete request yet. Ignored once the stream is closed. */
   arriving(bytes: number): void {
     if (!this.#peer.streams.has(this)) return
     const more = bytes - this.#arriving
@@ -94,7 +94,7 @@ export class StreamIntake {
     this.#changed(more)
   }
 
-  /** A whole request takes so many bytes until `answered` settles, even if the stream is closed before. */
+  /** Charges `bytes` for a complete request until `answered` settles, even if the stream closes first. */
   hold(bytes: number, answered: Promise<unknown>): void {
     const add = (more: number): void => {
       this.#peer.held += more
@@ -105,8 +105,8 @@ export class StreamIntake {
     answered.then(release, release)
   }
 
-  cut(why: Error): void {
-    this.#cut(why)
+  abort(why: Error): void {
+    this.#abort(why)
     this.close()
   }
 

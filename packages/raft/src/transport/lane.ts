@@ -15,13 +15,13 @@ export interface LaneOptions {
 }
 
 export interface LaneLimits {
-  /** Requests that wait to be sent, or for an answer. */
+  /** Maximum requests that are queued or in flight. */
   readonly requestsMax: number
-  /** Bytes that wait to be sent. One message may wait whatever its size. */
+  /** Maximum queued bytes. A single message of any size is always accepted. */
   readonly bytesMax: number
-  /** Time for the stream to open, and for each answer. */
+  /** Timeout for opening the stream, and for each response. */
   readonly timeoutMs: number
-  /** Pause after the stream could not be opened. It doubles each time, up to the second value. */
+  /** Initial and maximum backoff after failing to open the stream. It doubles on each failure. */
   readonly backoffMs: readonly [first: number, last: number]
   readonly idleMs: number
   readonly maxMessageBytes: number
@@ -39,8 +39,8 @@ interface Open {
 }
 
 /**
- * One stream to one peer, which stays open. Requests are sent as they come, and answers belong to them in the same
- * order. A request that will get no answer is reported to `onUnreachable`.
+ * A persistent stream to one peer. Requests are pipelined, and responses are matched to them in order. A request that
+ * will get no response is reported to `onUnreachable`.
  */
 export class Lane {
   readonly #options: LaneOptions
@@ -48,7 +48,7 @@ export class Lane {
   #connecting: AbortController | undefined
   #waiting: Pending[] = []
   #waitingBytes = 0
-  #unanswered: Pending[] = []
+  #inflight: Pending[] = []
   #flushing = false
   #backoffMs = 0
   #retryAt = Number.NEGATIVE_INFINITY
@@ -64,9 +64,9 @@ export class Lane {
   send(request: Request): void {
     const { clock } = this.#options
     const frame = written((writer) => writeRequest(writer, request))
-    const obstacle = this.#obstacle(frame.length)
-    if (obstacle !== undefined) {
-      this.#refuse(request, new Error(obstacle))
+    const rejection = this.#rejection(frame.length)
+    if (rejection !== undefined) {
+      this.#refuse(request, new Error(rejection))
       return
     }
     this.#waiting.push({ request, frame, sentAt: clock.monotonic() })
@@ -75,18 +75,18 @@ export class Lane {
     else if (this.#connecting === undefined) void this.#connect()
   }
 
-  /** Why a request of `size` bytes cannot wait here now, if so. */
-  #obstacle(size: number): string | undefined {
+  /** The reason why a request of `size` bytes cannot be queued now, if any. */
+  #rejection(size: number): string | undefined {
     const { limits, clock } = this.#options
     if (this.#closed) return 'the transport has stopped'
-    if (this.#open === undefined && clock.monotonic() < this.#retryAt) return 'the peer was unreachable a moment ago'
+    if (this.#open === undefined && clock.monotonic() < this.#retryAt) return 'backing off after a failed dial'
     const isFull =
-      this.#waiting.length + this.#unanswered.length >= limits.requestsMax ||
+      this.#waiting.length + this.#inflight.length >= limits.requestsMax ||
       (this.#waiting.length > 0 && this.#waitingBytes + size > limits.bytesMax)
-    return isFull ? 'too much is waiting for this peer already' : undefined
+    return isFull ? 'the send queue for this peer is full' : undefined
   }
 
-  /** The peer is connected, so the pause after failures ends. */
+  /** Resets the backoff, because the peer is connected. */
   retryNow(): void {
     this.#backoffMs = 0
     this.#retryAt = Number.NEGATIVE_INFINITY
@@ -104,13 +104,15 @@ export class Lane {
     this.#connecting = connecting
     let stream: Stream | undefined
     try {
-      stream = await withinOrAbort(clock, limits.timeoutMs, connecting, 'no stream', () => open(connecting.signal))
+      stream = await withinOrAbort(clock, limits.timeoutMs, connecting, 'no stream opened', () =>
+        open(connecting.signal),
+      )
       if (this.#closed) throw new Error('the transport has stopped')
       const opened = { stream, writer: new FrameWriter(stream) }
       this.#open = opened
       this.retryNow()
       this.#flush(opened)
-      void this.#readAnswers(opened)
+      void this.#readResponses(opened)
     } catch (err) {
       stream?.abort(asError(err))
       this.#backOff()
@@ -130,7 +132,7 @@ export class Lane {
         this.#waitingBytes -= next.frame.length
         next.sentAt = now
         this.#usedAt = now
-        this.#unanswered.push(next)
+        this.#inflight.push(next)
         open.writer.sendBytes(next.frame)
       }
     } catch (err) {
@@ -146,7 +148,7 @@ export class Lane {
     try {
       await open.writer.drained()
     } catch {
-      // The stream is closed. `#readAnswers` reports it.
+      // The stream is closed. `#readResponses` reports it.
       return
     } finally {
       this.#flushing = false
@@ -154,17 +156,18 @@ export class Lane {
     if (this.#open === open) this.#flush(open)
   }
 
-  async #readAnswers(open: Open): Promise<void> {
+  async #readResponses(open: Open): Promise<void> {
     const reader = new StreamReader(open.stream, { maxValueBytes: this.#options.limits.maxMessageBytes })
     try {
       while (!(await reader.ended())) {
         const error = await reader.read(errorCodec)
-        const asked = this.#unanswered[0]
-        if (asked === undefined) throw new Error('an answer to nothing')
-        const response = await reader.read(responseReader(asked.request))
-        this.#unanswered.shift()
+        const pending = this.#inflight[0]
+        if (pending === undefined) throw new Error('received a response without a pending request')
+        const response = await reader.read(responseReader(pending.request))
+        this.#inflight.shift()
         this.#watch()
-        if (response === undefined || error !== '') this.#refuse(asked.request, new Error(error || 'an empty answer'))
+        if (response === undefined || error !== '')
+          this.#refuse(pending.request, new Error(error || 'received an empty response'))
         else this.#options.onResponse(response)
       }
       throw new Error('the peer closed the stream')
@@ -174,15 +177,15 @@ export class Lane {
   }
 
   /**
-   * Sets the timer for what comes first: the oldest request has got no answer, or the stream was not used for long. The
-   * time of a request counts from before it is sent.
+   * Arms the timer for the oldest request's timeout or, if there is none, the idle timeout. A request's timeout also
+   * runs while it is queued.
    */
   #watch(): void {
     const { clock, limits } = this.#options
     if (this.#open === undefined) return
     const oldest = this.#oldest()
     const due = oldest === undefined ? this.#usedAt + limits.idleMs : oldest.sentAt + limits.timeoutMs
-    // One timer serves many requests. It is set again when it fires, or if it would fire too late.
+    // One timer serves all requests. It is re-armed when it fires, or if it would fire too late.
     if (this.#timer !== undefined && this.#timerDue <= due) return
     this.#timer?.cancel()
     this.#timerDue = due
@@ -191,14 +194,14 @@ export class Lane {
       const now = clock.monotonic()
       const pending = this.#oldest()
       if (pending !== undefined && now - pending.sentAt >= limits.timeoutMs) {
-        this.#fail(new Error(`no answer within ${limits.timeoutMs} ms`))
+        this.#fail(new Error(`no response within ${limits.timeoutMs} ms`))
       } else if (pending === undefined && now - this.#usedAt >= limits.idleMs) this.#closeIdle()
       else this.#watch()
     })
   }
 
   #oldest(): Pending | undefined {
-    return this.#unanswered[0] ?? this.#waiting[0]
+    return this.#inflight[0] ?? this.#waiting[0]
   }
 
   #closeIdle(): void {
@@ -220,14 +223,14 @@ export class Lane {
     this.#timer?.cancel()
     this.#timer = undefined
     open?.stream.abort(why)
-    const lost = [...this.#unanswered, ...this.#waiting]
-    this.#unanswered = []
+    const lost = [...this.#inflight, ...this.#waiting]
+    this.#inflight = []
     this.#waiting = []
     this.#waitingBytes = 0
     for (const { request } of lost) this.#refuse(request, why)
   }
 
-  /** Not at once: a caller of `send` is not called back before `send` returns. */
+  /** Deferred, so that the callback never runs before `send` returns. */
   #refuse(request: Request, why: Error): void {
     queueMicrotask(() => this.#options.onUnreachable(request, why))
   }

@@ -30,16 +30,12 @@ const DEFAULT_LIMITS: Libp2pTransportLimits = {
   maxMessageBytes: 16 * 1024 * 1024,
 }
 
-/**
- * Raft streams that one peer may have open. Our peers have three; a Go leader opens one for each heartbeat and each
- * vote.
- */
+/** Maximum inbound Raft streams per peer. TypeScript peers use three; a Go leader opens one per heartbeat and vote. */
 const INBOUND_MAX = 128
 
 /**
- * Memory for the requests of one peer, in messages of the largest size: one that is arriving, less than two that are
- * not answered yet, and what the window of the stream holds behind them. For all peers together it is twice as much,
- * since only the leader sends large ones.
+ * Per-peer memory for inbound requests, in maximum-size messages: one being received, under two awaiting a response,
+ * and the stream's receive window. The global limit is only twice that, since only the leader sends large messages.
  */
 const PEER_MESSAGES_MAX = 4
 const MESSAGES_MAX = 8
@@ -51,7 +47,7 @@ interface Lanes {
   readonly control: Lane
 }
 
-/** Carries raft messages over libp2p streams, in the form of Go peers (docs/go/raft.md). */
+/** Carries Raft messages over libp2p streams, wire-compatible with Go peers (docs/go/raft.md). */
 export class Libp2pTransport implements RaftTransport {
   readonly #deps: Libp2pTransportDeps
   readonly #limits: Libp2pTransportLimits
@@ -97,8 +93,8 @@ export class Libp2pTransport implements RaftTransport {
   }
 
   /**
-   * Tells other peers that raft is spoken here, for a host that connects before there is a node: a Go peer remembers
-   * the protocols that identify has told it (docs/go/network.md#identify). Requests wait until `start`.
+   * Registers the Raft protocol early, for a host that connects to peers before its node exists. Go peers cache the
+   * protocols announced by identify (docs/go/network.md#identify). Requests are held until `start`.
    */
   async offer(): Promise<void> {
     if (this.#isOffered) return
@@ -134,7 +130,7 @@ export class Libp2pTransport implements RaftTransport {
       .then(
         (response) => this.#report(() => this.#responded(response)),
         (err: unknown) => {
-          this.#deps.logger.warn('a snapshot was not sent', { peer: request.to, err })
+          this.#deps.logger.warn('failed to send a snapshot', { peer: request.to, err })
           this.#report(() => this.#unreachable(request.to, request.id))
         },
       )
@@ -173,13 +169,13 @@ export class Libp2pTransport implements RaftTransport {
       open: (signal) => this.#deps.openStream(peer, RAFT_PROTOCOL, { signal }),
       onResponse: (response) => this.#report(() => this.#responded(response)),
       onUnreachable: (request, why) => {
-        this.#deps.logger.debug('a raft request got no answer', { peer, type: request.type, why: why.message })
+        this.#deps.logger.debug('raft request failed', { peer, type: request.type, why: why.message })
         this.#report(() => this.#unreachable(request.to, request.id))
       },
     })
   }
 
-  /** After `stop` nothing is reported any more. */
+  /** Suppresses callbacks after `stop`. */
   #report(report: () => void): void {
     if (!this.#stopping.signal.aborted) report()
   }

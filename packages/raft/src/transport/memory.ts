@@ -5,11 +5,11 @@ import type { IncomingSnapshot, RaftTransport, RequestHandler, SnapshotSource } 
 type SnapshotRequest = Extract<Request, { type: 'snapshot' }>
 
 export interface MemoryNetworkOptions {
-  /** Unanswered requests to one peer. Default 256. */
+  /** Maximum in-flight requests per peer. Default 256. */
   readonly queueLengthMax?: number
 }
 
-/** Connects nodes of one process. Tests can cut and heal the connections. */
+/** An in-process network. Tests can partition and heal it. */
 export class MemoryNetwork {
   readonly queueLengthMax: number
   readonly #started = new Map<NodeId, MemoryTransport>()
@@ -23,14 +23,14 @@ export class MemoryNetwork {
     return new MemoryTransport(id, this)
   }
 
-  /** Messages from `from` do not reach `to` any more. Both nodes see that the connection closes. */
+  /** Drops all messages from `from` to `to`. Both nodes see a disconnect. */
   cut(from: NodeId, to: NodeId): void {
     this.#cut.add(linkName(from, to))
     this.#started.get(from)?.lose(to)
     this.#started.get(to)?.lose(from)
   }
 
-  /** Cuts a node off from all others, both ways. */
+  /** Partitions a node from all others, in both directions. */
   isolate(id: NodeId): void {
     for (const other of this.#started.keys()) {
       if (other === id) continue
@@ -43,7 +43,7 @@ export class MemoryNetwork {
     this.#cut.clear()
   }
 
-  /** The transport of `to`, if it runs and is not cut off. */
+  /** The transport of `to`, if it is running and reachable from `from`. */
   reach(from: NodeId, to: NodeId): MemoryTransport | undefined {
     return this.#cut.has(linkName(from, to)) ? undefined : this.#started.get(to)
   }
@@ -60,9 +60,9 @@ export class MemoryNetwork {
 
 const linkName = (from: NodeId, to: NodeId): string => `${from}\n${to}`
 
-/** Requests to one peer that wait for an answer. Answers to requests with entries come in the order of the requests. */
+/** In-flight requests to one peer. Append responses are delivered in request order. */
 interface Link {
-  readonly unanswered: Set<number>
+  readonly inflight: Set<number>
   lastAppend: Promise<unknown>
 }
 
@@ -108,12 +108,12 @@ export class MemoryTransport implements RaftTransport {
 
   send(request: Exclude<Request, { type: 'snapshot' }>): void {
     const link = this.#linkTo(request.to)
-    if (link.unanswered.size >= this.#network.queueLengthMax) {
+    if (link.inflight.size >= this.#network.queueLengthMax) {
       queueMicrotask(() => this.#report(() => this.#onUnreachable(request.to, request.id)))
       return
     }
-    link.unanswered.add(request.id)
-    const answer = this.#ask(request, undefined)
+    link.inflight.add(request.id)
+    const answer = this.#deliver(request, undefined)
     if (request.type !== 'append') {
       void answer.then((response) => this.#settle(link, request, response))
       return
@@ -127,23 +127,23 @@ export class MemoryTransport implements RaftTransport {
 
   sendSnapshot(request: SnapshotRequest, source: SnapshotSource, { signal }: AbortOptions = {}): void {
     const link = this.#linkTo(request.to)
-    link.unanswered.add(request.id)
+    link.inflight.add(request.id)
     const payload = {
       size: source.size,
-      read: () => whileTrue(source.read(), () => !signal?.aborted && link.unanswered.has(request.id)),
+      read: () => whileTrue(source.read(), () => !signal?.aborted && link.inflight.has(request.id)),
     }
-    void this.#ask(request, payload).then(async (response) => {
+    void this.#deliver(request, payload).then(async (response) => {
       await source.close()
       this.#settle(link, request, response)
     })
   }
 
-  /** The connection to `peer` has closed, so unanswered requests get no answer any more. */
+  /** Simulates a closed connection to `peer`, failing its in-flight requests. */
   lose(peer: NodeId): void {
     const link = this.#links.get(peer)
     this.#links.delete(peer)
-    const lost = [...(link?.unanswered ?? [])]
-    link?.unanswered.clear()
+    const lost = [...(link?.inflight ?? [])]
+    link?.inflight.clear()
     queueMicrotask(() =>
       this.#report(() => {
         for (const id of lost) this.#onUnreachable(peer, id)
@@ -152,7 +152,7 @@ export class MemoryTransport implements RaftTransport {
     )
   }
 
-  /** Called by the other end. */
+  /** Called by the sender's transport. */
   async receive(request: Request, payload: IncomingSnapshot | undefined): Promise<Response | undefined> {
     return this.#handler(request, payload)
   }
@@ -160,14 +160,14 @@ export class MemoryTransport implements RaftTransport {
   #linkTo(peer: NodeId): Link {
     let link = this.#links.get(peer)
     if (!link) {
-      link = { unanswered: new Set(), lastAppend: Promise.resolve() }
+      link = { inflight: new Set(), lastAppend: Promise.resolve() }
       this.#links.set(peer, link)
     }
     return link
   }
 
-  async #ask(request: Request, payload: IncomingSnapshot | undefined): Promise<Response | undefined> {
-    // Not during the call of `send`: a real network does not answer at once either.
+  async #deliver(request: Request, payload: IncomingSnapshot | undefined): Promise<Response | undefined> {
+    // Deliver asynchronously, like a real network.
     await undefined
     const peer = this.#network.reach(this.id, request.to)
     try {
@@ -179,7 +179,7 @@ export class MemoryTransport implements RaftTransport {
   }
 
   #settle(link: Link, request: Request, response: Response | undefined): void {
-    if (!link.unanswered.delete(request.id)) return
+    if (!link.inflight.delete(request.id)) return
     this.#report(() => {
       if (response) this.#onResponse(response)
       else this.#onUnreachable(request.to, request.id)

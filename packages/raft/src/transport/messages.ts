@@ -3,19 +3,19 @@ import type { Entry, NodeId, Request, Response, VoteRequest } from '../core/type
 import { configurationCodec, votersCodec, votersOf } from './configuration.ts'
 import * as wire from './wire.ts'
 
-/** Who has sent the message, as the connection proves, and who reads it. */
+/** The sender, as authenticated by the connection, and the recipient. */
 export interface Ends {
   readonly from: NodeId
   readonly to: NodeId
 }
 
-/** A request that was read. `size` is the number of bytes of the snapshot that follow, if one does. */
+/** A decoded request. For a snapshot, `size` is the number of payload bytes that follow. */
 export interface Received {
   readonly request: Request
   readonly size: number | undefined
 }
 
-/** The message has another sender than the connection proves, so it is not believed. */
+/** The sender named in the message differs from the connection's authenticated peer. */
 export class ForeignSenderError extends Error {
   override readonly name = 'ForeignSenderError'
 }
@@ -86,10 +86,10 @@ export const writeRequest = (writer: Writer, request: Request, size = 0): void =
   }
 }
 
-/** A list of entries may keep so many times the size of its data in memory. */
-const KEPT_MORE = 4
+/** Decoded entries may retain a buffer of up to this multiple of their data size. */
+const RETAINED_FACTOR_MAX = 4
 
-/** The form that Go peers take for a heartbeat (docs/go/raft.md#heartbeats). */
+/** The field values that Go peers recognize as a heartbeat (docs/go/raft.md#heartbeats). */
 const HEARTBEAT = {
   entries: undefined,
   prevLogEntry: 0,
@@ -105,7 +105,7 @@ const isHeartbeat = (message: wire.WireAppendRequest): boolean =>
   message.leaderCommitIndex === 0 &&
   (message.entries?.length ?? 0) === 0
 
-/** Reads the request that follows this type byte. Undefined if there is no such type. */
+/** The codec for the request with this type byte. Undefined for an unknown type. */
 export const requestReader = (type: number, ends: Ends, id: number): Codec<Received> | undefined => {
   switch (type) {
     case wire.RpcType.append:
@@ -137,7 +137,7 @@ export const requestReader = (type: number, ends: Ends, id: number): Codec<Recei
 
 const received = (request: Request): Received => ({ request, size: undefined })
 
-/** A codec that can only read. Errors of `decode` are thrown as they are. */
+/** A decode-only codec. Errors from `decode` propagate unwrapped. */
 const reading = <W, T>(inner: Codec<W>, decode: (message: W) => T): Codec<T> => {
   const refuse = (): never => {
     throw new Error('this codec only reads')
@@ -170,10 +170,7 @@ const appendOf = (message: wire.WireAppendRequest, ends: Ends, id: number): Requ
   }
 }
 
-/**
- * The data of entries are views of the message, so each of them keeps the whole message in memory. If that is much more
- * than their data, the data is copied.
- */
+/** Entry data is a view into the message and retains all of it. Copy the data if the message is much larger. */
 const withOwnData = (entries: readonly Entry[]): readonly Entry[] => {
   let bytes = 0
   let held = 0
@@ -181,7 +178,9 @@ const withOwnData = (entries: readonly Entry[]): readonly Entry[] => {
     bytes += data.length
     held = Math.max(held, data.buffer.byteLength)
   }
-  return held <= KEPT_MORE * bytes ? entries : entries.map((entry) => ({ ...entry, data: new Uint8Array(entry.data) }))
+  return held <= RETAINED_FACTOR_MAX * bytes
+    ? entries
+    : entries.map((entry) => ({ ...entry, data: new Uint8Array(entry.data) }))
 }
 
 const voteOf = (
@@ -207,7 +206,7 @@ const snapshotOf = (message: wire.WireSnapshotRequest, ends: Ends, id: number): 
   if (message.snapshotVersion !== wire.SNAPSHOT_VERSION) {
     throw new MsgpackError('range', `unsupported snapshot version ${message.snapshotVersion}`)
   }
-  if (message.size < 0) throw new MsgpackError('range', `a snapshot of ${message.size} bytes`)
+  if (message.size < 0) throw new MsgpackError('range', `invalid snapshot size ${message.size}`)
   return {
     size: message.size,
     request: {
@@ -226,11 +225,13 @@ const snapshotOf = (message: wire.WireSnapshotRequest, ends: Ends, id: number): 
   }
 }
 
-/** Throws unless each peer id in the request, and there has to be one, is that of the connection. */
+/** Throws unless the request names a sender, and every sender ID in it matches the connection's peer. */
 const authenticate = ({ from }: Ends, ...claims: (string | undefined)[]): void => {
   const given = claims.filter((claim) => claim !== undefined && claim !== '')
   if (given.length > 0 && given.every((claim) => claim === from)) return
-  throw new ForeignSenderError(`a message that claims to be from ${given.join(', ') || 'nobody'} came from ${from}`)
+  throw new ForeignSenderError(
+    `a message that claims to be from ${given.join(', ') || 'an unnamed peer'} came from ${from}`,
+  )
 }
 
 const checkVersion = (version: number): void => {
@@ -239,7 +240,7 @@ const checkVersion = (version: number): void => {
   }
 }
 
-/** The error string of an answer: empty when there is none. */
+/** The error string that precedes each response; empty on success. */
 export const errorCodec = text()
 
 export const writeResponse = (writer: Writer, response: Response): void => {
@@ -286,15 +287,15 @@ export const writeResponse = (writer: Writer, response: Response): void => {
   }
 }
 
-/** Go leaves the header of these two answers empty (docs/go/raft.md#messages). */
+/** Go leaves the header of InstallSnapshot and TimeoutNow responses empty (docs/go/raft.md#messages). */
 const EMPTY_HEADER = { addr: undefined, id: undefined, protocolVersion: 0 } as const
 
-/** Reads the answer to `request`. Undefined if there is only an error. */
+/** The codec for the response to `request`. It decodes to undefined if the peer sent only an error. */
 export const responseReader = (request: Request): Codec<Response | undefined> => {
   const common = { id: request.id, from: request.to, to: request.from }
   switch (request.type) {
     case 'append':
-      return answering(wire.appendResponse, (message) => ({
+      return readingResponse(wire.appendResponse, (message) => ({
         type: 'append-response',
         ...common,
         term: message.term,
@@ -306,7 +307,7 @@ export const responseReader = (request: Request): Codec<Response | undefined> =>
         noRetryBackoff: message.noRetryBackoff,
       }))
     case 'heartbeat':
-      return answering(wire.appendResponse, (message) => ({
+      return readingResponse(wire.appendResponse, (message) => ({
         type: 'heartbeat-response',
         ...common,
         term: message.term,
@@ -317,7 +318,7 @@ export const responseReader = (request: Request): Codec<Response | undefined> =>
         lastIndex: message.lastLog,
       }))
     case 'vote':
-      return answering(wire.voteResponse, ({ term, group, granted }) => ({
+      return readingResponse(wire.voteResponse, ({ term, group, granted }) => ({
         type: 'vote-response',
         ...common,
         term,
@@ -325,7 +326,7 @@ export const responseReader = (request: Request): Codec<Response | undefined> =>
         granted,
       }))
     case 'pre-vote':
-      return answering(wire.preVoteResponse, ({ term, group, granted }) => ({
+      return readingResponse(wire.preVoteResponse, ({ term, group, granted }) => ({
         type: 'pre-vote-response',
         ...common,
         term,
@@ -333,7 +334,7 @@ export const responseReader = (request: Request): Codec<Response | undefined> =>
         granted,
       }))
     case 'snapshot':
-      return answering(wire.snapshotResponse, ({ term, group, success }) => ({
+      return readingResponse(wire.snapshotResponse, ({ term, group, success }) => ({
         type: 'snapshot-response',
         ...common,
         term,
@@ -342,9 +343,14 @@ export const responseReader = (request: Request): Codec<Response | undefined> =>
         index: request.meta.index,
       }))
     case 'timeout-now':
-      return answering(wire.timeoutNow, ({ group }) => ({ type: 'timeout-now-response', ...common, term: 0, group }))
+      return readingResponse(wire.timeoutNow, ({ group }) => ({
+        type: 'timeout-now-response',
+        ...common,
+        term: 0,
+        group,
+      }))
   }
 }
 
-const answering = <W>(inner: Codec<W>, decode: (message: W) => Response): Codec<Response | undefined> =>
+const readingResponse = <W>(inner: Codec<W>, decode: (message: W) => Response): Codec<Response | undefined> =>
   reading(nullable(inner), (message) => (message === undefined ? undefined : decode(message)))

@@ -8,10 +8,10 @@ import type { IncomingSnapshot, RequestHandler } from '../ports.ts'
 import type { StreamIntake } from './intake.ts'
 import { requestReader, writeResponse } from './messages.ts'
 
-/** With so many unanswered requests on one stream, no further one is read. Go peers have two at most. */
+/** Stop reading a stream with this many requests awaiting a response. Go peers pipeline at most two. */
 const UNANSWERED_MAX = 128
 const CHUNK_BYTES = 64 * 1024
-const NOTHING = 'nothing came'
+const NO_DATA = 'no data received'
 
 export interface ServingOptions {
   readonly self: NodeId
@@ -19,20 +19,17 @@ export interface ServingOptions {
   readonly clock: Clock
   readonly nextId: () => number
   readonly intake: StreamIntake
-  /** Limit for one request. While unanswered requests of a peer take so much, no further one is read. */
+  /** Maximum request size. Reading also pauses while a peer's pending requests total this many bytes. */
   readonly maxMessageBytes: number
-  /**
-   * A request has to arrive completely within this time. Of a snapshot, some bytes have to arrive within each such
-   * time.
-   */
+  /** Timeout for receiving a complete request, or the next chunk of a snapshot. */
   readonly stallMs: number
-  /** A stream that is not used for so long is closed. Senders close theirs before that. */
+  /** Idle timeout of a stream. Senders use a shorter one, so they normally close first. */
   readonly idleMs: number
 }
 
 /**
- * Serves the requests of one stream until it ends, and answers them in order. If the sender breaks the protocol, or a
- * request gets no answer, the stream is aborted, and the promise rejects.
+ * Serves a stream's requests until it ends, responding in order. On a protocol violation or a dropped request, aborts
+ * the stream and rejects.
  */
 export async function serveStream(stream: Stream, from: NodeId, options: ServingOptions): Promise<void> {
   try {
@@ -49,12 +46,12 @@ class Serving {
   readonly #options: ServingOptions
   readonly #reader: StreamReader
   readonly #writer: FrameWriter
-  /** Bytes that have arrived. */
+  /** Total bytes received. */
   #arrived = 0
-  /** Settles when all answers so far are sent. */
+  /** Settles when all responses so far have been sent. */
   #answered: Promise<void> = Promise.resolve()
   #unanswered = 0
-  /** Since when the next request is awaited. */
+  /** When the wait for the next request began. */
   #idleSince: number | undefined
   #idleTimer: Timer | undefined
   #broken: Error | undefined
@@ -66,7 +63,7 @@ class Serving {
     this.#options = options
     this.#reader = new StreamReader(stream, { maxValueBytes: options.maxMessageBytes })
     this.#writer = new FrameWriter(stream)
-    // This listener was added after that of the reader, which has the bytes by then.
+    // Registered after the reader's listener, so the reader has already buffered these bytes.
     stream.addEventListener('message', ({ data }) => {
       this.#arrived += data.byteLength
       options.intake.arriving(this.#reader.buffered)
@@ -94,21 +91,21 @@ class Serving {
     await this.#writer.close()
   }
 
-  /** Aborts the stream when it was idle for too long. One timer serves many requests. */
+  /** Aborts the stream after the idle timeout. One timer serves all requests. */
   #watchIdle(): void {
     this.#idleTimer = undefined
     if (this.#idleSince === undefined || this.#broken !== undefined) return
     const { clock, idleMs } = this.#options
     const left = this.#idleSince + idleMs - clock.monotonic()
     if (left > 0) this.#idleTimer = clock.schedule(left, () => this.#watchIdle())
-    else this.#stream.abort(new Error(`${NOTHING} within ${idleMs} ms`))
+    else this.#stream.abort(new Error(`${NO_DATA} within ${idleMs} ms`))
   }
 
   get #consumed(): number {
     return this.#arrived - this.#reader.buffered
   }
 
-  /** Waits for `work`, which may never end, until the stream breaks. */
+  /** Waits for `work`, which may never settle, but rejects if the stream closes. */
   #unlessBroken(work: Promise<unknown>): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#broken !== undefined) reject(this.#broken)
@@ -124,7 +121,7 @@ class Serving {
     if (codec === undefined) throw new MsgpackError('invalid', `unknown rpc type ${type}`)
     const { request, size } = this.#reader.isReady()
       ? this.#reader.readNow(codec)
-      : await withinOrAbort(clock, stallMs, this.#stream, NOTHING, () => this.#reader.read(codec))
+      : await withinOrAbort(clock, stallMs, this.#stream, NO_DATA, () => this.#reader.read(codec))
     const payload = size === undefined ? undefined : new Payload(this.#reader, size, this.#stream, this.#options)
     const response = handler(request, payload)
     intake.arriving(this.#reader.buffered)
@@ -136,15 +133,15 @@ class Serving {
     intake.arriving(this.#reader.buffered)
   }
 
-  /** Sends the answer after all earlier ones. If that fails, the stream is aborted, and so no further request is read. */
+  /** Sends the response after all earlier ones. A failure aborts the stream, which also stops reading. */
   #answer(response: Promise<Response | undefined>): void {
     this.#unanswered++
-    // If it fails after the stream has ended, nobody else handles the error.
+    // Avoid an unhandled rejection if the handler fails after the stream has ended.
     response.catch(() => {})
     const before = this.#answered
     this.#answered = before.then(async () => {
       const answer = await response
-      if (answer === undefined) throw new Error('the request was refused')
+      if (answer === undefined) throw new Error('the request was dropped')
       this.#unanswered--
       if (!this.#writer.send((writer) => writeResponse(writer, answer))) await this.#writer.drained()
     })
@@ -152,10 +149,7 @@ class Serving {
   }
 }
 
-/**
- * The bytes of a snapshot on their way in. What the handler does not read is read and dropped, as the next request
- * follows.
- */
+/** The payload of an inbound snapshot. Bytes that the handler does not read are drained to reach the next request. */
 class Payload implements IncomingSnapshot {
   readonly size: number
   readonly #reader: StreamReader
@@ -182,7 +176,7 @@ class Payload implements IncomingSnapshot {
   async #next(): Promise<Uint8Array> {
     const { clock, stallMs } = this.#options
     const size = Math.min(this.#left, CHUNK_BYTES)
-    const chunk = await withinOrAbort(clock, stallMs, this.#stream, NOTHING, () => this.#reader.take(size))
+    const chunk = await withinOrAbort(clock, stallMs, this.#stream, NO_DATA, () => this.#reader.take(size))
     if (chunk === undefined) throw new MsgpackError('truncated', 'short read')
     this.#left -= chunk.length
     return chunk

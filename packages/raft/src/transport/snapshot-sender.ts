@@ -9,14 +9,14 @@ import { errorCodec, responseReader, writeRequest } from './messages.ts'
 export interface SnapshotSending {
   readonly clock: Clock
   readonly open: (signal: AbortSignal) => Promise<Stream>
-  /** Time for the stream to open, and for each piece. For the answer it is multiplied by the size, as in Go. */
+  /** Timeout for opening the stream and for each chunk. The response timeout scales with the size, as in Go. */
   readonly timeoutMs: number
   readonly signal: AbortSignal
 }
 
 const GO_DEADLINE_BYTES = 256 * 1024
 
-/** Sends a snapshot on a stream of its own, as fast as the receiver reads it. Resolves with the answer. */
+/** Sends a snapshot on a dedicated stream, with backpressure. Resolves with the response. */
 export async function sendSnapshot(
   request: SnapshotRequest,
   source: SnapshotSource,
@@ -25,8 +25,8 @@ export async function sendSnapshot(
   const { clock, timeoutMs } = options
   const opening = new AbortController()
   const signal = AbortSignal.any([options.signal, opening.signal])
-  const stream = await withinOrAbort(clock, timeoutMs, opening, 'no stream', () => options.open(signal))
-  const abort = (): void => stream.abort(new Error('the snapshot is not wanted any more'))
+  const stream = await withinOrAbort(clock, timeoutMs, opening, 'no stream opened', () => options.open(signal))
+  const abort = (): void => stream.abort(new Error('the snapshot transfer was cancelled'))
   options.signal.addEventListener('abort', abort)
   try {
     if (options.signal.aborted) abort()
@@ -55,15 +55,15 @@ async function transfer(
     sent += chunk.length
     if (sent > size) break
     if (!writer.sendBytes(chunk)) {
-      await withinOrAbort(clock, timeoutMs, stream, 'the receiver takes nothing', () => writer.drained())
+      await withinOrAbort(clock, timeoutMs, stream, 'the receiver read no data', () => writer.drained())
     }
   }
   if (sent !== size) throw new Error(`the snapshot has ${sent} bytes instead of ${size}`)
-  const patience = timeoutMs * Math.max(1, Math.ceil(size / GO_DEADLINE_BYTES))
-  const response = await withinOrAbort(clock, patience, stream, 'no answer to the snapshot', async () => {
+  const responseTimeoutMs = timeoutMs * Math.max(1, Math.ceil(size / GO_DEADLINE_BYTES))
+  const response = await withinOrAbort(clock, responseTimeoutMs, stream, 'no response to the snapshot', async () => {
     const error = await reader.read(errorCodec)
     const answer = await reader.read(responseReader(request))
-    if (error !== '' || answer === undefined) throw new Error(error || 'an empty answer')
+    if (error !== '' || answer === undefined) throw new Error(error || 'received an empty response')
     return answer
   })
   await writer.close()

@@ -25,22 +25,22 @@ export const SNAPSHOT_VERSION = 1
 /** The byte before each request. */
 export const RpcType = { append: 0, vote: 1, snapshot: 2, timeoutNow: 3, preVote: 4 } as const
 
-/** Go sends 64 at most, by default. */
+/** Maximum entries per request. Go sends at most 64 by default. */
 const ENTRIES_MAX = 4_096
 
-/** The base58 text of a peer id, as bytes; nil where Go leaves a header empty. */
+/** A base58 peer ID, as bytes; nil where Go leaves a header empty. */
 const peer = (): Codec<string | undefined> => nullable(text())
 
 const header = {
   addr: field('Addr', peer()),
   id: field('ID', peer()),
   protocolVersion: field('ProtocolVersion', int()),
-  /** The name of the sender's group. Only our peers have this key; Go peers ignore it. */
+  /** The sender's group ID. An extension that Go peers ignore. */
   group: own('XGroup', nullable(text())),
 }
 const term = { term: field('Term', uint()) }
 
-/** Only our peers have these keys. */
+/** Readmission extensions, which Go peers do not have. */
 const memory = { blank: own('XBlank', nullable(uint())), isReturning: own('XReturning', nullable(bool())) }
 const admission = nullable(
   struct('hashicorp', {
@@ -51,7 +51,7 @@ const admission = nullable(
 )
 const lastLog = { lastLogIndex: field('LastLogIndex', uint()), lastLogTerm: field('LastLogTerm', uint()) }
 
-/** One entry of the log. `appendedAt` is only for Go's metrics. When read, `data` is a view of the message. */
+/** A log entry on the wire. `appendedAt` only feeds Go's metrics. After decoding, `data` is a view of the message. */
 export const wireLog = struct('hashicorp', {
   index: field('Index', uint()),
   term: field('Term', uint()),
@@ -74,7 +74,7 @@ const entryOf = ({ index, term, type, data }: WireLog): Entry => {
 
 const dataOf = ({ type, data, configuration }: Entry): Uint8Array | undefined => {
   if (configuration !== undefined) return configurationCodec.encode(configuration)
-  // The first entry of a term is empty, unless it has the name of the group.
+  // The noop that starts a term is empty, unless it carries the group ID.
   return type === EntryType.command || data.length > 0 ? data : undefined
 }
 
@@ -90,8 +90,8 @@ const logOf = (entry: Entry): WireLog => ({
 export const entryCodec: Codec<Entry> = mapped(wireLog, entryOf, logOf)
 
 /**
- * Encodes a list of entries only once if it is sent several times in a row: a leader mostly sends the same one to all
- * followers. Two lists with the same first and last entry are the same (paper 5.3), and entries never change.
+ * Caches the last encoded entry list, since a leader usually sends the same one to all followers. Lists with the same
+ * first and last entry are identical (paper 5.3), and entries are immutable.
  */
 const encodedOnce = <E>(inner: Codec<readonly E[]>): Codec<readonly E[]> => {
   let last: { readonly first: E | undefined; readonly end: E | undefined; readonly count: number } | undefined
@@ -110,7 +110,7 @@ const encodedOnce = <E>(inner: Codec<readonly E[]>): Codec<readonly E[]> => {
   }
 }
 
-/** A request whose entries are read by the codec of the caller. */
+/** The AppendEntries codec, with a caller-supplied codec for the entries. */
 export const appendRequestOf = <E>(entry: Codec<E>) =>
   struct('hashicorp', {
     ...header,

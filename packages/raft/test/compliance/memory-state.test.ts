@@ -1,7 +1,7 @@
 import { MemoryState } from '@cluster/raft'
 import { stateMachineSuite } from '@cluster/raft/testing'
 
-/** A command is an `a` and the number to add. */
+/** A command is the byte `a` followed by the number to add. */
 const sum = (total: number, [sign, number = 0]: Uint8Array): number => (sign === 97 ? total + number : total)
 
 stateMachineSuite({

@@ -4,7 +4,7 @@ import { MapMachine, set } from '../node/map-machine.ts'
 const machines = new WeakMap<object, MapMachine>()
 
 stateMachineSuite({
-  name: 'MapMachine of the tests',
+  name: 'MapMachine',
   create: async () => {
     const machine = new MapMachine()
     machines.set(machine, machine)

@@ -25,7 +25,7 @@ export const defaults: Omit<RaftCoreConfig, 'id' | 'random'> = {
   inflightMax: 4,
   tailBytesMax: 1 << 20,
   tailEntriesMax: 1000,
-  // Terms count as in the paper, unless a test is about skipping them.
+  // Terms increase by one as in the paper, unless a test covers term skipping.
   termSpread: 1,
 }
 
@@ -61,15 +61,15 @@ const bodies: { [T in Message['type']]: Partial<MessageOf<T>> } = {
   'timeout-now-response': { type: 'timeout-now-response' },
 }
 
-/** One core with a disk that never fails, and everything that it has put out. */
+/** A core with a disk that never fails, and a record of its outputs. */
 export class TestServer {
   readonly id: NodeId
   readonly core: RaftCore
   disk: { hardState: HardState; snapshot: SnapshotMeta | undefined; log: Entry[] }
   readonly applied: Entry[] = []
-  /** The last output, for what a test asks about. */
+  /** The recorded outputs, for assertions. */
   readonly outputs: RaftOutput[] = []
-  /** False: outputs are held at the disk until `sync`. */
+  /** If false, writes stay pending until `sync` is called. */
   syncs = true
   #unsynced: RaftOutput[] = []
 
@@ -80,7 +80,7 @@ export class TestServer {
     this.disk = { hardState: initial.hardState, snapshot: initial.snapshot, log: [...initial.entries] }
   }
 
-  /** Does what a node does with the outputs, and returns the messages that leave. */
+  /** Processes the outputs as a node would, and returns the messages to send. */
   drain(): Message[] {
     const sent: Message[] = []
     for (let output = this.core.takeOutput(); output !== undefined; output = this.core.takeOutput()) {
@@ -138,17 +138,19 @@ export class TestServer {
     return this.core.status()
   }
 
-  /** Steps one message from another server, filled up with what does not matter, and returns what leaves for it. */
+  /**
+   * Delivers a message from another server, with defaults for omitted fields, and returns the messages sent in reply.
+   */
   receive<T extends Message['type']>(from: NodeId, type: T, fields: Partial<MessageOf<T>> = {}): Message[] {
     const header = { id: 1, from, to: this.id, term: this.status.term }
-    // A body and fields of one type of message are a message, which the compiler cannot follow over the union.
+    // The compiler cannot tell that the body and the fields belong to the same member of the union.
     const message = { ...header, ...bodies[type], ...fields } as Message
     this.core.step({ type: 'message', message })
     return this.drain().filter((sent) => sent.to === from)
   }
 }
 
-/** Several cores in one process, and every message that one has sent and another has not had yet. */
+/** Several cores in one process, and the messages in flight between them. */
 export class Cluster {
   readonly servers = new Map<NodeId, TestServer>()
   network: Message[] = []
@@ -201,8 +203,8 @@ export class Cluster {
   }
 
   /**
-   * Delivers the oldest message; a message over a cut link or to a stopped node is lost, and the sender of a request
-   * hears of it.
+   * Delivers the oldest message. A message over a cut link or to a stopped node is lost, and the sender of a lost
+   * request is notified.
    */
   deliver(): Message | undefined {
     const message = this.network.shift()
@@ -215,21 +217,21 @@ export class Cluster {
     return message
   }
 
-  /** True if leaders had something to say of what is committed. */
+  /** Makes leaders announce their commit index. Returns true if that produced any message. */
   announce(): boolean {
     for (const id of this.servers.keys()) this.step(id, { type: 'announce' })
     return this.network.length > 0
   }
 
-  /** Delivers until nothing is on its way, and everybody knows what is committed. */
+  /** Delivers messages until none is in flight and all servers know the commit index. */
   settle(): void {
     for (let steps = 0; this.network.length > 0 || this.announce(); steps++) {
-      if (steps > 20_000) throw new Error('messages never end')
+      if (steps > 20_000) throw new Error('the cluster does not settle')
       this.deliver()
     }
   }
 
-  /** Time passes everywhere alike, and every message arrives within a tick. */
+  /** Ticks all servers in lockstep, delivering every message within a tick. */
   run(ticks: number): void {
     for (let i = 0; i < ticks; i++) {
       for (const id of this.servers.keys()) this.tick(id)
@@ -237,7 +239,7 @@ export class Cluster {
     }
   }
 
-  /** What was not synced is lost. */
+  /** Restarts a server, losing its unsynced writes. */
   restart(id: NodeId): TestServer {
     const { disk, applied } = this.at(id)
     const index = Math.max(disk.snapshot?.index ?? 0, applied.at(-1)?.index ?? 0)
@@ -274,7 +276,7 @@ export class Cluster {
   }
 }
 
-/** A group that `a` leads, and everybody knows. */
+/** A settled group with `a` as its leader. */
 export function leading(...ids: NodeId[]): Cluster {
   const cluster = new Cluster(ids)
   cluster.elect('a')
@@ -282,11 +284,11 @@ export function leading(...ids: NodeId[]): Cluster {
   return cluster
 }
 
-/** Asks `a` for a change of members. */
+/** Proposes a membership change on `a`. */
 export const change = (cluster: Cluster, type: ConfChange['type'], id: NodeId): void =>
   cluster.step('a', { type: 'conf-change', context: 1, change: { type, id } })
 
-/** Non-voters in brackets. */
+/** The member IDs, with non-voters in parentheses. */
 export const members = ({ status }: TestServer): string[] =>
   status.configuration.servers.map(({ id, suffrage }) => (suffrage === 'voter' ? id : `(${id})`))
 

@@ -5,7 +5,10 @@ import { runScript } from './script.ts'
 
 const folder = fileURLToPath(new URL('./datadriven/', import.meta.url))
 
-/** Each script tells a story: commands, a line of dashes, and what they led to. `vitest -u` rewrites what they led to. */
+/**
+ * Each script is a series of blocks: commands, a line of dashes, and the expected output. `vitest -u` updates the
+ * output.
+ */
 test.each(readdirSync(folder).filter((name) => name.endsWith('.txt')))('%s', async (name) => {
   const script = readFileSync(folder + name, 'utf8')
   await expect(runScript(script)).toMatchFileSnapshot(folder + name)

@@ -4,7 +4,7 @@ import { RaftCore } from '../../src/core/raft-core.ts'
 import type { RaftInput, RaftOutput } from '../../src/core/types.ts'
 import { bootstrapped, Cluster, defaults, voters } from './cluster.ts'
 
-/** Everything that entered and left one core in a lively cluster. */
+/** Records all inputs and outputs of one core in a busy cluster. */
 function recorded(): { inputs: (RaftInput | { persisted: number } | { applied: number })[]; outputs: RaftOutput[] } {
   const cluster = new Cluster(['a', 'b', 'c'])
   const server = cluster.at('a')
@@ -38,7 +38,7 @@ function recorded(): { inputs: (RaftInput | { persisted: number } | { applied: n
   return { inputs, outputs: server.outputs }
 }
 
-test('the same inputs and the same random numbers give the same outputs', () => {
+test('the same inputs and random numbers produce the same outputs', () => {
   const { inputs, outputs } = recorded()
   expect(outputs.length).toBeGreaterThan(100)
   const random = new SeededRandom([...'a'].reduce((sum, char) => sum * 31 + char.charCodeAt(0), 7))

@@ -14,7 +14,7 @@ const reads = (cluster: Cluster, id: string) => outputsOf(cluster, id).flatMap((
 const transfer = (cluster: Cluster, to: string | undefined) => cluster.step('a', { type: 'transfer', context: 7, to })
 
 describe('dissertation 3.10: leadership transfer', () => {
-  test('the successor is elected at once, while everybody still hears from the old leader', () => {
+  test('elects the target immediately, although followers still hear from the old leader', () => {
     const cluster = leading('a', 'b', 'c')
     transfer(cluster, 'c')
     cluster.settle()
@@ -22,7 +22,7 @@ describe('dissertation 3.10: leadership transfer', () => {
     expect(cluster.at('c').status.term).toBe(3)
   })
 
-  test('without a name, the voter with most of the log is chosen', () => {
+  test('picks the voter with the longest log if no target is given', () => {
     const cluster = leading('a', 'b', 'c')
     cluster.cut('b')
     cluster.propose('a', 'x')
@@ -33,7 +33,7 @@ describe('dissertation 3.10: leadership transfer', () => {
     expect(cluster.leader()).toBe('c')
   })
 
-  test.each(['a', 'x', 'n'])('to %s it is refused', (to) => {
+  test.each(['a', 'x', 'n'])('rejects a transfer to %s', (to) => {
     const cluster = leading('a', 'b')
     cluster.start('n', blank)
     cluster.step('a', { type: 'conf-change', context: 1, change: { type: 'add-non-voter', id: 'n' } })
@@ -42,13 +42,13 @@ describe('dissertation 3.10: leadership transfer', () => {
     expect(refusals(cluster, 'a')).toEqual(['UNKNOWN_SERVER'])
   })
 
-  test('nobody is left to take over', () => {
+  test('rejects a transfer when no other voter is available', () => {
     const cluster = leading('a')
     transfer(cluster, undefined)
     expect(refusals(cluster, 'a')).toEqual(['UNKNOWN_SERVER'])
   })
 
-  test('it is given up after an election timeout, and proposals go on', () => {
+  test('aborts after an election timeout and accepts proposals again', () => {
     const cluster = leading('a', 'b', 'c')
     cluster.cut('c')
     cluster.propose('a', 'x')
@@ -72,7 +72,7 @@ describe('dissertation 3.10: leadership transfer', () => {
     expect(cluster.at('a').status.commit).toBe(4)
   })
 
-  test('a successor that cannot be reached ends it at once', () => {
+  test('aborts immediately if the target is unreachable', () => {
     const cluster = leading('a', 'b', 'c')
     cluster.cut('c')
     transfer(cluster, 'c')
@@ -80,7 +80,7 @@ describe('dissertation 3.10: leadership transfer', () => {
     expect(refusals(cluster, 'a')).toEqual(['PROPOSAL_DROPPED'])
   })
 
-  test('only the leader can make a server take over', () => {
+  test('accepts TimeoutNow only from the leader', () => {
     const cluster = leading('a', 'b', 'c')
     for (const from of ['b', 'x']) cluster.at('c').receive(from, 'timeout-now', { term: 0 })
     expect(cluster.at('c').status).toMatchObject({ role: 'follower', leader: 'a', term: 2 })
@@ -92,7 +92,7 @@ describe('dissertation 3.10: leadership transfer', () => {
 describe('dissertation 6.4: linearizable reads', () => {
   const read = (cluster: Cluster, context: number) => cluster.step('a', { type: 'read', context })
 
-  test('a read is answered at the commit index, after a majority has answered something that was asked later', () => {
+  test('serves a read at the commit index once a quorum acknowledges a later request', () => {
     const cluster = leading('a', 'b', 'c')
     read(cluster, 1)
     expect(reads(cluster, 'a')).toEqual([])
@@ -100,7 +100,7 @@ describe('dissertation 6.4: linearizable reads', () => {
     expect(reads(cluster, 'a')).toEqual([{ context: 1, index: 2 }])
   })
 
-  test('an answer to what was asked before is no proof', () => {
+  test('ignores acknowledgements of requests sent before the read', () => {
     const cluster = leading('a', 'b', 'c')
     cluster.tick('a', 2)
     const early = cluster.network.splice(0)
@@ -113,7 +113,7 @@ describe('dissertation 6.4: linearizable reads', () => {
     expect(reads(cluster, 'a')).toHaveLength(1)
   })
 
-  test('reads share rounds', () => {
+  test('batches reads into shared heartbeat rounds', () => {
     const cluster = leading('a', 'b', 'c')
     for (let context = 0; context < 100; context++) read(cluster, context)
     const asked = cluster.network.filter((message) => message.type === 'heartbeat').length
@@ -122,7 +122,7 @@ describe('dissertation 6.4: linearizable reads', () => {
     expect(reads(cluster, 'a').map((state) => state.context)).toEqual(Array.from({ length: 100 }, (_, i) => i))
   })
 
-  test('a leader that is cut off answers none, and refuses them when it steps down', () => {
+  test('a partitioned leader serves no reads, and rejects them when it steps down', () => {
     const cluster = leading('a', 'b', 'c')
     cluster.cut('a')
     read(cluster, 1)
@@ -131,7 +131,7 @@ describe('dissertation 6.4: linearizable reads', () => {
     expect(refusals(cluster, 'a')).toEqual(['NOT_LEADER'])
   })
 
-  test('a new leader waits until its term has committed something', () => {
+  test('a new leader waits until it has committed an entry in its term', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.at('a').syncs = false
     for (let i = 0; i < 60 && cluster.at('a').status.role !== 'leader'; i++) {
@@ -151,13 +151,13 @@ describe('dissertation 6.4: linearizable reads', () => {
     expect(reads(cluster, 'a')).toEqual([{ context: 1, index: 2 }])
   })
 
-  test('a single voter answers at once', () => {
+  test('a sole voter serves reads immediately', () => {
     const cluster = leading('a')
     read(cluster, 1)
     expect(reads(cluster, 'a')).toEqual([{ context: 1, index: 2 }])
   })
 
-  test('a follower refuses, and says who leads', () => {
+  test('a follower rejects reads and names the leader', () => {
     const cluster = leading('a', 'b')
     cluster.step('b', { type: 'read', context: 1 })
     expect(outputsOf(cluster, 'b').at(-1)?.refused).toEqual([{ context: 1, code: 'NOT_LEADER', leader: 'a' }])

@@ -5,19 +5,19 @@ const refusals = (cluster: Cluster, id = 'a') =>
   cluster.at(id).outputs.flatMap((output) => output.refused.map((refusal) => refusal.code))
 
 describe('dissertation 4.1: one server at a time', () => {
-  test('a configuration counts when it is appended: a joiner that is away can keep the entry that adds it from committing', () => {
+  test('a configuration takes effect on append, so an offline joiner can block its own addition', () => {
     const cluster = leading('a')
     change(cluster, 'add-voter', 'b')
     expect(members(cluster.at('a'))).toEqual(['a', 'b'])
     expect(cluster.at('a').status.commit).toBe(2)
     cluster.start('b', blank)
     cluster.run(4)
-    // It comes without a log, and gets that before it has a vote.
+    // The joiner has no log, and must catch up before it can vote.
     expect(cluster.at('a').status.commit).toBe(4)
     expect(members(cluster.at('b'))).toEqual(['a', '(b)'])
   })
 
-  test('with fewer voters, a smaller majority commits', () => {
+  test('removing voters shrinks the quorum', () => {
     const cluster = leading('a', 'b')
     cluster.cut('b')
     change(cluster, 'remove', 'b')
@@ -35,7 +35,7 @@ describe('dissertation 4.1: one server at a time', () => {
     expect(members(cluster.at('a'))).toEqual(['a', 'b', '(d)'])
   })
 
-  test('a change waits until this term has committed an entry (correction of 2015)', () => {
+  test('a change waits until an entry of the current term is committed (2015 correction)', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.at('a').syncs = false
     for (let i = 0; i < 30 && cluster.at('a').status.role !== 'leader'; i++) {
@@ -56,7 +56,7 @@ describe('dissertation 4.1: one server at a time', () => {
     expect(refusals(cluster)).toEqual(['CONF_CHANGE_PENDING'])
   })
 
-  test('a truncated configuration is as if it had never been', () => {
+  test('truncating a configuration entry reverts the change', () => {
     const cluster = leading('a', 'b', 'c')
     cluster.cut('a')
     change(cluster, 'remove', 'c')
@@ -73,7 +73,7 @@ describe('dissertation 4.1: one server at a time', () => {
     ['demote', 'x', 'UNKNOWN_SERVER'],
     ['remove', 'a', 'LAST_VOTER'],
     ['demote', 'a', 'LAST_VOTER'],
-  ] as const)('%s %s is refused with %s', (type, id, code) => {
+  ] as const)('rejects %s %s with %s', (type, id, code) => {
     const cluster = leading('a')
     const before = cluster.at('a').status
     change(cluster, type, id)
@@ -83,7 +83,7 @@ describe('dissertation 4.1: one server at a time', () => {
 })
 
 describe('dissertation 4.2.1: catching up new servers', () => {
-  test('a non-voter gets the log and has no vote', () => {
+  test('a non-voter receives the log but does not vote', () => {
     const cluster = leading('a', 'b')
     cluster.start('c', blank)
     change(cluster, 'add-non-voter', 'c')
@@ -97,7 +97,7 @@ describe('dissertation 4.2.1: catching up new servers', () => {
     expect(texts(cluster.at('a').applied)).toEqual(['x'])
   })
 
-  test('the status tells when it may be promoted', () => {
+  test('the status shows when a non-voter can be promoted', () => {
     const cluster = leading('a', 'b')
     cluster.start('c', blank)
     change(cluster, 'add-non-voter', 'c')
@@ -112,12 +112,12 @@ describe('dissertation 4.2.1: catching up new servers', () => {
 })
 
 describe('dissertation 4.2.2: removing the current leader', () => {
-  test('it leads until that is committed, without counting itself, and then steps down', () => {
+  test('it leads until the removal commits, without counting itself, and then steps down', () => {
     const cluster = leading('a', 'b', 'c')
     cluster.cut('c')
     change(cluster, 'remove', 'a')
     cluster.settle()
-    // b alone is no majority of b and c, although a has the entry too.
+    // The quorum is now both b and c; a's own replica does not count.
     expect(cluster.at('a').status).toMatchObject({ role: 'leader', commit: 2 })
     cluster.heal()
     cluster.run(3)
@@ -125,7 +125,7 @@ describe('dissertation 4.2.2: removing the current leader', () => {
     expect(['b', 'c']).toContain(cluster.leader())
   })
 
-  test('it never asks for votes again', () => {
+  test('it never campaigns again', () => {
     const cluster = leading('a', 'b', 'c')
     change(cluster, 'remove', 'a')
     cluster.settle()
@@ -135,7 +135,7 @@ describe('dissertation 4.2.2: removing the current leader', () => {
 })
 
 describe('removal, as in hashicorp/raft', () => {
-  test('a removed peer learns of it, and then hears nothing more', () => {
+  test('a removed peer learns of its removal and receives nothing after it', () => {
     const cluster = leading('a', 'b', 'c')
     change(cluster, 'remove', 'c')
     cluster.run(4)
@@ -145,7 +145,7 @@ describe('removal, as in hashicorp/raft', () => {
     expect(cluster.network.filter((message) => message.to === 'c')).toEqual([])
   })
 
-  test('a removed peer is told of no commitment beyond its removal, which it could not reach', () => {
+  test('a removed peer is not sent a commit index beyond its removal', () => {
     const cluster = leading('a', 'b', 'c')
     cluster.cut('c')
     change(cluster, 'remove', 'c')
@@ -165,7 +165,7 @@ describe('removal, as in hashicorp/raft', () => {
     expect(cluster.at('c').status.committedConfiguration.servers.map((each) => each.id)).toEqual(['a', 'b'])
   })
 
-  test('a removed peer that is away is given up', () => {
+  test('the leader stops contacting an unreachable removed peer', () => {
     const cluster = leading('a', 'b', 'c')
     cluster.cut('c')
     change(cluster, 'remove', 'c')
@@ -174,7 +174,7 @@ describe('removal, as in hashicorp/raft', () => {
     expect(cluster.network.filter((message) => message.to === 'c')).toEqual([])
   })
 
-  test('a removed peer that comes back goes on from the log that it has', () => {
+  test('a re-added peer resumes from its existing log', () => {
     const cluster = leading('a', 'b', 'c')
     change(cluster, 'remove', 'c')
     cluster.run(4)
@@ -186,7 +186,7 @@ describe('removal, as in hashicorp/raft', () => {
     expect(members(cluster.at('c'))).toEqual(['a', 'b', 'c'])
   })
 
-  test("a removed peer ends nobody's term", () => {
+  test('a removed peer cannot depose the leader', () => {
     const cluster = leading('a', 'b', 'c')
     change(cluster, 'remove', 'c')
     cluster.run(4)
@@ -202,7 +202,7 @@ describe('removal, as in hashicorp/raft', () => {
   })
 })
 
-describe('a server from outside', () => {
+describe('a non-member', () => {
   const member = () => new TestServer('a', bootstrapped(voters('a', 'b', 'c')), {})
 
   test('gets no vote', () => {
@@ -211,7 +211,7 @@ describe('a server from outside', () => {
     ])
   })
 
-  test('may be what this log has missed: it is heard when nobody has led for long and its log is ahead', () => {
+  test('gets a vote if its log is ahead and there has been no leader for a long time', () => {
     const one = member()
     for (let i = 0; i < 40; i++) one.core.step({ type: 'tick' })
     one.drain()
@@ -221,7 +221,7 @@ describe('a server from outside', () => {
     expect(one.receive('x', 'vote', asks)).toMatchObject([{ granted: true, term: 5 }])
   })
 
-  test('cannot use up the terms', () => {
+  test('cannot exhaust the terms', () => {
     const one = member()
     for (let i = 0; i < 40; i++) one.core.step({ type: 'tick' })
     one.drain()
@@ -239,8 +239,8 @@ describe('a server from outside', () => {
   })
 })
 
-describe('a leader that joined while a member was away', () => {
-  /** Of a, b and c, c is away until x has joined and leads. */
+describe('a leader that joined while a member was offline', () => {
+  /** In a group of a, b and c, c is offline until x has joined and become leader. */
   const ledByX = () => {
     const cluster = leading('a', 'b', 'c')
     cluster.cut('c')
@@ -258,13 +258,13 @@ describe('a leader that joined while a member was away', () => {
   test.each([
     ['has waited', (_: Cluster) => {}],
     ['starts', (cluster: Cluster) => void cluster.restart('c')],
-  ])('is followed by that member, which %s: it tells the name of the group', (_, before) => {
+  ])('presents the group ID and is followed by that member, which %s', (_, before) => {
     const cluster = ledByX()
     before(cluster)
     cluster.heal()
     cluster.run(25)
     expect(cluster.at('c').status.leader).toBe('x')
-    // The leader tries again after a while.
+    // Wait for the leader to retry.
     cluster.run(40)
     expect(members(cluster.at('c'))).toEqual(['a', 'b', 'c', 'x'])
     cluster.propose('x', 'y')
@@ -273,7 +273,7 @@ describe('a leader that joined while a member was away', () => {
     expect(cluster.leader()).toBe('x')
   })
 
-  test('is followed also when all whom that member knew have been replaced meanwhile', () => {
+  test('is followed even if every server that the member knew has been replaced', () => {
     const cluster = ledByX()
     for (const id of ['y', 'z']) {
       cluster.start(id, blank)
@@ -295,7 +295,7 @@ describe('a leader that joined while a member was away', () => {
     expect(cluster.leader()).toBe('x')
   })
 
-  test('is followed also when two that are behind only hear each other', () => {
+  test('is followed even if two lagging members can only reach each other', () => {
     const cluster = leading('a', 'b', 'c', 'd', 'e')
     cluster.cut('d', 'e')
     for (const id of ['x', 'y', 'z']) {
@@ -316,7 +316,7 @@ describe('a leader that joined while a member was away', () => {
   })
 })
 
-test('a candidate that is only a non-voter here gets the vote: this server may have missed its promotion', () => {
+test('votes for a candidate listed as a non-voter, whose promotion this server may have missed', () => {
   const servers = [...voters('a', 'b'), { id: 'c', suffrage: 'non-voter' } as const]
   const one = new TestServer('a', bootstrapped(servers), {})
   const asks = { term: 5, lastIndex: 9, lastTerm: 4 }

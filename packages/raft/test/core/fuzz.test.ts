@@ -21,7 +21,7 @@ const messageTypes: Message['type'][] = [
   'timeout-now-response',
 ]
 
-/** Mostly plausible, sometimes absurd: what is absurd alone would not come far. */
+/** Mostly plausible values, sometimes absurd ones: purely absurd input would not get past validation. */
 function draw(random: SeededRandom, near: number): number {
   return random.chance(0.9) ? Math.max(0, near + random.int(-2, 3)) : random.pick(numbers)
 }
@@ -71,7 +71,7 @@ function drawMessage(random: SeededRandom, server: TestServer): Message {
     },
     ...{ index: draw(random, lastIndex), meta },
   }
-  // Any type of message finds its fields here; that they are too many is part of the test.
+  // Includes the fields of every message type. The surplus fields are part of the test.
   return fields as unknown as Message
 }
 
@@ -102,7 +102,7 @@ function drawInput(random: SeededRandom, server: TestServer): RaftInput {
   }
 }
 
-test('whatever others send, a server goes on, or stops with a broken promise and its numbers', () => {
+test('on arbitrary messages, a server either continues or stops with an invariant error', () => {
   let stopped = 0
   for (let seed = 1; seed <= 60; seed++) {
     const random = new SeededRandom(seed)
@@ -113,7 +113,7 @@ test('whatever others send, a server goes on, or stops with a broken promise and
         server.core.step(input)
         server.drain()
       } catch (error) {
-        // Leaders that contradict each other about what is committed break raft itself.
+        // The only acceptable error: leaders that disagree on committed entries violate Raft itself.
         expect(error, `seed ${seed}, input ${i}: ${JSON.stringify(input)}`).toBeInstanceOf(RaftInvariantError)
         expect(String(error)).toContain('a committed entry conflicts with the leader')
         stopped++

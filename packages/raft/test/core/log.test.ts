@@ -19,13 +19,13 @@ function logOf(list: readonly Entry[]): RaftLog {
 }
 
 describe('the log', () => {
-  test('knows the term of its base and of its entries, and of nothing else', () => {
+  test('knows the terms of its base and its entries only', () => {
     const log = RaftLog.restore({ index: 3, term: 2 }, entries(4, 6, 3), 3)
     expect([2, 3, 4, 6, 7].map((index) => log.termAt(index))).toEqual([undefined, 2, 3, 3, undefined])
     expect([log.baseIndex, log.lastIndex, log.lastTerm]).toEqual([3, 6, 3])
   })
 
-  test('what a snapshot covers matches, what is after the end does not', () => {
+  test('matches compacted indexes, but not indexes past the end', () => {
     const log = RaftLog.restore({ index: 3, term: 2 }, entries(4, 6, 3), 3)
     expect(log.matches(1, 99)).toBe(true)
     expect(log.matches(3, 2)).toBe(true)
@@ -33,13 +33,13 @@ describe('the log', () => {
     expect(log.matches(7, 3)).toBe(false)
   })
 
-  test('has no holes, and terms do not fall', () => {
+  test('rejects gaps and decreasing terms', () => {
     const log = logOf(entries(1, 3, 5))
     expect(() => log.append(entry(5, 5))).toThrow(RaftInvariantError)
-    expect(() => log.append(entry(4, 4))).toThrow('terms never fall along the log (term=4 last=5)')
+    expect(() => log.append(entry(4, 4))).toThrow('terms never decrease along the log (term=4 last=5)')
   })
 
-  test('gives at most so many entries and bytes, and at least one', () => {
+  test('slices within the entry and byte limits, returning at least one entry', () => {
     const log = logOf([entry(1, 1, 100), entry(2, 1, 100), entry(3, 1, 100)])
     const size = entryBytes(entry(1, 1, 100))
     expect(log.slice(1, 2, 10_000)).toHaveLength(2)
@@ -61,7 +61,7 @@ describe('the log', () => {
     expect(log.takeCommitted()).toEqual([])
   })
 
-  test('a commit index never falls and never passes the end', () => {
+  test('keeps the commit index monotonic and within the log', () => {
     const log = logOf(entries(1, 4))
     expect(log.commitTo(3)).toBe(true)
     expect(log.commitTo(2)).toBe(false)
@@ -69,7 +69,7 @@ describe('the log', () => {
     expect(() => log.commitTo(5)).toThrow(RaftInvariantError)
   })
 
-  test('a truncation takes back what was durable, and counts bytes right', () => {
+  test('lowers the persisted index and the byte count on truncation', () => {
     const log = logOf([entry(1, 1, 10), entry(2, 1, 20), entry(3, 1, 30)])
     const before = log.bytes
     log.persistedTo(3)
@@ -80,7 +80,7 @@ describe('the log', () => {
     expect(() => log.truncateFrom(2)).toThrow('committed entries are never truncated (index=2 commit=2)')
   })
 
-  test('compaction keeps some entries, by number and by bytes', () => {
+  test('keeps trailing entries on compaction, limited by count and bytes', () => {
     const log = logOf(Array.from({ length: 10 }, (_, i) => entry(i + 1, 1, 36)))
     const keep = (entriesMax: number, bytes: number) => log.compactionPoint(8, { entries: entriesMax, bytes })
     expect(keep(0, 1000)).toBe(8)
@@ -89,7 +89,7 @@ describe('the log', () => {
     expect(keep(100, 100_000)).toBe(0)
   })
 
-  test('only what was applied is dropped', () => {
+  test('compacts only applied entries', () => {
     const log = logOf(entries(1, 5))
     log.persistedTo(5)
     log.commitTo(4)
@@ -102,7 +102,7 @@ describe('the log', () => {
     expect(log.baseIndex).toBe(3)
   })
 
-  test('a snapshot replaces everything', () => {
+  test('is replaced entirely by a snapshot', () => {
     const log = logOf(entries(1, 5))
     log.persistedTo(5)
     log.reset({ index: 9, term: 4 })
@@ -111,7 +111,7 @@ describe('the log', () => {
     expect(() => log.reset({ index: 8, term: 4 })).toThrow(RaftInvariantError)
   })
 
-  test('what is still being applied when a snapshot comes is not a mistake', () => {
+  test('tolerates an apply that finishes after a snapshot is installed', () => {
     const log = logOf(entries(1, 5))
     log.reset({ index: 9, term: 4 })
     log.appliedTo(3)
@@ -119,8 +119,8 @@ describe('the log', () => {
   })
 })
 
-describe('a log from disk', () => {
-  test('may reach below the snapshot', () => {
+describe('a log loaded from disk', () => {
+  test('may overlap the snapshot', () => {
     const log = RaftLog.restore({ index: 5, term: 1 }, entries(3, 8), 6)
     expect([log.baseIndex, log.lastIndex, log.commit, log.applied]).toEqual([3, 8, 6, 6])
     expect(RaftLog.restore({ index: 5, term: 1 }, entries(1, 8), 2)).toMatchObject({
@@ -136,13 +136,13 @@ describe('a log from disk', () => {
   })
 
   test.each([
-    ['a hole after the snapshot', { index: 3, term: 1 }, entries(5, 6), 3],
-    ['another entry where the snapshot ends', { index: 3, term: 2 }, entries(1, 6), 3],
+    ['a gap after the snapshot', { index: 3, term: 1 }, entries(5, 6), 3],
+    ['a conflicting entry at the snapshot index', { index: 3, term: 2 }, entries(1, 6), 3],
     ['a log that ends before the snapshot', { index: 9, term: 1 }, entries(1, 6), 6],
-    ['a first entry that follows nothing', undefined, entries(2, 6), 0],
+    ['missing initial entries and no snapshot', undefined, entries(2, 6), 0],
     ['a state machine ahead of the log', undefined, entries(1, 6), 7],
     ['a state machine behind the log', { index: 5, term: 1 }, entries(5, 8), 3],
-  ])('is refused with %s', (_, snapshot, list, applied) => {
+  ])('is rejected with %s', (_, snapshot, list, applied) => {
     expect(() => RaftLog.restore(snapshot, list, applied)).toThrow(RaftInvariantError)
   })
 })

@@ -33,14 +33,14 @@ describe('changing a configuration', () => {
     expect(changeConfiguration(abc, { type, id })).toEqual(result)
   })
 
-  test('the last voter stays', () => {
+  test('keeps the last voter', () => {
     expect(changeConfiguration(configuration('a', '(b)'), { type: 'remove', id: 'a' })).toBe('LAST_VOTER')
     expect(changeConfiguration(configuration('a', '(b)'), { type: 'demote', id: 'a' })).toBe('LAST_VOTER')
   })
 })
 
 describe('membership', () => {
-  test('the latest configuration counts, committed or not (dissertation 4.1)', () => {
+  test('the latest configuration is active, committed or not (dissertation 4.1)', () => {
     const membership = new Membership()
     expect(membership.isEmpty).toBe(true)
     membership.append(at(1, 'a', 'b'))
@@ -55,7 +55,7 @@ describe('membership', () => {
     expect(membership.committedIndex).toBe(5)
   })
 
-  test('a truncation brings back the one before', () => {
+  test('truncation restores the previous configuration', () => {
     const membership = new Membership()
     for (const entry of [at(1, 'a'), at(3, 'a', 'b'), at(7, 'a', 'b', 'c')]) membership.append(entry)
     expect(membership.truncateFrom(8)).toBe(false)
@@ -65,13 +65,13 @@ describe('membership', () => {
     expect(() => membership.truncateFrom(3)).toThrow(RaftInvariantError)
   })
 
-  test('entries that are no configurations change nothing', () => {
+  test('ignores entries that are not configurations', () => {
     const membership = new Membership()
     membership.append({ index: 1, term: 1, type: EntryType.command, data: new Uint8Array(0) })
     expect(membership.isEmpty).toBe(true)
   })
 
-  test('a snapshot brings a committed configuration', () => {
+  test("a snapshot's configuration is committed", () => {
     const membership = new Membership()
     membership.append(at(1, 'a'))
     membership.reset({ configuration: configuration('b', '(c)'), configurationIndex: 4 })
@@ -80,7 +80,7 @@ describe('membership', () => {
     expect(membership.contains('a')).toBe(false)
   })
 
-  test('who is being excluded may still lead until that is committed (dissertation 4.2.2)', () => {
+  test('a voter may still lead until its removal is committed (dissertation 4.2.2)', () => {
     const membership = new Membership()
     membership.append(at(1, 'a', 'b'))
     membership.append(at(2, '(a)', 'b'))
@@ -90,7 +90,7 @@ describe('membership', () => {
   })
 })
 
-test('a configuration from another node has a voter, and each server once', () => {
+test('a valid configuration has a voter and no duplicates', () => {
   expect(isConfiguration(undefined)).toBe(false)
   expect(isConfiguration(configuration())).toBe(false)
   expect(isConfiguration(configuration('(a)'))).toBe(false)

@@ -16,12 +16,12 @@ function tick(one: TestServer, times: number) {
   return sent
 }
 
-/** Lets its election timer fire, once. */
+/** Ticks until the server's election timer fires once. */
 function fire(one: TestServer): void {
   for (let ticks = 0; one.status.role === 'follower' && ticks < 20; ticks++) tick(one, 1)
 }
 
-/** A server whose log ends so. */
+/** A server whose log entries have these terms. */
 function withLog(...terms: number[]): TestServer {
   const entries: Entry[] = terms.map((term, i) => ({
     index: i + 2,
@@ -34,7 +34,7 @@ function withLog(...terms: number[]): TestServer {
 }
 
 describe('paper 5.1: terms', () => {
-  test('a server that sees a higher term takes it over', () => {
+  test('a server adopts a higher term', () => {
     const one = server()
     one.receive('b', 'heartbeat', { term: 7 })
     expect(one.status).toMatchObject({ term: 7, leader: 'b', role: 'follower' })
@@ -48,7 +48,7 @@ describe('paper 5.1: terms', () => {
     expect(cluster.at('a').status).toMatchObject({ term: 9, role: 'follower', leader: undefined })
   })
 
-  test('a request of an old term is refused with the current one', () => {
+  test('a request with a stale term is rejected with the current term', () => {
     const one = server()
     one.receive('b', 'heartbeat', { term: 7 })
     for (const type of ['append', 'heartbeat'] as const) {
@@ -81,20 +81,20 @@ describe('paper 5.2: leader election', () => {
     }
   })
 
-  test('a server that has just started asks often, for the time of two ordinary elections: others may start with it', () => {
+  test('a newly started server campaigns often for two election timeouts, as others may be starting too', () => {
     const one = server(abc, () => 0.5)
     const times = Array.from({ length: 60 }, (_, i) => (tick(one, 1).length > 0 ? i + 1 : 0)).filter((at) => at > 0)
     expect(times).toEqual([3, 6, 9, 12, 15, 18, 21, 36, 51])
   })
 
-  test('a majority of votes makes a leader, whose heartbeats say so at once', () => {
+  test('a candidate with a majority becomes leader and sends heartbeats immediately', () => {
     const cluster = new Cluster(['a', 'b', 'c', 'd', 'e'])
     cluster.cut('d', 'e')
     cluster.elect('a')
     expect(cluster.at('b').status).toMatchObject({ leader: 'a', role: 'follower' })
   })
 
-  test('without a majority nobody leads', () => {
+  test('no leader is elected without a majority', () => {
     const cluster = new Cluster(['a', 'b', 'c', 'd', 'e'])
     cluster.cut('c', 'd', 'e')
     expect(() => cluster.elect('a')).toThrow('a was not elected')
@@ -109,7 +109,7 @@ describe('paper 5.2: leader election', () => {
     expect(one.status).toMatchObject({ role: 'follower', leader: 'c', term: 2 })
   })
 
-  test('a vote is given once in a term, and again to the same candidate', () => {
+  test('a server votes for one candidate per term, and may repeat that vote', () => {
     const one = server()
     const asks = { term: 5, lastIndex: 1, lastTerm: 1 }
     expect(one.receive('b', 'vote', asks)).toMatchObject([{ granted: true, term: 5 }])
@@ -118,7 +118,7 @@ describe('paper 5.2: leader election', () => {
     expect(one.receive('c', 'vote', { ...asks, term: 6 })).toMatchObject([{ granted: true, term: 6 }])
   })
 
-  test('the vote is on disk before it is told, and survives a crash', () => {
+  test('a vote is persisted before it is sent, and survives a crash', () => {
     const one = server()
     one.syncs = false
     const asks = { term: 5, lastIndex: 1, lastTerm: 1 }
@@ -129,7 +129,7 @@ describe('paper 5.2: leader election', () => {
     expect(again.receive('c', 'vote', asks)).toMatchObject([{ granted: false }])
   })
 
-  test('a candidate asks for votes, and counts its own, only when term and vote are on disk', () => {
+  test('a candidate requests votes and counts its own only after persisting term and vote', () => {
     const one = server()
     one.syncs = false
     fire(one)
@@ -140,7 +140,7 @@ describe('paper 5.2: leader election', () => {
     expect(one.status.role).toBe('leader')
   })
 
-  test('a vote counts once, and only as the answer to what was asked', () => {
+  test('a vote counts once, and only in response to the matching request', () => {
     const cluster = new Cluster(['a', 'b', 'c', 'd', 'e'])
     const one = cluster.at('a')
     fire(one)
@@ -154,7 +154,7 @@ describe('paper 5.2: leader election', () => {
 
 describe('paper 5.4.1: election restriction', () => {
   test.each([
-    ['the same end', 3, 2, true],
+    ['the same last entry', 3, 2, true],
     ['a newer last term', 1, 3, true],
     ['a longer log of the same term', 9, 2, true],
     ['an older last term', 9, 1, false],
@@ -167,7 +167,7 @@ describe('paper 5.4.1: election restriction', () => {
 })
 
 describe('dissertation 9.6: pre-vote', () => {
-  test('it changes nothing, neither here nor there', () => {
+  test('changes no state on either side', () => {
     const one = server()
     const before = { ...one.disk.hardState }
     expect(one.receive('b', 'pre-vote', { term: 8, lastIndex: 1, lastTerm: 1 })).toMatchObject([
@@ -181,7 +181,7 @@ describe('dissertation 9.6: pre-vote', () => {
     expect(one.disk.hardState).toMatchObject(before)
   })
 
-  test('a server that was cut off does not raise its term', () => {
+  test('a partitioned server does not increment its term', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.cut('c')
@@ -192,7 +192,7 @@ describe('dissertation 9.6: pre-vote', () => {
     expect(cluster.at('a').status).toMatchObject({ role: 'leader', term: 2 })
   })
 
-  test('it is refused while a leader was heard in the least election timeout, and granted after', () => {
+  test('is rejected within the minimum election timeout of leader contact, and granted afterwards', () => {
     const one = server(abc, () => 0.99)
     one.receive('b', 'heartbeat', { term: 2 })
     const asks = { term: 3, lastIndex: 1, lastTerm: 1 }
@@ -210,7 +210,7 @@ describe('dissertation 9.6: pre-vote', () => {
     expect(one.status).toMatchObject({ role: 'follower', leader: 'c', term: 1 })
   })
 
-  test('an answer in a higher term than proposed is taken over; the proposed one is not', () => {
+  test("adopts a response's term only if it is higher than the proposed term", () => {
     const one = server()
     fire(one)
     one.receive('b', 'pre-vote-response', { id: 1, term: 2, granted: false })
@@ -221,7 +221,7 @@ describe('dissertation 9.6: pre-vote', () => {
 })
 
 describe('dissertation 6.2: leader lease', () => {
-  test('a leader that a majority does not answer steps down in its term', () => {
+  test('a leader that loses its quorum steps down without changing the term', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.cut('b', 'c')
@@ -238,7 +238,7 @@ describe('dissertation 6.2: leader lease', () => {
   })
 })
 
-describe('a start', () => {
+describe('startup', () => {
   test('a single voter leads at its first tick', () => {
     const one = server(bootstrapped(voters('a')))
     expect(tick(one, 1)).toEqual([])
@@ -256,32 +256,32 @@ describe('a start', () => {
     ['an empty configuration', blank],
     ['a configuration without it', bootstrapped(voters('b', 'c'))],
     ['a configuration that has it as a non-voter', bootstrapped([...voters('b'), { id: 'a', suffrage: 'non-voter' }])],
-  ])('with %s a server never asks for votes', (_, initial) => {
+  ])('a server with %s never campaigns', (_, initial) => {
     expect(tick(server(initial), 500)).toEqual([])
   })
 })
 
-describe('a connection to the leader that closed', () => {
+describe('a closed connection', () => {
   const following = () => {
     const one = server()
     one.receive('b', 'heartbeat', { term: 2 })
     return one
   }
 
-  test('makes a follower ask within two ticks', () => {
+  test('to the leader triggers a pre-vote within two ticks', () => {
     const one = following()
     one.core.step({ type: 'disconnected', peer: 'b' })
     expect(tick(one, 2).map((message) => message.type)).toEqual(['pre-vote', 'pre-vote'])
   })
 
-  test('to somebody else is of no interest', () => {
+  test('to another peer is ignored', () => {
     const one = following()
     one.core.step({ type: 'disconnected', peer: 'c' })
     expect(tick(one, 5)).toEqual([])
     expect(one.status.leader).toBe('b')
   })
 
-  test('lets a follower wait that has said yes to another one', () => {
+  test('does not trigger a campaign on a follower that has just granted a pre-vote', () => {
     const asksAfter = (hasSaidYes: boolean): number => {
       const one = server(abc, () => 0)
       one.receive('b', 'heartbeat', { term: 2 })
@@ -294,7 +294,7 @@ describe('a connection to the leader that closed', () => {
     expect([asksAfter(false), asksAfter(true)]).toEqual([1, 2])
   })
 
-  test('lets votes that were split be asked for again soon', () => {
+  test('leads to a quick retry after a split vote', () => {
     const one = server(abc, () => 0)
     one.receive('b', 'heartbeat', { term: 2 })
     one.core.step({ type: 'disconnected', peer: 'b' })

@@ -23,14 +23,14 @@ function follower(...list: number[]): TestServer {
 }
 
 describe('paper 5.3: log replication', () => {
-  test('an append whose previous entry is missing is refused', () => {
+  test('rejects an append whose previous entry is missing', () => {
     const one = follower(1, 2)
     expect(one.receive('b', 'append', { prevIndex: 3, prevTerm: 2, entries: [entry(4, 9)] })).toMatchObject([
       { success: false, noRetryBackoff: true, lastIndex: 2, term: 9 },
     ])
   })
 
-  test('an append whose previous entry is of another term is refused, and nothing is deleted', () => {
+  test('rejects an append whose previous entry has a different term, without truncating', () => {
     const one = follower(1, 2, 2)
     expect(one.receive('b', 'append', { prevIndex: 3, prevTerm: 3, entries: [entry(4, 9)] })).toMatchObject([
       { success: false, noRetryBackoff: true, lastIndex: 3 },
@@ -38,19 +38,19 @@ describe('paper 5.3: log replication', () => {
     expect(terms(one)).toEqual([1, 2, 2])
   })
 
-  test('entries that conflict are deleted with all that follow', () => {
+  test('truncates from the first conflicting entry', () => {
     const one = follower(1, 2, 2, 2)
     one.receive('b', 'append', { prevIndex: 2, prevTerm: 2, entries: [entry(3, 4)] })
     expect(terms(one)).toEqual([1, 2, 4])
   })
 
-  test('entries that are there already are left, with all that follow', () => {
+  test('does not truncate on entries that already exist', () => {
     const one = follower(1, 2, 2, 2)
     one.receive('b', 'append', { prevIndex: 1, prevTerm: 1, entries: [entry(2, 2)] })
     expect(terms(one)).toEqual([1, 2, 2, 2])
   })
 
-  test('what is committed is what the leader has committed, as far as the logs are known to match', () => {
+  test('advances the commit index only as far as the logs are known to match', () => {
     const one = follower(1, 2, 2, 2)
     one.receive('b', 'append', { prevIndex: 1, prevTerm: 1, entries: [entry(2, 2)], commit: 4 })
     expect(one.status.commit).toBe(2)
@@ -58,11 +58,11 @@ describe('paper 5.3: log replication', () => {
     expect(one.status.commit).toBe(2)
   })
 
-  test('the answer comes after the write', () => {
+  test('responds only after the write', () => {
     const one = follower(1)
     one.syncs = false
     expect(one.receive('b', 'append', { prevIndex: 1, prevTerm: 1, entries: [entry(2, 9)] })).toEqual([])
-    // Also that of an append that writes nothing, but whose success would speak for what is still being written.
+    // An append without entries must wait too, since its success would acknowledge the pending write.
     expect(one.receive('b', 'append', { id: 2, prevIndex: 2, prevTerm: 9 })).toEqual([])
     expect(one.sync()).toMatchObject([
       { id: 1, success: true },
@@ -70,7 +70,7 @@ describe('paper 5.3: log replication', () => {
     ])
   })
 
-  test('a heartbeat is answered without waiting for the disk, unless its term is new', () => {
+  test('responds to a heartbeat without waiting for the disk, unless its term is new', () => {
     const one = follower(1)
     one.syncs = false
     one.receive('b', 'append', { prevIndex: 1, prevTerm: 1, entries: [entry(2, 9)] })
@@ -79,7 +79,7 @@ describe('paper 5.3: log replication', () => {
     expect(one.sync()).toMatchObject([{ id: 1 }, { id: 3, term: 10, success: true }])
   })
 
-  test('an entry that conflicts with a committed one stops the server, with the numbers', () => {
+  test('stops with a detailed error when an entry conflicts with a committed one', () => {
     const one = follower(1, 2)
     one.receive('b', 'append', { prevIndex: 2, prevTerm: 2, commit: 2 })
     const bad = () => one.receive('b', 'append', { prevIndex: 1, prevTerm: 1, entries: [entry(2, 3)] })
@@ -87,7 +87,7 @@ describe('paper 5.3: log replication', () => {
     expect(bad).toThrow('index=2 commit=2 termHere=2 termOfLeader=3')
   })
 
-  test('what is committed is applied in order, and only what is durable here', () => {
+  test('applies committed entries in order, once they are locally durable', () => {
     const one = follower(1)
     one.syncs = false
     one.receive('b', 'append', { prevIndex: 1, prevTerm: 1, entries: [entry(2, 9)], commit: 2 })
@@ -108,7 +108,7 @@ describe('paper 5.3: the leader', () => {
   const appendsTo = (messages: readonly Message[], to: string) =>
     messages.filter((message): message is AppendRequest => message.type === 'append' && message.to === to)
 
-  test('proposals of one turn leave as one message a peer', () => {
+  test('batches the proposals of one iteration into one message per peer', () => {
     const cluster = leading()
     const { core } = cluster.at('a')
     for (let i = 0; i < 5; i++) core.step({ type: 'propose', context: i, data: [new Uint8Array(1)] })
@@ -116,7 +116,7 @@ describe('paper 5.3: the leader', () => {
     expect(appends.map((message) => message.entries.length)).toEqual([5])
   })
 
-  test('messages are bounded by entries and by bytes, and so is the number of them in flight', () => {
+  test('limits entries per message, bytes per message and messages in flight', () => {
     const cluster = leading({ appendEntriesMax: 3, appendBytesMax: 400, inflightMax: 2 })
     cluster.step('a', { type: 'propose', context: 1, data: Array.from({ length: 20 }, () => new Uint8Array(10)) })
     expect(appendsTo(cluster.network, 'b').map((message) => message.entries.length)).toEqual([3, 3])
@@ -127,7 +127,7 @@ describe('paper 5.3: the leader', () => {
     expect(cluster.at('c').status.lastIndex).toBe(24)
   })
 
-  test('a peer that is away is asked once a heartbeat, not in a loop', () => {
+  test('probes an unreachable peer once per heartbeat, not in a busy loop', () => {
     const cluster = leading()
     cluster.cut('c')
     cluster.propose('a', 'x')
@@ -141,7 +141,7 @@ describe('paper 5.3: the leader', () => {
     expect(asked).toBeLessThanOrEqual(11)
   })
 
-  test('a peer that was away gets all that it missed', () => {
+  test('catches up a peer that was offline', () => {
     const cluster = leading()
     cluster.cut('c')
     for (let i = 0; i < 100; i++) {
@@ -153,7 +153,7 @@ describe('paper 5.3: the leader', () => {
     expect(texts(cluster.at('c').applied)).toHaveLength(100)
   })
 
-  test('a commitment that is announced to one follower costs no message to the other', () => {
+  test('announces the commit index to one follower without messaging the other', () => {
     const cluster = leading()
     cluster.propose('a', 'x')
     while (cluster.network.length > 0) cluster.deliver()
@@ -163,7 +163,7 @@ describe('paper 5.3: the leader', () => {
     expect(texts(cluster.at('b').applied)).toEqual(['x'])
   })
 
-  test('a follower learns of a commitment with the next entries', () => {
+  test('piggybacks the commit index on the next entries', () => {
     const cluster = leading()
     cluster.propose('a', 'x')
     while (cluster.network.length > 0) cluster.deliver()
@@ -174,7 +174,7 @@ describe('paper 5.3: the leader', () => {
     expect(texts(cluster.at('b').applied)).toEqual(['x'])
   })
 
-  test('a follower learns of a commitment that no entries follow when it is announced, and from each tick', () => {
+  test('sends the commit index without entries on announce and on each tick', () => {
     for (const type of ['announce', 'tick'] as const) {
       const cluster = leading()
       cluster.propose('a', 'x')
@@ -197,7 +197,7 @@ describe('paper 5.4.2: committing entries from previous terms', () => {
     const asked = one.outputs.flatMap((output) => output.messages).filter((message) => message.type === 'append')
     const probe = asked.find((message) => message.to === 'b')
     expect(probe).toMatchObject({ prevIndex: 2, entries: [{ index: 3, type: EntryType.noop }] })
-    // b has entry 2 but not the noop: refused, and sent again from there.
+    // b lacks entry 2, which precedes the noop, so it rejects the probe and the leader resends from there.
     one.receive('b', 'append-response', { id: probe?.id ?? 0, success: false, noRetryBackoff: true, lastIndex: 1 })
     expect(one.status.commit).toBe(0)
     const again = one.outputs.at(-1)?.messages.find((message) => message.type === 'append')
@@ -207,7 +207,7 @@ describe('paper 5.4.2: committing entries from previous terms', () => {
 })
 
 describe('paper 5.5: crashes', () => {
-  test('a follower that crashed before it answered is sent the same again, which does no harm', () => {
+  test('resending entries to a follower that crashed before responding is harmless', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.run(4)
@@ -220,7 +220,7 @@ describe('paper 5.5: crashes', () => {
   })
 })
 
-test('a follower that restarted unnoticed learns what is committed within an election timeout', () => {
+test('a follower that restarted unnoticed learns the commit index within an election timeout', () => {
   const cluster = new Cluster(['a', 'b', 'c'])
   cluster.elect('a')
   cluster.propose('a', 'x')
@@ -239,7 +239,7 @@ describe('paper 7: snapshots', () => {
     configurationIndex: 1,
   }
 
-  test('one that is ahead replaces log and configuration, and is answered when it is durable', () => {
+  test('a newer snapshot replaces the log and configuration, and is acknowledged once durable', () => {
     const one = follower(1)
     one.syncs = false
     expect(one.receive('b', 'snapshot', { term: 9, meta })).toEqual([])
@@ -249,31 +249,31 @@ describe('paper 7: snapshots', () => {
     expect(one.status.committedConfiguration).toEqual(meta.configuration)
   })
 
-  test('one whose last entry is here already only commits', () => {
+  test('a snapshot whose last entry is already in the log only advances the commit index', () => {
     const one = follower(1, 2, 2, 2)
     expect(one.receive('b', 'snapshot', { meta: { ...meta, index: 3, term: 2 } })).toMatchObject([{ success: true }])
     expect(one.status).toMatchObject({ commit: 3, lastIndex: 4, snapshotIndex: 0 })
     expect(one.outputs.every((output) => output.snapshot === undefined)).toBe(true)
   })
 
-  test('one of a leader of an old term is refused', () => {
+  test('a snapshot with a stale term is rejected', () => {
     expect(follower(1).receive('b', 'snapshot', { term: 8, meta })).toMatchObject([{ success: false, term: 9 }])
   })
 
-  test('the log goes on after it', () => {
+  test('the log continues after a snapshot', () => {
     const one = follower(1)
     one.receive('b', 'snapshot', { term: 9, meta })
     expect(
       one.receive('b', 'append', { prevIndex: 20, prevTerm: 8, entries: [entry(21, 9)], commit: 21 }),
     ).toMatchObject([{ success: true }])
-    // An old message from before the snapshot is no conflict.
+    // A delayed message from before the snapshot is not a conflict.
     expect(one.receive('b', 'append', { prevIndex: 5, prevTerm: 1, entries: [entry(6, 1)] })).toMatchObject([
       { success: true },
     ])
     expect(one.status).toMatchObject({ lastIndex: 21, commit: 21 })
   })
 
-  test('is not read for a peer that is away', () => {
+  test('no snapshot is read for an unreachable peer', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.run(4)
@@ -290,7 +290,7 @@ describe('paper 7: snapshots', () => {
     expect(cluster.at('c').status.commit).toBe(4)
   })
 
-  test('that was lost is sent again, and not twice at a time', () => {
+  test('a lost snapshot is resent, with at most one in flight', () => {
     const cluster = new Cluster(['a', 'b', 'c'])
     cluster.elect('a')
     cluster.run(4)
@@ -307,7 +307,7 @@ describe('paper 7: snapshots', () => {
     expect(cluster.at('c').status.commit).toBe(4)
   })
 
-  test('compaction keeps entries for followers that lag, at most half of the room', () => {
+  test('compaction keeps trailing entries for slow followers, up to half of the limit', () => {
     const cluster = new Cluster(['a'], { tailEntriesMax: 20 })
     cluster.tick('a')
     cluster.propose('a', ...Array.from({ length: 18 }, (_, i) => `x${i}`))

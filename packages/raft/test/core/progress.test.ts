@@ -17,7 +17,7 @@ function send(peer: Progress, lastIndex: number, commit = 0): Sent {
 }
 
 describe('progress of a peer', () => {
-  test('it is probed with one append at a time until one fits, then with a window', () => {
+  test('probes with one append at a time until one matches, then pipelines', () => {
     const peer = new Progress('b', 10)
     const probe = send(peer, 12)
     expect(peer.hasRoom(3)).toBe(false)
@@ -32,7 +32,7 @@ describe('progress of a peer', () => {
     expect(peer.next).toBe(16)
   })
 
-  test('a peer that is shorter is asked for at its end', () => {
+  test('probes a shorter log at its end', () => {
     const peer = new Progress('b', 100)
     const probe = send(peer, 105)
     peer.takeSent(probe.id)
@@ -40,7 +40,7 @@ describe('progress of a peer', () => {
     expect(peer.next).toBe(41)
   })
 
-  test('a peer with other entries is asked further back in steps that double, down to what is in memory', () => {
+  test('probes a conflicting log backwards in doubling steps, down to the in-memory base', () => {
     const peer = new Progress('b', 100)
     const asked: number[] = []
     for (let i = 0; i < 6; i++) {
@@ -50,11 +50,11 @@ describe('progress of a peer', () => {
       peer.conflicted(probe, 200, 81)
     }
     expect(asked).toEqual([99, 98, 96, 92, 84, 80])
-    // Not even the base fits: only a snapshot is left.
+    // Even the base conflicts, so the peer needs a snapshot.
     expect(peer.next).toBe(80)
   })
 
-  test('never goes back before what is known to match', () => {
+  test('never probes below the match index', () => {
     const peer = new Progress('b', 11)
     const first = send(peer, 10)
     peer.takeSent(first.id)
@@ -65,7 +65,7 @@ describe('progress of a peer', () => {
     expect(peer).toMatchObject({ state: 'probe', next: 11, match: 10, paused: true })
   })
 
-  test('a probe that is lost is repeated as it was', () => {
+  test('repeats a lost probe unchanged', () => {
     const peer = new Progress('b', 11)
     const probe = send(peer, 11)
     peer.takeSent(probe.id)
@@ -73,7 +73,7 @@ describe('progress of a peer', () => {
     expect(peer).toMatchObject({ state: 'probe', next: 11, match: 0, paused: true })
   })
 
-  test('a late success still counts after the peer was given up', () => {
+  test('counts a success that arrives after the request expired', () => {
     const peer = new Progress('b', 1)
     const probe = send(peer, 5)
     peer.tick(2)
@@ -84,7 +84,7 @@ describe('progress of a peer', () => {
     expect(peer).toMatchObject({ match: 5, state: 'replicate', paused: false })
   })
 
-  test('a snapshot on its way is waited for, whatever becomes of appends before it', () => {
+  test('keeps waiting for an in-flight snapshot regardless of earlier appends', () => {
     const peer = new Progress('b', 1)
     const probe = send(peer, 1)
     peer.takeSent(probe.id)
@@ -99,14 +99,14 @@ describe('progress of a peer', () => {
     expect(peer.hasRoom(4)).toBe(false)
   })
 
-  test('answers of old requests are forgotten at last', () => {
+  test('eventually forgets old requests', () => {
     const peer = new Progress('b', 1)
     const first = send(peer, 1)
     for (let i = 0; i < 8; i++) send(peer, 1)
     expect(peer.takeSent(first.id)).toBeUndefined()
   })
 
-  test('a refusal of the first entry does not make a busy loop', () => {
+  test('does not busy-loop when the first entry is rejected', () => {
     const peer = new Progress('b', 1)
     const probe = send(peer, 3)
     peer.takeSent(probe.id)

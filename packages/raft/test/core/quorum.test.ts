@@ -14,16 +14,16 @@ describe('quorum', () => {
     [[5, 3, 9, 1], 3],
     [[0, 0, 7, 7, 7], 7],
     [[], 0],
-  ])('of %j a majority has %i', (matches, index) => {
+  ])('the quorum index of %j is %i', (matches, index) => {
     const ids = matches.map((_, i) => `n${i}`)
     expect(quorumIndex(ids, (id) => matches[ids.indexOf(id)] ?? 0)).toBe(index)
   })
 
-  test('nobody is no majority', () => {
+  test('an empty voter set has no quorum', () => {
     expect(isQuorum([], () => true)).toBe(false)
   })
 
-  test('votes that are not in yet decide nothing', () => {
+  test('an election stays open while outstanding votes can decide it', () => {
     const voters = ['a', 'b', 'c', 'd', 'e']
     const result = (votes: Record<string, boolean>) => voteResult(voters, new Map(Object.entries(votes)))
     expect(result({ a: true, b: true })).toBe('open')

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { READS_WAITING_MAX, ReadIndex } from '../../src/core/read-index.ts'
 
-test('reads that come during a round wait for the next one', () => {
+test('reads that arrive during a round wait for the next one', () => {
   const reads = new ReadIndex()
   reads.add(1)
   reads.startRound(10, 5)
@@ -13,7 +13,7 @@ test('reads that come during a round wait for the next one', () => {
   expect(reads.round?.contexts).toEqual([2])
 })
 
-test('reads are bounded, and none is forgotten', () => {
+test('limits pending reads and loses none', () => {
   const reads = new ReadIndex()
   const accepted = Array.from({ length: READS_WAITING_MAX }, (_, i) => reads.add(i))
   expect(accepted.every(Boolean)).toBe(true)

@@ -9,7 +9,7 @@ const inputs: RaftInput[] = [
   { type: 'transfer', context: 4, to: 'b' },
 ]
 
-test.each(inputs)('who does not lead refuses to $type, and nothing changes', (input) => {
+test.each(inputs)('a non-leader rejects $type without side effects', (input) => {
   const one = new TestServer('a', bootstrapped(voters('a', 'b', 'c')), {})
   const before = one.status
   one.core.step(input)
@@ -20,7 +20,7 @@ test.each(inputs)('who does not lead refuses to $type, and nothing changes', (in
   expect(one.status).toEqual(before)
 })
 
-test('a batch is appended whole or not at all', () => {
+test('a batch is appended completely or not at all', () => {
   const cluster = new Cluster(['a'], { tailEntriesMax: 10, tailBytesMax: 2000 })
   cluster.tick('a')
   const { lastIndex, term } = cluster.at('a').status
@@ -41,7 +41,7 @@ test('a batch is appended whole or not at all', () => {
   ])
 })
 
-test('a follower whose log is full refuses, and the leader tries again without losing its place', () => {
+test('a follower with a full log rejects appends, and the leader retries from the same index', () => {
   const cluster = new Cluster(['a', 'b', 'c'], { tailEntriesMax: 20 })
   cluster.elect('a')
   cluster.run(4)
@@ -50,18 +50,18 @@ test('a follower whose log is full refuses, and the leader tries again without l
     cluster.run(2)
     for (const id of ['a', 'b']) cluster.at(id).compact(cluster.at(id).status.applied, 0)
   }
-  // c has not compacted at all, and stays within twice the room.
+  // c has never compacted, and stays within twice the limit.
   expect(cluster.at('c').status.tailEntries).toBeLessThanOrEqual(40)
   cluster.at('c').compact(cluster.at('c').status.applied, 0)
   cluster.run(6)
   expect(cluster.at('c').status.lastIndex).toBe(cluster.at('a').status.lastIndex)
 })
 
-test('a follower does not refuse for want of room what alone can make room', () => {
+test('a follower with a full log accepts appends if compaction cannot free space', () => {
   const one = new TestServer('a', bootstrapped(voters('a', 'b', 'c')), { tailEntriesMax: 4 })
   const append = (index: number, commit: number) =>
     one.receive('b', 'append', { prevIndex: index - 1, prevTerm: 1, entries: [entryAt(index, 1)], commit })
-  // Nothing is committed: no snapshot can free anything, and only more entries can get these committed.
+  // Nothing is committed, so a snapshot cannot free space, and only further entries can commit these.
   for (let index = 2; index <= 20; index++) expect(append(index, 0)).toMatchObject([{ success: true }])
   one.receive('b', 'append', { prevIndex: 20, prevTerm: 1, commit: 20 })
   expect(append(21, 20)).toMatchObject([{ success: false, noRetryBackoff: false }])
@@ -70,13 +70,13 @@ test('a follower does not refuse for want of room what alone can make room', () 
 })
 
 test.each([
-  ['an index that is no number', { prevIndex: Number.NaN }],
-  ['a term that is no number', { term: 1.5 }],
-  ['entries with a hole', { prevIndex: 1, prevTerm: 1, entries: [entryAt(3, 1)] }],
+  ['a NaN index', { prevIndex: Number.NaN }],
+  ['a fractional term', { term: 1.5 }],
+  ['entries with a gap', { prevIndex: 1, prevTerm: 1, entries: [entryAt(3, 1)] }],
   ['entries of a later term than its own', { prevIndex: 1, prevTerm: 1, entries: [entryAt(2, 7)], term: 5 }],
-  ['entries whose terms fall', { prevIndex: 1, prevTerm: 3, entries: [entryAt(2, 2)], term: 5 }],
+  ['entries with decreasing terms', { prevIndex: 1, prevTerm: 3, entries: [entryAt(2, 2)], term: 5 }],
   [
-    'a configuration entry without one',
+    'a configuration entry without a configuration',
     { prevIndex: 1, prevTerm: 1, entries: [{ ...entryAt(2, 1), type: 5 as const }] },
   ],
 ])('a message with %s is dropped', (_, fields) => {
@@ -87,7 +87,7 @@ test.each([
   expect(one.outputs.flatMap((output) => output.trace)).toMatchObject([{ text: 'malformed message' }])
 })
 
-test('a message to somebody else, or from itself, is dropped', () => {
+test('drops a message addressed to another server, or sent by itself', () => {
   const one = new TestServer('a', bootstrapped(voters('a', 'b', 'c')), {})
   expect(one.receive('a', 'heartbeat', { term: 9 })).toEqual([])
   expect(one.receive('b', 'heartbeat', { term: 9, to: 'c' })).toEqual([])

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { blank, Cluster, texts } from './cluster.ts'
 
-test('a follower that returns to an idle group learns at once what is committed', () => {
+test('a follower that rejoins an idle group learns the commit index immediately', () => {
   const c = new Cluster(['a', 'b', 'c'])
   c.elect('a')
   c.propose('a', 'x')
@@ -15,7 +15,7 @@ test('a follower that returns to an idle group learns at once what is committed'
   expect(texts(back.applied)).toEqual(['x'])
 })
 
-test('a follower that refused the snapshot, since it did not know its leader yet, gets it later', () => {
+test('a follower that rejected a snapshot from a leader it did not know yet receives it later', () => {
   const c = new Cluster(['a', 'b', 'c'])
   c.cut('c')
   c.elect('a')

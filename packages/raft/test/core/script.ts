@@ -3,30 +3,30 @@ import { blank, bootstrapped, Cluster, texts, voters } from './cluster.ts'
 
 const separator = '----'
 
-/** Runs the commands of a script and returns it with what they led to now. */
+/** Runs a script's commands and returns the script with their actual output. */
 export function runScript(script: string): string {
-  const story = new Story()
+  const scenario = new Scenario()
   const blocks = script.trimEnd().split(/\n\n+/)
-  return `${blocks.map((block) => runBlock(story, block)).join('\n\n')}\n`
+  return `${blocks.map((block) => runBlock(scenario, block)).join('\n\n')}\n`
 }
 
-function runBlock(story: Story, block: string): string {
+function runBlock(scenario: Scenario, block: string): string {
   const lines = block.split('\n')
   const end = lines.indexOf(separator)
   const input = end < 0 ? lines : lines.slice(0, end)
   const commands = input.filter((line) => !line.startsWith('#'))
   if (commands.length === 0) return block
-  const output = commands.flatMap((line) => story.run(line))
+  const output = commands.flatMap((line) => scenario.run(line))
   return [...input, separator, ...(output.length > 0 ? output : ['(nothing)'])].join('\n')
 }
 
 type Command = (words: readonly string[], options: ReadonlyMap<string, number>) => void
 
-/** The cluster that a script is about, and what there is to tell about it. */
-class Story {
+/** The cluster that a script runs against, and its collected output. */
+class Scenario {
   #cluster = new Cluster([])
   #config: Partial<RaftCoreConfig> = {}
-  #told = new Map<string, number>()
+  #printed = new Map<string, number>()
   #lines: string[] = []
 
   readonly #commands: Record<string, Command> = {
@@ -39,15 +39,15 @@ class Story {
     stop: ([id = '']) => this.#cluster.stop(id),
     restart: ([id = '']) => {
       this.#cluster.restart(id)
-      this.#told.delete(id)
+      this.#printed.delete(id)
     },
     tick: ([id = '', times = '1']) => this.#cluster.tick(id, Number(times)),
     run: ([ticks = '1']) => this.#cluster.run(Number(ticks)),
-    /** The usual beginning, which is not told again: `id` leads, and everybody knows. */
+    /** Standard setup, without output: elects `id` and lets the cluster settle. */
     lead: ([id = '']) => {
       this.#cluster.elect(id)
       this.#cluster.run(4)
-      this.#tell()
+      this.#print()
       this.#lines = []
     },
     elect: ([id = '']) => this.#cluster.elect(id),
@@ -105,7 +105,7 @@ class Story {
   run(line: string): readonly string[] {
     const [name = '', ...words] = line.split(' ')
     const command = this.#commands[name]
-    if (command === undefined) throw new Error(`no command "${name}" in a script: ${line}`)
+    if (command === undefined) throw new Error(`unknown script command "${name}": ${line}`)
     const options = new Map<string, number>()
     for (const word of words) {
       const [key = '', value] = word.split('=')
@@ -115,23 +115,23 @@ class Story {
       words.filter((word) => !word.includes('=')),
       options,
     )
-    this.#tell()
+    this.#print()
     return this.#lines.splice(0)
   }
 
   #deliver(): void {
     const message = this.#cluster.network[0]
     if (message === undefined) return
-    this.#tell()
+    this.#print()
     this.#lines.push(describe(message))
     this.#cluster.deliver()
-    this.#tell()
+    this.#print()
   }
 
-  /** What the servers have put out since it was last told. */
-  #tell(): void {
+  /** Prints the servers' outputs since the last call. */
+  #print(): void {
     for (const [id, server] of this.#cluster.servers) {
-      for (const output of server.outputs.slice(this.#told.get(id) ?? 0)) {
+      for (const output of server.outputs.slice(this.#printed.get(id) ?? 0)) {
         for (const { text, data } of output.trace) this.#lines.push(`  ${id} ${text}${fields(data)}`)
         for (const { first, last } of output.proposed) this.#lines.push(`  ${id} proposed ${first}..${last}`)
         for (const { code, leader } of output.refused) this.#lines.push(`  ${id} refused ${code}${fields({ leader })}`)
@@ -142,7 +142,7 @@ class Story {
           this.#lines.push(`  ${id} commits ${first === last ? first.index : `${first.index}..${last.index}`}`)
         }
       }
-      this.#told.set(id, server.outputs.length)
+      this.#printed.set(id, server.outputs.length)
     }
   }
 

@@ -13,7 +13,7 @@ import { temporaryFolder } from '../storage/temporary-folder.ts'
 const KILLS = 250
 const OPERATIONS = ['compact', 'install', 'install during a snapshot', 'snapshot', 'write', 'write during a snapshot']
 
-/** The writer as one plain file: it starts in a fraction of the time, and the test is mostly starts. */
+/** Bundles the writer into one file, which starts much faster. Startup dominates this test's run time. */
 async function bundleWriter(folder: string): Promise<string> {
   const outfile = join(folder, 'writer.mjs')
   const entry = fileURLToPath(new URL('./writer.ts', import.meta.url))
@@ -30,27 +30,27 @@ async function bundleWriter(folder: string): Promise<string> {
   return outfile
 }
 
-/** What the child said before it died. */
+/** Returns the lines that the child printed before it was killed. */
 async function runAndKill(writer: string, args: readonly string[], delayMs: number): Promise<readonly string[]> {
   const child: ChildProcess = spawn(process.execPath, [writer, ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
   })
-  let said = ''
-  let complaint = ''
+  let printed = ''
+  let errorOutput = ''
   const closed = once(child, 'close')
   child.stderr?.on('data', (chunk) => {
-    complaint += chunk
+    errorOutput += chunk
   })
   child.stdout?.on('data', (chunk) => {
-    if (said === '') setTimeout(() => child.kill('SIGKILL'), delayMs)
-    said += chunk
+    if (printed === '') setTimeout(() => child.kill('SIGKILL'), delayMs)
+    printed += chunk
   })
   const [, signal] = await closed
-  if (signal !== 'SIGKILL') throw new Error(`the writer ended by itself: ${complaint}`)
-  return said.split('\n').slice(1, -1)
+  if (signal !== 'SIGKILL') throw new Error(`the writer exited unexpectedly: ${errorOutput}`)
+  return printed.split('\n').slice(1, -1)
 }
 
-/** The models that may be found after `done` steps. */
+/** The states that the storage may be in after the `done` steps. */
 function replay(model: Model, seed: number, done: readonly string[]): readonly Model[] {
   const random = new SeededRandom(seed)
   let state = model
@@ -62,7 +62,7 @@ function replay(model: Model, seed: number, done: readonly string[]): readonly M
   return prefixes(state, draw(random, state))
 }
 
-test(`finds everything acknowledged after each of ${KILLS} kills`, async () => {
+test(`loses no acknowledged write in ${KILLS} kills`, async () => {
   const writer = await bundleWriter(await temporaryFolder())
   const folder = await temporaryFolder()
   const random = new SeededRandom(20_26)

@@ -1,6 +1,6 @@
 /*
- * The process that crash.slow.test.ts kills: random steps on a real folder, from a given model. It says which step it
- * has begun and which is done, so that the survivor knows what must be there.
+ * The process that crash.slow.test.ts kills. It runs random operations on a real directory, starting from a given
+ * model, and prints when each one starts and finishes, so that the parent knows what must be durable.
  */
 import { writeSync } from 'node:fs'
 import { silentLogger } from '@cluster/runtime'

@@ -35,7 +35,7 @@ const until = async (check: () => boolean) => {
   expect(check()).toBe(true)
 }
 
-test('hands commands to the state machine in runs, with results in the places of the entries', async () => {
+test('applies commands in runs and aligns the results with the entries', async () => {
   const { applier, seen, machine } = await setUp()
   const put = (index: Index, value: string) => ({ ...command(index, 1, ''), data: set('x', value) })
   applier.apply([noop(1, 1), put(2, 'a'), put(3, 'b'), noop(4, 1), put(5, 'c')])
@@ -45,14 +45,14 @@ test('hands commands to the state machine in runs, with results in the places of
   expect(applier.at).toMatchObject({ index: 5, term: 1 })
 })
 
-test('cuts long rows into batches, so that others get their turn', async () => {
+test('splits long runs into batches so that other jobs can run', async () => {
   const { applier, seen } = await setUp()
   applier.apply(commands(1, 1_200, 1))
   await until(() => seen.length === 3)
   expect(seen.map((line) => line.split(':')[0])).toEqual(['1-512', '513-1024', '1025-1200'])
 })
 
-test('hands what has come in pieces during a slow call to the state machine at once', async () => {
+test('merges the entries that arrive during a slow call into one batch', async () => {
   const { applier, seen, machine } = await setUp()
   const gate = Promise.withResolvers<void>()
   machine.gate = gate.promise
@@ -62,7 +62,7 @@ test('hands what has come in pieces during a slow call to the state machine at o
   expect(seen.map((line) => line.split(':')[0])).toEqual(['1-1', '2-513', '514-600'])
 })
 
-test('takes an installed snapshot in the place of what waits, and only the newest of several', async () => {
+test('replaces queued entries with an installed snapshot, restoring only the newest', async () => {
   const { applier, seen, machine, install } = await setUp()
   const gate = Promise.withResolvers<void>()
   machine.gate = gate.promise
@@ -79,7 +79,7 @@ test('takes an installed snapshot in the place of what waits, and only the newes
   expect(applier.at.index).toBe(60)
 })
 
-test('leaves the state machine alone once it is stopped', async () => {
+test('does not call the state machine after stop', async () => {
   const { applier, seen, machine } = await setUp()
   const gate = Promise.withResolvers<void>()
   machine.gate = gate.promise

@@ -8,7 +8,7 @@ import { MemoryDisk, MemoryStorage } from '../../src/storage/memory-storage.ts'
 import { voters } from '../../src/testing/entries.ts'
 import { MemoryNetwork } from '../../src/transport/memory.ts'
 
-/** Remembers every command in its order; the result is its place. */
+/** Records all commands in order. A command's result is its position. */
 class ListMachine implements StateMachine {
   items: string[] = []
   #applied: Index = 0
@@ -54,8 +54,8 @@ class ListMachine implements StateMachine {
   }
 }
 
-/** Takes time, and dies before or after a write reached the disk. */
-class MortalStorage extends MemoryStorage implements RaftStorage {
+/** A slow storage that can crash before or after a write reaches the disk. */
+class CrashingStorage extends MemoryStorage implements RaftStorage {
   readonly #pause: () => Promise<void>
   death: 'before' | 'after' | undefined
 
@@ -82,10 +82,10 @@ class MortalStorage extends MemoryStorage implements RaftStorage {
 interface Member {
   readonly node: RaftNode
   readonly machine: ListMachine
-  readonly storage: MortalStorage
+  readonly storage: CrashingStorage
 }
 
-/** A group under every kind of trouble, and what its callers were told. */
+/** A group under random faults, and the outcomes reported to its callers. */
 export class ChaosWorld {
   readonly #random: SeededRandom
   readonly #clock = new VirtualClock()
@@ -99,7 +99,7 @@ export class ChaosWorld {
   readonly unknown = new Set<string>()
   readonly #logger = new MemoryLogger()
   #next = 0
-  /** The longest list that any read or result has shown. */
+  /** The longest list observed by any read or result. */
   #shown = 0
 
   constructor(seed: number) {
@@ -110,7 +110,7 @@ export class ChaosWorld {
   async run(steps: number): Promise<void> {
     for (const id of this.#initial) await this.#start(id)
     for (let step = 0; step < steps; step++) {
-      await this.#trouble()
+      await this.#injectFault()
       await this.#clock.advance(this.#random.int(1, 80))
     }
     await this.#recover()
@@ -127,7 +127,7 @@ export class ChaosWorld {
     const disk = this.#disks.get(id) ?? new MemoryDisk()
     this.#disks.set(id, disk)
     const machine = new ListMachine(this.#pause)
-    const storage = new MortalStorage(disk, this.#pause)
+    const storage = new CrashingStorage(disk, this.#pause)
     const transport = this.#network.transport(id)
     const surroundings = { clock: this.#clock, random: this.#random, logger: this.#logger }
     const bounds = { snapshotThreshold: 15, snapshotIntervalMs: 200, trailingEntries: 5, appendEntriesMax: 4 }
@@ -140,7 +140,7 @@ export class ChaosWorld {
     this.#members.set(id, { node, machine, storage })
   }
 
-  async #trouble(): Promise<void> {
+  async #injectFault(): Promise<void> {
     const random = this.#random
     const running = [...this.#members]
     const [id, member] = running.length > 0 ? random.pick(running) : [undefined, undefined]
@@ -191,7 +191,7 @@ export class ChaosWorld {
       )
   }
 
-  /** A read must see every write that any client was shown before. */
+  /** A read must see every write that any client observed earlier. */
   #read({ node, machine }: Member): void {
     const before = this.#shown
     node.readIndex().then(
@@ -206,7 +206,7 @@ export class ChaosWorld {
   async #kill(id: NodeId, { node, storage }: Member): Promise<void> {
     storage.death = this.#random.pick(['before', 'after'] as const)
     const died = new Promise<void>((resolve) => node.onFatal(() => resolve()))
-    // It dies with its next write, or is stopped if there is none.
+    // The node crashes on its next write, or is stopped if there is none.
     const waited = new Promise<void>((resolve) => this.#clock.schedule(500, resolve))
     await this.#let(Promise.race([died, waited]))
     await this.#stop(id, { node })
@@ -229,7 +229,7 @@ export class ChaosWorld {
     change.catch(() => undefined)
   }
 
-  /** Everybody is back, the network whole: they must agree soon. */
+  /** Restarts all nodes and heals the network, after which they must converge. */
   async #recover(): Promise<void> {
     this.#network.heal()
     for (const id of this.#all) if (!this.#members.has(id)) await this.#start(id)
@@ -246,10 +246,10 @@ export class ChaosWorld {
       }
       if (isDone()) return
     }
-    throw new Error('no agreement within a minute of peace')
+    throw new Error('no convergence within a minute after healing')
   }
 
-  /** Members of the configuration of the leader. */
+  /** The members of the leader's configuration. */
   *#voters(): Generator<Member> {
     const leader = [...this.#members.values()].find(({ node }) => node.isLeader)
     for (const { id } of leader?.node.status().configuration.servers ?? []) {
@@ -263,14 +263,16 @@ export class ChaosWorld {
     assert.ok(first)
     for (const items of others) assert.deepEqual(items.slice(0, first.length), first.slice(0, items.length))
     for (const { machine } of this.#members.values()) {
-      assert.deepEqual(machine.items, first.slice(0, machine.items.length), 'somebody applied something else')
+      assert.deepEqual(machine.items, first.slice(0, machine.items.length), 'the state machines diverged')
     }
-    for (const [item, place] of this.done) assert.equal(first[place], item, 'an acknowledged item is not in its place')
+    for (const [item, place] of this.done)
+      assert.equal(first[place], item, 'an acknowledged item is at the wrong position')
     for (const item of this.refused) assert.ok(!first.includes(item), `${item} was refused, and happened`)
     const known = new Set(first.filter((item) => item.startsWith('item')))
     const twice = first.filter((item, i) => item.startsWith('item') && first.indexOf(item) !== i)
-    assert.deepEqual(twice, [], 'something happened twice')
-    for (const item of known) assert.ok(this.done.has(item) || this.unknown.has(item), `nobody was told of ${item}`)
+    assert.deepEqual(twice, [], 'an item was applied twice')
+    for (const item of known)
+      assert.ok(this.done.has(item) || this.unknown.has(item), `${item} was applied although it was rejected`)
   }
 
   async #let<T>(promise: Promise<T>): Promise<T> {
@@ -280,7 +282,7 @@ export class ChaosWorld {
     }
     promise.then(mark, mark)
     for (let i = 0; !isSettled; i++) {
-      if (i > 10_000) throw new Error('something waits for ever')
+      if (i > 10_000) throw new Error('a promise never settles')
       await this.#clock.advance(10)
       await settle()
     }

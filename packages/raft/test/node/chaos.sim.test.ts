@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { ChaosWorld } from './chaos-world.ts'
 
-test('callers are told the truth over many seeds', async () => {
+test('reports correct outcomes to callers over many seeds', async () => {
   let acknowledged = 0
   for (let seed = 1_000; seed < 1_500; seed++) {
     const world = new ChaosWorld(seed)

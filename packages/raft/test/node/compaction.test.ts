@@ -6,7 +6,7 @@ import { Group } from './group.ts'
 import { groupWithFollower } from './late-follower.ts'
 import { set } from './map-machine.ts'
 
-/** Snapshots become durable when the test says so. */
+/** A storage whose snapshots become durable only when the test releases them. */
 class SlowSnapshots extends MemoryStorage {
   isSlow = false
   readonly waiting: { readonly index: Index; readonly end: () => void }[] = []
@@ -27,7 +27,7 @@ class SlowSnapshots extends MemoryStorage {
   }
 }
 
-test('the log stays on disk as far as no durable snapshot covers it, also while one from the leader is installed', async () => {
+test("keeps log entries that no durable snapshot covers, even while installing the leader's snapshot", async () => {
   const { group, leader, late, storage } = await groupWithFollower(() => new SlowSnapshots())
   const propose = async (count: number) => {
     for (let i = 0; i < count; i++) await group.outcome(leader.node.propose(set(`${i}`, 'x')))
@@ -41,7 +41,7 @@ test('the log stays on disk as far as no durable snapshot covers it, also while 
   group.network.heal()
   await group.until(() => storage.waiting.length === 2)
   const [own, installed] = storage.waiting
-  if (!own || !installed) throw new Error('two snapshots wait')
+  if (!own || !installed) throw new Error('expected two pending snapshots')
   expect(installed.index).toBeGreaterThan(own.index)
 
   storage.compacted.length = 0
@@ -54,7 +54,7 @@ test('the log stays on disk as far as no durable snapshot covers it, also while 
   await group.until(() => late.machine.map.size === 40)
 })
 
-test('a snapshot that comes due while nobody writes is taken', async () => {
+test('takes a snapshot that becomes due while the group is idle', async () => {
   const disk = new MemoryDisk()
   const config = { snapshotThreshold: 10, snapshotIntervalMs: 5_000 }
   const group = await Group.start({ ids: ['a'], config, storage: () => new MemoryStorage(disk) })

@@ -6,7 +6,7 @@ import { MemoryStorage } from '../../src/storage/memory-storage.ts'
 import { Group } from './group.ts'
 import { set } from './map-machine.ts'
 
-/** What was written before is damaged, in its description or in its data. */
+/** A storage whose existing snapshot has corrupt metadata or data. */
 class BadDisk extends MemoryStorage {
   damage: 'none' | 'description' | 'data' = 'none'
 
@@ -20,7 +20,7 @@ class BadDisk extends MemoryStorage {
     if (this.damage === 'description') throw error
     const source = await super.newestSnapshot()
     if (source === undefined || this.damage === 'none') return source
-    // biome-ignore lint/correctness/useYield: it fails before the first piece.
+    // biome-ignore lint/correctness/useYield: it fails before the first chunk.
     const read = async function* () {
       throw error
     }
@@ -29,7 +29,7 @@ class BadDisk extends MemoryStorage {
 }
 
 test.each(['description', 'data'] as const)(
-  'a leader whose snapshot has damaged %s makes another for who needs it',
+  'a leader whose snapshot has corrupt %s takes a new one for the joiner',
   async (damage) => {
     const storage = new BadDisk()
     const config = { snapshotThreshold: 10, snapshotIntervalMs: 10, trailingEntries: 0 }

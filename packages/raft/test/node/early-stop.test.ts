@@ -3,7 +3,7 @@ import { MemoryStorage } from '../../src/storage/memory-storage.ts'
 import { voters } from '../../src/testing/entries.ts'
 import { Group } from './group.ts'
 
-test('a node that is stopped while it starts does not run afterwards', async () => {
+test('a node stopped during startup stays stopped', async () => {
   const gate = Promise.withResolvers<void>()
   class SlowStorage extends MemoryStorage {
     override async open() {

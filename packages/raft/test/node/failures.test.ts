@@ -8,7 +8,7 @@ import { set } from './map-machine.ts'
 
 const ids = ['a', 'b', 'c']
 
-/** A disk that fails from some moment on. */
+/** A storage that fails once `isBroken` is set. */
 class FailingStorage extends MemoryStorage implements RaftStorage {
   isBroken = false
   isClosed = false
@@ -25,7 +25,7 @@ class FailingStorage extends MemoryStorage implements RaftStorage {
 }
 
 describe('a disk that fails', () => {
-  test('stops the node: nothing is acknowledged, callers and the owner are told', async () => {
+  test('stops the node, acknowledges nothing, and notifies callers and listeners', async () => {
     const storages = new Map(ids.map((id) => [id, new FailingStorage(new MemoryDisk())]))
     const group = await Group.start({ ids, storage: (id) => storages.get(id) ?? new MemoryStorage() })
     const { id, node } = await group.untilLeader()
@@ -40,10 +40,10 @@ describe('a disk that fails', () => {
     const codes = (await group.outcome(outcomes)).map((outcome) => outcome.status === 'rejected' && outcome.reason.code)
     expect(codes).toEqual(['UNKNOWN_OUTCOME', 'DISK_FAILED'])
     expect(fatal.map(({ code }) => code)).toEqual(['DISK_FAILED'])
-    expect(second, 'a further listener').toEqual(fatal)
+    expect(second, 'a second listener').toEqual(fatal)
     const late: ClusterError[] = []
     node.onFatal((error) => late.push(error))
-    expect(late, 'whoever listens only now').toEqual(fatal)
+    expect(late, 'a listener added after the failure').toEqual(fatal)
     await expect(node.propose(set('x', '1'))).rejects.toMatchObject({ code: 'DISK_FAILED' })
     expect(() => node.status()).toThrow(expect.objectContaining({ code: 'DISK_FAILED' }))
     await group.outcome(node.stop())
@@ -67,14 +67,14 @@ describe('a state machine', () => {
     expect(fatal).toMatchObject([{ code: 'INTERNAL', data: { why: 'poisoned' } }])
   })
 
-  test('that is ahead of the log is refused', async () => {
+  test('that is ahead of the log is rejected', async () => {
     const group = new Group({ ids: ['a'] })
     const { node, machine } = group.create('a')
     machine.skipTo(10)
     await expect(node.start()).rejects.toMatchObject({ code: 'DATA_DAMAGED' })
   })
 
-  test('that kept its state gets only what it lacks', async () => {
+  test('that kept its state receives only the missing entries', async () => {
     const disk = new MemoryDisk()
     const group = new Group({ ids: ['a'], storage: () => new MemoryStorage(disk) })
     const first = await group.add('a', { servers: [{ id: 'a', suffrage: 'voter' }] })
@@ -90,7 +90,7 @@ describe('a state machine', () => {
     expect([...second.machine.map.keys()]).toEqual(['4'])
   })
 
-  test('that is behind the newest snapshot is restored from it at the start', async () => {
+  test('that is behind the newest snapshot is restored from it at startup', async () => {
     const config = { snapshotThreshold: 10, snapshotIntervalMs: 10, trailingEntries: 0 }
     const disk = new MemoryDisk()
     const group = new Group({ ids: ['a'], storage: () => new MemoryStorage(disk), config })
@@ -103,7 +103,7 @@ describe('a state machine', () => {
     await group.until(() => second.machine.map.size === 50)
   })
 
-  test('whose snapshot fails goes on without it', async () => {
+  test('that fails to snapshot keeps running', async () => {
     const config = { snapshotThreshold: 10, snapshotIntervalMs: 10 }
     const group = await Group.start({ ids: ['a'], config })
     const { node, machine } = await group.untilLeader()

@@ -19,11 +19,11 @@ export interface GroupOptions {
   readonly ids: readonly NodeId[]
   readonly seed?: number
   readonly config?: Omit<RaftConfigInput, 'id'>
-  /** Default: in memory, surviving a restart. */
+  /** Defaults to in-memory storage that survives restarts. */
   readonly storage?: (id: NodeId) => RaftStorage
 }
 
-/** Nodes of one group in virtual time, over a memory network. Stopped when the test ends. */
+/** A group of nodes in virtual time, on an in-memory network. Stopped when the test ends. */
 export class Group {
   readonly clock = new VirtualClock()
   readonly network = new MemoryNetwork()
@@ -39,7 +39,7 @@ export class Group {
     onTestFinished(() => this.stop())
   }
 
-  /** All of them, as voters of a new group. */
+  /** Starts all nodes as the voters of a new group. */
   static async start(options: GroupOptions): Promise<Group> {
     const group = new Group(options)
     for (const id of options.ids) await group.add(id, voters(...options.ids))
@@ -84,24 +84,24 @@ export class Group {
     return [...this.members.values()].filter(({ node }) => node.isLeader)
   }
 
-  /** Lets time pass until `check` holds. */
+  /** Advances time until `check` holds. */
   async until(check: () => boolean, limitMs = 20_000): Promise<void> {
     for (let ms = 0; ms < limitMs; ms += 10) {
       if (check()) return
       await this.clock.advance(10)
     }
-    throw new Error(`not within ${limitMs} ms of virtual time`)
+    throw new Error(`condition not met within ${limitMs} ms of virtual time`)
   }
 
   async untilLeader(): Promise<Member> {
     const isElected = ({ node }: Member) => node.isLeader && node.status().commit > 0
     await this.until(() => this.leaders.some(isElected))
     const leader = this.leaders.find(isElected)
-    if (!leader) throw new Error('the leader has gone')
+    if (!leader) throw new Error('there is no leader')
     return leader
   }
 
-  /** Lets time pass until it settles. */
+  /** Advances time until `promise` settles. */
   async outcome<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false
     const mark = () => {

@@ -6,7 +6,7 @@ import { snapshotMeta } from '../../src/testing/entries.ts'
 const header = { id: 1, from: 'b', to: 'a', term: 1 }
 const message = (one: Message): RaftInput => ({ type: 'message', message: one })
 
-test('a flood of requests keeps out further ones, but nothing that this node has begun and waits for', () => {
+test('a full inbox drops further requests, but not inputs that this node is waiting for', () => {
   const inbox = new Inbox(10)
   const request = message({ ...header, type: 'heartbeat' })
   for (let i = 0; i < 10; i++) expect(inbox.put(request)).toBe(true)

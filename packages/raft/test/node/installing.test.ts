@@ -6,7 +6,7 @@ import { command } from '../../src/testing/entries.ts'
 import { Recorder, sourceOf } from '../../src/testing/transport-recorder.ts'
 import { Group } from './group.ts'
 
-/** The first write takes as long as the test wants. */
+/** A storage whose first write blocks until the test releases it. */
 class SlowStorage extends MemoryStorage {
   readonly begun = Promise.withResolvers<void>()
   readonly end = Promise.withResolvers<void>()
@@ -18,7 +18,7 @@ class SlowStorage extends MemoryStorage {
   }
 }
 
-test('a snapshot that waits for the disk is installed, also when the leader sends it again meanwhile', async () => {
+test('installs a snapshot that is waiting for the disk, even if the leader resends it', async () => {
   const storage = new SlowStorage()
   const group = new Group({ ids: ['f'], storage: () => storage })
   const { node, machine } = await group.add('f')

@@ -1,7 +1,7 @@
 import { MemoryStorage } from '../../src/storage/memory-storage.ts'
 import { Group } from './group.ts'
 
-/** Three nodes that take many snapshots and keep no log behind them, and a follower whose storage the test plays with. */
+/** Three nodes that snapshot often and keep no trailing entries. The test controls one follower's storage. */
 export async function groupWithFollower<S extends MemoryStorage>(createStorage: () => S) {
   const ids = ['a', 'b', 'c']
   const storages = new Map(ids.map((id) => [id, createStorage()]))
@@ -10,6 +10,6 @@ export async function groupWithFollower<S extends MemoryStorage>(createStorage: 
   const leader = await group.untilLeader()
   const late = [...group.members.values()].find(({ id }) => id !== leader.id)
   const storage = late && storages.get(late.id)
-  if (!late || !storage) throw new Error('there are three nodes')
+  if (!late || !storage) throw new Error('expected three nodes')
   return { group, leader, late, storage }
 }

@@ -6,7 +6,7 @@ import { set } from './map-machine.ts'
 const ids = ['a', 'b', 'c']
 
 describe('leadership', () => {
-  test('the only voter leads within 50 ms of its start', async () => {
+  test('a sole voter becomes leader within 50 ms of starting', async () => {
     const group = await Group.start({ ids: ['a'] })
     await group.clock.advance(50)
     const { node } = group.member('a')
@@ -21,7 +21,7 @@ describe('leadership', () => {
     expect(node.status()).toMatchObject({ role: 'follower', term: 0, lastIndex: 0 })
   })
 
-  test('a planned stop hands it over before the node goes', async () => {
+  test('is transferred on a graceful stop', async () => {
     const group = await Group.start({ ids })
     const leader = await group.untilLeader()
     const start = group.clock.monotonic()
@@ -43,7 +43,7 @@ describe('leadership', () => {
     expect(group.clock.monotonic() - start).toBeLessThan(500)
   })
 
-  test('goes to the node that is asked for', async () => {
+  test('is transferred to the requested node', async () => {
     const group = await Group.start({ ids })
     const leader = await group.untilLeader()
     const target = ids.find((id) => id !== leader.id) ?? ''
@@ -51,7 +51,7 @@ describe('leadership', () => {
     expect((await group.untilLeader()).id).toBe(target)
   })
 
-  test('stays if the one that is asked for is away, and writes go on', async () => {
+  test('stays put if the transfer target is offline, and writes continue', async () => {
     const group = await Group.start({ ids })
     const leader = await group.untilLeader()
     const target = ids.find((id) => id !== leader.id) ?? ''
@@ -62,7 +62,7 @@ describe('leadership', () => {
     expect(await group.outcome(leader.node.propose(set('x', '1')))).toEqual([undefined])
   })
 
-  test('is refused for a stranger, and by a follower', async () => {
+  test('cannot be transferred to a non-member or by a follower', async () => {
     const group = await Group.start({ ids })
     const leader = await group.untilLeader()
     await expect(group.outcome(leader.node.transferLeadership('stranger'))).rejects.toMatchObject({
@@ -75,7 +75,7 @@ describe('leadership', () => {
 })
 
 describe('changes', () => {
-  test('are told as they happen, and no more after the listener is taken back', async () => {
+  test('are reported as they happen, until the listener unsubscribes', async () => {
     const group = new Group({ ids: ['a'] })
     const { node } = group.create('a')
     await node.bootstrap({ servers: [{ id: 'a', suffrage: 'voter' }] })
@@ -97,7 +97,7 @@ describe('changes', () => {
 })
 
 describe('a read index', () => {
-  test('waits until everything is applied that was committed before it', async () => {
+  test('waits until all previously committed entries are applied', async () => {
     const group = await Group.start({ ids })
     const { node, machine } = await group.untilLeader()
     const gate = Promise.withResolvers<void>()
@@ -117,20 +117,20 @@ describe('a read index', () => {
     await group.outcome(proposal)
   })
 
-  test('of hundreds of readers costs few messages', async () => {
+  test('serves hundreds of readers with few messages', async () => {
     const group = await Group.start({ ids })
     const { node } = await group.untilLeader()
     await group.outcome(Promise.all(Array.from({ length: 300 }, () => node.readIndex())))
   })
 
-  test('is never given by a leader that was cut off', async () => {
+  test('is never served by a partitioned leader', async () => {
     const group = await Group.start({ ids })
     const leader = await group.untilLeader()
     group.network.isolate(leader.id)
     await expect(group.outcome(leader.node.readIndex())).rejects.toMatchObject({ code: 'NOT_LEADER' })
   })
 
-  test('is refused by a follower, and ends with its signal', async () => {
+  test('is rejected by a follower, and can be aborted', async () => {
     const group = await Group.start({ ids })
     const leader = await group.untilLeader()
     const follower = ids.find((id) => id !== leader.id) ?? ''

@@ -4,7 +4,7 @@ import { MemoryStorage } from '../../src/storage/memory-storage.ts'
 import { Group } from './group.ts'
 import { set } from './map-machine.ts'
 
-/** Tells when a command is durable. */
+/** A storage that reports when a command is durable. */
 class Watched extends MemoryStorage {
   onCommand: () => void = () => undefined
 
@@ -14,7 +14,7 @@ class Watched extends MemoryStorage {
   }
 }
 
-test('of the items of one call, the first may happen alone when the leader is lost: its caller is not told otherwise', async () => {
+test('reports an unknown outcome when a leader change commits only a prefix of a batch', async () => {
   const ids = ['a', 'b', 'c']
   const storages = new Map(ids.map((id) => [id, new Watched()]))
   const config = { appendEntriesMax: 1, inflightMax: 1 }

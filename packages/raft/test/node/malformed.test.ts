@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { Recorder } from '../../src/testing/transport-recorder.ts'
 import { Group } from './group.ts'
 
-test('a malformed request is closed, whatever this node itself sends at that time', async () => {
+test('drops a malformed request, even while the node is sending requests of its own', async () => {
   const group = await Group.start({ ids: ['a', 'b', 'c'] })
   const leader = await group.untilLeader()
   const stranger = new Recorder({ id: 'x', transport: group.network.transport('x') })

@@ -1,11 +1,11 @@
 import type { Entry, Index, SnapshotMeta } from '../../src/core/types.ts'
 import type { ApplyResult, StateMachine } from '../../src/ports.ts'
 
-/** A map of strings. A command is `key=value`; its result is the value that was there before. */
+/** A map of strings. A command is `key=value` and returns the previous value. */
 export class MapMachine implements StateMachine {
   map = new Map<string, string>()
   #applied: Index = 0
-  /** Awaited before each `apply`, so that a test can hold it up. */
+  /** Awaited before each `apply`, so that a test can block it. */
   gate: Promise<void> = Promise.resolve()
 
   appliedIndex(): Index {

@@ -29,7 +29,7 @@ describe('joining', () => {
     await group.until(() => joiner.machine.map.size === 500)
   })
 
-  test('a node that never answers stays without a vote, and the group goes on', async () => {
+  test('a node that never responds stays a non-voter, and the group remains available', async () => {
     const group = await Group.start({ ids: ['a'] })
     const leader = await group.untilLeader()
     const abort = new AbortController()
@@ -46,7 +46,7 @@ describe('joining', () => {
     expect(serversOf(leader)).toHaveLength(1)
   })
 
-  test('is done already for a member, and goes on for one that stayed half way', async () => {
+  test('is a no-op for a voter, and resumes for a non-voter', async () => {
     const group = await Group.start({ ids })
     const leader = await group.untilLeader()
     const { lastIndex } = leader.node.status()
@@ -58,7 +58,7 @@ describe('joining', () => {
     expect(serversOf(leader).at(-1)).toEqual({ id: 'd', suffrage: 'voter' })
   })
 
-  test('several at once come one after the other', async () => {
+  test('serializes concurrent joins', async () => {
     const group = await Group.start({ ids: ['a'] })
     const leader = await group.untilLeader()
     for (const id of ['b', 'c', 'd']) await group.add(id)
@@ -67,7 +67,7 @@ describe('joining', () => {
     expect(serversOf(leader).every(({ suffrage }) => suffrage === 'voter')).toBe(true)
   })
 
-  test('ends for a peer that is removed meanwhile: it is not made a voter unseen', async () => {
+  test('fails for a peer that is removed meanwhile, instead of re-adding it', async () => {
     const group = await Group.start({ ids: ['a'] })
     const leader = await group.untilLeader()
     const joining = leader.node.addMember('ghost')
@@ -78,7 +78,7 @@ describe('joining', () => {
     expect(serversOf(leader)).toEqual([{ id: 'a', suffrage: 'voter' }])
   })
 
-  test('gets a fresh snapshot where the way through the log is longer, though it is all there', async () => {
+  test('sends a fresh snapshot when that is faster than replaying the complete log', async () => {
     const group = await Group.start({ ids, config: { snapshotThreshold: 50, snapshotIntervalMs: 1_000_000 } })
     const leader = await group.untilLeader()
     for (let i = 0; i < 100; i++) await group.outcome(leader.node.propose(set(`key ${i}`, `${i}`)))
@@ -90,7 +90,7 @@ describe('joining', () => {
     expect(joiner.machine.map.get('key 99')).toBe('99')
   })
 
-  test('gets a snapshot where the log is gone', async () => {
+  test('sends a snapshot when the log is compacted', async () => {
     const group = await Group.start({
       ids: ['a'],
       config: { snapshotThreshold: 50, snapshotIntervalMs: 100, trailingEntries: 10 },
@@ -124,7 +124,7 @@ describe('leaving', () => {
     expect(serversOf(leader).map(({ id }) => id)).not.toContain(gone)
   })
 
-  test('a leader that removes itself makes room for another', async () => {
+  test('a leader that removes itself is replaced', async () => {
     const group = await Group.start({ ids })
     const leader = await group.untilLeader()
     await group.outcome(leader.node.changeMembership({ type: 'remove', id: leader.id }))
@@ -132,7 +132,7 @@ describe('leaving', () => {
     expect(leader.node.isLeader).toBe(false)
   })
 
-  test('the last voter, a stranger and two changes at once are refused', async () => {
+  test('rejects removing the last voter or a non-member, and concurrent changes', async () => {
     const group = await Group.start({ ids: ['a'] })
     const { node } = await group.untilLeader()
     const remove = (id: string) => node.changeMembership({ type: 'remove', id })
@@ -161,7 +161,7 @@ describe('bootstrap', () => {
     expect(await again.node.bootstrap(voters('x'))).toBe(false)
   })
 
-  test('refuses a peerset without a voter', async () => {
+  test('rejects a peerset without a voter', async () => {
     const group = new Group({ ids: ['a'] })
     await expect(group.create('a').node.bootstrap({ servers: [] })).rejects.toMatchObject({ code: 'BAD_REQUEST' })
   })
@@ -171,7 +171,7 @@ describe('forced recovery', () => {
   const disks = () => new Map(ids.map((id) => [id, new MemoryDisk()]))
   const storageOn = (of: Map<string, MemoryDisk>) => (id: string) => new MemoryStorage(of.get(id))
 
-  test('lets a minority go on by itself, with its data', async () => {
+  test('lets a minority continue on its own, with its data', async () => {
     const of = disks()
     const group = await Group.start({ ids, storage: storageOn(of) })
     const leader = await group.untilLeader()
@@ -184,7 +184,7 @@ describe('forced recovery', () => {
     expect(await alone.outcome(member.node.propose(set('x', '2')))).toEqual(['1'])
   })
 
-  test('lets several survivors agree, also on what a snapshot says of the peerset', async () => {
+  test('works for several survivors, and rewrites the peerset in snapshots', async () => {
     const of = disks()
     const config = { snapshotThreshold: 20, snapshotIntervalMs: 50, trailingEntries: 0 }
     const group = await Group.start({ ids, storage: storageOn(of), config })
@@ -203,21 +203,21 @@ describe('forced recovery', () => {
     expect(next.machine.map.size).toBe(61)
   })
 
-  test('has nothing to do for a node that was never in a group', async () => {
+  test('fails for a node that was never in a group', async () => {
     await expect(recover(new MemoryStorage(), voters('a'))).rejects.toMatchObject({ code: 'BAD_REQUEST' })
   })
 })
 
-/** Sends from outside of the group whatever leaders send, in terms of its choice. */
+/** A non-member that can send leader messages with any term. */
 async function strangerOf(group: Group): Promise<Recorder> {
   const stranger = new Recorder({ id: 'stranger', transport: group.network.transport('stranger') })
   await stranger.transport.start()
   return stranger
 }
 
-describe('a leader from outside of the group', () => {
+describe('a leader from outside the group', () => {
   test.each(['its own', 'a later one'])(
-    'in a term that is %s is not followed, whatever the time, while the others can elect one',
+    'in a term that is %s is never followed while the members can elect their own leader',
     async (which) => {
       const group = await Group.start({ ids })
       const stranger = await strangerOf(group)
@@ -251,8 +251,8 @@ describe('a leader from outside of the group', () => {
   )
 })
 
-describe('a snapshot from outside of the group', () => {
-  test('is not even taken in, as long as there is a leader', async () => {
+describe('a snapshot from outside the group', () => {
+  test('is not stored while there is a leader', async () => {
     const group = await Group.start({ ids })
     const leader = await group.untilLeader()
     const follower = [...group.members.values()].find((member) => member !== leader)

@@ -10,7 +10,7 @@ import { set } from './map-machine.ts'
 const ids = ['a', 'b', 'c']
 
 describe('a proposal', () => {
-  test('gives the result of the state machine for each item, which are adjacent in the log', async () => {
+  test("returns the state machine's result for each item, and keeps the items contiguous", async () => {
     const group = await Group.start({ ids })
     const { node, machine } = await group.untilLeader()
     await group.outcome(node.propose(set('x', '1')))
@@ -25,7 +25,7 @@ describe('a proposal', () => {
     ])
   })
 
-  test('that no other follows reaches the state machines of all within 20 ms, long before the next tick', async () => {
+  test('is applied on all nodes within 20 ms even if no other follows, well before the next tick', async () => {
     const config = { tickMs: 1_000, heartbeatIntervalMs: 1_000, leaderLeaseMs: 3_000, electionTimeoutMs: 3_000 }
     const group = await Group.start({ ids, config })
     const { node } = await group.untilLeader()
@@ -34,7 +34,7 @@ describe('a proposal', () => {
     expect([...group.members.values()].map(({ machine }) => machine.map.get('x'))).toEqual(['1', '1', '1'])
   })
 
-  test('of no item is nothing', async () => {
+  test('without items is a no-op', async () => {
     const group = await Group.start({ ids })
     const { node } = await group.untilLeader()
     const before = node.status().lastIndex
@@ -42,7 +42,7 @@ describe('a proposal', () => {
     expect(node.status().lastIndex).toBe(before)
   })
 
-  test('on a follower is refused with the leader', async () => {
+  test("on a follower is rejected with the leader's ID", async () => {
     const group = await Group.start({ ids })
     const leader = await group.untilLeader()
     const follower = [...group.members.values()].find(({ id }) => id !== leader.id)
@@ -53,7 +53,7 @@ describe('a proposal', () => {
     })
   })
 
-  test('before the start and after the stop is refused', async () => {
+  test('is rejected before start and after stop', async () => {
     const group = new Group({ ids: ['a'] })
     const { node } = group.create('a')
     await expect(node.propose(set('x', '1'))).rejects.toMatchObject({ code: 'STOPPED' })
@@ -62,7 +62,7 @@ describe('a proposal', () => {
     await expect(node.propose(set('x', '1'))).rejects.toMatchObject({ code: 'STOPPED' })
   })
 
-  test('beyond the bound is refused at once', async () => {
+  test('beyond the limit is rejected immediately', async () => {
     const group = await Group.start({ ids, config: { proposalsMax: 10 } })
     const { node } = await group.untilLeader()
     const results = Array.from({ length: 12 }, (_, i) => node.propose(set('x', `${i}`)))
@@ -72,7 +72,7 @@ describe('a proposal', () => {
     expect(await group.outcome(node.propose(set('x', 'later')))).toEqual(['9'])
   })
 
-  test('is refused while the log in memory is full', async () => {
+  test('is rejected while the in-memory log is full', async () => {
     const group = await Group.start({ ids, config: { tailEntriesMax: 20, snapshotThreshold: 1_000 } })
     const { node, machine } = await group.untilLeader()
     const gate = Promise.withResolvers<void>()
@@ -89,7 +89,7 @@ describe('a proposal', () => {
     expect(codes.at(-1)).toBe('BUSY')
   })
 
-  test('waits for no result of those before it: the next write goes on while the state machine is slow', async () => {
+  test('is written without waiting for a slow state machine to apply earlier ones', async () => {
     const group = await Group.start({ ids })
     const { node, machine } = await group.untilLeader()
     const gate = Promise.withResolvers<void>()
@@ -105,7 +105,7 @@ describe('a proposal', () => {
     expect(await group.outcome(Promise.all([first, second]))).toEqual([[undefined], ['1']])
   })
 
-  test('gathers with others until those before it are committed, but for 20 ms at most', async () => {
+  test('is batched with others until earlier ones commit, for at most 20 ms', async () => {
     const group = await Group.start({ ids })
     const { id, node } = await group.untilLeader()
     const { lastIndex } = node.status()
@@ -130,8 +130,8 @@ describe('a proposal', () => {
   })
 })
 
-describe('a proposer that gives up', () => {
-  test('learns that nothing happened if its proposal was still waiting', async () => {
+describe('an aborted proposal', () => {
+  test('is reported as dropped if it was still queued', async () => {
     const group = await Group.start({ ids })
     const { node } = await group.untilLeader()
     const lastIndex = node.status().lastIndex
@@ -146,7 +146,7 @@ describe('a proposer that gives up', () => {
     })
   })
 
-  test('learns that nobody can tell once it is in the log', async () => {
+  test('has an unknown outcome once it is in the log', async () => {
     const group = await Group.start({ ids })
     const { id, node, machine } = await group.untilLeader()
     group.network.isolate(id)
@@ -161,8 +161,8 @@ describe('a proposer that gives up', () => {
   })
 })
 
-describe('a leader that loses its office', () => {
-  test('tells those whose entries are not committed that the outcome is unknown', async () => {
+describe('a deposed leader', () => {
+  test('reports an unknown outcome for uncommitted proposals', async () => {
     const group = await Group.start({ ids })
     const { id, node } = await group.untilLeader()
     group.network.isolate(id)
@@ -171,7 +171,7 @@ describe('a leader that loses its office', () => {
     expect(node.isLeader).toBe(false)
   })
 
-  test('still gives the results of what it knows to be committed', async () => {
+  test('still returns the results of committed proposals', async () => {
     const group = await Group.start({ ids })
     const { id, node, machine } = await group.untilLeader()
     const gate = Promise.withResolvers<void>()
@@ -186,8 +186,8 @@ describe('a leader that loses its office', () => {
   })
 })
 
-describe('a stop', () => {
-  test('tells each caller the truth', async () => {
+describe('stopping', () => {
+  test('reports the correct outcome to each caller', async () => {
     const group = await Group.start({ ids })
     const { id, node } = await group.untilLeader()
     group.network.isolate(id)
@@ -204,7 +204,7 @@ describe('a stop', () => {
   })
 })
 
-describe('the row of proposals', () => {
+describe('the proposal queue', () => {
   const create = () => {
     const refusalError = refusalErrors(raftConfig.parse({ id: 'a' }))
     return new Proposals({ proposalsMax: 10, bytesMax: 100, entryBytesMax: 1_000, refusalError })
@@ -215,7 +215,7 @@ describe('the row of proposals', () => {
   }
   const item = (text: string) => ({ type: 'propose' as const, data: [Buffer.from(text)] })
 
-  test('finds the results of its own entries among others, over several batches', async () => {
+  test('matches results to its own entries among others, across batches', async () => {
     const proposals = create()
     const first = proposals.add({ type: 'propose', data: ['a', 'b', 'c'].map((text) => Buffer.from(text)) }, {})
     log(proposals, 5, 7)
@@ -228,7 +228,7 @@ describe('the row of proposals', () => {
     expect(await second).toEqual(['D'])
   })
 
-  test('tells a proposer whose entry was replaced by another that it was dropped', async () => {
+  test('reports a proposal as dropped if its entry was overwritten', async () => {
     const proposals = create()
     const proposal = proposals.add(item('a'), {})
     log(proposals, 5, 5)
@@ -236,11 +236,11 @@ describe('the row of proposals', () => {
     await expect(proposal).rejects.toMatchObject({ code: 'PROPOSAL_DROPPED' })
   })
 
-  test('refuses an item that no message could carry', async () => {
+  test('rejects an item too large for a message', async () => {
     await expect(create().add(item('x'.repeat(1_001)), {})).rejects.toMatchObject({ code: 'BAD_REQUEST' })
   })
 
-  test('bounds the bytes that wait, but takes a single one of any size', async () => {
+  test('limits the queued bytes, but accepts a single proposal of any size', async () => {
     const proposals = create()
     const large = proposals.add(item('x'.repeat(500)), {})
     await expect(proposals.add(item('y'), {})).rejects.toMatchObject({ code: 'BUSY', data: { queue: 'proposal byte' } })

@@ -20,14 +20,17 @@ interface Member {
   readonly entries: readonly Entry[]
   readonly snapshot: SnapshotMeta | undefined
 }
-/** How a leader names the group. */
-const naming = (index: number): Entry => ({ ...noop(index, 2), data: Buffer.from('0123456789abcdef0123456789abcdef') })
+/** The entry with which a leader assigns the group ID. */
+const groupIdEntry = (index: number): Entry => ({
+  ...noop(index, 2),
+  data: Buffer.from('0123456789abcdef0123456789abcdef'),
+})
 const inLog: Member = {
-  entries: [configurationEntry(1, 1, voters('a', 'b', 'c')), naming(2), ...commands(3, 9, 3)],
+  entries: [configurationEntry(1, 1, voters('a', 'b', 'c')), groupIdEntry(2), ...commands(3, 9, 3)],
   snapshot: undefined,
 }
 const inBoth: Member = { ...inLog, snapshot: snapshotMeta(5, 3) }
-const inSnapshot: Member = { entries: [naming(10), ...commands(11, 12, 3)], snapshot: snapshotMeta(9, 2) }
+const inSnapshot: Member = { entries: [groupIdEntry(10), ...commands(11, 12, 3)], snapshot: snapshotMeta(9, 2) }
 
 async function fill(storage: RaftStorage, { entries, snapshot }: Member): Promise<void> {
   await storage.open()
@@ -57,7 +60,7 @@ describe.each([
   ['a snapshot', inSnapshot],
   ['both', inBoth],
 ])('forced recovery with the peerset in %s', (_, member) => {
-  test('takes the identity of the group away, keeps term, vote and data', async () => {
+  test('clears the group ID and keeps the term, vote and data', async () => {
     const disk = new MemoryDisk()
     await fill(new MemoryStorage(disk), member)
     await recover(new MemoryStorage(disk), voters('a'))
@@ -70,11 +73,11 @@ describe.each([
     const noops = found.entries.filter(({ type }) => type === EntryType.noop)
     expect(
       noops.map(({ term, data }) => [term, data.length]),
-      'nothing names the group',
+      'no entry carries a group ID',
     ).toEqual([[2, 0]])
   })
 
-  test('never leaves the new peerset under the old identity at a power cut, and can be repeated', async () => {
+  test('never leaves the new peerset with the old group ID after a power failure, and can be repeated', async () => {
     let wasCut = true
     let identities = new Set<string | undefined>()
     for (let call = 1; wasCut; call++) {
@@ -105,11 +108,11 @@ describe.each([
   })
 })
 
-test('forced recovery changes nothing if the snapshot has no room', async () => {
+test('forced recovery changes nothing if there is no space for the snapshot', async () => {
   const disk = new SimulatedDisk()
   await fill(on(disk), inBoth)
   const from = disk.calls
-  // Two calls sync the folders of the log, the next two begin the copy of the snapshot.
+  // Two calls sync the log directories, and the next two start copying the snapshot.
   disk.fault = (call) => (call === from + 5 ? 'ENOSPC' : undefined)
   await expect(recover(on(disk), voters('a'))).rejects.toMatchObject({ code: 'DISK_FAILED' })
   const storage = on(disk)
@@ -120,7 +123,7 @@ test('forced recovery changes nothing if the snapshot has no room', async () => 
   expect(plain(found.entries)).toEqual(plain(inBoth.entries))
 })
 
-test('forced recovery takes a peerset with a non-voter, which gets the log and no vote', async () => {
+test('forced recovery accepts a peerset with a non-voter, which receives the log but does not vote', async () => {
   const ids = ['a', 'b', 'c']
   const disks = new Map(ids.map((id) => [id, new MemoryDisk()]))
   const storage = (id: string) => new MemoryStorage(disks.get(id))

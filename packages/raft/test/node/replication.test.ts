@@ -9,7 +9,7 @@ import { MapMachine, set } from './map-machine.ts'
 
 const ids = ['a', 'b', 'c']
 
-test('three nodes agree on every proposal, through files and restarts', async () => {
+test('three nodes with file storage agree on every proposal across restarts', async () => {
   const folder = await temporaryFolder()
   const logger = new MemoryLogger()
   let seed = 1

@@ -3,10 +3,10 @@ import { expect, test } from 'vitest'
 import { Ticks } from '../../src/node/ticks.ts'
 
 const TICK_MS = 50
-/** The follower misses its leader with the tick of this number. */
+/** The follower's election timeout, in ticks. */
 const TIMEOUT = 20
 
-/** A follower that counts ticks until it misses its leader, and how often its clock has woken it. */
+/** A fake follower that counts ticks until its election timeout, and counts timer wake-ups. */
 function follower() {
   const clock = new VirtualClock()
   const seen = { counted: 0, wakeUps: 0, missedAt: undefined as number | undefined }
@@ -36,7 +36,7 @@ function follower() {
   return { clock, seen, ticks, hear }
 }
 
-test('a follower that hears from its leader is woken about once in a timeout, and not by each tick', async () => {
+test('a follower with a live leader wakes about once per election timeout, not on every tick', async () => {
   const { clock, seen, ticks, hear } = follower()
   ticks.start()
   for (let i = 0; i < 50; i++) {
@@ -48,19 +48,19 @@ test('a follower that hears from its leader is woken about once in a timeout, an
   ticks.end()
 })
 
-test('it misses a leader that falls silent as if each tick had woken it', async () => {
+test('detects a failed leader as promptly as if it woke on every tick', async () => {
   const { clock, seen, ticks, hear } = follower()
   ticks.start()
   await clock.advance(430)
   hear()
   await clock.advance(2 * TIMEOUT * TICK_MS)
-  // The tick that was running as the leader was heard counts as a whole one.
+  // The tick in progress at the last leader contact counts as a full tick.
   expect(seen.missedAt).toBeGreaterThan(430 + (TIMEOUT - 1) * TICK_MS)
   expect(seen.missedAt).toBeLessThanOrEqual(430 + (TIMEOUT + 1) * TICK_MS)
   ticks.end()
 })
 
-test('who waits for the next tick is not held up by idle ones, nor by the end', async () => {
+test('next() is not delayed by idle ticks, and resolves when ticking ends', async () => {
   const { clock, ticks } = follower()
   ticks.start()
   await clock.advance(70)

@@ -53,7 +53,7 @@ function setUp() {
 }
 
 describe('the writer', () => {
-  test('puts everything that waits for a write into the next one', async () => {
+  test('merges all queued outputs into the next write', async () => {
     const { writer, seen, finish } = setUp()
     writer.add(output(1, { entries: commands(1, 1, 1), messagesAfterPersist: [message(1)] }))
     writer.add(output(2, { entries: commands(2, 3, 1), messagesAfterPersist: [message(2)] }))
@@ -67,7 +67,7 @@ describe('the writer', () => {
     expect(writer.isWriting).toBe(false)
   })
 
-  test('sends at once what needs no write, if none is under way', () => {
+  test('immediately releases an output that needs no write, if no write is in progress', () => {
     const { writer, seen } = setUp()
     writer.add(output(1, { messagesAfterPersist: [message(1)] }))
     expect(seen).toEqual(['durable 1, sends 1'])
@@ -80,7 +80,7 @@ describe('the writer', () => {
     writer.add(output(3, { snapshot: snapshotMeta(9, 2), hardState: { term: 2, vote: undefined } }))
     writer.add(output(4, { entries: commands(10, 10, 2) }))
     for (let i = 0; i < 4; i++) await finish()
-    // The hard state comes first: a crash between the two must not find an older term than that of the snapshot.
+    // The hard state is written first, so that a crash cannot leave a term older than the snapshot's.
     const steps = ['write 1', 'write 2', 'write ', 'install 9', 'write 10']
     expect(seen.filter((line) => !line.startsWith('durable'))).toEqual(steps)
   })
@@ -95,7 +95,7 @@ describe('the writer', () => {
     await writer.stop()
   })
 
-  test('stops when the write that is under way has ended, and forgets the rest', async () => {
+  test('stops after the current write and discards the queue', async () => {
     const { writer, seen, finish } = setUp()
     writer.add(output(1, { entries: commands(1, 1, 1) }))
     writer.add(output(2, { entries: commands(2, 2, 1) }))
@@ -106,7 +106,7 @@ describe('the writer', () => {
   })
 })
 
-test('outputs amount to what they would be one after the other', () => {
+test('merged outputs are equivalent to writing them in sequence', () => {
   const merged = merge([
     { truncateFrom: 8, entries: commands(8, 12, 1), hardState: { term: 1, vote: 'a' } },
     { truncateFrom: 11, entries: commands(11, 11, 2), hardState: undefined },

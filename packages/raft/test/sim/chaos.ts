@@ -1,63 +1,64 @@
 import type { SeededRandom } from '@cluster/testkit'
 import type { ConfChange, NodeId } from '../../src/core/types.ts'
-import { mayChange, type Standpoint } from './budget.ts'
+import { type ElectionState, mayChange } from './budget.ts'
 import type { Clients } from './clients.ts'
 import type { SimNetwork } from './network.ts'
-import type { Happening } from './post.ts'
 import type { SimNode } from './sim-node.ts'
 import type { Swarm } from './swarm.ts'
+import type { SimEvent } from './transport.ts'
 
-/** Thousandths of a tick. */
+/** One tick, in simulation time units. */
 export const tick = 1000
 
-/** The parts of a world that the injection of faults needs. */
-export interface Disturbed {
+/** The subset of a `World` that fault injection needs. */
+export interface FaultTarget {
   readonly now: number
   readonly swarm: Swarm
   readonly nodes: ReadonlyMap<NodeId, SimNode>
   readonly network: SimNetwork
   readonly clients: Clients
   start(node: SimNode): void
-  /** Without `downTicks` it stays down. */
+  /** Crashes a node. Without `downTicks`, it is not restarted. */
   crash(node: SimNode, downTicks?: number): void
   disconnect(node: SimNode, peer: NodeId): void
-  plan(delay: number, happening: Happening): void
+  plan(delay: number, simEvent: SimEvent): void
   note(node: SimNode | undefined, text: () => string): void
 }
 
-/** Whom a fault meets: the leader, or just anybody. */
-export function victim({ nodes, swarm }: Disturbed, random: SeededRandom): SimNode {
+/** Picks the target of a fault: the leader or a random node. */
+export function victim({ nodes, swarm }: FaultTarget, random: SeededRandom): SimNode {
   const all = [...nodes.values()]
   const leader = all.find((node) => node.isLeader)
   return leader !== undefined && random.chance(swarm.leaderFaultRate) ? leader : random.pick(all)
 }
 
-export const standpointsOf = (nodes: readonly SimNode[]): readonly Standpoint[] => nodes.map((node) => node.standpoint)
+export const electionStatesOf = (nodes: readonly SimNode[]): readonly ElectionState[] =>
+  nodes.map((node) => node.electionState)
 
-/** Breaks links and processes, and asks for changes at the worst moment. */
+/** Injects partitions and crashes, and requests changes at the worst moments. */
 export class Chaos {
-  readonly #world: Disturbed
+  readonly #world: FaultTarget
   readonly #random: SeededRandom
 
-  constructor(world: Disturbed, random: SeededRandom) {
+  constructor(world: FaultTarget, random: SeededRandom) {
     this.#world = world
     this.#random = random
   }
 
-  /** Once a tick of the world, until it heals. */
-  disturb(): void {
+  /** Called on every tick until the world heals. */
+  injectFaults(): void {
     const { swarm, now, clients } = this.#world
     const random = this.#random
     if (!swarm.hasOperator && random.chance(swarm.membershipRate)) this.changeMembers(clients.askedNode())
     if (random.chance(swarm.transferRate)) this.#transfer()
     if (random.chance(swarm.partitionRate)) this.#partition(this.#victim())
-    // A full disk stops a node just so: what is not durable is not acknowledged.
+    // A full disk stops a node just like a crash: nothing is acknowledged unless it is durable.
     if (random.chance(swarm.crashRate) || random.chance(swarm.diskFullRate)) this.#crash(this.#victim())
     if (random.chance(swarm.pauseRate)) this.#victim().pausedUntil = now + random.int(1, swarm.pauseTicksMax) * tick
     if (random.chance(swarm.disconnectRate / 20)) this.#world.disconnect(this.#anyNode(), this.#anyNode().id)
   }
 
-  /** Perhaps a new leader is asked for a change at once, before its term has committed anything. */
+  /** Sometimes proposes a change on a new leader before it has committed anything in its term. */
   onElected(): boolean {
     const { eagerRate, hasOperator } = this.#world.swarm
     return !hasOperator && this.#random.chance(eagerRate)
@@ -67,11 +68,11 @@ export class Chaos {
     const members = node.core?.status().configuration.servers.length ?? 0
     const types: ConfChange['type'][] = ['add-non-voter', 'add-voter', 'add-voter', 'demote', 'remove']
     const type = this.#random.pick(members <= 2 ? types.slice(0, 3) : types)
-    // A server without memory comes as a non-voter first, as nodes do it; an old one may come back as anything.
+    // A server without a log joins as a non-voter, as in `RaftNode`; one with a log may be re-added in either role.
     const group = [...this.#world.nodes.values()].filter((one) => one.group === node.group)
-    const { id, remembers } = this.#random.pick(group).standpoint
+    const { id, remembers } = this.#random.pick(group).electionState
     const change: ConfChange = { type: type === 'add-voter' && !remembers ? 'add-non-voter' : type, id }
-    if (!mayChange(node.standpoint, change, standpointsOf(group))) return
+    if (!mayChange(node.electionState, change, electionStatesOf(group))) return
     const isCutOff = node.isLeader && this.#random.chance(this.#world.swarm.eagerRate)
     const isCutOffBefore = this.#random.chance(0.5)
     if (isCutOff && isCutOffBefore) this.#partition(node)
@@ -79,7 +80,7 @@ export class Chaos {
     if (isCutOff && !isCutOffBefore) this.#partition(node)
   }
 
-  /** Once a tick of the world, for ever: state machines take their snapshots. */
+  /** Called on every tick, also after healing, to let state machines take snapshots. */
   compact(): void {
     const { now, swarm, nodes } = this.#world
     const { compactEntries, core, keepEntries } = swarm
@@ -109,7 +110,7 @@ export class Chaos {
     if (!node.isDown) this.#world.crash(node, this.#random.int(0, this.#world.swarm.downTicksMax))
   }
 
-  /** Cuts off a node. Some of the nodes that lose their connection to it notice that at once. */
+  /** Partitions a node. Some of its peers notice the disconnect immediately. */
   #partition(lost: SimNode): void {
     const { network, nodes, now, swarm } = this.#world
     network.partition([...nodes.keys()], lost.id, now + this.#random.int(1, swarm.partitionTicksMax) * tick)

@@ -1,6 +1,6 @@
 import type { Entry, Index, NodeId, RaftOutput, SnapshotMeta, Term } from '../../src/core/types.ts'
 
-/** Raft's promises were broken in this world. */
+/** A safety or liveness property was violated in a simulation. */
 export class Violation extends Error {
   constructor(promise: string, facts: Record<string, unknown>) {
     super(`${promise}: ${JSON.stringify(facts)}`)
@@ -16,13 +16,13 @@ interface Known {
 interface Committed {
   readonly term: Term
   readonly digest: number
-  /** The state after it. */
+  /** The state hash after applying the entry. */
   readonly hash: number
-  /** A term not below the one that it was committed in. */
+  /** An upper bound on the term in which the entry was committed. */
   readonly seenInTerm: Term
 }
 
-/** What a node's log looks like from outside: all outputs, durable or not. */
+/** A node's log as reconstructed from all its outputs, durable or not. */
 interface Log {
   readonly baseIndex: Index
   termAt(index: Index): Term | undefined
@@ -47,8 +47,8 @@ export function nextHash(hash: number, entry: Entry): number {
 }
 
 /**
- * The promises of figure 3 of the paper to one group, looked at from outside, and the history that its clients see. What a
- * server did before it lost its disk counts, except its votes, which nobody could hold it to.
+ * Checks one group against the safety properties in figure 3 of the paper, and its clients' history for
+ * linearizability. A server's actions before a disk loss still count, except its votes, which it cannot remember.
  */
 export class Checkers {
   readonly #leaders = new Map<Term, NodeId>()
@@ -57,12 +57,12 @@ export class Checkers {
   #committed: Committed[] = [{ term: 0, digest: 0, hash: 0, seenInTerm: 0 }]
   readonly #written = new Set<number>()
   readonly #read = new Set<number>()
-  /** The highest index that any finished operation has shown to its client. */
+  /** The highest index that any completed operation has shown to a client. */
   #finished: Index = 0
 
-  /** `founding` is in the log of each founder from the beginning. */
-  constructor(founding: Entry) {
-    this.#entries.set(keyOf(founding), { digest: digestOf(founding), prevTerm: 0 })
+  /** The bootstrap entry is in every initial peer's log from the start. */
+  constructor(firstEntry: Entry) {
+    this.#entries.set(keyOf(firstEntry), { digest: digestOf(firstEntry), prevTerm: 0 })
   }
 
   get committedIndex(): Index {
@@ -78,40 +78,41 @@ export class Checkers {
   /** Election safety. */
   leads(id: NodeId, term: Term): boolean {
     const other = this.#leaders.get(term)
-    if (other !== undefined && other !== id) throw new Violation('one leader in a term', { term, leaders: [other, id] })
+    if (other !== undefined && other !== id)
+      throw new Violation('at most one leader per term', { term, leaders: [other, id] })
     this.#leaders.set(term, id)
     return other === undefined
   }
 
-  /** Leader completeness: what was committed in earlier terms is in the log of a new leader. */
+  /** Leader completeness: a new leader's log contains all entries committed in earlier terms. */
   elected(id: NodeId, term: Term, log: Log): void {
     for (let index = log.baseIndex + 1; index <= this.committedIndex; index++) {
       const known = this.#committed[index]
       if (known === undefined || known.seenInTerm >= term) continue
       const has = log.termAt(index)
       if (has === known.term) continue
-      throw new Violation('a leader has what was committed', { id, term, index, has, committed: known.term })
+      throw new Violation('a leader has all committed entries', { id, term, index, has, committed: known.term })
     }
   }
 
-  /** A server votes once in a term, also after a crash. */
-  voted(id: NodeId, life: number, output: RaftOutput): void {
+  /** A server votes at most once per term, even across crashes. */
+  voted(id: NodeId, diskEpoch: number, output: RaftOutput): void {
     for (const message of output.messagesAfterPersist) {
       const isGrant = message.type === 'vote-response' && message.granted
       if (!isGrant && message.type !== 'vote') continue
       const vote = message.type === 'vote' ? id : message.to
-      const key = `${id} ${life} ${message.term}`
+      const key = `${id} ${diskEpoch} ${message.term}`
       const before = this.#votes.get(key)
       if (before !== undefined && before !== vote) {
-        throw new Violation('one vote in a term', { id, term: message.term, votes: [before, vote] })
+        throw new Violation('at most one vote per term', { id, term: message.term, votes: [before, vote] })
       }
       this.#votes.set(key, vote)
     }
   }
 
   /**
-   * Log matching, by induction: equal index and term mean an equal entry after an equal predecessor. And each begins with the
-   * leader of its term: otherwise it is of another group.
+   * Log matching, by induction: the same index and term imply the same entry and predecessor. Each entry must also
+   * originate from its term's leader; otherwise it came from another group.
    */
   appended(id: NodeId, entry: Entry, prevTerm: Term): void {
     const key = keyOf(entry)
@@ -152,7 +153,7 @@ export class Checkers {
     return this.#committed[index]?.hash ?? 0
   }
 
-  /** The state of a machine is the fold of the committed log. */
+  /** A state machine's state is the fold of the committed log. */
   state(id: NodeId, index: Index, hash: number): void {
     const expected = this.#committed[index]
     if (expected === undefined || expected.hash !== hash) {
@@ -163,16 +164,16 @@ export class Checkers {
   snapshot(id: NodeId, meta: SnapshotMeta): void {
     const known = this.#committed[meta.index]
     if (known === undefined || known.term !== meta.term) {
-      throw new Violation('a snapshot holds what was committed', { id, index: meta.index, term: meta.term })
+      throw new Violation('a snapshot covers only committed entries', { id, index: meta.index, term: meta.term })
     }
   }
 
-  /** A client starts: it must be shown at least this. */
+  /** Starts a client operation. Returns the lowest index that it may observe. */
   invoke(): Index {
     return this.#finished
   }
 
-  /** Linearizability: all operations have a place in the log, and none is before one that ended before it began. */
+  /** Linearizability: every operation has a log position, after those that completed before it started. */
   acknowledge(operation: number, index: Index, invokedAt: Index): void {
     if (index <= invokedAt) throw new Violation('writes are linearizable', { operation, index, invokedAt })
     if (this.#written.has(operation)) throw new Violation('a write is done once', { operation, index })

@@ -3,13 +3,13 @@ import type { NodeId } from '../../src/core/types.ts'
 import type { SimNode } from './sim-node.ts'
 import type { Swarm } from './swarm.ts'
 
-interface Served {
+interface ClientTarget {
   readonly now: number
   readonly swarm: Swarm
   readonly nodes: ReadonlyMap<NodeId, SimNode>
 }
 
-/** What was asked for through one node, again and again until one of them is answered. */
+/** Operations sent through one node, retried until one succeeds. */
 interface Call {
   readonly operations: number[]
   readonly reads: number[]
@@ -17,18 +17,18 @@ interface Call {
 
 /** The simulated clients, which write and read. */
 export class Clients {
-  readonly #world: Served
+  readonly #world: ClientTarget
   readonly #random: SeededRandom
   readonly #calls = new Map<SimNode, Call>()
   #context = 0
   #operation = 0
 
-  constructor(world: Served, random: SeededRandom) {
+  constructor(world: ClientTarget, random: SeededRandom) {
     this.#world = world
     this.#random = random
   }
 
-  /** Once a tick of the world. */
+  /** Called on every tick. */
   serve(): void {
     const { swarm } = this.#world
     if (this.#random.chance(swarm.proposalRate)) this.#propose(this.askedNode())
@@ -40,25 +40,25 @@ export class Clients {
     return ++this.#context
   }
 
-  /** Mostly a node that thinks it leads: requests to others are only refused. */
+  /** Usually picks a node that believes it is the leader, since the others just reject requests. */
   askedNode(): SimNode {
     const nodes = [...this.#world.nodes.values()]
     const leaders = nodes.filter((node) => node.isLeader)
     return this.#random.pick(leaders.length > 0 && this.#random.chance(0.9) ? leaders : nodes)
   }
 
-  /** Everybody that thinks it leads is asked: a deposed leader must not answer. */
+  /** Reads from every node that believes it is the leader. A deposed leader must not serve the read. */
   read(): void {
     for (const node of this.#world.nodes.values())
       if (node.isLeader && this.#isThere(node)) node.read(this.newContext())
   }
 
-  /** From now on something is to be written and read through each of these nodes. */
+  /** Starts a write and a read through each of these nodes, retried until they succeed. */
   call(nodes: Iterable<SimNode>): void {
     for (const node of nodes) this.#calls.set(node, { operations: [], reads: [] })
   }
 
-  /** Those whose clients still wait. */
+  /** The nodes whose clients are still waiting. */
   get waiting(): readonly NodeId[] {
     return [...this.#calls].filter(([node, call]) => !isAnswered(node, call)).map(([{ id }]) => id)
   }
@@ -72,7 +72,7 @@ export class Clients {
     )
   }
 
-  /** As the product does, a node passes on to the leader that it knows what only that can answer. */
+  /** Retries a call, forwarding it to the leader known to the node, as the service does. */
   #repeat(node: SimNode, call: Call): void {
     const leader = this.#world.nodes.get(node.core?.status().leader ?? '')
     if (leader === undefined || !this.#isThere(leader) || isAnswered(node, call)) return

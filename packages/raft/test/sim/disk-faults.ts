@@ -1,43 +1,43 @@
 import type { SeededRandom } from '@cluster/testkit'
 import type { Index } from '../../src/core/types.ts'
 import { mayForget, mayRollBack } from './budget.ts'
-import { type Disturbed, standpointsOf, tick, victim } from './chaos.ts'
+import { electionStatesOf, type FaultTarget, tick, victim } from './chaos.ts'
 import { configurationIn } from './disk.ts'
 import type { Copy, SimNode } from './sim-node.ts'
 
 interface Backup extends Copy {
-  /** A copy from a former life is of no use: it would be a second loss. */
-  readonly life: number
+  /** A backup from before an earlier disk loss is not used: restoring it would be a second loss. */
+  readonly diskEpoch: number
   readonly lastIndex: Index
 }
 
-/** Loses disks, brings back old ones, and makes them hang. */
+/** Injects disk losses, rollbacks and stalls. */
 export class DiskFaults {
   readonly counts = { lostDisks: 0, oldDisks: 0, hungDisks: 0 }
-  readonly #world: Disturbed
+  readonly #world: FaultTarget
   readonly #random: SeededRandom
   readonly #backups = new Map<SimNode, Backup>()
 
-  constructor(world: Disturbed, random: SeededRandom) {
+  constructor(world: FaultTarget, random: SeededRandom) {
     this.#world = world
     this.#random = random
   }
 
-  /** Once a tick of the world, until it heals. */
-  disturb(): void {
+  /** Called on every tick until the world heals. */
+  injectFaults(): void {
     const { swarm } = this.#world
     const random = this.#random
     if (random.chance(swarm.lostDiskRate)) this.#lose()
-    if (random.chance(swarm.oldDiskRate)) this.#bringBack(victim(this.#world, random))
+    if (random.chance(swarm.oldDiskRate)) this.#rollBack(victim(this.#world, random))
     if (random.chance(swarm.hungDiskRate)) this.#hang(victim(this.#world, random))
   }
 
-  /** One of these nodes gets an old copy of its disk, if its group can bear that. */
-  bringOneBack(nodes: readonly SimNode[]): void {
-    nodes.some((node) => this.#bringBack(node))
+  /** Rolls back the disk of one of these nodes, if the fault budget allows it. */
+  rollBackOne(nodes: readonly SimNode[]): void {
+    nodes.some((node) => this.#rollBack(node))
   }
 
-  /** Whenever the group can bear it. */
+  /** Wipes a disk, if the fault budget allows it. */
   #lose(): void {
     const all = [victim(this.#world, this.#random), ...this.#world.nodes.values()]
     const node = all.find((one) => one.disk.lastIndex > 0 && this.#mayForget(one))
@@ -46,24 +46,25 @@ export class DiskFaults {
     this.counts.lostDisks++
   }
 
-  /** That of the last time that this came over the node. False if there is none, or it could not be borne. */
-  #bringBack(node: SimNode): boolean {
+  /** Restores the node's last backup. Returns false if there is none or the fault budget forbids it. */
+  #rollBack(node: SimNode): boolean {
     const backup = this.#backups.get(node)
     const disks = this.#groupOf(node).map(({ onDisk }) => onDisk)
-    const isOlder = backup?.life === node.life && backup.lastIndex < node.disk.lastIndex
+    const isOlder = backup?.diskEpoch === node.diskEpoch && backup.lastIndex < node.disk.lastIndex
     if (isOlder && this.#mayForget(node) && mayRollBack(node.onDisk, configurationIn(backup.stored), disks)) {
       this.#replace(node, backup)
       this.counts.oldDisks++
       return true
     }
-    if (node.disk.isWhole) this.#backups.set(node, { ...node.copy(), life: node.life, lastIndex: node.disk.lastIndex })
+    if (node.disk.isIntact)
+      this.#backups.set(node, { ...node.copy(), diskEpoch: node.diskEpoch, lastIndex: node.disk.lastIndex })
     return false
   }
 
   #replace(node: SimNode, copy: Copy | undefined): void {
     if (!node.isDown) this.#world.crash(node, this.#random.int(0, this.#world.swarm.downTicksMax))
     node.replace(copy)
-    this.#world.note(node, () => (copy === undefined ? 'has lost its disk' : 'has an old disk'))
+    this.#world.note(node, () => (copy === undefined ? 'has lost its disk' : 'had its disk rolled back'))
   }
 
   /** The disk hangs for a while, or until the process is restarted. */
@@ -80,7 +81,7 @@ export class DiskFaults {
   }
 
   #mayForget(node: SimNode): boolean {
-    return mayForget(node.id, standpointsOf(this.#groupOf(node)))
+    return mayForget(node.id, electionStatesOf(this.#groupOf(node)))
   }
 
   #groupOf({ group }: SimNode): readonly SimNode[] {

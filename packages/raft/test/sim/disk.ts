@@ -4,13 +4,13 @@ import { hardStateWith, LogImage } from '../../src/storage/log-image.ts'
 import { Violation } from './checkers.ts'
 import type { Sabotage } from './sim-node.ts'
 
-/** Where a state machine stood at an entry. */
+/** A state machine's state at a log index. */
 export interface SimSnapshot {
   readonly meta: SnapshotMeta
   readonly hash: number
 }
 
-/** What a start finds. Entries may reach below the snapshot. */
+/** The state loaded at startup. The entries may overlap the snapshot. */
 export interface Stored {
   readonly hardState: HardState
   readonly snapshot: SimSnapshot | undefined
@@ -19,12 +19,12 @@ export interface Stored {
 
 export type Write = Pick<RaftOutput, 'snapshot' | 'truncateFrom' | 'entries' | 'hardState'>
 
-/** Each is on the disk as a whole, or not at all; and in this order. A received snapshot takes several. */
+/** An atomic disk operation. Steps become durable in order, and installing a snapshot takes several. */
 type Step =
   | { readonly type: 'snapshot'; readonly snapshot: SimSnapshot }
   | { readonly type: 'log'; readonly write: Write }
 
-/** The latest, committed or not. */
+/** The latest stored configuration, committed or not. */
 export function configurationIn({ entries, snapshot }: Stored): Configuration {
   const latest = entries.findLast((entry) => entry.configuration)
   return latest?.configuration ?? snapshot?.meta.configuration ?? { servers: [] }
@@ -32,7 +32,7 @@ export function configurationIn({ entries, snapshot }: Stored): Configuration {
 
 export const nothing: Stored = { hardState: { term: 0, vote: undefined }, snapshot: undefined, entries: [] }
 
-/** A disk that loses, at a crash, what was not synced, or the last steps of it. */
+/** A disk that loses some or all of its unsynced steps on a crash. */
 export class SimDisk {
   #log = new LogImage()
   #snapshot: SimSnapshot | undefined
@@ -55,12 +55,12 @@ export class SimDisk {
     return this.#log.entries.at(-1)?.term ?? this.#snapshot?.meta.term ?? 0
   }
 
-  /** It holds everything that its server ever promised. */
-  get isWhole(): boolean {
+  /** Whether the disk has everything that its server ever acknowledged. */
+  get isIntact(): boolean {
     return this.lastIndex >= (this.#log.hardState.since ?? 1)
   }
 
-  /** As `FileStorage.open`. */
+  /** Behaves like `FileStorage.open`. */
   open(): Stored {
     const snapshot = this.#snapshot
     if (snapshot !== undefined && !this.#sabotage.keepSuperseded && this.#log.isSupersededBy(snapshot.meta)) {
@@ -75,7 +75,7 @@ export class SimDisk {
     return { hardState, snapshot, entries: [...entries] }
   }
 
-  /** Another disk is in its place. */
+  /** Replaces the disk's contents. */
   restore({ hardState, snapshot, entries }: Stored): void {
     this.#log = new LogImage()
     this.#log.hardState = hardState
@@ -103,7 +103,7 @@ export class SimDisk {
     for (const step of this.#unsynced.splice(0)) this.#apply(step)
   }
 
-  /** The first steps of what was not synced are there, or nothing. True if a snapshot is, and the log does not go on from it yet. */
+  /** Keeps a random prefix of the unsynced steps. Returns true if that leaves a snapshot without its log reset. */
   crash(random: SeededRandom): boolean {
     const kept = random.chance(0.5) ? 0 : random.int(0, this.#unsynced.length)
     const steps = this.#unsynced.splice(0).slice(0, kept)
@@ -129,7 +129,7 @@ export class SimDisk {
     if (truncateFrom !== undefined) this.#log.truncate(truncateFrom)
     const [first] = entries
     if (first !== undefined && first.index !== this.#log.lastIndex + 1) {
-      throw new Violation('a log goes on where it ends', { index: first.index, last: this.#log.lastIndex })
+      throw new Violation('appends are contiguous', { index: first.index, last: this.#log.lastIndex })
     }
     for (const entry of entries) this.#log.append(entry)
     if (hardState !== undefined) {

@@ -4,7 +4,7 @@ interface Scheduled<T> {
   readonly value: T
 }
 
-/** What happens next, at the same time in the order in which it was planned. */
+/** A queue of events ordered by time, then by insertion order. */
 export class EventQueue<T> {
   #heap: Scheduled<T>[] = []
   #order = 0

@@ -1,32 +1,32 @@
 import type { SeededRandom } from '@cluster/testkit'
 import type { NodeId } from '../../src/core/types.ts'
-import { canGoOn, chooseCore } from './budget.ts'
-import { type Disturbed, standpointsOf, tick } from './chaos.ts'
+import { canProgress, chooseSurvivors } from './budget.ts'
+import { electionStatesOf, type FaultTarget, tick } from './chaos.ts'
 import { Violation } from './checkers.ts'
 import type { DiskFaults } from './disk-faults.ts'
 import type { Group } from './group.ts'
 import type { SimNode } from './sim-node.ts'
 
-/** How long a node may still be kept up by what happened to it before a world healed. */
+/** How long a fault injected before healing may still delay a node. */
 const maxStallTicks = 70
 
-interface Healed extends Disturbed {
+interface HealingTarget extends FaultTarget {
   readonly groups: readonly Group[]
   isCalm: boolean
   next(): void
 }
 
-/** Faults end for as many as raft needs: they must come to agree again, and to serve (liveness). */
+/** Checks liveness: faults stop for enough nodes to form a quorum, and these must converge and serve clients again. */
 export class Healing {
-  readonly #world: Healed
+  readonly #world: HealingTarget
   readonly #random: SeededRandom
-  /** The nodes that must make progress without all others. */
+  /** The nodes that must make progress even if all others stay down. */
   readonly #core = new Set<SimNode>()
   readonly #diskFaults: DiskFaults
-  /** Everybody goes on, so that one of them may still get an old disk, and a leader that stays has to notice it. */
+  /** All nodes stay up, so one of them may still be rolled back, which the current leader must detect. */
   readonly #isComplete: boolean
 
-  constructor(world: Healed, random: SeededRandom, diskFaults: DiskFaults) {
+  constructor(world: HealingTarget, random: SeededRandom, diskFaults: DiskFaults) {
     this.#world = world
     this.#random = random
     this.#diskFaults = diskFaults
@@ -37,12 +37,12 @@ export class Healing {
     const world = this.#world
     world.isCalm = true
     world.network.calm()
-    for (const node of world.nodes.values()) this.#mend(node)
+    for (const node of world.nodes.values()) this.#heal(node)
     for (const group of world.groups) this.#choose(group)
-    for (const node of world.nodes.values()) if (!this.#core.has(node)) this.#putOut(node)
+    for (const node of world.nodes.values()) if (!this.#core.has(node)) this.#disable(node)
     this.#agree()
     if (this.#isComplete) {
-      this.#diskFaults.bringOneBack([...this.#core].filter(({ isLeader }) => !isLeader))
+      this.#diskFaults.rollBackOne([...this.#core].filter(({ isLeader }) => !isLeader))
       this.#agree()
     }
     this.#stayCalm()
@@ -51,13 +51,13 @@ export class Healing {
   #agree(): void {
     const { groups, swarm } = this.#world
     const targets = groups.map((group) => ({ group, index: group.checkers.committedIndex + 1 }))
-    this.#await('a healed majority goes on', () =>
+    this.#await('a healed quorum makes progress', () =>
       targets.every(({ group, index }) => this.#hasConverged(group, index)),
     )
     if (swarm.hasOperator) this.#await('every member votes again', () => groups.every((group) => this.#allVote(group)))
   }
 
-  #mend(node: SimNode): void {
+  #heal(node: SimNode): void {
     const { now } = this.#world
     node.pausedUntil = Math.min(node.pausedUntil, now)
     if (node.hangsUntil === Number.POSITIVE_INFINITY) this.#world.crash(node)
@@ -69,28 +69,28 @@ export class Healing {
     const nodes = [...this.#world.nodes.values()].filter((node) => node.group === group && !node.isDown)
     const chosen = this.#isComplete
       ? new Set(nodes.map(({ id }) => id))
-      : chooseCore(standpointsOf(nodes), this.#random)
+      : chooseSurvivors(electionStatesOf(nodes), this.#random)
     for (const node of nodes) if (chosen.has(node.id)) this.#core.add(node)
     this.#world.note(undefined, () => `heals, with ${[...chosen].join(' ')}`)
   }
 
-  /** The others are gone, or their disks hang for ever while they go on to talk. */
-  #putOut(node: SimNode): void {
+  /** Disables a node outside the healed set: it stays down, or keeps communicating with a permanently stalled disk. */
+  #disable(node: SimNode): void {
     node.hasLeft = true
     if (node.isDown) return
     const core = [...this.#core].filter(({ group }) => group === node.group)
     const isHung = node.isUp && this.#world.swarm.hungDiskRate > 0 && this.#random.chance(0.5)
-    if (isHung && canGoOn(standpointsOf(core), [node.standpoint])) {
+    if (isHung && canProgress(electionStatesOf(core), [node.electionState])) {
       node.hangsUntil = Number.POSITIVE_INFINITY
       return
     }
     this.#world.crash(node)
   }
 
-  /** Checks that removed or lagging nodes do not disturb the group, and that every member answers its clients. */
+  /** Checks that removed or lagging nodes do not disrupt the group, and that every member serves its clients. */
   #stayCalm(): void {
     const { swarm, groups, clients } = this.#world
-    // By then is over what was begun before: changes of members, transfers, pauses, writes of slow disks.
+    // Wait out earlier activity: membership changes, transfers, pauses and slow writes.
     this.#run(2 + maxStallTicks / swarm.core.electionTicks)
     // The member that was added last may have been catching up until now.
     this.#agree()
@@ -100,9 +100,10 @@ export class Healing {
     this.#run(4)
     const after = termsOf()
     if (before.some((term, at) => after[at] !== term)) {
-      throw this.#violation('a calm group keeps its leader', { before, after })
+      throw this.#violation('a fault-free group keeps its leader', { before, after })
     }
-    if (clients.waiting.length > 0) throw this.#violation('a calm group serves', { waiting: clients.waiting })
+    if (clients.waiting.length > 0)
+      throw this.#violation('a fault-free group serves its clients', { waiting: clients.waiting })
   }
 
   #run(elections: number): void {
@@ -111,9 +112,9 @@ export class Healing {
   }
 
   #await(promise: string, isSo: () => boolean): void {
-    const patience = this.#world.now + (maxStallTicks + 40 * this.#world.swarm.core.electionTicks) * tick
+    const timeout = this.#world.now + (maxStallTicks + 40 * this.#world.swarm.core.electionTicks) * tick
     while (!isSo()) {
-      if (this.#world.now > patience) throw this.#violation(promise, {})
+      if (this.#world.now > timeout) throw this.#violation(promise, {})
       this.#world.next()
     }
   }
@@ -129,21 +130,21 @@ export class Healing {
     return [...this.#core].find((node) => node.group === group && node.isLeader)
   }
 
-  /** Members that the leader knows and that have to go on. A node that was removed may leave, and be added again too late. */
+  /** The leader's members that must make progress. A removed node may already have left by the time it is re-added. */
   #membersOf(group: Group): readonly SimNode[] {
     const servers = this.#leaderOf(group)?.core?.status().configuration.servers ?? []
     const ids: readonly NodeId[] = servers.map(({ id }) => id)
     return [...this.#core].filter((node) => node.group === group && ids.includes(node.id) && !node.hasLeft)
   }
 
-  /** Whether all members vote, including those that had lost their vote with their log. */
+  /** Whether all members are voters, including those demoted after losing their log. */
   #allVote(group: Group): boolean {
     const servers = this.#leaderOf(group)?.core?.status().configuration.servers ?? []
     const voters = servers.filter(({ suffrage }) => suffrage === 'voter').map(({ id }) => id)
     return voters.length > 0 && this.#membersOf(group).every(({ id }) => voters.includes(id))
   }
 
-  /** Whether the group has a leader, and all its members of the core have applied more than was committed before. */
+  /** Whether the group has a leader and all its healed members have applied past the earlier commit index. */
   #hasConverged(group: Group, target: number): boolean {
     const status = this.#leaderOf(group)?.core?.status()
     if (status === undefined || status.commit < Math.max(target, status.configurationIndex)) return false

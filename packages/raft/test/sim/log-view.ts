@@ -4,7 +4,7 @@ import { EntryType } from '../../src/core/types.ts'
 import { type Checkers, Violation } from './checkers.ts'
 import type { Stored } from './disk.ts'
 
-/** The log of a core as its outputs tell it, durable or not, and the promises that one process alone has to keep. */
+/** Reconstructs a core's log from its outputs, durable or not, and checks the single-process invariants. */
 export class LogView {
   #baseIndex: Index
   #baseTerm: Term
@@ -40,9 +40,9 @@ export class LogView {
 
   take(core: RaftCore, output: RaftOutput, checkers: Checkers): void {
     const { snapshot, truncateFrom, entries, committed } = output
-    if (output.term < this.#term) throw new Violation('terms never fall', { id: this.#id, term: output.term })
+    if (output.term < this.#term) throw new Violation('terms never decrease', { id: this.#id, term: output.term })
     this.#term = output.term
-    // Most outputs only have messages.
+    // Most outputs contain only messages.
     if ((snapshot ?? truncateFrom ?? entries[0] ?? committed[0]) === undefined) return
     const status = core.status()
     this.#check(status)
@@ -55,7 +55,7 @@ export class LogView {
     if (truncateFrom !== undefined) this.#entries.length = Math.max(0, truncateFrom - this.#baseIndex - 1)
     for (const entry of entries) {
       if (entry.index !== this.#baseIndex + this.#entries.length + 1) {
-        throw new Violation('the log has no holes', { id: this.#id, index: entry.index, base: this.#baseIndex })
+        throw new Violation('the log has no gaps', { id: this.#id, index: entry.index, base: this.#baseIndex })
       }
       checkers.appended(this.#id, entry, this.lastTerm)
       this.#entries.push(entry)
@@ -72,14 +72,14 @@ export class LogView {
 
   #check({ term, commit, lastIndex, applied }: RaftStatus): void {
     const id = this.#id
-    if (commit < this.#commit) throw new Violation('commit never falls', { id, commit })
+    if (commit < this.#commit) throw new Violation('the commit index never decreases', { id, commit })
     if (applied > commit || commit > lastIndex || term < this.#term) {
       throw new Violation('bounds hold', { id, applied, commit, lastIndex })
     }
     this.#commit = commit
   }
 
-  /** Entries that a leader adds by itself, to begin its term or to let a server in, need no room. */
+  /** The noops and readmission entries that a leader appends by itself are exempt from the size limit. */
   #checkRoom({ tailEntries, applied, commit }: RaftStatus): void {
     const tailMax = this.#tailEntriesMax * 2
     if (tailEntries <= tailMax) return

@@ -2,16 +2,16 @@ import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { Worker } from 'node:worker_threads'
 import { addTallies, replayCommand, runSeeds, type Tally } from './run-seeds.ts'
-import { deeds, faults } from './tally.ts'
+import { faults, progressCounters } from './tally.ts'
 import { World } from './world.ts'
 
-const usage = `Simulates raft groups with faults, each drawn from a seed.
-  --seeds N     how many worlds (2000)
-  --from S      the first seed (1; with --minutes: of this moment)
-  --steps M     events of the safety phase of each world (5000)
-  --minutes N   goes on for so long instead
-  --workers N   threads (one for each processor)
-  --trace       prints every event of one world`
+const usage = `Simulates Raft groups under random faults, one simulation per seed.
+  --seeds N     number of simulations (2000)
+  --from S      first seed (1; with --minutes: based on the current time)
+  --steps M     events in the safety phase of each simulation (5000)
+  --minutes N   run for N minutes instead of a fixed number of seeds
+  --workers N   threads (one per CPU)
+  --trace       print every event of one simulation`
 
 const batchSeeds = 25
 
@@ -23,7 +23,7 @@ interface Plan {
   readonly workers: number
 }
 
-/** Hands batches of seeds to the threads until the plan is done. */
+/** Distributes batches of seeds to worker threads until the plan is complete. */
 async function simulate(plan: Plan): Promise<Tally> {
   let next = plan.from
   let all = runSeeds([], plan.steps)
@@ -101,7 +101,7 @@ async function main(): Promise<void> {
   console.log(
     `${seeds} seeds from ${from}, ${totals.steps} steps in ${seconds.toFixed(1)} s (${Math.round(totals.steps / seconds)} steps/s), ${failures.length} failed`,
   )
-  for (const deed of deeds) console.log(`${deed.padEnd(16)}${totals[deed]}`)
+  for (const counter of progressCounters) console.log(`${counter.padEnd(16)}${totals[counter]}`)
   for (const fault of faults) console.log(`${fault.padEnd(16)}${totals[fault]} in ${worlds[fault]} worlds`)
   if (failures.length > 0) process.exitCode = 1
 }

@@ -2,10 +2,10 @@ import type { SeededRandom } from '@cluster/testkit'
 import type { NodeId } from '../../src/core/types.ts'
 import type { Swarm } from './swarm.ts'
 
-/** How much later than others a message may be. */
+/** A delayed message takes up to this many times the normal latency. */
 const lateFactor = 50
 
-/** Which links work, and what happens to a message on them. */
+/** Simulates partitions and message loss, delay and duplication. */
 export class SimNetwork {
   readonly #random: SeededRandom
   readonly #swarm: Swarm
@@ -17,14 +17,14 @@ export class SimNetwork {
     this.#swarm = swarm
   }
 
-  /** After how long each copy of a message arrives; none if it is lost. */
+  /** The delay of each delivered copy of a message; empty if it is lost. */
   plan(from: NodeId, to: NodeId, now: number): number[] {
     if (this.isBlocked(from, to, now)) return []
     if (this.#isCalm) return [this.#random.next() * 200]
     if (this.#random.chance(this.#swarm.lossRate)) return []
     const delay = this.#random.next() * this.#swarm.latencyMax
     if (!this.#random.chance(this.#swarm.duplicateRate)) return [delay]
-    // The copy may be so late that much has changed.
+    // The duplicate may arrive very late, after much has changed.
     return [delay, this.#random.next() * this.#swarm.latencyMax * (this.#random.chance(0.5) ? lateFactor : 1)]
   }
 
@@ -33,7 +33,7 @@ export class SimNetwork {
     return until !== undefined && until > now
   }
 
-  /** Two groups, one node, or one of its links; in both directions or in one. */
+  /** Partitions the nodes into two sets, isolates one node, or cuts one of its links, in one or both directions. */
   partition(ids: readonly NodeId[], victim: NodeId, until: number): void {
     const random = this.#random
     const oneWay = random.chance(0.4)
@@ -57,7 +57,7 @@ export class SimNetwork {
     }
   }
 
-  /** Every link works, and fast. */
+  /** Makes every link reliable and fast. */
   calm(): void {
     this.#blocked = new Map()
     this.#isCalm = true

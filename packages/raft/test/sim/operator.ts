@@ -1,49 +1,46 @@
 import type { SeededRandom } from '@cluster/testkit'
 import type { ConfChange, PeerProgress, RaftStatus } from '../../src/core/types.ts'
 import { mayChange, mayForget } from './budget.ts'
-import { type Disturbed, standpointsOf } from './chaos.ts'
+import { electionStatesOf, type FaultTarget } from './chaos.ts'
 import type { Group } from './group.ts'
 import type { SimNode } from './sim-node.ts'
 
-/** How often, in each tick, a process does what it has to do for a change of members. */
+/** Probability per tick that a process takes its next step in a membership change. */
 const workRate = 0.3
-/** A non-voter that lacks no more entries than this has caught up. */
+/** A non-voter within this many entries of the leader counts as caught up. */
 const lagMax = 5
 
-interface Operated extends Disturbed {
+interface OperatorTarget extends FaultTarget {
   readonly groups: readonly Group[]
 }
 
-/**
- * The simulated operator, who removes members, lets others in, and moves them to another cluster; and the reactions of
- * the product.
- */
+/** Simulates an operator who removes members, adds them and moves them between clusters, and how the service reacts. */
 export class Operator {
   readonly counts = { removals: 0, takenBack: 0, returns: 0, moves: 0 }
-  readonly #world: Operated
+  readonly #world: OperatorTarget
   readonly #random: SeededRandom
-  /** The nodes that ask to be let in, and the nodes that are added again without having asked. */
+  /** Nodes that are asking to join, or are being re-added without asking. */
   readonly #joining = new Set<SimNode>()
-  /** The process in which it was seen to be a member. */
+  /** For each node, the incarnation in which it was seen as a member. */
   readonly #members = new Map<SimNode, number>()
 
-  constructor(world: Operated, random: SeededRandom) {
+  constructor(world: OperatorTarget, random: SeededRandom) {
     this.#world = world
     this.#random = random
   }
 
-  /** Once a tick of the world, for ever. */
+  /** Called on every tick, also after healing. */
   serve(): void {
     if (!this.#world.swarm.hasOperator) return
     for (const node of this.#world.nodes.values()) {
       if (this.#isRemoved(node) && this.#works()) this.#leave(node)
       if (node.isLeader && node.pausedUntil <= this.#world.now && this.#works()) this.#promote(node)
     }
-    for (const node of this.#joining) if (this.#works()) this.#letIn(node)
+    for (const node of this.#joining) if (this.#works()) this.#admit(node)
   }
 
-  /** Once a tick of the world, until it heals. */
-  disturb(): void {
+  /** Called on every tick until the world heals. */
+  injectFaults(): void {
     const { swarm, nodes, groups } = this.#world
     const random = this.#random
     if (!swarm.hasOperator || !random.chance(swarm.membershipRate)) return
@@ -58,14 +55,14 @@ export class Operator {
     return this.#random.chance(workRate)
   }
 
-  /** A node of the same group that knows the leader passes the request on. */
+  /** Finds the leader through a node of the same group, which would forward the request. */
   #leaderOf({ group }: SimNode): SimNode | undefined {
     const asked = this.#random.pick([...this.#world.nodes.values()].filter((node) => node.group === group))
     const leader = this.#world.nodes.get(asked.core?.status().leader ?? '')
     return leader?.isLeader && leader.pausedUntil <= this.#world.now ? leader : undefined
   }
 
-  /** A removal may have been a mistake: then the member is added again, if it is still there. */
+  /** Removes a member, or undoes a mistaken removal by re-adding the node if it is still running. */
   #removeOrTakeBack(node: SimNode): void {
     const leader = this.#leaderOf(node)
     if (leader === undefined) return
@@ -76,7 +73,7 @@ export class Operator {
       return
     }
     const change: ConfChange = { type: 'remove', id: node.id }
-    if (!mayChange(leader.standpoint, change, standpointsOf(this.#groupOf(node)))) return
+    if (!mayChange(leader.electionState, change, electionStatesOf(this.#groupOf(node)))) return
     this.#joining.delete(node)
     this.#change(leader, change)
     this.counts.removals++
@@ -90,15 +87,15 @@ export class Operator {
     this.counts.returns++
   }
 
-  /** Moves a node to another group. Its old group is not told, and still lists it. */
+  /** Moves a node to another group without notifying its old group, which still lists it. */
   #move(node: SimNode, to: Group): void {
-    if (node.group === to || !mayForget(node.id, standpointsOf(this.#groupOf(node)))) return
-    this.#putAway(node, to)
+    if (node.group === to || !mayForget(node.id, electionStatesOf(this.#groupOf(node)))) return
+    this.#archiveLog(node, to)
     this.#join(node)
     this.counts.moves++
   }
 
-  /** As `Membership.onRemoved` of the product: a peerset from the time before it was a member says nothing. */
+  /** Mirrors `Membership.onRemoved` in the service: peersets from before the node joined are ignored. */
   #isRemoved(node: SimNode): boolean {
     const status = node.core?.status()
     if (status === undefined || node.pausedUntil > this.#world.now) return false
@@ -113,20 +110,20 @@ export class Operator {
     )
   }
 
-  /** The log is kept elsewhere. The peer does not start again before it is told which group to join. */
+  /** The node archives its log and stays down until it is told which group to join. */
   #leave(node: SimNode): void {
-    this.#putAway(node, node.group)
+    this.#archiveLog(node, node.group)
     this.#joining.delete(node)
     node.hasLeft = true
   }
 
-  #putAway(node: SimNode, group: Group): void {
+  #archiveLog(node: SimNode, group: Group): void {
     if (!node.isDown) this.#world.crash(node)
     node.replace(undefined, group)
-    this.#world.note(node, () => 'has put its log away')
+    this.#world.note(node, () => 'archived its log')
   }
 
-  #letIn(node: SimNode): void {
+  #admit(node: SimNode): void {
     const leader = this.#leaderOf(node)
     const status = leader?.core?.status()
     if (leader === undefined || status === undefined) return
@@ -134,7 +131,7 @@ export class Operator {
     else this.#change(leader, { type: 'add-non-voter', id: node.id })
   }
 
-  /** As the product, a leader makes every non-voter a voter that keeps up. */
+  /** Like the service, the leader promotes every non-voter that has caught up. */
   #promote(leader: SimNode): void {
     const status = leader.core?.status()
     const isReady = ({ id, suffrage, state, match }: PeerProgress) =>

@@ -4,19 +4,19 @@ import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { CoreClass, Sabotage } from './sim-node.ts'
 
-/** A mistake that the checkers must catch: around the core, or in a copy of its sources with one decision changed. */
+/** A mutation that the checkers must detect: either in the code around the core, or in a patched copy of its source. */
 export type PlantedBug = {
   readonly name: string
-  /** The first world that showed it when it was last looked for. */
+  /** The first seed that exposed the bug in the last search. */
   readonly seed: number
 } & ({ readonly sabotage: Sabotage } | { readonly file: string; readonly right: string; readonly wrong: string })
 
 export const plantedBugs: readonly PlantedBug[] = [
   { name: 'the vote is not persisted', seed: 78, sabotage: { forgetVotes: true } },
   { name: 'the fsync is skipped', seed: 3, sabotage: { skipFsync: true } },
-  { name: 'answers leave before the write', seed: 72, sabotage: { answerEarly: true } },
-  { name: 'a log is kept that a crash left beside a newer snapshot', seed: 13, sabotage: { keepSuperseded: true } },
-  { name: 'a founder that has lost its disk founds again', seed: 2, sabotage: { foundAgain: true } },
+  { name: 'responses are sent before the write completes', seed: 72, sabotage: { answerEarly: true } },
+  { name: 'a log superseded by a snapshot is kept after a crash', seed: 13, sabotage: { keepSuperseded: true } },
+  { name: 'an initial peer bootstraps again after losing its disk', seed: 2, sabotage: { bootstrapAgain: true } },
   {
     name: 'an entry of an old term is committed by counting',
     seed: 177,
@@ -39,42 +39,42 @@ export const plantedBugs: readonly PlantedBug[] = [
     wrong: 'return Math.ceil(voters / 2)',
   },
   {
-    name: 'a configuration counts only when it is committed',
+    name: 'a configuration takes effect only when it is committed',
     seed: 1,
     file: 'membership.ts',
     right: 'return this.#top().voters',
     wrong: 'return this.#stack[0].voters',
   },
   {
-    name: 'a truncated configuration still counts',
+    name: 'a truncated configuration stays active',
     seed: 81,
     file: 'follower.ts',
     right: 'if (membership.truncateFrom(index))',
     wrong: 'if (false as boolean)',
   },
   {
-    name: 'a second change of members does not wait for the first',
+    name: 'a second membership change does not wait for the first',
     seed: 98,
     file: 'requests.ts',
     right: 'membership.latestIndex > log.commit || log.commit < leadership.firstIndex',
     wrong: 'log.commit < leadership.firstIndex',
   },
   {
-    name: 'a read is answered without asking a majority',
+    name: 'a read is served without confirming a quorum',
     seed: 263,
     file: 'leader.ts',
     right: 'if (!isQuorum(state.membership.voters, isConfirmed)) return',
     wrong: 'isConfirmed(state.id)',
   },
   {
-    name: 'a read is answered by what was confirmed before it came',
+    name: 'a read is confirmed by responses that predate it',
     seed: 263,
     file: 'leader.ts',
     right: '>= round.id',
     wrong: '> 0',
   },
   {
-    name: 'a new leader answers reads before its term has committed anything',
+    name: 'a new leader serves reads before committing an entry in its term',
     seed: 1,
     file: 'leader.ts',
     right: '|| !reads.isWaiting || state.log.commit < firstIndex) return',
@@ -88,105 +88,106 @@ export const plantedBugs: readonly PlantedBug[] = [
     wrong: 'if (state.log.lastTerm > message.lastTerm)',
   },
   {
-    name: 'the own entry counts before it is durable',
+    name: 'the leader counts its replica before it is durable',
     seed: 7,
     file: 'leader.ts',
     right: 'id === state.id ? log.persisted :',
     wrong: 'id === state.id ? log.lastIndex :',
   },
   {
-    name: 'a follower commits what it has, not what it knows to match',
+    name: 'a follower commits beyond the prefix known to match',
     seed: 412,
     file: 'follower.ts',
     right: 'Math.min(message.commit, message.prevIndex + message.entries.length)',
     wrong: 'Math.min(message.commit, state.log.lastIndex)',
   },
   {
-    name: 'an old message shortens the log',
+    name: 'a delayed message truncates the log',
     seed: 9,
     file: 'follower.ts',
     right: 'if (state.log.matches(entry.index, entry.term)) continue',
     wrong: 'if (entry.index <= state.log.commit) continue',
   },
   {
-    name: 'an entry is taken for durable after another one replaced it',
+    name: 'a completed write marks a replacement entry as durable',
     seed: 49,
     file: 'outbox.ts',
     right: 'for (const write of this.#pending) write.lastIndex = Math.min(write.lastIndex, index - 1)',
     wrong: '',
   },
   {
-    name: 'a success is taken for more than was sent',
+    name: 'a success acknowledges more than was sent',
     seed: 3,
     file: 'progress.ts',
     right: 'this.match = Math.max(this.match, sent.lastIndex)',
     wrong: 'this.match = Math.max(this.match, this.next - 1, sent.lastIndex)',
   },
   {
-    name: 'a voter that excludes itself never asks for votes',
+    name: 'a voter that removes itself never campaigns',
     seed: 12,
     file: 'membership.ts',
     right: 'return this.#stack.some((one) => one.voters.includes(id))',
     wrong: 'return this.isVoter(id)',
   },
   {
-    name: 'a candidate is refused that is only a non-voter in this log',
+    name: 'a candidate listed as a non-voter is rejected',
     seed: 85,
     file: 'candidate.ts',
-    right: '!membership.contains(candidate) && !mayKnowMore(state, message)',
+    right: '!membership.contains(candidate) && !mayBeNewMember(state, message)',
     wrong: '!membership.isVoter(candidate)',
   },
   {
-    name: 'a candidate is refused that joined while this server was away',
+    name: 'a candidate that joined while this server was offline is rejected',
     seed: 474,
     file: 'candidate.ts',
-    right: '!membership.contains(candidate) && !mayKnowMore(state, message)',
+    right: '!membership.contains(candidate) && !mayBeNewMember(state, message)',
     wrong: '!membership.contains(candidate)',
   },
   {
-    name: 'a restored log keeps what a snapshot covers',
+    name: 'a restored log is not compacted',
     seed: 13,
     file: 'state.ts',
     right: 'this.#keepEntries = config.tailEntriesMax\n    this.compact(config.tailEntriesMax)',
     wrong: 'this.#keepEntries = config.tailEntriesMax',
   },
   {
-    name: 'a server without memory takes itself for new',
+    name: 'a server with an empty disk skips admission',
     seed: 2,
     file: 'state.ts',
     right: "return this.log.lastIndex === 0 ? 'blank' : 'whole'",
     wrong: "return 'whole'",
   },
   {
-    name: 'a server that gets its log back votes with half of it',
+    name: 'a readmitted server votes before it has caught up',
     seed: 184,
     file: 'state.ts',
     right: "return this.log.lastIndex >= this.since ? 'whole' : 'returning'",
     wrong: "return 'whole'",
   },
   {
-    name: 'a server with an old disk does not get again what it had',
+    name: 'a server with a rolled-back disk is never readmitted',
     seed: 5,
     file: 'progress.ts',
-    right: 'if (forgot?.since === undefined || forgot.since > commit) return',
-    wrong: 'if (forgot?.life === undefined || forgot.since === undefined || forgot.since > commit) return',
+    right: 'if (readmission?.since === undefined || readmission.since > commit) return',
+    wrong:
+      'if (readmission?.life === undefined || readmission.since === undefined || readmission.since > commit) return',
   },
   {
-    name: 'a founder that returns elects itself by the configuration of long ago',
+    name: 'a readmitted server elects itself using a stale configuration',
     seed: 85,
     file: 'candidate.ts',
     right: 'state.membership.isSoleVoter(state.id) && state.mayCampaign && !state.hearsFromLeader',
     wrong: 'state.membership.isSoleVoter(state.id)',
   },
   {
-    name: 'a leader stays whose disk does not answer',
+    name: 'a leader with a stalled disk does not step down',
     seed: 92,
     file: 'leader.ts',
     right: 'if (state.isDiskStuck)',
     wrong: 'if (false as boolean)',
   },
   {
-    name: 'messages of another group count',
+    name: 'messages from another group are accepted',
     seed: 26,
     file: 'raft-core.ts',
     right: 'if (isOfAnotherGroup(state, message))',
@@ -196,7 +197,7 @@ export const plantedBugs: readonly PlantedBug[] = [
 
 const coreFolder = fileURLToPath(new URL('../../src/core', import.meta.url))
 
-/** The core with the bug. The copy is loaded from a folder of its own, which is removed again. */
+/** Loads the core with the bug planted, from a temporary copy of its source. */
 export async function coreWith(bug: PlantedBug): Promise<{ CoreClass?: CoreClass; sabotage?: Sabotage }> {
   if ('sabotage' in bug) return { sabotage: bug.sabotage }
   const folder = mkdtempSync(join(tmpdir(), 'raft-planted-'))
@@ -206,7 +207,7 @@ export async function coreWith(bug: PlantedBug): Promise<{ CoreClass?: CoreClass
     const source = readFileSync(path, 'utf8')
     const parts = source.split(bug.right)
     if (parts.length !== 2)
-      throw new Error(`${bug.file} has "${bug.right}" ${parts.length - 1} times: mend planted-bugs.ts`)
+      throw new Error(`${bug.file} has "${bug.right}" ${parts.length - 1} times: update planted-bugs.ts`)
     writeFileSync(path, parts.join(bug.wrong))
     writeFileSync(join(folder, 'package.json'), '{"type":"module"}')
     const loaded: { RaftCore: CoreClass } = await import(pathToFileURL(join(folder, 'raft-core.ts')).href)

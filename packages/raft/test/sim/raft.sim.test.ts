@@ -7,7 +7,7 @@ import { World } from './world.ts'
 
 const steps = 5000
 
-/** A world in which nothing happens proves nothing. */
+/** Minimum event counts, since a simulation in which nothing happens proves nothing. */
 const floors: readonly (readonly [Counted, number])[] = [
   ['acknowledged', 400_000],
   ['reads', 150_000],
@@ -22,19 +22,19 @@ const floors: readonly (readonly [Counted, number])[] = [
   ['takenBack', 1_400],
   ['returns', 1_500],
   ['moves', 180],
-  ['strangers', 9_000],
-  ['ghosts', 1_900],
+  ['foreignMessages', 9_000],
+  ['staleMessages', 1_900],
 ]
 
 function report(failures: ReturnType<typeof runSeeds>['failures'], ofSteps: number): string[] {
   return failures.map(({ seed, text }) => `seed ${seed}: ${text}\n  replay: ${replayCommand(seed, ofSteps)}`)
 }
 
-test('raft keeps its promises in 2,000 worlds, and goes on when they heal', async () => {
+test('Raft stays safe in 2,000 simulations, and makes progress after healing', async () => {
   let tally = runSeeds([], steps)
   for (let from = 1; from <= 2_000; from += 100) {
     tally = addTallies(tally, runSeeds(range(from, 100), steps))
-    // Vitest gives a worker up that it does not hear of for a minute.
+    // Yield, since Vitest times out a worker that is unresponsive for a minute.
     await setImmediate()
   }
   const { failures, totals } = tally
@@ -42,7 +42,7 @@ test('raft keeps its promises in 2,000 worlds, and goes on when they heal', asyn
   for (const [counted, least] of floors) expect(totals[counted], counted).toBeGreaterThan(least)
 }, 600_000)
 
-test('seeds that once found a mistake stay right', () => {
+test('regression seeds still pass', () => {
   const lines = readFileSync(new URL('./seeds.txt', import.meta.url), 'utf8').split('\n')
   const found = lines.flatMap((line) => {
     const [, seed, ofSteps] = /^(\d+) (\d+)/.exec(line) ?? []
@@ -52,7 +52,7 @@ test('seeds that once found a mistake stay right', () => {
   for (const { seed, ofSteps } of found) expect(report(runSeeds([seed], ofSteps).failures, ofSteps)).toEqual([])
 })
 
-test('a seed gives the same world each time', () => {
+test('the simulation is deterministic for a given seed', () => {
   for (const seed of [3, 14, 15]) {
     const lines: string[][] = [[], []]
     const [first, second] = lines.map((into) => new World({ seed, steps, onLine: (line) => into.push(line) }).run())

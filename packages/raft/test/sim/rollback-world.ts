@@ -4,23 +4,23 @@ import type { Entry, NodeId, RaftInitialState } from '../../src/core/types.ts'
 import { Cluster, type TestServer } from '../core/cluster.ts'
 import { digestOf, Violation } from './checkers.ts'
 
-/** A copy of a folder, with what its state machine had applied. */
+/** A copy of a data directory, with the state machine's applied state. */
 interface Backup {
   readonly initial: RaftInitialState
   readonly applied: readonly Entry[]
 }
 
 export interface RollbackResult {
-  /** Servers that found other committed entries at their leader, and stopped. */
+  /** The number of servers that stopped because their committed entries conflicted with the leader's. */
   readonly stopped: number
-  /** Whether the servers that did not stop committed something more. */
-  readonly hasGoneOn: boolean
+  /** Whether the remaining servers committed new entries. */
+  readonly hasProgressed: boolean
 }
 
 /**
- * All disks are rolled back, each to another time. `World` cannot host this: its checkers hold a group to everything
- * that it ever committed. Here entries may be lost, and a server may stop with two histories. What must not happen is
- * that servers with different histories go on in one group.
+ * Rolls back every disk, each to a different time. `World` cannot simulate this, since its checkers require all
+ * committed entries to survive. Here entries may be lost and servers may stop on detecting split brain, but servers
+ * with diverged logs must never continue in the same group.
  */
 export class RollbackWorld {
   readonly #random: SeededRandom
@@ -53,11 +53,11 @@ export class RollbackWorld {
     this.#live(60)
     const before = this.#mostApplied()
     this.#live(60)
-    this.#checkOneHistory()
-    return { stopped: this.#stopped, hasGoneOn: this.#mostApplied() > before }
+    this.#checkNoDivergence()
+    return { stopped: this.#stopped, hasProgressed: this.#mostApplied() > before }
   }
 
-  /** Each disk is copied while its server is stopped, as by a nightly job, or while it runs, as by a volume snapshot. */
+  /** Copies each disk while its server is stopped (like a nightly backup) or running (like a volume snapshot). */
   #backUpOneByOne(): ReadonlyMap<NodeId, Backup> {
     const backups = new Map<NodeId, Backup>()
     this.#live(40)
@@ -82,7 +82,7 @@ export class RollbackWorld {
         cluster.tick(id)
       }
       cluster.announce()
-      // Some messages stay under way, so that disks differ also within a term.
+      // Leave some messages in flight, so that disks also differ within a term.
       for (let count = this.#random.int(10, 60); count > 0; count--) this.#deliver()
     }
   }
@@ -114,13 +114,13 @@ export class RollbackWorld {
     const backup = this.#down.get(id)
     if (backup === undefined) throw new RangeError(`${id} is not down`)
     this.#down.delete(id)
-    // Answers to the requests of its former process would never reach it.
+    // A new process never receives responses to its predecessor's requests.
     this.#cluster.network = this.#cluster.network.filter(({ to }) => to !== id)
     this.#cluster.start(id, backup.initial).applied.push(...backup.applied)
   }
 
-  /** A server that its leader counts as up to date has applied what the leader has. */
-  #checkOneHistory(): void {
+  /** A server that the leader considers up to date must have applied the same entries as the leader. */
+  #checkNoDivergence(): void {
     const { servers } = this.#cluster
     for (const leader of servers.values()) {
       for (const { id, match } of leader.status.progress) {
@@ -130,7 +130,7 @@ export class RollbackWorld {
         })
         if (differing === undefined) continue
         const { index, term } = differing
-        throw new Violation('a group has one history', { leader: leader.id, follower: id, index, term })
+        throw new Violation('logs in a group never diverge', { leader: leader.id, follower: id, index, term })
       }
     }
   }

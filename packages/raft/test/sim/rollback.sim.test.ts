@@ -3,16 +3,16 @@ import { RollbackWorld } from './rollback-world.ts'
 import { range } from './run-seeds.ts'
 
 const SEEDS = range(1, 1_000)
-/** Wider than the default, with which one of so many worlds could draw the same term twice. */
+/** Wider than the default, which could pick the same term twice over this many seeds. */
 const TERM_SPREAD = 2 ** 24
 
 function simulate(termSpread: number) {
   const tally = { failures: [] as string[], stopped: 0, wentOn: 0 }
   for (const seed of SEEDS) {
     try {
-      const { stopped, hasGoneOn } = new RollbackWorld(seed, termSpread).run()
+      const { stopped, hasProgressed } = new RollbackWorld(seed, termSpread).run()
       tally.stopped += stopped
-      tally.wentOn += Number(hasGoneOn)
+      tally.wentOn += Number(hasProgressed)
     } catch (error) {
       tally.failures.push(`seed ${seed}: ${error}`)
     }
@@ -20,14 +20,14 @@ function simulate(termSpread: number) {
   return tally
 }
 
-test('after all disks were rolled back to different times, no two histories go on in one group', () => {
+test('diverged logs never continue in one group after all disks are rolled back to different times', () => {
   const { failures, stopped, wentOn } = simulate(TERM_SPREAD)
   expect(failures).toEqual([])
   expect(stopped).toBeGreaterThan(100)
   expect(wentOn).toBeGreaterThan(500)
 })
 
-test('they do if elections after a start skip no terms', () => {
-  const mixed = simulate(1).failures.filter((text) => text.includes('a group has one history'))
+test('diverged logs go undetected without term skipping', () => {
+  const mixed = simulate(1).failures.filter((text) => text.includes('logs in a group never diverge'))
   expect(mixed.length).toBeGreaterThan(20)
 })

@@ -10,7 +10,7 @@ export interface Tally {
   readonly seeds: number
   readonly failures: readonly Failure[]
   readonly totals: Counts
-  /** In how many worlds it happened at all. */
+  /** For each event, the number of simulations in which it occurred. */
   readonly worlds: Counts
 }
 
@@ -25,7 +25,7 @@ export function addTallies(a: Tally, b: Tally): Tally {
   }
 }
 
-/** One world for each seed. A world that breaks is a failure, and does not end the others. */
+/** Runs one simulation per seed. A failure is recorded and does not stop the others. */
 export function runSeeds(seeds: Iterable<number>, steps: number): Tally {
   const failures: Failure[] = []
   let totals = countsOf(() => 0)

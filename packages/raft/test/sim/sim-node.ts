@@ -12,7 +12,7 @@ import type {
   SnapshotMeta,
 } from '../../src/core/types.ts'
 import { EntryType } from '../../src/core/types.ts'
-import type { Memory, Standpoint } from './budget.ts'
+import type { DurableState, ElectionState } from './budget.ts'
 import { nextHash, Violation } from './checkers.ts'
 import { configurationIn, nothing, SimDisk, type Stored } from './disk.ts'
 import type { Group } from './group.ts'
@@ -20,25 +20,25 @@ import { LogView } from './log-view.ts'
 
 export type CoreClass = new (config: RaftCoreConfig, initial: RaftInitialState) => RaftCore
 
-/** Bugs that are planted around the core; those inside of it are in planted-bugs.ts. */
+/** Bugs planted in the code around the core. Bugs inside the core are in planted-bugs.ts. */
 export interface Sabotage {
-  /** The disk keeps the term, not the vote. */
+  /** The disk persists the term but not the vote. */
   readonly forgetVotes?: boolean
   /** Writes are reported durable before they are. */
   readonly skipFsync?: boolean
-  /** `messagesAfterPersist` leave at once. */
+  /** `messagesAfterPersist` are sent immediately. */
   readonly answerEarly?: boolean
-  /** A log that a snapshot was to replace when the process crashed is gone on with. */
+  /** After a crash during snapshot installation, the superseded log is kept. */
   readonly keepSuperseded?: boolean
-  /** A server without a log founds a group, even if another server has a log. */
-  readonly foundAgain?: boolean
+  /** A server without a log bootstraps a group even if another server has a log. */
+  readonly bootstrapAgain?: boolean
 }
 
-/** What a node asks of its world. */
-export interface Surroundings {
+/** The subset of a `World` that a node needs. */
+export interface NodeHost {
   send(node: SimNode, messages: RaftOutput['messages']): void
   sendSnapshots(node: SimNode, output: RaftOutput): void
-  /** The disk has work. */
+  /** Schedules the node's pending disk write. */
   startWrite(node: SimNode): void
   startApply(node: SimNode): void
   announceSoon(node: SimNode): void
@@ -47,11 +47,11 @@ export interface Surroundings {
 
 export interface SimNodeDeps {
   readonly id: NodeId
-  /** The group that it is meant to be in. */
+  /** The group that the node is supposed to belong to. */
   readonly group: Group
   readonly tickLength: number
   readonly config: Omit<RaftCoreConfig, 'id' | 'random'>
-  readonly world: Surroundings
+  readonly world: NodeHost
   readonly CoreClass: CoreClass
   readonly sabotage: Sabotage
 }
@@ -69,7 +69,7 @@ interface Machine {
   configurationIndex: Index
 }
 
-/** All that a folder holds. */
+/** The contents of a data directory. */
 export interface Copy {
   readonly stored: Stored
   readonly applied: Index
@@ -77,30 +77,30 @@ export interface Copy {
 
 const noServers: Configuration = { servers: [] }
 
-/** A core with a disk and a state machine: the node loop of the simulation, and its crash. */
+/** A simulated node: a core with a disk, a state machine and a node loop, which can crash. */
 export class SimNode {
   readonly id: NodeId
   readonly tickLength: number
   readonly disk: SimDisk
   group: Group
-  /** How often the process was started. */
+  /** The number of times the process was started. */
   incarnation = 0
-  /** How often all memory of what it had promised was lost, or some of it. */
-  life = 0
-  /** How long its log was before that. */
+  /** The number of times the node lost some or all of its persistent state. */
+  diskEpoch = 0
+  /** The last log index before the most recent loss. */
   #hadIndex: Index = 0
-  /** The process runs, and does not know yet whether it has lost its log or begins anew. */
+  /** The process is running, but does not know yet whether it is new or has lost its log. */
   isAsking = false
-  /** It has heard of a group that lists it, while it has no log. */
+  /** The node has no log and has learned of a group that lists it. */
   isKnownLost = false
-  /** It was started with the addresses of others, whose group is `group`. */
+  /** The node was started with the addresses of members of `group`, to join them. */
   isJoining = false
-  /** The process has ended, and only an operator starts it again. */
+  /** The process has exited, and only an operator restarts it. */
   hasLeft = false
   pausedUntil = 0
-  /** Writes do not return before, in this process. */
+  /** This process's writes stall until this time. */
   hangsUntil = 0
-  /** The highest index that any leader has called committed, in this process. */
+  /** The highest commit index that this process has received from any leader. */
   heardCommit = 0
   core: RaftCore | undefined
   log: LogView | undefined
@@ -129,7 +129,7 @@ export class SimNode {
     return !this.isUp && !this.isAsking
   }
 
-  get standpoint(): Standpoint {
+  get electionState(): ElectionState {
     const { disk, machine, log } = this
     const status = this.core?.status()
     const onDisk = configurationIn(disk.open())
@@ -140,17 +140,17 @@ export class SimNode {
       lastIndex: status?.lastIndex ?? disk.lastIndex,
       lastTerm: log?.lastTerm ?? disk.lastTerm,
       configuration,
-      // Founders that have lost their logs found again when a majority of their list has, and the rest is silent for long.
+      // Initial peers that lost their logs bootstrap again if a majority of them did and the rest stay unreachable.
       earlier: [onDisk, committed, this.group.list],
       mayLead: [configuration, committed].some(({ servers }) =>
         servers.some((server) => server.id === this.id && server.suffrage === 'voter'),
       ),
-      // A crash may take away what is not on disk.
-      remembers: disk.lastIndex >= this.#hadIndex && disk.isWhole && (status?.memory ?? 'whole') === 'whole',
+      // A crash may lose anything that is not on disk.
+      remembers: disk.lastIndex >= this.#hadIndex && disk.isIntact && (status?.memory ?? 'whole') === 'whole',
     }
   }
 
-  get onDisk(): Memory {
+  get onDisk(): DurableState {
     const { id, disk } = this
     const { lastIndex, lastTerm } = disk
     const stored = disk.open()
@@ -158,20 +158,24 @@ export class SimNode {
     return { id, lastIndex, lastTerm, hardState: stored.hardState, configuration: configurationIn(stored), isCandidate }
   }
 
-  /** A node that was started to join others hears only them until it has a log, as the product does. */
+  /** As in the service, a joining node accepts messages only from its target group until it has a log. */
   listensTo({ group }: SimNode): boolean {
     return !this.isJoining || group === this.group || (this.log?.lastTerm ?? 0) > 0
   }
 
-  /** A process begins, and may have to find out first how it goes on. Its number is returned. */
+  /** Starts a process, which may first have to decide how to start. Returns its incarnation number. */
   begin(): number {
     this.isAsking = true
     return ++this.incarnation
   }
 
   found(): void {
-    const { founding } = this.group
-    this.disk.restore({ hardState: { term: 1, vote: undefined, group: '' }, snapshot: undefined, entries: [founding] })
+    const { firstEntry } = this.group
+    this.disk.restore({
+      hardState: { term: 1, vote: undefined, group: '' },
+      snapshot: undefined,
+      entries: [firstEntry],
+    })
   }
 
   start(seed: number): void {
@@ -186,7 +190,10 @@ export class SimNode {
     this.group.checkers.state(this.id, this.machine.applied, this.machine.hash)
   }
 
-  /** The process ends. Memory is gone; the disk keeps what it likes. True if it tore the installation of a snapshot. */
+  /**
+   * Kills the process, losing its memory and any unsynced writes. Returns true if that interrupted a snapshot
+   * installation.
+   */
   crash(random: SeededRandom): boolean {
     this.core = undefined
     this.isAsking = false
@@ -207,7 +214,7 @@ export class SimNode {
     return isTorn
   }
 
-  /** The state machine holds what is committed up to there, which is never less than what the snapshot holds. */
+  /** Sets the state machine to the committed state at `applied`, which is never below the snapshot index. */
   #resumeAt(applied: Index): void {
     const { snapshot } = this.disk
     const { configuration = noServers, configurationIndex = 0 } = snapshot?.meta ?? {}
@@ -215,17 +222,17 @@ export class SimNode {
     for (const entry of this.disk.open().entries) if (entry.index <= applied) this.#remember(entry)
   }
 
-  /** All that its folder holds. */
+  /** Copies the node's data directory. */
   copy(): Copy {
     return { stored: this.disk.copy(), applied: this.machine.applied }
   }
 
-  /** Its folder is empty from now on, or as it was once. Not while it runs. */
+  /** Wipes the data directory or restores it from `copy`. The node must be stopped. */
   replace(copy: Copy | undefined, group = this.group): void {
-    this.life++
+    this.diskEpoch++
     this.group = group
     this.isKnownLost = false
-    // One without any memory is told how much it needs.
+    // A wiped node learns from the leader how many entries it needs.
     this.#hadIndex = copy === undefined ? 0 : Math.max(this.#hadIndex, this.disk.lastIndex)
     this.disk.restore(copy?.stored ?? nothing)
     this.#resumeAt(copy?.applied ?? 0)
@@ -287,7 +294,7 @@ export class SimNode {
     this.#serveReads()
   }
 
-  /** What waits goes into one write. */
+  /** Merges all queued outputs into one write. */
   beginWrite(): 'nothing' | 'log' | 'snapshot' {
     this.#writing = this.#waiting
     this.#waiting = []
@@ -299,7 +306,7 @@ export class SimNode {
     return this.#writing.some(({ snapshot }) => snapshot) ? 'snapshot' : 'log'
   }
 
-  /** The write is on the disk. */
+  /** Completes the current write. */
   endWrite(): void {
     this.disk.sync()
     if (!this.#deps.sabotage.skipFsync) this.#acknowledge()
@@ -319,7 +326,7 @@ export class SimNode {
   }
 
   #answer(output: RaftOutput): void {
-    this.group.checkers.voted(this.id, this.life, output)
+    this.group.checkers.voted(this.id, this.diskEpoch, output)
     this.#deps.world.send(this, output.messagesAfterPersist)
   }
 
@@ -366,7 +373,7 @@ export class SimNode {
     for (const { context, invokedAt } of ready) this.group.checkers.read(context, applied, invokedAt)
   }
 
-  /** The state machine's own snapshot is durable. */
+  /** Takes a durable local snapshot and compacts the log. */
   compact(keepEntries: number, isLazy: boolean): void {
     const { core, machine } = this
     const term = this.log?.termAt(machine.applied)

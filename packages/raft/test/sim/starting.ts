@@ -1,33 +1,33 @@
 import type { SeededRandom } from '@cluster/testkit'
 import type { NodeId, Server } from '../../src/core/types.ts'
 import { decideStart } from '../../src/start/decide.ts'
-import { type LogStatus, newerLogStatus } from '../../src/start/standing.ts'
-import { type Disturbed, tick } from './chaos.ts'
+import { type LogStatus, newerLogStatus } from '../../src/start/log-status.ts'
+import { type FaultTarget, tick } from './chaos.ts'
 import type { Sabotage, SimNode } from './sim-node.ts'
 
-/** How often in each tick a process asks while it waits for answers. */
+/** Probability per tick that a waiting process queries another server. */
 const askRate = 0.5
-/** After so many ticks a process that was refused is started again. */
+/** Ticks before a process that refused to start is restarted. */
 const retryTicks = 20
 
-/** A process, from its beginning on. */
-interface Life {
+/** The startup state of one process. */
+interface Startup {
   readonly incarnation: number
   readonly startedAt: number
   readonly heard: Map<NodeId, LogStatus>
   isNew: boolean
 }
 
-interface Opening extends Disturbed {
+interface Opening extends FaultTarget {
   open(node: SimNode): void
 }
 
-/** How founders start: a server without a log asks the others about their logs, and decides as the product does. */
+/** Simulates startup: a server without a log queries the others' log status and decides with `decideStart`. */
 export class Starting {
   readonly #world: Opening
   readonly #random: SeededRandom
   readonly #sabotage: Sabotage
-  readonly #lives = new Map<SimNode, Life>()
+  readonly #startups = new Map<SimNode, Startup>()
 
   constructor(world: Opening, random: SeededRandom, sabotage: Sabotage) {
     this.#world = world
@@ -36,30 +36,30 @@ export class Starting {
   }
 
   start(node: SimNode): void {
-    const life = { incarnation: node.begin(), startedAt: this.#world.now, heard: new Map(), isNew: false }
-    this.#lives.set(node, life)
-    const isFounder = !node.isJoining && node.group.founders.includes(node.id)
-    if (isFounder && node.disk.lastIndex === 0) this.#decide(node, life)
+    const startup = { incarnation: node.begin(), startedAt: this.#world.now, heard: new Map(), isNew: false }
+    this.#startups.set(node, startup)
+    const isInitialPeer = !node.isJoining && node.group.initialPeers.includes(node.id)
+    if (isInitialPeer && node.disk.lastIndex === 0) this.#decide(node, startup)
     else this.#world.open(node)
   }
 
-  /** Once a tick of the world, for ever. */
+  /** Called on every tick, also after healing. */
   serve(): void {
-    for (const [node, life] of this.#lives) if (node.isAsking) this.#decide(node, life)
+    for (const [node, startup] of this.#startups) if (node.isAsking) this.#decide(node, startup)
   }
 
-  #decide(node: SimNode, life: Life): void {
-    const { founders: list } = node.group
-    const companions = [...this.#world.nodes.values()].filter(({ group }) => group === node.group).map(({ id }) => id)
-    const facts = {
+  #decide(node: SimNode, startup: Startup): void {
+    const { initialPeers: list } = node.group
+    const knownPeers = [...this.#world.nodes.values()].filter(({ group }) => group === node.group).map(({ id }) => id)
+    const input = {
       self: node.id,
       disk: node.isKnownLost ? 'lost' : 'none',
       list,
-      known: node.life === 0 ? [] : companions,
-      heard: life.heard,
-      isPatienceOver: this.#world.now - life.startedAt >= this.#world.swarm.patienceTicks * tick,
+      known: node.diskEpoch === 0 ? [] : knownPeers,
+      heard: startup.heard,
+      isPatienceOver: this.#world.now - startup.startedAt >= this.#world.swarm.graceTicks * tick,
     } as const
-    const step = this.#sabotage.foundAgain ? ({ type: 'found' } as const) : decideStart(facts)
+    const step = this.#sabotage.bootstrapAgain ? ({ type: 'found' } as const) : decideStart(input)
     switch (step.type) {
       case 'ask':
         for (const id of step.whom) if (this.#random.chance(askRate)) this.#ask(node, id)
@@ -69,7 +69,7 @@ export class Starting {
         this.#world.crash(node, retryTicks)
         return
       case 'found':
-        life.isNew = true
+        startup.isNew = true
         node.found()
         break
       case 'return':
@@ -79,7 +79,7 @@ export class Starting {
     this.#world.open(node)
   }
 
-  /** Each question tells both. */
+  /** Exchanges log status in both directions. */
   #ask(node: SimNode, id: NodeId): void {
     const to = this.#world.nodes.get(id)
     if (to === undefined) return
@@ -87,24 +87,24 @@ export class Starting {
   }
 
   #carry(from: SimNode, to: SimNode, onArrival: () => void): void {
-    const word = this.#wordOf(from)
-    if (word === undefined) return
+    const reply = this.#logStatusOf(from)
+    if (reply === undefined) return
     const { incarnation } = to
     for (const delay of this.#world.network.plan(from.id, to.id, this.#world.now)) {
       const run = () => {
-        const life = this.#lives.get(to)
-        if (life?.incarnation !== incarnation || !(to.isUp || to.isAsking)) return
-        life.heard.set(from.id, newerLogStatus(life.heard.get(from.id), word))
+        const startup = this.#startups.get(to)
+        if (startup?.incarnation !== incarnation || !(to.isUp || to.isAsking)) return
+        startup.heard.set(from.id, newerLogStatus(startup.heard.get(from.id), reply))
         onArrival()
       }
       this.#world.plan(delay, { node: undefined, incarnation: undefined, run })
     }
   }
 
-  /** What a process says of its log. */
-  #wordOf(node: SimNode): LogStatus | undefined {
+  /** The log status that a process reports. */
+  #logStatusOf(node: SimNode): LogStatus | undefined {
     const { core, isAsking, isKnownLost, group } = node
-    const voters: readonly Server[] = group.founders.map((id) => ({ id, suffrage: 'voter' }))
+    const voters: readonly Server[] = group.initialPeers.map((id) => ({ id, suffrage: 'voter' }))
     if (isAsking) return { log: isKnownLost ? 'lost' : 'none', group: undefined, members: voters, isNew: false }
     if (core === undefined) return undefined
     const { memory, configuration, group: name, lastIndex, snapshotIndex } = core.status()
@@ -112,6 +112,6 @@ export class Starting {
     if (memory !== 'whole')
       return { log: isKnownLost || members.length > 0 ? 'lost' : 'none', group: name, members, isNew: false }
     const log = lastIndex <= 1 && snapshotIndex === 0 ? 'founding' : 'member'
-    return { log, group: name, members, isNew: this.#lives.get(node)?.isNew ?? false }
+    return { log, group: name, members, isNew: this.#startups.get(node)?.isNew ?? false }
   }
 }

@@ -1,18 +1,21 @@
 import { SeededRandom } from '@cluster/testkit'
 import type { RaftCoreConfig } from '../../src/core/types.ts'
 
-/** How hard a world is. Times are in thousandths of a tick, rates are chances per tick of the world. */
+/**
+ * The parameters of one simulation (swarm testing). Times are in thousandths of a tick; rates are probabilities per
+ * tick.
+ */
 export interface Swarm {
-  /** Seldom more than one. */
+  /** The Raft groups; rarely more than one. */
   readonly groups: readonly { readonly voters: number; readonly spares: number }[]
-  /** How often a fault meets the leader, and not just anybody. */
+  /** Probability that a fault targets the leader rather than a random node. */
   readonly leaderFaultRate: number
   readonly core: Omit<RaftCoreConfig, 'id' | 'random'>
   readonly driftMax: number
   readonly latencyMax: number
   readonly lossRate: number
   readonly duplicateRate: number
-  /** A message that arrives is reported as lost all the same. */
+  /** Probability that a delivered message is also reported as lost. */
   readonly falseReportRate: number
   readonly partitionRate: number
   readonly partitionTicksMax: number
@@ -20,7 +23,7 @@ export interface Swarm {
   readonly downTicksMax: number
   readonly pauseRate: number
   readonly pauseTicksMax: number
-  /** A connection that broke, or seems to, is noticed at once. */
+  /** Probability that a real or apparent disconnect is noticed immediately. */
   readonly disconnectRate: number
   readonly diskLatencyMax: number
   readonly slowDiskRate: number
@@ -29,26 +32,26 @@ export interface Swarm {
   readonly oldDiskRate: number
   readonly hungDiskRate: number
   readonly hungTicksMax: number
-  /** How long a founder waits for the answers of all servers. After that a majority is enough. */
-  readonly patienceTicks: number
+  /** How long an initial peer waits for all servers to reply. After that, a quorum is enough. */
+  readonly graceTicks: number
   readonly applyLatencyMax: number
   readonly proposalRate: number
   readonly batchMax: number
   readonly readRate: number
   readonly membershipRate: number
-  /** Members change as people and the product do it, and not in any way that raft allows. */
+  /** Membership changes follow realistic operator and service behaviour, rather than anything that Raft allows. */
   readonly hasOperator: boolean
-  /** A leader is asked for a change as soon as it is elected, and cut off just before or after. */
+  /** Probability that a new leader immediately gets a membership change and is partitioned just before or after. */
   readonly eagerRate: number
   readonly transferRate: number
   readonly compactEntries: number
   readonly keepEntries: number
 }
 
-/** Everything is drawn from the seed: most worlds lack some faults, so that others are not drowned by them. */
+/** Derives all parameters from the seed. Most simulations disable some faults, so that they do not mask the others. */
 export function drawSwarm(seed: number): Swarm {
   const random = new SeededRandom(seed)
-  // Mistakes in how disks are lost and come back are seen in the one half, all others sooner in the other.
+  // Even seeds stress disk loss and recovery; odd seeds find all other bugs faster.
   const isRough = seed % 2 === 0
   const sometimes = (chance: number, max: number) => (random.chance(chance) ? random.next() * max : 0)
   const electionTicks = random.int(4, 10)
@@ -71,7 +74,7 @@ export function drawSwarm(seed: number): Swarm {
       inflightMax: random.int(1, 4),
       tailBytesMax: 10_000,
       tailEntriesMax,
-      // Without skipped terms, as with Go peers, candidates meet in one term more often.
+      // Without term skipping, as with Go peers, candidates compete in the same term more often.
       ...(seed % 3 === 0 && { termSpread: 1 }),
     },
     driftMax: sometimes(0.5, 0.3),
@@ -93,7 +96,7 @@ export function drawSwarm(seed: number): Swarm {
     oldDiskRate: isRough ? sometimes(0.6, 0.3) : sometimes(0.25, 0.15),
     hungDiskRate: isRough ? sometimes(0.4, 0.05) : sometimes(0.2, 0.03),
     hungTicksMax: random.int(5, 60),
-    patienceTicks: random.int(10, 100),
+    graceTicks: random.int(10, 100),
     applyLatencyMax: random.pick([0, 0, 300, 3000]),
     proposalRate: 0.1 + random.next() * 0.9,
     batchMax: random.int(1, 6),

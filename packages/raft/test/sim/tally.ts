@@ -1,7 +1,15 @@
-/** What a world got done. */
-export const deeds = ['steps', 'committed', 'acknowledged', 'reads', 'terms', 'configurations', 'snapshots'] as const
+/** Counters for the progress of a simulation. */
+export const progressCounters = [
+  'steps',
+  'committed',
+  'acknowledged',
+  'reads',
+  'terms',
+  'configurations',
+  'snapshots',
+] as const
 
-/** What was done to it. */
+/** Counters for the injected faults. */
 export const faults = [
   'crashes',
   'lostDisks',
@@ -12,14 +20,14 @@ export const faults = [
   'takenBack',
   'returns',
   'moves',
-  'strangers',
-  'ghosts',
+  'foreignMessages',
+  'staleMessages',
 ] as const
 
-export type Counted = (typeof deeds)[number] | (typeof faults)[number]
+export type Counted = (typeof progressCounters)[number] | (typeof faults)[number]
 export type Counts = Record<Counted, number>
 
-const all: readonly Counted[] = [...deeds, ...faults]
+const all: readonly Counted[] = [...progressCounters, ...faults]
 
 export function countsOf(count: (counted: Counted) => number): Counts {
   const counts: Partial<Counts> = {}

@@ -1,7 +1,7 @@
 import { SeededRandom } from '@cluster/testkit'
 import { RaftCore } from '../../src/core/raft-core.ts'
 import type { NodeId, RaftOutput } from '../../src/core/types.ts'
-import { Chaos, type Disturbed, tick } from './chaos.ts'
+import { Chaos, type FaultTarget, tick } from './chaos.ts'
 import { Violation } from './checkers.ts'
 import { Clients } from './clients.ts'
 import { DiskFaults } from './disk-faults.ts'
@@ -10,19 +10,19 @@ import { Group } from './group.ts'
 import { Healing } from './healing.ts'
 import { SimNetwork } from './network.ts'
 import { Operator } from './operator.ts'
-import { describe, type Happening, Post, type PostOffice } from './post.ts'
-import { type CoreClass, type Sabotage, SimNode, type Surroundings } from './sim-node.ts'
+import { type CoreClass, type NodeHost, type Sabotage, SimNode } from './sim-node.ts'
 import { Starting } from './starting.ts'
 import { drawSwarm, type Swarm } from './swarm.ts'
 import { type Counts, countsOf } from './tally.ts'
+import { describe, type SimEvent, SimTransport, type TransportHost } from './transport.ts'
 
 export interface WorldOptions {
   readonly seed: number
-  /** Events of the safety phase. */
+  /** The number of events in the safety phase. */
   readonly steps: number
   readonly CoreClass?: CoreClass
   readonly sabotage?: Sabotage
-  /** Every event and output as a line. */
+  /** Receives a trace line for every event and output. */
   readonly onLine?: (line: string) => void
 }
 
@@ -30,8 +30,8 @@ export interface WorldResult extends Counts {
   readonly fingerprint: number
 }
 
-/** Several nodes, their disks, links and clients in one deterministic time. */
-export class World implements Surroundings, Disturbed, PostOffice {
+/** One deterministic simulation: nodes, disks, links and clients in virtual time. */
+export class World implements NodeHost, FaultTarget, TransportHost {
   readonly swarm: Swarm
   readonly groups: readonly Group[]
   readonly nodes = new Map<NodeId, SimNode>()
@@ -41,12 +41,12 @@ export class World implements Surroundings, Disturbed, PostOffice {
   isCalm = false
   readonly #options: WorldOptions
   readonly #random: SeededRandom
-  readonly #post: Post
+  readonly #transport: SimTransport
   readonly #chaos: Chaos
   readonly #diskFaults: DiskFaults
   readonly #operator: Operator
   readonly #starting: Starting
-  readonly #events = new EventQueue<Happening>()
+  readonly #events = new EventQueue<SimEvent>()
   readonly #counts = { steps: 0, terms: 0, configurations: 0, snapshots: 0, crashes: 0, tornSnapshots: 0 }
   #fingerprint = 0
 
@@ -55,17 +55,17 @@ export class World implements Surroundings, Disturbed, PostOffice {
     this.swarm = drawSwarm(options.seed)
     this.#random = new SeededRandom(options.seed ^ 0x5eed)
     this.network = new SimNetwork(this.#random, this.swarm)
-    this.#post = new Post(this, this.#random)
+    this.#transport = new SimTransport(this, this.#random)
     this.clients = new Clients(this, this.#random)
     this.#chaos = new Chaos(this, this.#random)
     this.#diskFaults = new DiskFaults(this, this.#random)
     this.#operator = new Operator(this, this.#random)
     this.#starting = new Starting(this, this.#random, options.sabotage ?? {})
-    this.groups = this.swarm.groups.map((size, at) => this.#found('nm'.charAt(at), size))
+    this.groups = this.swarm.groups.map((size, at) => this.#bootstrap('nm'.charAt(at), size))
     this.#onTick()
   }
 
-  #found(name: string, { voters, spares }: Swarm['groups'][number]): Group {
+  #bootstrap(name: string, { voters, spares }: Swarm['groups'][number]): Group {
     const ids = Array.from({ length: voters + spares }, (_, i) => `${name}${i + 1}`)
     const group = new Group(ids.slice(0, voters))
     for (const id of ids) this.#create(id, group)
@@ -78,7 +78,7 @@ export class World implements Surroundings, Disturbed, PostOffice {
     const tickLength = Math.round(tick * drift)
     const node = new SimNode({ id, group, tickLength, config: this.swarm.core, world: this, CoreClass, sabotage })
     this.nodes.set(id, node)
-    node.hasLeft = this.swarm.hasOperator && !group.founders.includes(id)
+    node.hasLeft = this.swarm.hasOperator && !group.initialPeers.includes(id)
     if (!node.hasLeft) this.start(node)
   }
 
@@ -93,15 +93,15 @@ export class World implements Surroundings, Disturbed, PostOffice {
       committed: sum(({ checkers }) => checkers.committedIndex),
       acknowledged: sum(({ checkers }) => checkers.writes),
       reads: sum(({ checkers }) => checkers.reads),
-      ghosts: this.#post.ghosts,
-      strangers: this.#post.strangers,
+      staleMessages: this.#transport.staleMessages,
+      foreignMessages: this.#transport.foreignMessages,
     }
     return { ...countsOf((counted) => counts[counted]), fingerprint: this.#fingerprint }
   }
 
   next(): void {
     const event = this.#events.next()
-    if (event === undefined) throw new Error('a world never ends')
+    if (event === undefined) throw new Error('the event queue is unexpectedly empty')
     this.now = event.time
     this.#counts.steps++
     const { node, incarnation, run, onLost } = event.value
@@ -111,11 +111,11 @@ export class World implements Surroundings, Disturbed, PostOffice {
     else run()
   }
 
-  plan(delay: number, happening: Happening): void {
-    this.#events.add(this.now + delay, happening)
+  plan(delay: number, simEvent: SimEvent): void {
+    this.#events.add(this.now + delay, simEvent)
   }
 
-  /** For the process that runs now. */
+  /** Schedules `run` for the node's current process only. */
   #planFor(node: SimNode, delay: number, run: () => void): void {
     this.plan(delay, { node, incarnation: node.incarnation, run })
   }
@@ -124,14 +124,15 @@ export class World implements Surroundings, Disturbed, PostOffice {
     for (const message of messages) {
       this.#mix(message.type.length * 31 + message.term * 17 + message.id)
       this.note(node, () => `-> ${describe(message)}`)
-      this.#post.send(node, message)
+      this.#transport.send(node, message)
     }
   }
 
   sendSnapshots(node: SimNode, { snapshotsToSend }: RaftOutput): void {
     for (const wanted of snapshotsToSend) {
       const { snapshot } = node.disk
-      if (snapshot === undefined) throw new Violation('a leader without a snapshot has its whole log', { id: node.id })
+      if (snapshot === undefined)
+        throw new Violation('a leader without a snapshot has its complete log', { id: node.id })
       this.#counts.snapshots++
       this.send(node, [{ type: 'snapshot', from: node.id, ...wanted, meta: snapshot.meta }])
     }
@@ -208,7 +209,7 @@ export class World implements Surroundings, Disturbed, PostOffice {
     this.#counts.crashes++
     this.note(node, () => 'crashes')
     if (node.crash(this.#random)) this.#counts.tornSnapshots++
-    this.#post.endOf(node.id)
+    this.#transport.endOf(node.id)
     for (const other of this.nodes.values()) {
       if (other !== node && this.#random.chance(0.7)) this.disconnect(other, node.id)
     }
@@ -231,8 +232,8 @@ export class World implements Surroundings, Disturbed, PostOffice {
     this.#starting.serve()
     this.#operator.serve()
     if (this.isCalm) return
-    this.#chaos.disturb()
-    this.#diskFaults.disturb()
-    this.#operator.disturb()
+    this.#chaos.injectFaults()
+    this.#diskFaults.injectFaults()
+    this.#operator.injectFaults()
   }
 }

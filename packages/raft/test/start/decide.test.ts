@@ -3,127 +3,127 @@ import type { NodeId } from '../../src/core/types.ts'
 import { decideStart, type LogStatus, logAvailabilityOf, newerLogStatus, type StartInput } from '../../src/index.ts'
 import { voters } from '../core/cluster.ts'
 
-const word = (log: LogStatus['log'], members: string, more: Partial<LogStatus> = {}): LogStatus => ({
+const reply = (log: LogStatus['log'], members: string, more: Partial<LogStatus> = {}): LogStatus => ({
   ...{ log, group: undefined, members: voters(...members), isNew: false },
   ...more,
 })
 
-/** Of server a. Words are given as `b: none abc`. */
-const decide = (list: string, words: Record<NodeId, LogStatus>, more: Partial<StartInput> = {}) =>
+/** Decides for server `a`, given the other servers' replies. */
+const decide = (list: string, replies: Record<NodeId, LogStatus>, more: Partial<StartInput> = {}) =>
   decideStart({
     ...{ self: 'a', disk: 'none', list: [...list], known: [], isPatienceOver: false },
-    ...{ heard: new Map(Object.entries(words)), ...more },
+    ...{ heard: new Map(Object.entries(replies)), ...more },
   })
 
-const none = word('none', 'abc')
+const none = reply('none', 'abc')
 
 describe('a server with a log', () => {
-  test('goes on with it, whatever others say', () => {
+  test('starts with it, regardless of the replies', () => {
     for (const disk of ['founding', 'member'] as const)
-      expect(decide('abc', { b: word('member', 'bc') }, { disk })).toEqual({ type: 'go-on' })
+      expect(decide('abc', { b: reply('member', 'bc') }, { disk })).toEqual({ type: 'go-on' })
   })
 })
 
 describe('a server without a log', () => {
-  test('founds alone when it knows nobody', () => {
+  test('bootstraps alone when it knows no other server', () => {
     expect(decide('a', {})).toEqual({ type: 'found', list: ['a'] })
   })
 
-  test('founds with its list when all of that have said that they have no log', () => {
+  test('bootstraps when all initial peers report having no log', () => {
     expect(decide('abc', { b: none })).toEqual({ type: 'ask', whom: ['c'] })
     expect(decide('abc', { b: none, c: none })).toEqual({ type: 'found', list: ['a', 'b', 'c'] })
   })
 
-  test('founds with a majority when its patience is over', () => {
+  test('bootstraps with a quorum after the grace period', () => {
     const isPatienceOver = true
     expect(decide('abc', {}, { isPatienceOver })).toEqual({ type: 'ask', whom: ['b', 'c'] })
     expect(decide('abc', { b: none }, { isPatienceOver })).toEqual({ type: 'found', list: ['a', 'b', 'c'] })
-    expect(decide('abcd', { b: word('none', 'abcd') }, { isPatienceOver })).toMatchObject({ type: 'ask' })
+    expect(decide('abcd', { b: reply('none', 'abcd') }, { isPatienceOver })).toMatchObject({ type: 'ask' })
   })
 
-  test('founds only with all of its list when it had a log once', () => {
-    const facts = { hadLog: true, isPatienceOver: true }
-    expect(decide('abc', { b: none }, facts)).toEqual({ type: 'ask', whom: ['c'] })
-    expect(decide('abc', { b: none, c: none }, facts)).toMatchObject({ type: 'found' })
+  test('requires all initial peers to reply if it once had a log', () => {
+    const input = { hadLog: true, isPatienceOver: true }
+    expect(decide('abc', { b: none }, input)).toEqual({ type: 'ask', whom: ['c'] })
+    expect(decide('abc', { b: none, c: none }, input)).toMatchObject({ type: 'found' })
   })
 
-  test('founds nothing while one whom only the past tells of is silent, however long that lasts', () => {
-    const facts = { known: ['d'], isPatienceOver: true }
-    expect(decide('a', {}, facts)).toEqual({ type: 'ask', whom: ['d'] })
-    expect(decide('abc', { b: none, c: none }, facts)).toEqual({ type: 'ask', whom: ['d'] })
-    expect(decide('a', { d: word('none', 'd') }, facts)).toEqual({ type: 'found', list: ['a'] })
+  test('never bootstraps while a known server outside the list is unreachable', () => {
+    const input = { known: ['d'], isPatienceOver: true }
+    expect(decide('a', {}, input)).toEqual({ type: 'ask', whom: ['d'] })
+    expect(decide('abc', { b: none, c: none }, input)).toEqual({ type: 'ask', whom: ['d'] })
+    expect(decide('a', { d: reply('none', 'd') }, input)).toEqual({ type: 'found', list: ['a'] })
   })
 
-  test('returns to a group that lists it, through those first who have the log', () => {
-    const heard = { b: word('lost', 'abc'), c: word('member', 'abc') }
+  test('returns to a group that lists it, preferring servers that have the log', () => {
+    const heard = { b: reply('lost', 'abc'), c: reply('member', 'abc') }
     expect(decide('abc', heard)).toEqual({ type: 'return', through: ['c', 'b'] })
     expect(decide('a', heard, { known: ['b', 'c'] })).toEqual({ type: 'return', through: ['c', 'b'] })
-    // One says so, whatever others say that may be behind.
-    expect(decide('abc', { b: word('member', 'bc'), c: word('member', 'abc') })).toMatchObject({ type: 'return' })
+    // One member listing it is enough, since the others may be stale.
+    expect(decide('abc', { b: reply('member', 'bc'), c: reply('member', 'abc') })).toMatchObject({ type: 'return' })
   })
 
-  test('founds nothing beside a group that does not list it, once nobody else can say otherwise', () => {
-    const heard = { b: word('member', 'bc') }
+  test('refuses to start beside a group that does not list it, once no other reply could change that', () => {
+    const heard = { b: reply('member', 'bc') }
     expect(decide('abc', heard)).toEqual({ type: 'ask', whom: ['c'] })
     expect(decide('abc', heard, { isPatienceOver: true })).toEqual({ type: 'refuse', by: 'b' })
     expect(decide('abc', { ...heard, c: none })).toEqual({ type: 'refuse', by: 'b' })
     expect(decide('a', heard, { known: ['b'] })).toEqual({ type: 'refuse', by: 'b' })
   })
 
-  test('refuses who would found with another list, but not who founds something of its own', () => {
-    expect(decide('abc', { b: word('none', 'ab') })).toEqual({ type: 'refuse', by: 'b' })
-    expect(decide('a', { b: word('founding', 'ab') }, { known: ['b'] })).toEqual({ type: 'refuse', by: 'b' })
-    expect(decide('a', { b: word('none', 'b') }, { known: ['b'] })).toMatchObject({ type: 'found' })
-    expect(decide('ab', { b: word('none', '') })).toMatchObject({ type: 'found' })
+  test('refuses to start if an initial peer has a different list, but ignores unrelated groups', () => {
+    expect(decide('abc', { b: reply('none', 'ab') })).toEqual({ type: 'refuse', by: 'b' })
+    expect(decide('a', { b: reply('founding', 'ab') }, { known: ['b'] })).toEqual({ type: 'refuse', by: 'b' })
+    expect(decide('a', { b: reply('none', 'b') }, { known: ['b'] })).toMatchObject({ type: 'found' })
+    expect(decide('ab', { b: reply('none', '') })).toMatchObject({ type: 'found' })
   })
 
-  test('founds with a minority that has founded already, and leaves it to a majority to let it in', () => {
-    const founding = word('founding', 'abc')
+  test('bootstraps if a minority already has, but awaits admission if a quorum has', () => {
+    const founding = reply('founding', 'abc')
     expect(decide('abc', { b: founding, c: none })).toMatchObject({ type: 'found' })
     expect(decide('abc', { b: founding, c: founding })).toEqual({ type: 'return', through: ['b', 'c'] })
   })
 
-  test('waits for who is silent when one has founded without it: with that one it may have led, and forgotten it', () => {
-    const facts = { isPatienceOver: true }
-    expect(decide('abc', { b: word('founding', 'abc') }, facts)).toEqual({ type: 'ask', whom: ['c'] })
-    // What it has heard in this life it cannot have forgotten.
-    const heard = newerLogStatus(none, word('founding', 'abc', { isNew: true }))
-    expect(decide('abc', { b: heard }, facts)).toMatchObject({ type: 'found' })
+  test('waits for unreachable servers once one has bootstrapped, as it may have committed with them before a disk loss', () => {
+    const input = { isPatienceOver: true }
+    expect(decide('abc', { b: reply('founding', 'abc') }, input)).toEqual({ type: 'ask', whom: ['c'] })
+    // This process saw the server without a log, so it cannot have lost any of that log.
+    const heard = newerLogStatus(none, reply('founding', 'abc', { isNew: true }))
+    expect(decide('abc', { b: heard }, input)).toMatchObject({ type: 'found' })
   })
 
-  test('never founds once it knows that its log is lost', () => {
-    const facts = { disk: 'lost', isPatienceOver: true } as const
-    expect(decide('abc', { b: none, c: none }, facts)).toEqual({ type: 'ask', whom: ['b', 'c'] })
-    expect(decide('abc', { b: word('founding', 'abc') }, facts)).toEqual({ type: 'return', through: ['b'] })
-    expect(decide('abc', { b: word('member', 'abc') }, facts)).toEqual({ type: 'return', through: ['b'] })
-    expect(decide('abc', { b: word('member', 'bc'), c: none }, facts)).toEqual({ type: 'refuse', by: 'b' })
+  test('never bootstraps once it knows that its log is lost', () => {
+    const input = { disk: 'lost', isPatienceOver: true } as const
+    expect(decide('abc', { b: none, c: none }, input)).toEqual({ type: 'ask', whom: ['b', 'c'] })
+    expect(decide('abc', { b: reply('founding', 'abc') }, input)).toEqual({ type: 'return', through: ['b'] })
+    expect(decide('abc', { b: reply('member', 'abc') }, input)).toEqual({ type: 'return', through: ['b'] })
+    expect(decide('abc', { b: reply('member', 'bc'), c: none }, input)).toEqual({ type: 'refuse', by: 'b' })
   })
 })
 
-test('that somebody had no log stays true of one that founded since, not of one that got an older log', () => {
-  const founded = word('member', 'abc', { isNew: true })
+test('a server still counts as having no log after it bootstraps, but not after it receives an older log', () => {
+  const founded = reply('member', 'abc', { isNew: true })
   expect(newerLogStatus(none, founded)).toBe(none)
   expect(newerLogStatus(undefined, founded)).toBe(founded)
-  const older = word('member', 'abc')
+  const older = reply('member', 'abc')
   expect(newerLogStatus(none, older)).toBe(older)
-  expect(newerLogStatus(none, word('lost', 'abc'))).toMatchObject({ log: 'lost' })
+  expect(newerLogStatus(none, reply('lost', 'abc'))).toMatchObject({ log: 'lost' })
 })
 
 describe('a group without a leader', () => {
-  const outlook = (words: Record<NodeId, boolean>) => logAvailabilityOf(voters(...'abc'), (id) => words[id])
+  const availability = (replies: Record<NodeId, boolean>) => logAvailabilityOf(voters(...'abc'), (id) => replies[id])
 
-  test('needs a decision when those that are left with a log are no majority', () => {
-    expect(outlook({ a: true, b: false })).toMatchObject({ needsDecision: false })
-    expect(outlook({ a: true, b: false, c: false })).toEqual({
+  test('needs an operator when the voters with a log cannot form a quorum', () => {
+    expect(availability({ a: true, b: false })).toMatchObject({ needsDecision: false })
+    expect(availability({ a: true, b: false, c: false })).toEqual({
       withLog: ['a'],
       silent: [],
       lost: ['b', 'c'],
       needsDecision: true,
     })
-    expect(outlook({ b: false, c: false })).toMatchObject({ needsDecision: true, withLog: [] })
+    expect(availability({ b: false, c: false })).toMatchObject({ needsDecision: true, withLog: [] })
   })
 
-  test('does not miss those who have no vote', () => {
+  test('does not depend on non-voters', () => {
     const members = [...voters('a'), { id: 'b', suffrage: 'non-voter' } as const]
     expect(logAvailabilityOf(members, (id) => id === 'a')).toEqual({
       withLog: ['a'],

@@ -9,7 +9,7 @@ const step = fc.tuple(
   fc.nat(4),
 )
 
-/** Runs the steps, then starts everybody and lets all talk, as long as it takes. */
+/** Runs the steps, then starts all servers and lets them communicate until they settle. */
 function run(world: World, steps: readonly (readonly [string, number, number])[], canLose: boolean): void {
   const nameOf = (at: number) => world.list[at % world.list.length] ?? ''
   for (const [what, i, j] of steps) {
@@ -24,20 +24,20 @@ function run(world: World, steps: readonly (readonly [string, number, number])[]
 }
 
 describe.each(lists.map((list) => [list.length, list] as const))('a list of %i', (_, list) => {
-  test('becomes one group, which keeps what was acknowledged while no more disks are lost than it can do without', () => {
+  test('forms one group, which keeps acknowledged entries while disk losses stay within its tolerance', () => {
     const property = fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-      const world = new World(list, { patient: true })
+      const world = new World(list, { waitsForAll: true })
       run(world, steps, true)
       expect(world.write(() => true)).toBe(true)
       expect(world.groups.size).toBe(1)
-      expect(world.forgetful.size).toBe(0)
+      expect(world.wiped.size).toBe(0)
     })
     fc.assert(property, { numRuns: 2_000, seed: 16 })
   })
 
-  test('becomes one group when a majority founds it without waiting for the others, and no disk is lost', () => {
+  test('forms one group when a quorum bootstraps without the others and no disk is lost', () => {
     const property = fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-      const world = new World(list, { patient: false })
+      const world = new World(list, { waitsForAll: false })
       run(world, steps, false)
       expect(world.write(() => true)).toBe(true)
       expect(world.groups.size).toBe(1)

@@ -9,57 +9,57 @@ interface Disk {
   entries: readonly number[]
 }
 
-interface Life {
+interface Startup {
   readonly heard: Map<NodeId, LogStatus>
   isNew: boolean
-  /** Its group is open: it goes on, has founded, or waits to be let in. */
+  /** The startup decision is made: the server resumed, bootstrapped, or is awaiting admission. */
   isOpen: boolean
 }
 
 const empty = (): Disk => ({ log: 'none', group: undefined, entries: [] })
 
 /**
- * Servers of one list that start, stop and lose their disks. What raft does with servers that have a log is reduced to
- * its result: while a majority of them is up, an entry is written on the one with the most entries and on some others.
+ * A model of initial peers that start, stop and lose their disks. Raft is reduced to its effect: while a quorum of
+ * servers with a log is up, an entry is written to the one with the longest log and to some others.
  */
 export class World {
   readonly list: readonly NodeId[]
-  readonly #patient: boolean
+  readonly #waitsForAll: boolean
   readonly #disks = new Map<NodeId, Disk>()
-  readonly #lives = new Map<NodeId, Life>()
-  /** Lost their disks, and have not got their logs back. */
-  readonly forgetful = new Set<NodeId>()
+  readonly #startups = new Map<NodeId, Startup>()
+  /** Servers that lost their disks and have not recovered their logs yet. */
+  readonly wiped = new Set<NodeId>()
   readonly groups = new Set<string>()
   acknowledged: number[] = []
 
-  constructor(list: readonly NodeId[], options: { patient: boolean }) {
+  constructor(list: readonly NodeId[], options: { waitsForAll: boolean }) {
     this.list = list
-    this.#patient = options.patient
+    this.#waitsForAll = options.waitsForAll
     for (const id of list) this.#disks.set(id, empty())
   }
 
   start(id: NodeId): void {
-    if (this.#lives.has(id)) return
-    this.#lives.set(id, { heard: new Map(), isNew: false, isOpen: false })
+    if (this.#startups.has(id)) return
+    this.#startups.set(id, { heard: new Map(), isNew: false, isOpen: false })
     this.#decide(id)
   }
 
   stop(id: NodeId): void {
-    this.#lives.delete(id)
+    this.#startups.delete(id)
   }
 
-  /** As many as a group can lose, which it lets in again before it loses more. */
+  /** Wipes a disk, unless the group must first readmit others to tolerate another loss. */
   loseDisk(id: NodeId): void {
-    const lost = new Set([...this.forgetful, id])
+    const lost = new Set([...this.wiped, id])
     if (lost.size > this.list.length - quorumSize(this.list.length)) return
     this.stop(id)
     this.#disks.set(id, empty())
-    this.forgetful.add(id)
+    this.wiped.add(id)
   }
 
-  /** One asks the other: both learn. */
+  /** Exchanges log status between two servers. */
   talk(from: NodeId, to: NodeId): void {
-    const [asking, answering] = [this.#lives.get(from), this.#lives.get(to)]
+    const [asking, answering] = [this.#startups.get(from), this.#startups.get(to)]
     if (from === to || asking === undefined || answering === undefined) return
     const [question, answer] = [this.#replicationStatusOf(from), this.#replicationStatusOf(to)]
     answering.heard.set(from, newerLogStatus(answering.heard.get(from), question))
@@ -69,8 +69,8 @@ export class World {
   }
 
   /**
-   * True if the group has a leader. `picked` draws the servers that get the entry, beyond the majority that has to have
-   * it.
+   * Writes an entry and returns true if the group has a leader. `picked` selects additional recipients beyond the
+   * required quorum.
    */
   write(picked: (id: NodeId) => boolean): boolean {
     const electors = this.list.filter((id) => this.#isOpen(id) && ['founding', 'member'].includes(this.#disk(id).log))
@@ -83,44 +83,44 @@ export class World {
     const entries = [...this.#disk(leader).entries, entry]
     const needed = others.filter((id) => [undefined, group].includes(this.#disk(id).group))
     const size = quorumSize(this.list.length) - 1
-    if (needed.length < size) throw new Error(`a majority of two groups: ${JSON.stringify([...this.#disks])}`)
+    if (needed.length < size) throw new Error(`the quorum spans two groups: ${JSON.stringify([...this.#disks])}`)
     for (const [at, id] of [leader, ...needed].entries())
       if (at <= size || picked(id)) this.#disks.set(id, { log: 'member', group, entries })
     this.acknowledged.push(entry)
     const missing = this.acknowledged.filter((one) => !entries.includes(one))
-    if (missing.length > 0) throw new Error(`the leader lacks what was acknowledged: ${missing.join()}`)
-    // Servers that wait without a log are let in.
+    if (missing.length > 0) throw new Error(`the leader lacks acknowledged entries: ${missing.join()}`)
+    // Admit the servers that are waiting without a log.
     for (const id of this.list) {
       if (!this.#isOpen(id) || this.#disk(id).log !== 'lost') continue
       this.#disks.set(id, { log: 'member', group, entries })
-      this.forgetful.delete(id)
+      this.wiped.delete(id)
     }
     return true
   }
 
   #decide(id: NodeId): void {
-    const life = this.#lives.get(id)
-    if (life === undefined || life.isOpen) return
+    const startup = this.#startups.get(id)
+    if (startup === undefined || startup.isOpen) return
     const disk = this.#disk(id)
-    const facts = { self: id, disk: disk.log, list: this.list, known: [], heard: life.heard }
-    const step = decideStart({ ...facts, isPatienceOver: !this.#patient })
+    const input = { self: id, disk: disk.log, list: this.list, known: [], heard: startup.heard }
+    const step = decideStart({ ...input, isPatienceOver: !this.#waitsForAll })
     if (step.type === 'refuse') throw new Error(`${id} is refused by ${step.by}`)
     if (step.type === 'ask') return
-    life.isOpen = true
+    startup.isOpen = true
     if (step.type === 'return') disk.log = 'lost'
     if (step.type !== 'found') return
     disk.log = 'founding'
-    life.isNew = true
-    this.forgetful.delete(id)
+    startup.isNew = true
+    this.wiped.delete(id)
   }
 
   #replicationStatusOf(id: NodeId): LogStatus {
     const { log, group } = this.#disk(id)
-    return { log, group, members: voters(...this.list), isNew: this.#lives.get(id)?.isNew ?? false }
+    return { log, group, members: voters(...this.list), isNew: this.#startups.get(id)?.isNew ?? false }
   }
 
   #isOpen(id: NodeId): boolean {
-    return this.#lives.get(id)?.isOpen ?? false
+    return this.#startups.get(id)?.isOpen ?? false
   }
 
   #length(id: NodeId): number {

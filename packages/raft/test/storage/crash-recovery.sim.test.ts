@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { runStorageWorld } from './storage-world.ts'
 
-test('keeps every promise over thousands of power cuts and failures of the disk', async () => {
+test('loses no acknowledged write over thousands of power failures and disk errors', async () => {
   let crashes = 0
   for (let seed = 1_000; seed < 1_600; seed++) {
     const world = await runStorageWorld(seed, {
@@ -13,7 +13,7 @@ test('keeps every promise over thousands of power cuts and failures of the disk'
   expect(crashes).toBeGreaterThan(5_000)
 })
 
-test.for(['datasync', 'syncFolder'] as const)('is caught if the disk only pretends to do %s', async (lie) => {
+test.for(['datasync', 'syncFolder'] as const)('detects a disk that only pretends to %s', async (lie) => {
   const failures = []
   for (let seed = 1; seed <= 40; seed++) {
     const world = runStorageWorld(seed, {

@@ -4,9 +4,9 @@ import { runStorageWorld } from './storage-world.ts'
 test.for([
   ['power cuts', 'power cut', 0.02],
   ['a full disk', 'ENOSPC', 0.02],
-  ['a broken disk', 'EIO', 0.02],
-  ['power cuts, one after the other', 'power cut', 0.1],
-] as const)('keeps every promise over %s', async ([, fault, probability]) => {
+  ['a failing disk', 'EIO', 0.02],
+  ['repeated power failures', 'power cut', 0.1],
+] as const)('loses no acknowledged write with %s', async ([, fault, probability]) => {
   let crashes = 0
   for (let seed = 1; seed <= 40; seed++) {
     const world = await runStorageWorld(seed, {

@@ -20,7 +20,7 @@ interface Made {
 const openIn = (folder: string, nodeId = 'a', logger = new MemoryLogger(), segmentBytes = SEGMENT_BYTES) =>
   new FileStorage({ folder, nodeId, segmentBytes, logger })
 
-/** A closed log of `count` steps of one entry. */
+/** Creates and closes a log with `count` single-entry writes. */
 async function logOf(count: number): Promise<Made> {
   const folder = await temporaryFolder()
   const storage = openIn(folder)
@@ -50,7 +50,7 @@ const damageOf = (folder: string) =>
     (err: unknown) => (isClusterError(err, 'DATA_DAMAGED') ? err.data : Promise.reject(err)),
   )
 
-/** Where the written part of a segment ends. */
+/** The offset at which a segment's written data ends. */
 async function endOf(path: string): Promise<number> {
   const bytes = await readFile(path)
   return bytes.findLastIndex((byte) => byte !== 0) + 1
@@ -64,11 +64,11 @@ async function edit(path: string, change: (bytes: Buffer) => void): Promise<void
 
 const last = (made: Made): string => made.segments.at(-1) ?? ''
 
-describe('the remains of an unfinished write', () => {
-  test('are cut off wherever it broke off, and the log goes on', async () => {
+describe('a torn write', () => {
+  test('is discarded wherever it was cut off, and the log stays writable', async () => {
     const { folder, segments, entries } = await logOf(3)
     const [path = ''] = segments
-    const whole = await readFile(path)
+    const intact = await readFile(path)
     const end = await endOf(path)
     const storage = openIn(folder)
     await storage.open()
@@ -77,18 +77,18 @@ describe('the remains of an unfinished write', () => {
     const longer = await readFile(path)
     const longerEnd = await endOf(path)
     for (let cut = end + 1; cut < longerEnd; cut += 5) {
-      const torn = Buffer.from(whole)
+      const torn = Buffer.from(intact)
       longer.copy(torn, end, end, cut)
       await writeFile(path, torn)
       expect(plain(await entriesOf(folder))).toEqual(plain(entries))
-      // Repaired: the second start finds nothing to repair.
-      expect((await readFile(path)).equals(whole)).toBe(true)
+      // The file is repaired, so a second start finds nothing to fix.
+      expect((await readFile(path)).equals(intact)).toBe(true)
     }
     await writeFile(path, longer)
     expect(await entriesOf(folder)).toHaveLength(4)
   })
 
-  test('are cut off when their beginning is what is missing', async () => {
+  test('is discarded when its beginning is missing', async () => {
     const made = await logOf(3)
     const path = last(made)
     const end = await endOf(path)
@@ -96,7 +96,7 @@ describe('the remains of an unfinished write', () => {
     expect(plain(await entriesOf(made.folder))).toEqual(plain(made.entries))
   })
 
-  test('are told to the operator', async () => {
+  test('is logged', async () => {
     const made = await logOf(3)
     const end = await endOf(last(made))
     await edit(last(made), (bytes) => bytes.fill(1, end + 10, end + 20))
@@ -108,8 +108,8 @@ describe('the remains of an unfinished write', () => {
   })
 })
 
-describe('any other damage is refused with file and place', () => {
-  test('a bad byte before whole frames', async () => {
+describe('any other corruption is rejected with file and offset', () => {
+  test('a bad byte before intact frames', async () => {
     const made = await logOf(10)
     const path = made.segments[0] ?? ''
     await edit(path, (bytes) => {
@@ -129,10 +129,10 @@ describe('any other damage is refused with file and place', () => {
     expect(await damageOf(made.folder)).toMatchObject({ file: path, why: 'a checksum does not match' })
   })
 
-  test('a segment that ends early, is missing, was exchanged, or became another one', async () => {
+  test('a truncated, missing, swapped or renamed segment', async () => {
     const made = await logOf(40)
     const [first = '', second = '', third = ''] = made.segments
-    const spoilt = async (spoil: () => Promise<void>) => {
+    const corrupted = async (spoil: () => Promise<void>) => {
       const before = await readFile(second)
       await spoil()
       const damage = await damageOf(made.folder)
@@ -140,15 +140,15 @@ describe('any other damage is refused with file and place', () => {
       return damage
     }
     const end = await endOf(second)
-    expect(await spoilt(() => edit(second, (bytes) => bytes.fill(0, end - 100)))).toMatchObject({ file: second })
-    expect(await spoilt(() => rm(second))).toMatchObject({ file: third, why: expect.stringContaining('missing') })
-    expect(await spoilt(() => copyFile(first, second))).toMatchObject({ file: second })
-    expect(await spoilt(() => writeFile(second, 'something else'))).toMatchObject({ file: second, offset: 0 })
-    expect(await spoilt(() => writeFile(second, ''))).toMatchObject({ file: second, offset: 0 })
+    expect(await corrupted(() => edit(second, (bytes) => bytes.fill(0, end - 100)))).toMatchObject({ file: second })
+    expect(await corrupted(() => rm(second))).toMatchObject({ file: third, why: expect.stringContaining('missing') })
+    expect(await corrupted(() => copyFile(first, second))).toMatchObject({ file: second })
+    expect(await corrupted(() => writeFile(second, 'something else'))).toMatchObject({ file: second, offset: 0 })
+    expect(await corrupted(() => writeFile(second, ''))).toMatchObject({ file: second, offset: 0 })
     expect(await entriesOf(made.folder)).toHaveLength(40)
   })
 
-  test('the log of a newer program', async () => {
+  test('a log from a newer release', async () => {
     const made = await logOf(1)
     await edit(last(made), (bytes) => bytes.writeUInt32LE(3, 8))
     expect(await damageOf(made.folder)).toMatchObject({ why: 'its format has version 3, this program reads 1 and 2' })
@@ -176,7 +176,7 @@ describe('any other damage is refused with file and place', () => {
     expect(await damageOf(made.folder)).toMatchObject({ why: 'there is a snapshot, but no log' })
   })
 
-  test('one flipped bit anywhere: nothing but the last, perhaps unfinished, write is ever missing', async () => {
+  test('a bit flip anywhere loses at most the last, possibly torn, write', async () => {
     const made = await logOf(40)
     const random = new SeededRandom(4)
     for (let round = 0; round < 80; round++) {
@@ -190,13 +190,13 @@ describe('any other damage is refused with file and place', () => {
         if (isClusterError(err, 'DATA_DAMAGED') || isClusterError(err, 'WRONG_CLUSTER')) return undefined
         throw err
       })
-      // The padding between frames carries nothing.
+      // A flip in the padding between frames is harmless.
       if (outcome) expect(outcome.length, `byte ${at} of ${path}`).toBeGreaterThanOrEqual(39)
       await writeFile(path, before)
     }
   })
 
-  test('bytes at random, as a segment: no crash, no endless work', async () => {
+  test('a segment of random bytes causes no crash or hang', async () => {
     const made = await logOf(1)
     const head = (await readFile(last(made))).subarray(0, 40)
     const random = new SeededRandom(7)
@@ -238,7 +238,7 @@ describe('a snapshot file', () => {
     }
   }
 
-  test('with any bit flipped is refused, at the start or while it is read', async () => {
+  test('with any bit flipped is rejected, on open or while being read', async () => {
     const { folder, path } = await snapshotIn()
     expect(await read(folder)).toBe('whole')
     const size = (await readFile(path)).length
@@ -253,7 +253,7 @@ describe('a snapshot file', () => {
     }
   })
 
-  test('with damaged data is never read to its end: a follower that is sent it must not take it for whole', async () => {
+  test('with corrupt data fails before its last chunk, so a follower cannot mistake it for intact', async () => {
     const { folder, path } = await snapshotIn()
     await edit(path, (bytes) => {
       bytes[20] = (bytes[20] ?? 0) ^ 0x10
@@ -271,21 +271,21 @@ describe('a snapshot file', () => {
     await storage.close()
   })
 
-  test('that is shorter or longer is refused', async () => {
+  test('that is truncated or extended is rejected', async () => {
     const { folder, path } = await snapshotIn()
-    const whole = await readFile(path)
-    for (const length of [0, 10, 40, whole.length - 1]) {
-      await writeFile(path, whole.subarray(0, length))
+    const intact = await readFile(path)
+    for (const length of [0, 10, 40, intact.length - 1]) {
+      await writeFile(path, intact.subarray(0, length))
       expect(await read(folder), `${length} bytes`).toMatchObject({ file: path })
     }
-    await writeFile(path, whole)
+    await writeFile(path, intact)
     await appendFile(path, 'x')
     expect(await read(folder)).toMatchObject({ file: path })
   })
 })
 
 describe('files', () => {
-  test('are removed below a durable snapshot, and never the one in use', async () => {
+  test('covered by a durable snapshot are deleted, except the active segment', async () => {
     const made = await logOf(40)
     const storage = openIn(made.folder)
     await storage.open()
@@ -299,7 +299,7 @@ describe('files', () => {
     await storage.close()
   })
 
-  test('of an unfinished snapshot and a spare segment are gone after the next start', async () => {
+  test('of unfinished snapshots and spare segments are deleted at startup', async () => {
     const { folder } = await logOf(40)
     await writeFile(join(folder, 'wal', 'spare.tmp'), 'x')
     await writeFile(join(folder, 'snapshots', '1-50.snapshot.1.tmp'), 'x')
@@ -308,7 +308,7 @@ describe('files', () => {
     expect(await readdir(join(folder, 'wal'))).not.toContain('spare.tmp')
   })
 
-  test('keep the newest snapshots only', async () => {
+  test('of all but the newest snapshots are deleted', async () => {
     const { folder } = await logOf(10)
     const storage = openIn(folder)
     await storage.open()
@@ -318,7 +318,7 @@ describe('files', () => {
   })
 })
 
-test('a file that was cut is told from the remains of a torn write', async () => {
+test('a truncated file is distinguished from a torn write', async () => {
   const { folder, segments } = await logOf(60)
   const last = segments.at(-1) ?? ''
   const end = await endOf(last)
@@ -329,7 +329,7 @@ test('a file that was cut is told from the remains of a torn write', async () =>
   }
 })
 
-test('a log goes on with segments of another size', async () => {
+test('a log can be reopened with a different segment size', async () => {
   const { folder } = await logOf(60)
   for (const [round, segmentBytes] of [SEGMENT_BYTES * 4, SEGMENT_BYTES].entries()) {
     const last = 60 * (round + 1)

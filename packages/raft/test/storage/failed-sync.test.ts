@@ -11,11 +11,11 @@ const open = async (disk: SimulatedDisk) => {
 const write = (storage: FileStorage, index: number) =>
   storage.write({ truncateFrom: undefined, entries: [command(index, 1, `entry ${index}`)], hardState: undefined })
 
-test('what a start finds of a write that failed is on disk before anything is built on it', async () => {
+test('a frame left by a failed write is made durable at startup, before anything depends on it', async () => {
   const disk = new SimulatedDisk()
   const first = await open(disk)
   await write(first.storage, 1)
-  // The bytes get as far as the memory of the system: the write is one call, its sync the next.
+  // The data only reaches the page cache: the write is one call, and its failing sync is the next.
   const sync = disk.calls + 2
   disk.fault = (call) => (call === sync ? 'EIO' : undefined)
   await expect(write(first.storage, 2)).rejects.toMatchObject({ code: 'DISK_FAILED' })

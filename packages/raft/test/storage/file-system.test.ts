@@ -13,7 +13,7 @@ afterEach(() => {
 test.each([
   ['linux', 0],
   ['darwin', 1],
-])('a durable write on %s takes %i syncs beside it', async (platform, syncs) => {
+])('a durable write on %s needs %i extra syncs', async (platform, syncs) => {
   vi.spyOn(process, 'platform', 'get').mockReturnValue(platform as NodeJS.Platform)
   const datasync = vi.spyOn(fs, 'fdatasync')
   syncBuiltinESMExports()

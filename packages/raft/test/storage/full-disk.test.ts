@@ -4,13 +4,13 @@ import { FileStorage } from '../../src/storage/file-storage.ts'
 import { command, snapshotMeta } from '../../src/testing/entries.ts'
 import { SimulatedDisk } from './simulated-disk.ts'
 
-test('a snapshot that a full disk has no byte for leaves no file behind, open or not', async () => {
+test('a snapshot that fails on a full disk leaks no file or descriptor', async () => {
   const disk = new SimulatedDisk()
   const storage = new FileStorage({ folder: '/raft', nodeId: 'a', fs: disk, logger: new MemoryLogger() })
   await storage.open()
   const { openFiles } = disk
   for (let attempt = 0; attempt < 3; attempt++) {
-    // The name still fits on such a disk, the first bytes do not.
+    // Creating the file succeeds, but the first write fails.
     const write = disk.calls + 2
     disk.fault = (call) => (call === write ? 'ENOSPC' : undefined)
     await expect(storage.createSnapshot(snapshotMeta(1, 1))).rejects.toMatchObject({ code: 'DISK_FAILED' })
@@ -21,13 +21,13 @@ test('a snapshot that a full disk has no byte for leaves no file behind, open or
   expect(disk.openFiles).toBe(0)
 })
 
-test('a snapshot that cannot get its name leaves no file behind either', async () => {
+test('a snapshot whose rename fails leaves no file behind', async () => {
   const disk = new SimulatedDisk()
   const storage = new FileStorage({ folder: '/raft', nodeId: 'a', fs: disk, logger: new MemoryLogger() })
   await storage.open()
   const sink = await storage.createSnapshot(snapshotMeta(1, 1))
   await sink.write(Buffer.from('state'))
-  // Its end is written and synced before.
+  // The trailer write and the sync come before the rename.
   const rename = disk.calls + 3
   disk.fault = (call) => (call === rename ? 'ENOSPC' : undefined)
   await expect(sink.commit()).rejects.toMatchObject({ code: 'DISK_FAILED' })
@@ -37,18 +37,18 @@ test('a snapshot that cannot get its name leaves no file behind either', async (
   expect(disk.openFiles).toBe(0)
 })
 
-test('a log segment that a full disk has no room for gives back what it took, and the log goes on', async () => {
+test('a segment that cannot be preallocated is removed, and the log stays writable', async () => {
   const disk = new SimulatedDisk()
   const logger = new MemoryLogger()
   const storage = new FileStorage({ folder: '/raft', nodeId: 'a', segmentBytes: 600, fs: disk, logger })
   await storage.open()
   const write = (index: number) =>
     storage.write({ truncateFrom: undefined, entries: [command(index, 1, 'x'.repeat(400))], hardState: undefined })
-  // After the write to the log, which two calls make durable: a file, its header, and no more.
+  // Allow the log write and its sync (two calls), then the new file and its header, and fail after that.
   const from = disk.calls
   disk.fault = (call) => (call === from + 5 ? 'ENOSPC' : undefined)
   await write(1)
-  await expect.poll(() => logger.lines.map(({ text }) => text)).toContain('cannot prepare the next log segment')
+  await expect.poll(() => logger.lines.map(({ text }) => text)).toContain('cannot preallocate the next log segment')
   expect(await disk.list('/raft/wal')).toEqual(['000000000001.wal'])
   await write(2)
   expect(await disk.list('/raft/wal')).toContain('000000000002.wal')

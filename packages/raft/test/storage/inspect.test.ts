@@ -40,19 +40,19 @@ test('shows entries, terms, votes and snapshots', async () => {
       '  byte 40, frame 1: entry 2, term 2, noop, 0 bytes',
       '  byte 40, frame 1: entry 3, term 2, command, 5 bytes',
       '  byte 40, frame 1: term 2, vote for a',
-      '  byte 88, frame 2: entries from 3 on are dropped',
+      '  byte 88, frame 2: truncate from entry 3',
       '  byte 88, frame 2: entry 3, term 4, command, 3 bytes',
       '  byte 88, frame 2: term 4, no vote',
       '  written by a, 2 frames up to byte 120',
       'snapshot 2-2.snapshot',
       '  index 2, term 2, 5 bytes',
       '  peerset of entry 1: a (voter), b (voter), c (voter)',
-      'in sum: term 4, no vote, entries 1 to 3, newest snapshot at entry 2',
+      'summary: term 4, no vote, entries 1 to 3, newest snapshot at entry 2',
     ].join('\n'),
   )
 })
 
-test('shows the group, and from where on a server that began without memory votes', async () => {
+test('shows the group ID, and the index from which a readmitted server votes', async () => {
   const folder = await temporaryFolder()
   const storage = new FileStorage({ folder, nodeId: 'a', segmentBytes: 4_000, logger: silentLogger })
   await storage.open()
@@ -62,20 +62,20 @@ test('shows the group, and from where on a server that began without memory vote
   await storage.close()
   const { text, isDamaged } = await linesOf(folder)
   expect(isDamaged).toBe(false)
-  expect(text).toContain('frame 1: term 1, no vote, group without a name\n')
-  const state = 'term 2, vote for b, group 0123abcd, began without memory and is no voter before entry 9'
+  expect(text).toContain('frame 1: term 1, no vote, no group ID yet\n')
+  const state = 'term 2, vote for b, group 0123abcd, readmitted, cannot vote before entry 9'
   expect(text).toContain(`frame 2: ${state}\n`)
-  expect(text).toContain(`in sum: ${state}, no entries, no snapshot`)
+  expect(text).toContain(`summary: ${state}, no entries, no snapshot`)
 })
 
-test('shows a torn tail without cutting it, and damage with its place', async () => {
+test('shows a torn write without removing it, and corruption with its offset', async () => {
   const folder = await smallLog()
   const path = join(folder, 'wal', '000000000001.wal')
   const bytes = await readFile(path)
   bytes.fill(7, 128, 148)
   await writeFile(path, bytes)
   const torn = await linesOf(folder)
-  expect(torn.text).toContain('remains of an unfinished write up to byte 148')
+  expect(torn.text).toContain('torn write up to byte 148')
   expect(torn.isDamaged).toBe(false)
   expect((await readFile(path)).equals(bytes)).toBe(true)
   bytes[68] = 0xff
@@ -86,10 +86,10 @@ test('shows a torn tail without cutting it, and damage with its place', async ()
   expect(await readdir(join(folder, 'wal'))).toEqual(['000000000001.wal'])
 })
 
-test('tells all that the storage would refuse', async () => {
+test('reports every problem that would keep the storage from opening', async () => {
   const refusals: readonly [why: string, harm: (log: string) => Promise<void>][] = [
-    ['the file ends here, but was made with 4000 bytes', (log) => truncate(log, 2_000)],
-    ['the file is segment 1', (log) => rename(log, log.replace('1.wal', '2.wal'))],
+    ['the file is truncated: it was created with 4000 bytes', (log) => truncate(log, 2_000)],
+    ['its header says it is segment 1', (log) => rename(log, log.replace('1.wal', '2.wal'))],
     ['there is a snapshot, but no log', (log) => rm(log)],
   ]
   for (const [why, harm] of refusals) {
@@ -102,7 +102,7 @@ test('tells all that the storage would refuse', async () => {
   }
 })
 
-test('is a command', async () => {
+test('runs from the command line', async () => {
   const main = fileURLToPath(new URL('../../src/inspect/main.ts', import.meta.url))
   const run = (...args: string[]) =>
     new Promise<{ code: number; stdout: string; stderr: string }>((resolve) => {
@@ -113,7 +113,7 @@ test('is a command', async () => {
   const folder = await smallLog()
   const [fine, nothing, usage] = await Promise.all([run('inspect', folder), run('inspect', join(folder, 'x')), run()])
   expect(fine).toMatchObject({ code: 0, stderr: '' })
-  expect(fine.stdout).toContain('in sum: term 4')
+  expect(fine.stdout).toContain('summary: term 4')
   expect(nothing).toMatchObject({ code: 2, stderr: expect.stringContaining('ENOENT') })
   expect(usage).toMatchObject({ code: 2, stderr: expect.stringContaining('raft inspect DIR') })
 })

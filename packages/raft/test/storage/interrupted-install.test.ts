@@ -11,14 +11,14 @@ import { startOn } from './storage-world.ts'
 const on = (disk: SimulatedDisk) =>
   new FileStorage({ folder: '/raft', nodeId: 'b', segmentBytes: 600, fs: disk, logger: new MemoryLogger() })
 
-/** Whether the power failed within it. */
+/** Whether `work` was interrupted by a power failure. */
 const isCut = (work: Promise<void>): Promise<boolean> =>
   work.then(
     () => false,
     (err: unknown) => isClusterError(err, 'DISK_FAILED') || Promise.reject(err),
   )
 
-test('a server starts after a power cut anywhere in an installation, also one from a newer term than it knew', async () => {
+test('a server starts after a power failure at any point of a snapshot installation, even from a newer term', async () => {
   const before: HardState = { term: 2, vote: 'a', group: 'g', since: 9 }
   const hardState: HardState = { ...before, term: 6, vote: undefined }
   const meta = snapshotMeta(100, 6)

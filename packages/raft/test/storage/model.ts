@@ -4,11 +4,11 @@ import type { Entry, HardState, Index, SnapshotMeta } from '../../src/core/types
 import type { RaftStorage, StorageWrite } from '../../src/ports.ts'
 import { command, plain, snapshotMeta } from '../../src/testing/entries.ts'
 
-/** What the storage must hold. */
+/** The expected contents of the storage. */
 export interface Model {
   readonly hardState: HardState
   readonly entries: readonly Entry[]
-  /** Everything below may be gone. */
+  /** Entries below this index may have been deleted. */
   readonly compacted: Index
   readonly snapshot: SnapshotMeta | undefined
 }
@@ -18,9 +18,9 @@ export const EMPTY: Model = { hardState: { term: 0, vote: undefined }, entries: 
 export interface Operation {
   readonly name: string
   readonly run: (storage: RaftStorage) => Promise<void>
-  /** What it makes of the model, in steps each of which may be the last one before a crash. */
+  /** The operation's effect on the model, as steps. A crash may occur after any of them. */
   readonly steps: readonly Step[]
-  /** Likewise, at the same time: a crash may find any of these together with any of those. */
+  /** Steps that run concurrently with `steps`. A crash may leave any prefix of each. */
   readonly alongside?: readonly Step[]
 }
 
@@ -28,7 +28,7 @@ type Step = (model: Model) => Model
 
 const lastOf = (model: Model): Index => model.entries.at(-1)?.index ?? model.snapshot?.index ?? 0
 
-/** A crash between an installed snapshot and the reset of the log is made good at the next start. */
+/** Models the recovery at startup from a crash between installing a snapshot and resetting the log. */
 function settled(model: Model): Model {
   const { snapshot, entries } = model
   if (!snapshot) return model
@@ -41,31 +41,34 @@ function settled(model: Model): Model {
   return { ...model, hardState, entries: [], compacted: snapshot.index + 1 }
 }
 
-/** The model after each of the steps, and before the first. */
+/** The initial model, and the model after each step. */
 function trail(model: Model, steps: readonly Step[]): readonly Model[] {
   const models = [model]
   for (const step of steps) models.push(step(models.at(-1) ?? model))
   return models
 }
 
-/** What is there after the operation. */
+/** The model after the operation completes. */
 export const after = (model: Model, { steps, alongside = [] }: Operation): Model =>
   [...steps, ...alongside].reduce((state, next) => next(state), model)
 
-/** What may be found after a crash within the operation. */
+/** The possible models after a crash during the operation. */
 export const prefixes = (model: Model, { steps, alongside = [] }: Operation): readonly Model[] =>
   trail(model, steps).flatMap((one) => trail(one, alongside))
 
-export type Found = Awaited<ReturnType<RaftStorage['open']>>
+export type StoredState = Awaited<ReturnType<RaftStorage['open']>>
 
-/** The one that was found. Throws if it is none of them: a promise was broken. */
-export function matching(possible: readonly Model[], found: Found, where: string): Model {
+/** Returns the model that matches the stored state. Throws if none does, which means that durability was violated. */
+export function matching(possible: readonly Model[], found: StoredState, where: string): Model {
   const failures: unknown[] = []
   for (const candidate of possible) {
     const model = settled(candidate)
     try {
       const first = found.entries[0]?.index ?? model.compacted
-      assert.ok(first <= Math.max(1, model.compacted), `the log starts at ${first}, ${model.compacted} was promised`)
+      assert.ok(
+        first <= Math.max(1, model.compacted),
+        `the log starts at ${first}, expected at most ${model.compacted}`,
+      )
       const expected = model.entries.filter(({ index }) => index >= first)
       assert.deepEqual(plain(found.entries), plain(expected))
       assert.deepEqual(found.hardState, model.hardState)
@@ -75,10 +78,10 @@ export function matching(possible: readonly Model[], found: Found, where: string
       failures.push(err)
     }
   }
-  throw new AggregateError(failures, `${where}: what was promised is not there`)
+  throw new AggregateError(failures, `${where}: the stored state matches no expected state`)
 }
 
-/** What comes next. */
+/** Picks a random next operation. */
 export function draw(random: SeededRandom, model: Model): Operation {
   const choice = random.next()
   if (choice < 0.6) return drawWrite(random, model)
@@ -155,10 +158,10 @@ function drawInstall(random: SeededRandom, model: Model): Operation {
   const index = lastOf(model) + random.int(-2, 20)
   if (index <= (model.snapshot?.index ?? 0)) return drawWrite(random, model)
   const before = model.hardState
-  // The snapshot may be older than the leader that sends it, and the leader new here or not.
+  // The snapshot's term may be older than the leader's, and the leader's term may or may not be new to this server.
   const leaderTerm = before.term + random.int(before.term > 0 ? 0 : 1, 3)
   const meta = snapshotMeta(index, random.int(model.snapshot?.term ?? 1, leaderTerm))
-  // A log that has the entry is not replaced.
+  // A log that already has the snapshot's last entry is not replaced.
   if (model.entries.some((entry) => entry.index === index && entry.term === meta.term)) return drawWrite(random, model)
   const hardState = leaderTerm > before.term ? { ...before, term: leaderTerm, vote: undefined } : undefined
   const size = random.int(0, 3_000)
@@ -175,7 +178,7 @@ function drawInstall(random: SeededRandom, model: Model): Operation {
   }
 }
 
-/** A snapshot is taken, and what it covers removed, while the log is written to or replaced. */
+/** Takes a snapshot and compacts, concurrently with a log write or snapshot installation. */
 function drawOverlap(random: SeededRandom, model: Model): Operation {
   const taken = drawSnapshot(random, model)
   if (taken.name !== 'snapshot') return taken
@@ -197,7 +200,7 @@ function drawOverlap(random: SeededRandom, model: Model): Operation {
   }
 }
 
-/** For a process of its own, which starts from what this one found. */
+/** Serializes the model for a child process that continues from it. */
 export const modelToJson = (model: Model): string =>
   JSON.stringify({ ...model, entries: plain(model.entries), vote: model.hardState.vote ?? null })
 

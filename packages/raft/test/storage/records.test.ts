@@ -47,7 +47,7 @@ describe('the format', () => {
 })
 
 describe('numbers', () => {
-  test('of any size come back', () => {
+  test('of any size round-trip', () => {
     for (const value of [0, 1, 127, 128, 16_383, 16_384, 2 ** 31, 2 ** 32, 2 ** 35 + 1, Number.MAX_SAFE_INTEGER]) {
       const writer = new ByteWriter(Buffer.alloc(8))
       writer.varint(value)
@@ -55,7 +55,7 @@ describe('numbers', () => {
     }
   })
 
-  test('that are none of a log are not written, ones too long not read', () => {
+  test('that are invalid are not written, and overlong ones are not read', () => {
     const writer = new ByteWriter(Buffer.alloc(8))
     for (const value of [-1, 1.5, Number.NaN, 2 ** 53]) expect(() => writer.varint(value)).toThrow(RangeError)
     for (const hex of ['ffffffffffffff7f', '8080808080808080808001', 'ff', '80']) {
@@ -78,7 +78,7 @@ function drawHardState(random: SeededRandom): HardState {
 }
 
 describe('a hard state', () => {
-  test('is never longer than its bound, which the room in a segment is reckoned by', () => {
+  test('never exceeds the size bound used to reserve segment space', () => {
     const numbers = { term: Number.MAX_SAFE_INTEGER, since: Number.MAX_SAFE_INTEGER }
     for (const hardState of [numbers, { ...numbers, vote: 'é'.repeat(200), group: 'ü'.repeat(9_000) }]) {
       const content = { truncateFrom: undefined, entries: [], hardState: { vote: undefined, ...hardState } }
@@ -88,14 +88,14 @@ describe('a hard state', () => {
     }
   })
 
-  test('with parts that this program does not know is refused', () => {
+  test('with unknown flags is rejected', () => {
     const record = Buffer.from('04' + '04' + '0301' + '62', 'hex')
     expect(() => readRecord(new ByteReader(record))).toThrow(FormatError)
   })
 })
 
 describe('frames', () => {
-  test('of random content come back, and none with a changed byte does', () => {
+  test('with random content round-trip, and any changed byte is detected', () => {
     const random = new SeededRandom(11)
     const encoder = new FrameEncoder()
     for (let round = 0; round < 200; round++) {
@@ -127,7 +127,7 @@ describe('frames', () => {
     }
   })
 
-  test('are not found where a proposer slipped the bytes of one into an entry', () => {
+  test('embedded in an entry by a client are not mistaken for real ones', () => {
     const inner = Buffer.from(
       new FrameEncoder().encode({ truncateFrom: undefined, entries: [], hardState: { term: 1, vote: 'a' } }, 9, 1),
     )
@@ -135,7 +135,7 @@ describe('frames', () => {
     expect(frameAt(inner, 0, inner.length, 2).kind).toBe('bad')
   })
 
-  test('of bytes at random never make the record reader run away', () => {
+  test('of random bytes never make the record reader overrun', () => {
     const random = new SeededRandom(12)
     for (let round = 0; round < 3_000; round++) {
       const reader = new ByteReader(Buffer.from(random.bytes(random.int(0, 60))))

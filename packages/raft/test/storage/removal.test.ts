@@ -9,7 +9,7 @@ import { type Lie, SimulatedDisk } from './simulated-disk.ts'
 const SEEDS = 40
 const TERM = 3
 
-/** Each segment has room for one of these. */
+/** An entry so large that a segment holds only one. */
 const large = (index: number): Entry => command(index, TERM, 'x'.repeat(400))
 
 const on = (disk: SimulatedDisk): FileStorage =>
@@ -18,22 +18,22 @@ const on = (disk: SimulatedDisk): FileStorage =>
 const write = (storage: FileStorage, entry: Entry): Promise<void> =>
   storage.write({ truncateFrom: undefined, entries: [entry], hardState: { term: TERM, vote: 'b' } })
 
-/** All entries up to `index` are in a snapshot, and their segments may go. */
+/** Takes a snapshot at `index` and deletes the segments that it covers. */
 async function compact(storage: FileStorage, index: number): Promise<void> {
   const sink = await storage.createSnapshot(snapshotMeta(index, TERM))
   await sink.commit()
   await storage.compact(index + 1)
 }
 
-/** Whether the storage failed because the power was off. */
+/** Whether `work` was interrupted by a power failure. */
 const isCut = (work: Promise<void>): Promise<boolean> =>
   work.then(
     () => false,
     (err: unknown) => isClusterError(err, 'DISK_FAILED') || Promise.reject(err),
   )
 
-describe('the removal of segments', () => {
-  test('keeps the hard state when the power failed between the making of a segment and its first frame', async () => {
+describe('deleting segments', () => {
+  test('keeps the hard state after a power failure between creating a segment and writing its first frame', async () => {
     let emptyLast = 0
     for (let seed = 1; seed <= SEEDS; seed++) {
       const random = new SeededRandom(seed)
@@ -63,7 +63,7 @@ describe('the removal of segments', () => {
     expect(emptyLast).toBeGreaterThan(0)
   })
 
-  /** In how many worlds a segment is missing between others after a power cut. */
+  /** Counts the seeds for which a power failure leaves a gap between segments. */
   async function gapsOn(lie: Lie | undefined): Promise<number> {
     let gaps = 0
     for (let seed = 1; seed <= SEEDS; seed++) {
@@ -84,11 +84,11 @@ describe('the removal of segments', () => {
     return gaps
   }
 
-  test('leaves no gap at a power cut, in whatever order the disk keeps them', async () => {
+  test('leaves no gap after a power failure, however the disk reorders deletions', async () => {
     expect(await gapsOn(undefined)).toBe(0)
   })
 
-  test('would leave gaps if the folder were not synced after each', async () => {
+  test('would leave gaps without a directory sync after each deletion', async () => {
     expect(await gapsOn('syncFolder after a removal')).toBeGreaterThan(5)
   })
 })

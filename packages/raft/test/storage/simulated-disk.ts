@@ -4,13 +4,13 @@ import type { FileMode, FileSystem, OpenFile } from '../../src/storage/file-syst
 
 const SECTOR_BYTES = 512
 
-/** A promise of the disk that is broken, to see that it is noticed. */
+/** A sync that the disk only pretends to do, to check that the tests detect it. */
 export type Lie = 'datasync' | 'syncFolder' | 'syncFolder after a removal'
 
 interface Inode {
-  /** As a reader sees it. */
+  /** The content that readers see. */
   bytes: Buffer
-  /** As a power cut finds it, if none of `unsynced` arrives. */
+  /** The content after a power failure that loses all of `unsynced`. */
   durable: Buffer
   unsynced: { readonly at: number; readonly data: Buffer }[]
 }
@@ -24,7 +24,7 @@ interface UnsyncedName {
   readonly isRemoval: boolean
 }
 
-/** What the disk does to a call. */
+/** The fault to inject into a call. */
 export type Fault = 'power cut' | 'ENOSPC' | 'EIO' | undefined
 
 class PowerCut extends Error {
@@ -32,8 +32,8 @@ class PowerCut extends Error {
 }
 
 /**
- * A disk in memory that keeps what it promised and nothing more: at a power cut, writes since the last sync of their file
- * arrive in part, sector by sector, and changes of names since the last sync of their folder up to some point, or some of them.
+ * An in-memory disk that guarantees only what was synced. On a power failure, a random subset of unsynced sectors
+ * survives, as does a prefix or subset of the unsynced directory changes.
  */
 export class SimulatedDisk implements FileSystem {
   #names: Names = new Map()
@@ -41,11 +41,11 @@ export class SimulatedDisk implements FileSystem {
   #folders = new Set<string>()
   #unsyncedNames: UnsyncedName[] = []
   #isOff = false
-  /** Counts calls that change something. */
+  /** The number of mutating calls so far. */
   calls = 0
-  /** Decides the fate of each such call. */
+  /** Picks the fault for each mutating call. */
   fault: (call: number) => Fault = () => undefined
-  /** What it only pretends to do. */
+  /** The sync that this disk skips, if any. */
   lie: Lie | undefined
   /** Files that were opened and not closed. */
   openFiles = 0
@@ -100,7 +100,7 @@ export class SimulatedDisk implements FileSystem {
     this.#unsyncedNames = this.#unsyncedNames.filter((one) => one.folder !== folder)
   }
 
-  /** The disk after the power came back. This one is dead. */
+  /** Returns the disk as it is after a power failure. This instance becomes unusable. */
   restarted(random: SeededRandom): SimulatedDisk {
     this.#isOff = true
     const next = new SimulatedDisk()
@@ -117,7 +117,7 @@ export class SimulatedDisk implements FileSystem {
     return next
   }
 
-  /** The changes of names that a power cut finds done. Many disks keep their order, but none has to. */
+  /** The directory changes that survive a power failure. Many disks preserve their order, but none guarantees it. */
   #arrived(random: SeededRandom): readonly UnsyncedName[] {
     const unsynced = this.#unsyncedNames
     return random.chance(0.5)
@@ -129,7 +129,7 @@ export class SimulatedDisk implements FileSystem {
     this.openFiles++
     const datasync = async () => {
       const written = inode.unsynced
-      // Linux takes what it could not write for written, and never writes it again.
+      // After a failed sync, Linux marks the pages clean and never retries them.
       inode.unsynced = []
       await this.#change().catch((err) => {
         if (err instanceof PowerCut) inode.unsynced = written

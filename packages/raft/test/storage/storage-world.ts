@@ -3,19 +3,19 @@ import { MemoryLogger, SeededRandom } from '@cluster/testkit'
 import { coreConfig, raftConfig } from '../../src/config.ts'
 import { RaftCore } from '../../src/core/raft-core.ts'
 import { FileStorage } from '../../src/storage/file-storage.ts'
-import { after, draw, EMPTY, type Found, type Model, matching, prefixes } from './model.ts'
+import { after, draw, EMPTY, type Model, matching, prefixes, type StoredState } from './model.ts'
 import { type Fault, type Lie, SimulatedDisk } from './simulated-disk.ts'
 import { VERSION_1_CONTENT, VERSION_1_SEGMENT } from './version-1.ts'
 
 export interface WorldOptions {
   readonly steps: number
   readonly lie?: Lie
-  /** The log that is there at first. */
+  /** The initial log segment. */
   readonly segment?: Buffer
   readonly fault: (random: SeededRandom, call: number) => Fault
 }
 
-/** Random steps against a disk that fails, and after each failure the question whether everything promised is there. */
+/** Runs random operations on a failing disk, and checks after each failure that all acknowledged writes survived. */
 export async function runStorageWorld(seed: number, options: WorldOptions): Promise<{ crashes: number }> {
   const random = new SeededRandom(seed)
   const segmentBytes = random.pick([600, 2_000, 10_000])
@@ -76,13 +76,13 @@ async function diskWith(segment: Buffer | undefined): Promise<SimulatedDisk> {
   return disk
 }
 
-/** Throws if log, snapshot and hard state do not make a server. */
-export function startOn(found: Found): void {
+/** Throws if a server cannot start from this log, snapshot and hard state. */
+export function startOn(found: StoredState): void {
   const config = coreConfig(raftConfig.parse({ id: 'a' }), new SeededRandom(1))
   new RaftCore(config, { ...found, applied: found.snapshot?.index ?? 0 })
 }
 
-/** A failing disk is expected; a storage that calls its own remains damaged, or breaks a rule, is not. */
+/** Disk failures are expected. Reports of corruption and invariant violations are not. */
 function rethrowDamage(err: unknown): void {
   if (!isClusterError(err, 'DISK_FAILED')) throw err
 }

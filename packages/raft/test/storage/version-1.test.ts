@@ -17,13 +17,13 @@ async function folderWith(segment: Buffer): Promise<string> {
 
 const openIn = (folder: string) => new FileStorage({ folder, nodeId: 'a', segmentBytes: 1_000, logger: silentLogger })
 
-/** The version that each segment names, oldest first. */
+/** The format version of each segment, oldest first. */
 async function versionsIn(folder: string): Promise<number[]> {
   const names = (await readdir(join(folder, 'wal'))).filter((name) => name.endsWith('.wal')).sort()
   return Promise.all(names.map(async (name) => (await readFile(join(folder, 'wal', name))).readUInt32LE(8)))
 }
 
-test('a log of version 1 opens whole and goes on, readable for the release that began it', async () => {
+test('a version 1 log can be opened and appended to, and stays readable by the older release', async () => {
   const folder = await folderWith(VERSION_1_SEGMENT)
   const storage = openIn(folder)
   const found = await storage.open()
@@ -37,7 +37,7 @@ test('a log of version 1 opens whole and goes on, readable for the release that 
   expect(new Set(versions)).toEqual(new Set([1]))
 })
 
-test('a group is written to a segment of version 2, which that release refuses as such', async () => {
+test('a group ID starts a version 2 segment, which the older release rejects by version', async () => {
   const folder = await folderWith(VERSION_1_SEGMENT)
   const storage = openIn(folder)
   await storage.open()
@@ -58,7 +58,7 @@ test('a group is written to a segment of version 2, which that release refuses a
   expect(await versionsIn(folder)).toEqual([2])
 })
 
-test('a segment of version 1 without a frame gives its place to one of version 2', async () => {
+test('an empty version 1 segment is replaced by a version 2 segment', async () => {
   const folder = await folderWith(VERSION_1_EMPTY)
   const storage = openIn(folder)
   expect((await storage.open()).hardState).toEqual({ term: 0, vote: undefined })
@@ -76,7 +76,7 @@ test('a segment of version 1 without a frame gives its place to one of version 2
 test.each([
   ['with entries', VERSION_1_SEGMENT],
   ['without a frame', VERSION_1_EMPTY],
-])('keeps every promise over power cuts while a log %s changes its version', async (_, segment) => {
+])('loses no acknowledged write to power failures while a log %s is upgraded', async (_, segment) => {
   let crashes = 0
   for (let seed = 1; seed <= 60; seed++) {
     const world = await runStorageWorld(seed, {

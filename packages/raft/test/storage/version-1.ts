@@ -1,7 +1,7 @@
 import type { Entry, HardState } from '../../src/core/types.ts'
 import { command, configurationEntry, noop, voters } from '../../src/testing/entries.ts'
 
-/** The segment of node `a` as a release wrote it that knew version 1 only. */
+/** A segment of node `a`, as written by a release that only supports version 1. */
 export const VERSION_1_SEGMENT = Buffer.alloc(1_000)
 VERSION_1_SEGMENT.write(
   '524146542d57414c0100000012f422bf0100000000000000e8030000000000000161bac20f440000' +
@@ -17,5 +17,5 @@ export const VERSION_1_CONTENT: { readonly hardState: HardState; readonly entrie
   entries: [configurationEntry(1, 1, voters('a', 'b')), noop(2, 2), command(3, 2, 'hello')],
 }
 
-/** The same without a frame: the release was stopped before its first write. */
+/** The same segment without frames, as if the node had stopped before its first write. */
 export const VERSION_1_EMPTY = Buffer.from(VERSION_1_SEGMENT).fill(0, 40)

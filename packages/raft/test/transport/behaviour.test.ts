@@ -67,18 +67,18 @@ const limits: LaneLimits = {
   maxMessageBytes: 1_000,
 }
 
-/** Opens a raft stream from node 0 to node 1 by hand. */
+/** Opens a raw Raft stream from node 0 to node 1. */
 const rawStream = (): Promise<Stream> =>
   host(0).openStream(host(1).id, RAFT_PROTOCOL, { signal: AbortSignal.timeout(5_000) })
 
-describe('a transport that is offered before there is a node', () => {
-  test('answers what came meanwhile, once it starts', async () => {
+describe('a transport registered before its node exists', () => {
+  test('responds to early requests once it starts', async () => {
     const early = new Libp2pTransport({ ...host(1), clock: systemClock, logger: new MemoryLogger() })
     await early.offer()
     onTestFinished(() => early.stop())
     const sender = await transport(0)
     for (const id of [1, 2]) sender.transport.send(append(0, 1, id))
-    // It has come; nothing answers yet.
+    // The request has arrived, but there is no handler yet.
     const stream = await rawStream()
     await stream.close()
     expect(sender.responses).toEqual([])
@@ -88,7 +88,7 @@ describe('a transport that is offered before there is a node', () => {
     expect(sender.unreachable).toEqual([])
   })
 
-  test('ends what came meanwhile, if there never is one', async () => {
+  test('aborts early requests if it stops without a node', async () => {
     const early = new Libp2pTransport({ ...host(1), clock: systemClock, logger: new MemoryLogger() })
     await early.offer()
     const sender = await transport(0)
@@ -100,8 +100,8 @@ describe('a transport that is offered before there is a node', () => {
   })
 })
 
-describe('a sender that breaks the rules', () => {
-  test('is closed without an answer when it speaks for somebody else', async () => {
+describe('a misbehaving sender', () => {
+  test('has its stream closed without a response when it impersonates another peer', async () => {
     const { requests } = await transport(1)
     const stream = await rawStream()
     stream.send(frameOf({ ...heartbeat(2, 1, 1) }))
@@ -112,8 +112,8 @@ describe('a sender that breaks the rules', () => {
   test.each<[string, Uint8Array]>([
     ['an unknown type', new Uint8Array([9, 0x80])],
     ['nonsense', new Uint8Array([0, 0xc1])],
-    ['a claim of 2 GB', new Uint8Array([0, 0xdd, 0x7f, 0xff, 0xff, 0xff])],
-  ])('is closed without an answer when it sends %s', async (_, bytes) => {
+    ['a header announcing 2 GB', new Uint8Array([0, 0xdd, 0x7f, 0xff, 0xff, 0xff])],
+  ])('has its stream closed without a response when it sends %s', async (_, bytes) => {
     const { requests } = await transport(1)
     const stream = await rawStream()
     stream.send(bytes)
@@ -121,7 +121,7 @@ describe('a sender that breaks the rules', () => {
     expect(requests).toEqual([])
   })
 
-  test('is closed when it stops halfway in a message, and when it says nothing for long', async () => {
+  test('has its stream closed when it stalls mid-message or stays idle', async () => {
     await transport(1, { timeoutMs: 100, idleMs: 200 })
     const [halfway, silent] = [await rawStream(), await rawStream()]
     halfway.send(frameOf(append(0, 1, 1, [command(2, 100)])).subarray(0, 50))
@@ -130,7 +130,7 @@ describe('a sender that breaks the rules', () => {
     await eventually(() => expect([halfway.status, silent.status]).toEqual(['reset', 'reset']))
   })
 
-  test('is closed when its snapshot does not come', async () => {
+  test('has its stream closed when its snapshot data does not arrive', async () => {
     await transport(1, { timeoutMs: 100 })
     const stream = await rawStream()
     const meta = { index: 5, term: 1, configuration: { servers: [] }, configurationIndex: 1 }
@@ -138,7 +138,7 @@ describe('a sender that breaks the rules', () => {
     await eventually(() => stream.status === 'reset')
   })
 
-  test('harms nobody else with damaged messages', async () => {
+  test('cannot affect other peers with corrupt messages', async () => {
     await transport(1)
     const near = await transport(2)
     const frames = [
@@ -163,14 +163,14 @@ describe('a sender that breaks the rules', () => {
   })
 })
 
-describe('memory for requests of others', () => {
+describe('memory for inbound requests', () => {
   const MESSAGE_BYTES = 512 * 1024
   const limits = { maxMessageBytes: MESSAGE_BYTES, timeoutMs: 5_000 }
 
-  test('is bounded for one peer over all its streams, whose heartbeats go on, and others are served', async () => {
+  test('is limited per peer across streams, without blocking its heartbeats or other peers', async () => {
     await transport(1, limits)
     const near = await transport(2)
-    // All but the end of a request that may come.
+    // A valid request without its last byte.
     const part = frameOf(append(0, 1, 1, [command(2, MESSAGE_BYTES - 1_000)])).subarray(0, -1)
     const streams: Stream[] = []
     for (let n = 1; n <= 12; n++) {
@@ -180,13 +180,13 @@ describe('memory for requests of others', () => {
       near.transport.send(heartbeat(2, 1, n))
       await eventually(() => expect(near.responses.at(-1)).toMatchObject({ id: n }))
     }
-    // Four messages, as large as one may be.
+    // The limit is four maximum-size messages.
     const open = () => streams.filter(({ status }) => status === 'open').length
     await eventually(() => expect(open()).toBe(4))
     expect(near.unreachable).toEqual([])
   })
 
-  test('is not taken further by requests that the node is slow to answer', async () => {
+  test('stops growing while the node is slow to respond', async () => {
     const gate = Promise.withResolvers<void>()
     const far = await transport(1, limits, async (request) => {
       if (request.type === 'append') await gate.promise
@@ -206,7 +206,7 @@ describe('memory for requests of others', () => {
 })
 
 describe('sending', () => {
-  test('heartbeats do not wait behind entries that the follower is slow to take', async () => {
+  test('heartbeats are not blocked by entries that the follower is slow to accept', async () => {
     const gate = Promise.withResolvers<void>()
     await transport(1, {}, async (request) => {
       if (request.type === 'append') await gate.promise
@@ -238,7 +238,7 @@ describe('sending', () => {
     await eventually(() => expect(streams()).toEqual([]))
   })
 
-  test('a stream that is not needed is closed, and opened again', async () => {
+  test('an idle stream is closed, and reopened on demand', async () => {
     await transport(1)
     const near = await transport(0, { idleMs: 300, timeoutMs: 300 })
     near.transport.send(heartbeat(0, 1, 1))
@@ -253,7 +253,7 @@ describe('sending', () => {
     expect(near.unreachable).toEqual([])
   })
 
-  test('what is not answered in time is unreachable', async () => {
+  test('reports a request that times out as unreachable', async () => {
     await transport(1, {}, () => new Promise(() => {}))
     const near = await transport(0, { timeoutMs: 50 })
     near.transport.send(heartbeat(0, 1, 1))
@@ -261,7 +261,7 @@ describe('sending', () => {
     await eventually(() => expect(near.unreachable).toEqual([1, 2]))
   })
 
-  test('what is not answered in time is unreachable, also on a stream that was quiet before', async () => {
+  test('reports a timeout on a previously idle stream', async () => {
     await transport(1, {}, (request) => (request.term === 3 ? accept(request) : new Promise(() => {})))
     const clock = new VirtualClock()
     const responses: Response[] = []
@@ -283,7 +283,7 @@ describe('sending', () => {
     expect(unreachable).toEqual([2])
   })
 
-  test('what a full stream does not take in time is unreachable, too', async () => {
+  test('reports a request that times out while queued behind a full stream', async () => {
     await transport(1)
     const clock = new VirtualClock()
     const opened = Promise.withResolvers<void>()
@@ -309,7 +309,7 @@ describe('sending', () => {
   })
 })
 
-describe('a peer that cannot be reached', () => {
+describe('an unreachable peer', () => {
   const failing = () => {
     const clock = new VirtualClock()
     const dials: number[] = []
@@ -327,7 +327,7 @@ describe('a peer that cannot be reached', () => {
     return { clock, dials, unreachable, lane, request }
   }
 
-  test('is dialed again after pauses that double, and at once when it is connected', async () => {
+  test('is redialed with exponential backoff, and immediately once it connects', async () => {
     const { clock, dials, lane, request } = failing()
     const start = clock.monotonic()
     for (let at = 0; at < 2_000; at += 10) {
@@ -343,7 +343,7 @@ describe('a peer that cannot be reached', () => {
     expect(dials.at(-1)).toBe(clock.monotonic())
   })
 
-  test('gets no more queued for it than the bounds allow, and every request is reported once', async () => {
+  test('has a bounded queue, and every request is reported once', async () => {
     const { clock, lane, unreachable, request } = failing()
     for (let id = 1; id <= 10; id++) lane.send(request(id))
     await clock.advance(0)

@@ -19,10 +19,10 @@ import { MapMachine } from '../node/map-machine.ts'
 import { nodes, type TestNode } from './nodes.ts'
 
 const ROUNDS = 80
-/** Streams that a stranger has open at once. */
+/** The number of concurrent streams opened by the non-member. */
 const STREAMS = 8
-/** All nodes are in one process, which is busy: a leader must not seem silent for that. */
-const PATIENT = { electionTimeoutMs: 3_000, leaderLeaseMs: 3_000 }
+/** Long timeouts: all nodes share one busy process, which must not make the leader appear dead. */
+const LONG_TIMEOUTS = { electionTimeoutMs: 3_000, leaderLeaseMs: 3_000 }
 const LIMITS = { timeoutMs: 500, idleMs: 500 }
 const WAIT = { timeoutMs: 30_000 }
 const MEMORY_MORE_MAX = 32 << 20
@@ -35,7 +35,7 @@ async function groupOf(hosts: readonly TestNode[]): Promise<readonly RaftNode[]>
     const transport = new Libp2pTransport({ ...host, clock: systemClock, logger }, LIMITS)
     const storage = new MemoryStorage(new MemoryDisk())
     const deps = { storage, transport, stateMachine: new MapMachine(), clock: systemClock, logger }
-    return new RaftNode({ ...deps, random: new SeededRandom(n + 1) }, { ...PATIENT, id: host.id })
+    return new RaftNode({ ...deps, random: new SeededRandom(n + 1) }, { ...LONG_TIMEOUTS, id: host.id })
   })
   onTestFinished(async () => void (await Promise.all(group.map((node) => node.stop()))))
   for (const node of group) {
@@ -45,7 +45,7 @@ async function groupOf(hosts: readonly TestNode[]): Promise<readonly RaftNode[]>
   return group
 }
 
-/** Requests as a leader or candidate of a later term would send them. */
+/** Requests that imitate a leader or candidate with a higher term. */
 const requestsOf = (from: string, to: string): Request[] => {
   const header = { id: 1, from, to, term: 900 }
   const entries = [...commands(2, 6, 900), configurationEntry(7, 900, voters(from))]
@@ -59,7 +59,7 @@ const requestsOf = (from: string, to: string): Request[] => {
   ]
 }
 
-test('a stranger that sends damaged and false requests changes no term, fills no memory, and keeps nobody from writing', async () => {
+test('corrupt and forged requests from a non-member change no term, leak no memory and block no writes', async () => {
   const hosts = await nodes(4)
   onTestFinished(async () => void (await Promise.all(hosts.map(({ libp2p }) => libp2p.stop()))))
   const members = hosts.slice(0, 3)
@@ -91,7 +91,7 @@ test('a stranger that sends damaged and false requests changes no term, fills no
       const stream = await rogue.openStream(target.id, RAFT_PROTOCOL, { signal: AbortSignal.timeout(5_000) })
       await misuse(stream, bytes, random)
     }
-    // A stream that the other side has ended already may not open, or not take anything.
+    // Opening or writing may fail, since the receiver closes these streams.
     const attacks = Array.from({ length: STREAMS }, (_, n) => attack(n).catch(() => {}))
     await Promise.all(attacks)
     const write = leader.propose([new TextEncoder().encode(`key=${round}`)], { signal: AbortSignal.timeout(5_000) })

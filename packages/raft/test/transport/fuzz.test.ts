@@ -29,7 +29,7 @@ const requests: Request[] = [
   { ...header, type: 'snapshot', meta: snapshotMeta(4, 3) },
 ]
 
-/** The type byte and the message behind it; of an answer, the message behind the error text. */
+/** Valid encoded messages: requests without their type byte, and responses without their error string. */
 const messages: [name: string, codec: Codec<unknown>, bytes: Uint8Array][] = [
   ...requests.map((request): [string, Codec<unknown>, Uint8Array] => {
     const bytes = written((writer) => writeRequest(writer, request, 100))
@@ -39,7 +39,7 @@ const messages: [name: string, codec: Codec<unknown>, bytes: Uint8Array][] = [
   }),
   ...requests.map((request): [string, Codec<unknown>, Uint8Array] => {
     const bytes = written((writer) => writeResponse(writer, answerTo(request)))
-    return [`the answer to ${request.type}`, responseReader(request), bytes.subarray(1)]
+    return [`the response to ${request.type}`, responseReader(request), bytes.subarray(1)]
   }),
   ['a configuration', configurationCodec, configurationCodec.encode(voters('a', 'b', 'c'))],
 ]
@@ -47,7 +47,7 @@ const messages: [name: string, codec: Codec<unknown>, bytes: Uint8Array][] = [
 const SEEDS = 400
 const BUFFERS_MAX = 64 << 20
 
-describe('a damaged message is an error of its codec, or a value no larger than what came', () => {
+describe('a corrupt message either fails to decode or yields a value no larger than the input', () => {
   test.each(messages)('%s', (_, codec, valid) => {
     expect(() => codec.decode(valid)).not.toThrow()
     const before = process.memoryUsage().arrayBuffers

@@ -32,7 +32,7 @@ const codecs: Record<string, Codec<unknown>> = {
   'raft.InstallSnapshotResponse': nullable(wire.snapshotResponse),
 }
 
-/** What Go has no fields for. */
+/** Extension fields that Go does not have. */
 const none = { group: undefined, admits: undefined }
 
 const textKeys = new Set(['Addr', 'ID', 'Leader', 'Candidate'])
@@ -42,7 +42,7 @@ const nanos = (time: string): bigint => {
   return BigInt(Date.parse(`${whole}Z`)) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))
 }
 
-/** A recorded value in the form that the codecs give. Keys that Go left out are absent. */
+/** Converts a recorded value to its decoded form. Keys that Go omitted stay absent. */
 const ours = (value: unknown, key = ''): unknown => {
   if (value === null) return undefined
   if (Array.isArray(value)) return value.map((item) => ours(item))
@@ -58,7 +58,7 @@ const ours = (value: unknown, key = ''): unknown => {
   )
 }
 
-/** Decoded values with times as the recordings show them: as instants, whatever the zone. */
+/** Converts decoded times to instants without a zone, as in the recordings. */
 const shown = (value: unknown): unknown => {
   if (Array.isArray(value)) return value.map(shown)
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
@@ -81,7 +81,10 @@ const instants = (value: unknown): unknown => {
 }
 
 const bytesOf = (hex: string): Uint8Array => new Uint8Array(Buffer.from(hex, 'hex'))
-/** Beyond what a number holds exactly: refused instead of rounded. No cluster gets there. */
+/**
+ * Recordings with numbers beyond the safe integers, which are rejected rather than rounded. No real cluster reaches
+ * them.
+ */
 const TOO_LARGE = new Set(['log big index and term'])
 
 describe('raft messages of Go peers', () => {
@@ -111,8 +114,8 @@ describe('raft messages of Go peers', () => {
   }
 })
 
-/** Peers write protocol version 3 and all voters: what differs in these was made up for the recording. */
-const MADE_UP = new Set([
+/** Synthetic recordings. Real peers always write protocol version 3 and list all voters. */
+const SYNTHETIC = new Set([
   'raft AppendEntries short addresses',
   'raft InstallSnapshot',
   'raft InstallSnapshot empty state',
@@ -125,7 +128,7 @@ const claimed = ({ value }: Vector): string => {
   return Buffer.from(message?.Addr?.hex ?? '', 'hex').toString()
 }
 
-describe('requests of Go peers as messages of ours', () => {
+describe('converting Go requests', () => {
   const requests = vectors('raft').filter(({ types }) => types[0] === 'u8')
   for (const vector of requests) {
     test(vector.name, () => {
@@ -140,14 +143,15 @@ describe('requests of Go peers as messages of ours', () => {
       writeRequest(writer, message.request, message.size)
       const again = writer.take()
       const entries = message.request.type === 'append' ? message.request.entries : []
-      if (entries.length === 0 && !MADE_UP.has(vector.name)) expect(Buffer.from(again).toString('hex')).toBe(vector.hex)
-      // The time at which Go's leader appended an entry is not kept: it serves its metrics only.
+      if (entries.length === 0 && !SYNTHETIC.has(vector.name))
+        expect(Buffer.from(again).toString('hex')).toBe(vector.hex)
+      // Go's AppendedAt is dropped, since it only feeds Go's metrics.
       expect(codec?.decode(again.subarray(1))).toEqual(message)
     })
   }
 })
 
-test('messages of one leader hold each the entries they were given, whatever was sent before', () => {
+test('encodes each message with its own entries, regardless of the previous message', () => {
   const entryOf = (index: number): Entry => ({ index, term: 1, type: EntryType.command, data: Uint8Array.of(index) })
   const [a, b, c, d] = [entryOf(1), entryOf(2), entryOf(3), entryOf(4)]
   const other = entryOf(2)
@@ -157,23 +161,23 @@ test('messages of one leader hold each the entries they were given, whatever was
     writeRequest(writer, { type: 'append', ...common, entries })
     const read = requestReader(0, { from: 'us', to: 'them' }, 1)?.decode(writer.take().subarray(1))
     const sent = read?.request.type === 'append' ? read.request.entries : undefined
-    // An append of nothing, at the start of a log, is a heartbeat.
+    // An empty append at the start of the log decodes as a heartbeat.
     if (entries.length > 0) expect(sent).toEqual(entries)
   }
 })
 
-test('a noop keeps its data, which name the group', () => {
+test('a noop keeps its data, which holds the group ID', () => {
   const entry: Entry = { index: 2, term: 2, type: EntryType.noop, data: new TextEncoder().encode('ab'.repeat(16)) }
   expect(wire.entryCodec.decode(wire.entryCodec.encode(entry))).toEqual(entry)
 })
 
-test('entries keep the message that brought them in memory only where they are most of it', () => {
+test('entries retain the message buffer only if they make up most of it', () => {
   const appendOf = (extensions: number) => {
     const log = { index: 1, term: 1, type: EntryType.command, data: new Uint8Array(300), appendedAt: undefined }
     const header = { addr: 'them', id: 'them', protocolVersion: 3, term: 1, leader: 'them' }
     const places = { prevLogEntry: 1, prevLogTerm: 1, leaderCommitIndex: 0 }
     const entries = [{ ...log, extensions: new Uint8Array(extensions) }]
-    // In memory of their own, as they arrive.
+    // Copy into a separate buffer, as if received from the network.
     const bytes = new Uint8Array(wire.appendRequestOf(wire.wireLog).encode({ ...header, ...places, ...none, entries }))
     const read = requestReader(0, { from: 'them', to: 'us' }, 1)?.decode(bytes)
     if (read?.request.type !== 'append') throw new Error('no append')
@@ -184,7 +188,7 @@ test('entries keep the message that brought them in memory only where they are m
   expect(appendOf(100_000).kept?.buffer.byteLength).toBe(300)
 })
 
-describe('answers of Go peers as messages of ours', () => {
+describe('converting Go responses', () => {
   const types = {
     'raft.AppendEntriesResponse': 'append',
     'raft.RequestVoteResponse': 'vote',
@@ -229,7 +233,7 @@ describe('configurations of Go peers', () => {
       expect(configuration.servers).toEqual(
         (Servers ?? []).map(({ ID, Suffrage }) => ({ id: ID, suffrage: Suffrage === 0 ? 'voter' : 'non-voter' })),
       )
-      // Not of this form: a cluster has no staging servers, and addresses are ids.
+      // These do not round-trip: a cluster has no staging servers, and its addresses equal the IDs.
       if (lossy.has(vector.name)) return
       const again = configurationCodec.encode(configuration)
       expect(Buffer.from(again).toString('hex')).toBe(vector.canonicalHex ?? vector.hex)
@@ -237,18 +241,18 @@ describe('configurations of Go peers', () => {
   }
 })
 
-describe('what is refused', () => {
+describe('rejects', () => {
   const heartbeat = vectors('raft').find(({ name }) => name === 'raft AppendEntries heartbeat')
   if (heartbeat === undefined) throw new Error('no heartbeat recorded')
 
-  test('a sender that is not who the connection proves', () => {
+  test("a sender that differs from the connection's peer", () => {
     const codec = requestReader(0, { from: 'mallory', to: 'us' }, 1)
     expect(() => codec?.decode(bytesOf(heartbeat.hex).subarray(1))).toThrow(
       /claims to be from 12D3KooW.* came from mallory/,
     )
   })
 
-  test('an unknown type of request', () => {
+  test('an unknown request type', () => {
     expect(requestReader(5, { from: 'a', to: 'b' }, 1)).toBeUndefined()
   })
 

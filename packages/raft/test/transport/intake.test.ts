@@ -3,40 +3,40 @@ import { Intake, type StreamIntake } from '../../src/transport/intake.ts'
 
 const limits = { peerBytesMax: 100, bytesMax: 250, peerStreamsMax: 3 }
 
-/** One stream of a peer, and whether it was cut. */
-function open(intake: Intake, peer: string): { stream: StreamIntake; cut: Error[] } {
-  const cut: Error[] = []
-  const stream = intake.open(peer, (why) => cut.push(why))
+/** Opens a stream for a peer and records its aborts. */
+function open(intake: Intake, peer: string): { stream: StreamIntake; aborts: Error[] } {
+  const aborts: Error[] = []
+  const stream = intake.open(peer, (why) => aborts.push(why))
   if (stream === undefined) throw new Error(`${peer} has too many streams`)
-  return { stream, cut }
+  return { stream, aborts }
 }
 
 describe('memory for requests', () => {
-  test('one peer may take so much over all its streams: the stream that goes beyond is cut, and gives back what it took', () => {
+  test('aborts the stream that exceeds the per-peer limit, and releases its bytes', () => {
     const intake = new Intake(limits)
     const [first, second] = [open(intake, 'a'), open(intake, 'a')]
     first.stream.arriving(60)
     second.stream.arriving(40)
-    expect([first.cut, second.cut]).toEqual([[], []])
+    expect([first.aborts, second.aborts]).toEqual([[], []])
     second.stream.arriving(41)
-    expect([first.cut.length, second.cut.length]).toEqual([0, 1])
+    expect([first.aborts.length, second.aborts.length]).toEqual([0, 1])
     expect(intake.bytes).toBe(60)
     second.stream.arriving(10)
     expect(intake.bytes).toBe(60)
   })
 
-  test('when all take too much, the peer that takes most is cut off, whoever asked for more', () => {
+  test('aborts the largest consumer at the global limit, whichever peer exceeded it', () => {
     const intake = new Intake(limits)
     const most = [open(intake, 'a'), open(intake, 'a')]
     const others = [open(intake, 'b'), open(intake, 'c')]
     for (const { stream } of most) stream.arriving(45)
     for (const { stream } of others) stream.arriving(80)
     others[0]?.stream.arriving(81)
-    expect([...most, ...others].map(({ cut }) => cut.length)).toEqual([1, 1, 0, 0])
+    expect([...most, ...others].map(({ aborts }) => aborts.length)).toEqual([1, 1, 0, 0])
     expect(intake.bytes).toBe(161)
   })
 
-  test('a request is held until it is answered, also when its stream is closed', async () => {
+  test('charges a request until its response, even if its stream closes', async () => {
     const intake = new Intake(limits)
     const { stream } = open(intake, 'a')
     const [answered, failed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
@@ -51,20 +51,20 @@ describe('memory for requests', () => {
     expect(intake.bytes).toBe(0)
   })
 
-  test('a peer that comes back before its last stream is done with is still counted', () => {
+  test('keeps counting a peer that reconnects before its last stream is cleaned up', () => {
     const intake = new Intake(limits)
     const before = open(intake, 'a')
-    before.stream.cut(new Error('too much'))
+    before.stream.abort(new Error('too much'))
     const back = open(intake, 'a')
-    // The handler of the stream that was cut closes it, too.
+    // The handler of the aborted stream also closes it.
     before.stream.close()
     const others = [open(intake, 'b'), open(intake, 'c')]
     back.stream.arriving(90)
     for (const { stream } of others) stream.arriving(81)
-    expect([back, ...others].map(({ cut }) => cut.length)).toEqual([1, 0, 0])
+    expect([back, ...others].map(({ aborts }) => aborts.length)).toEqual([1, 0, 0])
   })
 
-  test('a peer has so many streams at most, whatever the connection', () => {
+  test('limits the streams per peer across connections', () => {
     const intake = new Intake(limits)
     const streams = [open(intake, 'a'), open(intake, 'a'), open(intake, 'a')]
     expect(intake.open('a', () => {})).toBeUndefined()

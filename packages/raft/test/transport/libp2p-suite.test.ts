@@ -5,7 +5,7 @@ import { nodes, type TestNode } from './nodes.ts'
 
 let running: TestNode[] = []
 
-/** A transport that takes its host along when it stops, so that its connections close, too. */
+/** A transport that also stops its libp2p node, so that its connections close. */
 class HostedTransport extends Libp2pTransport {
   readonly #node: TestNode
 

@@ -20,7 +20,8 @@ export const nodes = async (count: number): Promise<TestNode[]> => {
     libp2p,
     openStream: (peer, protocol, options) => {
       const target = byId.get(peer)
-      if (target === undefined || target.status !== 'started') return Promise.reject(new Error(`${peer} is not there`))
+      if (target === undefined || target.status !== 'started')
+        return Promise.reject(new Error(`${peer} is not running`))
       return libp2p.dialProtocol(target.getMultiaddrs(), protocol, options)
     },
   }))

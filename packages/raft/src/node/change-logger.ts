@@ -2,13 +2,13 @@ import type { Logger } from '@cluster/interface'
 import type { Configuration, NodeId, RaftStatus } from '../core/types.ts'
 import type { RaftChange } from './changes.ts'
 
-/** Says in the log who leads, and who comes and goes. */
-export class ChangeLines {
+/** Logs leader and membership changes. */
+export class ChangeLogger {
   readonly #logger: Logger
   readonly #electionTicks: number
   /** The last known leader. Undefined once its loss is logged. */
   #leader: NodeId | undefined
-  /** The leader hands over, as it does when it is stopped. That is a loss only if no successor is elected. */
+  /** A leadership transfer is in progress, as on shutdown. It is logged as a loss only if no successor is elected. */
   #isHandover = false
   #isStarted = false
   #isStopping = false
@@ -18,13 +18,13 @@ export class ChangeLines {
     this.#electionTicks = electionTicks
   }
 
-  /** A node that stops loses its leader and connections, which is nothing to warn of. */
+  /** Suppresses warnings during shutdown, when losing the leader and connections is expected. */
   stopping(): void {
     this.#isStopping = true
   }
 
   update(before: RaftChange, status: RaftStatus): void {
-    if (status.leader === undefined) this.#without(before, status)
+    if (status.leader === undefined) this.#onNoLeader(before, status)
     else if (status.leader !== before.leader) {
       const { leader, term, role } = status
       this.#leader = leader
@@ -34,19 +34,19 @@ export class ChangeLines {
     if (status.configuration !== before.configuration) this.#peerset(before.configuration, status.configuration)
   }
 
-  #without(before: RaftChange, { id, role, term, ticksSinceLeader, configuration }: RaftStatus): void {
+  #onNoLeader(before: RaftChange, { id, role, term, ticksSinceLeader, configuration }: RaftStatus): void {
     const leader = this.#leader
     if (leader === undefined || this.#isStopping) return
     const hasLed = before.role === 'leader'
     if (before.leader !== undefined)
       this.#isHandover = hasLed ? term > before.term : ticksSinceLeader < this.#electionTicks
-    // A removed peer hears no leader, so it logs nothing. During a handover the loss is logged only when this peer
-    // becomes a pre-candidate.
+    // Log nothing on a removed peer, which is expected to lose its leader. During a transfer, log the loss only once
+    // this peer becomes a pre-candidate.
     if ((this.#isHandover && role !== 'pre-candidate') || !configuration.servers.some((server) => server.id === id))
       return
     this.#leader = undefined
-    if (hasLed) this.#logger.warn('this peer leads no longer: a majority of the peers does not answer', { term })
-    else this.#logger.warn('the leader is lost: pins wait for a new one', { leader, term })
+    if (hasLed) this.#logger.warn('stepped down as leader: lost contact with a quorum of peers', { term })
+    else this.#logger.warn('lost the leader: writes will wait until a new one is elected', { leader, term })
   }
 
   #peerset(before: Configuration, { servers }: Configuration): void {
@@ -54,19 +54,19 @@ export class ChangeLines {
     const isStart = !this.#isStarted
     this.#isStarted = true
     this.#logger.debug('peerset', { members })
-    // The peerset at the start is logged when the peer is ready.
+    // The initial peerset is logged when the peer becomes ready.
     if (isStart) return
     const peers = servers.length
     if (before.servers.length === 0) {
       this.#logger.info('peerset: joined', { peers })
       return
     }
-    for (const peer of idsBeyond(servers, before.servers)) this.#logger.info('peerset: added', { peer, peers })
-    for (const peer of idsBeyond(before.servers, servers)) this.#logger.info('peerset: removed', { peer, peers })
+    for (const peer of idsNotIn(servers, before.servers)) this.#logger.info('peerset: added', { peer, peers })
+    for (const peer of idsNotIn(before.servers, servers)) this.#logger.info('peerset: removed', { peer, peers })
   }
 }
 
 type Servers = Configuration['servers']
 
-const idsBeyond = (some: Servers, others: Servers): readonly NodeId[] =>
+const idsNotIn = (some: Servers, others: Servers): readonly NodeId[] =>
   some.flatMap(({ id }) => (others.some((other) => other.id === id) ? [] : [id]))

@@ -3,36 +3,36 @@ import { Group } from './group.ts'
 
 const ids = ['a', 'b', 'c']
 
-const said = (group: Group, level: 'info' | 'warn') =>
+const logged = (group: Group, level: 'info' | 'warn') =>
   group.logger.lines.filter((line) => line.level === level).map(({ text }) => text)
 
-test('a leader that is stopped is no loss: the others name the new one, and nobody warns', async () => {
+test('a graceful leader stop logs the new leader and no warning', async () => {
   const group = await Group.start({ ids })
   const leader = await group.untilLeader()
   group.logger.lines.length = 0
   await group.outcome(leader.node.stop())
   const next = await group.untilLeader()
   expect(next.id).not.toBe(leader.id)
-  await group.until(() => said(group, 'info').length >= 2)
-  expect(said(group, 'info')).toEqual(expect.arrayContaining(['new leader', 'new leader']))
-  expect(said(group, 'warn')).toEqual([])
+  await group.until(() => logged(group, 'info').length >= 2)
+  expect(logged(group, 'info')).toEqual(expect.arrayContaining(['new leader', 'new leader']))
+  expect(logged(group, 'warn')).toEqual([])
 })
 
-test('a leader that vanishes is one warning on each of the others, and it warns when it finds itself alone', async () => {
+test('a partitioned leader causes one warning per follower, and warns that it lost its quorum', async () => {
   const group = await Group.start({ ids })
   const leader = await group.untilLeader()
   group.logger.lines.length = 0
   group.network.isolate(leader.id)
-  await group.until(() => said(group, 'warn').length >= 3)
+  await group.until(() => logged(group, 'warn').length >= 3)
   await group.clock.advance(60_000)
-  expect(said(group, 'warn').sort()).toEqual([
-    'the leader is lost: pins wait for a new one',
-    'the leader is lost: pins wait for a new one',
-    'this peer leads no longer: a majority of the peers does not answer',
+  expect(logged(group, 'warn').sort()).toEqual([
+    'lost the leader: writes will wait until a new one is elected',
+    'lost the leader: writes will wait until a new one is elected',
+    'stepped down as leader: lost contact with a quorum of peers',
   ])
 })
 
-test('who comes and goes is said once for each', async () => {
+test('logs each added and removed peer once', async () => {
   const group = await Group.start({ ids })
   const leader = await group.untilLeader()
   group.logger.lines.length = 0

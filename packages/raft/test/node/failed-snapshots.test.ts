@@ -18,7 +18,7 @@ class FullDisk extends MemoryStorage {
   }
 }
 
-test('a follower whose disk is full says so, is not sent the snapshot without end, and gets it when there is room', async () => {
+test('a follower with a full disk logs it, is resent the snapshot with backoff, and installs it once there is space', async () => {
   const { group, leader, late, storage } = await groupWithFollower(() => new FullDisk())
   group.network.isolate(late.id)
   for (let i = 0; i < 40; i++) await group.outcome(leader.node.propose(set(`${i}`, 'x')))
@@ -35,7 +35,7 @@ test('a follower whose disk is full says so, is not sent the snapshot without en
   await group.until(() => late.machine.map.size === 40, 6_000)
 })
 
-test('writes go on after a log that was full, once there is room on the disk for a snapshot again', async () => {
+test('writes resume after a full log once the disk has space for a snapshot', async () => {
   const storage = new FullDisk()
   const config = { tailEntriesMax: 40, trailingEntries: 0 }
   const group = await Group.start({ ids: ['a'], config, storage: () => storage })

@@ -3,58 +3,58 @@ import { yieldToEventLoop } from '@cluster/runtime'
 import type { Index, Proposed } from '../core/types.ts'
 
 /**
- * Followers learn what is committed with the next entries. If there are none within this time, they are told by a
- * message of its own. Go waits 50 ms (`commit_timeout`); here a pin shows sooner on a follower. Under load the next
- * entries come within this time, and the message and its answer are saved.
+ * The commit index is piggybacked on the next append. If none is sent within this time, an empty append carries it. Go
+ * waits 50 ms (`commit_timeout`); a shorter delay makes pins visible on followers sooner. Under load the next append
+ * comes in time, which saves a round trip.
  */
 const ANNOUNCE_AFTER_MS = 10
 
 /**
- * New proposals wait until those before them are committed, but not longer than this. All that wait are written and
- * sent together: for small entries, the write and the message take most of the processor time. On a slow network this
- * limit lets several batches be on their way at once.
+ * Maximum time that new proposals wait for the previous batch to commit. They are then written and sent together, since
+ * for small entries the write and the message dominate CPU time. On a slow network, this limit allows several batches
+ * in flight.
  */
 const GATHER_MS = 20
 
 /**
- * Clients mostly send their next proposal as soon as the last one is committed. So after a batch of `CROWD` or more, the next batch
- * waits for as many new proposals, but only so many milliseconds. Otherwise the clients split into two groups that take turns,
- * with twice the writes and messages.
+ * Clients usually send their next proposal as soon as the previous one commits. So after a batch of at least
+ * `LINGER_BATCH_MIN`, linger up to this long for as many new proposals. Otherwise clients split into two alternating
+ * groups, doubling the writes and messages.
  */
-const RETURN_MS = 1
-const CROWD = 4
+const LINGER_MS = 1
+const LINGER_BATCH_MIN = 4
 
-export interface PaceEvents {
-  /** The proposals that wait may be written now. */
+export interface BatcherEvents {
+  /** The queued proposals may be written now. */
   readonly onGathered: () => void
-  /** Followers have to be told by a message of its own what is committed. */
+  /** The commit index must be sent to the followers in an empty append. */
   readonly onAnnounce: () => void
 }
 
-/** Decides when a leader writes new proposals, and when it tells its followers what is committed. */
-export class Pace {
+/** Decides when the leader writes a batch of proposals, and when it sends its commit index to the followers. */
+export class Batcher {
   readonly #clock: Clock
-  readonly #events: PaceEvents
+  readonly #events: BatcherEvents
   #announcement: Timer | undefined
   #gathering: Timer | undefined
-  /** The last entry that was proposed here. */
+  /** The index of the last entry proposed on this node. */
   #proposed: Index = 0
-  /** Proposals since all were committed the last time. */
+  /** The number of proposals since the last time that all were committed. */
   #open = 0
-  /** So many more proposals are waited for. */
+  /** The number of further proposals that the current batch is waiting for. */
   #expected = 0
 
-  constructor(clock: Clock, events: PaceEvents) {
+  constructor(clock: Clock, events: BatcherEvents) {
     this.#clock = clock
     this.#events = events
   }
 
-  /** New proposals wait for others. */
+  /** Whether new proposals are being held to fill a batch. */
   get isGathering(): boolean {
     return this.#gathering !== undefined
   }
 
-  /** A proposal has begun to wait. */
+  /** Called when a proposal is queued. */
   onQueued(): void {
     if (this.#expected > 0 && --this.#expected === 0) this.#endGathering()
   }
@@ -64,7 +64,7 @@ export class Pace {
     if (last === undefined) return
     this.#proposed = last
     this.#open += proposed.length
-    // The message with these entries tells what is committed.
+    // The append for these entries carries the commit index.
     this.#announcement?.cancel()
     this.#announcement = undefined
     this.#gathering ??= this.#clock.schedule(GATHER_MS, () => this.#endGathering())
@@ -87,15 +87,15 @@ export class Pace {
   #onAllCommitted(): void {
     const committed = this.#open
     this.#open = 0
-    if (committed < CROWD) {
+    if (committed < LINGER_BATCH_MIN) {
       this.#endGathering()
       return
     }
     this.#expected = committed
     this.#gathering?.cancel()
-    const timer = this.#clock.schedule(RETURN_MS, async () => {
-      // To answer the clients may have taken all of the time. Requests that have arrived are read in one turn of the event
-      // loop, and proposed by its end.
+    const timer = this.#clock.schedule(LINGER_MS, async () => {
+      // Responding to the clients may have used up the delay. Yield, so that requests already received are read and
+      // proposed first.
       await yieldToEventLoop()
       await yieldToEventLoop()
       if (this.#gathering === timer) this.#endGathering()

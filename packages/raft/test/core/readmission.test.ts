@@ -3,16 +3,16 @@ import { DivergedLogError } from '../../src/core/invariants.ts'
 import type { Message, NodeId } from '../../src/core/types.ts'
 import { blank, bootstrapped, Cluster, change, leading, members, TestServer, texts, voters } from './cluster.ts'
 
-/** The disk of this server is replaced by an empty one. */
+/** Replaces the server's disk with an empty one. */
 const lose = (cluster: Cluster, id: NodeId) => {
   cluster.network = cluster.network.filter((message) => message.from !== id && message.to !== id)
   return cluster.start(id, blank)
 }
 
-describe('a server without memory', () => {
+describe('a server with an empty disk', () => {
   const asks = { term: 3, lastIndex: 9, lastTerm: 2 }
 
-  test('gives no vote, asks for none, and acknowledges nothing', () => {
+  test('does not vote, campaign or acknowledge entries', () => {
     const one = new TestServer('b', blank, {})
     expect(one.receive('a', 'vote', asks)).toMatchObject([{ granted: false }])
     expect(one.receive('a', 'heartbeat', { term: 3, group: '' })).toMatchObject([{ success: false }])
@@ -26,7 +26,7 @@ describe('a server without memory', () => {
     expect(one.status).toMatchObject({ memory: 'blank', lastIndex: 0, term: 0 })
   })
 
-  test('follows a leader that lets in this life of it, and votes when its log reaches so far', () => {
+  test('follows a leader that admits its incarnation, and votes once its log reaches `since`', () => {
     const one = new TestServer('b', blank, {})
     const [answer] = one.receive('a', 'heartbeat', { term: 3, group: '' })
     const life = answer?.type === 'heartbeat-response' ? (answer.blank ?? 0) : 0
@@ -42,7 +42,7 @@ describe('a server without memory', () => {
     expect(again.status.memory).toBe('whole')
   })
 
-  test('calls itself whole when a crash would leave it so, and not before', () => {
+  test('reports that it has caught up only once that is durable', () => {
     const hardState = { term: 3, vote: 'a', since: 2, group: '' }
     const one = new TestServer('b', { ...blank, hardState }, {})
     one.syncs = false
@@ -53,9 +53,9 @@ describe('a server without memory', () => {
     expect(one.receive('a', 'heartbeat', { term: 3, group: '' })).toMatchObject([{ isReturning: false }])
   })
 
-  test('has no vote left in the term that it is let in: a former life may have given it away', () => {
+  test('cannot vote in the term of its admission, since an earlier incarnation may have voted', () => {
     const one = new TestServer('b', blank, {})
-    // hashicorp/raft cannot let anybody in: it is followed without that.
+    // hashicorp/raft does not implement admission, so its leaders are followed without it.
     const configuration = { servers: voters('a', 'b', 'c') }
     const entries = [{ index: 1, term: 1, type: 5 as const, data: new Uint8Array(0), configuration }]
     one.receive('a', 'append', { term: 3, entries, commit: 1 })
@@ -65,7 +65,7 @@ describe('a server without memory', () => {
     expect(one.receive('c', 'vote', { ...asks, term: 4 })).toMatchObject([{ granted: true }])
   })
 
-  test('is not captured by a leader that cannot let it in, and has less committed than it must have', () => {
+  test('is not captured by a leader without admission whose commit index is too low', () => {
     const one = new TestServer('b', blank, {})
     expect(one.receive('a', 'append', { term: 3, prevIndex: 8, prevTerm: 3, commit: 8 })).toMatchObject([
       { success: false, noRetryBackoff: true, lastIndex: 0 },
@@ -75,7 +75,7 @@ describe('a server without memory', () => {
 })
 
 describe('a voter that has lost its disk', () => {
-  test('loses its vote, gets the log again, and can be made a voter', () => {
+  test('is demoted, catches up and can be promoted again', () => {
     const cluster = leading('a', 'b', 'c')
     cluster.propose('a', 'x')
     cluster.run(2)
@@ -89,7 +89,7 @@ describe('a voter that has lost its disk', () => {
     expect(members(cluster.at('b'))).toEqual(['a', 'b', 'c'])
   })
 
-  test('does not help a voter that has missed what the lost disk had', () => {
+  test('does not help elect a voter that lacks the lost entries', () => {
     const cluster = leading('a', 'b', 'c')
     cluster.cut('c')
     cluster.propose('a', 'x')
@@ -106,7 +106,7 @@ describe('a voter that has lost its disk', () => {
     for (const id of ['a', 'b', 'c']) expect(texts(cluster.at(id).applied)).toEqual(['x'])
   })
 
-  test('counts for nothing from its first answer on', () => {
+  test('is excluded from quorums from its first response on', () => {
     const cluster = leading('a', 'b', 'c')
     cluster.cut('c')
     lose(cluster, 'b')
@@ -117,7 +117,7 @@ describe('a voter that has lost its disk', () => {
     expect(cluster.leader()).toBeUndefined()
   })
 
-  test('comes back also where it was one of two', () => {
+  test('recovers in a two-voter group', () => {
     const cluster = leading('a', 'b')
     lose(cluster, 'b')
     cluster.run(4)
@@ -125,7 +125,7 @@ describe('a voter that has lost its disk', () => {
     expect(members(cluster.at('b'))).toEqual(['a', '(b)'])
   })
 
-  test('is let in once, whatever answers of its former life still arrive', () => {
+  test('is admitted only once, despite delayed responses from before its admission', () => {
     const cluster = leading('a', 'b', 'c')
     cluster.propose('a', 'x')
     const late: Message[] = []
@@ -142,7 +142,7 @@ describe('a voter that has lost its disk', () => {
     expect(late.length).toBeGreaterThan(0)
   })
 
-  test('keeps its vote when an answer from before it had the log arrives late', () => {
+  test('stays a voter when a response from before it had the log arrives late', () => {
     const cluster = leading('a', 'b', 'c')
     lose(cluster, 'b')
     const early: Message[] = []
@@ -161,7 +161,7 @@ describe('a voter that has lost its disk', () => {
     expect(members(cluster.at('a'))).toEqual(['a', 'b', 'c'])
   })
 
-  test('gets the log also from a leader that has compacted it', () => {
+  test('catches up from a leader with a compacted log', () => {
     const cluster = leading('a', 'b', 'c')
     cluster.propose('a', 'x', 'y')
     cluster.run(4)
@@ -171,7 +171,7 @@ describe('a voter that has lost its disk', () => {
     expect(cluster.at('b').status).toMatchObject({ memory: 'whole', commit: cluster.at('a').status.commit })
   })
 
-  test('is promoted by no leader that does not know what it has', () => {
+  test('is not promoted by a leader that does not know the state of its log', () => {
     const cluster = leading('a', 'b', 'c')
     change(cluster, 'demote', 'b')
     cluster.run(2)
@@ -183,7 +183,7 @@ describe('a voter that has lost its disk', () => {
   })
 })
 
-test('a voter whose disk was put back to an earlier copy loses its vote until it has caught up', () => {
+test('a voter whose disk was rolled back is demoted until it has caught up', () => {
   const cluster = leading('a', 'b', 'c')
   const copy = structuredClone(cluster.at('b').disk)
   cluster.propose('a', 'x')
@@ -196,7 +196,7 @@ test('a voter whose disk was put back to an earlier copy loses its vote until it
   expect(texts(cluster.at('b').applied)).toEqual(['x', 'y'])
 })
 
-test('a vote is only for who has all that was ever called committed', () => {
+test('rejects a candidate whose log ends before a known commit index', () => {
   const one = new TestServer('a', bootstrapped(voters('a', 'b', 'c')), {})
   one.receive('b', 'append', { term: 2, prevIndex: 1, prevTerm: 1, commit: 7 })
   one.core.step({ type: 'disconnected', peer: 'b' })
@@ -204,7 +204,7 @@ test('a vote is only for who has all that was ever called committed', () => {
   expect(one.receive('c', 'vote', { term: 4, lastIndex: 7, lastTerm: 2 })).toMatchObject([{ granted: true }])
 })
 
-test('a founder that returns, and gets the log of the time when it was alone, does not lead', () => {
+test('a readmitted server does not become leader while replaying its time as sole voter', () => {
   const cluster = leading('a')
   for (const id of ['b', 'c']) {
     cluster.start(id, blank)
@@ -219,7 +219,7 @@ test('a founder that returns, and gets the log of the time when it was alone, do
   cluster.run(4)
   lose(cluster, 'a')
   cluster.step('b', { type: 'conf-change', context: 1, change: { type: 'add-non-voter', id: 'a' } })
-  // Time passes here between any two messages.
+  // Advance time between any two messages.
   for (let i = 0; i < 60; i++) {
     cluster.deliver()
     cluster.tick('a')
@@ -229,7 +229,7 @@ test('a founder that returns, and gets the log of the time when it was alone, do
   expect(members(cluster.at('a'))).toEqual(['b', 'c', '(a)'])
 })
 
-test('a log with other committed entries than the leader is never shortened: the server stops, and says where they part', () => {
+test('stops and reports the index instead of truncating committed entries that conflict with the leader', () => {
   const command = (index: number, term: number) => ({ index, term, type: 0 as const, data: new Uint8Array(1) })
   const entries = [...bootstrapped(voters('a', 'b')).entries, command(2, 2), command(3, 2)]
   const initial = { ...blank, hardState: { term: 2, vote: undefined }, entries, applied: 3 }
@@ -244,7 +244,7 @@ test('a log with other committed entries than the leader is never shortened: the
   }
 })
 
-test('a snapshot never takes the place of what a server has committed alone', () => {
+test('a snapshot never overwrites entries that a sole voter has committed', () => {
   const one = new TestServer('a', bootstrapped(voters('a')), {})
   one.core.step({ type: 'tick' })
   one.drain()
@@ -255,7 +255,7 @@ test('a snapshot never takes the place of what a server has committed alone', ()
   expect(one.disk.log).toEqual(log)
 })
 
-test('a server that returns takes a snapshot also where its log tells of the time when it was alone', () => {
+test('a readmitted server accepts a snapshot even while its log shows it as the sole voter', () => {
   const founding = bootstrapped(voters('a')).entries
   const again = new TestServer('a', { ...blank, hardState: { term: 5, vote: 'b', since: 20 }, entries: founding }, {})
   again.receive('b', 'append', { term: 5, prevIndex: 1, prevTerm: 1, commit: 1 })
@@ -266,7 +266,7 @@ test('a server that returns takes a snapshot also where its log tells of the tim
 
 const SKIPPING = { termSpread: 1_000, random: () => 0.5 }
 
-test('an election after a start skips terms, and one after a known leader does not', () => {
+test('the first election after a start skips terms, but one after a known leader does not', () => {
   const cluster = new Cluster(['a', 'b', 'c'], SKIPPING)
   cluster.elect('a')
   expect(cluster.at('b').status.term).toBe(502)
@@ -278,7 +278,7 @@ test('an election after a start skips terms, and one after a known leader does n
   expect(cluster.at('c').status.term).toBe(1_004)
 })
 
-test('a copy of the disk of a server that is alone leads in another term, so that two histories never look alike', () => {
+test("a copy of a sole voter's disk leads in a different term, so diverged logs never match", () => {
   const before = new TestServer('a', bootstrapped(voters('a')), {})
   before.core.step({ type: 'tick' })
   before.drain()
@@ -298,8 +298,8 @@ test('a copy of the disk of a server that is alone leads in another term, so tha
   expect(first?.term).not.toBe(second?.term)
 })
 
-describe('a disk that does not answer', () => {
-  test('makes a leader give way within an election timeout, and others go on', () => {
+describe('a stalled disk', () => {
+  test('makes the leader step down within an election timeout, so the others can continue', () => {
     const cluster = leading('a', 'b', 'c')
     cluster.at('a').syncs = false
     cluster.propose('a', 'x')
@@ -310,7 +310,7 @@ describe('a disk that does not answer', () => {
     expect(cluster.leader()).not.toBe('a')
   })
 
-  test('does not end the term of a server that is alone: nobody else could lead', () => {
+  test('does not depose a sole voter, since no other server could lead', () => {
     const cluster = leading('a')
     const { term } = cluster.at('a').status
     cluster.at('a').syncs = false

@@ -1,25 +1,24 @@
 import type { Clock, Timer } from '@cluster/interface'
 import type { NodeId } from '../core/types.ts'
 
-const PAUSE_MS = 200
-const PAUSE_MAX_MS = 5_000
+const BACKOFF_MS = 200
+const BACKOFF_MAX_MS = 5_000
 
 interface Sent {
   readonly id: number
-  /** How many snapshots in a row were lost before it. */
+  /** The number of consecutive snapshots lost before this one. */
   readonly lostBefore: number
   timer: Timer | undefined
 }
 
 /**
- * Tells the core which requests were lost. The core repeats them with the next heartbeat. For a snapshot that would be
- * the whole state ten times a second, if the follower cannot take it. So the loss of a snapshot is told later each
- * time.
+ * Reports lost requests to the core, which resends them after the next heartbeat. Lost snapshots are reported with
+ * exponential backoff; otherwise a follower that cannot store one would be sent the entire state ten times a second.
  */
-export class Losses {
+export class LossReporter {
   readonly #clock: Clock
   readonly #report: (to: NodeId, id: number) => void
-  /** The snapshot that each follower was sent last, and has not answered. */
+  /** The last unacknowledged snapshot sent to each follower. */
   readonly #snapshots = new Map<NodeId, Sent>()
 
   constructor(clock: Clock, report: (to: NodeId, id: number) => void) {
@@ -45,8 +44,8 @@ export class Losses {
       this.#report(to, id)
       return
     }
-    const pause = Math.min(PAUSE_MS * 2 ** (sent.lostBefore - 1), PAUSE_MAX_MS)
-    sent.timer = this.#clock.schedule(pause, () => this.#report(to, id))
+    const delay = Math.min(BACKOFF_MS * 2 ** (sent.lostBefore - 1), BACKOFF_MAX_MS)
+    sent.timer = this.#clock.schedule(delay, () => this.#report(to, id))
   }
 
   stop(): void {
