@@ -1,5 +1,5 @@
 import { FakeKubo } from '@cluster/testkit'
 
-/** A fake Kubo in a process of its own, so that its CPU time is not counted with the connector's. */
+/** Runs a fake Kubo in its own process, so that its CPU time is not attributed to the connector. */
 const fake = await FakeKubo.start({ everythingExists: true })
 process.send?.(fake.api)

@@ -1,6 +1,7 @@
 /**
- * Pins a second and CPU time per pin against a Kubo that answers at once, and blocks a second into it and into an embedded
- * node. Run: node --conditions=@cluster/source packages/ipfs-connector/bench/pins.ts
+ * Measures pin throughput and CPU time per pin against a zero-latency fake Kubo, and block write throughput into the
+ * fake and into an embedded node.
+ * Run: node --conditions=@cluster/source packages/ipfs-connector/bench/pins.ts
  */
 import { fork } from 'node:child_process'
 import { createHash, randomBytes } from 'node:crypto'
@@ -25,7 +26,7 @@ const blockOf = (data: Uint8Array): Block => {
 const blocksOf = (count: number, size: number): Block[] =>
   Array.from({ length: count }, () => blockOf(randomBytes(size)))
 
-/** Milliseconds that `run` takes, and of those the CPU time of this process. */
+/** Returns the wall-clock time of `run` and the CPU time that this process used meanwhile. */
 const timed = async (run: () => Promise<unknown>): Promise<{ ms: number; cpuMs: number }> => {
   const [start, cpu] = [performance.now(), process.cpuUsage()]
   await run()
@@ -33,12 +34,12 @@ const timed = async (run: () => Promise<unknown>): Promise<{ ms: number; cpuMs: 
   return { ms: performance.now() - start, cpuMs: (user + system) / 1_000 }
 }
 
-const pinAll = (connector: IpfsConnector, blocks: readonly Block[], atATime: number) => {
+const pinAll = (connector: IpfsConnector, blocks: readonly Block[], concurrency: number) => {
   const waiting = [...blocks]
   const worker = async () => {
     for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) await connector.pin(pinOf(next.cid))
   }
-  return Promise.all(Array.from({ length: atATime }, worker))
+  return Promise.all(Array.from({ length: concurrency }, worker))
 }
 
 const child = fork(join(import.meta.dirname, 'fake-kubo.ts'), { execArgv: ['--conditions=@cluster/source'] })
@@ -49,10 +50,12 @@ const config = embeddedConfig.parse({ folder, listen_multiaddresses: ['/ip4/127.
 const embedded = new EmbeddedConnector({ config, ...deps })
 await embedded.start()
 
-for (const atATime of [10, 100]) {
-  const { ms, cpuMs } = await timed(() => pinAll(kubo, blocksOf(PINS, 32), atATime))
+for (const concurrency of [10, 100]) {
+  const { ms, cpuMs } = await timed(() => pinAll(kubo, blocksOf(PINS, 32), concurrency))
   const rate = Math.round((PINS / ms) * 1_000)
-  console.log(`fake Kubo, ${atATime} pins at a time: ${rate} pins/s, ${Math.round((cpuMs / PINS) * 1_000)} us CPU each`)
+  console.log(
+    `fake Kubo, ${concurrency} pins at a time: ${rate} pins/s, ${Math.round((cpuMs / PINS) * 1_000)} us CPU each`,
+  )
 }
 for (const [name, connector] of [['fake Kubo', kubo] as const, ['embedded', embedded] as const]) {
   for (const [count, size] of [[5_000, 1_024] as const, [400, 262_144] as const]) {

@@ -6,7 +6,7 @@ import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embed
 import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 
-/** Puts a block into the Kubo daemon at `kuboAddress`, and pins it on a node of our own in `folder`. */
+/** Stores a block in the Kubo daemon at `kuboAddress`, then pins it on an embedded node in `folder`. */
 export const run = async (kuboAddress: string, folder: string, print: (line: string) => void): Promise<void> => {
   const kubo = new KuboConnector({ config: ipfsHttpConfig.parse({ node_multiaddress: kuboAddress }) })
   const config = embeddedConfig.parse({
@@ -14,8 +14,8 @@ export const run = async (kuboAddress: string, folder: string, print: (line: str
     listen_multiaddresses: ['/ip4/127.0.0.1/tcp/0'],
     pin_timeout: '30s',
   })
-  const own = new EmbeddedConnector({ config })
-  await own.start()
+  const embedded = new EmbeddedConnector({ config })
+  await embedded.start()
 
   const data = new TextEncoder().encode('hello')
   const cid = CID.createV1(0x55, create(0x12, createHash('sha256').update(data).digest())).toString()
@@ -24,11 +24,11 @@ export const run = async (kuboAddress: string, folder: string, print: (line: str
       yield { cid, data }
     })(),
   )
-  await own.connectSwarms((await kubo.id()).addresses)
-  await own.pin(pinOf(cid), { onProgress: ({ blocks }) => print(`${blocks} block`) })
-  const pinned = (await own.pinLsCid({ cid, maxDepth: -1 })) === IpfsPinStatus.recursive
+  await embedded.connectSwarms((await kubo.id()).addresses)
+  await embedded.pin(pinOf(cid), { onProgress: ({ blocks }) => print(`${blocks} block`) })
+  const pinned = (await embedded.pinLsCid({ cid, maxDepth: -1 })) === IpfsPinStatus.recursive
   print(`${cid} is ${pinned ? 'pinned' : 'not pinned'}`)
 
-  await own.stop()
+  await embedded.stop()
   await kubo.stop()
 }

@@ -1,6 +1,6 @@
 /**
- * An IPFS node for a cluster peer: a Kubo daemon over its RPC (`KuboConnector`), or a node in this process, from
- * `@cluster/ipfs-connector/embedded`. Both do the same.
+ * Connects a cluster peer to IPFS: either to a Kubo daemon over its RPC API (`KuboConnector`), or to an in-process node
+ * (`@cluster/ipfs-connector/embedded`). Both implement the same interface.
  *
  * @example
  * ```ts

@@ -2,26 +2,26 @@ import { type CidText, ClusterError, isPathNamespace } from '@cluster/interface'
 import { canonicalCid } from '@cluster/interface/forms'
 
 /**
- * Reads a content path: `/ipfs/…`, `/ipns/…`, `/ipld/…`, or a CID, which is taken for `/ipfs/CID`. If there is nothing
- * after the CID, `cid` is set, and the path need not be resolved. Throws BAD_REQUEST.
+ * Parses a content path: `/ipfs/…`, `/ipns/…`, `/ipld/…`, or a bare CID, which means `/ipfs/CID`. If nothing follows
+ * the CID, `cid` is set and the path needs no resolving. Throws BAD_REQUEST.
  */
 export const plainPath = (text: string): { path: string; cid: CidText | undefined } => {
   const parts = text.split('/').filter((part) => part !== '')
   const named = text.startsWith('/') && isPathNamespace(parts[0] ?? '')
-  const [space, root, ...rest] = named ? parts : ['ipfs', ...parts]
-  if (space === undefined || root === undefined)
+  const [namespace, root, ...rest] = named ? parts : ['ipfs', ...parts]
+  if (namespace === undefined || root === undefined)
     throw new ClusterError('BAD_REQUEST', { why: `invalid path ${JSON.stringify(text)}` })
-  if (space === 'ipns') return { path: `/${[space, root, ...rest].join('/')}`, cid: undefined }
+  if (namespace === 'ipns') return { path: `/${[namespace, root, ...rest].join('/')}`, cid: undefined }
   const cid = canonicalCid(root)
-  return { path: `/${[space, cid, ...rest].join('/')}`, cid: rest.length === 0 ? cid : undefined }
+  return { path: `/${[namespace, cid, ...rest].join('/')}`, cid: rest.length === 0 ? cid : undefined }
 }
 
-/** The CID of a resolved path. Throws IPFS_FAILED for a path whose content can still change, such as `/ipns/…`. */
+/** Returns the CID of a resolved path. Throws IPFS_FAILED for a mutable path such as `/ipns/…`. */
 export const rootOf = (path: string): CidText => {
-  const [space, root] = path.split('/').filter((part) => part !== '')
-  if (root === undefined || (space !== 'ipfs' && space !== 'ipld')) {
+  const [namespace, root] = path.split('/').filter((part) => part !== '')
+  if (root === undefined || (namespace !== 'ipfs' && namespace !== 'ipld')) {
     throw new ClusterError('IPFS_FAILED', {
-      why: `IPFS resolved to ${JSON.stringify(path)}, which is no fixed content`,
+      why: `IPFS resolved to ${JSON.stringify(path)}, which is not an immutable path`,
     })
   }
   return canonicalCid(root)

@@ -7,8 +7,8 @@ import { endpointOf } from '../src/kubo/endpoint.ts'
 import { JsonLines } from '../src/kubo/json-lines.ts'
 import { plainPath, rootOf } from '../src/path.ts'
 
-describe('the section ipfshttp', () => {
-  it('has the defaults of the Go cluster', () => {
+describe('the ipfshttp section', () => {
+  it('has the same defaults as Go', () => {
     expect(z.encode(ipfsHttpConfig, ipfsHttpConfig.parse({}))).toEqual({
       node_multiaddress: '/ip4/127.0.0.1/tcp/5001',
       connect_swarms_delay: '30s',
@@ -28,17 +28,17 @@ describe('the section ipfshttp', () => {
     [{ pin_timeout: '-1s' }, 'pin_timeout'],
     [{ pin_timeout: 'soon' }, 'pin_timeout'],
     [{ informer_trigger_interval: -1 }, 'informer_trigger_interval'],
-  ])('refuses %j', (section, path) => {
+  ])('rejects %j', (section, path) => {
     const issues = ipfsHttpConfig.safeParse(section).error?.issues
     expect(issues?.[0]?.path).toEqual([path])
   })
 
-  it('refuses unknown keys', () => {
+  it('rejects unknown keys', () => {
     expect(ipfsHttpConfig.safeParse({ pin_method: 'refs' }).error?.issues[0]?.code).toBe('unrecognized_keys')
   })
 })
 
-describe('the section embedded', () => {
+describe('the embedded section', () => {
   it.each([
     ['10GB', 10e9],
     ['512MiB', 512 * 2 ** 20],
@@ -51,7 +51,7 @@ describe('the section embedded', () => {
     ['10x', undefined],
     ['', undefined],
     ['-1GB', undefined],
-  ])('takes sizes as Kubo writes them: %s', (text, bytes) => {
+  ])("accepts Kubo's size format: %s", (text, bytes) => {
     expect(bytesOf(text)).toBe(bytes)
     expect(embeddedConfig.safeParse({ storage_max: text }).success).toBe(bytes !== undefined)
   })
@@ -72,7 +72,7 @@ it.each([
 })
 
 it.each(['/ip4/127.0.0.1', '/ip4/127.0.0.1/tcp/5001/ws', '/unix', '/unix/', '/tcp/5001', '', 'http://127.0.0.1:5001'])(
-  '%j is no place of a daemon',
+  '%j is not a valid daemon address',
   (text) => {
     expect(endpointOf(text)).toBeUndefined()
   },
@@ -110,43 +110,43 @@ describe('content paths', () => {
     expect(plainPath(text)).toEqual({ path, cid })
   })
 
-  it.each(['', '/', '/ipfs', '/ipfs/', '/ipfs/x', '/nonsense/x', 'x/y'])('%j is none', (text) => {
+  it.each(['', '/', '/ipfs', '/ipfs/', '/ipfs/x', '/nonsense/x', 'x/y'])('%j is invalid', (text) => {
     expect(() => plainPath(text)).toThrow(expect.objectContaining({ code: 'BAD_REQUEST' }))
   })
 
-  it('resolve to fixed content or not at all', () => {
+  it('must resolve to immutable content', () => {
     expect(rootOf(`/ipfs/${V1}`)).toBe(V1)
     expect(() => rootOf('/ipns/example.com')).toThrow(expect.objectContaining({ code: 'IPFS_FAILED' }))
   })
 })
 
-describe('lines of JSON', () => {
+describe('newline-delimited JSON', () => {
   const read = (...chunks: Uint8Array[]) => {
     const lines = new JsonLines()
     return [...chunks.flatMap((chunk) => lines.push(chunk)), ...lines.end()]
   }
   const bytes = (text: string) => new TextEncoder().encode(text)
 
-  it('may be split anywhere, also inside a letter', () => {
+  it('can be split anywhere, even inside a character', () => {
     const whole = bytes('{"a":"ü"}\n\n{"b":2}')
     for (let i = 0; i <= whole.length; i++) {
       expect(read(whole.subarray(0, i), whole.subarray(i))).toEqual([{ a: 'ü' }, { b: 2 }])
     }
   })
 
-  it('may be none', () => {
+  it('can be empty', () => {
     expect(read()).toEqual([])
     expect(read(bytes('\n'), bytes(' \n'))).toEqual([])
   })
 
-  it('must be JSON, and end at some time', () => {
-    expect(() => read(bytes('{"a":1}\n{"b"'))).toThrow('IPFS sent no JSON')
+  it('rejects invalid JSON and overlong lines', () => {
+    expect(() => read(bytes('{"a":1}\n{"b"'))).toThrow('IPFS sent invalid JSON')
     const chunks = Array.from({ length: 6 }, () => bytes('x'.repeat(1024 * 1024)))
-    expect(() => read(...chunks)).toThrow('endless line')
+    expect(() => read(...chunks)).toThrow('line that is too long')
   })
 })
 
-it('the section of the embedded node may have the names of service.json', () => {
+it('the embedded configuration accepts the key names used in service.json', () => {
   const section = {
     listen_multiaddress: '/ip4/127.0.0.1/tcp/4001',
     announce_multiaddress: ['/dns4/peer.example/tcp/4001'],

@@ -3,7 +3,7 @@ import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embed
 import { stream, tree } from '@cluster/ipfs-connector/testing'
 import { MemoryLogger, systemClock } from '@cluster/testkit'
 
-/** Adds and pins trees for ever, and prints the number of each that is pinned. Killed by the test that starts it. */
+/** Adds and pins trees until the test kills it, printing each tree's number once it is pinned. */
 const config = embeddedConfig.parse({
   folder: process.argv[2],
   listen_multiaddresses: ['/ip4/127.0.0.1/tcp/0'],

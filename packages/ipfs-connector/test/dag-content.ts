@@ -11,12 +11,12 @@ export const blockOf = (codec: number, data: Uint8Array): Block => ({
   data,
 })
 
-/** A signature whose payload is the CID of `below`. */
-export const joseOver = (below: Block): Block =>
+/** A DAG-JOSE signature whose payload is the CID of `child`. */
+export const joseOver = (child: Block): Block =>
   blockOf(
     CODECS.dagJose,
     dagCbor.encode({
-      payload: CID.parse(below.cid).bytes,
+      payload: CID.parse(child.cid).bytes,
       signatures: [{ protected: Buffer.from('{"alg":"EdDSA"}'), signature: new Uint8Array(64) }],
     }),
   )

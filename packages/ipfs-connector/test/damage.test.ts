@@ -16,7 +16,7 @@ const blockOf = (text: string): StoredBlock => {
 }
 const blocks = Array.from({ length: 100 }, (_, i) => blockOf(`${i} `.repeat(1_000)))
 
-/** A repository with blocks and a pin, closed; with `inTables` none of it is in the log of LevelDB only. */
+/** A closed repository with blocks and a pin. With `inTables`, everything has been flushed from the log to tables. */
 const closedRepo = async ({ inTables = false } = {}): Promise<string> => {
   const folder = join(await tempFolder(), 'repo')
   const repo = await Repo.open(folder, Number.MAX_SAFE_INTEGER)
@@ -46,42 +46,39 @@ const flipBit = async (file: string, at: (bytes: Buffer) => number): Promise<voi
 
 const middle = (bytes: Buffer): number => bytes.length >> 1
 
-it('a repository that is whole is not called damaged, and its pins count', async () => {
+it('reports no corruption for an intact repository and trusts its pins', async () => {
   const { repo, damages } = await opened(await closedRepo())
   expect(damages).toEqual([])
-  expect(await repo.pin('pinned')).toMatchObject({ depth: -1, isInDoubt: false })
+  expect(await repo.pin('pinned')).toMatchObject({ depth: -1, isSuspect: false })
 })
 
 it.each([
   ['a bit of the log', async (folder: string) => flipBit(await fileOf(folder, /\.log$/), middle), 'checksum mismatch'],
   ['a table', async (folder: string) => rm(await fileOf(folder, /\.ldb$/)), 'missing files'],
-  ['the list of tables', async (folder: string) => flipBit(await fileOf(folder, /^MANIFEST/), middle), 'checksum'],
-  ['the file with the list', async (folder: string) => rm(await fileOf(folder, /^MANIFEST/)), 'no MANIFEST'],
-  ['the name of the list', async (folder: string) => flipBit(join(folder, 'CURRENT'), middle), 'no MANIFEST'],
-  ['the file with that name', async (folder: string) => rm(join(folder, 'CURRENT')), 'no MANIFEST'],
+  ['a bit of the MANIFEST', async (folder: string) => flipBit(await fileOf(folder, /^MANIFEST/), middle), 'checksum'],
+  ['the MANIFEST file', async (folder: string) => rm(await fileOf(folder, /^MANIFEST/)), 'not point to a MANIFEST'],
+  ['a bit of CURRENT', async (folder: string) => flipBit(join(folder, 'CURRENT'), middle), 'not point to a MANIFEST'],
+  ['the CURRENT file', async (folder: string) => rm(join(folder, 'CURRENT')), 'not point to a MANIFEST'],
   ['the log', async (folder: string) => rm(await fileOf(folder, /\.log$/)), 'log is missing'],
-])(
-  'whoever opens a repository that lost %s learns it, and no pin counts until it is made again',
-  async (what, damage, why) => {
-    const folder = await closedRepo({ inTables: what !== 'a bit of the log' })
-    await damage(folder)
-    const { repo, damages } = await opened(folder)
-    expect(damages).toEqual([expect.stringContaining(why)])
-    await repo.putPin('older', -1, undefined, 0)
-    await repo.putPin('newer', -1)
-    const inDoubt: Record<string, boolean> = {}
-    for await (const pins of repo.pins()) for (const { cid, isInDoubt } of pins) inDoubt[cid] = isInDoubt
-    expect(inDoubt).toMatchObject({ older: true, newer: false })
-    expect(inDoubt.pinned).not.toBe(false)
-    await repo.close()
-    const again = await opened(folder)
-    expect(again.damages).toEqual([])
-    expect(await again.repo.pin('older')).toMatchObject({ isInDoubt: true })
-    expect(await again.repo.pin('newer')).toMatchObject({ isInDoubt: false })
-  },
-)
+])('reports a repository that lost %s, and distrusts each pin until it is pinned again', async (what, damage, why) => {
+  const folder = await closedRepo({ inTables: what !== 'a bit of the log' })
+  await damage(folder)
+  const { repo, damages } = await opened(folder)
+  expect(damages).toEqual([expect.stringContaining(why)])
+  await repo.putPin('older', -1, undefined, 0)
+  await repo.putPin('newer', -1)
+  const suspect: Record<string, boolean> = {}
+  for await (const pins of repo.pins()) for (const { cid, isSuspect } of pins) suspect[cid] = isSuspect
+  expect(suspect).toMatchObject({ older: true, newer: false })
+  expect(suspect.pinned).not.toBe(false)
+  await repo.close()
+  const again = await opened(folder)
+  expect(again.damages).toEqual([])
+  expect(await again.repo.pin('older')).toMatchObject({ isSuspect: true })
+  expect(await again.repo.pin('newer')).toMatchObject({ isSuspect: false })
+})
 
-it('a block that the disk has changed counts as missing until it is stored again', async () => {
+it('treats a corrupt block as missing until it is stored again', async () => {
   const folder = await closedRepo({ inTables: true })
   const [changed = blockOf('')] = blocks
   await flipBit(await fileOf(folder, /\.ldb$/), (bytes) => bytes.indexOf(changed.data.subarray(0, 100)) + 50)
@@ -89,19 +86,19 @@ it('a block that the disk has changed counts as missing until it is stored again
   const { size } = repo
   expect(await repo.get(changed.key)).toBeUndefined()
   expect(await repo.has(changed.key)).toBe(false)
-  expect(damages).toEqual([expect.stringContaining('other bytes')])
+  expect(damages).toEqual([expect.stringContaining('does not match its hash')])
   await repo.put([changed])
   expect(await repo.has(changed.key)).toBe(true)
   expect(Buffer.compare((await repo.get(changed.key)) ?? Buffer.alloc(0), changed.data)).toBe(0)
   expect(repo.size).toBe(size)
 })
 
-it('a table that cannot be read is repaired, and what it had can be stored again', async () => {
+it('repairs an unreadable table, so that its contents can be stored again', async () => {
   const folder = await closedRepo({ inTables: true })
   const { repo, damages } = await opened(folder)
   const [stored = blockOf('')] = blocks
   const other = blockOf('stored later')
-  // LevelDB opens a table when it is first asked for something in it.
+  // LevelDB opens a table lazily, on the first read from it.
   for (const name of (await readdir(folder)).filter((name) => name.endsWith('.ldb')))
     await flipBit(join(folder, name), (bytes) => bytes.length - 3)
   await repo.close()
@@ -111,13 +108,13 @@ it('a table that cannot be read is repaired, and what it had can be stored again
   for (const { key, data } of [stored, other])
     expect(Uint8Array.from((await again.repo.get(key)) ?? [])).toEqual(Uint8Array.from(data))
   await again.repo.putPin('pinned', -1)
-  expect(await again.repo.pin('pinned')).toMatchObject({ isInDoubt: false })
+  expect(await again.repo.pin('pinned')).toMatchObject({ isSuspect: false })
 })
 
-it('whichever bit is wrong, no repository gives another pin or another block without a word', async () => {
+it('never silently returns a wrong pin or block, whichever bit is flipped', async () => {
   const folder = await closedRepo()
   const cids = blocks.map(({ key }) => cidOfKey(key).toString())
-  // What was in the log at the last end is in a table at the next start.
+  // Each open flushes the previous session's log to a table.
   for (const some of [cids.slice(0, 50), cids.slice(50)]) {
     const repo = await Repo.open(folder, Number.MAX_SAFE_INTEGER)
     for (const cid of some) await repo.putPin(cid, 0)
@@ -137,23 +134,23 @@ it('whichever bit is wrong, no repository gives another pin or another block wit
       }
       return (await Array.fromAsync(repo.pins())).flat()
     }
-    // What cannot be read at all is repaired by the next write.
+    // The next write repairs a database that is completely unreadable.
     const pins = await read().catch(async () => {
       await repo.putPin('pinned', -1)
       return read()
     })
     await repo.close()
     if (damages.length > 0) noticed++
-    // Those that are missing are made again by the tracker, which asks for all at the start.
-    for (const { cid, depth, isInDoubt } of pins) if (!isInDoubt) expect(all, flip).toContain(`${cid} ${depth}`)
+    // Missing pins are fine: the tracker checks all pins at startup and recreates them.
+    for (const { cid, depth, isSuspect } of pins) if (!isSuspect) expect(all, flip).toContain(`${cid} ${depth}`)
   }
   expect(noticed).toBeGreaterThan(10)
 })
 
-describe('a pin whose record the disk has changed', () => {
+describe('a pin record corrupted', () => {
   const [{ key } = blockOf('')] = blocks
   const cid = cidOfKey(key).toString()
-  /** Gives the pins of a repository in which a pin of the first block now has another CID, or another record. */
+  /** Returns the pins of a repository after the first block's pin has had its CID or record changed. */
   const pinsAfter = async (change: (record: string) => readonly [cid: string, record: string]) => {
     const folder = await closedRepo()
     const before = await Repo.open(folder, Number.MAX_SAFE_INTEGER)
@@ -173,31 +170,31 @@ describe('a pin whose record the disk has changed', () => {
 
   it.each([
     ['another depth', (record: string) => record.replace('0', '1')],
-    ['no meaning', (record: string) => record.replace(',', ';')],
-    ['nothing', () => ''],
-  ])('to %s is in doubt', async (_, change) => {
+    ['invalid JSON', (record: string) => record.replace(',', ';')],
+    ['an empty string', () => ''],
+  ])('to %s is suspect', async (_, change) => {
     const { found, damages } = await pinsAfter((record) => [cid, change(record)])
-    expect(found).toMatchObject([{ cid, isInDoubt: true }])
-    expect(damages).toEqual([expect.stringContaining('not as it was stored')])
+    expect(found).toMatchObject([{ cid, isSuspect: true }])
+    expect(damages).toEqual([expect.stringContaining('is corrupt')])
   })
 
   it.each([
     ['another CID', cidOfKey(blockOf('not here').key).toString()],
-    ['none', `${cid.slice(0, -1)}!`],
-  ])('to one of %s is forgotten: garbage collection would wait for its blocks', async (_, other) => {
+    ['an invalid CID', `${cid.slice(0, -1)}!`],
+  ])('to %s is dropped, because garbage collection would wait for its blocks', async (_, other) => {
     const { found, damages, again } = await pinsAfter((record) => [other, record])
     expect([found, again]).toEqual([[], []])
     expect(damages).toEqual([expect.stringContaining(other)])
   })
 
-  it.each(['0', '[0,0]'])('is not one that an earlier release wrote: %s', async (record) => {
+  it.each(['0', '[0,0]'])('is not confused with the record format of an earlier release: %s', async (record) => {
     const { found, damages } = await pinsAfter(() => [cid, record])
-    expect(found).toMatchObject([{ cid, depth: 0, isInDoubt: false }])
+    expect(found).toMatchObject([{ cid, depth: 0, isSuspect: false }])
     expect(damages).toEqual([])
   })
 })
 
-it('a node that reads a damaged block gets it from another, and does not call pinned what it has not looked through', async () => {
+it('refetches a corrupt block on read, and does not report unverified pins as pinned', async () => {
   const folder = await tempFolder()
   const other = await startNode(await tempFolder())
   const { root, blocks: content } = tree('damaged', 20)
@@ -221,7 +218,7 @@ it('a node that reads a damaged block gets it from another, and does not call pi
   expect(await node.pinLsCid(pinOf(root))).toBe(IpfsPinStatus.recursive)
 })
 
-it('a node that is asked for a block that is damaged fetches it, though it needs it for nothing itself', async () => {
+it('refetches a corrupt block that only another node has requested', async () => {
   const folder = await tempFolder()
   const { root, blocks: content } = tree('given', 20)
   const [leaf] = content

@@ -18,20 +18,20 @@ const open = async () => {
   return { repo, sync }
 }
 
-it('a pin is written when the logs that its blocks may be in are on the disk', async () => {
+it('writes a pin only after fsyncing the logs that may hold its blocks', async () => {
   const { repo, sync } = await open()
   const pinnedAtSync: boolean[] = []
   for (const { cid, data } of ['a', 'b'].map(rawBlock)) {
     sync.mockImplementation(async () => pinnedAtSync.push((await repo.pin(cid)) !== undefined))
     await repo.put([{ key: keyOf(CID.parse(cid)), data }])
     await repo.putPin(cid, -1)
-    // Nothing new is to be brought to the disk.
+    // Nothing new needs an fsync.
     await repo.putPin(cid, -1)
   }
   expect(pinnedAtSync).toEqual([false, false])
 })
 
-it('blocks are on the disk when the node has taken them, and not only when they are pinned', async () => {
+it('makes blocks durable when they are accepted, not only when they are pinned', async () => {
   const { sync } = await open()
   const node = await startNode(await tempFolder())
   const block = rawBlock('a')
@@ -41,7 +41,7 @@ it('blocks are on the disk when the node has taken them, and not only when they 
   expect(sync).toHaveBeenCalledOnce()
 })
 
-it('a pin that is given up while its blocks go to the disk is not written', async () => {
+it('does not write a pin that is aborted during the fsync', async () => {
   const { repo, sync } = await open()
   const controller = new AbortController()
   sync.mockImplementation(async () => controller.abort(new RangeError('unpinned')))

@@ -16,7 +16,7 @@ import { Repo } from '../src/embedded/repo.ts'
 import { startNode, tempFolder } from './nodes.ts'
 
 const recursive = (cid: string) => ({ cid, maxDepth: -1 })
-/** The same bytes with the CID of a block without links. */
+/** The same bytes under a raw CID, which has no links. */
 const asRaw = ({ cid, data }: Block): Block => ({
   cid: CID.createV1(raw.code, CID.parse(cid).multihash).toString(),
   data,
@@ -72,9 +72,9 @@ describe('blocks', () => {
       'bafk4bzacid3azzec4xgbekpttvytcmlrvdm7jsr2q7ignp2lebpp7njidevhl4kpgjy6fqnjbyo6kpzhlngupe7o6l26ghvjbuwofhjojaodmq27',
     ],
     ['blake2s-256', 'bafk6bzacea4wtm4smzkamwlgw34ntjsxrgypo3kw4hrkwz65st5ko4evsgd4u'],
-  ])('that are hashed with %s are stored, and found by other nodes', async (_name, cid) => {
+  ])('hashed with %s are stored and can be fetched by other nodes', async (_name, cid) => {
     const [one, two] = [await startNode(await tempFolder()), await startNode(await tempFolder())]
-    // Kubo gave them these CIDs.
+    // These CIDs were computed by Kubo.
     const data = new TextEncoder().encode('hello\n')
     await one.blockPut(stream([{ cid, data }]))
     await two.pin(pinOf(cid, { origins: (await one.id()).addresses }))
@@ -82,7 +82,7 @@ describe('blocks', () => {
   })
 })
 
-it('a path does not lead on behind a file', async () => {
+it('a path cannot continue past a file', async () => {
   const connector = await startNode(await tempFolder())
   const file = {
     cid: 'QmZULkCELmmk5XNfCgTnCyFgAVxBRBXyDHGGMVoLFLiXEN',
@@ -95,8 +95,8 @@ it('a path does not lead on behind a file', async () => {
     await expect(connector.resolve(path)).rejects.toMatchObject({ code: 'IPFS_FAILED' })
 })
 
-describe('the size of the repository', () => {
-  it('counts each block once, and not when it is gone', async () => {
+describe('the repository size', () => {
+  it('counts each block once, and shrinks when blocks are removed', async () => {
     const connector = await startNode(await tempFolder())
     const { blocks, root } = tree('counted')
     const bytes = BigInt(blocks.reduce((sum, { data }) => sum + data.length, 0))
@@ -110,7 +110,7 @@ describe('the size of the repository', () => {
     expect((await connector.repoStat()).repoSize).toBe(0n)
   })
 
-  it('does not pass storage_max: what does not fit is refused, with the cause', async () => {
+  it('never exceeds storage_max: writes that do not fit are rejected with the reason', async () => {
     const connector = await startNode(await tempFolder(), { storage_max: '10KB' })
     const fits = rawBlock('x'.repeat(6_000))
     await connector.blockPut(stream([fits]))
@@ -122,7 +122,7 @@ describe('the size of the repository', () => {
   })
 })
 
-it('a repository that is larger than a new storage_max can be emptied', async () => {
+it('can be reduced when it exceeds a lowered storage_max', async () => {
   const folder = await tempFolder()
   const before = await startNode(folder)
   const [pinned, garbage] = [rawBlock('x'.repeat(600)), rawBlock('y'.repeat(600))]
@@ -137,7 +137,7 @@ it('a repository that is larger than a new storage_max can be emptied', async ()
 })
 
 describe('pins', () => {
-  it('of some levels hold those levels and no more', async () => {
+  it('with a depth limit protect exactly those levels', async () => {
     const connector = await startNode(await tempFolder())
     const leaf = rawBlock('bottom')
     const middle = node({ leaf })
@@ -152,7 +152,7 @@ describe('pins', () => {
     expect(await gc(connector)).toEqual([])
   })
 
-  it('that share blocks hold them each for itself', async () => {
+  it('protect shared blocks independently', async () => {
     const connector = await startNode(await tempFolder())
     const shared = rawBlock('shared')
     const [one, two] = [node({ a: shared }), node({ b: shared })]
@@ -167,7 +167,7 @@ describe('pins', () => {
     }
   })
 
-  it('follow the links of dag-cbor, wherever they are', async () => {
+  it('follow dag-cbor links at any nesting level', async () => {
     const connector = await startNode(await tempFolder())
     const leaf = rawBlock('below cbor')
     const data = dagCbor.encode({ a: [{ b: CID.parse(leaf.cid) }], c: null, d: new Uint8Array(3) })
@@ -178,11 +178,11 @@ describe('pins', () => {
     expect(await connector.resolve(`/ipld/${root.cid}/a/0/b`)).toBe(leaf.cid)
   })
 
-  it('follow the links beside fields that are named as those of a CID', async () => {
+  it('follow links in maps that have the same fields as a CID', async () => {
     const connector = await startNode(await tempFolder())
     const leaf = rawBlock('beside such fields')
     const data = Buffer.from(dagCbor.encode({ '/': 'x', bytes: '?', link: CID.parse(leaf.cid) }))
-    // The encoder itself takes such a map for a CID when both fields are equal.
+    // The encoder itself mistakes such a map for a CID if both fields are equal.
     data.write('x', data.indexOf('?'))
     const root = { cid: CID.createV1(dagCbor.code, await sha256.digest(data)).toString(), data }
     await connector.blockPut(stream([leaf, root]))
@@ -190,7 +190,7 @@ describe('pins', () => {
     expect(await gc(connector)).toEqual([])
   })
 
-  it('need all below a block that is also linked to as one without links', async () => {
+  it('require the descendants of a block that is also linked as raw', async () => {
     const connector = await startNode(await tempFolder(), { pin_timeout: '50ms' })
     const missing = rawBlock('below a block with two CIDs')
     const twice = node({ missing }, 1)
@@ -199,7 +199,7 @@ describe('pins', () => {
     await expect(connector.pin(pinOf(root.cid))).rejects.toMatchObject({ code: 'IPFS_NO_PROGRESS' })
   })
 
-  it('of a damaged block fail', async () => {
+  it('fail on an undecodable block', async () => {
     const connector = await startNode(await tempFolder())
     const data = new Uint8Array([255, 255, 255])
     const cid = CID.createV1(0x70, await sha256.digest(data)).toString()
@@ -207,7 +207,7 @@ describe('pins', () => {
     await expect(connector.pin(pinOf(cid))).rejects.toThrow(`block ${cid} cannot be decoded`)
   })
 
-  it('wait for a missing block each for itself', async () => {
+  it('wait independently for the same missing block', async () => {
     const connector = await startNode(await tempFolder())
     const content = tree('wanted twice')
     const [gone, ...rest] = content.blocks
@@ -227,7 +227,7 @@ describe('pins', () => {
 })
 
 describe('garbage collection', () => {
-  it('never takes a block of a pin that succeeds meanwhile', async () => {
+  it('never removes a block of a pin that succeeds concurrently', async () => {
     const connector = await startNode(await tempFolder(), { pin_timeout: '50ms' })
     const trees = Array.from({ length: 60 }, (_, i) => tree(`raced ${i}`, 10))
     const controller = new AbortController()
@@ -251,7 +251,7 @@ describe('garbage collection', () => {
     }
   })
 
-  it('spares blocks of an add that is under way, and runs once at a time', async () => {
+  it('keeps the blocks of an add in progress, and does not run concurrently', async () => {
     const connector = await startNode(await tempFolder())
     const [first, second] = [rawBlock('x'.repeat(1_100_000)), rawBlock('second')]
     const more = Promise.withResolvers<void>()
@@ -270,7 +270,7 @@ describe('garbage collection', () => {
     expect((await gc(connector)).length).toBe(2)
   })
 
-  it('spares all below a pinned block that is also pinned as one without links', async () => {
+  it('keeps the descendants of a pinned block that is also pinned as raw', async () => {
     const connector = await startNode(await tempFolder())
     const leaf = rawBlock('below a block with two pins')
     const root = node({ leaf }, 1)
@@ -280,7 +280,7 @@ describe('garbage collection', () => {
     expect(await gc(connector)).toEqual([])
   })
 
-  it('spares what a CID links to that carries its content', async () => {
+  it('keeps blocks linked from an identity CID', async () => {
     const connector = await startNode(await tempFolder())
     const leaves = ['whole', 'some levels'].map(rawBlock)
     await connector.blockPut(stream(leaves))
@@ -292,7 +292,7 @@ describe('garbage collection', () => {
     expect(await gc(connector)).toEqual([])
   })
 
-  it('takes nothing when a pin lacks a block that may link to others', async () => {
+  it('removes nothing if a pin is missing a block that may have links', async () => {
     const folder = await tempFolder()
     const before = await startNode(folder)
     const leaf = rawBlock('below a lost block')
@@ -307,7 +307,7 @@ describe('garbage collection', () => {
 
     const after = await startNode(folder)
     await expect(gc(after)).rejects.toThrow(`the pin of ${root.cid} lacks block ${middle.cid}`)
-    // It counts as pinned only when it is whole again.
+    // The pin is not reported until it is complete again.
     await eventually(async () => expect(await after.pinLsCid(pinOf(root.cid))).toBe(IpfsPinStatus.unpinned))
     await after.blockPut(stream([middle]))
     await after.pin(pinOf(root.cid))
@@ -316,7 +316,7 @@ describe('garbage collection', () => {
     expect((await after.blockGet(leaf.cid)).length).toBe(leaf.data.length)
   })
 
-  it('stops when its reader does', async () => {
+  it('stops when the consumer stops reading', async () => {
     const connector = await startNode(await tempFolder())
     await connector.blockPut(stream(tree('stopped', 50).blocks))
     for await (const _ of connector.repoGc()) break
@@ -325,13 +325,13 @@ describe('garbage collection', () => {
 })
 
 describe('starting and stopping', () => {
-  it('refuses a folder that another node has', async () => {
+  it('rejects a directory that another node is using', async () => {
     const folder = await tempFolder()
     await startNode(folder)
     await expect(startNode(folder)).rejects.toMatchObject({ code: 'LOCKED' })
   })
 
-  it('says which address is in use, and leaves the folder free', async () => {
+  it('reports the address that is in use, and releases the directory', async () => {
     const server = createServer().listen(0, '127.0.0.1')
     await new Promise((resolve) => server.once('listening', resolve))
     const bound = server.address()
@@ -344,7 +344,7 @@ describe('starting and stopping', () => {
     await startNode(folder)
   })
 
-  it('answers nothing before the start and after the stop, and stop ends what runs', async () => {
+  it('rejects calls before start and after stop, and aborts running calls on stop', async () => {
     const folder = await tempFolder()
     const config = embeddedConfig.parse({ folder: join(folder, 'x'), listen_multiaddresses: ['/ip4/127.0.0.1/tcp/0'] })
     const early = new EmbeddedConnector({ config, clock: systemClock, log: new MemoryLogger() })
@@ -361,14 +361,14 @@ describe('starting and stopping', () => {
     await expect(connector.repoStat()).rejects.toMatchObject({ code: 'STOPPED' })
   })
 
-  it('has addresses of this machine when it listens on all of them', async () => {
+  it("reports this machine's addresses when listening on all interfaces", async () => {
     const connector = await startNode(await tempFolder(), { listen_multiaddresses: ['/ip4/0.0.0.0/tcp/0'] })
     const { addresses } = await connector.id()
     expect(addresses.some((address) => address.startsWith('/ip4/127.0.0.1/tcp/'))).toBe(true)
     expect(addresses.some((address) => address.includes('0.0.0.0'))).toBe(false)
   })
 
-  it('tells the addresses that it was told to announce', async () => {
+  it('reports the configured announce addresses', async () => {
     const announce = '/dns4/node.example/tcp/4001'
     const connector = await startNode(await tempFolder(), { announce_multiaddresses: [announce] })
     const { id, addresses } = await connector.id()

@@ -11,7 +11,7 @@ import { startNode, tempFolder } from './nodes.ts'
 const recursive = (cid: string) => ({ cid, maxDepth: -1 })
 
 describe('a node that is killed', () => {
-  it('has every pin that it had said to have, whole, and knows its size', async () => {
+  it('keeps every acknowledged pin intact and reports the correct size', async () => {
     const folder = await tempFolder()
     let pinned = -1
     for (const until of [10, 60]) {
@@ -46,7 +46,7 @@ describe('a node that is killed', () => {
 })
 
 describe('two nodes', () => {
-  it('find each other again when one was away, and go on with a pin', async () => {
+  it('reconnect after one was offline, and resume a pin', async () => {
     const [folderA, folderB] = [await tempFolder(), await tempFolder()]
     const first = await startNode(folderA)
     const { addresses } = await first.id()
@@ -62,7 +62,7 @@ describe('two nodes', () => {
     expect(await b.pinLsCid(recursive(content.root))).toBe(IpfsPinStatus.recursive)
   })
 
-  it('exchange again what was thrown away a moment ago', async () => {
+  it('exchange blocks again that were just garbage-collected', async () => {
     const [a, b] = [await startNode(await tempFolder()), await startNode(await tempFolder())]
     const content = tree('thrown away', 50)
     await a.blockPut(stream(content.blocks))

@@ -11,8 +11,8 @@ import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished } from 'vitest'
 import { startNode, tempFolder } from './nodes.ts'
 
-/** Another port for the same server. What goes through it can be held up without either side noticing. */
-const detourTo = async (port: number) => {
+/** A TCP proxy to the same server that can stall traffic without either side noticing. */
+const proxyTo = async (port: number) => {
   const sockets: Socket[] = []
   const server = createServer((near) => {
     const far = connect(port, '127.0.0.1')
@@ -34,7 +34,7 @@ const detourTo = async (port: number) => {
   }
 }
 
-it('a block that has come is given at once, also when another node takes no messages', async () => {
+it('returns a received block immediately, even if another node has stopped reading', async () => {
   const folders = await Promise.all([1, 2, 3].map(tempFolder))
   const [node, silent, source] = await Promise.all(folders.map((folder) => startNode(folder)))
   if (!node || !silent || !source) throw new Error('three nodes')
@@ -42,13 +42,13 @@ it('a block that has come is given at once, also when another node takes no mess
   await silent.blockPut(stream([first]))
   await source.blockPut(stream([second, wanted]))
   const [address = ''] = (await silent.id()).addresses
-  const detour = await detourTo(Number(/tcp\/(\d+)/.exec(address)?.[1]))
-  await node.connectSwarms([address.replace(/tcp\/\d+/, `tcp/${detour.port}`), ...(await source.id()).addresses])
-  // Both exchange blocks with the node from now on.
+  const proxy = await proxyTo(Number(/tcp\/(\d+)/.exec(address)?.[1]))
+  await node.connectSwarms([address.replace(/tcp\/\d+/, `tcp/${proxy.port}`), ...(await source.id()).addresses])
+  // Open bitswap sessions between the node and both others.
   await Promise.all([first, second].map(({ cid }) => node.blockGet(cid)))
 
-  detour.holdUp()
-  // Sending to the silent one is given up only after minutes.
+  proxy.holdUp()
+  // A send to the stalled node takes minutes to time out.
   expect(await node.blockGet(wanted.cid, { signal: AbortSignal.timeout(5_000) })).toHaveLength(wanted.data.length)
 })
 
@@ -56,7 +56,7 @@ const BITSWAP = '/ipfs/bitswap/1.2.0'
 const BLOCK = 0
 const HAVE = 1
 
-/** A message with its length that wants `cid`, or only to know who has it (proto of bitswap 1.2.0: Message.wantlist.entries). */
+/** A length-prefixed want-block or want-have for `cid` (bitswap 1.2.0: Message.wantlist.entries). */
 const want = (cid: string, type: typeof BLOCK | typeof HAVE): Uint8Array => {
   const bytes = CID.parse(cid).bytes
   const entry = [0x0a, bytes.length, ...bytes, 0x10, 1, 0x20, type]
@@ -65,7 +65,7 @@ const want = (cid: string, type: typeof BLOCK | typeof HAVE): Uint8Array => {
   return Uint8Array.from([message.length, ...message])
 }
 
-it('who asked whether a block is here, and then wants it, gets it at once', async () => {
+it('serves a want-block immediately after a want-have for the same block', async () => {
   const node = await startNode(await tempFolder())
   const large = rawBlock('large '.repeat(1_000))
   await node.blockPut(stream([large]))
@@ -92,29 +92,29 @@ it('who asked whether a block is here, and then wants it, gets it at once', asyn
   await eventually(() => expect(received).toBeGreaterThan(large.data.length))
 })
 
-it('a block that does not come is asked for again, also while many others are asked for over a long line', async () => {
-  const deaf = await createLibp2p({
+it('resends an unanswered want, even among many other wants on a high-latency link', async () => {
+  const stalled = await createLibp2p({
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
     connectionEncrypters: [noise()],
     streamMuxers: [yamux()],
     services: { identify: identify() },
   })
-  onTestFinished(() => deaf.stop())
+  onTestFinished(() => stalled.stop())
   const { cid } = rawBlock('wanted')
   let asked = 0
-  await deaf.handle(BITSWAP, (incoming) => {
+  await stalled.handle(BITSWAP, (incoming) => {
     incoming.addEventListener('message', ({ data }) => {
       if (Buffer.from(data.subarray()).includes(Buffer.from(CID.parse(cid).bytes))) asked++
     })
   })
-  const port = Number(/tcp\/(\d+)/.exec(String(deaf.getMultiaddrs()[0]))?.[1])
+  const port = Number(/tcp\/(\d+)/.exec(String(stalled.getMultiaddrs()[0]))?.[1])
   await using link = await SlowLink.to(port, { delayMs: 300 })
   const node = await startNode(await tempFolder())
-  await node.connectSwarms([`/ip4/127.0.0.1/tcp/${link.port}/p2p/${deaf.peerId}`])
+  await node.connectSwarms([`/ip4/127.0.0.1/tcp/${link.port}/p2p/${stalled.peerId}`])
 
   const left = new AbortController()
-  // Nobody has these blocks: each request ends with the test, by `left`.
+  // No node has these blocks; `left` aborts the requests at the end of the test.
   const ask = (wanted: string) => node.blockGet(wanted, { signal: left.signal }).catch(() => undefined)
   let others = 0
   const crowd = setInterval(() => ask(rawBlock(`other ${others++}`).cid), 20)

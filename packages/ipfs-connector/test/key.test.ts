@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { loadKey } from '../src/embedded/key.ts'
 import { limitFiles, tempFolder } from './nodes.ts'
 
-it.runIf(process.platform === 'linux')('a key that the disk took in part only is made anew', async () => {
+it.runIf(process.platform === 'linux')('regenerates a key that was only partially written', async () => {
   const folder = await tempFolder()
   await limitFiles('10')
   try {

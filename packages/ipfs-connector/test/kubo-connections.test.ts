@@ -23,13 +23,13 @@ async function connectorAt(server: Server, suffix = '') {
 
 const daemon = (listener: RequestListener) => connectorAt(createHttpServer(listener))
 
-it('uses one connection for calls that follow each other', async () => {
+it('reuses one connection for sequential calls', async () => {
   const { kubo, sockets } = await daemon((_request, response) => response.end(ID))
   for (let n = 0; n < 5; n++) await kubo.id()
   expect(sockets).toHaveLength(1)
 })
 
-it('ends calls that run and calls that wait for a connection when it stops, and makes no new connection', async () => {
+it('aborts running and queued calls on stop, and opens no new connection', async () => {
   let requests = 0
   const { kubo, sockets } = await daemon(() => requests++)
   const calls = Promise.allSettled(Array.from({ length: 40 }, () => kubo.id()))
@@ -39,7 +39,7 @@ it('ends calls that run and calls that wait for a connection when it stops, and 
   expect(sockets).toHaveLength(32)
 })
 
-it('sends no call that was given up while it waited for a connection, and loses no connection by that', async () => {
+it('does not send a call that was aborted while queued, and does not leak a connection', async () => {
   const unanswered: ServerResponse[] = []
   const { kubo, sockets } = await daemon((_request, response) => unanswered.push(response))
   for (let round = 0; round < 2; round++) {
@@ -56,8 +56,8 @@ it('sends no call that was given up while it waited for a connection, and loses 
   expect(sockets).toHaveLength(32)
 })
 
-it('says that IPFS cannot be reached if a connection is not open within 10 s', async () => {
-  // This server never answers the greeting of TLS.
+it('reports IPFS as unreachable if connecting takes more than 10 s', async () => {
+  // This server never completes the TLS handshake.
   const server = createServer()
   const { kubo } = await connectorAt(server, '/https')
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })

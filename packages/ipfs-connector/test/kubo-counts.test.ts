@@ -10,59 +10,59 @@ const others = Array.from({ length: 100 }, (_, i) => rawBlock(`other pin ${i}`).
 
 type Work = (kubo: KuboConnector) => Promise<unknown>
 
-/** What the cluster does about a CID of which it wants no pin any more. */
-const letGo: Work = async (kubo) => {
+/** The calls that the cluster makes to release a CID. */
+const release: Work = async (kubo) => {
   if ((await kubo.ownerOf(cid)) === 'cluster') await kubo.unpin(cid)
 }
 
-it.each<[string, { before?: Work; work: Work; asks: number; changes: number }]>([
-  ['a new pin', { work: (kubo) => kubo.pin(pinOf(cid)), asks: 2, changes: 1 }],
-  ['a new direct pin', { work: (kubo) => kubo.pin(pinOf(cid, { mode: 'direct' })), asks: 1, changes: 1 }],
+it.each<[string, { before?: Work; work: Work; lookups: number; changes: number }]>([
+  ['a new pin', { work: (kubo) => kubo.pin(pinOf(cid)), lookups: 2, changes: 1 }],
+  ['a new direct pin', { work: (kubo) => kubo.pin(pinOf(cid, { mode: 'direct' })), lookups: 1, changes: 1 }],
   [
-    'a pin that is there',
-    { before: (kubo) => kubo.pin(pinOf(cid)), work: (kubo) => kubo.pin(pinOf(cid)), asks: 1, changes: 0 },
+    'an existing pin',
+    { before: (kubo) => kubo.pin(pinOf(cid)), work: (kubo) => kubo.pin(pinOf(cid)), lookups: 1, changes: 0 },
   ],
   [
     'an update',
     {
       before: (kubo) => kubo.pin(pinOf(cid)),
       work: (kubo) => kubo.pin(pinOf(next, { pinUpdate: cid })),
-      asks: 3,
+      lookups: 3,
       changes: 1,
     },
   ],
-  ['a hundred new pins', { work: (kubo) => kubo.pinLocal(cids), asks: 101, changes: 1 }],
+  ['a hundred new pins', { work: (kubo) => kubo.pinLocal(cids), lookups: 101, changes: 1 }],
   [
-    'a hundred new pins that have waited',
-    { work: (kubo) => kubo.pinLocal(cids, { wantedAt: systemClock.monotonic() }), asks: 2, changes: 1 },
+    'a hundred queued new pins',
+    { work: (kubo) => kubo.pinLocal(cids, { wantedAt: systemClock.monotonic() }), lookups: 2, changes: 1 },
   ],
   [
-    'two hundred new pins that have waited',
+    'two hundred queued new pins',
     {
       work: async (kubo) => {
         const wantedAt = systemClock.monotonic()
         await kubo.pinLocal(cids, { wantedAt })
         await kubo.pinLocal(others, { wantedAt })
       },
-      asks: 2,
+      lookups: 2,
       changes: 2,
     },
   ],
   [
-    'a hundred pins that are there',
-    { before: (kubo) => kubo.pinLocal(cids), work: (kubo) => kubo.pinLocal(cids), asks: 1, changes: 0 },
+    'a hundred existing pins',
+    { before: (kubo) => kubo.pinLocal(cids), work: (kubo) => kubo.pinLocal(cids), lookups: 1, changes: 0 },
   ],
   [
     'a new pin among a hundred',
     {
       before: (kubo) => kubo.pinLocal(cids.toSpliced(50, 1)),
       work: (kubo) => kubo.pinLocal(cids),
-      asks: 3,
+      lookups: 3,
       changes: 1,
     },
   ],
-  ['an unpin', { before: (kubo) => kubo.pin(pinOf(cid)), work: letGo, asks: 1, changes: 1 }],
-])('asks IPFS no more than it must for %s', async (_, { before, work, asks, changes }) => {
+  ['an unpin', { before: (kubo) => kubo.pin(pinOf(cid)), work: release, lookups: 1, changes: 1 }],
+])('makes the minimum number of IPFS requests for %s', async (_, { before, work, lookups, changes }) => {
   const fake = await FakeKubo.start({ everythingExists: true })
   const config = ipfsHttpConfig.parse({ node_multiaddress: fake.api })
   const kubo = new KuboConnector({ config, clock: systemClock, log: new MemoryLogger() })
@@ -75,8 +75,8 @@ it.each<[string, { before?: Work; work: Work; asks: number; changes: number }]>(
   await work(kubo)
   const { 'pin/ls': asked = 0, version = 0, ...changed } = Object.fromEntries(fake.counts)
   expect(version).toBeLessThanOrEqual(1)
-  expect({ asks: asked, changes: Object.values(changed).reduce((sum, count) => sum + count, 0) }).toEqual({
-    asks,
+  expect({ lookups: asked, changes: Object.values(changed).reduce((sum, count) => sum + count, 0) }).toEqual({
+    lookups,
     changes,
   })
 })

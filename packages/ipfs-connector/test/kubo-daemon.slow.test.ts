@@ -22,10 +22,10 @@ const open = async () => {
 }
 
 if (missing !== undefined) {
-  it(`is not run: ${missing}`, () => console.log(missing))
+  it(`is skipped: ${missing}`, () => console.log(missing))
 } else {
   describe('a real Kubo', () => {
-    it('that is killed in the middle of pins fails them, and is used again when it is back', async () => {
+    it('fails running pins when killed, and is used again after a restart', async () => {
       const { daemon, kubo, log } = await open()
       const content = tree('survives')
       await kubo.blockPut(stream(content.blocks))
@@ -39,15 +39,15 @@ if (missing !== undefined) {
 
       await daemon.restart()
       expect(await eventually(() => kubo.pinLsCid(recursive(content.root)))).toBe(IpfsPinStatus.recursive)
-      const said = log.lines.filter(({ level }) => level === 'warn' || level === 'info').map(({ text }) => text)
-      expect(said).toEqual(['IPFS does not answer: asking once a second until it does', 'IPFS answers again'])
+      const logged = log.lines.filter(({ level }) => level === 'warn' || level === 'info').map(({ text }) => text)
+      expect(logged).toEqual(['IPFS is unreachable: retrying once a second', 'IPFS is reachable again'])
     })
 
-    it('tells how much its disk may still take', async () => {
+    it('reports its free disk space', async () => {
       const { daemon, kubo } = await open()
       const { bavail, bsize } = await statfs(daemon.folder)
       const difference = Number(await kubo.freeBytes()) - bavail * bsize
-      // Others write to the disk meanwhile.
+      // Other processes write to the disk at the same time.
       expect(Math.abs(difference)).toBeLessThan(2 ** 30)
     })
 
@@ -55,13 +55,13 @@ if (missing !== undefined) {
       { what: 'small blocks', size: 1, collects: true },
       { what: '20 MB', size: 2 ** 20, collects: true },
       { what: '20 MB', size: 2 ** 20, collects: false },
-    ])('keeps $what until they are let go (garbage is collected meanwhile: $collects)', async ({ size, collects }) => {
+    ])('holds $what until released (concurrent garbage collection: $collects)', async ({ size, collects }) => {
       const { daemon, kubo } = await open()
       const content = tree('held')
       const others = Array.from({ length: 20 }, (_, i) => rawBlock(`held ${i}`.padEnd(size)))
       const nodes: HoldNode[] = []
       const onHold = async (held: readonly HoldNode[]) => void nodes.push(...held)
-      // Kubo waits with it for the blocks, and begins when all are there.
+      // Kubo delays the collection until the import has finished.
       const garbage = collects ? daemon.ipfs('repo', 'gc') : undefined
       await kubo.blockPut(stream([...content.blocks, ...others]), { onHold })
       await garbage
@@ -77,7 +77,7 @@ if (missing !== undefined) {
         await expect(kubo.blockGet(cid, { isOffline: true })).rejects.toMatchObject({ code: 'CONTENT_NOT_HERE' })
     })
 
-    it('takes a part of something, which it cannot hold', async () => {
+    it('accepts an incomplete DAG without holding it', async () => {
       const { kubo } = await open()
       const content = tree('a part')
       const root = content.blocks.filter(({ cid }) => cid === content.root)
@@ -86,7 +86,7 @@ if (missing !== undefined) {
       expect(await kubo.blockGet(content.root, { isOffline: true })).toBeDefined()
     })
 
-    it('stops pinning when the request ends', async () => {
+    it('stops pinning when the request is aborted', async () => {
       const { daemon, kubo } = await open()
       const controller = new AbortController()
       const { cid } = rawBlock('nobody has it')
@@ -97,7 +97,7 @@ if (missing !== undefined) {
       await eventually(async () => expect(await daemon.ipfs('bitswap', 'wantlist')).not.toContain(cid))
     })
 
-    it('pins with one request all that it has, and fails for what it has not, or in part only', async () => {
+    it('pins local content in one request, and fails for missing or incomplete content', async () => {
       const { kubo } = await open()
       const [whole, broken, other] = [tree('whole'), tree('broken'), rawBlock('other')]
       await kubo.blockPut(stream([...whole.blocks, ...broken.blocks.slice(1), other]))
@@ -109,7 +109,7 @@ if (missing !== undefined) {
       expect(await kubo.pinLsCid(recursive(broken.root))).toBe(IpfsPinStatus.unpinned)
     })
 
-    // Kubo sends a small block also when it is only asked whether it has it.
+    // Kubo answers a want-have for a small block with the block itself.
     it.each([20, 200_000])('exchanges blocks of %i bytes with an embedded node, both ways', async (size) => {
       const { kubo } = await open()
       const embedded = await startNode(await tempFolder())

@@ -19,7 +19,7 @@ const open = async (clock: Clock = systemClock, config: Record<string, unknown> 
   return { fake, kubo, log }
 }
 
-/** What a promise ends with, without waiting for it. */
+/** Records a promise's outcome without awaiting it. */
 const outcomeOf = (promise: Promise<unknown>) => {
   const outcome: { value?: unknown; error?: unknown; done: boolean } = { done: false }
   promise.then(
@@ -32,7 +32,7 @@ const outcomeOf = (promise: Promise<unknown>) => {
 const cid = rawBlock('a').cid
 const other = rawBlock('b').cid
 
-/** The daemon was away, the time for a probe has come, and the probe gets no answer. */
+/** Sets up a daemon that was unreachable, with a probe due that will get no response. */
 async function openAtProbe() {
   const clock = new VirtualClock()
   const opened = await open(clock)
@@ -44,8 +44,8 @@ async function openAtProbe() {
   return opened
 }
 
-describe('a daemon that is away', () => {
-  it('is reported once, asked once a second at most, and used again when it is back', async () => {
+describe('an unreachable daemon', () => {
+  it('is logged once, probed at most once a second, and used again when it is back', async () => {
     const clock = new VirtualClock()
     const { fake, kubo, log } = await open(clock)
     await kubo.id()
@@ -54,7 +54,7 @@ describe('a daemon that is away', () => {
 
     await fake.comeBack()
     const calls = fake.counts.get('version') ?? 0
-    // Nobody waits for a daemon that was away a moment ago.
+    // Calls fail fast right after the daemon was unreachable.
     const early = Array.from({ length: 50 }, () => outcomeOf(kubo.repoStat()))
     await settle()
     expect(early.every(({ error }) => Object(error).code === 'IPFS_UNREACHABLE')).toBe(true)
@@ -64,14 +64,14 @@ describe('a daemon that is away', () => {
     const back = Array.from({ length: 50 }, () => outcomeOf(kubo.repoStat()))
     await eventually(() => back.every(({ value }) => value !== undefined))
     expect((fake.counts.get('version') ?? 0) - calls).toBe(1)
-    const said = log.lines.filter(({ level }) => level !== 'debug')
-    expect(said.map(({ level, text }) => [level, text])).toEqual([
-      ['warn', 'IPFS does not answer: asking once a second until it does'],
-      ['info', 'IPFS answers again'],
+    const logged = log.lines.filter(({ level }) => level !== 'debug')
+    expect(logged.map(({ level, text }) => [level, text])).toEqual([
+      ['warn', 'IPFS is unreachable: retrying once a second'],
+      ['info', 'IPFS is reachable again'],
     ])
   })
 
-  it('makes all that ask while it is probed share the outcome', async () => {
+  it('is probed once for all concurrent callers', async () => {
     const { fake, kubo } = await openAtProbe()
     const waiting = Array.from({ length: 50 }, () => outcomeOf(kubo.repoStat()))
     await eventually(() => fake.inFlight.get('version') === 1)
@@ -81,7 +81,7 @@ describe('a daemon that is away', () => {
     expect(waiting.every(({ error }) => Object(error).code === 'IPFS_UNREACHABLE')).toBe(true)
   })
 
-  it('ends what was under way', async () => {
+  it('fails the requests in flight', async () => {
     const { fake, kubo } = await open()
     fake.contents.set(cid, { type: 'missing' })
     const pin = outcomeOf(kubo.pin(pinOf(cid)))
@@ -91,7 +91,7 @@ describe('a daemon that is away', () => {
     expect(pin.error).toMatchObject({ code: 'IPFS_UNREACHABLE' })
   })
 
-  it.each([502, 503, 504])('is away behind a proxy, too, which answers %d for it', async (status) => {
+  it.each([502, 503, 504])('is also detected behind a proxy that returns %d', async (status) => {
     const clock = new VirtualClock()
     const { fake, kubo, log } = await open(clock)
     const fault = { type: 'answer', status, body: '<html>nginx</html>', contentType: 'text/html' } as const
@@ -107,12 +107,12 @@ describe('a daemon that is away', () => {
     await clock.advance(1_000)
     expect((await kubo.id()).id).toBe(fake.id)
     expect(log.lines.map(({ text }) => text)).toEqual([
-      'IPFS does not answer: asking once a second until it does',
-      'IPFS answers again',
+      'IPFS is unreachable: retrying once a second',
+      'IPFS is reachable again',
     ])
   })
 
-  it('does not keep a caller that has given up', async () => {
+  it('does not block a caller that has aborted', async () => {
     const { kubo } = await openAtProbe()
     const controller = new AbortController()
     const call = kubo.id({ signal: controller.signal })
@@ -121,8 +121,8 @@ describe('a daemon that is away', () => {
   })
 })
 
-describe('a request without an answer', () => {
-  it('ends at its limit and says which one it was, while others go on', async () => {
+describe('a request without a response', () => {
+  it('times out with an error that names it, without affecting other requests', async () => {
     const clock = new VirtualClock()
     const { fake, kubo } = await open(clock)
     fake.fail('id', { type: 'hang' })
@@ -132,11 +132,11 @@ describe('a request without an answer', () => {
     expect(id.done).toBe(false)
     await kubo.repoStat()
     await clock.advance(1)
-    expect(id.error).toMatchObject({ code: 'IPFS_FAILED', message: 'IPFS did not answer (id) within 5m0s' })
+    expect(id.error).toMatchObject({ code: 'IPFS_FAILED', message: 'IPFS did not respond (id) within 5m0s' })
     await eventually(() => fake.inFlight.get('id') === 0)
   })
 
-  it('is ended at the daemon when the caller gives up, and that is no failure of the daemon', async () => {
+  it('is cancelled at the daemon when the caller aborts, which does not count as an outage', async () => {
     const { fake, kubo, log } = await open()
     fake.fail('id', { type: 'hang' })
     const controller = new AbortController()
@@ -148,7 +148,7 @@ describe('a request without an answer', () => {
     expect(log.lines).toEqual([])
   })
 
-  it('has no limit when the configuration says 0', async () => {
+  it('has no timeout when the setting is 0', async () => {
     const clock = new VirtualClock()
     const { fake, kubo } = await open(clock, { ipfs_request_timeout: '0s', pin_timeout: '0s' })
     fake.fail('id', { type: 'hang' })
@@ -165,7 +165,7 @@ describe('a request without an answer', () => {
 })
 
 describe('a pin', () => {
-  it('is given up exactly pin_timeout after its last new block', async () => {
+  it('fails exactly pin_timeout after its last new block', async () => {
     const clock = new VirtualClock()
     const { fake, kubo } = await open(clock)
     fake.contents.set(cid, { type: 'missing', afterBlocks: 2 })
@@ -182,7 +182,7 @@ describe('a pin', () => {
     expect(fake.repo.pins.size).toBe(0)
   })
 
-  it('goes on for as long as blocks come', async () => {
+  it('continues as long as blocks arrive', async () => {
     const clock = new VirtualClock()
     const { fake, kubo } = await open(clock)
     fake.contents.set(cid, { type: 'slow', blocks: 20, everyMs: 2 })
@@ -192,7 +192,7 @@ describe('a pin', () => {
     expect(fake.repo.pins.get(cid)).toBe('recursive')
   })
 
-  it('that is stuck does not hold up others, nor short calls', async () => {
+  it('that is stuck does not block other pins or short calls', async () => {
     const { fake, kubo } = await open()
     const controller = new AbortController()
     const stuck = Array.from({ length: 60 }, (_, i) => rawBlock(`stuck ${i}`).cid)
@@ -205,7 +205,7 @@ describe('a pin', () => {
     await eventually(() => outcomes.every(({ done }) => done))
   })
 
-  it('fails with what Kubo says at once, in a trailer, or in between', async () => {
+  it("fails with Kubo's error, whether sent up front, mid-stream or in a trailer", async () => {
     const { fake, kubo } = await open()
     const path = `pin/add?arg=${cid}&recursive=true&progress=true&name=ipfs-cluster`
     fake.contents.set(cid, { type: 'broken', message: 'pin: no space left' })
@@ -218,7 +218,7 @@ describe('a pin', () => {
     expect(fake.repo.pins.size).toBe(0)
   })
 
-  it('that ends without being listed as pinned has failed', async () => {
+  it('fails if the response ends without listing it as pinned', async () => {
     const { fake, kubo } = await open()
     fake.fail('pin/add', { type: 'cut', after: 1, how: 'quietly' })
     await expect(kubo.pin(pinOf(cid))).rejects.toMatchObject({ code: 'IPFS_FAILED' })
@@ -226,7 +226,7 @@ describe('a pin', () => {
     await expect(kubo.pin(pinOf(other))).rejects.toMatchObject({ code: 'IPFS_UNREACHABLE' })
   })
 
-  it('that updates another becomes a plain one, which tells how far it is, when the update takes too long', async () => {
+  it('falls back from a slow update to a normal pin with progress', async () => {
     const blocks: PinProgress['blocks'][] = []
     const onProgress = (progress: PinProgress) => blocks.push(progress.blocks)
     const clock = new VirtualClock()
@@ -243,7 +243,7 @@ describe('a pin', () => {
     expect(fake.repo.pins.get(cid)).toBe('recursive')
   })
 
-  it('is not taken for missing when the daemon fails to answer', async () => {
+  it('is not reported as missing when the daemon fails to respond', async () => {
     const { fake, kubo } = await open()
     await kubo.pin(pinOf(cid))
     fake.fail('pin/ls', {
@@ -260,7 +260,7 @@ describe('a list of pins', () => {
     for (let i = 0; i < count; i++) fake.repo.pins.set(rawBlock(`listed ${i}`).cid, i % 2 ? 'direct' : 'recursive')
   }
 
-  it('that is cut short is an error, not a shorter list', async () => {
+  it('that is truncated is an error, not a shorter list', async () => {
     const { fake, kubo } = await open()
     fill(fake, 10)
     fake.fail('pin/ls', { type: 'cut', after: 3, how: { trailer: 'datastore failed' } })
@@ -269,7 +269,7 @@ describe('a list of pins', () => {
     await expect(Array.fromAsync(kubo.pinLs())).rejects.toMatchObject({ code: 'IPFS_UNREACHABLE' })
   })
 
-  it('streams, and ends at the daemon when its reader has enough', async () => {
+  it('is streamed, and cancelled at the daemon when the consumer stops', async () => {
     const { fake, kubo } = await open()
     fill(fake, 5_000)
     let direct = 0
@@ -280,39 +280,39 @@ describe('a list of pins', () => {
   })
 })
 
-describe('an answer that makes no sense', () => {
+describe('a malformed response', () => {
   it.each([
     [500, 'text/plain', 'out of memory', 'IPFS request failed (is it running?) (id). Code 500: out of memory'],
     [503, 'application/json', '{"Message":"busy"}', 'IPFS error (id). Code: 503. Message: busy'],
     [500, 'application/json', '{"Message":"no"}', 'IPFS error (id). Code: 500. Message: no'],
     [500, 'application/json', '{"Other":1}', 'IPFS request failed (is it running?) (id). Code 500: {"Other":1}'],
-    [200, 'application/json', '{"ID":1}', 'IPFS request (id) answered {"ID":1}'],
-    [200, 'text/html', '<html>', 'IPFS request (id) answered <html>'],
-    [200, 'application/json', '', 'IPFS request (id) answered '],
-  ])('is an error that shows it: %d %s %s', async (status, contentType, body, text) => {
+    [200, 'application/json', '{"ID":1}', 'IPFS request (id) got an unexpected response: {"ID":1}'],
+    [200, 'text/html', '<html>', 'IPFS request (id) got an unexpected response: <html>'],
+    [200, 'application/json', '', 'IPFS request (id) got an unexpected response: '],
+  ])('is quoted in the error: %d %s %s', async (status, contentType, body, text) => {
     const { fake, kubo } = await open()
     fake.fail('id', { type: 'answer', status, body, contentType })
     const failure = await kubo.id().catch((err: unknown) => err)
     expect(failure).toMatchObject({ code: 'IPFS_FAILED', message: expect.stringContaining(text) })
   })
 
-  it('is one in a list, too', async () => {
+  it('is also an error inside a list', async () => {
     const { fake, kubo } = await open()
     fake.fail('pin/ls', { type: 'answer', status: 200, body: '{"Cid":"bafkqaaa","Type":"recursive"}\nnot json\n' })
-    await expect(Array.fromAsync(kubo.pinLs())).rejects.toThrow('IPFS sent no JSON: not json')
+    await expect(Array.fromAsync(kubo.pinLs())).rejects.toThrow('IPFS sent invalid JSON: not json')
     fake.fail('pin/ls', { type: 'answer', status: 200, body: '{"Cid":5}\n' })
-    await expect(Array.fromAsync(kubo.pinLs())).rejects.toThrow('answered {"Cid":5}')
+    await expect(Array.fromAsync(kubo.pinLs())).rejects.toThrow('unexpected response: {"Cid":5}')
   })
 })
 
 describe('storing blocks', () => {
-  /** Gives one block, and another one never. */
+  /** Yields one block, then hangs. */
   async function* stalled(first: Block) {
     yield first
     await new Promise(() => {})
   }
 
-  it('ends when Kubo refuses, though the source is far from its end', async () => {
+  it('fails as soon as Kubo rejects the request, without waiting for the source to end', async () => {
     const { fake, kubo } = await open()
     fake.fail('dag/import', {
       type: 'answer',
@@ -322,7 +322,7 @@ describe('storing blocks', () => {
     await expect(kubo.blockPut(stalled(rawBlock('x')))).rejects.toThrow('Message: no space left')
   })
 
-  it('ends when it is told to, though the source hangs', async () => {
+  it('can be aborted while the source hangs', async () => {
     const { fake, kubo } = await open()
     const controller = new AbortController()
     const put = outcomeOf(kubo.blockPut(stalled(rawBlock('x')), { signal: controller.signal }))
@@ -342,7 +342,7 @@ describe('storing blocks', () => {
     await expect(kubo.blockPut(stream(blocks))).rejects.toThrow('IPFS stored 0 of 5 blocks')
   })
 
-  it('takes from the source no faster than Kubo takes them', async () => {
+  it('applies backpressure to the source', async () => {
     const { fake, kubo } = await open()
     fake.fail('dag/import', { type: 'hang' })
     const controller = new AbortController()

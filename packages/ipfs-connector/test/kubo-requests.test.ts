@@ -35,7 +35,7 @@ const open = async (
 const cid = rawBlock('a').cid
 const other = rawBlock('b').cid
 
-it('asks whether a CID is pinned before it pins, in the depth that is wanted', async () => {
+it('checks for an existing pin of the requested depth before pinning', async () => {
   const { fake, kubo } = await open()
   await kubo.pin(pinOf(cid))
   await kubo.pin(pinOf(cid))
@@ -55,7 +55,7 @@ it('asks whether a CID is pinned before it pins, in the depth that is wanted', a
   ])
 })
 
-it('updates a pin only when the old one is there', async () => {
+it('uses pin/update only if the old pin exists', async () => {
   const { fake, kubo } = await open()
   await kubo.pin(pinOf(cid))
   fake.calls.length = 0
@@ -68,7 +68,7 @@ it('updates a pin only when the old one is there', async () => {
   ])
 })
 
-it('pins directly what is to be pinned so, also as the new version of a recursive pin', async () => {
+it('creates a direct pin when requested, even as an update of a recursive pin', async () => {
   const { fake, kubo } = await open()
   await kubo.pin(pinOf(cid))
   await kubo.pin(pinOf(other, { mode: 'direct', pinUpdate: cid }))
@@ -76,7 +76,7 @@ it('pins directly what is to be pinned so, also as the new version of a recursiv
   expect(fake.counts.get('pin/update')).toBeUndefined()
 })
 
-it('pins what IPFS has already with one request, and fails when something is missing', async () => {
+it('pins local content in one request, and fails if something is missing', async () => {
   const { fake, kubo } = await open({}, {})
   await kubo.blockPut(stream([rawBlock('a'), rawBlock('b')]))
   fake.calls.length = 0
@@ -88,15 +88,15 @@ it('pins what IPFS has already with one request, and fails when something is mis
   await expect(kubo.pinLocal([cid, rawBlock('c').cid])).rejects.toThrow('not found locally')
 })
 
-it('pins nothing when IPFS breaks off what it says of the pins that are there', async () => {
+it('pins nothing if the lookup of existing pins is truncated', async () => {
   const { fake, kubo } = await open()
   for (const pinned of [cid, other]) fake.repo.pins.set(pinned, 'recursive')
   fake.fail('pin/ls', { type: 'cut', after: 1, how: 'quietly' })
-  await expect(kubo.pinLocal([cid, other])).rejects.toThrow('without having told of all')
+  await expect(kubo.pinLocal([cid, other])).rejects.toThrow('without reporting every CID')
   expect(fake.counts.get('pin/add')).toBeUndefined()
 })
 
-it('leaves the pins of users as they are, and tells whose a pin is', async () => {
+it("leaves users' pins untouched and reports each pin's owner", async () => {
   const { fake, kubo } = await open()
   fake.repo.pins.set(cid, 'recursive')
   await kubo.pinLocal([cid, other])
@@ -108,7 +108,7 @@ it('leaves the pins of users as they are, and tells whose a pin is', async () =>
   expect(await kubo.ownerOf(rawBlock('c').cid)).toBeUndefined()
 })
 
-it('leaves pins as they are that users make after a list was read, and before the cluster wants the same', async () => {
+it("preserves a pin that a user creates between the cached list and the cluster's own pin", async () => {
   const time = new VirtualClock()
   const { fake, kubo } = await open({}, { everythingExists: true }, time)
   const early = Array.from({ length: 20 }, (_, i) => rawBlock(`early ${i}`).cid)
@@ -120,10 +120,10 @@ it('leaves pins as they are that users make after a list was read, and before th
   for (const pinned of [recursive, direct]) fake.repo.pinNames.set(pinned, 'mine')
   await time.advance(1)
   await kubo.pinLocal(late, { wantedAt: time.monotonic() })
-  expect([recursive, direct].map((pinned) => fake.repo.pinNames.get(pinned))).toEqual(['mine', `${BELOW}mine`])
+  expect([recursive, direct].map((pinned) => fake.repo.pinNames.get(pinned))).toEqual(['mine', `${OVER_DIRECT}mine`])
 })
 
-it('reads a list anew when it is old, though pins have waited for longer', async () => {
+it('re-reads an expired list, even for pins queued before it was read', async () => {
   const time = new VirtualClock()
   const { fake, kubo } = await open({}, { everythingExists: true }, time)
   const wantedAt = time.monotonic()
@@ -140,7 +140,7 @@ it('reads a list anew when it is old, though pins have waited for longer', async
   expect(fake.repo.pinNames.get(pinned)).toBe('mine')
 })
 
-it('asks for each pin where IPFS has more than fit in a list', async () => {
+it('looks up pins individually when IPFS has too many to list', async () => {
   const { fake, kubo } = await open()
   for (let i = 0; i <= 100_000; i++) fake.repo.pins.set(`${cid}${i}`, 'recursive')
   const wanted = Array.from({ length: 20 }, (_, i) => rawBlock(`wanted ${i}`).cid)
@@ -152,7 +152,7 @@ it('asks for each pin where IPFS has more than fit in a list', async () => {
   expect(fake.calls.filter((call) => call === 'pin/ls?stream=true&type=recursive')).toHaveLength(1)
 })
 
-it('reads no list for a few pins when the cluster has made many since the last list', async () => {
+it('does not list pins for a small batch after the cluster has added many', async () => {
   const time = new VirtualClock()
   const { fake, kubo } = await open({}, { everythingExists: true }, time)
   const cidsOf = (name: string, length: number) => Array.from({ length }, (_, i) => rawBlock(`${name} ${i}`).cid)
@@ -162,10 +162,10 @@ it('reads no list for a few pins when the cluster has made many since the last l
   expect(fake.calls.filter((call) => call === 'pin/ls?stream=true&type=recursive')).toHaveLength(1)
 })
 
-const BELOW = 'ipfs-cluster, over the direct pin '
+const OVER_DIRECT = 'ipfs-cluster, over the direct pin '
 
 it.each(['0.43.1', '0.26.0'])(
-  'makes the direct pins of a user again that its own have replaced: Kubo %s',
+  "restores users' direct pins that the cluster's pins replaced: Kubo %s",
   async (version) => {
     const { fake, kubo } = await open()
     fake.version = version
@@ -180,8 +180,8 @@ it.each(['0.43.1', '0.26.0'])(
     await kubo.pin(pinOf(cid))
     for (const each of [other, third]) await kubo.pin(pinOf(each))
     expect([...fake.repo.pinNames]).toEqual([
-      [cid, `${BELOW}notes`],
-      [other, BELOW],
+      [cid, `${OVER_DIRECT}notes`],
+      [other, OVER_DIRECT],
       [third, 'ipfs-cluster'],
     ])
     expect([...fake.repo.pins.values()]).toEqual(['recursive', 'recursive', 'recursive'])
@@ -200,7 +200,7 @@ it.each(['0.43.1', '0.26.0'])(
   },
 )
 
-it('makes a direct pin again at the next try when IPFS has failed in between', async () => {
+it('restores a direct pin on the next attempt after an IPFS failure', async () => {
   const { fake, kubo } = await open()
   fake.repo.pins.set(cid, 'direct')
   await kubo.pin(pinOf(cid))
@@ -212,7 +212,7 @@ it('makes a direct pin again at the next try when IPFS has failed in between', a
   expect(fake.repo.pins.get(cid)).toBe('direct')
 })
 
-it('makes no direct pin when the user has pinned all of it meanwhile, and none of its own', async () => {
+it("restores no direct pin if the user has since pinned recursively, or if the pin was the cluster's own", async () => {
   const { fake, kubo } = await open()
   await kubo.pin(pinOf(cid, { mode: 'direct' }))
   await kubo.pin(pinOf(cid))
@@ -225,20 +225,20 @@ it('makes no direct pin when the user has pinned all of it meanwhile, and none o
   expect(fake.repo.pins.size).toBe(0)
 })
 
-it('cuts a name that does not fit beside its own', async () => {
+it("truncates a user's pin name that does not fit after the prefix", async () => {
   const { fake, kubo } = await open()
   fake.repo.pins.set(cid, 'direct')
   fake.repo.pinNames.set(cid, `x${'ä'.repeat(127)}`)
   await kubo.pin(pinOf(cid))
   const name = fake.repo.pinNames.get(cid) ?? ''
-  expect(name).toBe(`${BELOW}x${'ä'.repeat(110)}`)
+  expect(name).toBe(`${OVER_DIRECT}x${'ä'.repeat(110)}`)
   expect(Buffer.byteLength(name)).toBeLessThanOrEqual(255)
 })
 
 it.each([
   ['0.37.0', 'user', 'unnamed', 'cluster'],
   ['0.25.0', 'cluster', 'cluster', 'cluster'],
-])('tells whose a pin is as far as Kubo %s does', async (version, ...owners) => {
+])('reports pin owners as far as Kubo %s allows', async (version, ...owners) => {
   const { fake, kubo } = await open()
   fake.version = version
   const third = rawBlock('c').cid
@@ -248,16 +248,16 @@ it.each([
   expect([await kubo.ownerOf(cid), await kubo.ownerOf(other), await kubo.ownerOf(third)]).toEqual(owners)
 })
 
-it('pins nothing offline beside a Kubo that would not announce it', async () => {
+it('does not pin offline with a Kubo that would not announce the content', async () => {
   const { fake, kubo } = await open()
   fake.version = '0.36.0'
-  await expect(kubo.pinLocal([cid])).rejects.toThrow('announces nothing')
+  await expect(kubo.pinLocal([cid])).rejects.toThrow('does not announce')
   expect(fake.counts.has('pin/add')).toBe(false)
   await kubo.pin(pinOf(cid))
   expect(fake.calls.find((call) => call.startsWith('pin/add'))).not.toContain('offline')
 })
 
-it('reads the list of an old Kubo again when it is older than the time that it took, and not before', async () => {
+it("caches an old Kubo's pin list for as long as it took to read", async () => {
   const time = new VirtualClock()
   let lists = () => 0
   /** The first list takes a second. */
@@ -278,7 +278,7 @@ it('reads the list of an old Kubo again when it is older than the time that it t
   expect(lists()).toBe(2)
 })
 
-it('leaves the list of an old Kubo to others who wait for it when it is told to', async () => {
+it("keeps reading an old Kubo's pin list for other callers when one aborts", async () => {
   const { fake, kubo } = await open()
   fake.version = '0.37.0'
   fake.repo.pins.set(cid, 'recursive')
@@ -292,7 +292,7 @@ it('leaves the list of an old Kubo to others who wait for it when it is told to'
   expect(fake.inFlight.get('pin/ls')).toBe(1)
 })
 
-it('has IPFS hold a block while its pin becomes a direct one', async () => {
+it('holds the root block while a pin is converted to a direct one', async () => {
   const { fake, kubo } = await open()
   const held: string[] = []
   const onHold = async (nodes: readonly HoldNode[]) => void held.push(...nodes.map((node) => node.cid))
@@ -306,7 +306,7 @@ it('has IPFS hold a block while its pin becomes a direct one', async () => {
   expect([...fake.repo.pins.keys()]).toEqual(held)
 })
 
-it('says when IPFS has ended the request that pins the nodes of an add', async () => {
+it("signals when the request that pins an add's holder nodes has finished", async () => {
   const { fake, kubo } = await open()
   let pinnedByThen: Promise<boolean> | undefined
   await kubo.blockPut(stream([rawBlock('held')]), {
@@ -317,16 +317,16 @@ it('says when IPFS has ended the request that pins the nodes of an add', async (
   expect(await pinnedByThen).toBe(true)
 })
 
-it('asks for each of many pins where IPFS has many direct ones', async () => {
+it('looks up pins individually when IPFS has many direct pins', async () => {
   const { fake, kubo } = await open()
   for (let i = 0; i < 2_000; i++) fake.repo.pins.set(rawBlock(`direct ${i}`).cid, 'direct')
   fake.repo.pins.set(other, 'direct')
   await kubo.pinLocal([cid, other])
   expect(fake.calls).toContain(`pin/ls?stream=true&names=true&arg=${cid}&type=direct`)
-  expect(fake.repo.pinNames.get(other)).toBe(BELOW)
+  expect(fake.repo.pinNames.get(other)).toBe(OVER_DIRECT)
 })
 
-it('updates no pin of a user: the new one would have its name', async () => {
+it("does not update from a user's pin, since the new pin would inherit its name", async () => {
   const { fake, kubo } = await open()
   fake.repo.pins.set(cid, 'recursive')
   await kubo.pin(pinOf(other, { pinUpdate: cid }))
@@ -334,7 +334,7 @@ it('updates no pin of a user: the new one would have its name', async () => {
   expect(await kubo.ownerOf(other)).toBe('cluster')
 })
 
-it('dials at most ten origins, beside the pin', async () => {
+it('dials at most ten origins, concurrently with the pin', async () => {
   const { fake, kubo } = await open()
   const origins = Array.from({ length: 12 }, (_, i) => `/ip4/127.0.0.1/tcp/${i + 1}/p2p/${fake.id}`)
   await kubo.pin(pinOf(cid, { origins }))
@@ -342,7 +342,7 @@ it('dials at most ten origins, beside the pin', async () => {
   expect(fake.calls).toContain(`swarm/connect?arg=${encodeURIComponent(origins[0] ?? '')}`)
 })
 
-it('has Kubo ask the members for content, and knows when it has forgotten them', async () => {
+it("adds members to Kubo's peering list, and notices when Kubo loses it", async () => {
   const { fake, kubo } = await open()
   await using member = await FakeKubo.start()
   await kubo.connectSwarms([member.swarmAddress])
@@ -353,7 +353,7 @@ it('has Kubo ask the members for content, and knows when it has forgotten them',
   expect(await kubo.askedPeers()).toEqual([])
 })
 
-it('takes it that a Kubo without such a list asks everybody', async () => {
+it('assumes that a Kubo without a peering list sends wants to all peers', async () => {
   const { fake, kubo } = await open()
   await using member = await FakeKubo.start()
   await kubo.connectSwarms([member.swarmAddress], { isLasting: true })
@@ -366,7 +366,7 @@ it('takes it that a Kubo without such a list asks everybody', async () => {
   expect(await kubo.askedPeers()).toEqual([member.id])
 })
 
-it('sends the other calls as the Go cluster does', async () => {
+it('sends the remaining requests exactly as Go does', async () => {
   const { fake, kubo } = await open()
   await kubo.id()
   await kubo.unpin(cid)
@@ -391,7 +391,7 @@ it('sends the other calls as the Go cluster does', async () => {
   ])
 })
 
-it('stores all blocks with one request, whatever their hash functions are', async () => {
+it('stores all blocks in one request, whatever their hash functions', async () => {
   const { fake, kubo } = await open()
   const data = new TextEncoder().encode('long hash')
   const long = CID.createV1(0x55, Digest.create(0x13, createHash('sha512').update(data).digest())).toString()
@@ -401,19 +401,19 @@ it('stores all blocks with one request, whatever their hash functions are', asyn
   expect(fake.repo.blockCount).toBe(blocks.length + 1)
 })
 
-it('sends one large block in each turn of the event loop', async () => {
+it('sends one large block per event-loop iteration', async () => {
   const { fake, kubo } = await open()
   const blocks = Array.from({ length: 32 }, (_, n) => rawBlock(String(n).padEnd(2 ** 18)))
-  let inTurn = 0
+  let perIteration = 0
   let most = 0
   async function* counted() {
     for (const block of blocks) {
-      if (inTurn === 0) {
+      if (perIteration === 0) {
         setImmediate(() => {
-          inTurn = 0
+          perIteration = 0
         })
       }
-      most = Math.max(most, ++inTurn)
+      most = Math.max(most, ++perIteration)
       yield block
     }
   }
@@ -422,14 +422,14 @@ it('sends one large block in each turn of the event loop', async () => {
   expect(fake.repo.blockCount).toBe(blocks.length)
 })
 
-it('sends the Authorization header of the configuration', async () => {
+it('sends the configured Authorization header', async () => {
   const { fake, kubo } = await open({ authorization: 'Bearer secret' }, { authorization: 'Bearer secret' })
   expect((await kubo.id()).id).toBe(fake.id)
   const { kubo: stranger } = await open({}, { authorization: 'Bearer secret' })
   await expect(stranger.id()).rejects.toThrow('IPFS request failed (is it running?) (id). Code 403: 403 - Forbidden')
 })
 
-it('speaks HTTPS with a daemon whose certificate it can trust, and with no other', async () => {
+it("uses HTTPS only if the daemon's certificate is trusted", async () => {
   const pem = (name: string) => readFileSync(new URL(`tls/${name}.pem`, import.meta.url), 'utf8')
   const cert = pem('cert')
   const options = { authorization: 'Bearer secret', tls: { cert, key: pem('key') } }
@@ -450,16 +450,16 @@ it('speaks HTTPS with a daemon whose certificate it can trust, and with no other
   expect(trusted.repo.blockCount).toBe(1)
 })
 
-it('tells the size of a repository without a limit as Kubo does', async () => {
+it('reports an unlimited repository size as Kubo does', async () => {
   const { fake, kubo } = await open()
   const body = '{"RepoSize":5,"StorageMax":18446744073709551615}'
   fake.fail('repo/stat', { type: 'answer', status: 200, body })
   expect(await kubo.repoStat()).toEqual({ repoSize: 5n, storageMax: 18446744073709551615n })
 })
 
-it('tells what others than root may still write to the disk of the repository, if Kubo says it', async () => {
+it('reports the disk space available to non-root users, if Kubo provides it', async () => {
   const { fake, kubo } = await open()
-  // As Kubo names them: free is what root may write, and total what the others may.
+  // In Kubo's naming, "free" is the space available to root and "total" the space available to other users.
   const body = JSON.stringify({ diskinfo: { fstype: '61267', free_space: 5_000, total_space: 3_000 }, memory: {} })
   fake.fail('diag/sys', { type: 'answer', status: 200, body })
   expect(await kubo.freeBytes()).toBe(3_000n)
@@ -469,20 +469,20 @@ it('tells what others than root may still write to the disk of the repository, i
   await expect(kubo.freeBytes()).rejects.toMatchObject({ code: 'IPFS_UNREACHABLE' })
 })
 
-it('speaks over a unix socket', async () => {
+it('connects over a unix socket', async () => {
   const { fake, kubo } = await open({}, { socketPath: join(tmpdir(), `fake-kubo-${process.pid}.sock`) })
   expect(fake.api.startsWith('/unix/')).toBe(true)
   expect((await kubo.id()).id).toBe(fake.id)
 })
 
-it('refuses to unpin when it is configured so', async () => {
+it('refuses to unpin with unpin_disable', async () => {
   const { fake, kubo } = await open({ unpin_disable: true })
   expect(kubo.keepsPins).toBe(true)
   await expect(kubo.unpin(cid)).rejects.toThrow('ipfs unpinning is disallowed by configuration on this peer')
   expect(fake.calls).toEqual([])
 })
 
-it('says when enough has changed for new metrics: two per pin, one per add and per collection', async () => {
+it('triggers new metrics after enough changes: two per pin, one per add or garbage collection', async () => {
   const { kubo, changes } = await open({ informer_trigger_interval: 2 })
   await kubo.pin(pinOf(cid))
   expect(changes()).toBe(1)
@@ -493,7 +493,7 @@ it('says when enough has changed for new metrics: two per pin, one per add and p
   expect(changes()).toBe(2)
 })
 
-it('skips addresses of the daemon that are none, and says so', async () => {
+it('skips and logs invalid daemon addresses', async () => {
   const { fake, kubo, log } = await open()
   const body = JSON.stringify({ ID: 'x', Addresses: ['/ip4/300.0.0.1/tcp/1', fake.swarmAddress, 'nonsense'] })
   fake.fail('id', { type: 'answer', status: 200, body })
@@ -504,9 +504,9 @@ it('skips addresses of the daemon that are none, and says so', async () => {
 it.each([
   ['0.43.1', [cid]],
   ['0.30.0', [cid]],
-  // Without names, a pin of the cluster cannot be told from a user's.
+  // Without pin names, the cluster's pins are indistinguishable from a user's.
   ['0.25.0', []],
-])('lists only the pins that have the name of the cluster, in Kubo %s', async (version, listed) => {
+])("lists only pins with the cluster's name, in Kubo %s", async (version, listed) => {
   const { fake, kubo } = await open()
   fake.version = version
   await kubo.pin(pinOf(cid))

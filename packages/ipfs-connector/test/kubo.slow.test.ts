@@ -8,9 +8,9 @@ import { notPinnedIn } from '../src/kubo/names.ts'
 const missing = await kuboMissing()
 
 if (missing !== undefined) {
-  it(`is not run: ${missing}`, () => console.log(missing))
+  it(`is skipped: ${missing}`, () => console.log(missing))
 } else {
-  it('a real Kubo answers all questions of a burst, and names each CID without a pin', async () => {
+  it('a real Kubo answers every lookup in a burst and names each unpinned CID', async () => {
     await using kubo = await Kubo.start()
     const cids = Array.from({ length: 100 }, (_, i) => rawBlock(`pin ${i}`).cid)
     const send = burstsTo({ origin: `http://127.0.0.1:${kubo.api.split('/').at(-1)}`, socketPath: undefined }, {})
@@ -21,7 +21,7 @@ if (missing !== undefined) {
   describe('Kubo connector with a real Kubo', () => {
     connectorSuite(
       async ({ pinTimeoutMs }) => {
-        // With Kubo's default size of that cache, each repair takes seconds.
+        // With Kubo's default key cache size, each repair takes seconds.
         const options = { config: { Datastore: { BlockKeyCacheSize: 1_024 } } }
         const daemons = await Promise.all([Kubo.start(options), Kubo.start(options)])
         const connect = (kubo: Kubo) => {

@@ -8,18 +8,18 @@ import { EmbeddedConnector, embeddedConfig } from '@cluster/ipfs-connector/embed
 import { MemoryLogger, systemClock } from '@cluster/testkit'
 import { onTestFinished } from 'vitest'
 
-/** A folder that is gone after the test. */
+/** Creates a directory that is removed after the test. */
 export const tempFolder = async (): Promise<string> => {
   const folder = await mkdtemp(join(tmpdir(), 'embedded-'))
   onTestFinished(() => rm(folder, { recursive: true, force: true }))
   return folder
 }
 
-/** How long the files that this process writes may become. */
+/** Limits the size of the files that this process can write. */
 export const limitFiles = (bytes: string) =>
   promisify(execFile)('prlimit', ['--pid', String(process.pid), `--fsize=${bytes}:unlimited`])
 
-/** A running embedded node, stopped after the test. */
+/** Starts an embedded node that is stopped after the test. */
 export const startNode = async (
   folder: string,
   config: Record<string, unknown> = {},

@@ -36,7 +36,7 @@ async function kuboWith(...blocks: Block[]) {
 }
 const kuboError = (Message: string) => ({ type: 'answer', status: 500, body: JSON.stringify({ Message }) }) as const
 
-describe('content that cannot be checked is neither intact nor damaged', () => {
+describe('unverifiable content is reported as neither intact nor corrupt', () => {
   it.each([
     ['an unknown codec', blockOf(CODECS.gitRaw, DATA), 'codec 0x78 is not supported'],
     ['an unknown hash function', hashed(0x1012, new Uint8Array(32), DATA), 'function 0x1012 with 32 bytes'],
@@ -52,7 +52,7 @@ describe('content that cannot be checked is neither intact nor damaged', () => {
     }
   })
 
-  it('but the bytes of an unknown codec are checked, which is all that a direct pin needs', async () => {
+  it('still verifies the bytes of an unknown codec, which is enough for a direct pin', async () => {
     const block = blockOf(CODECS.gitRaw, DATA)
     const { fake, kubo } = await kuboWith(block)
     const direct = { cid: block.cid, maxDepth: 0 }
@@ -69,7 +69,7 @@ describe('content that cannot be checked is neither intact nor damaged', () => {
   })
 })
 
-it('the links in an identity CID are followed', async () => {
+it('follows the links in an identity CID', async () => {
   const leaf = rawBlock('below an identity CID')
   const data = dagCbor.encode([CID.parse(leaf.cid)])
   const { kubo } = await kuboWith()
@@ -79,7 +79,7 @@ it('the links in an identity CID are followed', async () => {
 })
 
 describe('a repair in Kubo', () => {
-  it('stores all damaged leaves with one request, and removes and unpins nothing', async () => {
+  it('stores all corrupt leaves in one request, without removing or unpinning anything', async () => {
     const { root, blocks, leaves } = tree('many', 200)
     const { fake, kubo } = await kuboWith(...blocks)
     for (const { cid } of leaves) fake.repo.damage(cid)
@@ -88,7 +88,7 @@ describe('a repair in Kubo', () => {
     expect(Object.fromEntries(fake.counts)).toEqual({ 'block/get': 401, 'dag/import': 1 })
   })
 
-  it('stores a parent before it reads the children, which garbage collection may take until then', async () => {
+  it('stores a parent before reading its children, which are collectable until then', async () => {
     const { root, blocks } = tree('parent first')
     const { fake, kubo } = await kuboWith(...blocks)
     fake.repo.damage(root)
@@ -110,7 +110,7 @@ describe('a repair in Kubo', () => {
     })
   })
 
-  it('says what to do if the copy cannot be stored', async () => {
+  it('explains the fix if the copy cannot be stored', async () => {
     const block = rawBlock('read-only')
     const { fake, kubo } = await kuboWith(block)
     fake.repo.damage(block.cid)
@@ -122,8 +122,8 @@ describe('a repair in Kubo', () => {
 
   it.each([
     ['0.32.1', 'before release 0.33', 1],
-    ['0.43.1', 'Kubo has not overwritten it', 4],
-  ])('gives up, and names the file, if Kubo %s keeps the damaged block', async (version, reason, writes) => {
+    ['0.43.1', 'Kubo did not overwrite it', 4],
+  ])('gives up and names the file if Kubo %s keeps the corrupt block', async (version, reason, writes) => {
     const block = rawBlock('kept')
     const { fake, kubo } = await kuboWith(block)
     Object.assign(fake, { version, config: { Datastore: { BlockKeyCacheSize: 1 } } })
@@ -137,7 +137,7 @@ describe('a repair in Kubo', () => {
   })
 })
 
-it('a node that Kubo pins under another CID than expected is unpinned, and pinned by an import', async () => {
+it('unpins a holder that Kubo pinned under an unexpected CID, and pins it by import instead', async () => {
   const { fake, kubo } = await kuboWith()
   const stray = rawBlock('stray').cid
   fake.repo.pins.set(stray, 'recursive')
@@ -149,7 +149,7 @@ it('a node that Kubo pins under another CID than expected is unpinned, and pinne
 })
 
 describe('the embedded node', () => {
-  it('fetches, pins and keeps the less common content that Kubo pins', async () => {
+  it('fetches, pins and keeps the less common formats that Kubo supports', async () => {
     const leaves = [
       hashed(0xb214, blake2b(DATA, { dkLen: 20 }), DATA),
       hashed(0x1e, blake3(DATA, { dkLen: 64 }), DATA),
@@ -192,7 +192,7 @@ describe('the embedded node', () => {
 
 describe('links', () => {
   const cids = fc.string().map((text) => CID.parse(rawBlock(text).cid))
-  /** Values with their links. Maps may have the keys by which a CID is recognised. */
+  /** Generates values along with their links. Maps may contain the keys that identify a CID. */
   const { value: values } = fc.letrec<{ value: [unknown, CID[]] }>((tie) => ({
     value: fc.oneof(
       { maxDepth: 3 },
@@ -208,13 +208,13 @@ describe('links', () => {
   }))
   const found = (codec: number, data: Uint8Array) => linksOf(CID.parse(blockOf(codec, data).cid), data).map(String)
 
-  it.each([dagCbor, dagJson])('of $name are those that were encoded', ({ code, encode }) => {
+  it.each([dagCbor, dagJson])('in $name survive a round trip', ({ code, encode }) => {
     fc.assert(
       fc.property(values, ([value, links]) => void expect(found(code, encode(value))).toEqual(links.map(String))),
     )
   })
 
-  it('of dag-json are no maps that have another key beside "/"', () => {
+  it('in dag-json exclude maps with keys other than "/"', () => {
     const keys = fc.string().filter((key) => key !== '/')
     fc.assert(
       fc.property(fc.oneof(fc.string(), cids.map(String)), keys, cids, (text, key, link) => {
@@ -224,7 +224,7 @@ describe('links', () => {
     )
   })
 
-  it('of dag-jose are the payload of a signature, and nothing in an encrypted message', () => {
+  it('in dag-jose are the payload of a signature; an encrypted message has none', () => {
     fc.assert(
       fc.property(cids, (cid) => {
         expect(found(CODECS.dagJose, joseOver({ cid: String(cid), data: DATA }).data)).toEqual([String(cid)])
@@ -233,7 +233,7 @@ describe('links', () => {
     )
   })
 
-  it('of any bytes are found, or refused with IPFS_FAILED', () => {
+  it('in arbitrary bytes are either decoded or rejected with IPFS_FAILED', () => {
     const codecs = fc.constantFrom(0x70, dagCbor.code, CODECS.dagJson, CODECS.dagJose)
     fc.assert(
       fc.property(codecs, fc.uint8Array(), (codec, data) => {
@@ -247,7 +247,7 @@ describe('links', () => {
   })
 })
 
-it('a digest of any function and length either tells intact from changed bytes, or is known to be uncheckable', () => {
+it('any hash function and length either detects corruption or is known to be unverifiable', () => {
   const codes = fc.oneof(
     fc.integer({ min: 0x11, max: 0x1e }),
     fc.constant(0x56),

@@ -7,11 +7,11 @@ import { tempFolder } from './nodes.ts'
 const read = (file: string): string => readFileSync(new URL(`../${file}`, import.meta.url), 'utf8')
 const missing = await kuboMissing()
 
-it('the example of the README is the one that is run', () => {
+it('the README shows the example that is tested', () => {
   expect(read('README.md')).toContain(read('examples/pin.ts').trim())
 })
 
-it(`the example pins what Kubo has${missing === undefined ? '' : ` (not run: ${missing})`}`, async () => {
+it(`the example pins a block from Kubo${missing === undefined ? '' : ` (skipped: ${missing})`}`, async () => {
   if (missing !== undefined) return console.log(missing)
   await using kubo = await Kubo.start()
   const lines: string[] = []

@@ -10,15 +10,15 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { blockOf, CODECS, copiesFrom, joseOver } from './dag-content.ts'
 
 const missing = await kuboMissing()
-/** A call that waits for a lock of Kubo ends the test after this time. */
-const soon = () => ({ signal: AbortSignal.timeout(20_000) })
-/** Evictions take milliseconds. The end-to-end test of `verify` repairs blocks with Kubo's default. */
+/** Fails the test if a call gets stuck waiting for one of Kubo's locks. */
+const withTimeout = () => ({ signal: AbortSignal.timeout(20_000) })
+/** A small cache makes evictions take milliseconds. The end-to-end `verify` test covers Kubo's default size. */
 const SMALL_CACHE = { BlockKeyCacheSize: 1_024 }
 
 const zeroed = (bytes: Buffer) => Buffer.alloc(bytes.length)
 const truncated = (bytes: Buffer) => bytes.subarray(0, bytes.length - 3)
 const emptied = () => Buffer.alloc(0)
-/** The digest of the first link of a dag-pb node is at this offset. */
+/** Corrupts the digest of a dag-pb node's first link, which is at this offset. */
 const wrongLink = (bytes: Buffer) => bytes.map((byte, at) => (at === 20 ? byte ^ 1 : byte))
 
 async function open(config: Record<string, object>) {
@@ -27,7 +27,7 @@ async function open(config: Record<string, object>) {
   const call = async (path: string, data?: Uint8Array): Promise<string> => {
     const body = new FormData()
     if (data !== undefined) body.append('file', new Blob([Uint8Array.from(data)]))
-    const answer = await fetch(`${daemon.url}/${path}`, { method: 'POST', ...(data && { body }), ...soon() })
+    const answer = await fetch(`${daemon.url}/${path}`, { method: 'POST', ...(data && { body }), ...withTimeout() })
     const text = await answer.text()
     expect(answer.status, text).toBe(200)
     return text
@@ -39,13 +39,13 @@ async function open(config: Record<string, object>) {
     /** Stores the blocks, and pins the last one. */
     async pinned(...blocks: Block[]): Promise<string> {
       const root = blocks.at(-1)?.cid ?? ''
-      await kubo.blockPut(stream(blocks), soon())
-      await kubo.pin(pinOf(root), soon())
+      await kubo.blockPut(stream(blocks), withTimeout())
+      await kubo.pin(pinOf(root), withTimeout())
       return root
     },
-    check: (root: string) => kubo.readBack(pinOf(root), { isWhole: true, ...soon() }),
+    check: (root: string) => kubo.readBack(pinOf(root), { isWhole: true, ...withTimeout() }),
     repair: (root: string, copiesOf: ReplicaSource) =>
-      kubo.readBack(pinOf(root), { isWhole: true, copiesOf, ...soon() }),
+      kubo.readBack(pinOf(root), { isWhole: true, copiesOf, ...withTimeout() }),
     pins: async () => (await call('pin/ls?type=recursive&names=true&stream=true')).split('\n').toSorted(),
     async close() {
       await kubo.stop()
@@ -61,7 +61,7 @@ const openForTest = async (config: Record<string, object>): Promise<Node> => {
   return opened
 }
 
-/** A dag-pb root over a dag-pb leaf, a raw leaf and a dag-cbor node. */
+/** A dag-pb root with a dag-pb leaf, a raw leaf and a dag-cbor node as children. */
 function mixed(seed: string) {
   const below = rawBlock(`${seed} below`)
   const raw = rawBlock(`${seed} raw`)
@@ -72,9 +72,9 @@ function mixed(seed: string) {
 }
 
 if (missing !== undefined) {
-  it(`is not run: ${missing}`, () => console.log(missing))
+  it(`is skipped: ${missing}`, () => console.log(missing))
 } else {
-  describe('a real Kubo', () => {
+  describe('repair in a real Kubo', () => {
     let shared: Node
     beforeAll(async () => {
       shared = await open({ Datastore: SMALL_CACHE })
@@ -88,7 +88,7 @@ if (missing !== undefined) {
       ['an emptied root', 'root', emptied],
       ['a truncated raw block', 'raw', truncated],
       ['a zeroed dag-cbor block', 'cbor', zeroed],
-    ] as const)('gets %s replaced, and keeps its pins', async (what, which, change) => {
+    ] as const)('replaces %s and keeps the pins', async (what, which, change) => {
       const { daemon, pinned, check, repair, pins } = shared
       const content = mixed(what)
       const root = await pinned(...content.blocks)
@@ -100,13 +100,13 @@ if (missing !== undefined) {
       expect(await pins()).toEqual(before)
     })
 
-    it('gets back the children that its garbage collection took from a damaged root', async () => {
+    it('restores children that were garbage-collected while their root was corrupt', async () => {
       const { daemon, pinned, check, repair, call } = shared
       const { blocks } = tree('collected')
       const root = await pinned(...blocks)
       await daemon.damage(root, emptied)
       await call('repo/gc')
-      // Garbage is also collected after the children were stored.
+      // Collect garbage again after the children have been stored.
       const copiesOf: ReplicaSource = async function* (cid, options) {
         await call('repo/gc')
         yield* copiesFrom(blocks)(cid, options)
@@ -116,7 +116,7 @@ if (missing !== undefined) {
       expect(await check(root)).toMatchObject({ blocks: 4, bad: 0 })
     })
 
-    it('gets a block repaired that two pins and a user share', async () => {
+    it('repairs a block shared by two pins and a user', async () => {
       const { daemon, kubo, pinned, check, repair, call, pins } = shared
       const common = node({ shared: rawBlock('shared') })
       const blocks = [rawBlock('shared'), common]
@@ -144,7 +144,7 @@ if (missing !== undefined) {
       ['sha3-224', -1],
       ['keccak-256', -1],
       ['sha1', -1],
-    ])('has its blocks with %s (length %i) checked and repaired', async (hash, length) => {
+    ])('verifies and repairs blocks hashed with %s (length %i)', async (hash, length) => {
       const { daemon, check, repair, call } = shared
       const data = Buffer.from(`hashed with ${hash} ${length}`)
       const cid: string = JSON.parse(await call(`block/put?pin=true&mhtype=${hash}&mhlen=${length}`, data)).Key
@@ -162,7 +162,7 @@ if (missing !== undefined) {
         ({ cid }: Block) =>
           blockOf(CODECS.dagJson, Buffer.from(`{"link":{"/":"${cid}"},"routes":{"/":"index.html","/a":"a.html"}}`)),
       ],
-    ])('has the links of %s followed', async (what, over) => {
+    ])('follows links in %s', async (what, over) => {
       const { daemon, pinned, check, repair, call } = shared
       const leaf = rawBlock(`below ${what}`)
       const root = await pinned(leaf, over(leaf))
@@ -180,7 +180,7 @@ if (missing !== undefined) {
       expect(await repair(root, copiesFrom([leaf]))).toMatchObject({ repaired: 1, bad: 0 })
     })
 
-    it('keeps a damaged block of which nobody has a copy, and unpins it at once', async () => {
+    it('keeps a corrupt block that has no intact replica, and can still unpin it immediately', async () => {
       const { daemon, kubo, pinned, repair } = shared
       const content = mixed('no copy')
       const root = await pinned(...content.blocks)
@@ -189,9 +189,9 @@ if (missing !== undefined) {
       const found = await repair(root, copiesFrom([]))
       expect(found).toMatchObject({ repaired: 0, bad: 1, why: expect.stringContaining('no peer has an intact copy') })
       expect(await readFile(daemon.fileOf(root))).toEqual(wrongLink(Buffer.from(content.root.data)))
-      expect(await kubo.ownerOf(root, soon())).toBe('cluster')
-      await kubo.unpin(root, soon())
-      expect(await kubo.ownerOf(root, soon())).toBeUndefined()
+      expect(await kubo.ownerOf(root, withTimeout())).toBe('cluster')
+      await kubo.unpin(root, withTimeout())
+      expect(await kubo.ownerOf(root, withTimeout())).toBeUndefined()
     })
 
     it("does not lose a user's direct pin when a pin with a damaged root is removed", async () => {
@@ -202,15 +202,15 @@ if (missing !== undefined) {
       await kubo.pin(pinOf(root))
       await daemon.damage(root, zeroed)
       await kubo.ownerOf(root)
-      await expect(kubo.unpin(root, soon())).rejects.toMatchObject({ code: 'CONTENT_DAMAGED' })
+      await expect(kubo.unpin(root, withTimeout())).rejects.toMatchObject({ code: 'CONTENT_DAMAGED' })
       expect(await call(`pin/ls?arg=${root}&type=recursive`)).toContain(root)
       await repair(root, copiesFrom(blocks))
-      await kubo.unpin(root, soon())
+      await kubo.unpin(root, withTimeout())
       expect(await call(`pin/ls?arg=${root}&type=direct&names=true`)).toContain('mine')
     })
   })
 
-  it('a repair holds up no add and no pin while other pins wait for blocks that nobody has', async () => {
+  it('does not block adds or pins while other pins wait for unavailable blocks', async () => {
     const { daemon, kubo, call, pinned, repair } = await openForTest({ Datastore: SMALL_CACHE })
     const broken = mixed('of a user')
     await kubo.blockPut(stream(broken.blocks))
@@ -219,15 +219,15 @@ if (missing !== undefined) {
     const { blocks, leaves } = tree('many', 100)
     const root = await pinned(...blocks)
     for (const { cid } of leaves) await daemon.damage(cid)
-    // This pin holds Kubo's pin lock, so whatever wants the GC lock waits, and all later pins behind it.
-    const hopeless = node({ nobody: rawBlock('nobody has this') })
-    await kubo.blockPut(stream([hopeless]))
+    // This pin holds Kubo's pin lock, so anything that needs the GC lock blocks, and so does every later pin.
+    const unavailable = node({ nobody: rawBlock('nobody has this') })
+    await kubo.blockPut(stream([unavailable]))
     const ended = new AbortController()
     let isWaiting = false
     const onProgress = () => {
       isWaiting = true
     }
-    const waiting = kubo.pin(pinOf(hopeless.cid), { signal: ended.signal, onProgress }).catch(() => 'ended')
+    const waiting = kubo.pin(pinOf(unavailable.cid), { signal: ended.signal, onProgress }).catch(() => 'ended')
     await eventually(() => isWaiting)
 
     let isRepairing = true
@@ -246,20 +246,20 @@ if (missing !== undefined) {
     expect(await waiting).toBe('ended')
   })
 
-  it('a block is repaired that Kubo refuses to read because of Datastore.HashOnRead', async () => {
+  it('repairs a block that Kubo refuses to read because of Datastore.HashOnRead', async () => {
     const { daemon, kubo, pinned, check, repair } = await openForTest({
       Datastore: { ...SMALL_CACHE, HashOnRead: true },
     })
     const { blocks, raw } = mixed('hash on read')
     const root = await pinned(...blocks)
     await daemon.damage(raw.cid)
-    expect(await check(root)).toMatchObject({ bad: 1, why: `block ${raw.cid} has other bytes than were stored` })
+    expect(await check(root)).toMatchObject({ bad: 1, why: `block ${raw.cid} does not match its hash` })
     await expect(kubo.blockGet(raw.cid, { isOffline: true })).rejects.toMatchObject({ code: 'CONTENT_NOT_HERE' })
     expect(await repair(root, copiesFrom(blocks))).toMatchObject({ repaired: 1, bad: 0 })
     expect(await check(root)).toMatchObject({ blocks: 5, bad: 0 })
   })
 
-  it('a block is repaired behind a bloom filter if there is no cache of keys', async () => {
+  it('repairs a block behind a Bloom filter if the key cache is disabled', async () => {
     const { daemon, pinned, repair } = await openForTest({
       Datastore: { BloomFilterSize: 4_096, BlockKeyCacheSize: 0 },
     })
@@ -272,7 +272,7 @@ if (missing !== undefined) {
   it.each([
     ['WriteThrough', false],
     ['BloomFilterSize', 4_096],
-  ])('with Datastore.%s = %s, the operator is told what to do, and both ways work', async (key, value) => {
+  ])('with Datastore.%s = %s, suggests two manual fixes that both work', async (key, value) => {
     const { daemon, pinned, check, repair } = await openForTest({ Datastore: { [key]: value } })
     const { blocks, pb } = mixed(key)
     const root = await pinned(...blocks)

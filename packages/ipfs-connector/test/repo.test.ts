@@ -13,7 +13,7 @@ const blockOf = (text: string): StoredBlock => {
   return { key: keyOf(CID.parse(cid)), data }
 }
 
-it('takes writes that follow each other at once', async () => {
+it('accepts back-to-back writes', async () => {
   const repo = await Repo.open(join(await tempFolder(), 'repo'), Number.MAX_SAFE_INTEGER)
   onTestFinished(() => repo.close())
   const blocks = ['a', 'b', 'c'].map(blockOf)
@@ -21,7 +21,7 @@ it('takes writes that follow each other at once', async () => {
   expect(repo.size).toBe(3)
 })
 
-it('ends the writes that are under way before it closes', async () => {
+it('finishes pending writes before closing', async () => {
   const folder = join(await tempFolder(), 'repo')
   const repo = await Repo.open(folder, Number.MAX_SAFE_INTEGER)
   const put = repo.put([blockOf('a')])
@@ -33,41 +33,38 @@ it('ends the writes that are under way before it closes', async () => {
   await again.close()
 })
 
-it.runIf(process.platform === 'linux')(
-  'blocks that are stored after the disk was full outlive the process',
-  async () => {
-    const folder = await tempFolder()
-    const repo = await Repo.open(join(folder, 'repo'), Number.MAX_SAFE_INTEGER)
-    const [before, during, after] = ['before', 'during', 'after'].map(blockOf)
-    if (!before || !during || !after) throw new Error('three blocks')
-    await repo.put([before])
-    const log = (await readdir(join(folder, 'repo'))).find((name) => name.endsWith('.log')) ?? ''
-    const { size } = await stat(join(folder, 'repo', log))
-    // The next write gets a few bytes in, as on a disk that fills up.
-    await limitFiles(String(size + 10))
-    try {
-      await expect(repo.put([during])).rejects.toSatisfy((err) => isClusterError(err, 'DISK_FAILED'))
-      expect(await repo.has(before.key)).toBe(true)
-    } finally {
-      await limitFiles('unlimited')
-    }
-    await repo.put([after])
-    await cp(join(folder, 'repo'), join(folder, 'killed'), { recursive: true })
-    await repo.close()
+it.runIf(process.platform === 'linux')('blocks stored after a full disk survive a crash', async () => {
+  const folder = await tempFolder()
+  const repo = await Repo.open(join(folder, 'repo'), Number.MAX_SAFE_INTEGER)
+  const [before, during, after] = ['before', 'during', 'after'].map(blockOf)
+  if (!before || !during || !after) throw new Error('three blocks')
+  await repo.put([before])
+  const log = (await readdir(join(folder, 'repo'))).find((name) => name.endsWith('.log')) ?? ''
+  const { size } = await stat(join(folder, 'repo', log))
+  // Let the next write succeed partially, as on a disk that fills up.
+  await limitFiles(String(size + 10))
+  try {
+    await expect(repo.put([during])).rejects.toSatisfy((err) => isClusterError(err, 'DISK_FAILED'))
+    expect(await repo.has(before.key)).toBe(true)
+  } finally {
+    await limitFiles('unlimited')
+  }
+  await repo.put([after])
+  await cp(join(folder, 'repo'), join(folder, 'killed'), { recursive: true })
+  await repo.close()
 
-    const killed = await Repo.open(join(folder, 'killed'), Number.MAX_SAFE_INTEGER)
-    expect(await Promise.all([before, during, after].map(({ key }) => killed.has(key)))).toEqual([true, false, true])
-    expect(killed.size).toBe(before.data.length + after.data.length)
-    await killed.close()
-  },
-)
+  const killed = await Repo.open(join(folder, 'killed'), Number.MAX_SAFE_INTEGER)
+  expect(await Promise.all([before, during, after].map(({ key }) => killed.has(key)))).toEqual([true, false, true])
+  expect(killed.size).toBe(before.data.length + after.data.length)
+  await killed.close()
+})
 
 it.runIf(process.platform === 'linux')(
-  'writes succeed again when the disk has room again, also when no table could be written meanwhile',
+  'writes succeed once space is freed, even if a table could not be written in the meantime',
   async () => {
     const repo = await Repo.open(join(await tempFolder(), 'repo'), Number.MAX_SAFE_INTEGER)
     onTestFinished(() => repo.close())
-    // More than LevelDB keeps in memory: it makes a table of them with the next write.
+    // Exceed LevelDB's memtable, so the next write flushes it to a table.
     const before = Array.from({ length: 5 }, (_, i) => blockOf(`${i}`.repeat(1_000_000)))
     for (const block of before) await repo.put([block])
     let stored = 0
@@ -85,7 +82,7 @@ it.runIf(process.platform === 'linux')(
     const { size } = repo
     await Promise.all([repo.put([after]), repo.putPin('a', -1), repo.putPin('b', -1)])
     expect(repo.size).toBe(size + after.data.length)
-    expect(await repo.pin('b')).toMatchObject({ cid: 'b', depth: -1, isInDoubt: false })
+    expect(await repo.pin('b')).toMatchObject({ cid: 'b', depth: -1, isSuspect: false })
     for (const { key } of [...before, after]) expect(await repo.has(key)).toBe(true)
   },
 )

@@ -7,25 +7,25 @@ export interface CidBlock {
   readonly data: Uint8Array
 }
 
-/** `corrupt`: the node itself has found that the bytes do not match the hash. `unreadable`: the disk has failed. */
+/** `corrupt`: the node itself detected a hash mismatch. `unreadable`: the disk returned an I/O error. */
 export type ReadFailure = 'missing' | 'corrupt' | 'unreadable'
 
-/** Blocks that are still bad although intact copies were written. */
-export interface Refusal {
+/** Blocks that are still bad after intact copies were written. */
+export interface ReplaceFailure {
   readonly cids: readonly CID[]
   readonly why: string
 }
 
-/** The blocks of an IPFS node. */
+/** Block-level access to an IPFS node's storage. */
 export interface BlockDisk {
   clock: Clock
-  /** Reads a block from the disk. The bytes may be damaged. */
+  /** Reads a block from disk. The returned bytes may be corrupt. */
   read(cid: CID, signal: AbortSignal): Promise<Uint8Array | ReadFailure>
-  /** Stores intact blocks in place of damaged or missing ones, each atomically. */
-  replace(blocks: readonly CidBlock[], signal: AbortSignal): Promise<Refusal | undefined>
-  /** Lets the node fetch a missing block from the network and store it. */
+  /** Replaces corrupt or missing blocks with intact ones. Each block is written atomically. */
+  replace(blocks: readonly CidBlock[], signal: AbortSignal): Promise<ReplaceFailure | undefined>
+  /** Makes the node fetch a missing block from the network and store it. */
   fetch(cid: CID, signal: AbortSignal): Promise<unknown>
-  /** Tells an operator how to remove a damaged block. Not implemented by nodes that treat such a block as missing. */
+  /** Returns operator instructions for deleting a corrupt block. Omitted by nodes that treat such blocks as missing. */
   howToRemove?(cid: CID): string
 }
 
@@ -35,13 +35,13 @@ export interface BlockFault {
   readonly why: string
 }
 
-const TEXTS: Readonly<Record<ReadFailure, string>> = {
+const FAILURE_MESSAGES: Readonly<Record<ReadFailure, string>> = {
   missing: 'is missing',
-  corrupt: 'has other bytes than were stored',
+  corrupt: 'does not match its hash',
   unreadable: 'cannot be read (input/output error)',
 }
 
-/** Returns the bytes of a block, or what is wrong with it. A block whose hash cannot be checked counts as intact. */
+/** Returns a block's bytes, or its fault. A block whose hash cannot be verified counts as intact. */
 export async function inspect(
   disk: Pick<BlockDisk, 'read'>,
   cid: CID,
@@ -50,8 +50,8 @@ export async function inspect(
   const found = await disk.read(cid, signal)
   if (typeof found !== 'string' && isIntact(cid, found)) return found
   const failure = typeof found === 'string' ? found : 'corrupt'
-  return { cid, isMissing: failure === 'missing', why: `block ${cid} ${TEXTS[failure]}` }
+  return { cid, isMissing: failure === 'missing', why: `block ${cid} ${FAILURE_MESSAGES[failure]}` }
 }
 
-/** Also true if the hash cannot be checked. */
+/** Also true if the hash cannot be verified. */
 export const isIntact = (cid: CID, data: Uint8Array): boolean => !hasKnownHash(cid) || isDataOf(cid, data)

@@ -8,18 +8,18 @@ import type { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import type { MultihashDigest } from 'multiformats/hashes/interface'
 
-/** `length` is the wanted number of bytes. Only functions with extendable output use it. */
+/** `length` is the digest size in bytes. Only extendable-output functions use it. */
 type Hash = (data: Uint8Array, length: number) => Uint8Array
 interface HashFunction {
   readonly hash: Hash
-  /** Bytes of the longest digest. A CID may have the start of it. */
+  /** Maximum digest size in bytes. A CID may contain a truncated digest. */
   readonly maxLength: number
 }
 
-/** Bytes. Shorter digests can be forged. Go's verifcid has the same limits. */
+/** Digest size limits in bytes, as in Go's verifcid. Shorter digests can be forged. */
 const MIN_DIGEST = 20
 const MAX_DIGEST = 128
-/** The multicodec of BLAKE2 is this plus the bytes of its digest. */
+/** A BLAKE2 multicodec is this base plus the digest size in bytes. */
 const BLAKE2B = 0xb200
 const BLAKE2S = 0xb240
 
@@ -35,7 +35,7 @@ const blake2 = (base: number, maxLength: number, digest: typeof blake2b | typeof
     fixed(dkLen, (data) => digest(data, { dkLen })),
   ])
 
-/** All hash functions that Kubo accepts, by their multicodec. */
+/** All hash functions that Kubo accepts, by multicodec. */
 const FUNCTIONS: ReadonlyMap<number, HashFunction> = new Map([
   [0x11, native(20, 'sha1')],
   [0x12, native(32, 'sha256')],
@@ -57,7 +57,7 @@ const FUNCTIONS: ReadonlyMap<number, HashFunction> = new Map([
   [BLAKE2S + 32, native(32, 'blake2s256')],
 ])
 
-/** Undefined if the function is not known, has no digest of that length, or such a digest would prove nothing. */
+/** Returns undefined if the function is unknown, or if the digest length is unsupported or too short to be secure. */
 const functionFor = (code: number, length: number): Hash | undefined => {
   const known = FUNCTIONS.get(code)
   return known !== undefined && length >= MIN_DIGEST && length <= known.maxLength ? known.hash : undefined
@@ -65,11 +65,11 @@ const functionFor = (code: number, length: number): Hash | undefined => {
 const digestOf = (data: Uint8Array, code: number, length: number): Uint8Array | undefined =>
   functionFor(code, length)?.(data, length).subarray(0, length)
 
-/** Whether `isDataOf` can tell intact blocks of this CID from damaged ones. */
+/** Whether `isDataOf` can verify blocks with this CID. */
 export const hasKnownHash = (cid: CID): boolean =>
   isIdentity(cid) || functionFor(cid.multihash.code, cid.multihash.size) !== undefined
 
-/** Whether the data is proven to match the hash in the CID. Throws BAD_REQUEST if the hash function is not known. */
+/** Verifies the data against the CID's hash. Throws BAD_REQUEST for an unknown hash function. */
 export const isDataOf = (cid: CID, data: Uint8Array): boolean => {
   const { code, digest } = cid.multihash
   if (isIdentity(cid)) return Buffer.compare(data, digest) === 0
@@ -80,7 +80,7 @@ export const isDataOf = (cid: CID, data: Uint8Array): boolean => {
   return found !== undefined && Buffer.compare(found, digest) === 0
 }
 
-/** Undefined if a block with such a hash cannot be checked. */
+/** Returns undefined if hashes with this function and size cannot be verified. */
 export const multihashOf = (data: Uint8Array, code: number, size: number): MultihashDigest | undefined => {
   const digest = digestOf(data, code, size)
   return digest && Digest.create(code, digest)

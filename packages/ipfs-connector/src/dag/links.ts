@@ -12,7 +12,7 @@ const DAG_JOSE = 0x85
 const DAG_JSON = 0x0129
 
 const LEAVES: ReadonlySet<number> = new Set([raw.code, json.code, CBOR])
-/** Whether blocks of this codec have no links, so that they need not be read to find links. */
+/** Whether this codec cannot contain links, so a DAG walk can skip reading the block. */
 export const isLeaf = (cid: CID): boolean => LEAVES.has(cid.code)
 
 const READERS = new Map<number, (data: Uint8Array) => CID[]>([
@@ -24,7 +24,7 @@ const READERS = new Map<number, (data: Uint8Array) => CID[]>([
 /** Whether `linksOf` can read blocks of this codec. */
 export const hasKnownCodec = (cid: CID): boolean => isLeaf(cid) || READERS.has(cid.code)
 
-/** The links in a block. Throws IPFS_FAILED for damaged blocks and unknown codecs. */
+/** Returns the links in a block. Throws IPFS_FAILED for corrupt blocks and unknown codecs. */
 export const linksOf = (cid: CID, data: Uint8Array): CID[] => {
   if (isLeaf(cid)) return []
   const read = READERS.get(cid.code)
@@ -40,18 +40,18 @@ export const linksOf = (cid: CID, data: Uint8Array): CID[] => {
   }
 }
 
-/** To find the links in so many bytes of a directory takes 3 ms. */
-const PART_BYTES = 32 * 1024
+/** Decoding the links in a directory slice of this size takes 3 ms. */
+const SLICE_BYTES = 32 * 1024
 
 /**
- * A large DAG-PB block in parts that `linksOf` can read one by one. Such a block is a row of fields, and each has a tag
- * of one byte and a length. Other blocks, and what cannot be split, are one part.
+ * Splits a large DAG-PB block into slices that `linksOf` can decode separately. A DAG-PB block is a sequence of fields,
+ * each with a one-byte tag and a length. Any block that cannot be split is yielded whole.
  */
-export function* partsWithLinks(cid: CID, data: Uint8Array): Generator<Uint8Array> {
+export function* splitForDecoding(cid: CID, data: Uint8Array): Generator<Uint8Array> {
   let start = 0
   if (cid.code === dagPb.code) {
     for (let end = fieldEnd(data, 0); end < data.length; end = fieldEnd(data, end)) {
-      if (end - start < PART_BYTES) continue
+      if (end - start < SLICE_BYTES) continue
       yield data.subarray(start, end)
       start = end
     }
@@ -68,15 +68,15 @@ function fieldEnd(data: Uint8Array, at: number): number {
   }
 }
 
-/** The decoder makes instances of CID. `CID.asCID` would also accept a map that only has the fields of one. */
+/** The decoder returns links as CID instances. `CID.asCID` alone would also accept a plain map with a CID's fields. */
 const cborLink = (value: object): CID | undefined =>
   Object.getPrototypeOf(value) === Object.prototype ? undefined : (CID.asCID(value) ?? undefined)
 
-/** As in Kubo, a map is a link only if "/" is its single key. `@ipld/dag-json` rejects other maps that begin with it. */
+/** As in Kubo, a map is a link only if "/" is its only key. `@ipld/dag-json` rejects other maps starting with "/". */
 const jsonLink = (value: object): CID | undefined =>
   '/' in value && typeof value['/'] === 'string' && Object.keys(value).length === 1 ? parseCid(value['/']) : undefined
 
-/** DAG-JOSE is DAG-CBOR in which the payload of a signature is a CID without a tag. */
+/** DAG-JOSE is DAG-CBOR in which a signature's payload is an untagged CID. */
 function joseLinks(data: Uint8Array): CID[] {
   const value: unknown = dagCbor.decode(data)
   const links = linksIn(value, cborLink)
@@ -87,13 +87,13 @@ function joseLinks(data: Uint8Array): CID[] {
 
 const linksIn = (value: unknown, linkOf: (value: object) => CID | undefined): CID[] => {
   const found: CID[] = []
-  const waiting: unknown[] = [value]
-  while (waiting.length > 0) {
-    const next = waiting.pop()
+  const stack: unknown[] = [value]
+  while (stack.length > 0) {
+    const next = stack.pop()
     if (typeof next !== 'object' || next === null || next instanceof Uint8Array) continue
     const link = linkOf(next)
     if (link !== undefined) found.push(link)
-    else for (const below of Object.values(next)) waiting.push(below)
+    else for (const child of Object.values(next)) stack.push(child)
   }
   return found.reverse()
 }

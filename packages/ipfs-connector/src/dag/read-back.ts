@@ -8,7 +8,7 @@ import { hasKnownCodec, linksOf } from './links.ts'
 import { Repair } from './repair.ts'
 import { type Walk, walkDag } from './walk.ts'
 
-/** Reads the blocks of a pin from the disk and checks them. With `copiesOf`, missing and damaged ones are replaced. */
+/** Reads a pin's blocks from disk and verifies them. With `copiesOf`, also replaces missing and corrupt blocks. */
 export async function readBack(
   disk: BlockDisk,
   { cid: root, maxDepth }: Pick<Pin, 'cid' | 'maxDepth'>,
@@ -28,7 +28,7 @@ export async function readBack(
       signal,
       onFailed,
       onRepaired: () => result.mended++,
-      // Storing can take longer than a pin may go without a block, so progress is unknown meanwhile.
+      // Storing can take longer than the pin timeout, so report progress as unknown until it finishes.
       onStoring: () => onProgress?.({ blocks: undefined, bytes: undefined }),
     })
 
@@ -37,7 +37,7 @@ export async function readBack(
       if (hasKnownCodec(cid)) return linksOf(cid, data)
       result.notChecked ??= `the links of block ${cid} were not followed: codec 0x${cid.code.toString(16)} is not supported`
     } catch (err) {
-      // The bytes match their hash, so this is no damage: Kubo's decoders accept more than ours.
+      // The bytes match their hash, so this is not corruption: Kubo's decoders are more lenient than ours.
       result.notChecked ??= `links were not followed: ${errorText(err)}`
     }
     return []
@@ -52,7 +52,7 @@ export async function readBack(
       if (repair === undefined) return void onFailed(fault.why)
       const copy = await repair.replace(fault, signal)
       if (copy === undefined) return undefined
-      // IPFS protects the children from garbage collection only through an intact parent: store it before they are read.
+      // IPFS only protects children from garbage collection through an intact parent, so store the parent first.
       if (!isLeaf && links(cid, copy).length > 0) await repair.flush()
       data = copy
     }
@@ -72,14 +72,14 @@ export async function readBack(
     depth: maxDepth,
     signal,
     visit: (cid, _key, isLeaf, signal) => visit(cid, isLeaf, signal),
-    links: isWhole ? links : (cid, data) => oneOf(links(cid, data)),
+    links: isWhole ? links : (cid, data) => pickRandom(links(cid, data)),
   }
   await walkDag(walk)
   await repair?.flush()
   return { ...result, repaired: result.mended }
 }
 
-const oneOf = (links: readonly CID[]): readonly CID[] => {
+const pickRandom = (links: readonly CID[]): readonly CID[] => {
   const at = links.length === 0 ? 0 : randomInt(links.length)
   return links.slice(at, at + 1)
 }

@@ -4,30 +4,30 @@ import type { CID } from 'multiformats/cid'
 import { type BlockDisk, type BlockFault, type CidBlock, inspect } from './block-disk.ts'
 import { hasKnownHash, isDataOf } from './hashes.ts'
 
-/** Milliseconds without a new block after which the network is not asked any more. */
-const FETCH_LIMIT_MS = 30_000
-/** Copies are stored in batches of this size, because a write costs Kubo seconds however few blocks it has. */
+/** Stop fetching from the network after this long without a new block. */
+const FETCH_TIMEOUT_MS = 30_000
+/** Batch size for storing copies. A write takes Kubo seconds, however few blocks it contains. */
 const BATCH_BYTES = 32 * 1024 * 1024
 const BATCH_BLOCKS = 4_096
 
 export interface RepairDeps {
   disk: BlockDisk
-  /** The pin, for messages. */
+  /** The pin's CID, for error messages. */
   root: CidText
   copiesOf: ReplicaSource
   signal: AbortSignal
   onStoring(): void
   onRepaired(): void
-  /** A block stays bad. `why` says what the operator can do. */
+  /** Called for each block that could not be repaired. `why` tells the operator what to do. */
   onFailed(why: string): void
 }
 
 type Replacement = CidBlock & BlockFault
 
-/** Replaces the missing and damaged blocks of one pin. It removes nothing: a block is only overwritten by a verified copy. */
+/** Replaces one pin's missing and corrupt blocks. Never deletes: a block is only overwritten by a verified copy. */
 export class Repair implements Disposable {
   readonly #deps: RepairDeps
-  readonly #patience: Deadline
+  readonly #fetchDeadline: Deadline
   #batch: Replacement[] = []
   #batchBytes = 0
   #flushed: Promise<void> = Promise.resolve()
@@ -35,9 +35,9 @@ export class Repair implements Disposable {
 
   constructor(deps: RepairDeps) {
     this.#deps = deps
-    this.#patience = new Deadline(deps.disk.clock, FETCH_LIMIT_MS, {
+    this.#fetchDeadline = new Deadline(deps.disk.clock, FETCH_TIMEOUT_MS, {
       signal: deps.signal,
-      expired: () => new Error('nobody has it'),
+      expired: () => new Error('timed out fetching the block'),
     })
   }
 
@@ -45,12 +45,12 @@ export class Repair implements Disposable {
     return this.#isStoring
   }
 
-  /** Call this for each intact block: it extends the time in which the network is asked. */
+  /** Call for each intact block, to reset the fetch timeout. */
   progressed(): void {
-    this.#patience.restart()
+    this.#fetchDeadline.restart()
   }
 
-  /** Returns the intact bytes, which are stored by the next `flush` at the latest. Undefined if nobody has them. */
+  /** Returns the intact bytes, which are stored no later than the next `flush`, or undefined if no copy is found. */
   async replace(fault: BlockFault, signal: AbortSignal): Promise<Uint8Array | undefined> {
     const { cid, isMissing } = fault
     const copy = await this.#copyOf(cid, signal)
@@ -60,21 +60,21 @@ export class Repair implements Disposable {
       if (this.#batchBytes >= BATCH_BYTES || this.#batch.length >= BATCH_BLOCKS) await this.flush()
       return copy
     }
-    // IPFS does not fetch a block that it has, and one wrong bit is better than no block at all.
+    // IPFS does not fetch a block it already has. Don't delete it to force that: a corrupt block is better than none.
     const fetched = isMissing ? await this.#fetch(cid, signal) : undefined
     if (fetched !== undefined) this.#deps.onRepaired()
-    else this.#deps.onFailed(`${fault.why}, and no peer has an intact copy. ${this.#withoutCopy(fault)}`)
+    else this.#deps.onFailed(`${fault.why}, and no peer has an intact copy. ${this.#noCopyAdvice(fault)}`)
     return fetched
   }
 
-  /** Resolves when all copies that `replace` has returned are stored, or reported as failed. */
+  /** Resolves once every copy returned by `replace` has been stored or reported as failed. */
   flush(): Promise<void> {
     this.#flushed = this.#flushed.then(() => this.#store())
     return this.#flushed
   }
 
   [Symbol.dispose](): void {
-    this.#patience.end()
+    this.#fetchDeadline.end()
   }
 
   async #copyOf(cid: CID, signal: AbortSignal): Promise<Uint8Array | undefined> {
@@ -86,7 +86,7 @@ export class Repair implements Disposable {
   async #fetch(cid: CID, signal: AbortSignal): Promise<Uint8Array | undefined> {
     const { disk } = this.#deps
     try {
-      await disk.fetch(cid, this.#patience.signal)
+      await disk.fetch(cid, this.#fetchDeadline.signal)
     } catch (err) {
       signal.throwIfAborted()
       if (isClusterError(err, 'IPFS_UNREACHABLE')) throw err
@@ -105,29 +105,29 @@ export class Repair implements Disposable {
     this.#isStoring = true
     onStoring()
     try {
-      const refusal = await disk.replace(batch, signal)
-      const refused = new Set(refusal?.cids)
+      const failure = await disk.replace(batch, signal)
+      const failed = new Set(failure?.cids)
       for (const fault of batch) {
-        if (!refused.has(fault.cid)) onRepaired()
-        else onFailed(`${fault.why}, and ${refusal?.why}. A peer has an intact copy: ${this.#byHand(fault)}`)
+        if (!failed.has(fault.cid)) onRepaired()
+        else onFailed(`${fault.why}, and ${failure?.why}. A peer has an intact copy: ${this.#manualFix(fault)}`)
       }
     } catch (err) {
       if (!isClusterError(err, 'IPFS_FAILED') && !isClusterError(err, 'DISK_FAILED')) throw err
-      const remedy = `Make sure that the disk of IPFS is writable and has room, then ${this.#recover}`
+      const remedy = `Make sure that the IPFS disk is writable and has free space, then ${this.#recover}`
       for (const { why } of batch) onFailed(`${why}, and its copy could not be stored (${errorText(err)}). ${remedy}`)
     } finally {
       this.#isStoring = false
-      this.#patience.restart()
+      this.#fetchDeadline.restart()
     }
   }
 
-  #withoutCopy(fault: BlockFault): string {
+  #noCopyAdvice(fault: BlockFault): string {
     return fault.isMissing
       ? 'Bring back a peer that has one, or add the content again'
-      : `Bring back a peer that has one. If you can add the content again, or IPFS can fetch it, first ${this.#byHand(fault)}`
+      : `Bring back a peer that has one. If you can add the content again, or IPFS can fetch it, first ${this.#manualFix(fault)}`
   }
 
-  #byHand({ cid }: BlockFault): string {
+  #manualFix({ cid }: BlockFault): string {
     const removal = this.#deps.disk.howToRemove?.(cid)
     return removal === undefined ? this.#recover : `${removal}, then ${this.#recover}`
   }

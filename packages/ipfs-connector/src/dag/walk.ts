@@ -2,31 +2,31 @@ import type { CID } from 'multiformats/cid'
 import { type BlockKey, keyOf } from './block-key.ts'
 import { isLeaf, linksOf } from './links.ts'
 
-/** How many blocks are visited at the same time. With so many, the round trips of the network hardly matter. */
-const PARALLEL = 32
+/** Number of blocks visited concurrently; enough to hide most of the network latency. */
+const CONCURRENCY = 32
 
 export interface Walk {
   root: CID
-  /** How many levels below the root are visited. -1 means all. */
+  /** Number of levels to visit below the root, or -1 for all. */
   depth: number
   signal: AbortSignal
   /**
-   * Called once for each block. It gives the data, whose links are then followed, or `undefined` to follow none. With
-   * `isLeaf`, the data is not needed. `signal` also fires if another visit has failed.
+   * Called once per block. Returns the block's data to follow its links, or `undefined` to skip them. The data is not
+   * needed if `isLeaf` is set. `signal` also aborts when another visit fails.
    */
   visit: (cid: CID, key: BlockKey, isLeaf: boolean, signal: AbortSignal) => Promise<Uint8Array | undefined>
-  /** The links to follow from a block. Default: all, and a block that cannot be decoded ends the walk with an error. */
+  /** Returns the links to follow. By default all are followed, and an undecodable block fails the walk. */
   links?: (cid: CID, data: Uint8Array) => readonly CID[]
 }
 
-/** Visits the blocks of a DAG, many at a time. If a visit throws, the others are ended, and its error is thrown. */
+/** Visits a DAG's blocks concurrently. If one visit throws, the rest are aborted and the error is rethrown. */
 export async function walkDag({ root, depth, visit, links = linksOf, ...walk }: Walk): Promise<void> {
   const failed = new AbortController()
   const signal = AbortSignal.any([walk.signal, failed.signal])
-  const waiting = [{ cid: root, left: depth < 0 ? Number.POSITIVE_INFINITY : depth }]
+  const pending = [{ cid: root, left: depth < 0 ? Number.POSITIVE_INFINITY : depth }]
   /**
-   * How many levels below each block were visited. They are kept by codec, because the same bytes may have links with
-   * one codec and none with another.
+   * The depth already visited below each block. Keyed by codec first, because the same bytes may have links under one
+   * codec and none under another.
    */
   const reached = new Map<number, Map<BlockKey, number>>()
   const running = new Set<Promise<void>>()
@@ -40,12 +40,16 @@ export async function walkDag({ root, depth, visit, links = linksOf, ...walk }: 
     const leaf = left === 0 || isLeaf(cid)
     const data = await visit(cid, key, leaf, signal)
     if (leaf || data === undefined) return
-    for (const link of links(cid, data)) waiting.push({ cid: link, left: left - 1 })
+    for (const link of links(cid, data)) pending.push({ cid: link, left: left - 1 })
   }
 
   try {
-    while (waiting.length > 0 || running.size > 0) {
-      for (let next = waiting.pop(); next !== undefined; next = running.size < PARALLEL ? waiting.pop() : undefined) {
+    while (pending.length > 0 || running.size > 0) {
+      for (
+        let next = pending.pop();
+        next !== undefined;
+        next = running.size < CONCURRENCY ? pending.pop() : undefined
+      ) {
         const run: Promise<void> = step(next.cid, next.left).finally(() => running.delete(run))
         running.add(run)
       }

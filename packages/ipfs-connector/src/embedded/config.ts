@@ -16,7 +16,7 @@ const UNITS: Readonly<Record<string, number>> = {
 }
 const SIZE = /^(\d+(?:\.\d*)?|\.\d+)\s*([KMGTP]I?|)B?$/
 
-/** Bytes of a size as Kubo writes it: `10GB`, `512MiB`, `1000`, also in lower case. Undefined if it is none. */
+/** Parses a size in Kubo's format (`10GB`, `512MiB`, `1000`; case-insensitive) into bytes. Undefined if invalid. */
 export const bytesOf = (text: string): number | undefined => {
   const [, digits, unit] = SIZE.exec(text.trim().toUpperCase()) ?? []
   const factor = UNITS[unit ?? '']
@@ -26,21 +26,21 @@ export const bytesOf = (text: string): number | undefined => {
 const common = ipfsHttpConfig.shape
 const addresses = z.union([z.array(z.string()), z.string().transform((text) => (text === '' ? [] : [text]))])
 
-/** The section `ipfs_connector.embedded` of service.json: an IPFS node inside the cluster peer, instead of a daemon. */
+/** The `ipfs_connector.embedded` section of service.json: an IPFS node that runs inside the cluster peer. */
 export const embeddedSection = z.strictObject({
   folder: z
     .string()
     .min(1)
     .default('ipfs')
-    .describe('Folder of the content, the pins and the key of the node, relative to the configuration folder.'),
+    .describe('Directory for the blocks, pins and key of the node, relative to the configuration directory.'),
   listen_multiaddress: addresses
     .default(['/ip4/0.0.0.0/tcp/4001', '/ip6/::/tcp/4001'])
-    .describe('Where other IPFS nodes reach this one, over TCP.'),
+    .describe('TCP multiaddresses on which the node listens for other IPFS nodes.'),
   announce_multiaddress: addresses
     .default([])
     .describe(
-      'Where others reach the node, if that is not where it listens, as behind a mapping to another port. ' +
-        'Empty: all addresses of this machine are told.',
+      'Multiaddresses to announce if they differ from the listen addresses, for example behind port forwarding. ' +
+        'Empty: announce all addresses of this machine.',
     ),
   storage_max: z
     .string()
@@ -48,9 +48,7 @@ export const embeddedSection = z.strictObject({
       error: ({ input }) => `invalid size ${JSON.stringify(input)}: write it as 10GB or 512MiB`,
     })
     .default('10GB')
-    .describe(
-      'Size of the content beyond which nothing more is stored. New pins go to the peers with the most space left.',
-    ),
+    .describe('Maximum total size of stored blocks. New pins are allocated to the peers with the most free space.'),
   connect_swarms_delay: common.connect_swarms_delay,
   ipfs_request_timeout: common.ipfs_request_timeout,
   pin_timeout: common.pin_timeout,
@@ -59,8 +57,8 @@ export const embeddedSection = z.strictObject({
 })
 
 /**
- * Reads `embeddedSection` for `EmbeddedConnector`. The addresses may also have the names of the result, in the plural.
- * Durations are Go's text in the file and milliseconds here; 0 means no limit.
+ * Parses `embeddedSection` into the configuration of `EmbeddedConnector`. Also accepts the plural address keys used in
+ * the output. Durations are Go duration strings in the file and milliseconds once parsed; 0 means no limit.
  */
 export const embeddedConfig = embeddedSection
   .extend({

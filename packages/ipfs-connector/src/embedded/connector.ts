@@ -30,21 +30,21 @@ import { plainPath } from '../path.ts'
 import { bytesOf, type EmbeddedConfig } from './config.ts'
 import { diskOf } from './disk.ts'
 import { Exchange } from './exchange.ts'
-import { Keeper } from './keeper.ts'
+import { GarbageCollector } from './garbage-collector.ts'
 import { loadKey } from './key.ts'
 import { Repo, type StoredBlock } from './repo.ts'
 import { resolvePath } from './resolve.ts'
 
 const MAX_ORIGINS = 10
-/** Blocks are collected until they have so many bytes, and then stored together. */
+/** Blocks are buffered up to this size and then stored in one write. */
 const WRITE_BYTES = 1024 * 1024
 const DIAL_TIMEOUT_MS = 10_000
-/** Milliseconds without a request after which no other node seems to need blocks from here. */
+/** After this long without serving a block, assume that no other node needs blocks from this one. */
 const QUIET_MS = 5_000
-/** How many damaged blocks are fetched at the same time. If there are more, they are fetched when their pins are checked. */
-const HEALED_AT_ONCE = 32
-/** Milliseconds. All pins are checked at most once in this time, even if more damage is found meanwhile. */
-const DOUBT_MS = 24 * 60 * 60 * 1_000
+/** Maximum corrupt blocks refetched concurrently. Any others are refetched when their pins are verified. */
+const MAX_CONCURRENT_REFETCHES = 32
+/** Minimum interval between verifications of all pins, even if more corruption is found. */
+const VERIFY_INTERVAL_MS = 24 * 60 * 60 * 1_000
 
 export interface EmbeddedConnectorOptions {
   config: EmbeddedConfig
@@ -53,17 +53,17 @@ export interface EmbeddedConnectorOptions {
   log?: Logger
   /** Called after every `informer_trigger_interval` pins and adds, because the metrics have changed. */
   onManyChanges?: () => void
-  /** Called when damage is found while the node runs. `pinLs` then leaves out each pin until it is pinned again. */
+  /** Called when corruption is found at run time. `pinLs` then omits every pin until it is pinned again. */
   onDoubt?: () => void
 }
 
 interface Running {
   repo: Repo
-  keeper: Keeper
+  gc: GarbageCollector
   exchange: Exchange
 }
 
-/** An IPFS node in this process. It keeps blocks and pins in a folder, and exchanges blocks with the other members. */
+/** An in-process IPFS node. It stores blocks and pins in a directory and exchanges blocks with the other peers. */
 export class EmbeddedConnector implements IpfsConnector {
   readonly pinsHoldUpGc = false
   readonly listsAtOnce = true
@@ -74,13 +74,13 @@ export class EmbeddedConnector implements IpfsConnector {
   readonly #logger: Logger
   readonly #onManyChanges: () => void
   readonly #onDoubt: () => void
-  readonly #healing = new Set<CidText>()
+  readonly #refetching = new Set<CidText>()
   readonly #stopping = new AbortController()
   #node: Running | undefined
   #changes = 0
-  /** When another node last got a block from here. */
-  #gaveAt = 0
-  #doubtsUntil = Number.NEGATIVE_INFINITY
+  /** When a block was last served to another node. */
+  #lastServedAt = 0
+  #nextVerifyAt = Number.NEGATIVE_INFINITY
 
   constructor({ config, clock = systemClock, log = silentLogger, onManyChanges, onDoubt }: EmbeddedConnectorOptions) {
     this.#config = config
@@ -96,15 +96,17 @@ export class EmbeddedConnector implements IpfsConnector {
   async start(): Promise<void> {
     const { folder, listen_multiaddresses: listen, announce_multiaddresses: announce, storage_max } = this.#config
     const privateKey = await loadKey(folder)
-    const repo = await Repo.open(`${folder}/repo`, bytesOf(storage_max) ?? 0, (why, cid) => this.#damaged(why, cid))
+    const repo = await Repo.open(`${folder}/repo`, bytesOf(storage_max) ?? 0, (why, cid) =>
+      this.#onCorruption(why, cid),
+    )
     try {
-      const onGive = () => {
-        this.#gaveAt = this.#clock.monotonic()
+      const onServe = () => {
+        this.#lastServedAt = this.#clock.monotonic()
       }
-      const edges = { onGive, clock: this.#clock, logger: this.#logger }
-      const exchange = await Exchange.start({ privateKey, listen, announce, repo, ...edges })
-      this.#node = { repo, keeper: new Keeper(repo), exchange }
-      this.#logger.info('embedded IPFS runs', { id: exchange.id, addresses: exchange.addresses })
+      const deps = { onServe, clock: this.#clock, logger: this.#logger }
+      const exchange = await Exchange.start({ privateKey, listen, announce, repo, ...deps })
+      this.#node = { repo, gc: new GarbageCollector(repo), exchange }
+      this.#logger.info('embedded IPFS started', { id: exchange.id, addresses: exchange.addresses })
     } catch (err) {
       await repo.close()
       throw err
@@ -120,19 +122,19 @@ export class EmbeddedConnector implements IpfsConnector {
   }
 
   /**
-   * Resolves when other nodes do not get blocks from here any more. A peer that was removed waits for this before it
-   * stops: its pins are allocated to others now, and this may be the only node that has their content.
+   * Resolves once other nodes stop fetching blocks from this one. A removed peer waits for this before it shuts down:
+   * its pins have been reallocated, and it may hold the only replica of their content.
    */
   async whenUnneeded({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     if (this.#running.exchange.peers.length === 0 || !(await this.#hasPins())) return
     const clock = this.#clock
     const startedAt = clock.monotonic()
     for (;;) {
-      const leftMs = Math.max(startedAt, this.#gaveAt) + QUIET_MS - clock.monotonic()
+      const leftMs = Math.max(startedAt, this.#lastServedAt) + QUIET_MS - clock.monotonic()
       if (leftMs <= 0) return
-      const over = Promise.withResolvers<void>()
-      const timer = clock.schedule(leftMs, over.resolve)
-      await unlessAborted(over.promise, signal).finally(() => timer.cancel())
+      const elapsed = Promise.withResolvers<void>()
+      const timer = clock.schedule(leftMs, elapsed.resolve)
+      await unlessAborted(elapsed.promise, signal).finally(() => timer.cancel())
     }
   }
 
@@ -142,14 +144,14 @@ export class EmbeddedConnector implements IpfsConnector {
   }
 
   async pin(pin: Pin, options: PinCallOptions = {}): Promise<void> {
-    const { repo, keeper } = this.#running
+    const { repo, gc } = this.#running
     const root = parseCid(pin.cid)
     const cid = root.toString()
     const { epoch } = repo
     const held = await repo.pin(cid)
-    const isInDoubt = held?.isInDoubt ?? false
-    if (held !== undefined && !isInDoubt && covers(held.depth, pin.maxDepth)) return
-    if (pin.maxDepth === 0 && held !== undefined && !isInDoubt) {
+    const isSuspect = held?.isSuspect ?? false
+    if (held !== undefined && !isSuspect && covers(held.depth, pin.maxDepth)) return
+    if (pin.maxDepth === 0 && held !== undefined && !isSuspect) {
       throw new ClusterError('IPFS_FAILED', { why: `pin: ${cid} already pinned recursively` })
     }
     this.#changed()
@@ -157,13 +159,13 @@ export class EmbeddedConnector implements IpfsConnector {
       void this.connectSwarms(pin.origins.slice(0, MAX_ORIGINS), options)
     const stuck = () => new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: this.#config.pin_timeout })
     using deadline = this.#deadline(this.#config.pin_timeout, stuck, options)
-    using work = keeper.begin()
+    using work = gc.begin()
     const progress = { blocks: 0, bytes: 0 }
-    const get = options.isOffline ? this.#getHere : this.#get
+    const get = options.isOffline ? this.#getOffline : this.#get
     const visit: Walk['visit'] = async (cid, key, isLeaf, signal) => {
       await work.hold(key)
-      // For a pin in doubt every block is read, since damage can only be found by reading.
-      const data = isLeaf && !isInDoubt && (await this.#hasLocally(cid, key)) ? undefined : await get(cid, signal)
+      // Read every block of a suspect pin, since only reading reveals corruption.
+      const data = isLeaf && !isSuspect && (await this.#hasLocally(cid, key)) ? undefined : await get(cid, signal)
       deadline.restart()
       progress.blocks++
       progress.bytes += data?.length ?? 0
@@ -184,21 +186,21 @@ export class EmbeddedConnector implements IpfsConnector {
 
   async pinLsCid(pin: Pick<Pin, 'cid' | 'maxDepth'>): Promise<IpfsPinStatus> {
     const held = await this.#running.repo.pin(canonicalCid(pin.cid))
-    if (held === undefined || held.isInDoubt || !covers(held.depth, pin.maxDepth)) return IpfsPinStatus.unpinned
+    if (held === undefined || held.isSuspect || !covers(held.depth, pin.maxDepth)) return IpfsPinStatus.unpinned
     return statusOf(held.depth)
   }
 
   async *pinLs({ signal }: AbortOptions = {}): AsyncGenerator<{ cid: CidText; status: IpfsPinStatus }> {
     for await (const pins of this.#running.repo.pins()) {
       signal?.throwIfAborted()
-      for (const { cid, depth, isInDoubt } of pins) if (!isInDoubt) yield { cid, status: statusOf(depth) }
+      for (const { cid, depth, isSuspect } of pins) if (!isSuspect) yield { cid, status: statusOf(depth) }
     }
   }
 
   async connectSwarms(addresses: readonly MultiaddrText[], options: AbortOptions = {}): Promise<void> {
     const { exchange } = this.#running
     const dial = async (address: MultiaddrText): Promise<void> => {
-      using deadline = this.#deadline(DIAL_TIMEOUT_MS, () => new Error('no connection in time'), options)
+      using deadline = this.#deadline(DIAL_TIMEOUT_MS, () => new Error('dial timed out'), options)
       try {
         await exchange.connect(address, deadline.signal)
         this.#logger.debug('IPFS connected to a peer', { address })
@@ -206,7 +208,7 @@ export class EmbeddedConnector implements IpfsConnector {
         this.#logger.debug('IPFS could not connect to a peer', { address, err })
       }
     }
-    // libp2p limits how many connections it opens at the same time.
+    // libp2p limits the number of concurrent dials.
     await Promise.all(addresses.map(dial))
   }
 
@@ -233,11 +235,11 @@ export class EmbeddedConnector implements IpfsConnector {
   }
 
   async *repoGc(options: AbortOptions = {}): AsyncGenerator<GcKey> {
-    const { keeper } = this.#running
-    if (keeper.collecting) throw new ClusterError('IPFS_FAILED', { why: 'garbage collection is already running' })
+    const { gc } = this.#running
+    if (gc.collecting) throw new ClusterError('IPFS_FAILED', { why: 'garbage collection is already running' })
     this.#changed()
     using deadline = this.#deadline(0, () => new Error('no limit'), options)
-    for await (const key of keeper.collect(deadline.signal)) yield { key: cidOfKey(key).toString(), error: '' }
+    for await (const key of gc.collect(deadline.signal)) yield { key: cidOfKey(key).toString(), error: '' }
   }
 
   async resolve(path: string, options: AbortOptions = {}): Promise<CidText> {
@@ -248,14 +250,14 @@ export class EmbeddedConnector implements IpfsConnector {
   }
 
   async blockPut(blocks: AsyncIterable<Block>, options: AbortOptions = {}): Promise<void> {
-    const { repo, keeper, exchange } = this.#running
-    using work = keeper.begin()
-    let waiting: StoredBlock[] = []
+    const { repo, gc, exchange } = this.#running
+    using work = gc.begin()
+    let buffered: StoredBlock[] = []
     let bytes = 0
     let empty = true
     const store = async (): Promise<void> => {
-      const stored = waiting
-      waiting = []
+      const stored = buffered
+      buffered = []
       bytes = 0
       await repo.put(stored)
       exchange.announce(stored)
@@ -265,18 +267,18 @@ export class EmbeddedConnector implements IpfsConnector {
       empty = false
       const cid = parseCid(text)
       if (!isDataOf(cid, data)) {
-        throw new ClusterError('IPFS_FAILED', { why: `the data of block ${text} is not what its CID stands for` })
+        throw new ClusterError('IPFS_FAILED', { why: `the data of block ${text} does not match its CID` })
       }
       if (isIdentity(cid)) continue
       const key = keyOf(cid)
       await work.hold(key)
-      waiting.push({ key, data })
+      buffered.push({ key, data })
       bytes += data.length
       if (bytes >= WRITE_BYTES) await store()
     }
     if (empty) throw new ClusterError('BAD_REQUEST', { why: 'BlockStream: no blocks to peek in blocks channel' })
     await store()
-    // The add is about to be acknowledged, and its pin may wait: until then a power cut could take the blocks.
+    // The add is about to be acknowledged, but its pin may be queued. Sync now, or a power loss could lose the blocks.
     await repo.sync()
     this.#changed()
   }
@@ -284,7 +286,7 @@ export class EmbeddedConnector implements IpfsConnector {
   async blockGet(text: CidText, options: { isOffline?: boolean } & AbortOptions = {}): Promise<Uint8Array> {
     const cid = parseCid(text)
     using deadline = this.#requestDeadline(`block/get ${text}`, options)
-    return await (options.isOffline ? this.#getHere : this.#get)(cid, deadline.signal)
+    return await (options.isOffline ? this.#getOffline : this.#get)(cid, deadline.signal)
   }
 
   async readBack(pin: Pick<Pin, 'cid' | 'maxDepth'>, options: ReadBackOptions = {}): Promise<ReadBack> {
@@ -293,39 +295,43 @@ export class EmbeddedConnector implements IpfsConnector {
     return await readBack(diskOf(repo, exchange, this.#clock), pin, { ...options, signal: deadline.signal })
   }
 
-  /** Damage in one place means that more may be missing. So all pins are in doubt until their blocks were checked. */
-  #damaged(why: string, cid: CID | undefined): void {
-    // `#node` is undefined while the repository opens. It then puts the pins in doubt itself, and they are checked
-    // after the start.
+  /** Corruption in one place suggests that more is missing, so all pins are suspect until their blocks are verified. */
+  #onCorruption(why: string, cid: CID | undefined): void {
+    // `#node` is undefined while the repository opens. In that case the repository marks the pins as suspect itself,
+    // and they are verified after startup.
     const node = this.#node
-    if (node !== undefined && cid !== undefined) void this.#heal(cid, node)
+    if (node !== undefined && cid !== undefined) void this.#refetch(cid, node)
     const now = this.#clock.monotonic()
-    if (now < this.#doubtsUntil) return
-    this.#doubtsUntil = now + DOUBT_MS
+    if (now < this.#nextVerifyAt) return
+    this.#nextVerifyAt = now + VERIFY_INTERVAL_MS
     const { folder } = this.#config
     this.#logger.error(
-      'the repository of the embedded IPFS is damaged: all pins are looked through, and what is missing is fetched from other peers. Check the disk; `ipfs-cluster-ctl status --filter error` shows what nobody has',
+      'the embedded IPFS repository is corrupt: verifying all pins and fetching missing blocks from other peers. Check the disk; `ipfs-cluster-ctl status --filter error` lists the pins that no peer can restore',
       { folder, why },
     )
     node?.repo
-      .doubtPins()
+      .markPinsSuspect()
       .then(this.#onDoubt)
-      .catch((err: unknown) => this.#logger.error('pins that may lack blocks still count', { err }))
+      .catch((err: unknown) =>
+        this.#logger.error('failed to mark pins for verification: pins with missing blocks may be reported as pinned', {
+          err,
+        }),
+      )
   }
 
-  /** Fetches a damaged block from other nodes. */
-  async #heal(cid: CID, { exchange }: Running): Promise<void> {
+  /** Refetches a corrupt block from other nodes. */
+  async #refetch(cid: CID, { exchange }: Running): Promise<void> {
     const text = cid.toString()
-    if (this.#healing.has(text) || this.#healing.size >= HEALED_AT_ONCE) return
-    this.#healing.add(text)
-    using deadline = this.#deadline(this.#config.pin_timeout, () => new Error('nobody has it'), {})
+    if (this.#refetching.has(text) || this.#refetching.size >= MAX_CONCURRENT_REFETCHES) return
+    this.#refetching.add(text)
+    using deadline = this.#deadline(this.#config.pin_timeout, () => new Error('timed out fetching the block'), {})
     try {
       await exchange.fetch(cid, deadline.signal)
-      this.#logger.info('a damaged block was fetched again', { cid: text })
+      this.#logger.info('refetched a corrupt block', { cid: text })
     } catch (err) {
-      this.#logger.warn('a damaged block was not fetched again', { cid: text, err })
+      this.#logger.warn('failed to refetch a corrupt block', { cid: text, err })
     } finally {
-      this.#healing.delete(text)
+      this.#refetching.delete(text)
     }
   }
 
@@ -344,26 +350,26 @@ export class EmbeddedConnector implements IpfsConnector {
     return isIdentity(cid) || (await this.#running.repo.has(key))
   }
 
-  /** Reads a block, or gets it from another node. */
+  /** Reads a block locally, or fetches it from another node. */
   readonly #get = async (cid: CID, signal: AbortSignal): Promise<Uint8Array> => {
     signal.throwIfAborted()
-    return (await this.#found(cid)) ?? (await this.#running.exchange.fetch(cid, signal))
+    return (await this.#readLocal(cid)) ?? (await this.#running.exchange.fetch(cid, signal))
   }
 
-  readonly #getHere = async (cid: CID, signal: AbortSignal): Promise<Uint8Array> => {
+  readonly #getOffline = async (cid: CID, signal: AbortSignal): Promise<Uint8Array> => {
     signal.throwIfAborted()
-    const data = await this.#found(cid)
+    const data = await this.#readLocal(cid)
     if (data === undefined) throw new ClusterError('CONTENT_NOT_HERE', { cid: cid.toString() })
     return data
   }
 
-  async #found(cid: CID): Promise<Uint8Array | undefined> {
+  async #readLocal(cid: CID): Promise<Uint8Array | undefined> {
     return isIdentity(cid) ? cid.multihash.digest : this.#running.repo.get(keyOf(cid))
   }
 
   #requestDeadline(what: string, options: AbortOptions): Deadline {
     const ms = this.#config.ipfs_request_timeout
-    const why = `IPFS did not answer (${what}) within ${formatGoDuration(ms)}`
+    const why = `IPFS did not respond (${what}) within ${formatGoDuration(ms)}`
     return this.#deadline(ms, () => new ClusterError('IPFS_FAILED', { why }), options)
   }
 

@@ -32,7 +32,7 @@ interface Want {
   controller: AbortController
 }
 
-/** Exchanges blocks with other IPFS nodes. It has its own libp2p host. */
+/** Exchanges blocks with other IPFS nodes over a dedicated libp2p host. */
 export class Exchange {
   readonly #libp2p: Libp2p
   readonly #bitswap: Bitswap
@@ -81,7 +81,7 @@ export class Exchange {
     return this.#libp2p.peerId.toString()
   }
 
-  /** The addresses of the node, each with /p2p/ID at its end. */
+  /** The node's addresses, each ending in /p2p/ID. */
   get addresses(): readonly MultiaddrText[] {
     return this.#libp2p.getMultiaddrs().map(String)
   }
@@ -90,7 +90,7 @@ export class Exchange {
     return this.#libp2p.getPeers().map(String)
   }
 
-  /** Connects to a node. When the connection is lost, libp2p connects again. */
+  /** Connects to a node. libp2p reconnects if the connection is lost. */
   async connect(address: MultiaddrText, signal: AbortSignal): Promise<void> {
     const target = multiaddr(address)
     const id = target.getComponents().findLast(({ name }) => name === 'p2p')?.value
@@ -101,12 +101,12 @@ export class Exchange {
     await this.#libp2p.dial(target, { signal })
   }
 
-  /** Gives blocks that were stored to all who wait for them. A node that accepts no messages does not delay this. */
+  /** Delivers newly stored blocks to everything waiting for them. Does not block on nodes that have stopped reading. */
   announce(blocks: readonly StoredBlock[]): void {
     for (const block of blocks) this.#bitswap.announce(block)
   }
 
-  /** Gets a block from any node that has it, and stores it. Waits until there is one. */
+  /** Fetches a block from any node that has it, and stores it. Waits until such a node is found. */
   async fetch(cid: CID, signal: AbortSignal): Promise<Uint8Array> {
     signal.throwIfAborted()
     const key = keyOf(cid)
@@ -125,7 +125,7 @@ export class Exchange {
   #want(cid: CID, key: BlockKey): Want {
     const controller = new AbortController()
     const block = this.#retrieve(cid, key, controller.signal)
-    // Callers that wait get the error. This is for the case that none is left.
+    // Waiting callers receive the error. This prevents an unhandled rejection when there are none left.
     block.catch(() => {})
     const want = { block, waiters: 0, controller }
     this.#wants.set(key, want)

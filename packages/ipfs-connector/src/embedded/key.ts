@@ -5,7 +5,7 @@ import { makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import type { PrivateKey } from '@libp2p/interface'
 
-/** The key of the node, which determines its peer id. It is made at the first start. Throws DISK_FAILED, DATA_DAMAGED. */
+/** Loads the node's private key, generating it on first start. Throws DISK_FAILED, DATA_DAMAGED. */
 export const loadKey = async (folder: string): Promise<PrivateKey> => {
   const file = join(folder, 'key')
   const stored = await onDisk(file, () =>

@@ -7,24 +7,24 @@ import type { Repo } from './repo.ts'
 export interface StoredPin {
   cid: string
   depth: number
-  /** Damage was found after the pin was made, so that blocks may be missing. */
-  isInDoubt: boolean
-  /** The record of the pin is damaged. Even its CID may be wrong. */
-  isChanged: boolean
+  /** Corruption was found after the pin was created, so blocks may be missing. */
+  isSuspect: boolean
+  /** The pin record itself is corrupt. Even its CID may be wrong. */
+  isCorrupt: boolean
 }
 
-const sumOf = (cid: string, depth: number, epoch: number): number => crc32(`${cid} ${depth} ${epoch}`)
+const checksumOf = (cid: string, depth: number, epoch: number): number => crc32(`${cid} ${depth} ${epoch}`)
 
-/** `epoch` must be that of the moment before the first block of the pin was read. */
+/** `epoch` must have been read before the pin's first block. */
 export const encodePin = (cid: string, depth: number, epoch: number): string =>
-  JSON.stringify([depth, epoch, sumOf(cid, depth, epoch)])
+  JSON.stringify([depth, epoch, checksumOf(cid, depth, epoch)])
 
-/** `current` is the epoch of the repository. A new one starts whenever damage is found. */
+/** `current` is the repository's epoch. A new epoch starts whenever corruption is found. */
 export const decodePin = (cid: string, record: string, current: number): StoredPin => {
-  // The first releases wrote only the depth, or the depth and the epoch, without a checksum.
-  const [depth, epoch = 0, sum] = numbersIn(record)
-  const isChanged = depth === undefined || (sum !== undefined && sum !== sumOf(cid, depth, epoch))
-  return { cid, depth: isChanged ? -1 : depth, isInDoubt: isChanged || epoch !== current, isChanged }
+  // Early releases wrote only the depth, or the depth and the epoch, without a checksum.
+  const [depth, epoch = 0, checksum] = numbersIn(record)
+  const isCorrupt = depth === undefined || (checksum !== undefined && checksum !== checksumOf(cid, depth, epoch))
+  return { cid, depth: isCorrupt ? -1 : depth, isSuspect: isCorrupt || epoch !== current, isCorrupt }
 }
 
 const numbersIn = (record: string): readonly number[] => {
@@ -37,19 +37,19 @@ const numbersIn = (record: string): readonly number[] => {
 }
 
 /**
- * Removes damaged pins whose root block does not exist here. Then the CID itself is wrong, and garbage collection would
- * search for its blocks.
+ * Removes corrupt pin records whose root block is not stored locally. In that case the CID itself is wrong, and garbage
+ * collection would look for its blocks.
  */
-export const withoutStrays = async (pins: readonly StoredPin[], repo: Repo): Promise<StoredPin[]> => {
+export const dropOrphans = async (pins: readonly StoredPin[], repo: Repo): Promise<StoredPin[]> => {
   const kept: StoredPin[] = []
   for (const pin of pins) {
-    if (!pin.isChanged || (await hasTopOf(pin, repo))) kept.push(pin)
+    if (!pin.isCorrupt || (await hasRoot(pin, repo))) kept.push(pin)
     else await repo.removePin(pin.cid)
   }
   return kept
 }
 
-const hasTopOf = async ({ cid }: StoredPin, repo: Repo): Promise<boolean> => {
+const hasRoot = async ({ cid }: StoredPin, repo: Repo): Promise<boolean> => {
   try {
     return await repo.has(keyOf(parseCid(cid)))
   } catch (err) {

@@ -4,9 +4,9 @@ import { ClassicLevel } from 'classic-level'
 import type { CID } from 'multiformats/cid'
 import { type BlockKey, cidOfKey } from '../dag/block-key.ts'
 import { isDataOf } from '../dag/hashes.ts'
-import { isCorruption, openMended } from './damage.ts'
-import { mustHaveRoom, syncLogs } from './logs.ts'
-import { decodePin, encodePin, type StoredPin, withoutStrays } from './pin-record.ts'
+import { isCorruption, openAndRepair } from './damage.ts'
+import { assertFreeSpace, syncLogs } from './logs.ts'
+import { decodePin, dropOrphans, encodePin, type StoredPin } from './pin-record.ts'
 import { sizesOf } from './sizes.ts'
 
 export interface StoredBlock {
@@ -18,9 +18,9 @@ const CHUNK = 512
 const SIZE = 'size'
 const EPOCH = 'epoch'
 const EPOCHS = 2 ** 32
-/** All keys are between these two. */
+/** Every key sorts between these two. */
 const BEFORE_ALL = ' '
-const BEHIND_ALL = '~'
+const AFTER_ALL = '~'
 
 interface Write {
   puts: readonly StoredBlock[]
@@ -28,33 +28,33 @@ interface Write {
   done: PromiseWithResolvers<void>
 }
 
-/** `cid` is that of the damaged or missing block, if it is known. */
+/** `cid` identifies the corrupt or missing block, if known. */
 export type OnDamage = (why: string, cid?: CID) => void
 
 /**
- * Blocks and pins in one LevelDB. The total size is stored together with the blocks, in the same atomic writes, so that
- * it is right even after a crash. Writes that wait are written together.
+ * Stores blocks and pins in one LevelDB. The total size is updated in the same atomic write as the blocks, so it is
+ * correct after a crash. Queued writes are batched.
  */
 export class Repo {
-  /** Call this when stored data is found to be damaged. */
+  /** Call when stored data turns out to be corrupt. */
   readonly reportDamage: OnDamage
   readonly #db: ClassicLevel<string, Uint8Array>
   readonly #maxSize: number
   #tables: Tables
   #size = 0
-  /** When damage is found, a new epoch begins. Pins from earlier epochs are then in doubt: blocks may be missing. */
+  /** A new epoch starts when corruption is found. Pins from earlier epochs are suspect: they may lack blocks. */
   #epoch = 0
-  /** Damaged blocks that were not stored again yet. */
-  readonly #damaged = new Set<BlockKey>()
+  /** Corrupt blocks that have not been replaced yet. */
+  readonly #corrupt = new Set<BlockKey>()
   #closed = false
-  /** How many writes have failed, and the same number at the time of the last repair. */
+  /** The number of failed writes, and the value of that counter at the last repair. */
   #failures = 0
-  #mended = 0
+  #failuresAtRepair = 0
   #restoring: Promise<void> | undefined
-  /** A table of LevelDB cannot be read. LevelDB would fail when it merges this table with others. */
+  /** Set when a LevelDB table is unreadable, which would make compaction fail. */
   #needsRepair = false
-  /** Brings all stored blocks to the disk. What is stored before it begins may share it. */
-  #sync: { hasBegun: boolean; done: Promise<void> } | undefined
+  /** The fsync covering all stored blocks. Writes that complete before it starts can share it. */
+  #sync: { hasStarted: boolean; done: Promise<void> } | undefined
   #lastSync: Promise<void> = Promise.resolve()
   #waiting: Write[] = []
   #writing: Promise<void> | undefined
@@ -67,13 +67,13 @@ export class Repo {
   }
 
   /**
-   * `onDamage` is called when data is missing or damaged, now or when a block is read later. If it is called now, all
-   * pins are in doubt. Throws LOCKED if another process uses the repository, or DISK_FAILED.
+   * `onDamage` is called when data is missing or corrupt, either while opening or on a later read. If that happens
+   * while opening, all pins become suspect. Throws LOCKED if another process has the repository open, or DISK_FAILED.
    */
   static async open(folder: string, maxSize: number, onDamage: OnDamage = () => {}): Promise<Repo> {
     // Most blocks are hashes or compressed media, which cannot be compressed further.
     const options = { valueEncoding: 'view', compression: false }
-    const { db, isWhole } = await openMended<Uint8Array>(folder, options, onDamage).catch((cause: unknown) => {
+    const { db, isIntact } = await openAndRepair<Uint8Array>(folder, options, onDamage).catch((cause: unknown) => {
       const reason = cause instanceof Error ? cause.cause : undefined
       if (reason instanceof Error && 'code' in reason && reason.code === 'LEVEL_LOCKED') {
         throw new ClusterError('LOCKED', { folder }, { cause })
@@ -81,8 +81,8 @@ export class Repo {
       throw new ClusterError('DISK_FAILED', { file: folder, why: errorText(reason ?? cause) }, { cause })
     })
     const repo = new Repo(db, maxSize, onDamage)
-    await repo.#readMeta().catch((err) => repo.#lose(err))
-    if (!isWhole || repo.#needsRepair) await repo.doubtPins()
+    await repo.#readMeta().catch((err) => repo.#handleCorruption(err))
+    if (!isIntact || repo.#needsRepair) await repo.markPinsSuspect()
     return repo
   }
 
@@ -91,42 +91,45 @@ export class Repo {
     return this.#size
   }
 
-  /** Waits for running writes, and closes the repository. Later calls throw STOPPED. */
+  /** Waits for pending writes, then closes the repository. Later calls throw STOPPED. */
   async close(): Promise<void> {
     this.#closed = true
     await this.#writing
-    // If it fails, the call that has started it gets the error.
+    // A failure is reported to the call that started the recovery.
     await this.#restoring?.catch(() => {})
     await this.#db.close()
   }
 
   async has(key: BlockKey): Promise<boolean> {
     await this.#readable()
-    return !this.#damaged.has(key) && ((await this.#tables.blocks.has(key).catch((err) => this.#lose(err))) ?? false)
+    return (
+      !this.#corrupt.has(key) &&
+      ((await this.#tables.blocks.has(key).catch((err) => this.#handleCorruption(err))) ?? false)
+    )
   }
 
-  /** Undefined for a missing block, and also for a damaged one, so that it can be stored again. */
+  /** Returns undefined for a missing block, and also for a corrupt one so that it gets stored again. */
   async get(key: BlockKey): Promise<Uint8Array | undefined> {
     await this.#readable()
-    const data = await this.#tables.blocks.get(key).catch((err) => this.#lose(err))
+    const data = await this.#tables.blocks.get(key).catch((err) => this.#handleCorruption(err))
     const cid = cidOfKey(key)
     if (data === undefined || isDataOf(cid, data)) {
-      this.#damaged.delete(key)
+      this.#corrupt.delete(key)
       return data
     }
-    this.#damaged.add(key)
-    this.reportDamage(`block ${cid} has other bytes than were stored`, cid)
+    this.#corrupt.add(key)
+    this.reportDamage(`block ${cid} does not match its hash`, cid)
     return undefined
   }
 
-  /** Yields the keys of all blocks, as they are at the moment of the call. */
+  /** Yields all block keys, from a snapshot taken at the time of the call. */
   async *keys(): AsyncGenerator<BlockKey[]> {
     await this.#readable()
     const iterator = this.#tables.blocks.keys()
     try {
       for (let keys = await iterator.nextv(CHUNK); keys.length > 0; keys = await iterator.nextv(CHUNK)) yield keys
     } catch (err) {
-      this.#lose(err)
+      this.#handleCorruption(err)
       throw err
     } finally {
       await iterator.close()
@@ -138,9 +141,9 @@ export class Repo {
     return this.#write(blocks, [])
   }
 
-  /** When it resolves, all blocks that were stored before are on the disk. Throws DISK_FAILED. */
+  /** Resolves once all previously stored blocks are durable. Throws DISK_FAILED. */
   async sync(): Promise<void> {
-    this.#mustBeOpen()
+    this.#assertOpen()
     await this.#onDisk(this.#syncBlocks())
   }
 
@@ -148,81 +151,80 @@ export class Repo {
     return this.#write([], keys)
   }
 
-  /** The pin of exactly this CID. */
+  /** Returns the pin record for exactly this CID. */
   async pin(cid: string): Promise<StoredPin | undefined> {
     await this.#readable()
-    const record = await this.#tables.pins.get(cid).catch((err) => this.#lose(err))
+    const record = await this.#tables.pins.get(cid).catch((err) => this.#handleCorruption(err))
     return record === undefined ? undefined : this.#pinOf(cid, record)
   }
 
   #pinOf(cid: string, record: string): StoredPin {
     const pin = decodePin(cid, record, this.#epoch)
-    if (pin.isChanged) this.reportDamage(`the pin of ${cid} is not as it was stored`)
+    if (pin.isCorrupt) this.reportDamage(`the pin record of ${cid} is corrupt`)
     return pin
   }
 
-  /** Puts all pins in doubt. Each stays so until it is pinned again. */
-  async doubtPins(): Promise<void> {
+  /** Marks all pins as suspect. Each stays suspect until it is pinned again. */
+  async markPinsSuspect(): Promise<void> {
     await this.#writable()
-    // It is random, because the last number may be lost.
+    // Use a random epoch rather than a counter, because the previous value may have been lost.
     const epoch = randomInt(1, EPOCHS)
     const { meta } = this.#tables
     await this.#onDisk(this.#db.batch([{ type: 'put', sublevel: meta, key: EPOCH, value: epoch }], { sync: true }))
     this.#epoch = epoch
   }
 
-  /** Remember this before pinning, and give it to `putPin`. If damage is found in between, the pin is then in doubt. */
+  /** Read this before pinning and pass it to `putPin`, so the pin is suspect if corruption is found in between. */
   get epoch(): number {
     return this.#epoch
   }
 
   /**
-   * Stores a pin. When it resolves, the pin and all blocks that were stored before are on the disk. If `signal` has
-   * fired, nothing is written, because the pin may have been removed meanwhile. `epoch` is that of the start of
-   * pinning.
+   * Stores a pin. Resolves once the pin and all previously stored blocks are durable. Writes nothing if `signal` is
+   * aborted, because the CID may have been unpinned in the meantime. `epoch` is the epoch at the start of pinning.
    */
   async putPin(cid: string, depth: number, signal?: AbortSignal, epoch = this.#epoch): Promise<void> {
-    this.#mustBeOpen()
+    this.#assertOpen()
     await this.#writable()
     await this.#onDisk(this.#syncBlocks())
     signal?.throwIfAborted()
-    this.#mustBeOpen()
+    this.#assertOpen()
     const { pins } = this.#tables
     const value = encodePin(cid, depth, epoch)
     await this.#onDisk(this.#db.batch([{ type: 'put', sublevel: pins, key: cid, value }], { sync: true }))
   }
 
   async removePin(cid: string): Promise<void> {
-    this.#mustBeOpen()
+    this.#assertOpen()
     await this.#writable()
-    this.#mustBeOpen()
+    this.#assertOpen()
     const { pins } = this.#tables
     await this.#onDisk(this.#db.batch([{ type: 'del', sublevel: pins, key: cid }], { sync: true }))
   }
 
-  /** Yields all pins, as they are at the moment of the call, in the order of their CIDs. */
+  /** Yields all pins in CID order, from a snapshot taken at the time of the call. */
   async *pins(): AsyncGenerator<StoredPin[]> {
     await this.#readable()
     const iterator = this.#tables.pins.iterator()
     try {
       for (let pins = await iterator.nextv(CHUNK); pins.length > 0; pins = await iterator.nextv(CHUNK)) {
         const found = pins.map(([cid, record]) => this.#pinOf(cid, record))
-        yield found.some((pin) => pin.isChanged) ? await withoutStrays(found, this) : found
+        yield found.some((pin) => pin.isCorrupt) ? await dropOrphans(found, this) : found
       }
     } catch (err) {
-      this.#lose(err)
+      this.#handleCorruption(err)
       throw err
     } finally {
       await iterator.close()
     }
   }
 
-  #mustBeOpen(): void {
+  #assertOpen(): void {
     if (this.#closed) throw new ClusterError('STOPPED', {})
   }
 
   async #write(puts: readonly StoredBlock[], removes: readonly BlockKey[]): Promise<void> {
-    this.#mustBeOpen()
+    this.#assertOpen()
     const done = Promise.withResolvers<void>()
     this.#waiting.push({ puts, removes, done })
     this.#writing ??= this.#drain()
@@ -230,7 +232,7 @@ export class Repo {
   }
 
   async #drain(): Promise<void> {
-    // Wait for other writes of the same turn of the event loop, so that they are written together.
+    // Let other writes from the same tick join this batch.
     await Promise.resolve()
     while (this.#waiting.length > 0) {
       const writes = this.#waiting
@@ -238,24 +240,24 @@ export class Repo {
       try {
         await this.#commit(writes)
       } catch (err) {
-        if (isCorruption(err)) this.#lose(err)
+        if (isCorruption(err)) this.#handleCorruption(err)
         for (const { done } of writes) done.reject(err)
       }
     }
-    // There must be no `await` between the last check of `#waiting` and this line, or a write could wait for ever.
+    // Do not `await` between the last check of `#waiting` and this line, or a write could be left queued forever.
     this.#writing = undefined
   }
 
   async #commit(writes: readonly Write[]): Promise<void> {
     await this.#writable()
-    const known = await sizesOf(this.#tables.blocks, writes, this.#damaged)
+    const known = await sizesOf(this.#tables.blocks, writes, this.#corrupt)
     const changes = new Map<BlockKey, Uint8Array | undefined>()
     const accepted: Write[] = []
     let size = this.#size
     for (const write of writes) {
       const added = write.puts.filter(({ key }) => !known.has(key))
-      const bytes = added.reduce((sum, { key, data }) => sum + (this.#damaged.has(key) ? 0 : data.length), 0)
-      // Writes that add no bytes are always accepted. The repository may be larger than the limit if that was lowered.
+      const bytes = added.reduce((sum, { key, data }) => sum + (this.#corrupt.has(key) ? 0 : data.length), 0)
+      // Always accept writes that add no bytes: the repository can exceed the limit if the limit was lowered.
       if (bytes > 0 && size + bytes > this.#maxSize) {
         const why = `the embedded IPFS repository is full: ${size} of ${this.#maxSize} bytes (storage_max) are in use`
         write.done.reject(new ClusterError('IPFS_FAILED', { why }))
@@ -265,8 +267,8 @@ export class Repo {
         if (known.has(key)) continue
         changes.set(key, data)
         known.set(key, data.length)
-        // The size of a damaged block is counted already.
-        if (!this.#damaged.has(key)) size += data.length
+        // A corrupt block is already included in the size.
+        if (!this.#corrupt.has(key)) size += data.length
       }
       for (const key of write.removes) {
         size -= known.get(key) ?? 0
@@ -277,7 +279,7 @@ export class Repo {
     }
     await this.#onDisk(this.#apply(changes, size))
     this.#size = size
-    for (const key of changes.keys()) this.#damaged.delete(key)
+    for (const key of changes.keys()) this.#corrupt.delete(key)
     for (const { done } of accepted) done.resolve()
   }
 
@@ -291,16 +293,16 @@ export class Repo {
     }
     batch.put(SIZE, size, { sublevel: meta })
     await batch.write()
-    if (this.#sync?.hasBegun) this.#sync = undefined
+    if (this.#sync?.hasStarted) this.#sync = undefined
   }
 
   #syncBlocks(): Promise<void> {
     if (this.#sync !== undefined) return this.#sync.done
-    const begin = (): Promise<void> => {
-      sync.hasBegun = true
+    const start = (): Promise<void> => {
+      sync.hasStarted = true
       return syncLogs(this.#db.location)
     }
-    const sync = { hasBegun: false, done: this.#lastSync.then(begin) }
+    const sync = { hasStarted: false, done: this.#lastSync.then(start) }
     this.#sync = sync
     this.#lastSync = sync.done.catch(() => {
       if (this.#sync === sync) this.#sync = undefined
@@ -308,15 +310,15 @@ export class Repo {
     return sync.done
   }
 
-  /** Throws DISK_FAILED if LevelDB is closed after a failed write and cannot be opened again. */
+  /** Throws DISK_FAILED if LevelDB was closed after a failed write and cannot be reopened. */
   async #readable(): Promise<void> {
-    this.#mustBeOpen()
+    this.#assertOpen()
     if (this.#db.status !== 'open') await this.#writable()
   }
 
-  /** Makes LevelDB accept writes again after one has failed. Throws DISK_FAILED if that is not possible. */
+  /** Makes LevelDB writable again after a failed write. Throws DISK_FAILED if that is not possible. */
   async #writable(): Promise<void> {
-    if (this.#failures !== this.#mended) {
+    if (this.#failures !== this.#failuresAtRepair) {
       this.#restoring ??= this.#restore().finally(() => {
         this.#restoring = undefined
       })
@@ -324,8 +326,8 @@ export class Repo {
     }
   }
 
-  /** Handles a damaged table: its content counts as missing, and LevelDB is repaired before the next write. */
-  #lose(err: unknown): undefined {
+  /** Handles a corrupt table: its contents count as missing, and LevelDB is repaired before the next write. */
+  #handleCorruption(err: unknown): undefined {
     if (!isCorruption(err)) throw err
     this.#needsRepair = true
     this.#failures++
@@ -335,39 +337,38 @@ export class Repo {
   async #restore(): Promise<void> {
     if (this.#needsRepair) return this.#reopen()
     try {
-      await this.#mend()
+      await this.#rotateLog()
     } catch {
       await this.#reopen()
     }
   }
 
   /**
-   * Repairs the log after a failed write. Part of that write may be in LevelDB's log, and at the next start everything
-   * after it would be ignored. `compactRange` moves the content of the log into a table, and begins a new log.
+   * Replaces the write-ahead log after a failed write. The log may contain a partial record, and the next open would
+   * drop everything after it. `compactRange` flushes the log to a table and starts a new log.
    */
-  async #mend(): Promise<void> {
+  async #rotateLog(): Promise<void> {
     const failures = this.#failures
     await this.#db.compactRange(BEFORE_ALL, BEFORE_ALL)
-    // `compactRange` does not report errors. But if it has failed, the next write fails, too.
+    // `compactRange` does not report errors, but if it failed, the next write fails too.
     await this.#db.del(BEFORE_ALL)
-    this.#mended = failures
+    this.#failuresAtRepair = failures
   }
 
-  /** Opens LevelDB again. This is necessary after it could not write a table, since it then refuses all writes. */
+  /** Reopens LevelDB, which rejects all writes once it has failed to write a table. */
   async #reopen(): Promise<void> {
     const failures = this.#failures
-    // Without enough space LevelDB could not be opened again, and then could not even be read.
-    await mustHaveRoom(this.#db.location)
+    // Without enough space, reopening would fail, and then even reads would stop working.
+    await assertFreeSpace(this.#db.location)
     await this.#db.close()
     if (this.#needsRepair) await ClassicLevel.repair(this.#db.location)
     await this.#db.open()
-    // The repair does not change tables that it can read, but their indexes may still be damaged. This writes all
-    // tables again.
-    if (this.#needsRepair) await this.#db.compactRange(BEFORE_ALL, BEHIND_ALL)
+    // The repair leaves readable tables alone, but their indexes may still be corrupt. Rewrite all tables.
+    if (this.#needsRepair) await this.#db.compactRange(BEFORE_ALL, AFTER_ALL)
     this.#needsRepair = false
     this.#tables = tablesOf(this.#db)
     await this.#readMeta()
-    this.#mended = failures
+    this.#failuresAtRepair = failures
   }
 
   async #readMeta(): Promise<void> {
@@ -379,8 +380,8 @@ export class Repo {
   async #onDisk(write: Promise<void>): Promise<void> {
     try {
       await write
-      // Another write has failed meanwhile, and this one may be after it in the log, where it would be ignored.
-      if (this.#failures !== this.#mended) await this.#mend()
+      // Another write failed in the meantime. This one may follow it in the log, where recovery would drop it.
+      if (this.#failures !== this.#failuresAtRepair) await this.#rotateLog()
     } catch (cause) {
       this.#failures++
       if (isCorruption(cause)) this.#needsRepair = true

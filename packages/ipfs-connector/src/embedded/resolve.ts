@@ -3,7 +3,7 @@ import { walkPath } from 'ipfs-unixfs-exporter'
 import { CID } from 'multiformats/cid'
 
 /**
- * The CID at a path of /ipfs or /ipld. It can lead through all kinds of unixfs folders, and dag-cbor. Throws
+ * Resolves an /ipfs or /ipld path to a CID. The path can traverse any kind of UnixFS directory, and dag-cbor. Throws
  * IPFS_FAILED.
  */
 export const resolvePath = async (path: string, get: (cid: CID) => Promise<Uint8Array>): Promise<CidText> => {
@@ -19,7 +19,7 @@ export const resolvePath = async (path: string, get: (cid: CID) => Promise<Uint8
   try {
     let [found, beyond]: [CID | undefined, readonly string[]] = [undefined, []]
     for await (const { cid, remainder } of walkPath(rest.join('/'), blocks)) [found, beyond] = [cid, remainder]
-    // The exporter ignores names after a file, so that they are checked here.
+    // The exporter ignores path segments after a file, so check for them here.
     if (found === undefined || beyond.length > 0) throw new Error(`no link named "${beyond[0]}" under ${found}`)
     return CID.decode(found.bytes).toString()
   } catch (cause) {

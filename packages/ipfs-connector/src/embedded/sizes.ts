@@ -1,8 +1,8 @@
 import type { BlockKey } from '../dag/block-key.ts'
 import type { StoredBlock } from './repo.ts'
 
-/** How many blocks are read at the same time to get their sizes. Each may have megabytes. */
-const READ_AT_ONCE = 8
+/** Batch size for reading blocks to get their sizes. Each block can be several megabytes. */
+const READ_BATCH = 8
 
 interface Blocks {
   getMany(keys: BlockKey[]): Promise<(Uint8Array | undefined)[]>
@@ -15,8 +15,8 @@ interface Changes {
 }
 
 /**
- * Finds the blocks of `writes` that are stored already. Gives the size of each block that will be removed, and 0 for a
- * block that is written again, whose size is not needed. Damaged blocks count as missing.
+ * Finds the blocks in `writes` that are already stored. Maps each block being removed to its size, and each block being
+ * rewritten to 0, since its size is not needed. Corrupt blocks count as missing.
  */
 export async function sizesOf(
   blocks: Blocks,
@@ -25,17 +25,17 @@ export async function sizesOf(
 ): Promise<Map<BlockKey, number>> {
   const known = new Map<BlockKey, number>()
   const removed = writes.flatMap(({ removes }) => removes)
-  for (let i = 0; i < removed.length; i += READ_AT_ONCE) {
-    const keys = removed.slice(i, i + READ_AT_ONCE)
+  for (let i = 0; i < removed.length; i += READ_BATCH) {
+    const keys = removed.slice(i, i + READ_BATCH)
     for (const [j, data] of (await blocks.getMany(keys)).entries()) {
       const key = keys[j]
       if (key !== undefined && data !== undefined) known.set(key, data.length)
     }
   }
   const put = writes.flatMap(({ puts }) => puts.map(({ key }) => key)).filter((key) => !known.has(key))
-  const there = put.length === 0 ? [] : await blocks.hasMany(put)
+  const exists = put.length === 0 ? [] : await blocks.hasMany(put)
   put.forEach((key, i) => {
-    if (there[i] && !damaged.has(key)) known.set(key, 0)
+    if (exists[i] && !damaged.has(key)) known.set(key, 0)
   })
   return known
 }

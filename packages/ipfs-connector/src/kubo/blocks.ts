@@ -5,55 +5,55 @@ import { Deadline, untilAborted, yieldToEventLoop } from '@cluster/runtime'
 import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import * as z from 'zod'
-import { carOf, type Holder, holderOf, holdersOf, sectionStart, Tops } from './hold.ts'
+import { carOf, type Holder, holderOf, holdersOf, RootFinder, sectionStart } from './hold.ts'
 import type { KuboRpc } from './rpc.ts'
 
 const PATH = 'dag/import?allow-big-block=true&fast-provide-root=false&stats=true'
-/** Without `mhtype`, Kubo takes the hash function from its setting `Import.HashFunction`. */
+/** Without `mhtype`, Kubo would use the hash function from its `Import.HashFunction` setting. */
 const PIN_PATH = 'block/put?cid-codec=dag-cbor&mhtype=sha2-256&pin=true'
 const BOUNDARY = 'cluster-block-boundary'
-/** A CAR of version 1 begins with DAG-CBOR behind its length: `{ roots: [], version: 1 }`. */
+/** A CARv1 header: the length, followed by `{ roots: [], version: 1 }` in DAG-CBOR. */
 const CAR_HEADER = Buffer.from('11a265726f6f7473806776657273696f6e01', 'hex')
 const PART_HEADER = `--${BOUNDARY}\r\nContent-Disposition: file; filename=""\r\nContent-Type: application/octet-stream\r\n\r\n`
 const HEAD = Buffer.concat([Buffer.from(PART_HEADER), CAR_HEADER])
 const FOOT = Buffer.from(`\r\n--${BOUNDARY}--\r\n`)
-/** Small blocks are copied into buffers of this size, since a write for each would cost more than all else. */
+/** Small blocks are copied into buffers of this size, because one write per block would dominate the cost. */
 const PACK_BYTES = 64 * 1024
-/** Larger blocks are sent as they are. */
+/** Blocks above this size are sent without copying. */
 const COPIED_BYTES = PACK_BYTES / 4
-/** How many bytes may wait in this process for the connection. */
-const WAITING_BYTES = 256 * 1024
+/** Maximum bytes buffered for the connection. */
+const HIGH_WATER = 256 * 1024
 /**
- * After so many bytes other work gets its turn. A socket takes 3 MB without a pause. In a virtual machine that can hold up
- * the event loop for 15 ms.
+ * Yield to the event loop after this many bytes. A socket accepts 3 MB without backpressure, which can stall the event
+ * loop for 15 ms in a virtual machine.
  */
-const TURN_BYTES = 256 * 1024
+const YIELD_BYTES = 256 * 1024
 const NEXT_PART = Buffer.from(`\r\n${PART_HEADER}`)
-const HOLD_MS = 10_000
-/** Kubo reads about as much as this in the time that two requests take. */
-const READ_AGAIN_BYTES = 16 * 1024 * 1024
-/** A pin waits longer than this only if Kubo is about to collect garbage. */
-const PIN_MS = 1_000
+const HOLD_TIMEOUT_MS = 10_000
+/** Kubo re-reads about this many bytes in the time that two requests take. */
+const REREAD_BYTES = 16 * 1024 * 1024
+/** A pin only takes longer than this when Kubo is about to collect garbage. */
+const PIN_TIMEOUT_MS = 1_000
 const imported = z.object({ Stats: z.object({ BlockCount: z.number() }).optional() })
 const put = z.object({ Key: z.string() })
 
-/** Counts the blocks. Those with an identity CID are not sent. */
+/** Block counts for one import. Blocks with an identity CID are not sent. */
 interface Counts {
   given: number
   sent: number
   bytes: number
   /** Undefined if the blocks need no protection from garbage collection. */
-  tops: Tops | undefined
+  roots: RootFinder | undefined
 }
 
 /**
- * Stores blocks as they come. They are sent as a CAR without roots, since Kubo then stores them in batches. With
- * `block/put`, small blocks take twice the time.
+ * Streams blocks to Kubo. They are sent as a CAR without roots, which Kubo stores in batches; `block/put` takes twice
+ * as long for small blocks.
  *
- * Kubo may collect garbage directly after the import. To protect the blocks, it pins a node that links to them before the
- * import ends. As the root of a second CAR in the same request, the node is pinned for certain, but Kubo reads all blocks
- * once more for it. So after many bytes `block/put` is tried first, which pins without reading. It waits while Kubo waits
- * for the end of the import to collect garbage.
+ * Kubo may collect garbage right after the import. To protect the blocks, a node that links to them is pinned before
+ * the import ends. Making that node the root of a second CAR in the same request always works, but Kubo then re-reads
+ * all the blocks. Large imports therefore try `block/put` first, which pins without reading. That call blocks if a
+ * garbage collection is already waiting for the import to end.
  */
 export async function blockPut(
   rpc: KuboRpc,
@@ -64,7 +64,7 @@ export async function blockPut(
   const request = Promise.withResolvers<void>()
   const outer = signal === undefined ? ended.signal : AbortSignal.any([signal, ended.signal])
   using deadline = new Deadline(rpc.clock, 0, { signal: outer })
-  const counts: Counts = { given: 0, sent: 0, bytes: 0, tops: onHold && new Tops() }
+  const counts: Counts = { given: 0, sent: 0, bytes: 0, roots: onHold && new RootFinder() }
   const sections = sectionsOf(untilAborted(blocks, deadline.signal), counts)
   try {
     const first = await sections.next()
@@ -72,31 +72,32 @@ export async function blockPut(
       throw new ClusterError('BAD_REQUEST', { why: 'BlockStream: no blocks to peek in blocks channel' })
     if (first.done) return
     const hold = async function* () {
-      const holders = await holdersOf(counts.tops?.all() ?? [])
+      const holders = await holdersOf(counts.roots?.all() ?? [])
       if (holders.length === 0) return
-      // With each pin Kubo flushes all blocks to the disk. For that, a node without links is enough.
-      const flusher = counts.bytes < READ_AGAIN_BYTES ? undefined : await holderOf([])
+      // Kubo fsyncs all blocks whenever it pins. A node without links is enough to trigger that.
+      const flusher = counts.bytes < REREAD_BYTES ? undefined : await holderOf([])
       await onHold?.(flusher === undefined ? holders : [...holders, flusher], request.promise)
-      const roots = flusher !== undefined && (await pinUnread(rpc, holders, deadline.signal)) ? [flusher] : holders
-      counts.sent += roots.length
+      const carRoots =
+        flusher !== undefined && (await pinWithoutReading(rpc, holders, deadline.signal)) ? [flusher] : holders
+      counts.sent += carRoots.length
       yield NEXT_PART
-      yield carOf(roots)
+      yield carOf(carRoots)
     }
-    const body = bodyOf(first.value, inTurns(packed(sections)), hold(), (err) => ended.abort(err))
+    const body = bodyOf(first.value, withYields(packed(sections)), hold(), (err) => ended.abort(err))
     const stored = await importCar(rpc, body, deadline)
     if (stored === counts.sent) return
     throw new ClusterError('IPFS_FAILED', { why: `IPFS stored ${stored} of ${counts.sent} blocks` })
   } finally {
     request.resolve()
-    // End the source, which may be waiting for its next block.
-    ended.abort(new Error('nobody takes it any more'))
+    // Stop the source, which may be waiting for its next block.
+    ended.abort(new Error('the import has ended'))
     await sections.return(undefined)
   }
 }
 
 /**
- * Protects a stored block from garbage collection, but not the blocks below it. For this, the link to it is a CID with
- * the codec raw: a raw block has no links, and Kubo finds blocks by their hashes alone.
+ * Protects a stored block, but not its descendants, from garbage collection. It does so by linking to the block with
+ * the raw codec: raw blocks have no links, and Kubo looks blocks up by hash alone.
  */
 export async function holdBlock(rpc: KuboRpc, text: CidText, { signal, onHold }: BlockPutOptions): Promise<void> {
   if (onHold === undefined) return
@@ -109,9 +110,9 @@ export async function holdBlock(rpc: KuboRpc, text: CidText, { signal, onHold }:
   const request = Promise.withResolvers<void>()
   try {
     await onHold([holder], request.promise)
-    using deadline = new Deadline(rpc.clock, HOLD_MS, {
+    using deadline = new Deadline(rpc.clock, HOLD_TIMEOUT_MS, {
       signal,
-      expired: () => new Error('IPFS does not store a block'),
+      expired: () => new Error('timed out storing a block in IPFS'),
     })
     await importCar(rpc, body(), deadline)
   } finally {
@@ -119,20 +120,20 @@ export async function holdBlock(rpc: KuboRpc, text: CidText, { signal, onHold }:
   }
 }
 
-/** The body of a request that sends one file. */
+/** Builds a multipart request body containing one file. */
 export const fileBody = (data: Uint8Array): { type: string; stream: Readable } => ({
   type: `multipart/form-data; boundary=${BOUNDARY}`,
   stream: Readable.from([Buffer.concat([Buffer.from(PART_HEADER), data, FOOT])]),
 })
 
-/** Pins nodes without reading what they link to. False if Kubo does not do so at once, or under other CIDs. */
-async function pinUnread(rpc: KuboRpc, holders: readonly Holder[], signal: AbortSignal): Promise<boolean> {
-  using deadline = new Deadline(rpc.clock, PIN_MS, { signal })
+/** Pins nodes without reading their descendants. Returns false if Kubo is slow to respond or uses different CIDs. */
+async function pinWithoutReading(rpc: KuboRpc, holders: readonly Holder[], signal: AbortSignal): Promise<boolean> {
+  using deadline = new Deadline(rpc.clock, PIN_TIMEOUT_MS, { signal })
   const pin = async ({ cid, data }: Holder): Promise<boolean> => {
     const { Key } = await rpc.json(put, { path: PIN_PATH, deadline, kind: 'short', body: fileBody(data) })
     if (canonicalCid(Key) === cid) return true
-    // The ledger does not know this CID, so nothing else would ever remove its pin.
-    using removal = rpc.deadline('pin/rm', HOLD_MS)
+    // The ledger does not know this CID, so nothing else would ever unpin it.
+    using removal = rpc.deadline('pin/rm', HOLD_TIMEOUT_MS)
     await rpc.bytes({ path: `pin/rm?arg=${canonicalCid(Key)}`, deadline: removal, kind: 'short' })
     return false
   }
@@ -144,9 +145,9 @@ async function pinUnread(rpc: KuboRpc, holders: readonly Holder[], signal: Abort
   }
 }
 
-/** Sends a CAR. Gives the number of blocks that Kubo has stored. */
+/** Sends a CAR and returns the number of blocks that Kubo stored. */
 async function importCar(rpc: KuboRpc, car: AsyncIterable<Uint8Array>, deadline: Deadline): Promise<number> {
-  const stream = Readable.from(car, { objectMode: false, highWaterMark: WAITING_BYTES })
+  const stream = Readable.from(car, { objectMode: false, highWaterMark: HIGH_WATER })
   const body = { type: `multipart/form-data; boundary=${BOUNDARY}`, stream }
   let stored = 0
   try {
@@ -171,14 +172,14 @@ async function* bodyOf(
     yield* others
     yield* hold
   } catch (err) {
-    // The request must fail with the error of the source, and not with that of a broken connection.
+    // Fail the request with the source's error rather than with the resulting connection error.
     fail(err)
     throw err
   }
   yield FOOT
 }
 
-/** The blocks as they stand in a CAR. */
+/** Encodes blocks as CAR sections. */
 async function* sectionsOf(
   blocks: AsyncIterable<Block>,
   counts: Counts,
@@ -186,17 +187,17 @@ async function* sectionsOf(
   for await (const { cid: text, data } of blocks) {
     counts.given++
     const cid = CID.decode(cidToBytes(text))
-    // Such a CID contains its data, so that there is no block to store.
+    // An identity CID contains its data, so there is no block to store.
     if (isIdentity(cid)) continue
     counts.sent++
     counts.bytes += data.length
-    await counts.tops?.add(cid, data)
+    await counts.roots?.add(cid, data)
     yield sectionStart(cid, data)
     yield data
   }
 }
 
-/** Joins small pieces. */
+/** Coalesces small chunks into larger buffers. */
 async function* packed(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let room = Buffer.alloc(0)
   let size = 0
@@ -220,12 +221,12 @@ async function* packed(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
   if (size > 0) yield take()
 }
 
-async function* inTurns(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* withYields(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let bytes = 0
   for await (const piece of pieces) {
     yield piece
     bytes += piece.length
-    if (bytes < TURN_BYTES) continue
+    if (bytes < YIELD_BYTES) continue
     bytes = 0
     await yieldToEventLoop()
   }

@@ -2,16 +2,16 @@ import { finished } from 'node:stream/promises'
 import { connectTo } from './connections.ts'
 import type { Endpoint } from './endpoint.ts'
 
-/** An answer of Kubo with one line has 500 bytes, headers included. */
-const ANSWER_BYTES_MAX = 8 * 1024
+/** Size limit per response. A one-line response from Kubo is 500 bytes, including headers. */
+const MAX_RESPONSE_BYTES = 8 * 1024
 
-/** Gives the text of all answers, headers included. Some may be missing. */
+/** Returns the raw text of all responses, including headers. Some responses may be missing. */
 export type SendBurst = (paths: readonly string[], signal: AbortSignal) => Promise<string>
 
 /**
- * Sends many requests with one write, on a connection that the last of them closes (RFC 9112, section 9.3.2). The answers are
- * not taken apart, which would take most of the processor time. So this is only for requests that change nothing, and whose
- * answers name their subject. The caller asks in the usual way for each answer that it does not find.
+ * Pipelines many requests in one write, on a connection that the last request closes (RFC 9112, section 9.3.2). The
+ * responses are not parsed, as that would take most of the CPU time. Use this only for read-only requests whose
+ * responses identify their subject. The caller falls back to a normal request for each response it cannot find.
  */
 export function burstsTo(endpoint: Endpoint, headers: Readonly<Record<string, string>>): SendBurst {
   const lines = Object.entries({ host: new URL(endpoint.origin).host, 'content-length': '0', ...headers })
@@ -23,7 +23,7 @@ export function burstsTo(endpoint: Endpoint, headers: Readonly<Record<string, st
     let text = ''
     socket.on('data', (chunk: Buffer) => {
       text += chunk.toString('latin1')
-      if (text.length > paths.length * ANSWER_BYTES_MAX) socket.destroy()
+      if (text.length > paths.length * MAX_RESPONSE_BYTES) socket.destroy()
     })
     await finished(socket)
     return text

@@ -4,38 +4,40 @@ import { addAbortSignal } from 'node:stream'
 import type { Endpoint } from './endpoint.ts'
 
 const CONNECT_TIMEOUT_MS = 10_000
-/** A connection without a request is closed after so many milliseconds. */
+/** Idle connections are closed after this long. */
 const IDLE_MS = 30_000
-/** After so many milliseconds without data, the system checks whether the host of the daemon is still there. */
+/** Idle time before the operating system sends TCP keep-alive probes. */
 const TCP_KEEP_ALIVE_MS = 60_000
 
-/** Opens a connection to the daemon. It takes writes at once, and ends with an error if it is not open within 10 s. */
+/** Opens a connection to the daemon. The socket accepts writes immediately, and fails if not connected within 10 s. */
 export function connectTo({ origin, socketPath }: Endpoint, signal: AbortSignal): Socket {
   const { protocol, hostname, port } = new URL(origin)
   const host = hostname.replace(/^\[|\]$/g, '')
   const isSecure = protocol === 'https:'
-  // A URL leaves out the usual port.
-  const place = socketPath === undefined ? { host, port: Number(port || (isSecure ? 443 : 80)) } : { path: socketPath }
+  // `URL` omits the default port.
+  const target = socketPath === undefined ? { host, port: Number(port || (isSecure ? 443 : 80)) } : { path: socketPath }
   const socket = isSecure
-    ? process.getBuiltinModule('node:tls').connect({ ...place, ...(isIP(host) === 0 && { servername: host }) })
-    : connect(place)
-  const giveUp = () => socket.destroy(new Error(`no connection to ${origin} within ${CONNECT_TIMEOUT_MS / 1_000} s`))
-  const timer = setTimeout(giveUp, CONNECT_TIMEOUT_MS)
+    ? process.getBuiltinModule('node:tls').connect({ ...target, ...(isIP(host) === 0 && { servername: host }) })
+    : connect(target)
+  const onTimeout = () => socket.destroy(new Error(`no connection to ${origin} within ${CONNECT_TIMEOUT_MS / 1_000} s`))
+  const timer = setTimeout(onTimeout, CONNECT_TIMEOUT_MS)
   for (const event of [isSecure ? 'secureConnect' : 'connect', 'close']) socket.once(event, () => clearTimeout(timer))
   return addAbortSignal(signal, socket).setNoDelay().setKeepAlive(true, TCP_KEEP_ALIVE_MS)
 }
 
-/** Connections to the daemon that are opened when they are needed, and used again. */
+/** A pool of keep-alive connections to the daemon, opened on demand. */
 export class Pool {
-  // The timeout ends only connections without a request. Each request has its own deadline.
+  // This timeout only closes idle connections. Each request has its own deadline.
   readonly #agent = new Agent({ keepAlive: true, keepAliveMsecs: TCP_KEEP_ALIVE_MS, timeout: IDLE_MS })
   readonly #host: string
   readonly #closed: AbortSignal
-  /** Requests wait here for a connection. The queue of Node's agent would open a connection for each cancelled request. */
+  /**
+   * Requests waiting for a connection. The queue in Node's agent would open a connection even for cancelled requests.
+   */
   readonly #waiting = new Set<() => void>()
   #free: number
 
-  /** When `closed` fires, all requests fail: requests that run or wait, and later ones. */
+  /** When `closed` aborts, all running, queued and future requests fail. */
   constructor(endpoint: Endpoint, connections: number, closed: AbortSignal) {
     this.#host = new URL(endpoint.origin).host
     this.#closed = closed
@@ -43,10 +45,10 @@ export class Pool {
     this.#agent.createConnection = () => connectTo(endpoint, closed)
   }
 
-  /** Begins a POST request when a connection is free. The caller ends the request. `signal` only ends the wait. */
+  /** Starts a POST request once a connection is free. The caller must end it. `signal` only cancels the wait. */
   async post(path: string, headers: Readonly<Record<string, string>>, signal: AbortSignal): Promise<ClientRequest> {
     if (this.#free > 0) this.#free--
-    else await this.#turn(signal)
+    else await this.#acquire(signal)
     try {
       this.#closed.throwIfAborted()
       const options = { agent: this.#agent, method: 'POST', path, headers: { host: this.#host, ...headers } }
@@ -57,13 +59,13 @@ export class Pool {
     }
   }
 
-  async #turn(signal: AbortSignal): Promise<void> {
+  async #acquire(signal: AbortSignal): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>()
-    const leave = () => this.#waiting.delete(resolve) && reject(signal.reason)
+    const onAbort = () => this.#waiting.delete(resolve) && reject(signal.reason)
     this.#waiting.add(resolve)
-    signal.addEventListener('abort', leave, { once: true })
+    signal.addEventListener('abort', onAbort, { once: true })
     await promise
-    signal.removeEventListener('abort', leave)
+    signal.removeEventListener('abort', onAbort)
   }
 
   #release(): void {

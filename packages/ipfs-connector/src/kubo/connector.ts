@@ -36,7 +36,7 @@ import { blockPut, holdBlock } from './blocks.ts'
 import { blockGet, diskOf, expectPinnableRoot, readBlock } from './disk.ts'
 import { endpointOf } from './endpoint.ts'
 import { NAME, nameOver } from './names.ts'
-import { expectHere, pinAdd, pinUpdate } from './pin.ts'
+import { expectLocal, pinAdd, pinUpdate } from './pin.ts'
 import { PinList } from './pin-list.ts'
 import { pinLs, pinLsCid, pinnedAmong, recursiveStatuses } from './pin-ls.ts'
 import { PinNames } from './pin-names.ts'
@@ -45,16 +45,16 @@ import { KuboRpc } from './rpc.ts'
 
 const MAX_ORIGINS = 10
 /**
- * Milliseconds without a new block. The limit is needed although Kubo is told to be offline: then it only checks that
- * the root exists, and waits for the other blocks.
+ * Progress timeout for offline pins. It is needed despite `offline=true`, because Kubo then only checks that the root
+ * exists and still waits for the other blocks.
  */
 const LOCAL_TIMEOUT_MS = 2_000
-/** How many connections are opened at the same time. A cluster has dozens of members with several addresses each. */
+/** Maximum concurrent dials. A cluster can have dozens of peers with several addresses each. */
 const PARALLEL_DIALS = 8
 
 const identity = z.object({ ID: z.string(), Addresses: z.array(z.string()).nullish() })
 const UINT64_MAX = 2n ** 64n - 1n
-/** Kubo writes 2^64 - 1 for "no limit". JavaScript rounds that up to 2^64, which other programs would read as 0. */
+/** Kubo reports 2^64 - 1 for "no limit". JavaScript rounds that up to 2^64, which other programs would read as 0. */
 const bytes = z.number().transform((count) => {
   const exact = BigInt(Math.round(count))
   return exact < UINT64_MAX ? exact : UINT64_MAX
@@ -75,7 +75,7 @@ export interface KuboConnectorOptions {
   onManyChanges?: () => void
 }
 
-/** Uses a Kubo daemon through its HTTP RPC. */
+/** Connects to a Kubo daemon through its HTTP RPC API. */
 export class KuboConnector implements IpfsConnector {
   /** In Kubo, pinning and garbage collection share a lock. */
   readonly pinsHoldUpGc = true
@@ -94,11 +94,11 @@ export class KuboConnector implements IpfsConnector {
   readonly #direct: PinList
   readonly #statuses: Batches<CidText, IpfsPinStatus>
 
-  /** Does not connect yet. Throws BAD_REQUEST for an address that is not valid. */
+  /** Does not connect yet. Throws BAD_REQUEST for an invalid address. */
   constructor({ config, clock = systemClock, log = silentLogger, onManyChanges }: KuboConnectorOptions) {
     const endpoint = endpointOf(config.node_multiaddress)
     if (endpoint === undefined)
-      throw new ClusterError('BAD_REQUEST', { why: `no address: ${config.node_multiaddress}` })
+      throw new ClusterError('BAD_REQUEST', { why: `invalid node_multiaddress: ${config.node_multiaddress}` })
     this.#config = config
     this.keepsPins = config.unpin_disable
     this.pinTimeoutMs = config.pin_timeout
@@ -107,19 +107,19 @@ export class KuboConnector implements IpfsConnector {
     this.#onManyChanges = onManyChanges ?? (() => {})
     const { node_multiaddress: address, authorization } = config
     this.#rpc = new KuboRpc({ endpoint, address, authorization, clock, log })
-    const asking = { rpc: this.#rpc, clock, timeoutMs: config.ipfs_request_timeout }
-    this.#release = new Release(asking)
-    this.#disk = diskOf(this.#rpc, this.#release, asking.timeoutMs)
-    this.#names = new PinNames({ ...asking, release: this.#release })
-    this.#recursive = new PinList(asking, 'recursive')
-    this.#direct = new PinList(asking, 'direct')
-    this.#statuses = recursiveStatuses(this.#rpc, asking.timeoutMs)
+    const deps = { rpc: this.#rpc, clock, timeoutMs: config.ipfs_request_timeout }
+    this.#release = new Release(deps)
+    this.#disk = diskOf(this.#rpc, this.#release, deps.timeoutMs)
+    this.#names = new PinNames({ ...deps, release: this.#release })
+    this.#recursive = new PinList(deps, 'recursive')
+    this.#direct = new PinList(deps, 'direct')
+    this.#statuses = recursiveStatuses(this.#rpc, deps.timeoutMs)
   }
 
   /** Does not wait for the daemon, which may start later. */
   async start(): Promise<void> {}
 
-  /** Ends all running calls. */
+  /** Aborts all calls in progress. */
   async stop(): Promise<void> {
     this.#rpc.close()
   }
@@ -132,21 +132,22 @@ export class KuboConnector implements IpfsConnector {
   async pin(pin: Pin, options: PinCallOptions = {}): Promise<void> {
     const cid = canonicalCid(pin.cid)
     const wanted = pin.maxDepth === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive
-    // Most CIDs are new here, so that a request with others would answer nothing.
+    // Not batched: most CIDs here are new, and Kubo ends a batched lookup at the first CID that is not pinned.
     const status = await pinLsCid(this.#rpc, cid, pin.maxDepth, this.#config.ipfs_request_timeout, options.signal)
     if (status === wanted) return
     this.#changed()
     if (pin.origins.length > 0 && !options.isOffline)
       void this.connectSwarms(pin.origins.slice(0, MAX_ORIGINS), options)
     const call = { rpc: this.#rpc, clock: this.#clock, pinTimeoutMs: this.#config.pin_timeout }
-    if (options.isOffline) await expectHere(call, cid, { ...options, depth: pin.maxDepth })
+    if (options.isOffline) await expectLocal(call, cid, { ...options, depth: pin.maxDepth })
     const [direct] = pin.maxDepth === 0 ? [] : (await this.#names.usersDirect([cid], options)).values()
     const name = direct === undefined ? NAME : nameOver(direct)
-    // An update makes a recursive pin, which gets the name of the old one.
+    // `pin/update` creates a recursive pin that inherits the old pin's name.
     const mayUpdate = pin.maxDepth !== 0 && !options.isOffline && direct === undefined
     const from = pin.pinUpdate === undefined || !mayUpdate ? undefined : canonicalCid(pin.pinUpdate)
-    // Older releases announce an offline pin only a day later. All its blocks were just found here, so none is fetched.
-    const isOffline = options.isOffline === true && (await this.#release.abilities(options)).announcesOffline
+    // Older Kubo versions take up to a day to announce an offline pin, so pin online there. All blocks were just found
+    // locally, so nothing is fetched.
+    const isOffline = options.isOffline === true && (await this.#release.capabilities(options)).announcesOffline
     if (from !== undefined && (await this.#names.isPlain(from, options))) await pinUpdate(call, from, cid, options)
     else await pinAdd(call, [cid], { ...options, isOffline, depth: pin.maxDepth, name })
     this.#changed()
@@ -154,20 +155,20 @@ export class KuboConnector implements IpfsConnector {
 
   async pinLocal(cids: readonly CidText[], options: PinLocalOptions = {}): Promise<void> {
     const call = { rpc: this.#rpc, clock: this.#clock, pinTimeoutMs: LOCAL_TIMEOUT_MS }
-    // Leave out what is pinned already. Otherwise Kubo would remove these pins and make them again with another name.
+    // Skip CIDs that are already pinned; Kubo would remove those pins and recreate them under another name.
     const all = cids.map(canonicalCid)
     const maybe = await this.#recursive.mayHave(all, options)
     const pinned = await pinnedAmong(this.#rpc, maybe, this.#config.ipfs_request_timeout, options.signal)
     const missing = all.filter((cid) => !pinned.has(cid))
     if (missing.length === 0) return
-    // Old releases do not announce such content to the network at once, but only a day later.
-    if (!(await this.#release.abilities(options)).announcesOffline)
-      throw new ClusterError('IPFS_FAILED', { why: 'this release of Kubo announces nothing that is pinned offline' })
+    // Older Kubo versions take up to a day to announce content that was pinned offline.
+    if (!(await this.#release.capabilities(options)).announcesOffline)
+      throw new ClusterError('IPFS_FAILED', { why: 'this Kubo version does not announce content pinned offline' })
     const direct = await this.#names.usersDirect(await this.#direct.mayHave(missing, options), options)
     const plain = missing.filter((cid) => !direct.has(cid))
-    const how = { ...options, depth: -1, isOffline: true }
-    if (plain.length > 0) await pinAdd(call, plain, { ...how, name: NAME })
-    for (const [cid, name] of direct) await pinAdd(call, [cid], { ...how, name: nameOver(name) })
+    const pinOptions = { ...options, depth: -1, isOffline: true }
+    if (plain.length > 0) await pinAdd(call, plain, { ...pinOptions, name: NAME })
+    for (const [cid, name] of direct) await pinAdd(call, [cid], { ...pinOptions, name: nameOver(name) })
     this.#recursive.grown(missing.length)
     this.#changed(missing.length)
   }
@@ -179,15 +180,15 @@ export class KuboConnector implements IpfsConnector {
     const name = this.#names.toRestore(canonicalCid(cid))
     if (name !== undefined || options.keepsBlock) {
       await expectPinnableRoot(this.#rpc, cid, this.#config.ipfs_request_timeout, options.signal)
-      // Kubo may collect garbage before the next pin is made.
+      // Kubo may collect garbage before the next pin is created.
       await holdBlock(this.#rpc, cid, options)
     }
     const path = `pin/rm?arg=${canonicalCid(cid)}`
     using deadline = this.#rpc.deadline(path, this.#config.unpin_timeout, options.signal)
-    const isAnswer = (message: string) => message.endsWith('not pinned or pinned indirectly')
-    await this.#rpc.bytes({ path, deadline, kind: 'long', isAnswer })
+    const isExpectedError = (message: string) => message.endsWith('not pinned or pinned indirectly')
+    await this.#rpc.bytes({ path, deadline, kind: 'long', isExpectedError })
     if (name === undefined) return
-    // This must be completed, so that it does not get the signal.
+    // Restoring the direct pin must not be cancelled, so don't pass the signal.
     const call = { rpc: this.#rpc, clock: this.#clock, pinTimeoutMs: LOCAL_TIMEOUT_MS }
     await pinAdd(call, [canonicalCid(cid)], { depth: 0, name, isOffline: true })
     this.#names.restored(canonicalCid(cid))
@@ -234,8 +235,8 @@ export class KuboConnector implements IpfsConnector {
   }
 
   /**
-   * Since 0.36 Kubo asks few of the peers that it is connected with, unless they are in the same private network: those
-   * that have sent it content before, and those that it is told to peer with. It forgets the latter when it stops.
+   * Since 0.36, Kubo sends wants to only some of its connected peers, unless they are on the same private network:
+   * those that have sent it content before, and those in its peering list. The peering list is lost when Kubo stops.
    */
   async askedPeers(options: AbortOptions = {}): Promise<readonly PeerId[]> {
     const connected = await this.swarmPeers(options)
@@ -244,7 +245,7 @@ export class KuboConnector implements IpfsConnector {
       const peered = new Set(Peers?.map(({ ID }) => ID))
       return connected.filter((peer) => peered.has(peer))
     } catch (err) {
-      // Releases before 0.11 have no such list, and ask everybody.
+      // Versions before 0.11 have no peering list and send wants to all peers.
       if (isClusterError(err, 'IPFS_FAILED')) return connected
       throw err
     }
@@ -269,11 +270,11 @@ export class KuboConnector implements IpfsConnector {
     return { repoSize: RepoSize, storageMax: StorageMax }
   }
 
-  /** The free bytes on the disk of the repository. Undefined if Kubo does not tell it. */
+  /** Returns the free space on the repository's disk, or undefined if Kubo does not report it. */
   async freeBytes(options: AbortOptions = {}): Promise<bigint | undefined> {
     try {
       const { diskinfo } = await this.#json('diag/sys', system, options)
-      // `free_space` includes space that only root may use. In Kubo 0.43, `total_space` is the space for all other
+      // `free_space` includes space reserved for root. In Kubo 0.43, `total_space` is the space available to other
       // users.
       return BigInt(Math.min(diskinfo.free_space, diskinfo.total_space))
     } catch (err) {
@@ -286,8 +287,8 @@ export class KuboConnector implements IpfsConnector {
     const path = 'repo/gc?stream-errors=true'
     using deadline = this.#rpc.deadline(path, this.#config.repogc_timeout, options.signal)
     this.#changed()
-    for await (const answers of this.#rpc.objects(collected, { path, deadline, kind: 'long' })) {
-      for (const { Key, Error: error } of answers) {
+    for await (const batch of this.#rpc.objects(collected, { path, deadline, kind: 'long' })) {
+      for (const { Key, Error: error } of batch) {
         yield { key: Key == null ? undefined : canonicalCid(Key['/']), error: error ?? '' }
       }
     }
@@ -301,7 +302,7 @@ export class KuboConnector implements IpfsConnector {
   }
 
   async blockPut(blocks: AsyncIterable<Block>, options: BlockPutOptions = {}): Promise<void> {
-    // If nothing can be unpinned, no nodes may be pinned for a while.
+    // With unpinning disabled, temporary holds could never be released, so don't create any.
     const { onHold, ...others } = options
     await blockPut(this.#rpc, blocks, this.keepsPins ? others : options)
     this.#changed()
@@ -330,7 +331,7 @@ export class KuboConnector implements IpfsConnector {
       multiaddr(text)
       return true
     } catch (err) {
-      this.#log.warn('IPFS has an address that is none', { address: text, err })
+      this.#log.warn('IPFS reported an invalid address', { address: text, err })
       return false
     }
   }

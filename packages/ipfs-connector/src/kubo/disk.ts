@@ -28,7 +28,7 @@ export async function blockGet(
   return await rpc.bytes({ path, deadline, kind: 'long' })
 }
 
-/** Reads a block as it is on the disk, even if it is damaged: by default Kubo does not check the hash. */
+/** Reads a block exactly as stored, even if it is corrupt: by default Kubo does not verify hashes on read. */
 export async function readBlock(
   rpc: KuboRpc,
   cid: CID,
@@ -38,23 +38,23 @@ export async function readBlock(
   const path = `block/get?arg=${cid}&offline=true`
   using deadline = rpc.deadline(path, timeoutMs, signal)
   let failure: ReadFailure | undefined
-  const isAnswer = (message: string): boolean => {
+  const isExpectedError = (message: string): boolean => {
     failure = READ_FAILURES.find(([pattern]) => pattern.test(message))?.[1]
     return failure !== undefined
   }
-  const data = await rpc.bytes({ path, deadline, kind: 'long', isAnswer })
+  const data = await rpc.bytes({ path, deadline, kind: 'long', isExpectedError })
   return failure ?? data
 }
 
-/** Names the file in flatfs, Kubo's default datastore. `ipfs block rm` would refuse, since the block is pinned. */
+/** Names the block's file in flatfs, Kubo's default datastore. `ipfs block rm` refuses to remove a pinned block. */
 function howToRemove(cid: CID): string {
   const name = base32upper.baseEncode(cid.multihash.bytes)
   return `delete blocks/${name.slice(-3, -1)}/${name}.data in Kubo's repository (\`ipfs repo verify --drop\` deletes all corrupt blocks, in any datastore)`
 }
 
 /**
- * Throws CONTENT_DAMAGED if Kubo lacks the root of a recursive pin, or cannot decode it. It could then not make the
- * direct pin that is to take its place, and would wait for a missing block while it holds its pin lock.
+ * Throws CONTENT_DAMAGED if the root of a recursive pin is missing or undecodable. Kubo could not create the direct pin
+ * that should replace the recursive one, and would wait for the missing block while holding its pin lock.
  */
 export async function expectPinnableRoot(
   rpc: KuboRpc,
@@ -64,12 +64,12 @@ export async function expectPinnableRoot(
 ): Promise<void> {
   const path = `refs?arg=${cid}&recursive=true&max-depth=0&offline=true`
   using deadline = rpc.deadline(path, timeoutMs, signal)
-  const answers = await Array.fromAsync(rpc.objects(reference, { path, deadline, kind: 'long' }))
-  const failure = answers.flat().find(({ Err }) => Err)?.Err
+  const batches = await Array.fromAsync(rpc.objects(reference, { path, deadline, kind: 'long' }))
+  const failure = batches.flat().find(({ Err }) => Err)?.Err
   if (!failure) return
   const why =
-    `its root cannot be read (${failure}). The recursive pin stays until a direct pin can take its place: ` +
-    `${howToRemove(parseCid(cid))}, then fetch it with \`ipfs block get ${cid}\`. To give up both pins, run \`ipfs pin rm ${cid}\``
+    `its root cannot be read (${failure}). The recursive pin is kept until a direct pin can replace it: ` +
+    `${howToRemove(parseCid(cid))}, then fetch it with \`ipfs block get ${cid}\`. To drop both pins, run \`ipfs pin rm ${cid}\``
   throw new ClusterError('CONTENT_DAMAGED', { cid, blocks: 1, why })
 }
 

@@ -1,22 +1,23 @@
 import { ClusterError } from '@cluster/interface'
 
-/** The longest line in characters. Those of Kubo have a few hundred. */
+/** Maximum line length in characters. Kubo's lines have a few hundred. */
 const MAX_LINE = 4 * 1024 * 1024
 
-/** Reads JSON values from a body that has one in each line. Throws IPFS_FAILED for any other text. */
+/** Parses newline-delimited JSON. Throws IPFS_FAILED on invalid input. */
 export class JsonLines {
   readonly #decoder = new TextDecoder()
   #rest = ''
 
-  /** Adds a chunk, and gives the values that are complete now. */
+  /** Adds a chunk and returns the values that it completes. */
   push(chunk: Uint8Array): unknown[] {
     const lines = (this.#rest + this.#decoder.decode(chunk, { stream: true })).split('\n')
     this.#rest = lines.pop() ?? ''
-    if (this.#rest.length > MAX_LINE) throw new ClusterError('IPFS_FAILED', { why: 'IPFS sent an endless line' })
+    if (this.#rest.length > MAX_LINE)
+      throw new ClusterError('IPFS_FAILED', { why: 'IPFS sent a line that is too long' })
     return lines.filter((line) => line.trim() !== '').map(parse)
   }
 
-  /** Call this at the end. The last line may have no line break. */
+  /** Call at the end of the body. The last line may lack a newline. */
   end(): unknown[] {
     const rest = this.#rest + this.#decoder.decode()
     this.#rest = ''
@@ -28,6 +29,6 @@ const parse = (line: string): unknown => {
   try {
     return JSON.parse(line)
   } catch (cause) {
-    throw new ClusterError('IPFS_FAILED', { why: `IPFS sent no JSON: ${line.slice(0, 200)}` }, { cause })
+    throw new ClusterError('IPFS_FAILED', { why: `IPFS sent invalid JSON: ${line.slice(0, 200)}` }, { cause })
   }
 }

@@ -5,10 +5,10 @@ import * as z from 'zod'
 import { isNotPinned, notPinnedIn } from './names.ts'
 import type { KuboRpc } from './rpc.ts'
 
-/** From so many questions on, a connection of their own takes less processor time than a request for each. */
-const BURST_FROM = 6
-/** So many CIDs share a request. They are in its URL. */
-const SHARED_MAX = 100
+/** Minimum number of lookups for which pipelining on a new connection uses less CPU than separate requests. */
+const MIN_BURST = 6
+/** Maximum CIDs per request. They are passed in the URL. */
+const BATCH_MAX = 100
 
 const pinned = z.object({ Cid: z.string(), Type: z.string() })
 
@@ -31,8 +31,8 @@ export async function pinLsCid(
   const path = `pin/ls?stream=true&arg=${cid}&type=${depth === 0 ? 'direct' : 'recursive'}`
   using deadline = rpc.deadline(path, timeoutMs, signal)
   let status: IpfsPinStatus = IpfsPinStatus.unpinned
-  for await (const answers of rpc.objects(pinned, { path, deadline, kind: 'short', isAnswer: isNotPinned })) {
-    for (const answer of answers) status = statusOf(answer.Type)
+  for await (const batch of rpc.objects(pinned, { path, deadline, kind: 'short', isExpectedError: isNotPinned })) {
+    for (const result of batch) status = statusOf(result.Type)
   }
   return status
 }
@@ -40,17 +40,17 @@ export async function pinLsCid(
 const pathOf = (cids: readonly CidText[]): string => `pin/ls?stream=true&arg=${cids.join('&arg=')}&type=recursive`
 
 /**
- * Questions whether a CID has a recursive pin. Nearly always it has, and then one request answers all that are asked
- * together. Kubo's answer ends at the first CID that is wrong or not pinned: the CIDs from there on are asked for one by one.
+ * Batches lookups of recursive pins. The CIDs are nearly always pinned, so one request usually answers the whole batch.
+ * Kubo's response stops at the first invalid or unpinned CID; the remaining CIDs are then looked up one by one.
  */
 export const recursiveStatuses = (rpc: KuboRpc, timeoutMs: number): Batches<CidText, IpfsPinStatus> =>
-  new Batches(SHARED_MAX, async (calls, { signal }) => {
+  new Batches(BATCH_MAX, async (calls, { signal }) => {
     const listed = new Map<CidText, IpfsPinStatus>()
     if (calls.length > 1) {
       const path = pathOf(calls.map(({ arg }) => arg))
       using deadline = rpc.deadline(`pin/ls of ${calls.length} CIDs`, timeoutMs, signal)
-      for await (const answers of rpc.objects(pinned, { path, deadline, kind: 'short', isAnswer: () => true }))
-        for (const { Cid, Type } of answers) listed.set(Cid, statusOf(Type))
+      for await (const batch of rpc.objects(pinned, { path, deadline, kind: 'short', isExpectedError: () => true }))
+        for (const { Cid, Type } of batch) listed.set(Cid, statusOf(Type))
     }
     for (const call of calls) {
       const status = listed.get(call.arg)
@@ -64,8 +64,8 @@ export const recursiveStatuses = (rpc: KuboRpc, timeoutMs: number): Batches<CidT
   })
 
 /**
- * Finds the CIDs that have a recursive pin. Kubo can be asked for many at once, but its answer ends at the first CID
- * without a pin. If all are pinned, which is the usual case after their names have changed, one request is enough.
+ * Returns the CIDs that are pinned recursively. Kubo accepts many CIDs per request, but its response stops at the first
+ * unpinned one. If all are pinned, which is typical after a rename, one request is enough.
  */
 export async function pinnedAmong(
   rpc: KuboRpc,
@@ -73,19 +73,19 @@ export async function pinnedAmong(
   timeoutMs: number,
   signal: AbortSignal | undefined,
 ): Promise<ReadonlySet<CidText>> {
-  const countPinned = async (asked: readonly CidText[]): Promise<number> => {
-    const path = pathOf(asked)
+  const countPinned = async (queried: readonly CidText[]): Promise<number> => {
+    const path = pathOf(queried)
     using deadline = rpc.deadline(path, timeoutMs, signal)
     let count = 0
-    let hasFoundNone = false
-    const isAnswer = (message: string): boolean => {
-      hasFoundNone = isNotPinned(message)
-      return hasFoundNone
+    let hitUnpinned = false
+    const isExpectedError = (message: string): boolean => {
+      hitUnpinned = isNotPinned(message)
+      return hitUnpinned
     }
-    for await (const answers of rpc.objects(pinned, { path, deadline, kind: 'short', isAnswer }))
-      count += answers.length
-    if (count === asked.length || hasFoundNone) return count
-    throw new ClusterError('IPFS_FAILED', { why: `IPFS ended ${path} without having told of all` })
+    for await (const batch of rpc.objects(pinned, { path, deadline, kind: 'short', isExpectedError }))
+      count += batch.length
+    if (count === queried.length || hitUnpinned) return count
+    throw new ClusterError('IPFS_FAILED', { why: `IPFS ended ${path} without reporting every CID` })
   }
   const found = new Set<CidText>()
   let rest = cids
@@ -93,23 +93,23 @@ export async function pinnedAmong(
     count = await countPinned(rest)
     for (const cid of rest.slice(0, count)) found.add(cid)
   }
-  // When a CID without a pin comes first, mostly all that follow are new, too. Each needs a question of its own.
-  if (rest.length >= BURST_FROM) {
+  // If the first CID is not pinned, the rest are usually new too, and each needs its own lookup.
+  if (rest.length >= MIN_BURST) {
     const unpinned = notPinnedIn(await unlessAborted(rpc.burst(rest.map((cid) => pathOf([cid]))), signal))
     rest = rest.filter((cid) => !unpinned.has(cid))
   }
   if (rest.length === 0) return found
   using deadline = rpc.deadline(`pin/ls of ${rest.length} CIDs`, timeoutMs, signal)
-  const ask = async (cid: CidText): Promise<void> => {
+  const lookUp = async (cid: CidText): Promise<void> => {
     const path = pathOf([cid])
-    const answer = await rpc.bytes({ path, deadline, kind: 'question', isAnswer: isNotPinned })
-    if (answer.length > 0) found.add(cid)
+    const result = await rpc.bytes({ path, deadline, kind: 'lookup', isExpectedError: isNotPinned })
+    if (result.length > 0) found.add(cid)
   }
-  await Promise.all(rest.map(ask))
+  await Promise.all(rest.map(lookUp))
   return found
 }
 
-/** Lists all pins. `timeoutMs` is the longest time without an answer, not that of the whole list. */
+/** Lists all pins. `timeoutMs` is an idle timeout, not a limit for the whole list. */
 export async function* pinLs(
   rpc: KuboRpc,
   timeoutMs: number,
@@ -118,8 +118,8 @@ export async function* pinLs(
   for (const type of ['recursive', 'direct']) {
     const path = `pin/ls?stream=true&type=${type}`
     using deadline = rpc.deadline(path, timeoutMs, signal)
-    for await (const answers of rpc.objects(pinned, { path, deadline, kind: 'short' })) {
-      for (const { Cid, Type } of answers) yield { cid: canonicalCid(Cid), status: statusOf(Type) }
+    for await (const batch of rpc.objects(pinned, { path, deadline, kind: 'short' })) {
+      for (const { Cid, Type } of batch) yield { cid: canonicalCid(Cid), status: statusOf(Type) }
       deadline.restart()
     }
   }

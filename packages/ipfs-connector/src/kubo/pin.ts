@@ -9,7 +9,7 @@ const pinAdded = z.object({
   Progress: z.number().nullish(),
   Bytes: z.number().nullish(),
 })
-/** A block, or in `Err` the reason why it cannot be read. */
+/** One entry of `refs` output. `Err` is set if the block cannot be read. */
 const reference = z.object({ Err: z.string().nullish() })
 
 export type PinAddOptions = PinCallOptions & { readonly depth: number; readonly name: string }
@@ -22,14 +22,14 @@ const depthArgs = (depth: number): string => {
 export interface PinCall {
   rpc: KuboRpc
   clock: Clock
-  /** Milliseconds without a new block after which pinning fails. 0 means no limit. */
+  /** Pinning fails after this long without a new block. 0 means no limit. */
   pinTimeoutMs: number
 }
 
 /**
- * Pins with `pin/add`. Every 500 ms Kubo reports how many nodes it has. As long as the number grows, pinning may take
- * days. It fails `pinTimeoutMs` after the last new node. It has succeeded only if the answer ends with the list of
- * pins: when Kubo breaks off a request, the answer just ends, without an error.
+ * Pins with `pin/add`. Kubo reports its node count every 500 ms. Pinning may take days as long as the count grows, and
+ * fails `pinTimeoutMs` after the last new node. It has succeeded only if the response ends with the list of pins: when
+ * Kubo aborts a request, the response just ends without an error.
  */
 export async function pinAdd(call: PinCall, cids: readonly CidText[], options: PinAddOptions): Promise<void> {
   const args = cids.map((cid) => `arg=${cid}`).join('&')
@@ -38,49 +38,48 @@ export async function pinAdd(call: PinCall, cids: readonly CidText[], options: P
   using deadline = new Deadline(call.clock, call.pinTimeoutMs, { signal: options.signal, expired: stuck })
   let blocks = 0
   let done = false
-  for await (const answers of call.rpc.objects(pinAdded, { path, deadline, kind: 'long' })) {
-    for (const answer of answers) {
-      if (answer.Pins?.length) done = true
-      if (answer.Progress == null || answer.Progress <= blocks) continue
-      blocks = answer.Progress
+  for await (const batch of call.rpc.objects(pinAdded, { path, deadline, kind: 'long' })) {
+    for (const event of batch) {
+      if (event.Pins?.length) done = true
+      if (event.Progress == null || event.Progress <= blocks) continue
+      blocks = event.Progress
       deadline.restart()
-      options.onProgress?.({ blocks, bytes: answer.Bytes ?? undefined })
+      options.onProgress?.({ blocks, bytes: event.Bytes ?? undefined })
     }
   }
-  if (!done) throw new ClusterError('IPFS_FAILED', { why: `IPFS ended ${path} without having pinned` })
+  if (!done) throw new ClusterError('IPFS_FAILED', { why: `IPFS ended ${path} without confirming the pin` })
 }
 
 /**
- * Throws CONTENT_NOT_HERE if Kubo does not have all blocks of a pin. This check is necessary before pinning offline:
- * then Kubo itself only checks the root, and waits for the others.
+ * Throws CONTENT_NOT_HERE unless Kubo has all of a pin's blocks. Needed before pinning offline, because Kubo itself
+ * only checks the root and then waits for the other blocks.
  */
-export async function expectHere(
+export async function expectLocal(
   call: PinCall,
   cid: CidText,
   { depth, signal }: Pick<PinAddOptions, 'depth' | 'signal'>,
 ): Promise<void> {
-  const below = depth < 0 ? '' : `&max-depth=${depth}`
+  const depthArg = depth < 0 ? '' : `&max-depth=${depth}`
   const path =
     depth === 0
       ? `block/stat?arg=${cid}&offline=true`
-      : `refs?arg=${cid}&recursive=true&unique=true&offline=true${below}`
+      : `refs?arg=${cid}&recursive=true&unique=true&offline=true${depthArg}`
   using deadline = call.rpc.deadline(path, call.pinTimeoutMs, signal)
   let isMissing = false
-  const isAnswer = (message: string): boolean => {
+  const isExpectedError = (message: string): boolean => {
     isMissing = message.includes('not found locally')
     return isMissing
   }
-  for await (const answers of call.rpc.objects(reference, { path, deadline, kind: 'long', isAnswer })) {
-    isMissing ||= answers.some(({ Err }) => Err)
+  for await (const batch of call.rpc.objects(reference, { path, deadline, kind: 'long', isExpectedError })) {
+    isMissing ||= batch.some(({ Err }) => Err)
     deadline.restart()
   }
   if (isMissing) throw new ClusterError('CONTENT_NOT_HERE', { cid })
 }
 
 /**
- * Pins a new version of pinned content with `pin/update`, which only reads the difference. Kubo reports no progress
- * then. So after `pinTimeoutMs` it is ended, and `pinAdd` continues, which shows progress. Blocks that were fetched are
- * not lost.
+ * Pins a new version of pinned content with `pin/update`, which only reads the difference. That command reports no
+ * progress, so after `pinTimeoutMs` it is cancelled and `pinAdd` takes over. Blocks fetched so far are kept.
  */
 export async function pinUpdate(call: PinCall, from: CidText, cid: CidText, options: PinCallOptions): Promise<void> {
   const path = `pin/update?arg=${from}&arg=${cid}&unpin=false`

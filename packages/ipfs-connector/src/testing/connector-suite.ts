@@ -11,20 +11,20 @@ import {
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { node, rawBlock, stream, tree } from './content.ts'
 
-/** Two daemons that do not know each other yet, and the connectors to them. */
+/** Connectors to two IPFS nodes that are not connected to each other yet. */
 export interface ConnectorWorld extends AsyncDisposable {
   a: IpfsConnector
   b: IpfsConnector
-  /** Changes a bit of a block on the disk of `a`, where a test can do that. */
+  /** Flips a bit of a block on `a`'s disk. Omit if the implementation cannot do that. */
   damage?: (cid: CidText) => Promise<void>
 }
 
 export interface ConnectorSuiteOptions {
-  /** A pin is given up after so many milliseconds without a new block. */
+  /** A pin fails after this long without a new block. */
   pinTimeoutMs: number
 }
 
-/** What every implementation of the IpfsConnector port does. `open` is called once for all tests. */
+/** The conformance suite for IpfsConnector implementations. `open` is called once for all tests. */
 export const connectorSuite = (
   open: (options: ConnectorSuiteOptions) => Promise<ConnectorWorld>,
   { pinTimeoutMs = 700 }: Partial<ConnectorSuiteOptions> = {},
@@ -42,7 +42,7 @@ export const connectorSuite = (
     await world?.[Symbol.asyncDispose]()
   })
 
-  /** Puts a tree of its own into `a`. */
+  /** Stores a tree with unique blocks in `a`. */
   const put = async (seed: string) => {
     const content = tree(seed)
     await a.blockPut(stream(content.blocks))
@@ -50,7 +50,7 @@ export const connectorSuite = (
   }
   const failure = async (promise: Promise<unknown>): Promise<ClusterError> => {
     const err = await promise.then(
-      () => new Error('it succeeded'),
+      () => new Error('expected a failure'),
       (err: unknown) => err,
     )
     expect(err).toBeInstanceOf(ClusterError)
@@ -63,14 +63,14 @@ export const connectorSuite = (
   const direct = (cid: string) => ({ cid, maxDepth: 0 })
 
   describe('identity', () => {
-    it('tells its peer id and addresses that others can dial', async () => {
+    it('reports its peer id and dialable addresses', async () => {
       const { id, addresses, error } = await a.id()
       expect(error).toBe('')
       expect(addresses.length).toBeGreaterThan(0)
       for (const address of addresses) expect(address.endsWith(`/p2p/${id}`)).toBe(true)
     })
 
-    it('finds keys of the configuration, and says which one there is not', async () => {
+    it('returns configuration values and rejects unknown keys', async () => {
       expect(await a.configKey('Datastore/StorageMax')).toBe('10GB')
       expect(await failure(a.configKey('Datastore/Nothing'))).toMatchObject({ code: 'IPFS_FAILED' })
       expect(await failure(a.configKey(''))).toMatchObject({ code: 'BAD_REQUEST' })
@@ -78,30 +78,30 @@ export const connectorSuite = (
   })
 
   describe('blocks', () => {
-    it('gives back what was put, whatever the codec and the version of the CID', async () => {
+    it('round-trips blocks of any codec and CID version', async () => {
       const leaf = rawBlock('roundtrip')
       const blocks = [leaf, node({ x: leaf }), node({ y: leaf }, 1)]
       await a.blockPut(stream(blocks))
       for (const { cid, data } of blocks) expect([...(await a.blockGet(cid))]).toEqual([...data])
     })
 
-    it('takes many blocks in one stream', async () => {
+    it('accepts many blocks in one stream', async () => {
       const blocks = Array.from({ length: 500 }, (_, i) => rawBlock(`block ${i} ${'x'.repeat(i * 20)}`))
       await a.blockPut(stream(blocks))
       const last = blocks.at(-1)
       expect((await a.blockGet(last?.cid ?? '')).length).toBe(last?.data.length)
     })
 
-    it('refuses an empty stream', async () => {
+    it('rejects an empty stream', async () => {
       expect(await failure(a.blockPut(stream([])))).toMatchObject({ code: 'BAD_REQUEST' })
     })
 
-    it('refuses a block whose bytes are not those of its CID', async () => {
+    it('rejects a block that does not match its CID', async () => {
       const wrong = { cid: rawBlock('said').cid, data: rawBlock('sent').data }
       await expect(a.blockPut(stream([rawBlock('fine'), wrong]))).rejects.toBeInstanceOf(ClusterError)
     })
 
-    it('fails with the error of the source', async () => {
+    it('propagates an error from the source', async () => {
       const broken = async function* () {
         yield rawBlock('before the end')
         throw new RangeError('the disk of the uploader is gone')
@@ -109,14 +109,14 @@ export const connectorSuite = (
       await expect(a.blockPut(broken())).rejects.toThrow('the disk of the uploader is gone')
     })
 
-    it('ends a wait for a block that nobody has when it is told to', async () => {
+    it('stops waiting for an unavailable block when aborted', async () => {
       const controller = new AbortController()
       const wait = a.blockGet(rawBlock('nobody has this block').cid, { signal: controller.signal })
       controller.abort(new RangeError('not wanted any more'))
       await expect(wait).rejects.toThrow('not wanted any more')
     })
 
-    it('refuses a text that is no CID', async () => {
+    it('rejects an invalid CID', async () => {
       expect(await failure(a.blockGet('nonsense'))).toMatchObject({ code: 'BAD_REQUEST' })
       expect(await failure(a.pin(pinOf('nonsense')))).toMatchObject({ code: 'BAD_REQUEST' })
       expect(await failure(a.unpin('nonsense'))).toMatchObject({ code: 'BAD_REQUEST' })
@@ -130,7 +130,7 @@ export const connectorSuite = (
         for (const block of blocks) if (block.cid === cid) yield block.data
       }
 
-    it('reads all of a pin, or one way from the root down', async () => {
+    it('reads all blocks of a pin, or one path from the root to a leaf', async () => {
       const { root, blocks } = await put('read back')
       const bytes = blocks.reduce((sum, { data }) => sum + data.length, 0)
       const whole = { blocks: 4, bytes, mended: 0, bad: 0, why: '' }
@@ -139,7 +139,7 @@ export const connectorSuite = (
       expect(await a.readBack?.(direct(root), { isWhole: true })).toMatchObject({ blocks: 1, bad: 0 })
     })
 
-    it('finds blocks that are missing, and stores them again from the copies of others', async () => {
+    it('detects missing blocks and restores them from other replicas', async () => {
       const { root, blocks, leaves } = tree('lost leaves')
       await a.blockPut(stream(blocks.filter((block) => !leaves.slice(1).includes(block))))
       const found = await a.readBack?.(recursive(root), { isWhole: true })
@@ -150,15 +150,15 @@ export const connectorSuite = (
       expect([...(await a.blockGet(leaves[2]?.cid ?? '', { isOffline: true }))]).toEqual([...(leaves[2]?.data ?? [])])
     })
 
-    it('gives no block that is elsewhere only, if asked for what is here', async () => {
+    it('does not fetch a block in offline mode', async () => {
       expect(await failure(a.blockGet(rawBlock('not here').cid, { isOffline: true }))).toMatchObject({
         code: 'CONTENT_NOT_HERE',
       })
     })
 
-    it('replaces damaged blocks of a pin, which stays', async ({ skip }) => {
+    it('replaces corrupt blocks and keeps the pin', async ({ skip }) => {
       const { damage } = world
-      if (damage === undefined) return skip('nothing here can damage a block')
+      if (damage === undefined) return skip('this implementation cannot corrupt a block')
       const { root, blocks, leaves } = await put('damaged')
       await a.pin(pinOf(root))
       for (const cid of [root, leaves[1]?.cid ?? '']) {
@@ -174,7 +174,7 @@ export const connectorSuite = (
   })
 
   describe('pins', () => {
-    it('pins a DAG, reports its blocks, and says so', async () => {
+    it('pins a DAG recursively and reports progress', async () => {
       const { root, leaves } = await put('recursive')
       const reported: (number | undefined)[] = []
       expect(await a.pinLsCid(recursive(root))).toBe(IpfsPinStatus.unpinned)
@@ -185,14 +185,14 @@ export const connectorSuite = (
       await a.pin(pinOf(root))
     })
 
-    it('pins one block alone', async () => {
+    it('pins a single block directly', async () => {
       const { root } = await put('direct')
       await a.pin(pinOf(root, { mode: 'direct' }))
       expect(await a.pinLsCid(direct(root))).toBe(IpfsPinStatus.direct)
       expect(await a.pinLsCid(recursive(root))).toBe(IpfsPinStatus.unpinned)
     })
 
-    it('makes a recursive pin of a direct one, but no direct one of a recursive one', async () => {
+    it('upgrades a direct pin to recursive, but does not downgrade a recursive pin', async () => {
       const { root } = await put('mode change')
       await a.pin(pinOf(root, { mode: 'direct' }))
       await a.pin(pinOf(root))
@@ -201,7 +201,7 @@ export const connectorSuite = (
       expect((await listed(a)).get(root)).toBe(IpfsPinStatus.recursive)
     })
 
-    it('lists direct and recursive pins, and nothing below them', async () => {
+    it('lists direct and recursive pins, but not indirect ones', async () => {
       const one = await put('listed recursive')
       const two = await put('listed direct')
       await a.pin(pinOf(one.root))
@@ -212,7 +212,7 @@ export const connectorSuite = (
       expect(pins.has(one.leaves[0]?.cid ?? '')).toBe(false)
     })
 
-    it('unpins, and is content when there is nothing to unpin', async () => {
+    it('unpins idempotently', async () => {
       const { root, leaves } = await put('unpinned')
       await a.pin(pinOf(root))
       await a.unpin(leaves[0]?.cid ?? '')
@@ -230,13 +230,13 @@ export const connectorSuite = (
       expect(await a.pinLsCid(recursive(old.root))).toBe(IpfsPinStatus.recursive)
     })
 
-    it('pins anew when the pin to update is not there', async () => {
+    it('falls back to a normal pin when the pin to update does not exist', async () => {
       const next = await put('updates nothing')
       await a.pin(pinOf(next.root, { pinUpdate: rawBlock('was never pinned').cid }))
       expect(await a.pinLsCid(recursive(next.root))).toBe(IpfsPinStatus.recursive)
     })
 
-    it('takes a CID in any base and lists it in the usual one', async () => {
+    it('accepts a CID in any base and lists it in the canonical one', async () => {
       const block = rawBlock('another base')
       await a.blockPut(stream([block]))
       await a.pin(pinOf(block.cid.toUpperCase()))
@@ -244,8 +244,8 @@ export const connectorSuite = (
     })
   })
 
-  describe('content that is elsewhere', () => {
-    it('pins offline what it has, and soon refuses what is not all there', async () => {
+  describe('remote content', () => {
+    it('pins local content offline, and fails fast on incomplete content', async () => {
       const { root } = await put('offline')
       await a.pin(pinOf(root), { isOffline: true })
       expect(await a.pinLsCid(recursive(root))).toBe(IpfsPinStatus.recursive)
@@ -256,7 +256,7 @@ export const connectorSuite = (
       expect(await a.pinLsCid(recursive(part.root))).toBe(IpfsPinStatus.unpinned)
     })
 
-    it('gives up a pin that nobody has, while others go on', async () => {
+    it('times out on unavailable content without blocking other pins', async () => {
       const missing = rawBlock('nobody has this').cid
       const start = performance.now()
       const stuck = failure(a.pin(pinOf(missing)))
@@ -267,7 +267,7 @@ export const connectorSuite = (
       expect(await a.pinLsCid(recursive(missing))).toBe(IpfsPinStatus.unpinned)
     })
 
-    it('ends a pin when it is told to', async () => {
+    it('cancels a pin when aborted', async () => {
       const controller = new AbortController()
       const missing = rawBlock('cancelled').cid
       const pin = a.pin(pinOf(missing), { signal: controller.signal })
@@ -276,14 +276,14 @@ export const connectorSuite = (
       expect(await a.pinLsCid(recursive(missing))).toBe(IpfsPinStatus.unpinned)
     })
 
-    it('connects to other daemons, and shrugs at those that are not there', async () => {
+    it('connects to other nodes and ignores unreachable addresses', async () => {
       const [idA, idB] = [await a.id(), await b.id()]
       await b.connectSwarms([`/ip4/127.0.0.1/tcp/1/p2p/${idB.id}`, ...idA.addresses, 'nonsense'])
       expect(await b.swarmPeers()).toEqual([idA.id])
       await vi.waitFor(async () => expect(await a.swarmPeers()).toEqual([idB.id]))
     })
 
-    it('pins from the daemon of another peer', async () => {
+    it('fetches and pins content from another node', async () => {
       const content = tree('from a to b', 60)
       await a.blockPut(stream(content.blocks))
       await b.pin(pinOf(content.root))
@@ -291,12 +291,12 @@ export const connectorSuite = (
       for (const { cid, data } of content.blocks) expect([...(await b.blockGet(cid))]).toEqual([...data])
     })
 
-    it('pins content that arrives while it waits, or at the next try', async () => {
+    it('pins content that appears during the attempt or before the next one', async () => {
       const content = tree('arrives later')
       const pin = b.pin(pinOf(content.root)).catch(() => {})
       await a.blockPut(stream(content.blocks))
       await pin
-      // Kubo may miss a block that comes to the other side in the moment of its question.
+      // Kubo may miss a block that reaches the other node at the same moment as its want.
       await b.pin(pinOf(content.root))
       expect(await b.pinLsCid(recursive(content.root))).toBe(IpfsPinStatus.recursive)
     })
@@ -310,7 +310,7 @@ export const connectorSuite = (
   })
 
   describe('paths', () => {
-    it('resolves a path to what it points to', async () => {
+    it('resolves a path to its CID', async () => {
       const leaf = rawBlock('at the end of a path')
       const folder = node({ file: leaf })
       const root = node({ folder })
@@ -325,11 +325,11 @@ export const connectorSuite = (
   })
 
   describe('the repository', () => {
-    it('grows with what is stored', async () => {
+    it('grows as blocks are stored', async () => {
       const before = await a.repoStat()
       const big = rawBlock('big '.repeat(50_000))
       await a.blockPut(stream([big]))
-      // Kubo's figure follows its disk a little later.
+      // Kubo updates the reported size with a short delay.
       await vi.waitFor(async () => {
         const { repoSize } = await a.repoStat()
         expect(repoSize - before.repoSize).toBeGreaterThanOrEqual(BigInt(big.data.length))
@@ -337,7 +337,7 @@ export const connectorSuite = (
       expect(before.storageMax).toBe(10_000_000_000n)
     })
 
-    it('loses what no pin holds, and nothing else, to garbage collection', async () => {
+    it('garbage-collects unpinned blocks only', async () => {
       const kept = await put('kept')
       const lost = await put('lost')
       const top = await put('top only')

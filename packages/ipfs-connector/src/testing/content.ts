@@ -14,12 +14,12 @@ export const rawBlock = (text: string): Block => {
   return { cid: CID.createV1(RAW, sha256(data)).toString(), data }
 }
 
-/** A dag-pb node with named links, as a directory without unixfs data; version 0 unless told. */
+/** A dag-pb directory node with named links. The CID version defaults to 0. */
 export const node = (links: Readonly<Record<string, Block>>, version: 0 | 1 = 0): Block => {
   const Links = Object.entries(links)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([Name, { cid, data }]) => ({ Name, Tsize: data.length, Hash: CID.parse(cid) }))
-  // A unixfs directory: field 1 (type) = 1, so that paths resolve through it everywhere.
+  // Mark it as a UnixFS directory (field 1, type, is 1), so every implementation can resolve paths through it.
   const data = dagPb.encode({ Data: Uint8Array.of(8, 1), Links })
   return { cid: CID.create(version, dagPb.code, sha256(data)).toString(), data }
 }
@@ -30,7 +30,7 @@ export interface Tree {
   leaves: Block[]
 }
 
-/** A root over `width` leaves; `seed` makes its blocks different from those of other trees. */
+/** A root with `width` leaves. `seed` makes its blocks unique. */
 export const tree = (seed: string, width = 3): Tree => {
   const leaves = Array.from({ length: width }, (_, i) => rawBlock(`${seed} leaf ${i}`))
   const root = node(Object.fromEntries(leaves.map((leaf, i) => [`leaf-${String(i).padStart(5, '0')}`, leaf])))

@@ -28,7 +28,7 @@ const message: fc.Arbitrary<Message> = fc.record({
 const plain = ({ blocks, ...rest }: Message): unknown =>
   JSON.parse(JSON.stringify({ ...rest, blocks: blocks.map(({ cid, data }) => [cid, ...data]) }))
 
-it('a message is read as it was written, also with fields that are not known', () => {
+it('round-trips a message and ignores unknown fields', () => {
   const unknown = [0x28, 0x80, 0x01, 0x32, 1, 7, 0x3d, 1, 2, 3, 4]
   fc.assert(
     fc.property(message, (sent) => {
@@ -37,7 +37,7 @@ it('a message is read as it was written, also with fields that are not known', (
   )
 })
 
-it('any bytes are refused, or give only blocks that match their CIDs', () => {
+it('rejects arbitrary bytes or returns only blocks that match their CIDs', () => {
   const changed = fc.tuple(message.map(encodeMessage), fc.nat(), fc.nat(255))
   const damaged = changed.map(([bytes, at, byte]) => bytes.with(at % bytes.length, byte))
   fc.assert(
@@ -54,14 +54,14 @@ it('any bytes are refused, or give only blocks that match their CIDs', () => {
   )
 })
 
-it('blocks with a short digest or an unknown hash function are left out', () => {
+it('skips blocks with a short digest or an unknown hash function', () => {
   const data = Uint8Array.of(1)
   const hashes = [digest(data, 19), Digest.create(0x99, new Uint8Array(32))]
   const blocks = hashes.map((each) => ({ cid: CID.createV1(0x55, each), data }))
   expect(decodeMessage(encodeMessage({ blocks })).blocks).toEqual([])
 })
 
-it('the rest of a long list and long CIDs are left out', () => {
+it('truncates long lists and skips oversized CIDs', () => {
   const want = (size: number) =>
     ({ cid: CID.createV1(0x55, Digest.create(0, new Uint8Array(size))), kind: 'block', sendDontHave: false }) as const
   expect(decodeMessage(encodeMessage({ wants: Array(LIST_MAX + 1).fill(want(1)) })).wants).toHaveLength(LIST_MAX)

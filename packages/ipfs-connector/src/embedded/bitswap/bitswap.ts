@@ -3,29 +3,29 @@ import type { Connection, Libp2p, PeerId, Stream } from '@libp2p/interface'
 import type { CID } from 'multiformats/cid'
 import type { Repo, StoredBlock } from '../repo.ts'
 import { Fetcher } from './fetcher.ts'
-import { Giver } from './giver.ts'
 import type { Message } from './message.ts'
+import { Responder } from './responder.ts'
 import { Source } from './source.ts'
-import { PROTOCOL, receive, type StreamEdges, sender } from './streams.ts'
+import { PROTOCOL, receive, type StreamDeps, sender } from './streams.ts'
 
-/** For each connection. Helia opens a stream for each message, and up to 50 at a time. */
+/** Maximum inbound streams per connection. Helia opens one stream per message, up to 50 at a time. */
 const INBOUND_STREAMS = 128
 
 export interface BitswapOptions {
   repo: Repo
-  /** Called when another node gets a block from here. */
-  onGive: () => void
+  /** Called when a block is served to another node. */
+  onServe: () => void
   clock: Clock
   logger: Logger
 }
 
 interface Partner {
   source: Source
-  giver: Giver
-  edges: StreamEdges
+  responder: Responder
+  deps: StreamDeps
 }
 
-/** Bitswap with the nodes to which a libp2p host is connected. It dials nobody, and ends with the connections. */
+/** Runs bitswap over a libp2p host's existing connections. It never dials, and stops when the connections close. */
 export class Bitswap {
   readonly #libp2p: Libp2p
   readonly #options: BitswapOptions
@@ -47,15 +47,15 @@ export class Bitswap {
     })
   }
 
-  /** Waits until a node has sent the block. There may be only one call for a block at a time. */
+  /** Waits until a node sends the block. Only one call per block may be in flight. */
   fetch(cid: CID, signal: AbortSignal): Promise<Uint8Array> {
     return this.#fetcher.fetch(cid, signal)
   }
 
-  /** Gives a block that was stored to all who wait for it. */
+  /** Delivers a newly stored block to local fetches and remote nodes that are waiting for it. */
   announce({ key, data }: StoredBlock): void {
     this.#fetcher.offer(key, data)
-    for (const { giver } of this.#partners.values()) giver.offer(key)
+    for (const { responder } of this.#partners.values()) responder.offer(key)
   }
 
   #connected(peer: PeerId): Partner {
@@ -70,17 +70,17 @@ export class Bitswap {
     if (partner === undefined || this.#newestConnection(peer) !== undefined) return
     this.#partners.delete(String(peer))
     this.#fetcher.remove(partner.source)
-    partner.giver.forgetAll()
+    partner.responder.forgetAll()
   }
 
   #newPartner(peer: PeerId): Partner {
-    const { repo, onGive, clock, logger } = this.#options
-    const onError = (err: unknown) => logger.debug('an exchange of blocks has failed', { peer: String(peer), err })
-    const edges = { clock, onError }
-    // Each has its own stream, so that wants do not wait behind blocks.
-    const newSender = () => sender(() => this.#newestConnection(peer), edges)
-    const giver = new Giver({ repo, send: newSender(), onGive, onError })
-    return { source: new Source(newSender(), clock), giver, edges }
+    const { repo, onServe, clock, logger } = this.#options
+    const onError = (err: unknown) => logger.debug('block exchange failed', { peer: String(peer), err })
+    const deps = { clock, onError }
+    // Wants and blocks use separate streams, to avoid head-of-line blocking.
+    const newSender = () => sender(() => this.#newestConnection(peer), deps)
+    const responder = new Responder({ repo, send: newSender(), onServe, onError })
+    return { source: new Source(newSender(), clock), responder, deps }
   }
 
   #newestConnection(peer: PeerId): Connection | undefined {
@@ -90,13 +90,13 @@ export class Bitswap {
   async #read(stream: Stream, connection: Connection): Promise<void> {
     if (connection.status !== 'open') return
     const peer = connection.remotePeer
-    const { source, giver, edges } = this.#partners.get(String(peer)) ?? this.#connected(peer)
+    const { source, responder, deps } = this.#partners.get(String(peer)) ?? this.#connected(peer)
     const onMessage = (message: Message) => {
-      // The last words of a node that is gone must not make it the source of a block.
+      // A late message from a disconnected node must not make that node the source of a block.
       if (connection.status !== 'open') return
       this.#fetcher.receive(source, message)
-      giver.receive(message)
+      responder.receive(message)
     }
-    await receive(stream, { onMessage, onPart: () => source.heard() }, edges)
+    await receive(stream, { onMessage, onPartialData: () => source.onData() }, deps)
   }
 }

@@ -3,11 +3,11 @@ import { reader, writer } from 'protons-runtime'
 import type { CidBlock } from '../../dag/block-disk.ts'
 import { multihashOf } from '../../dag/hashes.ts'
 
-/** A request for a block, the question whether a node has it, or the end of either. */
+/** A wantlist entry: a want-block, a want-have, or the cancellation of either. */
 export interface Want {
   readonly cid: CID
   readonly kind: 'block' | 'have' | 'cancel'
-  /** Whether a node that lacks the block is to say so. */
+  /** Whether a node that lacks the block should reply with DONT_HAVE. */
   readonly sendDontHave: boolean
 }
 
@@ -16,7 +16,7 @@ export interface Presence {
   readonly has: boolean
 }
 
-/** A message of bitswap 1.2.0. Priorities are left out: wants are answered in the order in which they come. */
+/** A bitswap 1.2.0 message. Priorities are omitted: wants are served in arrival order. */
 export interface Message {
   readonly wants: readonly Want[]
   /** Whether `wants` replaces all earlier wants of the sender. */
@@ -25,13 +25,15 @@ export interface Message {
   readonly presences: readonly Presence[]
 }
 
-/** The limit of the protocol for one message. */
+/** The protocol's maximum message size. */
 export const MESSAGE_BYTES = 4 * 2 ** 20
-/** The rest of a longer list is ignored, since it would hold up the event loop. Nodes ask again for what they miss. */
+/**
+ * Maximum list length. Extra entries are ignored, as they would stall the event loop; nodes resend unanswered wants.
+ */
 export const LIST_MAX = 4_096
-/** How many fields of an item in a list are read. The protocol has at most five. */
+/** Maximum fields read per list entry. The protocol defines at most five. */
 const FIELDS_MAX = 16
-/** Only a CID that carries its content is longer, and nobody needs to ask for that. */
+/** Maximum CID size. Only identity CIDs are longer, and those never need to be requested. */
 const CID_BYTES = 256
 
 const VARINT = 0
@@ -77,8 +79,8 @@ export function encodeMessage({
 }
 
 /**
- * The CID of a block is computed from its data, so that a wrong block is just one that nobody wants. Blocks that cannot
- * be checked are left out. Throws if the bytes are no message.
+ * A block's CID is computed from its data, so a corrupt block simply matches no want. Blocks whose hash cannot be
+ * verified are skipped. Throws on a malformed message.
  */
 export function decodeMessage(bytes: Uint8Array): Message {
   const message = fieldsOf(bytes, LIST_MAX)
@@ -111,11 +113,11 @@ function blockOf(fields: Fields): CidBlock | undefined {
   return multihash && { cid: CID.create(version === 0 ? 0 : 1, codec, multihash), data }
 }
 
-/** The bytes are copied, or a CID that is remembered would keep its whole message in memory. */
+/** Copies the bytes; otherwise a retained CID would keep the whole message in memory. */
 const cidOf = (bytes: Uint8Array): CID | undefined =>
   bytes.length > CID_BYTES ? undefined : CID.decode(new Uint8Array(bytes))
 
-/** The fields of a protobuf message by their tags. One that is missing is empty or false. */
+/** The fields of a protobuf message, by tag. A missing field reads as empty or false. */
 interface Fields {
   bytes(tag: number): Uint8Array
   list(tag: number): Fields[]
@@ -124,18 +126,18 @@ interface Fields {
 
 function fieldsOf(bytes: Uint8Array, limit: number): Fields {
   const input = reader(bytes)
-  const deps: { tag: number; value: Uint8Array }[] = []
+  const fields: { tag: number; value: Uint8Array }[] = []
   const flags = new Map<number, boolean>()
   for (let count = 0; count < limit && input.pos < input.len; count++) {
     const tag = input.uint32()
     const type = tag & 7
-    if (type === BYTES) deps.push({ tag, value: input.bytes() })
+    if (type === BYTES) fields.push({ tag, value: input.bytes() })
     else if (type === VARINT) flags.set(tag, input.uint64() !== 0n)
     else input.skipType(type)
   }
   return {
-    bytes: (tag) => deps.findLast((part) => part.tag === tag)?.value ?? new Uint8Array(),
-    list: (tag) => deps.filter((part) => part.tag === tag).map(({ value }) => fieldsOf(value, FIELDS_MAX)),
+    bytes: (tag) => fields.findLast((field) => field.tag === tag)?.value ?? new Uint8Array(),
+    list: (tag) => fields.filter((field) => field.tag === tag).map(({ value }) => fieldsOf(value, FIELDS_MAX)),
     isSet: (tag) => flags.get(tag) ?? false,
   }
 }

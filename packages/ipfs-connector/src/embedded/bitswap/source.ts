@@ -5,29 +5,29 @@ import type { BlockKey } from '../../dag/block-key.ts'
 import type { Want } from './message.ts'
 import type { Send } from './streams.ts'
 
-/** Helia remembers no more wants of a node than these. */
+/** Helia keeps at most this many wants per node. */
 const WANTS_PER_MESSAGE = 1_024
-/** Milliseconds without a byte of a block after which a node does not count as sending. */
-const SILENCE_MS = 1_000
+/** A node no longer counts as sending after this long without block data. */
+const IDLE_MS = 1_000
 
 export interface Wanted {
   readonly key: BlockKey
   readonly cid: CID
 }
 
-/** Another node as a source of blocks: what it was asked for, and how quickly it delivers. */
+/** A remote node as a source of blocks: tracks the wants sent to it and how fast it delivers. */
 export class Source {
-  /** Whether it had the last block for which it answered. Then it probably has the next one, too. */
+  /** Whether the node had the last block it responded about. If so, it probably has the next one too. */
   isPromising = true
   readonly #send: Send
   readonly #clock: Clock
   readonly #unsent = new Map<BlockKey, Want>()
-  /** The wants that the node knows of. Only they are cancelled, so that nothing piles up if the node does not read. */
-  readonly #told = new Set<BlockKey>()
-  /** Since when each block is expected from the node, the oldest first. */
+  /** Wants already sent. Only these need a cancel, so the queue stays bounded if the node stops reading. */
+  readonly #sent = new Set<BlockKey>()
+  /** When each outstanding block was requested, oldest first. */
   readonly #expected = new Map<BlockKey, number>()
-  #lastTookMs = 0
-  #heardAt = Number.NEGATIVE_INFINITY
+  #lastLatencyMs = 0
+  #lastDataAt = Number.NEGATIVE_INFINITY
   #isFlushing = false
 
   constructor(send: Send, clock: Clock) {
@@ -35,18 +35,18 @@ export class Source {
     this.#clock = clock
   }
 
-  /** How long a further block would probably take. It is 0 for a new node, so that each one is tried. */
+  /** Estimated latency of one more block. It is 0 for a new node, so that every node gets tried. */
   get delayMs(): number {
-    return Math.max(this.#lastTookMs, this.next === undefined ? 0 : this.waitedMs(this.next))
+    return Math.max(this.#lastLatencyMs, this.next === undefined ? 0 : this.waitedMs(this.next))
   }
 
-  /** The block that it was asked for first, and so will send first. */
+  /** The oldest outstanding block, which the node will send first. */
   get next(): BlockKey | undefined {
     return this.#expected.keys().next().value
   }
 
   get isSending(): boolean {
-    return this.#clock.monotonic() - this.#heardAt < SILENCE_MS
+    return this.#clock.monotonic() - this.#lastDataAt < IDLE_MS
   }
 
   waitedMs(key: BlockKey): number {
@@ -65,17 +65,17 @@ export class Source {
   }
 
   cancel({ key, cid }: Wanted): void {
-    this.#lastTookMs = Math.max(this.#lastTookMs, this.waitedMs(key))
+    this.#lastLatencyMs = Math.max(this.#lastLatencyMs, this.waitedMs(key))
     this.#expected.delete(key)
     this.#unsent.delete(key)
-    if (!this.#told.has(key)) return
+    if (!this.#sent.has(key)) return
     this.#unsent.set(key, { cid, kind: 'cancel', sendDontHave: false })
     void this.#flush()
   }
 
-  /** Call this when bytes of a block have come. */
-  heard(): void {
-    this.#heardAt = this.#clock.monotonic()
+  /** Call when block data arrives. */
+  onData(): void {
+    this.#lastDataAt = this.#clock.monotonic()
   }
 
   answered(key: BlockKey, has: boolean): void {
@@ -84,24 +84,24 @@ export class Source {
   }
 
   delivered(key: BlockKey): void {
-    this.heard()
+    this.onData()
     this.isPromising = true
-    if (this.expects(key)) this.#lastTookMs = this.waitedMs(key)
+    if (this.expects(key)) this.#lastLatencyMs = this.waitedMs(key)
     this.#expected.delete(key)
-    this.#told.delete(key)
+    this.#sent.delete(key)
   }
 
   async #flush(): Promise<void> {
     if (this.#isFlushing) return
     this.#isFlushing = true
-    // The wants of one turn of the event loop share a message.
+    // Batch the wants from one event-loop iteration into one message.
     await yieldToEventLoop()
     while (this.#unsent.size > 0) {
       const next = [...this.#unsent.entries().take(WANTS_PER_MESSAGE)]
       for (const [key, { kind }] of next) {
         this.#unsent.delete(key)
-        if (kind === 'cancel') this.#told.delete(key)
-        else this.#told.add(key)
+        if (kind === 'cancel') this.#sent.delete(key)
+        else this.#sent.add(key)
       }
       await this.#send({ wants: next.map(([, want]) => want) })
     }

@@ -8,24 +8,24 @@ import { decodeMessage, encodeMessage, MESSAGE_BYTES, type Message } from './mes
 export const PROTOCOL = '/ipfs/bitswap/1.2.0'
 
 /**
- * Milliseconds for one message. It has up to 4 MiB, which take minutes on a slow line. If the other node is gone, the
- * pings of libp2p notice that earlier.
+ * Timeout for one message. A 4 MiB message takes minutes on a slow link. If the remote node is down, libp2p's pings
+ * detect that sooner.
  */
-const MESSAGE_MS = 600_000
+const MESSAGE_TIMEOUT_MS = 600_000
 
-/** Resolves when the last byte of the message has left, or the message is lost. Only then the next one may be sent. */
+/** Resolves once the message is fully written or lost. Wait for that before sending the next message. */
 export type Send = (message: Partial<Message>) => Promise<void>
 
-export interface StreamEdges {
+export interface StreamDeps {
   clock: Clock
   onError: (err: unknown) => void
 }
 
-/** Sends to one node over a stream that stays open: a new one costs a round trip, and begins with a small window. */
-export function sender(newest: () => Connection | undefined, { clock, onError }: StreamEdges): Send {
+/** Sends to one node over a long-lived stream. A new stream would cost a round trip and start with a small window. */
+export function sender(newest: () => Connection | undefined, { clock, onError }: StreamDeps): Send {
   let open: { connection: Connection; stream: Stream } | undefined
   return async (message) => {
-    // If a node has moved, its older connection leads nowhere.
+    // If the node's address has changed, its older connection is dead.
     const connection = newest()
     if (connection === undefined) return
     using deadline = messageDeadline(clock)
@@ -36,7 +36,7 @@ export function sender(newest: () => Connection | undefined, { clock, onError }:
       }
       await write(open.stream, encodeMessage(message), deadline.signal)
     } catch (cause) {
-      open?.stream.abort(new Error('a message was not sent', { cause }))
+      open?.stream.abort(new Error('failed to send a bitswap message', { cause }))
       onError(cause)
     }
   }
@@ -45,28 +45,28 @@ export function sender(newest: () => Connection | undefined, { clock, onError }:
 async function write(stream: Stream, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
   stream.send(lengthPrefixed.encode.single(bytes, { maxDataLength: MESSAGE_BYTES }))
   if (stream.writeBufferLength === 0) return
-  // `onDrain` would resolve as soon as there is room for a part of the message.
+  // `onDrain` would resolve as soon as there is room for part of the message.
   for await (const _ of on(stream, 'idle', { signal, close: ['close'] })) return
 }
 
 export interface Receiver {
   onMessage: (message: Message) => void
-  /** Called for bytes that do not complete a message. On a slow line only they show that a block is coming. */
-  onPart: () => void
+  /** Called for bytes that do not complete a message. On a slow link they are the only sign that a block is coming. */
+  onPartialData: () => void
 }
 
-/** Reads a stream to its end. It is reset if it has anything but messages. */
-export async function receive(stream: Stream, receiver: Receiver, { clock, onError }: StreamEdges): Promise<void> {
+/** Reads a stream to its end. Resets the stream on malformed data. */
+export async function receive(stream: Stream, receiver: Receiver, { clock, onError }: StreamDeps): Promise<void> {
   using deadline = messageDeadline(clock)
   const { signal } = deadline
   let messages = 0
-  // The iterator of the stream itself never ends if the other node has closed it before it is read.
+  // The stream's own iterator never ends if the remote node closed the stream before reading started.
   async function* chunks(): AsyncGenerator<StreamMessageEvent['data']> {
     if (stream.readableEnded) return
     for await (const [{ data }] of on(stream, 'message', { signal, close: ['end', 'close'] })) {
       const before = messages
       yield data
-      if (messages === before) receiver.onPart()
+      if (messages === before) receiver.onPartialData()
     }
   }
   try {
@@ -77,10 +77,10 @@ export async function receive(stream: Stream, receiver: Receiver, { clock, onErr
     }
     await stream.close({ signal })
   } catch (cause) {
-    stream.abort(new Error('a message was not received', { cause }))
+    stream.abort(new Error('failed to receive a bitswap message', { cause }))
     onError(cause)
   }
 }
 
 const messageDeadline = (clock: Clock): Deadline =>
-  new Deadline(clock, MESSAGE_MS, { expired: () => new Error('no whole message in time') })
+  new Deadline(clock, MESSAGE_TIMEOUT_MS, { expired: () => new Error('bitswap message timed out') })

@@ -4,12 +4,12 @@ import { ClassicLevel } from 'classic-level'
 import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { keyOf } from '../src/dag/block-key.ts'
-import { Keeper } from '../src/embedded/keeper.ts'
+import { GarbageCollector } from '../src/embedded/garbage-collector.ts'
 import { Repo } from '../src/embedded/repo.ts'
 import { tempFolder } from './nodes.ts'
 
-it.each(['while it looks at pins', 'while it removes'])(
-  'a collection that ends %s does not hold on to the repository of its start',
+it.each(['while marking', 'while sweeping'])(
+  'a collection that ends %s releases its repository snapshot',
   async (when) => {
     const repo = await Repo.open(join(await tempFolder(), 'repo'), Number.MAX_SAFE_INTEGER)
     onTestFinished(() => repo.close())
@@ -17,22 +17,22 @@ it.each(['while it looks at pins', 'while it removes'])(
     const keys = repo.keys()
     const closed = vi.spyOn(keys, 'return')
     vi.spyOn(repo, 'keys').mockReturnValue(keys)
-    if (when === 'while it looks at pins') vi.spyOn(repo, 'pins').mockThrow(new Error('damaged'))
-    const collecting = new Keeper(repo).collect(new AbortController().signal)
-    if (when === 'while it looks at pins') await expect(collecting.next()).rejects.toThrow('damaged')
+    if (when === 'while marking') vi.spyOn(repo, 'pins').mockThrow(new Error('damaged'))
+    const collecting = new GarbageCollector(repo).collect(new AbortController().signal)
+    if (when === 'while marking') await expect(collecting.next()).rejects.toThrow('damaged')
     else for await (const _ of collecting) break
     expect(closed).toHaveBeenCalledOnce()
   },
 )
 
-it('a collection has only a few of the blocks that it removes in memory', async () => {
+it('a collection loads only a few of the removed blocks into memory at a time', async () => {
   const repo = await Repo.open(join(await tempFolder(), 'repo'), Number.MAX_SAFE_INTEGER)
   onTestFinished(() => repo.close())
   const blocks = Array.from({ length: 300 }, (_, i) => rawBlock(`${i}`))
   await repo.put(blocks.map(({ cid, data }) => ({ key: keyOf(CID.parse(cid)), data })))
   const read = vi.spyOn(ClassicLevel.prototype, 'getMany')
   onTestFinished(() => read.mockRestore())
-  const removed = await Array.fromAsync(new Keeper(repo).collect(new AbortController().signal))
+  const removed = await Array.fromAsync(new GarbageCollector(repo).collect(new AbortController().signal))
   expect(removed).toHaveLength(300)
   expect(repo.size).toBe(0)
   expect(Math.max(...read.mock.calls.map(([keys]) => keys.length))).toBeLessThanOrEqual(8)

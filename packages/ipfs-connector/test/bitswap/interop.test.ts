@@ -24,7 +24,7 @@ async function startHost() {
   return libp2p
 }
 
-/** Helia's bitswap with the least of a Helia node around it. */
+/** Starts Helia's bitswap with a minimal Helia node around it. */
 async function startHelia(blocks: readonly Block[]) {
   const libp2p = await startHost()
   const stored = new Map(blocks.map(({ cid, data }) => [cid, data]))
@@ -47,7 +47,7 @@ async function startHelia(blocks: readonly Block[]) {
   return { libp2p, bitswap }
 }
 
-it('exchanges blocks both ways with the bitswap of Helia, which earlier releases have', async () => {
+it("exchanges blocks both ways with Helia's bitswap, which earlier releases use", async () => {
   const [here, there] = [tree('here'.repeat(50_000), 40), tree('there'.repeat(50_000), 40)]
   const node = await startNode(await tempFolder())
   await node.blockPut(stream(here.blocks))

@@ -21,7 +21,7 @@ function connectorTo(api: string, clock = new VirtualClock()): KuboConnector {
   return connector
 }
 
-it('statuses that are asked for together take one request', async () => {
+it('batches concurrent status lookups into one request', async () => {
   await using fake = await FakeKubo.start()
   for (const cid of cids) fake.repo.pins.set(cid, 'recursive')
   const kubo = connectorTo(fake.api)
@@ -32,7 +32,7 @@ it('statuses that are asked for together take one request', async () => {
   expect(await statuses()).toEqual(cids.map((cid) => IpfsPinStatus[cid === usersCid ? 'unpinned' : 'recursive']))
 })
 
-it('a burst reaches a Kubo on a unix socket, with its authorization', async () => {
+it('sends a burst over a unix socket, with the Authorization header', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'burst-'))
   onTestFinished(() => rm(folder, { recursive: true }))
   const [socketPath, authorization] = [join(folder, 'api'), 'Bearer secret']
@@ -47,11 +47,11 @@ it('a burst reaches a Kubo on a unix socket, with its authorization', async () =
 
 it.each<[string, ((socket: Socket, clock: VirtualClock) => unknown) | undefined]>([
   ['passes on', undefined],
-  ['refuses', (socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n')],
+  ['rejects', (socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n')],
   ['resets', (socket) => socket.resetAndDestroy()],
   ['floods', (socket) => socket.write(Buffer.alloc(1 << 20))],
   ['never answers', (_, clock) => clock.advance(2_000)],
-])('new pins are made, and that of a user keeps its name, behind a proxy that %s a burst', async (_, onBurst) => {
+])("creates new pins and keeps a user's pin name behind a proxy that %s a burst", async (_, onBurst) => {
   await using fake = await FakeKubo.start({ everythingExists: true })
   fake.repo.pins.set(usersCid, 'recursive')
   fake.repo.pinNames.set(usersCid, 'mine')
@@ -77,7 +77,7 @@ it.each<[string, ((socket: Socket, clock: VirtualClock) => unknown) | undefined]
   )
 })
 
-it('no pinned CID is taken for unpinned, wherever the answers are cut into chunks', () => {
+it('never mistakes a pinned CID for unpinned, wherever the responses are split', () => {
   fc.assert(
     fc.property(fc.subarray(cids), fc.nat(2_000), (pinned, at) => {
       const text = cids
@@ -91,7 +91,7 @@ it('no pinned CID is taken for unpinned, wherever the answers are cut into chunk
   )
 })
 
-it('a long list that arrives at once, with a chunk for each line, is read in many turns of the event loop', async () => {
+it('yields to the event loop while reading a long list that arrives all at once, one chunk per line', async () => {
   const line = `{"Cid":"${usersCid}","Type":"recursive"}\n`
   const chunks = `${line.length.toString(16)}\r\n${line}\r\n`.repeat(10_000)
   const server = createServer((socket) =>
@@ -114,7 +114,7 @@ it('a long list that arrives at once, with a chunk for each line, is read in man
   expect(most).toBeLessThan(1_500)
 })
 
-it('a Kubo that lists faster than the list is read has to wait', async () => {
+it('applies backpressure when Kubo lists faster than the consumer reads', async () => {
   const line = `{"Cid":"${usersCid}","Type":"recursive","Name":"${'n'.repeat(8_000)}"}\n`
   const chunk = `${line.length.toString(16)}\r\n${line}\r\n`
   let sent = 0
@@ -123,7 +123,7 @@ it('a Kubo that lists faster than the list is read has to wait', async () => {
       do sent++
       while (socket.write(chunk) && sent < 20_000)
     }
-    // The reader leaves in the middle of the list.
+    // The consumer disconnects in the middle of the list.
     socket.on('error', () => socket.destroy()).on('drain', send)
     socket.once('data', () => socket.write('HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n', send))
   }).listen(0, '127.0.0.1')
@@ -132,6 +132,6 @@ it('a Kubo that lists faster than the list is read has to wait', async () => {
   const kubo = connectorTo(`/ip4/127.0.0.1/tcp/${(server.address() as AddressInfo).port}`)
   let read = 0
   for await (const _ of kubo.pinLs()) if (++read === 10_000) break
-  // The buffers of the operating system can hold some 40 MB.
+  // The operating system's socket buffers can hold about 40 MB.
   expect(sent - read).toBeLessThan(6_000)
 })

@@ -5,15 +5,15 @@ import { type BlockKey, keyOf } from '../dag/block-key.ts'
 import { type Walk, walkDag } from '../dag/walk.ts'
 import type { Repo } from './repo.ts'
 
-/** How many blocks are removed in one write. */
+/** Number of blocks removed per write. */
 const CHUNK = 256
 
 /**
- * Collects garbage. Besides pinned blocks it must keep those that running operations need, such as an add or a pin that
- * is not complete. Each operation calls `hold` for a block before it checks whether the block exists. If an operation
- * ends during a collection, its blocks are kept until the end of that collection.
+ * The garbage collector. Besides pinned blocks, it must keep blocks needed by operations in progress, such as an add or
+ * an unfinished pin. An operation calls `hold` on a block before checking whether it exists. If an operation finishes
+ * during a collection, its blocks are kept until that collection ends.
  */
-export class Keeper {
+export class GarbageCollector {
   readonly #repo: Repo
   readonly #work = new Set<Set<BlockKey>>()
   #ended: Set<BlockKey>[] = []
@@ -34,7 +34,7 @@ export class Keeper {
     return {
       hold: async (key) => {
         keys.add(key)
-        // The block may be among those that are just being removed. Afterwards it is certain whether it exists.
+        // The block may be in the batch being removed. Wait for that write, so a later existence check is reliable.
         await this.#removing
       },
       [Symbol.dispose]: () => {
@@ -44,10 +44,10 @@ export class Keeper {
     }
   }
 
-  /** Removes all other blocks, and yields their keys. Only one collection may run at a time. */
+  /** Removes blocks that are neither pinned nor held, and yields their keys. Only one collection may run at a time. */
   async *collect(signal: AbortSignal): AsyncGenerator<BlockKey> {
     this.#collecting = true
-    // These are the keys at this moment. Blocks that are stored later are kept.
+    // A snapshot of the keys. Blocks stored later are kept.
     const keys = this.#repo.keys()
     try {
       const first = await keys.next()
@@ -66,7 +66,7 @@ export class Keeper {
       this.#removing = undefined
       this.#collecting = false
       this.#ended = []
-      // As long as the iterator is open, LevelDB does not free the space of removed blocks.
+      // LevelDB does not free the space of removed blocks while an iterator is open.
       await keys.return(undefined)
     }
   }
@@ -76,24 +76,24 @@ export class Keeper {
     return this.#ended.some((keys) => keys.has(key))
   }
 
-  /** Finds all blocks of all pins by reading them. To keep a count for each block would make pinning slower. */
+  /** Marks all pinned blocks by walking every pin. Reference counting would make pinning slower. */
   async #pinned(signal: AbortSignal): Promise<{ has: (key: BlockKey) => boolean }> {
     const some = new Set<BlockKey>()
-    const whole = new Map<number, Set<BlockKey>>()
+    const recursive = new Map<number, Set<BlockKey>>()
     for await (const pins of this.#repo.pins()) {
       for (const { cid, depth } of pins) {
         const root = parseCid(cid)
         if (depth === 0) some.add(keyOf(root))
-        else if (depth > 0) await this.#markSome(root, depth, some, signal)
-        else await this.#markWhole(root, whole, signal)
+        else if (depth > 0) await this.#markToDepth(root, depth, some, signal)
+        else await this.#markRecursive(root, recursive, signal)
       }
     }
-    const marked = [some, ...whole.values()]
+    const marked = [some, ...recursive.values()]
     return { has: (key) => marked.some((keys) => keys.has(key)) }
   }
 
-  /** Marks the blocks of a pin with limited depth. A mark does not mean that the blocks below are marked, too. */
-  async #markSome(root: CID, depth: number, marked: Set<BlockKey>, signal: AbortSignal): Promise<void> {
+  /** Marks the blocks of a depth-limited pin. Here a mark does not imply that the block's descendants are marked. */
+  async #markToDepth(root: CID, depth: number, marked: Set<BlockKey>, signal: AbortSignal): Promise<void> {
     const visit: Walk['visit'] = async (cid, key, isLeaf) => {
       marked.add(key)
       return isLeaf ? undefined : await this.#read(cid, key, root)
@@ -102,10 +102,10 @@ export class Keeper {
   }
 
   /**
-   * Marks the blocks of a recursive pin. If a block is marked, all blocks below it are, too, so that they need not be
-   * read again. Marks are kept by codec, because a block has other links with another codec.
+   * Marks the blocks of a recursive pin. A mark implies that all descendants are marked, so they are not read again.
+   * Marks are kept per codec, because the same bytes have different links under different codecs.
    */
-  async #markWhole(root: CID, marked: Map<number, Set<BlockKey>>, signal: AbortSignal): Promise<void> {
+  async #markRecursive(root: CID, marked: Map<number, Set<BlockKey>>, signal: AbortSignal): Promise<void> {
     const visit: Walk['visit'] = async (cid, key, isLeaf) => {
       const keys = marked.get(cid.code) ?? new Set<BlockKey>()
       if (keys.has(key)) return undefined
@@ -116,21 +116,20 @@ export class Keeper {
   }
 
   /**
-   * Reads a block of a pin. Throws if it is missing: the blocks below it are then unknown, so that nothing may be
-   * removed.
+   * Reads a pinned block. Throws if it is missing: its descendants are then unknown, so nothing can safely be removed.
    */
   async #read(cid: CID, key: BlockKey, root: CID): Promise<Uint8Array> {
     const data = isIdentity(cid) ? cid.multihash.digest : await this.#repo.get(key)
     if (data !== undefined) return data
-    const lack = `the pin of ${root} lacks block ${cid}`
-    this.#repo.reportDamage(lack, cid)
-    const why = `no garbage is collected: ${lack}. It is fetched again; if nobody has it, unpin that`
+    const problem = `the pin of ${root} lacks block ${cid}`
+    this.#repo.reportDamage(problem, cid)
+    const why = `garbage collection aborted: ${problem}. The block is being refetched; if no peer has it, remove the pin`
     throw new ClusterError('IPFS_FAILED', { why })
   }
 }
 
-/** An operation that needs blocks. */
+/** An in-progress operation whose blocks must not be collected. */
 export interface Work extends Disposable {
-  /** Keeps the block if it exists. After this has resolved, a check whether it exists stays valid. */
+  /** Protects the block from collection. Once this resolves, a block that is found to exist will stay. */
   hold(key: BlockKey): Promise<void>
 }

@@ -2,9 +2,9 @@ import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:h
 import type { Readable } from 'node:stream'
 import type { Pool } from './connections.ts'
 
-/** When so many bytes wait to be read, the daemon must wait. */
+/** Apply backpressure to the daemon once this many bytes are buffered. */
 const HIGH_WATER = 64 * 1024
-/** Kubo sends each line of a list as a chunk. Waiting chunks are joined up to this size, which takes under 1 ms to read. */
+/** Kubo sends each list line as its own chunk. Buffered chunks are merged up to this size, parsed in under 1 ms. */
 const JOINED_BYTES = 16 * 1024
 
 export interface Request {
@@ -13,25 +13,29 @@ export interface Request {
   body: Readable | null
 }
 
-/** Sends a POST request. Resolves when the headers have arrived. Rejects if there is no answer, or if the signal fires. */
-export const post = async (pool: Pool, { path, headers, body }: Request, signal: AbortSignal): Promise<Answer> => {
+/** Sends a POST request and resolves when the headers arrive. Rejects if there is no response or the signal aborts. */
+export const post = async (
+  pool: Pool,
+  { path, headers, body }: Request,
+  signal: AbortSignal,
+): Promise<KuboResponse> => {
   const request = await pool.post(path, headers, signal)
-  const answer = new Answer(request, signal)
+  const response = new KuboResponse(request, signal)
   if (body === null) request.end()
   else body.on('error', (err) => request.destroy(err)).pipe(request)
-  return answer.started
+  return response.started
 }
 
-/** The answer to a request, which is read in chunks. */
-export class Answer {
+/** An HTTP response that is read chunk by chunk. */
+export class KuboResponse {
   status = 0
   trailers: IncomingHttpHeaders = {}
   readonly #request: ClientRequest
   readonly #signal: AbortSignal
-  readonly #started = Promise.withResolvers<Answer>()
+  readonly #started = Promise.withResolvers<KuboResponse>()
   #response: IncomingMessage | undefined
   #chunks: Buffer[] = []
-  #waiting = 0
+  #buffered = 0
   #ended = false
   #failure: unknown
   #wake: (() => void) | undefined
@@ -44,17 +48,17 @@ export class Answer {
     if (signal.aborted) this.#abort()
   }
 
-  get started(): Promise<Answer> {
+  get started(): Promise<KuboResponse> {
     return this.#started.promise
   }
 
-  /** The next chunk; undefined at the end. Throws if the answer is not complete. */
+  /** Returns the next chunk, or undefined at the end. Throws if the response is truncated. */
   async next(): Promise<Buffer | undefined> {
     for (;;) {
       const chunk = this.#joined()
       if (chunk !== undefined) {
-        this.#waiting -= chunk.length
-        if (this.#waiting === 0) this.#response?.resume()
+        this.#buffered -= chunk.length
+        if (this.#buffered === 0) this.#response?.resume()
         return chunk
       }
       if (this.#failure !== undefined) throw this.#failure
@@ -65,7 +69,7 @@ export class Answer {
     }
   }
 
-  /** Call this when the answer is not needed any more. If it has not ended yet, the request is cancelled. */
+  /** Call when the response is no longer needed. Cancels the request if it is still in progress. */
   close(): void {
     if (this.#ended) return
     this.#end()
@@ -75,14 +79,14 @@ export class Answer {
   #read(response: IncomingMessage): void {
     this.#response = response
     this.status = response.statusCode ?? 0
-    response.on('data', (chunk: Buffer) => this.#take(chunk))
+    response.on('data', (chunk: Buffer) => this.#push(chunk))
     response.on('error', (cause) =>
-      this.#fail(new Error('the connection was closed before the end of the answer', { cause })),
+      this.#fail(new Error('the connection was closed before the end of the response', { cause })),
     )
     response.on('end', () => {
       this.trailers = response.trailers
       this.#end()
-      // Kubo may refuse a request before it has read all of its body.
+      // Kubo may reject a request before it has read the whole body.
       if (!this.#request.writableEnded) this.#request.destroy()
     })
     this.#started.resolve(this)
@@ -96,11 +100,11 @@ export class Answer {
     return chunks.length > 1 ? Buffer.concat(chunks) : chunks[0]
   }
 
-  #take(chunk: Buffer): void {
+  #push(chunk: Buffer): void {
     if (this.#ended) return
     this.#chunks.push(chunk)
-    this.#waiting += chunk.length
-    if (this.#waiting >= HIGH_WATER) this.#response?.pause()
+    this.#buffered += chunk.length
+    if (this.#buffered >= HIGH_WATER) this.#response?.pause()
     this.#wake?.()
   }
 
@@ -112,7 +116,7 @@ export class Answer {
 
   #fail(err: unknown): void {
     if (this.#ended) return
-    this.#failure = err ?? new Error('no answer')
+    this.#failure = err ?? new Error('no response')
     this.#started.reject(this.#failure)
     this.#end()
   }

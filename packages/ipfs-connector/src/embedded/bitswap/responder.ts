@@ -1,0 +1,136 @@
+import { isIdentity } from '@cluster/interface/forms'
+import { type BlockKey, keyOf } from '../../dag/block-key.ts'
+import type { Repo } from '../repo.ts'
+import { MESSAGE_BYTES, type Message, type Want } from './message.ts'
+import type { Send } from './streams.ts'
+
+/** Maximum wants kept per node. The oldest are evicted, because Helia never cancels a want. */
+export const WANTS_MAX = 4_096
+/** Blocks read per batch. This bounds the memory used per node, however slowly the node reads. */
+const READ_BATCH = 16
+/** Maximum block bytes batched into one message. Kept small, since no block is usable until its message is complete. */
+const BATCH_BYTES = 64 * 1024
+/** Maximum block size that fits in a message along with its CID and other responses. */
+const MAX_BLOCK_BYTES = MESSAGE_BYTES - 8 * 1024
+
+export interface ResponderOptions {
+  repo: Pick<Repo, 'has' | 'get'>
+  send: Send
+  /** Called when the node is sent a block or told that we have one. */
+  onServe: () => void
+  onError: (err: unknown) => void
+}
+
+interface WantResponse {
+  key: BlockKey
+  want: Want
+  has: boolean
+  data?: Uint8Array
+}
+
+/** Responds to one remote node's wants. */
+export class Responder {
+  readonly #options: ResponderOptions
+  /** A want is kept until it is cancelled or answered. */
+  readonly #wants = new Map<BlockKey, Want>()
+  /** Wants that need a repository lookup. The remaining wants are waiting for their block to be stored. */
+  readonly #due = new Map<BlockKey, Want>()
+  #isResponding = false
+
+  constructor(options: ResponderOptions) {
+    this.#options = options
+  }
+
+  receive({ wants, isFull }: Pick<Message, 'wants' | 'isFull'>): void {
+    if (isFull) this.forgetAll()
+    for (const want of wants) {
+      const key = keyOf(want.cid)
+      if (want.kind === 'cancel') this.#forget(key)
+      else this.#remember(key, want)
+    }
+    void this.#respondToAll()
+  }
+
+  /** Call when a block is stored. */
+  offer(key: BlockKey): void {
+    const want = this.#wants.get(key)
+    if (want === undefined) return
+    this.#due.set(key, want)
+    void this.#respondToAll()
+  }
+
+  forgetAll(): void {
+    this.#wants.clear()
+    this.#due.clear()
+  }
+
+  #remember(key: BlockKey, want: Want): void {
+    // Kubo keeps broadcasting want-haves, even to the node it sent a want-block to. Don't downgrade the want.
+    const latest: Want = this.#wants.get(key)?.kind === 'block' ? { ...want, kind: 'block' } : want
+    this.#wants.set(key, latest)
+    this.#due.set(key, latest)
+    if (this.#wants.size <= WANTS_MAX) return
+    const [oldest = key] = this.#wants.keys()
+    this.#forget(oldest)
+  }
+
+  #forget(key: BlockKey): void {
+    this.#wants.delete(key)
+    this.#due.delete(key)
+  }
+
+  async #respondToAll(): Promise<void> {
+    if (this.#isResponding) return
+    this.#isResponding = true
+    while (this.#due.size > 0) {
+      const next = [...this.#due.entries().take(READ_BATCH)]
+      for (const [key] of next) this.#due.delete(key)
+      const responses = await Promise.all(
+        next.map(async ([key, want]) => ({ key, want, ...(await this.#find(key, want)) })),
+      )
+      for (const some of byMessage(responses)) await this.#send(some)
+    }
+    this.#isResponding = false
+  }
+
+  async #find(key: BlockKey, { cid, kind }: Want): Promise<Pick<WantResponse, 'has' | 'data'>> {
+    if (isIdentity(cid)) return { has: true, data: cid.multihash.digest }
+    const { repo, onError } = this.#options
+    try {
+      if (kind === 'have') return { has: await repo.has(key) }
+      const data = await repo.get(key)
+      if (data !== undefined && data.length <= MAX_BLOCK_BYTES) return { has: true, data }
+    } catch (err) {
+      onError(err)
+    }
+    return { has: false }
+  }
+
+  async #send(found: readonly WantResponse[]): Promise<void> {
+    const isWanted = ({ key, want }: WantResponse) => this.#wants.get(key)?.kind === want.kind
+    const responses = found.filter((response) => isWanted(response) && (response.has || response.want.sendDontHave))
+    if (responses.length === 0) return
+    if (responses.some(({ has }) => has)) this.#options.onServe()
+    await this.#options.send({
+      blocks: responses.flatMap(({ want: { cid }, data }) => (data === undefined ? [] : { cid, data })),
+      presences: responses.flatMap(({ want: { cid }, data, has }) => (data === undefined ? { cid, has } : [])),
+    })
+    // This also drops wants that were resent during the send. On a slow link, duplicates would delay all other blocks.
+    for (const response of responses) if (response.has && isWanted(response)) this.#forget(response.key)
+  }
+}
+
+function* byMessage(responses: readonly WantResponse[]): Generator<WantResponse[]> {
+  const some: WantResponse[] = []
+  let bytes = 0
+  for (const response of responses) {
+    const size = response.data?.length ?? 0
+    if (bytes + size > BATCH_BYTES) {
+      yield some.splice(0)
+      bytes = 0
+    }
+    some.push(response)
+    bytes += size
+  }
+  yield some
+}
