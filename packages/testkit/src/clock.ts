@@ -6,7 +6,7 @@ interface Entry {
   run: () => void
 }
 
-/** A clock that only moves with `advance`. Timers for the same time run in the order in which they were set. */
+/** A clock that only moves on `advance`. Timers due at the same time run in the order they were scheduled. */
 export class VirtualClock implements Clock {
   #now: number
   #order = 0
@@ -30,7 +30,7 @@ export class VirtualClock implements Clock {
     return { cancel: () => void this.#timers.delete(entry) }
   }
 
-  /** Moves the clock, and runs all timers until then in order. After each one, pending promises are settled. */
+  /** Advances the clock, running due timers in order and letting pending promises settle after each. */
   async advance(ms: number): Promise<void> {
     const end = this.#now + ms
     for (;;) {
@@ -55,5 +55,5 @@ export class VirtualClock implements Clock {
   }
 }
 
-/** Waits until all promises that need no I/O are settled. */
+/** Waits until all promises that need no I/O have settled. */
 export const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))

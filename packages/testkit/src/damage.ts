@@ -1,6 +1,6 @@
 import type { SeededRandom } from './random.ts'
 
-/** Starts of msgpack values that claim to be very large, and deeply nested ones. */
+/** msgpack prefixes that declare huge lengths or deep nesting. */
 const CLAIMS: readonly (readonly number[])[] = [
   [0xdb, 0xff, 0xff, 0xff, 0xff],
   [0xdb, 0x00, 0x7f, 0xff, 0xff],
@@ -18,8 +18,8 @@ const CLAIMS: readonly (readonly number[])[] = [
 ]
 
 /**
- * Damages a valid message from a random position on. It is cut off or overwritten, claims a very large value, or
- * continues with the end of another message or with further bytes.
+ * Corrupts a valid message from a random offset on. The tail is truncated, overwritten, made to declare a huge value,
+ * replaced with the tail of another message, or extended.
  */
 export function withDamagedTail(random: SeededRandom, valid: Uint8Array, others: readonly Uint8Array[]): Uint8Array {
   const at = random.int(0, Math.max(0, valid.length - 1))
@@ -49,7 +49,7 @@ export function withDamagedTail(random: SeededRandom, valid: Uint8Array, others:
   return Buffer.concat([prefix, tail()])
 }
 
-/** The approximate size of a decoded value, to compare it with the size of the message. */
+/** Approximates the size of a decoded value, for comparison with the encoded size. */
 export function sizeOf(value: unknown): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return value.length
   if (value instanceof Map) return sizeOf([...value])

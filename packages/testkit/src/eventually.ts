@@ -1,12 +1,11 @@
 export interface EventuallyOptions {
-  /** Milliseconds until it fails. */
   timeoutMs?: number
   intervalMs?: number
 }
 
 /**
- * Waits until `check` neither throws nor gives `false`, and gives its value. If the time is over, throws the last
- * error, so that the test shows what was missing.
+ * Polls until `check` neither throws nor returns `false`, and returns its value. On timeout, throws the last error, so
+ * the test shows which condition was not met.
  */
 export async function eventually<T>(check: () => T | Promise<T>, options: EventuallyOptions = {}): Promise<T> {
   const { timeoutMs = 5_000, intervalMs = 20 } = options
@@ -20,7 +19,7 @@ export async function eventually<T>(check: () => T | Promise<T>, options: Eventu
     } catch (err) {
       failure = err
     }
-    if (performance.now() >= end) throw new Error(`not within ${timeoutMs} ms: ${failure}`, { cause: failure })
+    if (performance.now() >= end) throw new Error(`timed out after ${timeoutMs} ms: ${failure}`, { cause: failure })
     await new Promise((resolve) => setTimeout(resolve, intervalMs))
   }
 }

@@ -1,6 +1,6 @@
 import type { AddOptions, AddSource } from '@cluster/interface'
 
-/** The input of an add, for tests that check how an upload was read. */
+/** The input of an add, for tests that check how an upload was parsed. */
 export interface RecordedAdd {
   options: AddOptions
   entries: { type: AddSource['type']; path: string; content: string }[]

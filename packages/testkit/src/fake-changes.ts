@@ -1,6 +1,6 @@
 import type { AbortOptions, StateChange } from '@cluster/interface'
 
-/** Keeps all changes, for tests of readers that follow them. */
+/** An in-memory change feed, for testing its readers. */
 export class FakeChanges {
   readonly #changes: StateChange[] = []
   readonly #onChange = new Set<() => void>()
@@ -10,7 +10,7 @@ export class FakeChanges {
     for (const wake of [...this.#onChange]) wake()
   }
 
-  /** Yields changes without an end, or fails with `failure` after a number of chunks. */
+  /** Yields changes indefinitely, or throws `failure.error` after `failure.after` chunks. */
   async *read(
     { since, signal }: { since: number } & AbortOptions,
     failure: { error: Error; after: number } | undefined,

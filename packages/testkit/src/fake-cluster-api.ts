@@ -51,23 +51,23 @@ export interface FakeClusterOptions {
   self?: PeerInfo
   /** The other members. */
   others?: readonly PeerInfo[]
-  /** How many pins each chunk of `pins` has. */
+  /** Number of pins per chunk yielded by `pins`. */
   chunkSize?: number
 }
 
 /**
- * A cluster in memory. Everything happens at once, and each pin is on every peer. Tests set its fields, cause errors
- * with `failNext`, and find the calls in `calls`.
+ * An in-memory cluster in which operations complete immediately and every pin is on every peer. Tests set its fields,
+ * inject errors with `failNext`, and inspect `calls`.
  */
 export class FakeClusterApi implements ClusterApi {
   readonly calls: string[] = []
   readonly adds: RecordedAdd[] = []
   readonly pinset = new Map<CidText, SizedPin>()
-  /** The replica counts that statuses show and lists select by. */
+  /** Replica counts, shown in statuses and used by list filters. */
   readonly replicas = new Map<CidText, ReplicaCount>()
-  /** Statuses by CID and peer. All others are `pinned`. */
+  /** Statuses by CID and peer. The default is `pinned`. */
   readonly statuses = new Map<CidText, Map<PeerId, PeerPinStatus>>()
-  /** Explanations of pins with problems. */
+  /** Explanations for unhealthy pins. */
   readonly explanations = new Map<CidText, PinExplanation>()
   self: PeerInfo
   members: PeerInfo[]
@@ -76,9 +76,9 @@ export class FakeClusterApi implements ClusterApi {
   protocols = new Map<string, Bandwidth>()
   garbage: RepoGc[] | undefined
   connections: ConnectGraph | undefined
-  /** Gives the output of an add, or throws. */
+  /** Returns the output of an add, or throws. */
   added: (add: RecordedAdd) => Iterable<AddedOutput> = () => []
-  /** The CIDs of IPFS paths. */
+  /** Maps IPFS paths to CIDs. */
   readonly paths = new Map<string, CidText>()
   standing: PeerStatus = fakeReadyStatus
   age: StateAge = { appliedIndex: 1, ageMs: 0 }
@@ -165,7 +165,7 @@ export class FakeClusterApi implements ClusterApi {
   async pin(pin: Pin): Promise<Pin> {
     this.#called('pin', pin.cid)
     const result = this.#planned(pin)
-    // The pinset does not keep `user_allocations`, and only whole seconds of times (docs/go/rest.md#json).
+    // The pinset drops `user_allocations` and truncates times to whole seconds (docs/go/rest.md#json).
     const stored = {
       ...result,
       userAllocations: [],
@@ -205,7 +205,7 @@ export class FakeClusterApi implements ClusterApi {
     return cid
   }
 
-  /** The old pin stays, and is marked as one that will be replaced. */
+  /** Keeps the old pin and marks it as being replaced. */
   async replace(from: CidText, pin: Pin): Promise<Pin> {
     this.#called('replace', from, pin.cid)
     const old = this.#stored(from)
@@ -252,7 +252,7 @@ export class FakeClusterApi implements ClusterApi {
     yield* this.#list(chunks, failure)
   }
 
-  /** Tells readers about a change. It need not be a real one. */
+  /** Publishes a change to readers, without applying it to the pinset. */
   change(change: StateChange): void {
     this.age = { ...this.age, appliedIndex: change.index }
     this.#changes.add(change)
@@ -293,10 +293,10 @@ export class FakeClusterApi implements ClusterApi {
 
   async status(cid: CidText, { local = false } = {}): Promise<GlobalPinInfo> {
     this.#called('status', cid, local)
-    return this.#whole(cid, local)
+    return this.#unfilteredStatus(cid, local)
   }
 
-  #whole(cid: CidText, local: boolean): GlobalPinInfo {
+  #unfilteredStatus(cid: CidText, local: boolean): GlobalPinInfo {
     const info = this.#globalStatus(cid, 0, local)
     if (info === undefined) throw new ClusterError('INTERNAL', { why: 'a cluster without peers' })
     return info
@@ -320,7 +320,7 @@ export class FakeClusterApi implements ClusterApi {
   async recover(cid: CidText, { local = false } = {}): Promise<GlobalPinInfo> {
     this.#called('recover', cid, local)
     if (local && !this.pinset.has(cid)) throw new ClusterError('PIN_NOT_FOUND', { cid })
-    return this.#whole(cid, local)
+    return this.#unfilteredStatus(cid, local)
   }
 
   async *recoverAll({ local = false } = {}): AsyncIterable<readonly GlobalPinInfo[]> {

@@ -15,10 +15,10 @@ export interface FakeCall {
   fault: FakeFault | undefined
 }
 
-/** Node's names of what multihashes say. */
+/** Node's hash algorithm names, by multihash code. */
 const HASHES: Readonly<Record<number, string>> = { 18: 'sha256', 19: 'sha512' }
 
-/** The commands themselves. An answer is a sequence of objects or bytes; a throw before the first is a 500. */
+/** Implements the commands. Each yields objects or bytes; throwing before the first one produces a 500. */
 export class FakeKuboCommands {
   readonly #kubo: FakeKubo
   readonly #progressEveryMs: number
@@ -31,7 +31,7 @@ export class FakeKuboCommands {
   run(call: FakeCall): void {
     const output = this.#outputOf(call)
     if (output === undefined) call.response.writeHead(404, { 'content-type': 'text/plain' }).end('404 page not found\n')
-    else void new Answer(call).write(output)
+    else void new ResponseWriter(call).write(output)
   }
 
   #outputOf({ command, args, request, response }: FakeCall): Output | undefined {
@@ -78,7 +78,7 @@ export class FakeKuboCommands {
       case 'block/stat':
         return this.#blockStat(arg)
       case 'block/get':
-        return args.get('offline') === 'true' ? this.#blockHere(arg) : this.#blockGet(arg, response)
+        return args.get('offline') === 'true' ? this.#blockGetOffline(arg) : this.#blockGet(arg, response)
       default:
         return undefined
     }
@@ -112,13 +112,14 @@ export class FakeKuboCommands {
     const { pins, pinNames } = this.#kubo.repo
     const type = args.get('type')
     const cids = args.getAll('arg')
-    const told = args.get('names') === 'true' && this.#minor >= (cids.length === 0 ? 26 : 38)
-    const nameOf = (cid: string) => (told ? pinNames.get(cid) || undefined : undefined)
+    const showsNames = args.get('names') === 'true' && this.#minor >= (cids.length === 0 ? 26 : 38)
+    const nameOf = (cid: string) => (showsNames ? pinNames.get(cid) || undefined : undefined)
     for (const arg of cids.length === 0 ? pins.candidates(type) : cids) {
       const Cid = cids.length === 0 || isCommonCid(arg) ? arg : textOf(parse(arg))
       const Type = pins.get(Cid)
       if (Type !== undefined && (type === 'all' || Type === type)) yield { Cid, Type, Name: nameOf(Cid) }
-      // A text: benchmarks ask for each new pin, and the stack of an Error would take longer than the answer.
+      // Throw a string: benchmarks look up every new pin, and capturing a stack trace would cost more than the
+      // response.
       else if (cids.length > 0) throw `path '${arg}' is not pinned`
     }
   }
@@ -143,7 +144,7 @@ export class FakeKuboCommands {
     return [{ Progress: texts.length }, { Pins: texts }]
   }
 
-  /** Names no blocks, only the one that is missing. */
+  /** Lists only the missing block, if any. */
   *#refs(arg: string): Generator<unknown> {
     const { repo, contents } = this.#kubo
     const missing = contents.has(arg) ? arg : repo.missing(parse(arg))
@@ -156,7 +157,7 @@ export class FakeKuboCommands {
     const text = textOf(cid)
     if (!recursive && pins.get(text) === 'recursive') return fails(`pin: ${text} already pinned recursively`)
     const finish = () => pins.set(text, recursive ? 'recursive' : 'direct')
-    // The way of most pins, without a single turn of the event loop.
+    // Fast path for most pins, which completes without yielding to the event loop.
     if (!this.#kubo.contents.has(text) && this.#kubo.repo.everythingExists) {
       finish()
       return [{ Progress: 1 }, { Pins: [text] }]
@@ -245,9 +246,9 @@ export class FakeKuboCommands {
     yield { Key: arg, Size: data?.length ?? 0 }
   }
 
-  *#blockHere(arg: string): Generator<unknown> {
+  *#blockGetOffline(arg: string): Generator<unknown> {
     const { repo, contents } = this.#kubo
-    if (repo.everythingExists && !contents.has(arg)) throw new Error('this node only says that it has its blocks')
+    if (repo.everythingExists && !contents.has(arg)) throw new Error('this fake only pretends to have blocks')
     const data = repo.local(parse(arg))
     if (data === undefined) throw new Error(`block was not found locally (offline): ipld: could not find ${arg}`)
     yield data
@@ -264,7 +265,7 @@ export class FakeKuboCommands {
     }
   }
 
-  /** True when the client has gone meanwhile. */
+  /** Returns true if the client disconnected during the wait. */
   async #wait(ms: number, response: ServerResponse): Promise<boolean> {
     if (ms > 0) await new Promise((resolve) => setTimeout(resolve, ms))
     return response.destroyed
@@ -280,11 +281,11 @@ const fails = (message: string): Output => ({
   },
 })
 
-/** Lines that come at once leave together, as through Kubo's buffered writer. */
+/** Consecutive lines are sent together, as with Kubo's buffered writer. */
 const BUFFER = 32 * 1024
 
-/** Writes an output as Kubo does: objects a line each, an error as 500 before the first and as a trailer after it. */
-class Answer {
+/** Writes output like Kubo: one object per line, and errors as a 500 or, once output has started, as a trailer. */
+class ResponseWriter {
   readonly #call: FakeCall
   #objects = 0
   #lines = ''

@@ -7,7 +7,7 @@ import { CID } from 'multiformats/cid'
 
 export type FakePinType = 'recursive' | 'direct'
 
-/** As in Kubo, the direct pins can be listed without reading all others. */
+/** As in Kubo, direct pins can be listed without scanning all pins. */
 class FakePins extends Map<string, FakePinType> {
   readonly #everDirect = new Set<string>()
 
@@ -26,14 +26,14 @@ class FakePins extends Map<string, FakePinType> {
 export class FakeRepo {
   readonly peerId = newPeerId()
   readonly pins = new FakePins()
-  /** The names of pins that have one. */
+  /** Pin names by CID. */
   readonly pinNames = new Map<string, string>()
   readonly peers = new Set<FakeRepo>()
-  /** The paths of /ipns names. */
+  /** Maps /ipns names to their targets. */
   readonly names = new Map<string, string>()
   size = 0n
   storageMax = 10_000_000_000n
-  /** If true, each block that is needed exists somewhere and arrives at once. */
+  /** If true, every requested block is available immediately. */
   everythingExists: boolean
   #blocks = new Map<string, { cid: CID; data: Uint8Array }>()
 
@@ -45,7 +45,7 @@ export class FakeRepo {
     return this.#blocks.size
   }
 
-  /** Overwrites a damaged block, as Kubo does if the key is not in its cache. */
+  /** Overwrites a corrupt block, as Kubo does when the key is not in its cache. */
   put(cid: CID, data: Uint8Array): void {
     const key = keyOf(cid)
     this.size += BigInt(data.length - (this.#blocks.get(key)?.data.length ?? 0))
@@ -57,7 +57,7 @@ export class FakeRepo {
     return this.#blocks.delete(keyOf(cid))
   }
 
-  /** Changes a bit of a block, as a damaged disk would. */
+  /** Flips one bit of a block, to simulate disk corruption. */
   damage(text: string): void {
     const cid = parse(text)
     const data = Uint8Array.from(this.local(cid) ?? [])
@@ -82,12 +82,12 @@ export class FakeRepo {
     return this.everythingExists ? new Uint8Array() : undefined
   }
 
-  /** Gives a block of the DAG that neither this node nor a connected one has. Undefined if there is none. */
+  /** Returns a block of the DAG that this node lacks, if any. Always undefined with `everythingExists`. */
   missing(root: CID): string | undefined {
     return this.everythingExists ? undefined : this.lacks(textOf(root))
   }
 
-  /** Gives a block of the DAG that this node does not have. Undefined if there is none. */
+  /** Returns a block of the DAG that is not stored locally, if any. */
   lacks(root: string): string | undefined {
     const waiting = [parse(root)]
     for (let cid = waiting.pop(); cid !== undefined; cid = waiting.pop()) {
@@ -98,7 +98,7 @@ export class FakeRepo {
     return undefined
   }
 
-  /** Removes all blocks that no pin needs, and gives their CIDs. */
+  /** Removes all unpinned blocks and returns their CIDs. */
   collect(): CID[] {
     const kept = new Set<string>()
     for (const [text, type] of this.pins) {
@@ -119,7 +119,7 @@ export class FakeRepo {
   }
 }
 
-/** All fakes of this process by peer id, so that they can connect to each other. */
+/** All fakes in this process by peer id, so they can connect to each other. */
 export const FAKES = new Map<string, FakeRepo>()
 
 export interface FakeLink {
@@ -146,7 +146,7 @@ export const parse = (text: string): CID => CID.parse(text)
 export const textOf = (cid: CID): string => (cid.version === 0 ? cid.toString() : cid.toString(base32.encoder))
 const keyOf = (cid: CID): string => base58btc.encode(cid.multihash.bytes)
 
-/** The peer id of a new ed25519 key. */
+/** Generates an ed25519 key and returns its peer id. */
 const newPeerId = (): string => {
   const spki = generateKeyPairSync('ed25519').publicKey.export({ type: 'spki', format: 'der' })
   return base58btc.baseEncode(Buffer.concat([Buffer.from([0, 36, 8, 1, 18, 32]), spki.subarray(-32)]))

@@ -7,26 +7,26 @@ import { FAKES, FakeRepo } from './fake-kubo-repo.ts'
 
 const MAX_CALLS = 10_000
 
-/** A fault of a command. */
+/** A fault to inject into a command. */
 export type FakeFault =
-  /** The request never gets an answer. */
+  /** The request never gets a response. */
   | { type: 'hang' }
-  /** The request gets this answer. */
+  /** The request gets this response. */
   | { type: 'answer'; status: number; body: string; contentType?: string }
-  /** The answer ends after `after` objects: without an error, with a trailer X-Stream-Error, or by a closed connection. */
+  /** The response stops after `after` objects: silently, with an X-Stream-Error trailer, or by a connection reset. */
   | { type: 'cut'; after: number; how: 'quietly' | 'reset' | { trailer: string } }
 
-/** What happens when a CID is pinned. All other CIDs are pinned at once. */
+/** How pinning a given CID behaves. All other CIDs are pinned immediately. */
 export type FakeContent =
-  /** Nobody has the rest of the content, so that the pin makes no progress until the request is cancelled. */
+  /** The rest of the content is unavailable, so the pin stalls until the request is cancelled. */
   | { type: 'missing'; afterBlocks?: number }
   | { type: 'slow'; blocks: number; everyMs: number }
   | { type: 'broken'; message: string; afterBlocks?: number }
 
 export interface FakeKuboOptions {
-  /** If true, each block exists somewhere and arrives at once. Otherwise only those of this fake and of connected ones. */
+  /** If true, every block is available immediately. Otherwise only blocks in this fake and connected ones are. */
   everythingExists?: boolean
-  /** Milliseconds between progress reports of a pin. In Kubo it is 500. */
+  /** Interval between pin progress reports. Kubo uses 500 ms. */
   progressEveryMs?: number
   /** Listens on a unix socket instead of loopback TCP. */
   socketPath?: string
@@ -36,25 +36,22 @@ export interface FakeKuboOptions {
   tls?: { cert: string; key: string }
 }
 
-/**
- * A fake of Kubo's RPC, with the commands that a cluster uses. Tests can cause faults. The answers are those of Kubo
- * 0.43.
- */
+/** A fake of Kubo 0.43's RPC API with fault injection. It implements the commands that the cluster uses. */
 export class FakeKubo {
   readonly repo: FakeRepo
-  /** The last requests, as `command?query`, oldest first. */
+  /** The most recent requests, as `command?query`, oldest first. */
   readonly calls: string[] = []
   /** How often each command was called. */
   readonly counts = new Map<string, number>()
-  /** The number of running requests for each command. */
+  /** The number of in-flight requests per command. */
   readonly inFlight = new Map<string, number>()
-  /** The answer of `config/show`. */
+  /** The response to `config/show`. */
   config: Record<string, unknown> = { Datastore: { StorageMax: '10GB' }, Gateway: { Writable: false } }
-  /** The release decides which names of pins are stored and given. */
+  /** The version determines whether pin names are stored and reported. */
   version = '0.43.1'
-  /** Milliseconds before each answer. */
+  /** Delay before each response. */
   delayMs = 0
-  /** Ids that were given to `swarm/peering/add`. */
+  /** Peer ids passed to `swarm/peering/add`. */
   readonly peeredWith = new Set<string>()
   readonly contents = new Map<string, FakeContent>()
   readonly #faults = new Map<string, { fault: FakeFault; times: number }>()
@@ -80,14 +77,14 @@ export class FakeKubo {
     return this.repo.peerId
   }
 
-  /** The multiaddress of the RPC. */
+  /** The multiaddress of the RPC API. */
   get api(): string {
     const { socketPath, tls } = this.#options
     if (socketPath !== undefined) return `/unix${socketPath}`
     return `/ip4/127.0.0.1/tcp/${this.#port}${tls === undefined ? '' : '/https'}`
   }
 
-  /** The address by which other fakes connect to this one. */
+  /** The address that other fakes use to connect to this one. */
   get swarmAddress(): string {
     return `/ip4/127.0.0.1/tcp/4001/p2p/${this.id}`
   }
@@ -102,7 +99,7 @@ export class FakeKubo {
     this.contents.clear()
   }
 
-  /** Stops as a killed daemon would: running requests break off, and nothing listens any more. */
+  /** Stops like a killed daemon: in-flight requests are cut off and the port is closed. */
   async goAway(): Promise<void> {
     const server = this.#server
     if (server === undefined) return
@@ -124,7 +121,7 @@ export class FakeKubo {
     else server.listen(socketPath)
     await once(server, 'listening')
     if (socketPath === undefined) {
-      // For a TCP server, `address()` never gives a text.
+      // `address()` never returns a string for a TCP server.
       this.#port = (server.address() as AddressInfo).port
     }
     this.#server = server
@@ -143,7 +140,7 @@ export class FakeKubo {
     this.counts.set(command, (this.counts.get(command) ?? 0) + 1)
     this.inFlight.set(command, (this.inFlight.get(command) ?? 0) + 1)
     response.once('close', () => this.inFlight.set(command, (this.inFlight.get(command) ?? 1) - 1))
-    // Ignore errors of connections: tests may break them off on purpose.
+    // Ignore connection errors: tests abort connections on purpose.
     request.on('error', () => {})
     response.on('error', () => {})
     const call = { request, response, command, args: new URLSearchParams(query), fault: this.#faultOf(command) }

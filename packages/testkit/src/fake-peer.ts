@@ -27,7 +27,7 @@ export const fakePeer = (id: PeerId, peername: string): PeerInfo => ({
 export const FAKE_PEER_ID = '12D3KooWLmUvRmRB9tYfHx5Xp69RPxSXpw3ThCQuLoYq8mwHXyZf'
 const FAKE_IPFS_ID = '12D3KooWLzX5Qmi7uM3NncjSNkvGjZdBZe4hTvgVvHH8EBWwFcqd'
 
-/** A graph in which all peers are connected with each other. */
+/** A fully connected graph. */
 export const fakeGraph = (self: PeerInfo, members: readonly PeerInfo[]): ConnectGraph => {
   const ids = members.map(({ id }) => id)
   return {
@@ -49,7 +49,7 @@ const statusOf = (peer: PeerInfo, pin: Pin | undefined): TrackerStatus => {
   return pin.allocations.length === 0 || pin.allocations.includes(peer.id) ? TrackerStatus.pinned : TrackerStatus.remote
 }
 
-/** The status of a pin without problems on a peer. */
+/** The status of a healthy pin on a peer. */
 export const fakePeerStatus = (peer: PeerInfo, pin: Pin | undefined, now: bigint): PeerPinStatus => ({
   peername: peer.peername,
   ipfsPeerId: peer.ipfs.id,
@@ -61,7 +61,7 @@ export const fakePeerStatus = (peer: PeerInfo, pin: Pin | undefined, now: bigint
   priorityPin: false,
 })
 
-/** The status of a peer that is alone and has no problems. */
+/** The status of the healthy leader of a single-peer cluster. */
 export const fakeReadyStatus: PeerStatus = {
   ready: true,
   role: 'leader',
@@ -72,7 +72,7 @@ export const fakeReadyStatus: PeerStatus = {
   cluster: 'c1',
 }
 
-/** The explanation of a pin without problems. */
+/** The explanation of a healthy pin. */
 export function fakeExplanation(
   cid: CidText,
   pin: Pin | undefined,

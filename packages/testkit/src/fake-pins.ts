@@ -8,7 +8,7 @@ import {
   type ReplicaCount,
 } from '@cluster/interface'
 
-/** The result of `pin update`: the options of `source` for the CID of `pin`. */
+/** The result of `pin update`: the CID of `pin` with the options of `source`. */
 export function updated(pin: Pin, source: Pin): Pin {
   if (source.type !== PinType.data) throw new ClusterError('PIN_INVALID', { why: 'this pin type cannot be updated' })
   return {
@@ -28,7 +28,7 @@ export function allocated(pin: Pin, members: readonly PeerInfo[]): Pin {
   return { ...result, allocations: holders.map(({ id }) => id) }
 }
 
-/** Whether a pin passes the replica filters of a list. A pin without a count is healthy. */
+/** Whether a pin matches a list's replica filters. A pin without a count is treated as healthy. */
 export function isSelected(count: ReplicaCount | undefined, options: PinListOptions): boolean {
   if (options.isUnavailable) return count?.confirmed === 0
   return !options.isUnderReplicated || (count !== undefined && isUnderReplicated(count))

@@ -1,16 +1,16 @@
 import { createServer, type Server } from 'node:net'
 
-/** The system hands out ephemeral ports from 32768 on: such a port, freed here, may be taken before its peer listens. */
+/** Stay below the ephemeral range (32768 and up), where the OS could reassign a port before the peer listens on it. */
 const LOWEST = 10_240
 const BLOCK_SIZE = 64
 const BLOCKS = (32_768 - LOWEST) / BLOCK_SIZE
 
-/** The ports of this process that it has not returned yet. */
+/** Ports reserved by this process that have not been handed out yet. */
 const unused: number[] = []
 
 /**
- * Returns a free port of loopback. No other caller gets it while this process lives, not even in another process, so a
- * peer that starts late or restarts still finds it free.
+ * Returns a free loopback port. No other caller, in any process, gets the same port while this process runs, so it is
+ * still free for a peer that starts late or restarts.
  */
 export async function freePort(): Promise<number> {
   for (;;) {
@@ -32,7 +32,7 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports
 }
 
-/** A block belongs to the process that listens on its first port. The system releases that lock however the process ends. */
+/** A process locks a block of ports by listening on the first one. The OS releases the lock when the process exits. */
 async function reserveBlock(): Promise<number[]> {
   const start = Math.floor(Math.random() * BLOCKS)
   for (let i = 0; i < BLOCKS; i++) {
@@ -42,7 +42,7 @@ async function reserveBlock(): Promise<number[]> {
     lock.unref()
     return Array.from({ length: BLOCK_SIZE - 1 }, (_, offset) => first + 1 + offset)
   }
-  throw new Error(`all ${BLOCKS} blocks of ports from ${LOWEST} on are reserved: end some test processes`)
+  throw new Error(`all ${BLOCKS} port blocks from ${LOWEST} up are reserved: stop some test processes`)
 }
 
 /** Returns undefined if the port is taken. */

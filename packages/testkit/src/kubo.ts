@@ -12,19 +12,17 @@ import { eventually } from './eventually.ts'
 const run = promisify(execFile)
 /** The Go module that pins Kubo's version. */
 const MODULE = join(import.meta.dirname, '../../../tests/kubo')
-const BUILD_LIMIT_MS = 900_000
+const BUILD_TIMEOUT_MS = 900_000
 
 let built: Promise<string> | undefined
 
-/**
- * The path of the program `ipfs`. Each version is built only once, which takes a minute. Throws if Go is not installed.
- */
+/** Returns the path of the `ipfs` binary. Each version is built once, which takes a minute. Throws without Go. */
 export const kuboProgram = (): Promise<string> => {
   built ??= build()
   return built
 }
 
-/** Why this machine cannot run a real Kubo. Undefined if it can. */
+/** Returns the reason why this machine cannot run a real Kubo, or undefined if it can. */
 export const kuboMissing = async (): Promise<string | undefined> => {
   try {
     await kuboProgram()
@@ -42,10 +40,10 @@ const build = async (): Promise<string> => {
   if (existsSync(program)) return program
   await run('go', ['version'])
   await mkdir(folder, { recursive: true })
-  // The file first has another name, because several tests may build it at the same time.
+  // Build under a temporary name, because several tests may build concurrently.
   const unfinished = `${program}.${process.pid}`
   const args = ['build', '-trimpath', '-o', unfinished, 'github.com/ipfs/kubo/cmd/ipfs']
-  await run('go', args, { cwd: MODULE, timeout: BUILD_LIMIT_MS })
+  await run('go', args, { cwd: MODULE, timeout: BUILD_TIMEOUT_MS })
   await rename(unfinished, program)
   return program
 }
@@ -55,17 +53,17 @@ const flipMiddleBit = (bytes: Buffer): Uint8Array =>
 
 export interface KuboOptions {
   /**
-   * Put before each command, so that it runs on another host. There, Kubo has its usual addresses and ports. By default
-   * it listens only on loopback, on free ports.
+   * A command prefix that runs Kubo on another host, where it uses its default addresses and ports. Without it, Kubo
+   * listens on free loopback ports.
    */
   enter?: readonly string[]
-  /** The address to announce, if other hosts use another one. */
+  /** The address to announce, if other hosts reach this one under a different address. */
   announce?: string | undefined
   /** Keys to set in sections of Kubo's configuration, such as `{ Datastore: { HashOnRead: true } }`. */
   config?: Readonly<Record<string, object>>
 }
 
-/** A Kubo daemon without bootstrap peers, routing and mDNS. It only connects to addresses that a test names. */
+/** A Kubo daemon with no bootstrap peers, routing or mDNS. It only connects to addresses given by the test. */
 export class Kubo {
   readonly folder: string
   readonly #command: readonly [string, ...string[]]
@@ -95,7 +93,7 @@ export class Kubo {
     return kubo
   }
 
-  /** The multiaddress of the RPC. It stays the same after a restart. */
+  /** The multiaddress of the RPC API. It is stable across restarts. */
   get api(): string {
     return this.#api
   }
@@ -110,25 +108,25 @@ export class Kubo {
     return `http://${host}:${port}/api/v0`
   }
 
-  /** Runs an `ipfs` command on this repository, and gives its output. */
+  /** Runs an `ipfs` command on this repository and returns its output. */
   async ipfs(...args: string[]): Promise<string> {
     const [program, ...first] = this.#command
     const { stdout } = await run(program, [...first, ...args], { env: this.#env(), maxBuffer: 64 * 1024 * 1024 })
     return stdout.trim()
   }
 
-  /** The addresses of this daemon, each with `/p2p/ID` at its end. */
+  /** The daemon's addresses, each ending in `/p2p/ID`. */
   async swarmAddresses(): Promise<string[]> {
     return JSON.parse(await this.ipfs('id')).Addresses ?? []
   }
 
-  /** The file of a block. */
+  /** Returns the path of a block's file. */
   fileOf(cid: string): string {
     const name = base32upper.baseEncode(CID.parse(cid).multihash.bytes)
     return join(this.folder, 'blocks', name.slice(-3, -1), `${name}.data`)
   }
 
-  /** Changes the bytes of a block on the disk; by default one bit in the middle. */
+  /** Corrupts a block on disk, by default by flipping one bit in the middle. */
   async damage(cid: string, change: (bytes: Buffer) => Uint8Array = flipMiddleBit): Promise<void> {
     const file = this.fileOf(cid)
     const bytes = change(await readFile(file))
@@ -141,7 +139,7 @@ export class Kubo {
     const [program, ...first] = this.#command
     const child = spawn(program, [...first, 'daemon'], { env: this.#env(), stdio: ['ignore', 'pipe', 'pipe'] })
     this.#process = child
-    endWithThisProcess(child)
+    killOnExit(child)
     let output = ''
     for (const stream of [child.stdout, child.stderr]) {
       stream.on('data', (chunk: Buffer) => {
@@ -150,7 +148,7 @@ export class Kubo {
     }
     await eventually(
       () => {
-        if (child.exitCode !== null) throw new Error(`ipfs daemon ended: ${output}`)
+        if (child.exitCode !== null) throw new Error(`ipfs daemon exited: ${output}`)
         return output.includes('Daemon is ready')
       },
       { timeoutMs: 30_000 },
@@ -161,18 +159,18 @@ export class Kubo {
     })
   }
 
-  /** Ends the daemon; `SIGKILL` simulates a crash. `restart` starts it again. */
+  /** Stops the daemon; `SIGKILL` simulates a crash. `restart` starts it again. */
   async kill(signal: 'SIGTERM' | 'SIGKILL' = 'SIGKILL'): Promise<void> {
     const child = this.#process
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return
     const ended = new Promise((resolve) => child.once('exit', resolve))
     child.kill(signal)
     await ended
-    // A crashed daemon leaves this file, and `ipfs` commands would wait for the daemon.
+    // A crashed daemon leaves this file behind, which would make `ipfs` commands wait for the daemon.
     await rm(join(this.folder, 'api'), { force: true })
   }
 
-  /** Ends the daemon, and removes its repository. */
+  /** Stops the daemon and removes its repository. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.kill()
     await rm(this.folder, { recursive: true, force: true })
@@ -211,10 +209,10 @@ export class Kubo {
 }
 
 /**
- * Ends the daemon when this process ends, even if it is killed: then a pipe closes from which a shell reads, and the
- * shell ends the daemon.
+ * Kills the daemon when this process exits, even on SIGKILL: a shell reads from a pipe held by this process, and kills
+ * the daemon when the pipe closes.
  */
-const endWithThisProcess = (child: ChildProcess): void => {
+const killOnExit = (child: ChildProcess): void => {
   const watch = spawn('sh', ['-c', `cat; kill -9 ${child.pid}`], { stdio: ['pipe', 'ignore', 'ignore'] })
   watch.unref()
   child.once('exit', () => watch.kill('SIGKILL'))

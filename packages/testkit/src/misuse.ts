@@ -1,6 +1,6 @@
 import type { SeededRandom } from './random.ts'
 
-/** The part of a libp2p stream that is needed here. */
+/** The subset of a libp2p stream that `misuse` needs. */
 interface MisusableStream {
   readonly status: string
   addEventListener(type: 'message', listener: () => void): void
@@ -11,8 +11,8 @@ interface MisusableStream {
 }
 
 /**
- * Sends bytes in random pieces, and then ends the stream in a random way, or leaves that to the other side. With
- * `mayPause`, it may also not read the answer.
+ * Sends bytes in two randomly split chunks, then randomly closes the stream, resets it or leaves it open. With
+ * `mayPause`, it sometimes does not read the response.
  */
 export async function misuse(
   stream: MisusableStream,

@@ -2,15 +2,15 @@ import type { IncomingMessage } from 'node:http'
 
 const HEAD_END = Buffer.from('\r\n\r\n')
 
-/** The bodies of the parts of a multipart request, as they arrive. Each is to be read to its end before the next. */
+/** Streams the bodies of a multipart request's parts. Each must be fully consumed before the next. */
 export async function* partsOf(request: IncomingMessage): AsyncGenerator<AsyncIterable<Uint8Array>> {
   const boundary = /boundary="?([^";]+)/.exec(request.headers['content-type'] ?? '')?.[1]
   if (boundary === undefined) throw new Error('request Content-Type is not multipart/form-data')
   const delimiter = Buffer.from(`\r\n--${boundary}`)
   const chunks = request[Symbol.asyncIterator]()
-  // The first one begins the body.
+  // The first delimiter starts the body and has no preceding line break, so supply one.
   let rest: Buffer = Buffer.from('\r\n')
-  const more = async (): Promise<void> => {
+  const readMore = async (): Promise<void> => {
     const { done, value } = await chunks.next()
     if (done) throw new Error('unexpected EOF')
     rest = Buffer.concat([rest, value])
@@ -22,17 +22,17 @@ export async function* partsOf(request: IncomingMessage): AsyncGenerator<AsyncIt
       yield rest.subarray(0, safe)
       rest = rest.subarray(at >= 0 ? at + mark.length : safe)
       if (at >= 0) return
-      await more()
+      await readMore()
     }
   }
-  const pass = async (mark: Buffer): Promise<void> => {
+  const skipPast = async (mark: Buffer): Promise<void> => {
     for await (const _ of before(mark));
   }
-  await pass(delimiter)
+  await skipPast(delimiter)
   for (;;) {
-    while (rest.length < 2) await more()
+    while (rest.length < 2) await readMore()
     if (rest.toString('latin1', 0, 2) === '--') break
-    await pass(HEAD_END)
+    await skipPast(HEAD_END)
     yield before(delimiter)
   }
   while (!(await chunks.next()).done);

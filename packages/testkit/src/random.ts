@@ -1,6 +1,6 @@
 import type { Random } from '@cluster/interface'
 
-/** A random number generator (mulberry32) that always gives the same numbers for a seed. */
+/** A deterministic, seeded random number generator (mulberry32). */
 export class SeededRandom implements Random {
   readonly seed: number
   #state: number
@@ -18,7 +18,7 @@ export class SeededRandom implements Random {
     return ((t ^ (t >>> 14)) >>> 0) / 4_294_967_296
   }
 
-  /** An integer from `min` to `max`, both included. */
+  /** Returns an integer from `min` to `max`, inclusive. */
   int(min: number, max: number): number {
     return min + Math.floor(this.next() * (max - min + 1))
   }

@@ -3,21 +3,21 @@ import { type AddressInfo, createConnection, createServer, type Server, type Soc
 import { setTimeout as sleep } from 'node:timers/promises'
 
 export interface SlowLinkOptions {
-  /** The limit for each direction of each connection. Default: no limit. */
+  /** Bandwidth limit per connection and direction. Default: unlimited. */
   bytesPerSecond?: number
-  /** The delay of each byte, in addition to the time by `bytesPerSecond`. Default: 0. */
+  /** One-way latency, in addition to the delay caused by `bytesPerSecond`. Default: 0. */
   delayMs?: number
 }
 
-/** Milliseconds. Shorter waits are added up: with a timer for each piece, the link would be slower than it should. */
+/** Minimum sleep. Shorter delays are accumulated, because a timer per chunk would make the link too slow. */
 const SLICE_MS = 20
 
-/** Simulates a slow network to a port on loopback, with limited bandwidth and a delay. */
+/** A TCP proxy to a loopback port that simulates limited bandwidth and latency. */
 export class SlowLink implements AsyncDisposable {
   readonly #server: Server
   readonly #options: SlowLinkOptions
   readonly #sockets = new Set<Socket>()
-  /** The number of bytes in both directions. */
+  /** Total bytes transferred in both directions. */
   bytes = 0
 
   private constructor(server: Server, options: SlowLinkOptions) {
@@ -26,7 +26,7 @@ export class SlowLink implements AsyncDisposable {
   }
 
   static async to(port: number, options: SlowLinkOptions): Promise<SlowLink> {
-    // With these options the link changes nothing else: each direction ends on its own, and small pieces are sent at once.
+    // Keep the proxy transparent: each direction closes independently, and small writes are not delayed.
     const plain = { allowHalfOpen: true, noDelay: true }
     const server = createServer(plain)
     const link = new SlowLink(server, options)
@@ -34,12 +34,12 @@ export class SlowLink implements AsyncDisposable {
       const far = createConnection({ ...plain, port, host: '127.0.0.1' })
       for (const socket of [near, far]) {
         link.#sockets.add(socket)
-        // `#carry` handles the errors of a connection.
+        // `#forward` handles connection errors.
         socket.on('error', () => undefined)
         socket.on('close', () => link.#sockets.delete(socket))
       }
-      link.#carry(near, far)
-      link.#carry(far, near)
+      link.#forward(near, far)
+      link.#forward(far, near)
     })
     server.listen(0, '127.0.0.1')
     await once(server, 'listening')
@@ -47,30 +47,30 @@ export class SlowLink implements AsyncDisposable {
   }
 
   get port(): number {
-    // For a TCP server, `address()` never gives a text.
+    // `address()` never returns a string for a TCP server.
     return (this.#server.address() as AddressInfo).port
   }
 
-  /** The end or an error of a connection is passed on with the same delay as the bytes before it. */
-  async #carry(from: Socket, to: Socket): Promise<void> {
+  /** Forwards the connection's end or error with the same latency as its data. */
+  async #forward(from: Socket, to: Socket): Promise<void> {
     const { delayMs = 0 } = this.#options
     try {
-      await this.#carryBytes(from, to)
+      await this.#forwardBytes(from, to)
       setTimeout(() => to.end(), delayMs)
     } catch {
       setTimeout(() => to.resetAndDestroy(), delayMs)
     }
   }
 
-  async #carryBytes(from: Socket, to: Socket): Promise<void> {
+  async #forwardBytes(from: Socket, to: Socket): Promise<void> {
     const { bytesPerSecond = Number.POSITIVE_INFINITY, delayMs = 0 } = this.#options
     let freeAt = 0
     for await (const chunk of from.iterator({ destroyOnReturn: false })) {
       this.bytes += chunk.length
       freeAt = Math.max(freeAt, performance.now()) + (chunk.length / bytesPerSecond) * 1_000
-      const turn = freeAt - performance.now()
-      if (turn >= SLICE_MS) await sleep(turn)
-      // Timers with the same delay fire in the order in which they were set, so that the bytes stay in order.
+      const waitMs = freeAt - performance.now()
+      if (waitMs >= SLICE_MS) await sleep(waitMs)
+      // Timers with equal delays fire in scheduling order, so the bytes stay in order.
       setTimeout(() => to.write(chunk), delayMs)
       if (to.writableNeedDrain) await once(to, 'drain')
     }

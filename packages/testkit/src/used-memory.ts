@@ -1,6 +1,6 @@
 import { Session } from 'node:inspector/promises'
 
-/** The bytes that this process uses in the heap and in buffers, after a full garbage collection. */
+/** Returns the bytes used by the heap and buffers after a full garbage collection. */
 export async function usedMemory(): Promise<number> {
   const session = new Session()
   session.connect()

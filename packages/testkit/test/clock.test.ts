@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { VirtualClock } from '../src/index.ts'
 
-it('runs due timers in order of time, then of setting', async () => {
+it('runs due timers by time, then in scheduling order', async () => {
   const clock = new VirtualClock(0)
   const seen: string[] = []
   clock.schedule(20, () => seen.push('c'))

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline'
 import { expect, it, onTestFinished } from 'vitest'
 import { freePort, freePorts } from '../src/free-ports.ts'
 
-/** The ports of another process, which lives until the test ends. */
+/** Returns the ports allocated by another process, which runs until the test ends. */
 async function portsOfAnotherProcess(count: number): Promise<number[]> {
   const script = `
     const { freePorts } = await import(${JSON.stringify(new URL('../src/free-ports.ts', import.meta.url))})
@@ -18,7 +18,7 @@ async function portsOfAnotherProcess(count: number): Promise<number[]> {
   return JSON.parse(line)
 }
 
-it('gives no port twice, even to processes that search in the same place at the same time', async () => {
+it('never returns a port twice, even to processes that search the same range concurrently', async () => {
   const callers = [portsOfAnotherProcess, portsOfAnotherProcess, freePorts, freePorts]
   const ports = await Promise.all(callers.map((portsOf) => portsOf(100)))
   expect(new Set(ports.flat()).size).toBe(400)

@@ -14,7 +14,7 @@ async function serve(onConnection: (socket: Socket) => void): Promise<AsyncDispo
 
 const dial = (port: number): Socket => createConnection({ port, host: '127.0.0.1', allowHalfOpen: true })
 
-it('is as long as asked, in both directions, and carries everything that was sent before an end', async () => {
+it('adds the configured latency in both directions and delivers all data sent before a close', async () => {
   const delayMs = 30
   const large = Buffer.alloc(3 << 20, 'x')
   await using server = await serve((socket) => {
@@ -30,8 +30,8 @@ it('is as long as asked, in both directions, and carries everything that was sen
   expect(link.bytes).toBe(large.length + 2 * 'asked, '.length)
 })
 
-it('breaks a connection whose other end is not there', async () => {
-  // Nobody answers there.
+it('resets the connection if the target is unreachable', async () => {
+  // Nothing listens on this port.
   await using link = await SlowLink.to(1, {})
   await expect(buffer(dial(link.port))).rejects.toThrow('ECONNRESET')
 })

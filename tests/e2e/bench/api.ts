@@ -7,16 +7,17 @@ import { parseArgs } from 'node:util'
 import { FAKE_PEER_ID } from '@cluster/testkit'
 import { slowness } from '../src/machine.ts'
 import { cidOf } from '../src/pins.ts'
-import { atRest, type BenchCluster, type BenchPeer, startBoth } from './clusters.ts'
+import { type BenchCluster, type BenchPeer, startBoth, untilIdle } from './clusters.ts'
 import { GO_SERVICE } from './go-peers.ts'
 import { READS, warmUp } from './held-pins.ts'
 import { type Load, type LoadOptions, list, load } from './http-load.ts'
-import { cpuMs, memoryMb } from './process-figures.ts'
+import { cpuMs, memoryMb } from './process-stats.ts'
 import { writeState } from './state-file.ts'
 
 /**
- * The REST API of three peers: reads, pins, and lists of a large pinset, beside what limits them. With the path of Go's
- * `ipfs-cluster-service` in GO_CLUSTER_SERVICE both take turns. Needs a build.
+ * Benchmarks the REST API of three peers (reads, pins, and listing a large pinset) against baselines measured in the
+ * same run. If GO_CLUSTER_SERVICE points to Go's `ipfs-cluster-service`, runs alternate with a Go cluster. Needs a
+ * build.
  * `node --conditions=@cluster/source tests/e2e/bench/api.ts [--seconds N] [--pins N,N] [--only reads,pins,lists]`.
  */
 const { values } = parseArgs({
@@ -32,9 +33,9 @@ const CONNECTIONS = [1, 16, 64, 256]
 
 const per = (value: number): string => `${value < 100 ? value.toFixed(1) : value.toFixed(0)}/s`
 const ms = (value: number): string => `${value.toFixed(value < 10 ? 2 : 0)} ms`
-const verdict = (ok: boolean): string => (ok ? 'ok' : 'FALLS SHORT')
+const verdict = (ok: boolean): string => (ok ? 'ok' : 'MISSED')
 
-/** What an append that is safe on disk costs: no commit can be faster. */
+/** Measures the rate of fsynced appends, an upper bound for sequential commits. */
 function syncsPerSecond(): number {
   const folder = mkdtempSync(join(tmpdir(), 'bench-'))
   const file = openSync(join(folder, 'log'), 'w')
@@ -55,7 +56,7 @@ interface Bare extends Disposable {
   readonly url: string
 }
 
-/** A bare fastify handler, which shares the machine with the load as the peers do. */
+/** Starts a bare fastify handler as a baseline. Like the peers, it shares the machine with the load generator. */
 async function startBare(): Promise<Bare> {
   const server = fork(join(import.meta.dirname, '../../../packages/rest-api/bench/server.ts'), ['bare', '1'], {
     execArgv: ['--conditions=@cluster/source'],
@@ -70,7 +71,7 @@ async function startBare(): Promise<Bare> {
 
 interface Measured {
   readonly load: Load
-  /** Microseconds of processor time of each peer for a request, that of the asked one first. */
+  /** CPU microseconds per request on each peer, starting with the peer that received the requests. */
   readonly cpuMicros: readonly number[]
 }
 
@@ -82,33 +83,38 @@ async function measured(cluster: BenchCluster, peer: BenchPeer, options: Omit<Lo
   return { load: result, cpuMicros }
 }
 
-const figures = ({ load: { perSecond, p50Ms, p99Ms }, cpuMicros }: Measured): string =>
-  `${per(perSecond)}, p50 ${ms(p50Ms)}, p99 ${ms(p99Ms)}, processor us of each peer ${cpuMicros.map((us) => us.toFixed(0)).join('/')}`
+const summary = ({ load: { perSecond, p50Ms, p99Ms }, cpuMicros }: Measured): string =>
+  `${per(perSecond)}, p50 ${ms(p50Ms)}, p99 ${ms(p99Ms)}, CPU us per peer ${cpuMicros.map((us) => us.toFixed(0)).join('/')}`
 
-/** `goal`: times of Go's rate, if there is one. */
+/** `goal` is the target throughput as a multiple of Go's, if there is one. */
 function report(title: string, [ours, go]: readonly Measured[], limit: string, goal: number | undefined): void {
   if (ours === undefined) return
-  console.log(`${title}: ${figures(ours)}; ${limit}`)
+  console.log(`${title}: ${summary(ours)}; ${limit}`)
   if (go === undefined) return
   const times = ours.load.perSecond / go.load.perSecond
   const p99 = ours.load.p99Ms / go.load.p99Ms
   const judged = goal === undefined ? 'no goal' : `goal ${goal}, p99 lower: ${verdict(times >= goal && p99 < 1)}`
-  console.log(`    Go: ${figures(go)}. Ours ${times.toFixed(1)} times as many, p99 ${p99.toFixed(2)} times (${judged})`)
+  console.log(
+    `    Go: ${summary(go)}. Ours ${times.toFixed(1)} times the throughput, p99 ${p99.toFixed(2)} times (${judged})`,
+  )
 }
 
-async function inTurn(clusters: readonly BenchCluster[], run: (cluster: BenchCluster) => Promise<Measured>) {
+async function sequentially(clusters: readonly BenchCluster[], run: (cluster: BenchCluster) => Promise<Measured>) {
   const results: Measured[] = []
   for (const cluster of clusters) {
     results.push(await run(cluster))
-    await atRest(cluster)
+    await untilIdle(cluster)
   }
   return results
 }
 
 const ROUNDS = 5
 
-/** Of short turns the median one of each: what else runs on the machine then meets all alike. For work that leaves nothing to do. */
-async function inShortTurns(clusters: readonly BenchCluster[], run: (cluster: BenchCluster) => Promise<Measured>) {
+/**
+ * Alternates short rounds and returns each cluster's median, so that background noise affects all clusters equally.
+ * Only suitable for loads that leave no background work behind.
+ */
+async function interleaved(clusters: readonly BenchCluster[], run: (cluster: BenchCluster) => Promise<Measured>) {
   const results = clusters.map((cluster) => ({ cluster, rounds: [] as Measured[] }))
   for (let round = 0; round < ROUNDS; round++)
     for (const { cluster, rounds } of results) rounds.push(await run(cluster))
@@ -122,7 +128,7 @@ async function reads(clusters: readonly BenchCluster[]): Promise<void> {
   for (const [name, path] of Object.entries(READS)) {
     for (const connections of CONNECTIONS) {
       const { perSecond: limit } = await load({ url: bare.url, connections, seconds: SECONDS, path: () => '/id' })
-      const results = await inShortTurns(clusters, async (cluster) =>
+      const results = await interleaved(clusters, async (cluster) =>
         measured(cluster, await cluster.leader(), { connections, seconds: SECONDS / 3, path }),
       )
       const share = (results[0]?.load.perSecond ?? 0) / limit
@@ -138,7 +144,7 @@ async function pins(clusters: readonly BenchCluster[]): Promise<void> {
   for (const to of ['leader', 'follower'] as const) {
     for (const connections of CONNECTIONS) {
       const syncs = syncsPerSecond()
-      const results = await inTurn(clusters, async (cluster) => {
+      const results = await sequentially(clusters, async (cluster) => {
         const leader = await cluster.leader()
         const peer = to === 'leader' ? leader : (cluster.peers.find((each) => each !== leader) ?? leader)
         const path = (n: number) => `/pins/${cidOf(`${to} ${connections} ${n}`)}`
@@ -162,7 +168,7 @@ interface Listed {
 async function listed(cluster: BenchCluster, count: number): Promise<Listed> {
   const leader = await cluster.leader()
   const url = `${leader.restUrl}/allocations`
-  // A peer that has just started has not compiled what lists.
+  // The first listing runs before V8 has optimized the code.
   const cold = await list(url)
   const before = memoryMb(leader)
   let highest = before.all
@@ -173,11 +179,11 @@ async function listed(cluster: BenchCluster, count: number): Promise<Listed> {
   clearInterval(watch)
   if (lines !== count) throw new Error(`${cluster.name}: ${lines} of ${count} pins listed`)
   const perSecond = lines / seconds
-  const text = `${per(perSecond)} (the first time ${per(cold.lines / cold.seconds)}), first byte ${ms(firstByteMs)}, RSS ${before.all} MB before, ${highest} MB at most`
+  const text = `${per(perSecond)} (cold: ${per(cold.lines / cold.seconds)}), first byte ${ms(firstByteMs)}, RSS ${before.all} MB before, ${highest} MB peak`
   return { perSecond, text }
 }
 
-/** Asks `GET /id` on one connection while others list everything, over and over. */
+/** Measures `GET /id` latency on one connection while other clients repeatedly list all pins. */
 async function underListing(cluster: BenchCluster): Promise<void> {
   const { restUrl: url } = await cluster.leader()
   const changes = cluster.changesOfLeader()
@@ -194,8 +200,8 @@ async function underListing(cluster: BenchCluster): Promise<void> {
   const judged = verdict(p99Ms < ID_LIMIT_MS * slow && elections === 0)
   console.log(
     `  ${cluster.name}: GET /id while ${LISTERS} clients list: p50 ${ms(p50Ms)}, p99 ${ms(p99Ms)} (${count} requests; goal ${ID_LIMIT_MS} ms, ` +
-      `on this machine, ${slow.toFixed(1)} times slower now than the one of the goal: ${ms(ID_LIMIT_MS * slow)}), ` +
-      `changes of leader: ${elections} (goal 0): ${judged}`,
+      `scaled for this machine, currently ${slow.toFixed(1)} times slower than the reference: ${ms(ID_LIMIT_MS * slow)}), ` +
+      `leader changes: ${elections} (goal 0): ${judged}`,
   )
 }
 
@@ -205,7 +211,7 @@ async function lists(count: number): Promise<void> {
   await writeState(file, count, FAKE_PEER_ID)
   const clusters = await startBoth({ state: file })
   try {
-    for (const cluster of clusters) await atRest(cluster)
+    for (const cluster of clusters) await untilIdle(cluster)
     const results: Listed[] = []
     console.log(`GET /allocations of ${count} pins`)
     for (const cluster of clusters) {
@@ -216,11 +222,11 @@ async function lists(count: number): Promise<void> {
     const [ours, go] = results
     if (ours !== undefined && go !== undefined) {
       const times = ours.perSecond / go.perSecond
-      console.log(`  ours ${times.toFixed(1)} times as many (goal 3): ${verdict(times >= 3)}`)
+      console.log(`  ours ${times.toFixed(1)} times the throughput (goal 3): ${verdict(times >= 3)}`)
     }
     for (const cluster of clusters) {
       await underListing(cluster)
-      await atRest(cluster)
+      await untilIdle(cluster)
     }
   } finally {
     for (const cluster of clusters) await cluster[Symbol.asyncDispose]()
@@ -229,8 +235,7 @@ async function lists(count: number): Promise<void> {
 }
 
 const wanted = new Set(String(values.only).split(','))
-if (GO_SERVICE === undefined)
-  console.log('GO_CLUSTER_SERVICE names no ipfs-cluster-service of Go: nothing is compared with it')
+if (GO_SERVICE === undefined) console.log('GO_CLUSTER_SERVICE is not set: skipping the comparison with Go')
 if (wanted.has('reads') || wanted.has('pins')) {
   const clusters = await startBoth()
   try {

@@ -4,28 +4,28 @@ import { type Programs, runCommand } from '../src/command.ts'
 import type { Peer } from '../src/peer.ts'
 import { type FakeKubos, startFakeKubos } from './fake-kubos.ts'
 import { createGoPeers, GO_SERVICE, type GoPeer } from './go-peers.ts'
-import { cpuMs, type Measured } from './process-figures.ts'
+import { cpuMs, type Measured } from './process-stats.ts'
 
 const PEERS = 3
-/** For a million pins on a busy machine. */
+/** Long enough for a million pins on a busy machine. */
 const STATE_TIMEOUT_MS = 900_000
 
 export interface BenchPeer extends Measured {
   readonly restUrl: string
 }
 
-/** Three peers of one program, with IPFS daemons that answer at once. */
+/** Three peers of one implementation, with zero-latency fake IPFS daemons. */
 export interface BenchCluster extends AsyncDisposable {
   readonly name: 'ours' | 'go' | 'earlier'
   readonly peers: readonly BenchPeer[]
   readonly kubos: FakeKubos
   leader(): Promise<BenchPeer>
-  /** How often a leader was lost or found so far, as the peers tell it. */
+  /** The number of leadership changes that the peers have logged so far. */
   changesOfLeader(): number
 }
 
 export interface ClusterOptions {
-  /** The file of a state that the peers have from the start. Its pins are for others: IPFS has nothing to do with them. */
+  /** A state file to import at startup. Its pins are allocated to other peers, so they cause no IPFS work. */
   readonly state?: string
 }
 
@@ -53,14 +53,14 @@ export async function startOurs({ state }: ClusterOptions = {}, earlier?: Progra
   }
 }
 
-/** One peer has the state, and the others join it: with what they import they would be clusters of their own. */
+/** Imports the state on one peer and joins the others to it. Importing on every peer would create separate clusters. */
 export async function startWith(file: string, [first, ...others]: readonly Peer[]): Promise<void> {
   if (first === undefined) return
   const { code, stderr } = await runCommand(first.programs.service, ['state', 'import', '-f', file], {
     env: first.env,
     timeoutMs: STATE_TIMEOUT_MS,
   })
-  if (code !== 0) throw new Error(`state import ended with ${code}: ${stderr}`)
+  if (code !== 0) throw new Error(`state import exited with code ${code}: ${stderr}`)
   first.start()
   await first.ready(STATE_TIMEOUT_MS)
   for (const peer of others) {
@@ -89,7 +89,7 @@ export async function startGo(program: string, { state }: ClusterOptions = {}): 
 
 const electionsIn = (log: GoPeer['log']): number => [...log.matchAll(/entering (leader|candidate) state/g)].length
 
-/** Ours, and Go's where there is its program. */
+/** Starts our cluster, and a Go cluster if its binary is available. */
 export async function startBoth(options: ClusterOptions = {}): Promise<readonly BenchCluster[]> {
   return [await startOurs(options), ...(GO_SERVICE === undefined ? [] : [await startGo(GO_SERVICE, options)])]
 }
@@ -100,8 +100,8 @@ function oneOf<T>(found: readonly T[]): T {
   return one
 }
 
-/** Waits, two minutes at most, until the peers have nothing left to do: less than 5 % of a core together in a second. */
-export async function atRest({ peers }: { readonly peers: readonly Measured[] }): Promise<void> {
+/** Waits up to two minutes until the peers are idle: under 5 % of a core per peer, averaged over a second. */
+export async function untilIdle({ peers }: { readonly peers: readonly Measured[] }): Promise<void> {
   const busy = (): number => peers.reduce((sum, peer) => sum + cpuMs(peer), 0)
   for (let second = 0; second < 120; second++) {
     const before = busy()

@@ -4,12 +4,12 @@ import { parseArgs } from 'node:util'
 import { openBrowser } from '../src/browser.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { runCommand, SERVICE } from '../src/command.ts'
-import { atRest } from './clusters.ts'
-import { cpuMs, seconds, timed } from './process-figures.ts'
+import { untilIdle } from './clusters.ts'
+import { cpuMs, seconds, timed } from './process-stats.ts'
 import { writeState } from './state-file.ts'
 
 /**
- * The dashboard of a peer with a large pinset: when it is there, how it scrolls, and what an open page costs the peer.
+ * Benchmarks the dashboard with a large pinset: load time, scrolling, and the peer's CPU cost for an open page.
  * `node --conditions=@cluster/source tests/e2e/bench/dashboard.ts [--pins N]`. Needs a build and Chromium.
  */
 
@@ -17,7 +17,7 @@ const { values } = parseArgs({ options: { pins: { type: 'string', default: '1000
 const PINS = Number(values.pins)
 const VIEW = { viewport: { width: 1280, height: 900 } }
 const VISITS = 7
-/** So many times the peer is watched with an open page, and without. */
+/** Number of CPU measurements, each with and without an open page. */
 const ROUNDS = 3
 const WINDOW_MS = 20_000
 const IMPORT_MS = 600_000
@@ -30,7 +30,7 @@ const step = async <T>(name: string, run: () => Promise<T>): Promise<T> => {
   console.log(`${name}: ${seconds(ms)}`)
   return value
 }
-// Held by somebody else, who is no member: this peer has nothing to pin, and must not take them over.
+// The pins are allocated to a non-member, so this peer has nothing to pin. It must not take them over.
 await peer.configure({ 'cluster.disable_repinning': true })
 await step('write the pins', () => writeState(file, PINS, '12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN'))
 const { code, stderr } = await step('import them', () =>
@@ -39,8 +39,8 @@ const { code, stderr } = await step('import them', () =>
 if (code !== 0) throw new Error(stderr)
 peer.start()
 await step('start', () => peer.ready(120_000))
-// It goes through its pins once.
-await step('come to rest', () => atRest({ peers: [peer] }))
+// The peer scans its pinset once after startup.
+await step('become idle', () => untilIdle({ peers: [peer] }))
 
 const get = async (path: string) => (await fetch(`${peer.restUrl}${path}`)).text()
 for (const path of [
@@ -53,7 +53,7 @@ for (const path of [
 ])
   console.log(`GET ${path}: ${(await timed(() => get(path))).ms.toFixed(0)} ms`)
 
-/** Scrolls by 40 pixels in each frame, and tells how long the frames took. */
+/** Scrolls 40 pixels per frame and returns the frame times. */
 const SCROLL = `(async () => {
   const box = document.querySelector('.virtual')
   const frames = []
@@ -65,7 +65,7 @@ const SCROLL = `(async () => {
   }
   return frames.sort((a, b) => a - b)
 })()`
-/** Resolves when what is there now has been drawn. */
+/** Jumps to a fraction of the list and resolves once it has been painted. */
 const goTo = (part: number) => `(async () => {
   const box = document.querySelector('.virtual')
   box.scrollTop = (box.scrollHeight - box.clientHeight) * ${part}
@@ -78,7 +78,7 @@ const browser = await openBrowser()
 try {
   const visits: { paint: number; all: number }[] = []
   for (let visit = 0; visit < VISITS; visit++) {
-    // With an empty cache each time.
+    // Start each visit with an empty cache.
     const context = await browser.newContext(VIEW)
     const page = await context.newPage()
     await page.goto('about:blank')
@@ -92,7 +92,7 @@ try {
   }
   const [paint, all] = [median(visits.map((each) => each.paint)), median(visits.map((each) => each.all))]
   console.log(
-    `overview of ${PINS} pins: first paint after ${paint.toFixed(0)} ms, all of it after ${all.toFixed(0)} ms`,
+    `overview of ${PINS} pins: first paint after ${paint.toFixed(0)} ms, fully loaded after ${all.toFixed(0)} ms`,
   )
 
   const page = await browser.newPage(VIEW)
@@ -104,7 +104,7 @@ try {
   await hasRows()
   const frames = await page.evaluate<number[]>(SCROLL)
   const slowest = frames[Math.floor(frames.length * 0.95)] ?? 0
-  console.log(`scrolling: ${median(frames).toFixed(0)} ms a frame, 95 % in ${slowest.toFixed(0)} ms`)
+  console.log(`scrolling: ${median(frames).toFixed(0)} ms per frame, p95 ${slowest.toFixed(0)} ms`)
   for (const part of [0.5, 0.51, 0.9, 1]) {
     const jump = await timed(async () => {
       await page.evaluate(goTo(part))
@@ -121,7 +121,7 @@ try {
       const before = cpuMs(peer)
       await sleep(WINDOW_MS)
       const part = (100 * (cpuMs(peer) - before)) / WINDOW_MS
-      console.log(`with the page ${kind} the peer takes ${part.toFixed(2)} % of a core`)
+      console.log(`with the page ${kind} the peer uses ${part.toFixed(2)} % of a core`)
       costs[kind] += part / ROUNDS
     }
   }

@@ -2,17 +2,17 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 
-/** Fake Kubos that pin at once whatever they are asked for. */
+/** Fake Kubos that pin any CID immediately. */
 export interface FakeKubos extends Disposable {
-  /** Of the process that has all of them. */
+  /** The pid of the process that runs all the fakes. */
   readonly pid: number | undefined
-  /** Multiaddresses of their RPC. */
+  /** The multiaddresses of their RPC APIs. */
   readonly apis: readonly string[]
   /** How many pins each holds. */
   counts(): Promise<readonly number[]>
 }
 
-/** `preloaded`: so many pins, of `cidOf('pin N')`, are there already. */
+/** Each fake starts with `preloaded` pins, with the CIDs `cidOf('pin N')`. */
 export async function startFakeKubos(count: number, preloaded = 0): Promise<FakeKubos> {
   const child = fork(join(import.meta.dirname, 'fakes.ts'), [String(count), String(preloaded)], {
     execArgv: ['--conditions=@cluster/source'],

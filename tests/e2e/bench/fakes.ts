@@ -1,15 +1,15 @@
 import { FakeKubo } from '@cluster/testkit'
 import { cidOf } from '../src/pins.ts'
 
-/** Fake Kubos in a process of their own: their CPU time is not that of the load. `fakes.ts COUNT PRELOADED`. */
+/** Runs fake Kubos in a separate process, to keep their CPU time out of the load's. `fakes.ts COUNT PRELOADED`. */
 const [, , count, preloaded] = process.argv
 const fakes = await Promise.all(Array.from({ length: Number(count) }, () => FakeKubo.start({ everythingExists: true })))
 for (let n = 0; n < Number(preloaded); n++) {
-  // A flat copy. V8 keeps a string that was built character by character as a tree of nearly 2 kB.
+  // Flatten the string: V8 stores one that was built character by character as a rope of nearly 2 kB.
   const cid = Buffer.from(cidOf(`pin ${n}`)).toString()
   for (const { repo } of fakes) repo.pins.set(cid, 'recursive')
 }
-// Whoever started them may have been killed.
+// Exit if the parent process is killed.
 process.once('disconnect', () => process.exit())
 process.send?.(fakes.map(({ api }) => api))
 process.on('message', () => process.send?.(fakes.map(({ repo }) => repo.pins.size)))

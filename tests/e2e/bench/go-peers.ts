@@ -12,10 +12,10 @@ import { freePorts } from '../src/ports.ts'
 const run = promisify(execFile)
 const READY_MS = 120_000
 
-/** Path of Go's own `ipfs-cluster-service`, where there is one to compare with. */
+/** Path of Go's `ipfs-cluster-service`, if available for comparison. */
 export const GO_SERVICE = process.env.GO_CLUSTER_SERVICE || undefined
 
-/** A peer of Go's program, in a folder of its own. Its log goes to a file, as an operator has it. */
+/** A Go peer in its own directory. It logs to a file, as it would in production. */
 export class GoPeer implements AsyncDisposable {
   readonly restUrl: string
   readonly #program: string
@@ -64,7 +64,7 @@ export class GoPeer implements AsyncDisposable {
     await run(this.#program, [...args], { env: { ...process.env, IPFS_CLUSTER_PATH: this.#folder, ...env } })
   }
 
-  /** Starts with a fixed peerset. Go tells nobody of addresses of loopback: all have to know each other. */
+  /** Starts with a fixed peerset. Go does not advertise loopback addresses, so each peer needs all the others'. */
   async start(peers: readonly GoPeer[]): Promise<void> {
     const ids = await Promise.all(peers.map((peer) => peer.#id()))
     const addresses = peers.map((peer, i) => `/ip4/127.0.0.1/tcp/${peer.#ports[0]}/p2p/${ids[i]}\n`)
@@ -74,7 +74,7 @@ export class GoPeer implements AsyncDisposable {
     config.consensus.raft.init_peerset = ids
     await writeFile(file, JSON.stringify(config))
     const log = openSync(join(this.#folder, 'log'), 'a')
-    // Besides the usual, who leads.
+    // raftlib's log reveals which peer is the leader.
     this.#child = spawn(this.#program, ['-l', 'info,raftlib:info', 'daemon'], {
       env: { ...process.env, IPFS_CLUSTER_PATH: this.#folder },
       stdio: ['ignore', 'ignore', log],
@@ -98,7 +98,7 @@ export class GoPeer implements AsyncDisposable {
   }
 }
 
-/** Initialised peers of one cluster that do not run yet. */
+/** Initializes the peers of one cluster without starting them. */
 export async function createGoPeers(program: string, kubos: readonly string[]): Promise<readonly GoPeer[]> {
   const secret = randomBytes(32).toString('hex')
   return Promise.all(kubos.map((kubo) => GoPeer.create(program, kubo, secret)))

@@ -9,17 +9,18 @@ import { Kubo, kuboMissing } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
 import { cidOf } from '../src/pins.ts'
-import { atRest, type BenchCluster, startBoth, startOurs } from './clusters.ts'
+import { type BenchCluster, startBoth, startOurs, untilIdle } from './clusters.ts'
 import { createGoPeers, GO_SERVICE } from './go-peers.ts'
 import { READS, warmUp } from './held-pins.ts'
 import { load } from './http-load.ts'
-import { cpuMs, memoryMb, timed } from './process-figures.ts'
+import { cpuMs, memoryMb, timed } from './process-stats.ts'
 
 /**
- * The figures of docs/performance.md, as a table: ours, and those of Go's programs where GO_CLUSTER_SERVICE is the path of
- * its `ipfs-cluster-service`, with `ipfs-cluster-ctl` beside it. All take turns. Needs a build.
- * `--beside FOLDER` adds the programs of another checkout that is built, to compare two releases.
- * `node --conditions=@cluster/source tests/e2e/bench/goals.ts [--rounds N] [--seconds N] [--only idle,ctl,pins,reads,adds]`.
+ * Prints the table of measurements in docs/performance.md. Includes Go if GO_CLUSTER_SERVICE points to its
+ * `ipfs-cluster-service`, with `ipfs-cluster-ctl` in the same directory. The implementations alternate. Needs a build.
+ * `--beside FOLDER` adds the programs of another built checkout, to compare two releases.
+ * `node --conditions=@cluster/source tests/e2e/bench/goals.ts [--rounds N] [--seconds N] [--only
+ * idle,ctl,pins,reads,adds]`.
  */
 const { values } = parseArgs({
   options: {
@@ -42,48 +43,48 @@ const IDLE_SECONDS = 10 * SECONDS
 
 function programIn(checkout: string, name: string): string {
   const file = resolve(checkout, `apps/${name}/bin/ipfs-cluster-${name}`)
-  // The first release has no start scripts.
+  // The first release has no launcher scripts.
   return existsSync(file) ? file : `${file}.cjs`
 }
 
 type Name = BenchCluster['name'] | 'ipfs'
-/** Of each round the figures of all that took part. */
+/** Each round's measurements, by implementation. */
 type Rounds = readonly Partial<Record<Name, number>>[]
 
 const text = (value: number): string => value.toLocaleString('en', { maximumFractionDigits: value < 10 ? 2 : 0 })
 
-/** The median, and between which values all rounds were. */
-function spread(figures: readonly number[]): string {
-  const all = figures.toSorted((a, b) => a - b)
-  const [least, median, most] = [all[0], all[all.length >> 1], all.at(-1)]
-  if (least === undefined || median === undefined || most === undefined) return ''
-  return `${text(median)} (${text(least)} to ${text(most)})`
+/** Formats the median and the range. */
+function spread(samples: readonly number[]): string {
+  const all = samples.toSorted((a, b) => a - b)
+  const [min, median, max] = [all[0], all[all.length >> 1], all.at(-1)]
+  if (min === undefined || median === undefined || max === undefined) return ''
+  return `${text(median)} (${text(min)} to ${text(max)})`
 }
 
 const cells = (texts: readonly string[]): void => console.log(`| ${texts.join(' | ')} |`)
 
 function row(title: string, goal: string, rounds: Rounds): void {
   const of = (name: Name) => spread(rounds.flatMap((round) => round[name] ?? []))
-  // Of each round by itself, since the speed of a shared machine changes from one minute to the next.
+  // Compute ratios per round, since the speed of a shared machine varies from minute to minute.
   const ratios = rounds.flatMap(({ ours, earlier }) => (ours && earlier ? [ours / earlier] : []))
   cells([title, of('go'), of('ours'), of('ipfs'), goal, ...(EARLIER ? [of('earlier'), spread(ratios)] : [])])
 }
 
-async function inTurns(run: (round: number) => Promise<Partial<Record<Name, number>>>): Promise<Rounds> {
+async function inRounds(run: (round: number) => Promise<Partial<Record<Name, number>>>): Promise<Rounds> {
   const rounds: Partial<Record<Name, number>>[] = []
   for (let round = 0; round < ROUNDS; round++) rounds.push(await run(round))
   return rounds
 }
 
 async function ofEach(clusters: readonly BenchCluster[], measure: (cluster: BenchCluster) => Promise<number>) {
-  const figures: Partial<Record<Name, number>> = {}
-  for (const cluster of clusters) figures[cluster.name] = await measure(cluster)
-  return figures
+  const samples: Partial<Record<Name, number>> = {}
+  for (const cluster of clusters) samples[cluster.name] = await measure(cluster)
+  return samples
 }
 
 async function idle(clusters: readonly BenchCluster[]): Promise<void> {
   const busy = ({ peers }: BenchCluster) => peers.reduce((sum, peer) => sum + cpuMs(peer), 0)
-  const shares = await inTurns(async () => {
+  const shares = await inRounds(async () => {
     const before = clusters.map(busy)
     await sleep(IDLE_SECONDS * 1_000)
     return ofEach(clusters, async (cluster) => {
@@ -98,7 +99,7 @@ async function idle(clusters: readonly BenchCluster[]): Promise<void> {
 }
 
 async function ctl(clusters: readonly BenchCluster[]): Promise<void> {
-  const rounds = await inTurns(() =>
+  const rounds = await inRounds(() =>
     ofEach(clusters, async ({ name, peers }) => {
       const program = { ours: CTL, go: GO_CTL, earlier: EARLIER?.ctl }[name] ?? ''
       const host = `/ip4/127.0.0.1/tcp/${new URL(peers[0]?.restUrl ?? '').port}`
@@ -114,7 +115,7 @@ const PIN_GOALS = { 1: 2, 16: 6, 64: 10, 256: 10 }
 
 async function pins(clusters: readonly BenchCluster[]): Promise<void> {
   for (const [clients, times] of Object.entries(PIN_GOALS)) {
-    const rounds = await inTurns((round) =>
+    const rounds = await inRounds((round) =>
       ofEach(clusters, async (cluster) => {
         const { restUrl: url } = await cluster.leader()
         const path = (n: number) => `/pins/${cidOf(`${clients} ${round} ${n}`)}`
@@ -125,7 +126,7 @@ async function pins(clusters: readonly BenchCluster[]): Promise<void> {
           seconds: SECONDS,
           path,
         })
-        await atRest(cluster)
+        await untilIdle(cluster)
         return perSecond
       }),
     )
@@ -136,7 +137,7 @@ async function pins(clusters: readonly BenchCluster[]): Promise<void> {
 async function reads(clusters: readonly BenchCluster[]): Promise<void> {
   const goals = { 'GET /allocations/CID': 15_000, 'GET /pins/CID': 1_500 } as const
   for (const title of ['GET /allocations/CID', 'GET /pins/CID'] as const) {
-    const rounds = await inTurns(() =>
+    const rounds = await inRounds(() =>
       ofEach(clusters, async (cluster) => {
         const { restUrl: url } = await cluster.leader()
         return (await load({ url, connections: 32, seconds: SECONDS, path: READS[title] })).perSecond
@@ -146,10 +147,10 @@ async function reads(clusters: readonly BenchCluster[]): Promise<void> {
   }
 }
 
-/** One peer of each program at the same Kubo, and Kubo's own `ipfs add`. Each adds content of its own. */
+/** Compares one peer of each implementation, sharing a Kubo, with `ipfs add`. Each run adds fresh content. */
 async function adds(): Promise<void> {
   const missing = await kuboMissing()
-  if (missing !== undefined) return console.error(`nothing is added: ${missing}`)
+  if (missing !== undefined) return console.error(`skipping adds: ${missing}`)
   await using kubo = await Kubo.start()
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
@@ -185,9 +186,9 @@ async function adds(): Promise<void> {
       ...(earlier && { earlier: size / (await add(make, (path) => earlier.ctlOk('add', '-r', '-Q', path))) }),
       ...(go && { go: size / (await add(make, byGo)) }),
     })
-    // The first time V8 has not compiled what adds.
+    // Discard one warm-up round, in which V8 optimizes the add path.
     await round()
-    return inTurns(round)
+    return inRounds(round)
   }
   try {
     const files = async (path: string) => {
@@ -202,11 +203,9 @@ async function adds(): Promise<void> {
   }
 }
 
-console.log(
-  `${cpus().length} processors (${cpus()[0]?.model}, ${arch()}), Node ${process.versions.node}, ${ROUNDS} rounds\n`,
-)
+console.log(`${cpus().length} CPUs (${cpus()[0]?.model}, ${arch()}), Node ${process.versions.node}, ${ROUNDS} rounds\n`)
 const head = [
-  'median (least to most)',
+  'median (min to max)',
   'Go',
   'ours',
   '`ipfs add`',
@@ -218,7 +217,7 @@ cells(head.map(() => '---'))
 if (['idle', 'ctl', 'pins', 'reads'].some((name) => wanted.has(name))) {
   const clusters = [...(await startBoth()), ...(EARLIER ? [await startOurs({}, EARLIER)] : [])]
   try {
-    for (const cluster of clusters) await atRest(cluster)
+    for (const cluster of clusters) await untilIdle(cluster)
     if (wanted.has('idle')) await idle(clusters)
     if (wanted.has('ctl')) await ctl(clusters)
     if (wanted.has('pins') || wanted.has('reads')) for (const cluster of clusters) await warmUp(cluster)

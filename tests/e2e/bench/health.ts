@@ -3,9 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { eventually } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
-import { atRest, startWith } from './clusters.ts'
+import { startWith, untilIdle } from './clusters.ts'
 import { startFakeKubos } from './fake-kubos.ts'
-import { cpuMs, seconds } from './process-figures.ts'
+import { cpuMs, seconds } from './process-stats.ts'
 import { writeState } from './state-file.ts'
 
 /**
@@ -40,11 +40,12 @@ async function measure(pins: number): Promise<void> {
   reached('the state is imported, and all peers are ready')
   const isHealthy = async (url = peers[0]?.restUrl) =>
     /"under_replicated":0\b/.test(await (await fetch(`${url}/health/replicas`)).text())
-  // Not the last count of /health/ready: while a peer starts, a count reads all pins, and the next is 20 times as far away.
+  // Don't use the cached count in /health/ready: during startup a count scans all pins, and the next one is delayed by
+  // 20 times its duration.
   for (const { restUrl } of peers)
     await eventually(() => isHealthy(restUrl), { timeoutMs: PINNED_WITHIN_MS, intervalMs: 1_000 })
   reached('no pin is under-replicated')
-  await atRest(cluster)
+  await untilIdle(cluster)
   const cpu = () => peers.reduce((sum, peer) => sum + cpuMs(peer), 0)
   reached(`the peers are idle, and have used ${seconds(cpu())} of CPU`)
 

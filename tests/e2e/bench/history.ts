@@ -4,11 +4,11 @@ import { TestCluster } from '../src/cluster.ts'
 import { cidOf } from '../src/pins.ts'
 import { startFakeKubos } from './fake-kubos.ts'
 import { postAll } from './load.ts'
-import { timed } from './process-figures.ts'
+import { timed } from './process-stats.ts'
 
 /**
- * Pin throughput of two three-peer clusters, one of them with another build of the service. They get their load in short
- * alternating rounds, so that changes in the speed of the machine affect both alike.
+ * Compares the pin throughput of two three-peer clusters, one running another build of the service. The load alternates
+ * in short rounds, so that changes in machine speed affect both equally.
  * `pnpm bench history --against SERVICE [--pins N] [--rounds N]`, with N pins per round. Needs a build.
  */
 const { values } = parseArgs({
@@ -24,7 +24,7 @@ const CLIENTS = 64
 
 await using running = new AsyncDisposableStack()
 
-/** Starts a cluster, and returns a function that gives the milliseconds for one round of pins. */
+/** Starts a cluster and returns a function that times one round of pins, in milliseconds. */
 async function startCluster(service: string | undefined): Promise<(round: number, name: string) => Promise<number>> {
   const fakes = running.use(await startFakeKubos(3))
   const cluster = running.use(await TestCluster.create())

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 
-/** What came of sending requests one after the other on each of some connections. */
+/** The result of a closed-loop load test, in which each connection sends one request at a time. */
 export interface Load {
   readonly perSecond: number
   readonly p50Ms: number
@@ -13,7 +13,7 @@ export interface LoadOptions {
   readonly url: string
   readonly method?: 'GET' | 'POST'
   readonly connections: number
-  /** Ends after this time, or with `count` requests. */
+  /** The load stops after this time or after `count` requests. */
   readonly seconds?: number
   readonly count?: number
   /** Path and query of the nth request. */
@@ -24,21 +24,21 @@ const HEAD_END = '\r\n\r\n'
 const LAST_CHUNK = '0\r\n'
 
 /**
- * Sends requests over sockets: what a client of HTTP costs would be taken from the servers, which have the same cores.
- * Throws on an answer that is not 200.
+ * Generates load over raw sockets, because an HTTP client would take CPU time from the servers on the same cores.
+ * Throws on any status other than 200.
  */
 export async function load(options: LoadOptions): Promise<Load> {
   const times: number[] = []
   let next = 0
   const from = performance.now()
   const { seconds: limit = Number.POSITIVE_INFINITY, count = Number.POSITIVE_INFINITY } = options
-  const isOver = () => performance.now() > from + limit * 1000 || next >= count
+  const isDone = () => performance.now() > from + limit * 1000 || next >= count
   const exchange = async () => {
     const { hostname, port } = new URL(options.url)
     const socket = connect(Number(port), hostname).setNoDelay()
     await once(socket, 'connect')
     let sent = 0
-    let answer = ''
+    let response = ''
     const send = () => {
       sent = performance.now()
       socket.write(
@@ -46,12 +46,12 @@ export async function load(options: LoadOptions): Promise<Load> {
       )
     }
     socket.setEncoding('latin1').on('data', (text: string) => {
-      answer += text
-      if (!isComplete(answer)) return
-      if (!answer.startsWith('HTTP/1.1 200 ')) return void socket.destroy(new Error(answer.slice(0, 500)))
+      response += text
+      if (!isComplete(response)) return
+      if (!response.startsWith('HTTP/1.1 200 ')) return void socket.destroy(new Error(response.slice(0, 500)))
       times.push(performance.now() - sent)
-      answer = ''
-      if (isOver()) socket.destroy()
+      response = ''
+      if (isDone()) socket.destroy()
       else send()
     })
     send()
@@ -65,16 +65,16 @@ export async function load(options: LoadOptions): Promise<Load> {
   return { perSecond: sorted.length / seconds, p50Ms: at(0.5), p99Ms: at(0.99), count: sorted.length }
 }
 
-/** Of an answer that is alone on its connection: with a length, or in chunks, perhaps with trailers. */
-function isComplete(answer: string): boolean {
-  const head = answer.indexOf(HEAD_END)
+/** Whether a non-pipelined response is complete. Supports Content-Length and chunked encoding with trailers. */
+function isComplete(response: string): boolean {
+  const head = response.indexOf(HEAD_END)
   if (head < 0) return false
-  const length = /\r\ncontent-length: (\d+)/i.exec(answer.slice(0, head))?.[1]
-  if (length !== undefined) return answer.length >= head + HEAD_END.length + Number(length)
-  return answer.endsWith(HEAD_END) && answer.lastIndexOf(LAST_CHUNK) > head
+  const length = /\r\ncontent-length: (\d+)/i.exec(response.slice(0, head))?.[1]
+  if (length !== undefined) return response.length >= head + HEAD_END.length + Number(length)
+  return response.endsWith(HEAD_END) && response.lastIndexOf(LAST_CHUNK) > head
 }
 
-/** A list that is read to its end: seconds, lines, and milliseconds to the first byte. */
+/** Reads a list to the end. Returns the duration, the line count and the time to first byte. */
 export async function list(url: string): Promise<{ seconds: number; lines: number; firstByteMs: number }> {
   const { hostname, port, pathname, search } = new URL(url)
   const socket = connect(Number(port), hostname)
@@ -86,7 +86,7 @@ export async function list(url: string): Promise<{ seconds: number; lines: numbe
   socket.write(`GET ${pathname}${search} HTTP/1.1\r\nHost: bench\r\nConnection: close\r\n\r\n`)
   socket.on('data', (bytes) => {
     firstByteMs ||= performance.now() - from
-    // Line ends of the chunks' framing follow a carriage return.
+    // Don't count the newlines of the chunk framing, which follow a carriage return.
     for (let at = bytes.indexOf(10); at >= 0; at = bytes.indexOf(10, at + 1))
       if ((at === 0 ? before : bytes[at - 1]) !== 13) lines++
     before = bytes.at(-1)

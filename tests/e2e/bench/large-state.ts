@@ -6,24 +6,24 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, pin } from '../src/pins.ts'
 import { freePorts } from '../src/ports.ts'
-import { atRest } from './clusters.ts'
+import { untilIdle } from './clusters.ts'
 import { startFakeKubos } from './fake-kubos.ts'
-import { cpuMs, memoryMb, seconds, timed } from './process-figures.ts'
+import { cpuMs, memoryMb, seconds, timed } from './process-stats.ts'
 import { writeState } from './state-file.ts'
 
 /**
- * One peer with a large pinset that IPFS holds: import, export, restart, memory, disk, lists, and the traffic with a
- * second one.
+ * Benchmarks one peer with a large, fully pinned pinset: import, export, restart, memory, disk usage, listing, and
+ * traffic with a second peer.
  * `node --conditions=@cluster/source tests/e2e/bench/large-state.ts [--pins N]`. Needs a build.
  */
 
 const { values } = parseArgs({ options: { pins: { type: 'string', default: '1000000' } }, strict: false })
 const PINS = Number(values.pins)
-/** The traffic of peers at rest is measured over so many seconds. */
+/** Duration of the idle traffic measurement. */
 const REST_SECONDS = 20
 const WRITES = 1_000
 const SCRAPES = 50
-/** V8 searches its memory for garbage when a process has been idle for some 20 seconds. */
+/** V8 collects garbage after a process has been idle for about 20 seconds. */
 const IDLE_SECONDS = 30
 
 async function command(peer: Peer, ...args: string[]): Promise<string> {
@@ -32,7 +32,7 @@ async function command(peer: Peer, ...args: string[]): Promise<string> {
   return seconds(ms)
 }
 
-/** Reads a list to its end: time to the first byte and in all, lines, and the highest memory of the peer meanwhile. */
+/** Reads a list to the end. Reports the time to first byte, total time, line count and the peer's peak memory. */
 async function list(peer: Peer, path: string): Promise<string> {
   const from = performance.now()
   const response = await fetch(`${peer.restUrl}${path}`)
@@ -47,18 +47,18 @@ async function list(peer: Peer, path: string): Promise<string> {
     own = Math.max(own, now.own)
   }
   const time = seconds(performance.now() - from)
-  return `first byte after ${first.toFixed(0)} ms, ${lines} lines after ${time}, at most ${all} MB, ${own} MB without mapped files`
+  return `first byte after ${first.toFixed(0)} ms, ${lines} lines after ${time}, peak ${all} MB, ${own} MB without mapped files`
 }
 
 async function diskMb(folder: string): Promise<string> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => entry.isFile()).map((entry) => stat(join(entry.parentPath, entry.name)))
-  // What is allocated: files may have holes.
+  // Count allocated blocks, since files may be sparse.
   const bytes = (await Promise.all(files)).reduce((sum, { blocks }) => sum + blocks * 512, 0)
   return (bytes / 1e6).toFixed(1)
 }
 
-/** Bytes that a peer has got from others and sent to them so far. */
+/** Total bytes that a peer has exchanged with other peers. */
 async function traffic(peer: Peer): Promise<number> {
   const byProtocol: Record<string, { total_in: number; total_out: number }> = JSON.parse(
     await (await fetch(`${peer.restUrl}/health/bandwidth`)).text(),
@@ -82,12 +82,11 @@ for (const start of ['first start', 'restart']) {
     peer.start()
     await peer.ready(120_000)
   })
-  if (start === 'restart')
-    console.log(`GET /allocations while it looks at all pins anew: ${await list(peer, '/allocations')}`)
-  const rest = await timed(() => atRest(cluster))
+  if (start === 'restart') console.log(`GET /allocations during the startup scan: ${await list(peer, '/allocations')}`)
+  const rest = await timed(() => untilIdle(cluster))
   const { all, own } = memoryMb(peer)
   console.log(
-    `${start}: ready after ${seconds(ms)}, at rest ${seconds(rest.ms)} later with ${all} MB, ${own} MB without mapped files (Go: 4.3-5.2 s, 650-1060 MB)`,
+    `${start}: ready after ${seconds(ms)}, idle ${seconds(rest.ms)} later with ${all} MB, ${own} MB without mapped files (Go: 4.3-5.2 s, 650-1060 MB)`,
   )
   if (start === 'first start') await peer.stop()
 }
@@ -97,12 +96,12 @@ console.log(`GET /pins?filter=error: ${await list(peer, '/pins?filter=error')}`)
 await sleep(IDLE_SECONDS * 1_000)
 const { all, own, peak } = memoryMb(peer)
 console.log(
-  `${IDLE_SECONDS} s after the lists: ${all} MB (goal: 400), ${own} MB without mapped files; ${peak} MB at most so far`,
+  `${IDLE_SECONDS} s after the lists: ${all} MB (goal: 400), ${own} MB without mapped files; ${peak} MB peak so far`,
 )
 const beforeScrapes = cpuMs(peer)
 for (let n = 0; n < SCRAPES; n++) await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text()
 console.log(`GET /metrics: ${((cpuMs(peer) - beforeScrapes) / SCRAPES).toFixed(1)} ms of CPU`)
-console.log(`folder of the peer: ${await diskMb(peer.setup.folder)} MB`)
+console.log(`data directory: ${await diskMb(peer.setup.folder)} MB`)
 
 const joiner = await cluster.addPeer({ ipfs: { kubo: fakes.apis[1] ?? '' } })
 const { ms: joinMs } = await timed(async () => {
@@ -110,11 +109,11 @@ const { ms: joinMs } = await timed(async () => {
   await joiner.ready(120_000)
 })
 console.log(`join: ready after ${seconds(joinMs)}, ${((await traffic(joiner)) / 1e6).toFixed(1)} MB of traffic`)
-await atRest(cluster)
+await untilIdle(cluster)
 const beforeRest = await traffic(joiner)
 await sleep(REST_SECONDS * 1_000)
 const atRestBytes = (await traffic(joiner)) - beforeRest
-console.log(`at rest: ${(atRestBytes / REST_SECONDS).toFixed(0)} bytes/s between two peers`)
+console.log(`idle: ${(atRestBytes / REST_SECONDS).toFixed(0)} bytes/s between two peers`)
 const beforeWrites = await traffic(joiner)
 for (let n = 0; n < WRITES; n++) await pin(peer, cidOf(`written ${n}`))
-console.log(`a pin: ${(((await traffic(joiner)) - beforeWrites) / WRITES).toFixed(0)} bytes between two peers`)
+console.log(`per pin: ${(((await traffic(joiner)) - beforeWrites) / WRITES).toFixed(0)} bytes between two peers`)

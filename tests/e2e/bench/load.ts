@@ -1,6 +1,6 @@
 import { load } from './http-load.ts'
 
-/** POSTs to each URL once, `clients` at a time over connections that stay open. Throws on an answer that is no success. */
+/** POSTs to each URL once, `clients` at a time, over keep-alive connections. Throws on an error response. */
 export async function postAll(urls: readonly string[], clients: number): Promise<void> {
   const byOrigin = Map.groupBy(urls, (url) => new URL(url).origin)
   const connections = Math.ceil(clients / byOrigin.size)

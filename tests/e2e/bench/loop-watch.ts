@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 
 /**
- * Loaded into a daemon: at each SIGUSR2 it writes how long its event loop was held since the one before, in milliseconds:
- * by the clock, by the clock without the waits for a core, and in processor time. Linux only.
+ * Preloaded into a daemon. On each SIGUSR2, writes the longest event-loop stall since the previous signal, in
+ * milliseconds: as wall-clock time, as wall-clock time excluding waits for a core, and as CPU time. Linux only.
  */
 const delays = monitorEventLoopDelay({ resolution: 1 })
 delays.enable()
@@ -15,22 +15,22 @@ const line = Buffer.alloc(64)
 const waitedMs = (): number =>
   Number(line.toString('latin1', 0, readSync(SCHEDULER, line, { position: 0 })).split(' ')[1]) / 1e6
 
-/** `faults` counts the first uses of pages. In a virtual machine, new pages can take 3 ms for each megabyte. */
-function times(): { processor: number; held: number; faults: number } {
+/** `faults` counts minor page faults. In a virtual machine, touching new pages can take 3 ms per megabyte. */
+function times(): { cpu: number; stall: number; faults: number } {
   const waited = waitedMs()
   const { user, system } = process.threadCpuUsage()
   const faults = process.resourceUsage().minorPageFault
   const now = performance.now()
-  // If the thread has waited for a core since the first reading, `now` includes a wait that `waited` lacks.
-  return waitedMs() === waited ? { processor: (user + system) / 1e3, held: now - waited, faults } : times()
+  // Retry if the thread waited for a core since the first reading: `now` would include a wait that `waited` lacks.
+  return waitedMs() === waited ? { cpu: (user + system) / 1e3, stall: now - waited, faults } : times()
 }
 
-const longest = { processor: 0, held: 0, faults: 0 }
+const longest = { cpu: 0, stall: 0, faults: 0 }
 let last = times()
 setInterval(() => {
   const now = times()
-  if (now.held - last.held > longest.held) longest.faults = now.faults - last.faults
-  for (const key of ['processor', 'held'] as const) longest[key] = Math.max(longest[key], now[key] - last[key])
+  if (now.stall - last.stall > longest.stall) longest.faults = now.faults - last.faults
+  for (const key of ['cpu', 'stall'] as const) longest[key] = Math.max(longest[key], now[key] - last[key])
   last = now
 }, 1).unref()
 
@@ -39,6 +39,6 @@ process.on('SIGUSR2', () => {
   const file = join(process.env.IPFS_CLUSTER_PATH ?? '.', 'loop-delays.json')
   writeFileSync(file, JSON.stringify({ p99, max, ...longest }))
   delays.reset()
-  Object.assign(longest, { processor: 0, held: 0, faults: 0 })
+  Object.assign(longest, { cpu: 0, stall: 0, faults: 0 })
   last = times()
 })

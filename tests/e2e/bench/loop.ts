@@ -5,18 +5,19 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { FAKE_PEER_ID, Kubo } from '@cluster/testkit'
 import { TestCluster } from '../src/cluster.ts'
-import { atRest, startWith } from './clusters.ts'
+import { startWith, untilIdle } from './clusters.ts'
 import { startFakeKubos } from './fake-kubos.ts'
 import { list } from './http-load.ts'
 import { loopDelays, watched } from './loop-delays.ts'
-import { memoryMb, seconds, timed } from './process-figures.ts'
+import { memoryMb, seconds, timed } from './process-stats.ts'
 import { writeState } from './state-file.ts'
 
 /**
- * How long the event loop of a peer, on which raft lives, is held while a large pinset is listed and a large file is added.
- * `node --conditions=@cluster/source tests/e2e/bench/loop.ts [--pins N] [--megabytes N] [--kubo | --peers N]`. Needs a build.
- * With `--peers` the file and the lists cross the network, and the figures are the worst of all peers.
- * With `--kubo` a real Kubo holds the pins. Set `TMPDIR=/dev/shm` for it, since Kubo waits for the disk with each pin.
+ * Measures a peer's event-loop stalls, which delay raft, while a large pinset is listed and a large file is added.
+ * `node --conditions=@cluster/source tests/e2e/bench/loop.ts [--pins N] [--megabytes N] [--kubo | --peers N]`. Needs a
+ * build.
+ * With `--peers`, the file and the lists cross the network, and the worst result of all peers is reported.
+ * With `--kubo`, a real Kubo holds the pins. Set `TMPDIR=/dev/shm` in that case, since Kubo fsyncs on every pin.
  */
 const { values } = parseArgs({
   options: {
@@ -30,19 +31,19 @@ const { values } = parseArgs({
 const PINS = Number(values.pins)
 const MEGABYTES = Number(values.megabytes)
 const PEERS = Number(values.peers)
-if (values.kubo === true && PEERS > 1) throw new Error('--kubo fills only one Kubo: leave out --kubo or --peers')
+if (values.kubo === true && PEERS > 1) throw new Error('--kubo supports only one peer: omit --kubo or --peers')
 
-const ADDED_AT_ONCE = 1_000
+const ADD_BATCH = 1_000
 
-/** A Kubo with the pins of `writeState`. */
+/** Starts a Kubo that holds the pins written by `writeState`. */
 async function filledKubo(): Promise<Kubo> {
   const kubo = await Kubo.start()
-  for (let at = 0; at < PINS; at += ADDED_AT_ONCE) {
+  for (let at = 0; at < PINS; at += ADD_BATCH) {
     const body = new FormData()
-    for (let n = at; n < Math.min(at + ADDED_AT_ONCE, PINS); n++) body.append('file', new Blob([`pin ${n}`]), String(n))
+    for (let n = at; n < Math.min(at + ADD_BATCH, PINS); n++) body.append('file', new Blob([`pin ${n}`]), String(n))
     const response = await fetch(`${kubo.url}/add?cid-version=1`, { method: 'POST', body })
     const text = await response.text()
-    if (!response.ok) throw new Error(`Kubo has not added the pins from ${at} on: ${text}`)
+    if (!response.ok) throw new Error(`Kubo failed to add the batch starting at pin ${at}: ${text}`)
   }
   return kubo
 }
@@ -52,7 +53,7 @@ using fakes = kubo === undefined ? await startFakeKubos(PEERS) : undefined
 await using cluster = await TestCluster.create()
 for (const api of kubo === undefined ? (fakes?.apis ?? []) : [kubo.api]) {
   const added = await cluster.addPeer({ ipfs: { kubo: api }, env: watched })
-  // Without a real Kubo the pins are those of a peer that is no member, and must not be taken over.
+  // Without a real Kubo, the pins are allocated to a non-member and must not be taken over.
   await added.configure({ 'cluster.disable_repinning': true })
 }
 const { peers } = cluster
@@ -65,7 +66,7 @@ for (let at = 0; at < MEGABYTES; at += 16) {
   await writeFile(file, randomBytes(Math.min(16, MEGABYTES - at) * 2 ** 20), { flag: 'a' })
 }
 await startWith(state, peers)
-await atRest(cluster)
+await untilIdle(cluster)
 await loopDelays(peers)
 
 const add = () => peer.ctlOk('add', '-Q', file)
@@ -75,7 +76,7 @@ async function measure(): Promise<void> {
     [`GET /allocations of ${PINS} pins`, () => lists('/allocations')],
     [`GET /pins of ${PINS} pins`, () => lists('/pins')],
     [`add of ${MEGABYTES} MiB`, add],
-    ['all of it at once', () => Promise.all([lists('/allocations', '/pins'), add()])],
+    ['all concurrently', () => Promise.all([lists('/allocations', '/pins'), add()])],
   ] as const) {
     const { ms } = await timed<unknown>(run)
     console.log(`${what}, ${seconds(ms)}: ${await loopDelays(peers)}`)
@@ -84,11 +85,11 @@ async function measure(): Promise<void> {
 
 console.log('The peer shares the cores with its clients and with IPFS:')
 await measure()
-// On Linux each thread has its own priority. `ctl` gets that of this process.
+// On Linux, priority is per thread. `ctl` inherits this process's priority.
 for (const pid of [process.pid, (kubo ?? fakes)?.pid])
   for (const thread of await readdir(`/proc/${pid}/task`)) setPriority(Number(thread), constants.priority.PRIORITY_LOW)
 console.log('Clients and IPFS have the lowest priority, so that the peer need not wait for a core:')
 await measure()
-await atRest(cluster)
+await untilIdle(cluster)
 for (const { all, own } of peers.map(memoryMb))
-  console.log(`at rest after all this: ${all} MB, ${own} MB without mapped files`)
+  console.log(`idle afterwards: ${all} MB, ${own} MB without mapped files`)

@@ -6,10 +6,11 @@ import { cidOf } from '../src/pins.ts'
 import { startFakeKubos } from './fake-kubos.ts'
 import { postAll } from './load.ts'
 import { loopDelays, watched } from './loop-delays.ts'
-import { cpuMs, seconds, timed } from './process-figures.ts'
+import { cpuMs, seconds, timed } from './process-stats.ts'
 
 /**
- * Pins over REST on three peers, until all are PINNED on all of them, with IPFS daemons that answer at once.
+ * Measures the time from pinning over REST until every pin is PINNED on all three peers, with zero-latency fake IPFS
+ * daemons.
  * `node --conditions=@cluster/source tests/e2e/bench/pinning.ts [--pins N] [--concurrent N,N]`. Needs a build.
  */
 const { values } = parseArgs({
@@ -33,7 +34,7 @@ async function statusesPinned(peer: Peer): Promise<number> {
   }).length
 }
 
-/** What is not pinned on one of the peers. */
+/** Lists the pins that are not yet pinned on every peer. */
 async function unfinished(peer: Peer): Promise<string> {
   return (await fetch(`${peer.restUrl}/pins?filter=queued,pinning,error`)).text()
 }
@@ -46,8 +47,8 @@ async function leaderOf(peers: readonly Peer[]): Promise<Peer> {
   return found
 }
 
-/** What the fakes, the load and HTTP cost by themselves: the same calls without a cluster. */
-async function limit(): Promise<void> {
+/** Baseline for the fakes, the load generator and HTTP: the same calls without a cluster. */
+async function baseline(): Promise<void> {
   using fakes = await startFakeKubos(PEERS)
   const urls = fakes.apis.flatMap((api) => {
     const [, , host, , port] = api.split('/')
@@ -55,7 +56,7 @@ async function limit(): Promise<void> {
     return Array.from({ length: PINS }, (_, n) => `${base}/add?arg=${cidOf(`limit ${n}`)}&progress=true`)
   })
   const { ms } = await timed(() => postAll(urls, CLIENTS))
-  console.log(`limit: pin/add of ${PINS} CIDs on ${PEERS} fakes, nothing else: ${seconds(ms)}`)
+  console.log(`baseline: pin/add of ${PINS} CIDs on ${PEERS} fakes, nothing else: ${seconds(ms)}`)
 }
 
 async function run(concurrent: number): Promise<void> {
@@ -79,14 +80,14 @@ async function run(concurrent: number): Promise<void> {
   const each = cluster.peers.map(
     (peer, at) => `${(((cpuMs(peer) - (cpu[at] ?? 0)) / PINS) * 1000).toFixed(0)}${peer === leader ? ' (leader)' : ''}`,
   )
-  // The list of all takes its own time, so that it is read when the clock has stopped.
+  // Listing all statuses is slow, so do it after the measurement.
   const listed = await timed(() => statusesPinned(leader))
   if (listed.value !== PINS) throw new Error(`${listed.value} of ${PINS} are PINNED on ${PEERS} peers`)
   console.log(
     `${PINS} pins, ${PEERS} peers, concurrent_pins ${concurrent}: acknowledged after ${seconds(acknowledged)}, ` +
-      `PINNED everywhere after ${seconds(all)}, and listed in ${seconds(listed.ms)}; us CPU of each peer for a pin: ${each.join(', ')}; ${await loopDelays(cluster.peers)}`,
+      `PINNED everywhere after ${seconds(all)}, and listed in ${seconds(listed.ms)}; CPU us per pin on each peer: ${each.join(', ')}; ${await loopDelays(cluster.peers)}`,
   )
 }
 
-await limit()
+await baseline()
 for (const concurrent of String(values.concurrent).split(',')) await run(Number(concurrent))

@@ -8,11 +8,13 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { postAll } from './load.ts'
 import { loopDelays, watched } from './loop-delays.ts'
-import { seconds, timed } from './process-figures.ts'
+import { seconds, timed } from './process-stats.ts'
 
 /**
- * One peer and a real Kubo: pins of content that it has, and `ctl add` beside `ipfs add` of content of the same size.
- * `node --conditions=@cluster/source tests/e2e/bench/real-kubo.ts [--pins N] [--megabytes N] [--files N]`. Needs a build and Go.
+ * Benchmarks one peer with a real Kubo: pinning local content, and `ctl add` against `ipfs add` for content of the same
+ * size.
+ * `node --conditions=@cluster/source tests/e2e/bench/real-kubo.ts [--pins N] [--megabytes N] [--files N]`. Needs a
+ * build and Go.
  */
 const { values } = parseArgs({
   options: {
@@ -24,16 +26,16 @@ const { values } = parseArgs({
 })
 const [PINS, MEGABYTES, FILES] = [values.pins, values.megabytes, values.files].map(Number)
 const FILE_BYTES = 2_048
-const ADDED_AT_ONCE = 1_000
+const ADD_BATCH = 1_000
 const CLIENTS = 10
 const ADD_ROUNDS = 5
 
-/** CIDs of small blocks that this Kubo has and does not pin. */
+/** Stores small blocks in Kubo without pinning them, and returns their CIDs. */
 async function localContent(kubo: Kubo, count: number): Promise<string[]> {
   const cids: string[] = []
-  for (let at = 0; at < count; at += ADDED_AT_ONCE) {
+  for (let at = 0; at < count; at += ADD_BATCH) {
     const form = new FormData()
-    for (let n = at; n < Math.min(at + ADDED_AT_ONCE, count); n++) {
+    for (let n = at; n < Math.min(at + ADD_BATCH, count); n++) {
       form.append('file', new Blob([randomBytes(64)]), String(n))
     }
     const response = await fetch(`${kubo.url}/add?pin=false&cid-version=1`, { method: 'POST', body: form })
@@ -49,7 +51,7 @@ async function pins(kubo: Kubo, peer: Peer): Promise<void> {
     return timed(() => postAll(urls, CLIENTS))
   }
   const alone = await byKubo('')
-  // The cluster gives its pins a name: for Kubo that is the fifth write to the disk for each.
+  // The cluster names its pins, which costs Kubo a fifth disk write per pin.
   const named = await byKubo('&name=bench')
   const byCluster = (await localContent(kubo, count)).map((cid) => `${peer.restUrl}/pins/${cid}`)
   await loopDelays([peer])
@@ -66,8 +68,8 @@ async function pins(kubo: Kubo, peer: Peer): Promise<void> {
 }
 
 /**
- * Both adds find the same machine: what was written before is on the disk, and the memory that the page cache is about to
- * take is there. A virtual machine gets it back page by page when it was free for a while, which takes seconds for a GiB.
+ * Gives both adds the same conditions: flushes earlier writes and pre-faults the memory that the page cache will use. A
+ * virtual machine must reacquire long-unused memory page by page, which takes seconds per GiB.
  */
 async function settle(folder: string): Promise<void> {
   const file = join(folder, 'settle')
@@ -77,7 +79,7 @@ async function settle(folder: string): Promise<void> {
   await promisify(execFile)('sync')
 }
 
-/** `ipfs add` and `ctl add` in turns, each of content of its own, which `make` makes. */
+/** Alternates `ipfs add` and `ctl add`, each with fresh content from `make`. */
 async function adds(what: string, kubo: Kubo, peer: Peer, make: (name: string) => Promise<string>): Promise<void> {
   const rounds: { ctl: number; ipfs: number; ratio: number }[] = []
   await loopDelays([peer])
@@ -93,14 +95,14 @@ async function adds(what: string, kubo: Kubo, peer: Peer, make: (name: string) =
   rounds.sort((a, b) => a.ratio - b.ratio)
   const { ctl, ipfs, ratio } = rounds[ADD_ROUNDS >> 1] ?? { ctl: 0, ipfs: 0, ratio: 0 }
   console.log(
-    `add of ${what}: ${ratio.toFixed(2)} of the rate of ipfs (at least 0.7) in the median of ${ADD_ROUNDS}, ` +
+    `add of ${what}: ${ratio.toFixed(2)} of the ipfs add rate (goal: at least 0.7), median of ${ADD_ROUNDS}, ` +
       `ctl ${seconds(ctl)}, ipfs ${seconds(ipfs)}; all: ${rounds.map((each) => each.ratio.toFixed(2)).join(', ')}; ${await loopDelays([peer])}`,
   )
 }
 
 const missing = await kuboMissing()
 if (missing !== undefined) {
-  console.log(`left out: ${missing}`)
+  console.log(`skipped: ${missing}`)
 } else {
   await using kubo = await Kubo.start()
   await using cluster = await TestCluster.create()

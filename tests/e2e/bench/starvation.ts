@@ -5,7 +5,7 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { addText, cidOf, pin } from '../src/pins.ts'
 import { postAll } from './load.ts'
-import { timed } from './process-figures.ts'
+import { timed } from './process-stats.ts'
 
 /**
  * Three peers with real Kubo: how much longer adds, pins and repairs take while unretrievable pins are queued
@@ -44,7 +44,7 @@ type Sites = readonly [Site, Site, Site]
 
 const content = (): string => randomBytes(CONTENT_BYTES / 2).toString('hex')
 
-/** Asks Kubo, so that what is measured does not depend on what the cluster reports. */
+/** Polls Kubo directly, so that the measurement does not depend on what the cluster reports. */
 async function untilPinned(sites: readonly Site[], cids: readonly string[]): Promise<void> {
   const holds = async ({ kubo }: Site) => {
     const response = await fetch(`${kubo.url}/pin/ls?type=recursive&arg=${cids.join('&arg=')}`, { method: 'POST' })
@@ -54,15 +54,15 @@ async function untilPinned(sites: readonly Site[], cids: readonly string[]): Pro
   await Promise.all(sites.map((site) => eventually(() => holds(site), { timeoutMs: LIMIT_MS, intervalMs: 10 })))
 }
 
-/** Waits until every peer has found out that it must search for these pins. Those in the middle come last. */
-async function untilSorted(sites: Sites, queued: readonly string[]): Promise<void> {
+/** Waits until every peer has classified these pins as needing a network search. Pins in the middle are last. */
+async function untilClassified(sites: Sites, queued: readonly string[]): Promise<void> {
   for (const cid of queued.filter((_, i) => i % Math.ceil(queued.length / SAMPLES) === 0)) {
-    const isSorted = async () => {
+    const isClassified = async () => {
       const { peers } = JSON.parse(await (await fetch(`${sites[0].peer.restUrl}/pins/${cid}/explain`)).text())
       const searching = /a search slot|nobody seems to have/
       return peers.filter(({ cause }: { cause: string }) => searching.test(cause)).length === sites.length
     }
-    await eventually(isSorted, { timeoutMs: LIMIT_MS, intervalMs: 200 })
+    await eventually(isClassified, { timeoutMs: LIMIT_MS, intervalMs: 200 })
   }
 }
 
@@ -83,7 +83,7 @@ async function pinFromMember(sites: Sites): Promise<number> {
   return ms
 }
 
-/** From the crash of a follower until a third peer holds the pins that it shared with another one. */
+/** Times the repair of a crashed follower's pins, from the crash until a third peer holds them. */
 async function repair(sites: Sites, queued: readonly string[]): Promise<{ ms: number; fetchMs: number }> {
   const { leader } = JSON.parse(await (await fetch(`${sites[0].peer.restUrl}/health/ready`)).text())
   const [source, failing, target] = sites.toSorted(
@@ -104,7 +104,7 @@ async function repair(sites: Sites, queued: readonly string[]): Promise<{ ms: nu
   const fetched = await timed(() => untilPinned([target], cids))
   failing.peer.start()
   await failing.peer.ready()
-  // The next adds are allocated by metrics.
+  // The next adds are allocated using this peer's metrics, so wait for them.
   await eventually(
     async () => {
       const metrics = await (await fetch(`${source.peer.restUrl}/monitor/metrics/freespace`)).text()
@@ -112,7 +112,7 @@ async function repair(sites: Sites, queued: readonly string[]): Promise<{ ms: nu
     },
     { timeoutMs: LIMIT_MS, intervalMs: 100 },
   )
-  await untilSorted(sites, queued)
+  await untilClassified(sites, queued)
   return { ms: noticed.ms + fetched.ms, fetchMs: fetched.ms }
 }
 
@@ -140,7 +140,7 @@ function row(title: string, idleMs: number, busyMs: number, { hasGoal } = { hasG
 }
 
 async function measure(sites: Sites): Promise<void> {
-  // Until the Kubo nodes are connected, and V8 has compiled what runs.
+  // Warm up until the Kubo nodes are connected and V8 has optimized the hot code.
   for (const warmUp of [pinFromMember, add, pinFromMember, add]) await warmUp(sites)
   const idle = await medians(sites, [])
   for (const warmUp of [pinFromMember, add]) await warmUp(sites)
@@ -151,8 +151,8 @@ async function measure(sites: Sites): Promise<void> {
   )
   const burstEnd = performance.now()
   const atOnce = { add: await add(sites), pin: await pinFromMember(sites) }
-  await untilSorted(sites, queued)
-  const sortedMs = performance.now() - burstEnd
+  await untilClassified(sites, queued)
+  const classifiedMs = performance.now() - burstEnd
   const busy = await medians(sites, queued)
 
   console.log(
@@ -165,11 +165,11 @@ async function measure(sites: Sites): Promise<void> {
   row('the same, from their reallocation', idle.fetch, busy.fetch, { hasGoal: false })
   row('the add, once, right after the burst', idle.add, atOnce.add, { hasGoal: false })
   row('the pin, once, right after the burst', idle.pin, atOnce.pin, { hasGoal: false })
-  console.log(`\nAll peers had sorted out the queued pins ${(sortedMs / 1_000).toFixed(1)} s after the burst.`)
+  console.log(`\nAll peers had classified the queued pins ${(classifiedMs / 1_000).toFixed(1)} s after the burst.`)
 }
 
 const missing = await kuboMissing()
-if (missing !== undefined) console.log(`unretrievable pins are left out: ${missing}`)
+if (missing !== undefined) console.log(`skipping unretrievable pins: ${missing}`)
 else if (String(values.only).split(',').includes('starvation')) {
   await using kubos = new AsyncDisposableStack()
   await using cluster = await TestCluster.create()

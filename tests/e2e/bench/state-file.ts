@@ -3,11 +3,11 @@ import { once } from 'node:events'
 import { createWriteStream } from 'node:fs'
 import { cidOf } from '../src/pins.ts'
 
-const LINES_AT_ONCE = 5_000
+const LINES_PER_WRITE = 5_000
 
 /**
- * Writes so many pins, of `cidOf('pin N')`, as an export has them: in the order of the CIDs. They are for every peer, or
- * for `holder` alone.
+ * Writes a state export with the given number of pins (`cidOf('pin N')`), in CID order. They are allocated to every
+ * peer, or only to `holder`.
  */
 export async function writeState(file: string, pins: number, holder?: string): Promise<void> {
   const digests = Array.from({ length: pins }, (_, n) => ({
@@ -16,8 +16,8 @@ export async function writeState(file: string, pins: number, holder?: string): P
   }))
   digests.sort((a, b) => Buffer.compare(a.digest, b.digest))
   const out = createWriteStream(file)
-  for (let at = 0; at < pins; at += LINES_AT_ONCE) {
-    const lines = digests.slice(at, at + LINES_AT_ONCE).map(({ n }) => line(n, holder))
+  for (let at = 0; at < pins; at += LINES_PER_WRITE) {
+    const lines = digests.slice(at, at + LINES_PER_WRITE).map(({ n }) => line(n, holder))
     if (!out.write(lines.join(''))) await once(out, 'drain')
   }
   out.end()

@@ -5,32 +5,32 @@ import { LabCluster, type LabOptions } from './cluster.ts'
 import { randomText, seeEachOther, threeJoined } from './networks.ts'
 import { step } from './row.ts'
 
-/** Something that happens to hosts while their peers run. */
+/** A network event that affects hosts while their peers are running. */
 export interface Change {
   readonly title: string
   readonly expectToSurvive: (options: LabOptions, context: TestContext) => Promise<void>
 }
 
-/** How long a host is away: a minute in `pnpm lab`. After so long, TCP tries only now and then. */
-const AWAY_MS = process.env.LAB_TIMES === undefined ? 20_000 : 60_000
+/** Outage duration: a minute in `pnpm lab`, by which time TCP retransmits only rarely. */
+const OUTAGE_MS = process.env.LAB_TIMES === undefined ? 20_000 : 60_000
 
-/** A file that is added at one of them is pinned on all. */
+/** Checks that a file added on one peer gets pinned on all. */
 async function share(cluster: LabCluster, context: TestContext): Promise<void> {
   const [first] = cluster.peers
-  if (first === undefined) throw new Error('nobody can add')
+  if (first === undefined) throw new Error('the cluster has no peers')
   const cid = await addText(first, 'file', randomText(1_000))
   await step(context, 'pin everywhere', () => pinnedEverywhere(first, cid, cluster.peers, 60_000))
 }
 
 export const CHANGES: readonly Change[] = [
   {
-    title: 'and swallows all packets for a while, when it leads, is back within seconds, with all that was written',
+    title: 'a leader whose packets are dropped for a while is back within seconds, with all writes',
     async expectToSurvive(options, context) {
       await using cluster = await LabCluster.create(options)
       const [first, second, third] = await threeJoined(cluster)
       const written: string[] = []
       await first.host.vanish()
-      const end = performance.now() + AWAY_MS
+      const end = performance.now() + OUTAGE_MS
       for await (const _ of setInterval(100)) {
         written.push(await addText(written.length % 2 === 0 ? second : third, 'file', randomText(1_000)))
         if (performance.now() > end) break
@@ -43,7 +43,7 @@ export const CHANGES: readonly Change[] = [
     },
   },
   {
-    title: 'and gets another address, as all others do, is found by its name',
+    title: 'peers find each other by hostname after all their addresses change',
     async expectToSurvive(options, context) {
       await using cluster = await LabCluster.create(options)
       const peers = await Promise.all([1, 2, 3].map((n) => cluster.addPeer(`10.0.0.${n}/24`)))

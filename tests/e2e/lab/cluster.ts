@@ -13,8 +13,8 @@ const SWARM = 4001
 /** The address at which `init` expects Kubo. */
 const KUBO = { kubo: '/ip4/127.0.0.1/tcp/5001' }
 
-/** As on the internet, nobody is found by mDNS. Raft logs each election. */
-const FAR = { CLUSTER_MDNSINTERVAL: '0s', IPFS_CLUSTER_LOG_LEVEL: 'info,raft:debug' }
+/** Disable mDNS, as on the internet, and log every raft election. */
+const BASE_ENV = { CLUSTER_MDNSINTERVAL: '0s', IPFS_CLUSTER_LOG_LEVEL: 'info,raft:debug' }
 
 /** A peer on its own host, with the default ports of `init`. */
 export class LabPeer extends Peer {
@@ -65,12 +65,12 @@ export class LabCluster implements AsyncDisposable {
     return new LabCluster(await Lab.create(), await mkdtemp(join(tmpdir(), 'cluster-lab-')), options)
   }
 
-  /** Creates a host with these addresses, and runs `init` there. Each address has the length of its network. */
+  /** Creates a host with these addresses, in CIDR notation, and runs `init` on it. */
   async addPeer(...addresses: readonly string[]): Promise<LabPeer> {
     return this.#peerOn(this.lab.addHost(...addresses))
   }
 
-  /** The same in a container, whose ports are published at this address of a machine. */
+  /** Like `addPeer`, but in a container whose ports are published at this machine address. */
   async addContained(address: string): Promise<LabPeer> {
     return this.#peerOn(
       this.lab.addContainer(
@@ -80,7 +80,7 @@ export class LabCluster implements AsyncDisposable {
     )
   }
 
-  /** The same, but the machine publishes other ports, and the peer and its IPFS node announce these. */
+  /** Like `addContained`, but the ports are remapped, and the peer and its IPFS node announce the published ones. */
   async addAnnounced(address: string): Promise<LabPeer> {
     const [ip] = address.split('/')
     const at = (port: number) => `/ip4/${ip}/tcp/${port + 10_000}`
@@ -100,15 +100,15 @@ export class LabCluster implements AsyncDisposable {
     return this.#options.ipfs === 'kubo'
   }
 
-  async #peerOn(adding: Promise<Host>, told: { announced?: number; swarm?: string } = {}): Promise<LabPeer> {
+  async #peerOn(adding: Promise<Host>, advertised: { announced?: number; swarm?: string } = {}): Promise<LabPeer> {
     const name = `peer${++this.#count}`
     const host = await adding
     const rest = await host.namespace.expose(REST)
-    const ports = { cluster: CLUSTER, rest, proxy: 0, pinsvc: 0, swarm: 0, announced: told.announced ?? CLUSTER }
+    const ports = { cluster: CLUSTER, rest, proxy: 0, pinsvc: 0, swarm: 0, announced: advertised.announced ?? CLUSTER }
     const folder = join(this.#folder, name)
     const { enter } = host.namespace
-    if (this.#hasKubo) this.#kubos.push(await Kubo.start({ enter, announce: told.swarm }))
-    const env = { ...FAR, ...this.#options.env }
+    if (this.#hasKubo) this.#kubos.push(await Kubo.start({ enter, announce: advertised.swarm }))
+    const env = { ...BASE_ENV, ...this.#options.env }
     const ipfs = this.#hasKubo ? KUBO : 'embedded'
     const peer = new LabPeer(host, { name, folder, ports, secret: this.secret, ipfs, env, enter })
     this.peers.push(peer)

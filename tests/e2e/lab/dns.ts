@@ -3,10 +3,10 @@ import { once } from 'node:events'
 
 const HEADER = 12
 const TYPE_A = 1
-const SECONDS_KEPT = 5
-const NO_SUCH_NAME = 3
+const TTL_SECONDS = 5
+const NXDOMAIN = 3
 
-/** Answers one question as in RFC 1035. Only questions for IPv4 addresses have answers. */
+/** Answers one DNS query (RFC 1035). Only A records are supported. */
 function answerTo(query: Buffer, addressOf: (name: string) => string | undefined): Buffer {
   const labels: string[] = []
   let at = HEADER
@@ -20,7 +20,7 @@ function answerTo(query: Buffer, addressOf: (name: string) => string | undefined
 
   const header = Buffer.alloc(HEADER)
   query.copy(header, 0, 0, 2)
-  header.writeUInt16BE(0x8580 | (address === undefined ? NO_SUCH_NAME : 0), 2)
+  header.writeUInt16BE(0x8580 | (address === undefined ? NXDOMAIN : 0), 2)
   header.writeUInt16BE(1, 4)
   header.writeUInt16BE(isFound ? 1 : 0, 6)
   if (!isFound) return Buffer.concat([header, question])
@@ -34,7 +34,7 @@ function answerTo(query: Buffer, addressOf: (name: string) => string | undefined
     0,
     0,
     0,
-    SECONDS_KEPT,
+    TTL_SECONDS,
     0,
     4,
     ...address.split('.').map(Number),
@@ -42,7 +42,7 @@ function answerTo(query: Buffer, addressOf: (name: string) => string | undefined
   return Buffer.concat([header, question, record])
 }
 
-/** Runs a name server for the programs of this host. */
+/** Runs a DNS server for the programs on this host. */
 export async function serveNames(addressOf: (name: string) => string | undefined): Promise<void> {
   const socket = createSocket('udp4')
   socket.on('message', (query, { port, address }) => socket.send(answerTo(query, addressOf), port, address))

@@ -1,6 +1,6 @@
 /**
- * Lives in the namespaces of one host of the lab, and keeps them: the system removes them with their last process.
- * It takes connections on a server of the test, outside, and carries them to a port of this host. It also answers for its DNS.
+ * Runs inside one lab host's namespaces and keeps them alive: the kernel removes them with their last process. Forwards
+ * connections from a test's server outside to a port on this host, and serves the host's DNS.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,23 +9,23 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { serveNames } from './dns.ts'
 
-/** Names and their addresses, or a port for which a server comes along. */
+/** Either DNS names with their addresses, or a port to forward to, sent along with a server handle. */
 export type ToInside = { readonly names: Readonly<Record<string, string>> } | { readonly port: number }
 
 let names: Readonly<Record<string, string>> | undefined
 
-function carry(server: Server, port: number): void {
+function forward(server: Server, port: number): void {
   server.on('connection', (near: Socket) => {
     const far = connect({ port, host: '127.0.0.1' })
-    // An error on one side ends the other side, too.
+    // An error on one side also closes the other.
     near.on('error', () => undefined).on('close', () => far.destroy())
     far.on('error', () => undefined).on('close', () => near.destroy())
     near.pipe(far).pipe(near)
   })
 }
 
-/** This changes the DNS only for this host, which has its own mounts. */
-function askOnlyHere(): void {
+/** Points the resolver at the local DNS server. Only affects this host, which has its own mount namespace. */
+function useLocalDns(): void {
   const folder = mkdtempSync(join(tmpdir(), 'lab-dns-'))
   const file = join(folder, 'resolv.conf')
   writeFileSync(file, 'nameserver 127.0.0.1\n')
@@ -33,15 +33,15 @@ function askOnlyHere(): void {
   rmSync(folder, { recursive: true })
 }
 
-/** This also ends programs that a killed test has left running on this host. */
-function endAll(): never {
+/** Exits, first killing any programs that an aborted test left running on this host. */
+function shutDown(): never {
   const here = readlinkSync('/proc/self/ns/net')
   for (const pid of readdirSync('/proc').map(Number)) {
     if (!(pid > 0) || pid === process.pid) continue
     try {
       if (readlinkSync(`/proc/${pid}/ns/net`) === here) process.kill(pid, 'SIGKILL')
     } catch {
-      // The process has ended meanwhile.
+      // The process has already exited.
     }
   }
   process.exit()
@@ -49,16 +49,16 @@ function endAll(): never {
 
 process.on('message', async (message: ToInside, server?: Server) => {
   if ('port' in message) {
-    if (server) carry(server, message.port)
+    if (server) forward(server, message.port)
   } else {
     const isFirst = names === undefined
     names = message.names
     if (isFirst) {
-      askOnlyHere()
+      useLocalDns()
       await serveNames((name) => names?.[name])
     }
   }
   process.send?.('done')
 })
-process.on('disconnect', endAll)
+process.on('disconnect', shutDown)
 process.send?.('inside')

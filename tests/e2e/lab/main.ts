@@ -3,37 +3,37 @@ import { parseArgs } from 'node:util'
 import { startVitest, type TestCase } from 'vitest/node'
 import './row.ts'
 
-const usage = `What networks do to peers, many times over. Needs a build, and whatever the tests need.
-  --times N    how often (10)
-  --row TEXT   only rows with this in their name; can be repeated
-  --kubo       all networks with a Kubo beside each peer, instead of the embedded IPFS`
+const usage = `Runs the network fault tests repeatedly. Needs a build, and has the same requirements as those tests.
+  --times N    number of repetitions (default 10)
+  --row TEXT   only run tests whose name contains TEXT; can be repeated
+  --kubo       test all networks with a Kubo per peer instead of embedded IPFS`
 
 const seconds = (milliseconds: number): string => (milliseconds / 1000).toFixed(1)
 
-/** The results of all runs of a row. */
+/** The results of all runs of one test. */
 class Row {
   passed = 0
   runs = 0
-  readonly #figures = new Map<string, number[]>()
+  readonly #timings = new Map<string, number[]>()
 
   add(test: TestCase): void {
     this.runs++
     if (test.ok()) this.passed++
-    for (const [name, took] of Object.entries(figuresOf(test)))
-      this.#figures.set(name, [...(this.#figures.get(name) ?? []), took])
+    for (const [name, took] of Object.entries(timingsOf(test)))
+      this.#timings.set(name, [...(this.#timings.get(name) ?? []), took])
   }
 
-  /** The shortest and the longest time in seconds. */
+  /** The pass count, and the minimum and maximum duration of each step. */
   get text(): string {
-    const spans = [...this.#figures].map(
+    const spans = [...this.#timings].map(
       ([name, took]) => `${name} ${seconds(Math.min(...took))} to ${seconds(Math.max(...took))} s`,
     )
     return `${this.passed} of ${this.runs}: ${spans.join(', ')}`
   }
 }
 
-const figuresOf = (test: TestCase): Record<string, number> => ({
-  ...test.meta().figures,
+const timingsOf = (test: TestCase): Record<string, number> => ({
+  ...test.meta().timings,
   all: test.diagnostic()?.duration ?? 0,
 })
 
@@ -41,8 +41,8 @@ async function run(kubo: boolean, chosen: readonly string[]): Promise<ReadonlyMa
   const rows = new Map<string, Row>()
   const onTestCaseResult = (test: TestCase) => {
     if (test.result().state === 'skipped') return
-    const figures = Object.entries(figuresOf(test)).map(([name, took]) => `${name} ${seconds(took)} s`)
-    console.log(`${test.ok() ? 'passed' : 'FAILED'}: ${test.name}\n  ${figures.join(', ')}`)
+    const timings = Object.entries(timingsOf(test)).map(([name, took]) => `${name} ${seconds(took)} s`)
+    console.log(`${test.ok() ? 'passed' : 'FAILED'}: ${test.name}\n  ${timings.join(', ')}`)
     for (const { message, cause } of test.result().errors ?? []) console.log(message, cause ?? '')
     const row = rows.get(test.fullName) ?? new Row()
     row.add(test)

@@ -8,22 +8,20 @@ import type { ToInside } from './inside.ts'
 const run = promisify(execFile)
 const INSIDE = fileURLToPath(new URL('inside.ts', import.meta.url))
 
-/**
- * Options that create the namespaces of a host: one for its network, and one for its mounts, which decide about DNS.
- */
+/** `unshare` options for a host: a network namespace, and a mount namespace for its DNS configuration. */
 const UNSHARE = ['--net', '--mount']
 
-/** Says that a program is missing. */
-export const missingProgram = (name: string, question = '-V'): Promise<string | undefined> =>
-  run(name, [question]).then(
+/** Returns a skip reason if the program is not installed. */
+export const missingProgram = (name: string, versionArg = '-V'): Promise<string | undefined> =>
+  run(name, [versionArg]).then(
     () => undefined,
     () => `\`${name}\` is missing`,
   )
 
-/** Why this machine cannot run the lab. Undefined if it can. */
+/** Returns the reason why this machine cannot run the lab, or undefined if it can. */
 export async function labObstacle(): Promise<string | undefined> {
   if (process.platform !== 'linux') return 'only Linux has network namespaces'
-  if (process.getuid?.() !== 0) return 'only root makes network namespaces'
+  if (process.getuid?.() !== 0) return 'only root can create network namespaces'
   const missing = await Promise.all(['ip', 'tc', 'nsenter'].map((name) => missingProgram(name)))
   return (
     missing.find((why) => why !== undefined) ??
@@ -34,7 +32,7 @@ export async function labObstacle(): Promise<string | undefined> {
   )
 }
 
-/** A network namespace. It ends with the process that runs in it. */
+/** A network namespace, which lasts as long as the process that runs in it. */
 export class Namespace implements AsyncDisposable {
   readonly #keeper: ChildProcess
 
@@ -52,7 +50,7 @@ export class Namespace implements AsyncDisposable {
     return String(this.#keeper.pid)
   }
 
-  /** Put this before a command to run it in the namespace. */
+  /** A command prefix that runs the command in this namespace. */
   get enter(): readonly [string, ...string[]] {
     return ['nsenter', `--net=/proc/${this.pid}/ns/net`, `--mount=/proc/${this.pid}/ns/mnt`]
   }
@@ -62,24 +60,24 @@ export class Namespace implements AsyncDisposable {
     return (await run(program, [...args, ...command])).stdout
   }
 
-  /** Opens a port on loopback outside that leads to a port in the namespace. */
+  /** Forwards a loopback port outside the namespace to a port inside it. */
   async expose(port: number): Promise<number> {
     const server = createServer()
     server.listen(0, '127.0.0.1')
     await once(server, 'listening')
     const address = server.address()
-    await this.#tell({ port }, server)
+    await this.#send({ port }, server)
     server.close()
-    if (address === null || typeof address === 'string') throw new Error('a TCP server has a port')
+    if (address === null || typeof address === 'string') throw new Error('expected a TCP address')
     return address.port
   }
 
-  /** Sets the names that programs in the namespace can look up. All others are unknown. */
+  /** Sets the DNS names that programs in the namespace can resolve. All other names fail. */
   setNames(names: Readonly<Record<string, string>>): Promise<void> {
-    return this.#tell({ names })
+    return this.#send({ names })
   }
 
-  async #tell(message: ToInside, server?: Server): Promise<void> {
+  async #send(message: ToInside, server?: Server): Promise<void> {
     const done = once(this.#keeper, 'message')
     this.#keeper.send(message, server)
     await done

@@ -10,11 +10,11 @@ import { step } from './row.ts'
 export interface Network {
   readonly title: string
   addPeer(cluster: LabCluster, n: number): Promise<LabPeer>
-  /** Changes the lines before the first peer starts. */
-  readonly spoil?: (cluster: LabCluster) => Promise<void>
+  /** Degrades the links before the first peer starts. */
+  readonly degrade?: (cluster: LabCluster) => Promise<void>
   /** The size of the file that is added. */
   readonly bytes?: number
-  /** Why this machine cannot have such a network. */
+  /** The reason why this machine cannot emulate this network, if any. */
   readonly obstacle?: string | undefined
 }
 
@@ -23,39 +23,39 @@ const PRIVATE = (cluster: LabCluster, n: number) => cluster.addPeer(`10.0.0.${n}
 export const NETWORKS: readonly Network[] = [
   { title: 'public IPv4 addresses', addPeer: (cluster, n) => cluster.addPeer(`11.0.0.${n}/24`) },
   { title: 'public IPv6 addresses', addPeer: (cluster, n) => cluster.addPeer(`3fff::${n}/64`) },
-  { title: 'addresses of both kinds', addPeer: (cluster, n) => cluster.addPeer(`11.0.0.${n}/24`, `3fff::${n}/64`) },
+  { title: 'dual-stack addresses', addPeer: (cluster, n) => cluster.addPeer(`11.0.0.${n}/24`, `3fff::${n}/64`) },
   {
-    title: 'private addresses, beside the one of a container bridge',
+    title: 'private addresses next to a container bridge address',
     addPeer: (cluster, n) => cluster.addPeer(`10.0.0.${n}/24`, '172.17.0.1/16'),
   },
   {
-    title: 'a second interface that leads nowhere',
+    title: 'a second interface that drops everything',
     async addPeer(cluster, n) {
       const peer = await PRIVATE(cluster, n)
-      await peer.host.addUseless(`10.8.0.${n}/24`)
+      await peer.host.addBlackHole(`10.8.0.${n}/24`)
       return peer
     },
   },
   {
-    title: 'published ports of containers, which nobody told them of',
+    title: 'containers that do not know their published address',
     addPeer: (cluster, n) => cluster.addContained(`11.0.0.${n}/24`),
     obstacle: await missingProgram('iptables'),
   },
   {
-    title: 'other ports of the machines of containers, which they announce',
+    title: 'containers that announce remapped ports',
     addPeer: (cluster, n) => cluster.addAnnounced(`11.0.0.${n}/24`),
     obstacle: await missingProgram('iptables'),
   },
   {
-    title: 'lines of 2 Mbit/s',
+    title: 'links of 2 Mbit/s',
     addPeer: PRIVATE,
-    spoil: async ({ peers }) => void (await Promise.all(peers.map(({ host }) => host.limitTo('2mbit')))),
+    degrade: async ({ peers }) => void (await Promise.all(peers.map(({ host }) => host.limitTo('2mbit')))),
     bytes: 900_000,
   },
   {
-    title: 'lines of 120 ms that lose 1 % of the packets',
+    title: 'links with 120 ms RTT and 1 % packet loss',
     addPeer: PRIVATE,
-    spoil: ({ lab }) => lab.lengthenLines(60, 0.01),
+    degrade: ({ lab }) => lab.addLatency(60, 0.01),
     bytes: 5_000_000,
     obstacle: await missingProgram('go', 'version'),
   },
@@ -79,35 +79,35 @@ export async function threeJoined(cluster: LabCluster): Promise<readonly [LabPee
   return peers
 }
 
-/** Waits until each peer gets answers from all others. */
+/** Waits until every peer can reach all the others. */
 export function seeEachOther(peers: readonly Pick<LabPeer, 'id' | 'name' | 'restUrl' | 'tail'>[]): Promise<void> {
   const ids = peers.map(({ id }) => id).sort()
   return within(20_000, peers, async () => {
     for (const { name, restUrl } of peers) {
       const lines = (await (await fetch(`${restUrl}/peers`)).text()).trim().split('\n')
       const seen = lines.map((line) => JSON.parse(line)).map(({ id, error }) => (error ? `${id}: ${error}` : id))
-      expect(seen.sort(), `whom ${name} sees`).toEqual(ids)
+      expect(seen.sort(), `peers seen by ${name}`).toEqual(ids)
     }
   })
 }
 
 /**
- * Checks that there is no election. A peer that does not hear the leader for a moment may ask the others, who still
- * hear it. This is no election.
+ * Checks that no election happens during `work`. A peer that briefly loses the leader may send pre-votes, which the
+ * others reject; that does not count.
  */
 export async function withoutElection(peers: readonly LabPeer[], work: () => Promise<unknown>): Promise<void> {
   const marks = peers.map(({ log }) => log.length)
   await work()
-  const said = peers.flatMap((peer, i) => {
+  const logged = peers.flatMap((peer, i) => {
     const lines = peer.log.slice(marks[i]).split('\n')
     return lines.filter((line) => line.includes('\traft\t')).map((line) => `${line} ${peer.name}`)
   })
-  const elections = said.filter((line) => /became (candidate|leader)/.test(line))
-  expect(elections, said.sort().join('\n')).toEqual([])
+  const elections = logged.filter((line) => /became (candidate|leader)/.test(line))
+  expect(elections, logged.sort().join('\n')).toEqual([])
 }
 
-/** Three peers join, share a file, and continue while the first one is off. Then it comes back. */
-export async function expectToLast(network: Network, options: LabOptions, context: TestContext): Promise<void> {
+/** Three peers join, share a file and keep working while the first one is down. Then the first one returns. */
+export async function expectClusterToWork(network: Network, options: LabOptions, context: TestContext): Promise<void> {
   await using cluster = await LabCluster.create(options)
   const { peers } = cluster
   const [first, second, third] = await Promise.all([
@@ -115,7 +115,7 @@ export async function expectToLast(network: Network, options: LabOptions, contex
     network.addPeer(cluster, 2),
     network.addPeer(cluster, 3),
   ])
-  await network.spoil?.(cluster)
+  await network.degrade?.(cluster)
 
   await step(context, 'join', () => joinThrough(first, [second, third]))
   await step(context, 'see each other', () => seeEachOther(peers))
@@ -125,7 +125,7 @@ export async function expectToLast(network: Network, options: LabOptions, contex
       cid = await addText(second, 'file', randomText(network.bytes ?? 1_000))
     })
     await step(context, 'pin everywhere', () => pinnedEverywhere(second, cid, peers, 60_000))
-    // Here the nodes of IPFS must find it on each other.
+    // With `local=true`, the IPFS nodes have to fetch the content from each other.
     await step(context, 'fetch from one', async () => {
       const only = await addText(third, 'file', randomText(1_000), '&local=true')
       await pinnedEverywhere(second, only, peers, 60_000)

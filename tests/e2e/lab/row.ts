@@ -2,25 +2,25 @@ import { it, type TestContext } from 'vitest'
 
 declare module 'vitest' {
   interface TaskMeta {
-    /** The milliseconds of each step, for `pnpm lab`. */
-    figures?: Record<string, number>
+    /** The duration of each step in milliseconds, for `pnpm lab`. */
+    timings?: Record<string, number>
   }
 }
 
-/** How often `pnpm lab` runs each row. */
+/** How many times `pnpm lab` runs each test. */
 const TIMES = Number(process.env.LAB_TIMES ?? 1)
 
-/** A test in the lab. If there is an obstacle, it is skipped with this reason. */
+/** Defines a lab test. It is skipped if `obstacle` gives a reason. */
 export function row(title: string, obstacle: string | undefined, run: (context: TestContext) => Promise<void>): void {
   if (obstacle !== undefined) console.log(`not tested, because ${obstacle}: ${title}`)
   for (let i = 0; i < TIMES; i++) it.skipIf(obstacle !== undefined)(title, run)
 }
 
-/** Runs a step, and records its time for `pnpm lab`. Gives the milliseconds. */
+/** Runs a step, records its duration for `pnpm lab`, and returns it in milliseconds. */
 export async function step({ task }: TestContext, name: string, work: () => Promise<unknown>): Promise<number> {
   const started = performance.now()
   await work()
   const took = performance.now() - started
-  task.meta.figures = { ...task.meta.figures, [name]: took }
+  task.meta.timings = { ...task.meta.timings, [name]: took }
   return took
 }

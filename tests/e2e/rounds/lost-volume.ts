@@ -3,10 +3,10 @@ import { PLAIN } from '../src/elections.ts'
 import { SeededPeers } from '../src/seeded.ts'
 import type { Scenario } from './run-rounds.ts'
 
-/** The longest time in milliseconds until a machine is back. */
+/** Maximum delay before a machine comes back, in milliseconds. */
 const LATE_MAX = 3_000
 
-/** One peer of a fixed peerset loses its volume while another one is off. They come back in any order. */
+/** One peer of a fixed peerset loses its volume while another is down. They come back in random order. */
 export const lostVolume: Scenario = async ({ test, random, watch }) => {
   const seeded = await SeededPeers.create(test, 3, PLAIN)
   const { peers } = seeded
@@ -19,9 +19,9 @@ export const lostVolume: Scenario = async ({ test, random, watch }) => {
   return async () => {
     const off = random.pick(peers)
     const emptied = random.pick(peers.filter((peer) => peer !== off))
-    await cluster.goesOn()
+    await cluster.makesProgress()
     await off.kill()
-    await cluster.goesOn()
+    await cluster.makesProgress()
     await emptied.kill()
     await seeded.loseVolume(emptied)
     // In half of the rounds, the only peer that has everything comes back last.
@@ -31,6 +31,6 @@ export const lostVolume: Scenario = async ({ test, random, watch }) => {
     await sleep(random.int(0, LATE_MAX))
     for (const peer of late) cluster.start(peer)
     await cluster.ready(...peers)
-    await cluster.isWhole()
+    await cluster.agreesOnPeerset()
   }
 }

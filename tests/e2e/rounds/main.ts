@@ -4,13 +4,13 @@ import { type Outcome, type RoundsOptions, runRounds, SCENARIOS, type ScenarioNa
 import { tallyText } from './tally.ts'
 
 const names = Object.keys(SCENARIOS).join(', ')
-const usage = `Real peers that leave, return, lose their disk or move, while pins go on. Needs a build.
-  --rounds N    of each scenario (50)
-  --only NAME   one of them: ${names}
-  --delay MS    one way between any two peers (10)
-  --seed S      of what is drawn: who, when, in which order (of this moment)`
+const usage = `Makes real peers leave, rejoin, lose their disk or switch clusters under write load. Needs a build.
+  --rounds N    rounds per scenario (default 50)
+  --only NAME   run one scenario: ${names}
+  --delay MS    one-way latency between peers (default 10)
+  --seed S      random seed (default: the current time)`
 
-/** The most characters of a failure. Nobody reads a list of thousands of lost pins. */
+/** Maximum length of a printed failure, which could otherwise list thousands of lost pins. */
 const FAILURE_MAX = 1_000
 
 async function run(name: ScenarioName, options: RoundsOptions): Promise<Outcome> {
@@ -19,7 +19,7 @@ async function run(name: ScenarioName, options: RoundsOptions): Promise<Outcome>
   const seconds = ((performance.now() - started) / 1000).toFixed(0)
   console.log(`${name}: ${outcome.rounds} of ${options.rounds} rounds in ${seconds} s, ${tallyText(outcome.tally)}`)
   if (outcome.failure !== undefined) console.error(errorText(outcome.failure).slice(0, FAILURE_MAX))
-  if (outcome.logs !== undefined) console.error(`the logs of the peers are in ${outcome.logs}`)
+  if (outcome.logs !== undefined) console.error(`peer logs are in ${outcome.logs}`)
   return outcome
 }
 
@@ -37,8 +37,8 @@ async function main(): Promise<void> {
   const isName = (name: string): name is ScenarioName => Object.hasOwn(SCENARIOS, name)
   const chosen = values.only === undefined ? Object.keys(SCENARIOS) : [values.only]
   const scenarios = chosen.filter(isName)
-  const isClear = Object.values(options).every(Number.isInteger)
-  if (values.help || !isClear || scenarios.length === 0) {
+  const isValid = Object.values(options).every(Number.isInteger)
+  if (values.help || !isValid || scenarios.length === 0) {
     console.log(usage)
     process.exitCode = values.help ? 0 : 2
     return

@@ -1,7 +1,7 @@
 import { joinedCluster, removeAndReturn } from './joined-cluster.ts'
 import type { Scenario } from './run-rounds.ts'
 
-/** A random member is removed, while it runs or after a crash, and joins again. */
+/** A random member is removed, while running or after a crash, and rejoins. */
 export const returning: Scenario = async (stage) => {
   const { random } = stage
   const cluster = await joinedCluster(stage, { name: 'left and joined', peers: 3, earlyPins: 100 })
@@ -12,8 +12,8 @@ export const returning: Scenario = async (stage) => {
   }
 }
 
-/** Nothing happens. If this fails, the rounds themselves are wrong, or the machine is too slow. */
+/** The control scenario, with no faults. If it fails, the harness is broken or the machine is too slow. */
 export const quiet: Scenario = async (stage) => {
   const cluster = await joinedCluster(stage, { name: 'left alone', peers: 3, earlyPins: 100 })
-  return () => cluster.goesOn()
+  return () => cluster.makesProgress()
 }

@@ -7,15 +7,15 @@ import { addTally, isSound, NOTHING, type Tally } from './tally.ts'
 import { twoClusters } from './two-clusters.ts'
 import { WatchedCluster } from './watched-cluster.ts'
 
-/** What a scenario gets. */
+/** The context passed to a scenario. */
 export interface Stage {
   readonly test: TestCluster
   readonly random: SeededRandom
-  /** Creates a cluster without members. It is watched until the end. */
+  /** Creates an empty cluster that is monitored until the end. */
   watch(name: string): WatchedCluster
 }
 
-/** Creates the clusters of a scenario. Gives the function for each round. */
+/** Sets up a scenario's clusters and returns the function that runs one round. */
 export type Scenario = (stage: Stage) => Promise<() => Promise<void>>
 
 export const SCENARIOS = {
@@ -30,7 +30,7 @@ export type ScenarioName = keyof typeof SCENARIOS
 export interface RoundsOptions {
   readonly rounds: number
   readonly seed: number
-  /** The delay between any two peers, each way. */
+  /** One-way latency between any two peers. */
   readonly delayMs: number
 }
 
@@ -40,15 +40,15 @@ export interface Outcome {
   readonly rounds: number
   /** Why the next round failed. */
   readonly failure: unknown
-  /** The folder with the logs of all peers if something is wrong. */
+  /** The directory with all peers' logs, if something went wrong. */
   readonly logs: string | undefined
 }
 
-/** After so many rounds, there are new clusters: some faults only happen with a short log. */
+/** Rounds before switching to fresh clusters: some bugs only occur with a short log. */
 const ROUNDS_PER_CLUSTER = 10
 
 /**
- * Runs rounds until one fails, with new clusters from time to time. The pins of the clusters are checked in any case.
+ * Runs rounds until one fails, periodically switching to fresh clusters. The pinsets are verified even after a failure.
  */
 export async function runRounds(name: ScenarioName, options: RoundsOptions): Promise<Outcome> {
   const random = new SeededRandom(options.seed)

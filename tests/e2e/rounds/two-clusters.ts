@@ -3,43 +3,43 @@ import { join, joinedCluster } from './joined-cluster.ts'
 import type { Scenario } from './run-rounds.ts'
 import type { WatchedCluster } from './watched-cluster.ts'
 
-/** Several election timeouts. A peer that does not hear its own leader for that time would listen to another one. */
+/** Several election timeouts: long enough that a peer cut off from its leader would accept another one. */
 const OUTAGE_MIN_MS = 2_000
 const OUTAGE_MAX_MS = 5_000
 
 /**
- * Two clusters have the same secret, and a peer moves from one to the other. The old one still lists it, so that its
- * leader continues to call it. Then the new cluster loses all its other peers for a while.
+ * Two clusters share a secret, and a peer moves from one to the other. The old cluster still lists it, so that leader
+ * keeps contacting it. Then all other peers of the new cluster go down for a while.
  */
 export const twoClusters: Scenario = async (stage) => {
   const { random } = stage
-  let there = await joinedCluster(stage, { name: 'north', peers: 3, earlyPins: 30 })
+  let current = await joinedCluster(stage, { name: 'north', peers: 3, earlyPins: 30 })
   let other = await joinedCluster(stage, { name: 'south', peers: 2, earlyPins: 3 })
-  const moving = there.members.at(-1)
-  if (moving === undefined) throw new Error('nobody can move')
+  const moving = current.members.at(-1)
+  if (moving === undefined) throw new Error('the cluster has no peers')
 
   return async () => {
-    ;[there, other] = [other, there]
+    ;[current, other] = [other, current]
     await moving.stop()
     other.leave(moving)
-    const through = random.pick(there.members)
-    there.enter(moving)
-    await join(there, moving, through)
-    await there.goesOn()
-    // The terms of the two clusters must not always have the same order.
+    const through = random.pick(current.members)
+    current.enter(moving)
+    await join(current, moving, through)
+    await current.makesProgress()
+    // Vary which of the two clusters has the higher term.
     if (random.chance(0.5)) await restartOne(other)
 
-    const rest = there.members.filter((peer) => peer !== moving)
+    const rest = current.members.filter((peer) => peer !== moving)
     await Promise.all(rest.map((peer) => peer.kill()))
     await sleep(random.int(OUTAGE_MIN_MS, OUTAGE_MAX_MS))
     for (const peer of rest) {
-      there.start(peer)
-      // In half of the rounds, one peer comes back and has a majority together with the one that has moved.
-      if (random.chance(0.5)) await there.ready(peer)
+      current.start(peer)
+      // In half of the rounds, one peer returns first and forms a quorum with the moved peer.
+      if (random.chance(0.5)) await current.ready(peer)
     }
-    await there.ready(...rest)
-    await there.isWhole()
-    await Promise.all([there.goesOn(), other.goesOn()])
+    await current.ready(...rest)
+    await current.agreesOnPeerset()
+    await Promise.all([current.makesProgress(), other.makesProgress()])
   }
 
   async function restartOne(cluster: WatchedCluster): Promise<void> {

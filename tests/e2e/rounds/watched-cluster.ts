@@ -7,17 +7,17 @@ import type { Tally } from './tally.ts'
 
 const PINS_PER_SECOND = 30
 const CLIENTS = 32
-/** Milliseconds. Every step is faster than this, even on a busy machine. */
-const PATIENCE_MS = 60_000
+/** Longer than any step takes, even on a busy machine. */
+const TIMEOUT_MS = 60_000
 
-/** A cluster during a scenario: its members, the acknowledged pins, and its leaders. */
+/** Tracks a cluster during a scenario: its members, acknowledged pins and leaders. */
 export class WatchedCluster {
   readonly #name: string
-  /** The position in the log of each member at which it has entered this cluster. */
+  /** For each member, the offset in its log output at which it entered this cluster. */
   readonly #members = new Map<Peer, number>()
   readonly #acknowledged = new Set<string>()
   readonly #elections = new Elections()
-  /** The pins that were acknowledged before the start of each peer that may not be READY yet. */
+  /** For each starting peer, the pins that were acknowledged before it started. */
   readonly #starting = new Map<Peer, ReadonlySet<string>>()
   #writer: SteadyWriter | undefined
   #slowestMs = 0
@@ -35,7 +35,7 @@ export class WatchedCluster {
     return new Set([...this.#acknowledged, ...(this.#writer?.acknowledged ?? [])])
   }
 
-  /** Adds a member. Its log counts from now on. */
+  /** Adds a member. Only its log output from now on is considered. */
   enter(peer: Peer): void {
     this.#members.set(peer, peer.log.length)
   }
@@ -45,7 +45,7 @@ export class WatchedCluster {
     this.#members.delete(peer)
   }
 
-  /** Makes pins as fast as the peer accepts them. */
+  /** Writes pins as fast as the peer accepts them. */
   async pinMany(peer: Peer, count: number): Promise<void> {
     const cids = Array.from({ length: count }, (_, n) => cidOf(`${this.#name}, early ${n}`)).values()
     const client = async () => {
@@ -57,15 +57,15 @@ export class WatchedCluster {
     await Promise.all(Array.from({ length: CLIENTS }, client))
   }
 
-  /** Makes pins from now until the end, through all running members. */
+  /** Starts writing pins continuously through all running members. */
   startWriting(): void {
     this.#writer = new SteadyWriter(() => this.members.filter((peer) => peer.running), this.#name, PINS_PER_SECOND)
   }
 
   /** Waits until some more pins are acknowledged. */
-  async goesOn(): Promise<void> {
+  async makesProgress(): Promise<void> {
     const before = this.acknowledged.size
-    await within(PATIENCE_MS, this.members, async () =>
+    await within(TIMEOUT_MS, this.members, async () =>
       expect(this.acknowledged.size, `pins acknowledged by ${this.#name}`).toBeGreaterThan(before + 10),
     )
   }
@@ -75,24 +75,22 @@ export class WatchedCluster {
     peer.start({ args, isSupervised: true })
   }
 
-  /**
-   * Waits until the peers are READY. At that moment, no pin may be missing that was acknowledged before their start.
-   */
+  /** Waits until the peers are READY, and checks that each has every pin acknowledged before it started. */
   async ready(...peers: readonly Peer[]): Promise<void> {
     const from = performance.now()
-    const look = async (peer: Peer) => {
-      await peer.ready(PATIENCE_MS)
+    const check = async (peer: Peer) => {
+      await peer.ready(TIMEOUT_MS)
       await expectPins(peer, this.#starting.get(peer) ?? [])
       this.#starting.delete(peer)
     }
-    await Promise.all(peers.map(look))
+    await Promise.all(peers.map(check))
     this.#slowestMs = Math.max(this.#slowestMs, performance.now() - from)
   }
 
   /** Waits until all members have the same peerset, with exactly these peers. */
-  async isWhole(): Promise<void> {
+  async agreesOnPeerset(): Promise<void> {
     const ids = this.members.map(({ id }) => id).sort()
-    await within(PATIENCE_MS, this.members, async () => {
+    await within(TIMEOUT_MS, this.members, async () => {
       for (const peer of this.members) {
         const { cluster_peers: known }: { cluster_peers: string[] } = JSON.parse(await read(peer, '/id'))
         expect(known.sort(), `members of ${this.#name} by ${peer.name}`).toEqual(ids)
@@ -100,7 +98,7 @@ export class WatchedCluster {
     })
   }
 
-  /** Stops making pins, and waits until all members have the same ones. */
+  /** Stops writing and waits until all members have the same pinset. */
   async close(): Promise<Tally> {
     await this.#writer?.stop()
     const acknowledged = [...this.acknowledged]
@@ -113,13 +111,13 @@ export class WatchedCluster {
       isEqual = new Set(texts).size === 1
       expect({ lost: lost.length, isEqual }).toEqual({ lost: 0, isEqual: true })
     }
-    await within(PATIENCE_MS / 2, this.members, compare).catch(() => undefined)
+    await within(TIMEOUT_MS / 2, this.members, compare).catch(() => undefined)
     for (const peer of this.members) this.leave(peer)
     return {
       acknowledged: acknowledged.length,
       lost: lost.length,
       unequal: isEqual ? 0 : 1,
-      leadersATerm: this.#elections.leadersATerm,
+      leadersPerTerm: this.#elections.leadersPerTerm,
       elections: this.#elections.count,
       restarts: 0,
       slowestMs: this.#slowestMs,

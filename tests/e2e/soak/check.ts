@@ -7,13 +7,13 @@ import { send } from './requests.ts'
 import type { Site } from './site.ts'
 import type { Soak } from './soak.ts'
 
-/** Milliseconds. Failed pins are tried again after about ten seconds. */
+/** Time allowed for the cluster to converge. Failed pins are retried after about ten seconds. */
 const SETTLE_MS = 90_000
-const LOOK_MS = 500
-/** If a pin expires within so many milliseconds, the check waits for that. */
+const POLL_MS = 500
+/** The check waits for pins that expire within this time. */
 const SOON_MS = 5_000
 
-/** Something that is wrong. */
+/** A violated invariant. */
 export interface Fault {
   readonly cid: string
   readonly why: string
@@ -22,22 +22,22 @@ export interface Fault {
 
 interface Settled {
   readonly pinset: readonly PinLine[]
-  /** Pins that IPFS does not have, and need not have: maybe nobody has their content any more. */
-  readonly open: Set<string>
+  /** Pins that IPFS lacks, which is acceptable because their content may no longer exist anywhere. */
+  readonly unavailable: Set<string>
   readonly faults: readonly Fault[]
 }
 
-/** Checks everything while nobody uses the cluster. Afterwards the state of all items is known. */
+/** Verifies everything while the cluster is idle. Afterwards the state of every item is known. */
 export async function check(soak: Soak): Promise<readonly Fault[]> {
   const { sites, log } = soak
-  const { pinset, open, faults } = await settle(soak)
+  const { pinset, unavailable, faults } = await settle(soak)
   if (faults.length > 0) return faults
   log(`settled, with ${pinset.length} pins`)
-  const refused = await collect(sites)
-  if (refused !== undefined) return [refused]
-  log('garbage is collected')
-  const found = [...(await missingPins(soak, pinset, open)), ...(await missingUserPins(soak))]
-  if (found.length === 0) await adopt(soak, pinset, open)
+  const gcFault = await collect(sites)
+  if (gcFault !== undefined) return [gcFault]
+  log('garbage collection finished')
+  const found = [...(await missingPins(soak, pinset, unavailable)), ...(await missingUserPins(soak))]
+  if (found.length === 0) await adopt(soak, pinset, unavailable)
   return found
 }
 
@@ -47,22 +47,22 @@ async function settle(soak: Soak): Promise<Settled> {
   if (site === undefined) throw new RangeError('a soak without peers')
   await send('POST', `${site.peer.restUrl}/pins/recover`)
   for (;;) {
-    const settled = await look(soak, site)
+    const settled = await poll(soak, site)
     if (settled.faults.length === 0 || performance.now() > end) return settled
-    await sleep(LOOK_MS)
+    await sleep(POLL_MS)
   }
 }
 
-async function look(soak: Soak, site: Site): Promise<Settled> {
+async function poll(soak: Soak, site: Site): Promise<Settled> {
   const pinset = await pinsetOf(soak.sites)
   if (pinset === undefined)
     return {
       pinset: [],
-      open: new Set(),
+      unavailable: new Set(),
       faults: [{ cid: '', why: 'the peers have different pinsets', item: undefined }],
     }
   const faults: Fault[] = []
-  const open = new Set<string>()
+  const unavailable = new Set<string>()
   const pinned = new Set(pinset.map(({ cid }) => cid))
   for (const item of soak.items) {
     if (item.mustBePinned && !pinned.has(item.cid ?? ''))
@@ -75,26 +75,29 @@ async function look(soak: Soak, site: Site): Promise<Settled> {
     const isRoot = pin.type === 'pin' || pin.type === 'meta-pin'
     const status = statuses.get(cid)
     if (isRoot && item !== undefined && !item.mayBePinned) faults.push({ cid, why: 'still pinned', item })
-    else if (expiryOf(pin) < Date.now() + SOON_MS) faults.push({ cid, why: 'to expire', item })
+    else if (expiryOf(pin) < Date.now() + SOON_MS) faults.push({ cid, why: 'about to expire', item })
     else if (status !== undefined && item?.isSomewhere) faults.push({ cid, why: status, item })
-    else if (status !== undefined) open.add(cid)
+    else if (status !== undefined) unavailable.add(cid)
   }
-  return { pinset, open, faults }
+  return { pinset, unavailable, faults }
 }
 
 /** Collects garbage on all peers. */
 async function collect([site]: readonly Site[]): Promise<Fault | undefined> {
   const { answer, body } = await send('POST', `${site?.peer.restUrl}/ipfs/gc`)
   const errors = answer === 'done' ? [...body.matchAll(/"error":"([^"]+)"/g)].map(([, text]) => text) : [body]
-  return errors.length === 0 ? undefined : { cid: '', why: `garbage is not collected: ${errors}`, item: undefined }
+  return errors.length === 0 ? undefined : { cid: '', why: `garbage collection failed: ${errors}`, item: undefined }
 }
 
 /**
- * Finds missing pins. Each node must have what is allocated to it. Sharded content must be complete on all nodes
- * together.
+ * Finds incomplete pins. Each node must hold its allocations, and sharded content must be complete across all nodes.
  */
-async function missingPins(soak: Soak, pinset: readonly PinLine[], open: Set<string>): Promise<readonly Fault[]> {
-  const wanted = pinset.filter(({ cid }) => !open.has(cid))
+async function missingPins(
+  soak: Soak,
+  pinset: readonly PinLine[],
+  unavailable: Set<string>,
+): Promise<readonly Fault[]> {
+  const wanted = pinset.filter(({ cid }) => !unavailable.has(cid))
   const faults: Fault[] = []
   const readFrom = async (sites: readonly Site[], pins: readonly PinLine[], depth?: number) => {
     const missing = await readAll(
@@ -107,9 +110,9 @@ async function missingPins(soak: Soak, pinset: readonly PinLine[], open: Set<str
       const item = soak.itemOf(pin)
       // The pin may have expired meanwhile.
       if (why === undefined || expiryOf(pin) < Date.now()) continue
-      // For sharded content, the shards have a status, and not the root.
-      if (pin.type === 'meta-pin' && !item?.isSolid) open.add(pin.cid)
-      else faults.push({ cid: pin.cid, why: `not whole on ${names}: ${why}`, item })
+      // For sharded content, the shards have a status but the root does not.
+      if (pin.type === 'meta-pin' && !item?.isSolid) unavailable.add(pin.cid)
+      else faults.push({ cid: pin.cid, why: `incomplete on ${names}: ${why}`, item })
     }
   }
   for (const site of soak.sites)
@@ -123,7 +126,7 @@ async function missingPins(soak: Soak, pinset: readonly PinLine[], open: Set<str
     -1,
   )
   if (faults.length === 0) return []
-  // Parts that only killed adds have needed are unpinned automatically, at any time.
+  // Shards and cluster DAGs left by killed adds can be unpinned automatically at any time.
   const parts = new Set(pinset.filter(isPart).map(({ cid }) => cid))
   const left = new Set((await pinsetOf(soak.sites))?.map(({ cid }) => cid))
   return faults.filter(({ cid }) => left.has(cid) || !parts.has(cid))
@@ -149,7 +152,7 @@ async function missingUserPins({ sites, items }: Soak): Promise<readonly Fault[]
     for (const [cid, why] of await readAll([site], wanted))
       faults.push({
         cid,
-        why: `pinned by a user on ${site.name}, and not whole: ${why}`,
+        why: `pinned by a user on ${site.name}, but incomplete: ${why}`,
         item: items.find((item) => item.cid === cid),
       })
   }
@@ -157,8 +160,8 @@ async function missingUserPins({ sites, items }: Soak): Promise<readonly Fault[]
 }
 
 /**
- * The pins that users have made. Those of the cluster have a name. If one replaces a direct pin of a user, its name
- * says so, and the user's pin comes back later.
+ * Returns the pins created by users. The cluster's pins are recognized by their name, which also shows whether they
+ * replaced a user's direct pin that will be restored later.
  */
 async function usersPins(kubo: Kubo): Promise<ReadonlyMap<string, UserPin>> {
   const pins = new Map<string, UserPin>()
@@ -173,23 +176,23 @@ async function usersPins(kubo: Kubo): Promise<ReadonlyMap<string, UserPin>> {
   return pins
 }
 
-/** Stores the real state of items that could have been one way or the other. Removes pins without content. */
-async function adopt(soak: Soak, pinset: readonly PinLine[], open: ReadonlySet<string>): Promise<void> {
+/** Records the actual state of items whose outcome was uncertain, and removes pins whose content is gone. */
+async function adopt(soak: Soak, pinset: readonly PinLine[], unavailable: ReadonlySet<string>): Promise<void> {
   const [site] = soak.sites
   const roots = new Map<Item, PinLine>()
   for (const pin of pinset) {
     const item = soak.itemOf(pin)
     if (pin.type !== 'pin' && pin.type !== 'meta-pin') continue
-    if (item === undefined) throw new Error(`who has pinned ${JSON.stringify(pin)}?`)
+    if (item === undefined) throw new Error(`unexpected pin ${JSON.stringify(pin)}`)
     item.cid = pin.cid
     const isGone =
-      open.has(pin.cid) && (await send('DELETE', `${site?.peer.restUrl}/pins/${pin.cid}`)).answer === 'done'
+      unavailable.has(pin.cid) && (await send('DELETE', `${site?.peer.restUrl}/pins/${pin.cid}`)).answer === 'done'
     if (!isGone) roots.set(item, pin)
   }
   for (const item of soak.items) {
     const pin = roots.get(item)
     item.pin.know(pin === undefined ? GONE : expiryOf(pin))
-    item.isSolid = pin !== undefined && !open.has(pin.cid)
+    item.isSolid = pin !== undefined && !unavailable.has(pin.cid)
   }
   soak.forget()
 }

@@ -4,16 +4,16 @@ import { ALWAYS, GONE, Item } from './items.ts'
 import { type Cut, type Reply, send, upload } from './requests.ts'
 import type { Soak } from './soak.ts'
 
-/** With more pins than this, clients unpin instead of adding. */
+/** Above this number of pins, clients unpin instead of adding. */
 const PINNED_MAX = 600
 const CUT_AFTER_MS = 300
 
-interface Told {
+interface Added {
   readonly name: string
   readonly cid: string
 }
 
-/** A client of the cluster. It sends random requests, one after the other. */
+/** A cluster client that sends random requests, one at a time. */
 export class Client {
   readonly #soak: Soak
   readonly #random: SeededRandom
@@ -91,8 +91,8 @@ export class Client {
     const { answer, body } = await sent
     const [item] = items
     if (answer !== 'done' || item === undefined || content.cids !== undefined) return
-    const told: readonly Told[] = JSON.parse(body)
-    item.cid = (told.find(({ name }) => name === LARGE) ?? told.at(-1))?.cid
+    const added: readonly Added[] = JSON.parse(body)
+    item.cid = (added.find(({ name }) => name === LARGE) ?? added.at(-1))?.cid
   }
 
   async #change(
@@ -116,8 +116,8 @@ export class Client {
     return { until: Date.now() + seconds * 1000, query: `${query}&expire-in=${seconds}s` }
   }
 
-  #pick(isMeant: (item: Item) => boolean = () => true): Item | undefined {
-    const items = this.#soak.items.filter((item) => !item.isReserved && isMeant(item))
+  #pick(matches: (item: Item) => boolean = () => true): Item | undefined {
+    const items = this.#soak.items.filter((item) => !item.isReserved && matches(item))
     return items.length === 0 ? undefined : this.#random.pick(items)
   }
 

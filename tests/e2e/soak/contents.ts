@@ -6,13 +6,13 @@ import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { cidOf } from '../src/pins.ts'
 
-/** The size of a chunk in Kubo and in the cluster. */
+/** The chunk size of both Kubo and the cluster. */
 const CHUNK = 262_144
-/** Contents of one family start with the same bytes, so that they share blocks and shards. */
+/** Contents in the same family share a prefix, and therefore blocks and shards. */
 const FAMILIES = 4
 const CHUNKS_MAX = 12
 const FILES_MAX = 40
-/** The name of a file that is alone in its upload. */
+/** The file name used in single-file uploads. */
 export const LARGE = 'large'
 
 export interface File {
@@ -22,9 +22,9 @@ export interface File {
 
 /** Content for an add. */
 export interface Content {
-  /** Also the name of the pin. So the pin can be found if the answer with its CID was lost. */
+  /** Also the pin's name, so the pin can be found if the response with its CID was lost. */
   readonly name: string
-  /** Creates the files when they are needed. All together would need too much memory. */
+  /** Generates the files on demand, since keeping them all would take too much memory. */
   readonly files: () => readonly File[]
   /** The CIDs of the roots, if they are known before the add. */
   readonly cids: readonly string[] | undefined
@@ -71,7 +71,7 @@ export class Contents {
     return { name, files, cids: undefined, isSharded: true, query: `raw-leaves=true&shard=true&shard-size=${size}` }
   }
 
-  /** A CAR with blocks that other contents have, too. */
+  /** A CAR that shares blocks with other contents. */
   readonly #car = (name: string, random: SeededRandom): Content => {
     const leaves = [Buffer.from(name), ...Array.from({ length: random.int(1, 20) }, (_, n) => Buffer.from(`leaf ${n}`))]
     const blocks = leaves.map((bytes) => ({ cid: CID.parse(cidOf(bytes)), bytes }))

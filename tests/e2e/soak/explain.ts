@@ -4,25 +4,25 @@ import { read, send } from './requests.ts'
 import type { Site } from './site.ts'
 
 export interface Explained extends Fault {
-  /** What each node knows about the CID, and what is found when all of its blocks are read from the disks. */
+  /** Each node's view of the CID, and the result of verifying its blocks on disk. */
   readonly nodes: readonly string[]
 }
 
 export async function explain(fault: Fault, sites: readonly Site[]): Promise<Explained> {
   if (fault.cid === '') return { ...fault, nodes: [] }
-  const nodes = await Promise.all(sites.map((site) => ask(site, fault.cid)))
-  // Last, since it repairs what it finds.
+  const nodes = await Promise.all(sites.map((site) => diagnose(site, fault.cid)))
+  // Verify last, because it repairs the problems that it finds.
   const { body } = await send('POST', `${sites[0]?.peer.restUrl}/verify/${fault.cid}`)
   return { ...fault, nodes: [...nodes.flat(), `verify: ${body.trim()}`] }
 }
 
-async function ask({ name, peer, kubo }: Site, cid: string): Promise<readonly string[]> {
-  const answers = [await ofPeer(peer, cid).catch(errorText)]
+async function diagnose({ name, peer, kubo }: Site, cid: string): Promise<readonly string[]> {
+  const results = [await ofPeer(peer, cid).catch(errorText)]
   for (const command of [`pin ls --names ${cid}`, `dag stat --offline --progress=false ${cid}`]) {
-    const answer = await kubo?.ipfs(...command.split(' ')).catch(errorText)
-    if (answer !== undefined) answers.push(`ipfs ${command}: ${answer.split('\n').at(1) ?? answer}`)
+    const result = await kubo?.ipfs(...command.split(' ')).catch(errorText)
+    if (result !== undefined) results.push(`ipfs ${command}: ${result.split('\n').at(1) ?? result}`)
   }
-  return answers.map((answer) => `${name}: ${answer}`)
+  return results.map((result) => `${name}: ${result}`)
 }
 
 async function ofPeer(peer: Site['peer'], cid: string): Promise<string> {

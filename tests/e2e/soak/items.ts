@@ -1,31 +1,28 @@
 import type { Content } from './contents.ts'
-import { type Answer, Fate } from './fate.ts'
+import { type Answer, PossibleStates } from './possible-states.ts'
 import type { Site } from './site.ts'
 
-/**
- * The time until which something is pinned, in milliseconds of the wall clock. These are the values for "for ever" and
- * "not pinned".
- */
+/** Special values for "pinned until" (wall-clock milliseconds): forever, and not pinned. */
 export const ALWAYS = Number.POSITIVE_INFINITY
 export const GONE = 0
-/** If a pin expires within so many milliseconds, it may exist or not. */
+/** A pin that expires within this time may or may not exist. */
 const SOON_MS = 20_000
 
-/** The pin that a user has made in IPFS. */
+/** A pin that a user has created directly in IPFS. */
 export type UserPin = 'none' | 'direct' | 'recursive'
 
-/** A CID that is added, pinned and unpinned, with everything that is known about it. */
+/** The model of one CID that is added, pinned and unpinned. */
 export class Item {
   readonly content: Content
   cid: string | undefined
   /** Until when the cluster has pinned it. */
-  readonly pin = new Fate<number>(GONE)
-  /** True if the content was added successfully or was found in a check, and was not unpinned since. */
+  readonly pin = new PossibleStates<number>(GONE)
+  /** True if the content was added successfully or verified by a check, and has not been unpinned since. */
   isSolid = false
   /** While this is true, other requests must not change the item. */
   isReserved = false
   readonly history: string[] = []
-  readonly #users = new Map<Site, Fate<UserPin>>()
+  readonly #users = new Map<Site, PossibleStates<UserPin>>()
 
   constructor(content: Content, cid: string | undefined) {
     this.content = content
@@ -45,13 +42,13 @@ export class Item {
     return this.isSolid || [...this.#users.values()].some(({ possible }) => isOnly(possible, 'recursive'))
   }
 
-  userPin(site: Site): Fate<UserPin> {
-    const fate = this.#users.get(site) ?? new Fate<UserPin>('none')
-    this.#users.set(site, fate)
-    return fate
+  userPin(site: Site): PossibleStates<UserPin> {
+    const states = this.#users.get(site) ?? new PossibleStates<UserPin>('none')
+    this.#users.set(site, states)
+    return states
   }
 
-  get userPins(): Iterable<readonly [Site, Fate<UserPin>]> {
+  get userPins(): Iterable<readonly [Site, PossibleStates<UserPin>]> {
     return this.#users
   }
 
@@ -62,7 +59,7 @@ export class Item {
     if (isAdd && (await answer) === 'done' && this.mustBePinned) this.isSolid = true
   }
 
-  /** Records a command of a user to the Kubo of this site. */
+  /** Records a user's command to this site's Kubo. */
   changeUserPin(site: Site, what: string, becomes: UserPin, answer: Promise<Answer>): Promise<void> {
     return this.#change(this.userPin(site), what, [becomes], answer)
   }
@@ -71,8 +68,13 @@ export class Item {
     this.history.push(`${new Date().toISOString().slice(11, 23)} ${what}`)
   }
 
-  async #change<T>(fate: Fate<T>, what: string, outcomes: readonly T[], answer: Promise<Answer>): Promise<void> {
-    const change = fate.begin(...outcomes)
+  async #change<T>(
+    states: PossibleStates<T>,
+    what: string,
+    outcomes: readonly T[],
+    answer: Promise<Answer>,
+  ): Promise<void> {
+    const change = states.begin(...outcomes)
     this.note(what)
     const how = await answer
     change.end(how)

@@ -2,12 +2,12 @@ import { parseArgs } from 'node:util'
 import { faultText } from './explain.ts'
 import { runSoak } from './soak.ts'
 
-const usage = `Three real peers that are used in all ways at the same time, and lose nothing. Needs a build; with Kubo also Go.
-  --minutes N     (10); after each minute of use all content is read back, which takes another one or two
+const usage = `Runs three real peers under a mixed workload with faults, and checks for data loss. Needs a build, and Go for Kubo.
+  --minutes N     duration (default 10); after each minute of load, reading all content back takes another one or two
   --ipfs KIND     kubo (default) or embedded
-  --slower N    how many times less happens than could (1); the checks are as many times rarer
-  --spare       the first peer is never restarted: the table of what the peers hold shows whether it gives all back
-  --seed S        of what is drawn: who does what, with which content (of this moment)`
+  --slower N      divide the load and the check frequency by N (default 1)
+  --spare         never restart the first peer, so that leaks show up in the resource table
+  --seed S        random seed (default: the current time)`
 
 async function main(): Promise<void> {
   const { values } = parseArgs({
@@ -22,8 +22,8 @@ async function main(): Promise<void> {
   })
   const { ipfs: kind } = values
   const [minutes, seed, slower] = [Number(values.minutes), Number(values.seed), Number(values.slower)]
-  const isClear = minutes > 0 && slower >= 1 && Number.isInteger(seed) && (kind === 'kubo' || kind === 'embedded')
-  if (values.help || !isClear) {
+  const isValid = minutes > 0 && slower >= 1 && Number.isInteger(seed) && (kind === 'kubo' || kind === 'embedded')
+  if (values.help || !isValid) {
     console.log(usage)
     process.exitCode = values.help ? 0 : 2
     return
@@ -41,7 +41,7 @@ async function main(): Promise<void> {
   })
   if (faults.length === 0) return
   for (const fault of faults) console.error(faultText(fault))
-  console.error(`${count} faults with seed ${seed}; the logs of the peers are in ${logs}`)
+  console.error(`${count} faults with seed ${seed}; peer logs are in ${logs}`)
   process.exitCode = 1
 }
 

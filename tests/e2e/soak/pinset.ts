@@ -1,7 +1,7 @@
 import { read, readLines } from './requests.ts'
 import type { Site } from './site.ts'
 
-/** A pin as the REST API sends it. */
+/** A pin as returned by the REST API. */
 export interface PinLine {
   readonly cid: string
   readonly name: string
@@ -19,19 +19,19 @@ interface StatusLine {
 export const isHere = ({ type, allocations }: PinLine, { peer }: Site): boolean =>
   type !== 'meta-pin' && (!allocations?.length || allocations.includes(peer.id))
 
-/** Whether it is a part of sharded content. */
+/** Whether the pin is a shard or a cluster DAG. */
 export const isPart = ({ type }: PinLine): boolean => type === 'shard-pin' || type === 'clusterdag-pin'
 
 /**
- * When a pin expires, in milliseconds of the wall clock. A time in year 1 means never. Parts have no time of their own:
- * they stay as long as a root needs them.
+ * Returns a pin's expiry in wall-clock milliseconds. A time in year 1 means never. Shards and cluster DAGs have no
+ * expiry of their own: they stay as long as a root needs them.
  */
 export const expiryOf = (pin: PinLine): number => {
   const time = Date.parse(pin.expire_at)
   return time > 0 && !isPart(pin) ? time : Number.POSITIVE_INFINITY
 }
 
-/** The pinset if all peers have the same. Undefined while they differ. */
+/** Returns the pinset if all peers agree on it, otherwise undefined. */
 export async function pinsetOf(sites: readonly Site[]): Promise<readonly PinLine[] | undefined> {
   const path = '/allocations?filter=all&consistent=true'
   const texts = await Promise.all(sites.map(({ peer }) => read(peer, path)))
@@ -45,7 +45,7 @@ export async function pinsetOf(sites: readonly Site[]): Promise<readonly PinLine
 
 const GOOD = ['pinned', 'remote', 'sharded']
 
-/** The pins that IPFS does not have yet, by CID, with the peer and the reason. */
+/** Returns the pins that are not pinned in IPFS yet, by CID, with the peer and the reason. */
 export async function unsettled({ peer }: Site): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>()
   for (const { cid, peer_map: peers } of await readLines<StatusLine>(peer, '/pins')) {

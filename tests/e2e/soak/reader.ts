@@ -6,10 +6,10 @@ import { eventually, MemoryLogger, systemClock } from '@cluster/testkit'
 import { read } from './requests.ts'
 import type { Site } from './site.ts'
 
-/** They share the line: with more, none of them may get a block within the limit while the machine is busy. */
+/** Concurrent reads. They share one connection; with more, all could time out on a busy machine. */
 const PARALLEL = 4
-/** If no block comes for this time, the node does not have it. A busy machine can take many seconds for one block. */
-const PATIENCE = '120s'
+/** A block that does not arrive within this time counts as missing. A busy machine can take many seconds per block. */
+const PIN_TIMEOUT = '120s'
 
 export interface Wanted {
   readonly cid: string
@@ -18,8 +18,8 @@ export interface Wanted {
 }
 
 /**
- * Reads all blocks of content from the IPFS nodes of these sites. For this, it starts an empty node that is connected
- * only to them. Gives the reasons for everything that cannot be read.
+ * Reads all blocks of the given content from these sites' IPFS nodes, using an empty node that is connected only to
+ * them. Returns the error for each CID that cannot be read.
  */
 export async function readAll(sites: readonly Site[], wanted: readonly Wanted[]): Promise<ReadonlyMap<string, string>> {
   await using resources = new AsyncDisposableStack()
@@ -28,7 +28,7 @@ export async function readAll(sites: readonly Site[], wanted: readonly Wanted[])
   const config = embeddedConfig.parse({
     folder,
     listen_multiaddresses: ['/ip4/127.0.0.1/tcp/0'],
-    pin_timeout: PATIENCE,
+    pin_timeout: PIN_TIMEOUT,
   })
   const node = new EmbeddedConnector({ config, clock: systemClock, log: new MemoryLogger() })
   await node.start()

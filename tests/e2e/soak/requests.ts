@@ -1,24 +1,24 @@
 import { request } from 'node:http'
 import type { Peer } from '../src/peer.ts'
 import type { File } from './contents.ts'
-import type { Answer } from './fate.ts'
+import type { Answer } from './possible-states.ts'
 
-/** Milliseconds. This is longer than any garbage collection delays a request. */
-const LIMIT_MS = 150_000
+/** Request timeout, longer than any delay caused by garbage collection. */
+const TIMEOUT_MS = 150_000
 const BOUNDARY = 'soak-boundary'
 
 export interface Reply {
   readonly answer: Answer
-  /** The HTTP status. 0 means that there was no answer. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly status: number
   readonly body: string
 }
 
-/** Sends a request that changes something. Never rejects. */
+/** Sends a write request. Never rejects. */
 export async function send(
   method: 'POST' | 'DELETE',
   url: string,
-  signal = AbortSignal.timeout(LIMIT_MS),
+  signal = AbortSignal.timeout(TIMEOUT_MS),
 ): Promise<Reply> {
   try {
     const response = await fetch(url, { method, signal })
@@ -30,19 +30,19 @@ export async function send(
 }
 
 export async function read(peer: Peer, path: string): Promise<string> {
-  const response = await fetch(`${peer.restUrl}${path}`, { signal: AbortSignal.timeout(LIMIT_MS) })
+  const response = await fetch(`${peer.restUrl}${path}`, { signal: AbortSignal.timeout(TIMEOUT_MS) })
   const text = await response.text()
   if (!response.ok) throw new Error(`${path} on ${peer.name}: ${response.status} ${text}`)
   return text
 }
 
-/** Reads a list with one JSON object in each line. */
+/** Reads a newline-delimited JSON list. */
 export async function readLines<T>(peer: Peer, path: string): Promise<readonly T[]> {
   const lines = (await read(peer, path)).split('\n').filter((line) => line !== '')
   return lines.map((line): T => JSON.parse(line))
 }
 
-/** When a client disconnects during an upload: so many milliseconds after it has sent this part of the bytes. */
+/** Makes a client disconnect `afterMs` after sending the fraction `part` of an upload. */
 export interface Cut {
   readonly part: number
   readonly afterMs: number
@@ -52,7 +52,7 @@ export interface Cut {
 export function upload(url: string, files: readonly File[], cut?: Cut): Promise<Reply> {
   const body = Buffer.concat([...files.flatMap(partOf), Buffer.from(`--${BOUNDARY}--\r\n`)])
   const headers = { 'Content-Type': `multipart/form-data; boundary=${BOUNDARY}`, 'Content-Length': body.length }
-  const signal = AbortSignal.timeout(LIMIT_MS)
+  const signal = AbortSignal.timeout(TIMEOUT_MS)
   return new Promise((resolve) => {
     const sent = request(url, { method: 'POST', headers, signal }, (response) => {
       let text = ''
@@ -61,7 +61,7 @@ export function upload(url: string, files: readonly File[], cut?: Cut): Promise<
       })
       response.on('error', (err) => resolve(lost(err)))
       const { statusCode: status = 0 } = response
-      // If the request has failed, some of its roots may still be pinned.
+      // Even if the request failed, some of its roots may have been pinned.
       response.on('end', () => resolve({ answer: status === 200 ? 'done' : 'lost', status, body: text }))
     })
     sent.on('error', (err) => resolve(lost(err)))

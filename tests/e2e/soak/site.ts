@@ -3,7 +3,7 @@ import type { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { freePorts } from '../src/ports.ts'
 
-/** Shorter intervals than usual, because the soak would otherwise wait for minutes. */
+/** Shorter intervals than the defaults, which would make the soak wait for minutes. */
 const CONFIG = {
   'cluster.state_sync_interval': '2s',
   'cluster.pin_recover_interval': '30s',
@@ -16,7 +16,7 @@ const SECTIONS = { kubo: 'ipfshttp', embedded: 'embedded' } as const
 
 export type IpfsKind = keyof typeof SECTIONS
 
-/** A peer of the cluster, with its Kubo daemon if it has no embedded node. */
+/** A cluster peer and, unless it uses embedded IPFS, its Kubo daemon. */
 export class Site {
   readonly peer: Peer
   readonly kubo: Kubo | undefined

@@ -5,44 +5,44 @@ import { check, type Fault } from './check.ts'
 import { Client } from './clients.ts'
 import { type Content, Contents } from './contents.ts'
 import { type Explained, explain } from './explain.ts'
-import { FIGURES_HEAD, figuresOf } from './figures.ts'
+import { collectGarbage, freezePeers, restartAll, restartKubos, restartPeers } from './faults.ts'
 import type { Item } from './items.ts'
 import type { PinLine } from './pinset.ts'
+import { RESOURCES_HEADER, resourceRows } from './resources.ts'
 import { type IpfsKind, Site } from './site.ts'
-import { collectGarbage, freezePeers, restartAll, restartKubos, restartPeers } from './trouble.ts'
 import { KuboUser } from './users.ts'
 
 const PEERS = 3
 const CLIENTS = 4
 const USERS = 2
-/** Milliseconds between two checks of all content. */
+/** Interval between checks of all content. */
 const ROUND_MS = 60_000
 
 export interface SoakOptions {
   readonly ms: number
   readonly seed: number
   readonly kind: IpfsKind
-  /** How many times less happens than could. */
+  /** The factor by which the load is reduced. */
   readonly slower: number
-  /** The first peer is never restarted: it shows what is not given back. */
+  /** Never restart the first peer, so that resource leaks accumulate there. */
   readonly sparesFirst: boolean
   readonly log: (text: string) => void
 }
 
-/** So many of the latest contents are remembered, even if nobody has them any more. */
+/** Number of recent contents to remember even after they are gone from the cluster. */
 const LATEST_MAX = 300
-/** The most faults that are reported. */
+/** Maximum number of faults to report. */
 const FAULTS_MAX = 5
 
 export interface Outcome {
   /** The first faults. */
   readonly faults: readonly Explained[]
   readonly count: number
-  /** The folder with the logs of all peers if something is wrong. */
+  /** The directory with all peers' logs, if something went wrong. */
   readonly logs: string | undefined
 }
 
-/** A cluster, and everything that was done with it. */
+/** A cluster and the model of everything done to it. */
 export class Soak {
   readonly sites: readonly Site[]
   readonly contents: Contents
@@ -69,7 +69,7 @@ export class Soak {
     return this.items.filter((item) => item.content === content)
   }
 
-  /** The item to which a pin belongs. It may be the pin of a part. */
+  /** Returns the item that a pin belongs to. The pin may be a shard or a cluster DAG. */
   itemOf({ cid, name }: Pick<PinLine, 'cid' | 'name'>): Item | undefined {
     const root = name.replace(/-(shard-\d+|clusterDAG)$/, '')
     return (
@@ -79,7 +79,7 @@ export class Soak {
   }
 }
 
-/** Uses a cluster in all ways at the same time, and checks from time to time whether it has everything. */
+/** Runs a mixed concurrent workload against a cluster, and periodically verifies that nothing was lost. */
 export async function runSoak(options: SoakOptions): Promise<Outcome> {
   const { ms, seed, kind, slower, sparesFirst, log } = options
   await using resources = new AsyncDisposableStack()
@@ -91,18 +91,18 @@ export async function runSoak(options: SoakOptions): Promise<Outcome> {
   const random = new SeededRandom(seed)
   const started = performance.now()
   const end = started + ms
-  const figures = () => figuresOf(sites, (performance.now() - started) / 60_000)
-  const table = [FIGURES_HEAD, await figures()]
+  const usage = () => resourceRows(sites, (performance.now() - started) / 60_000)
+  const table = [RESOURCES_HEADER, await usage()]
   let faults: readonly Fault[] = []
   while (faults.length === 0 && performance.now() < end) {
     await use(soak, random, options, Math.min(ROUND_MS * slower, end - performance.now()))
     log(`${soak.items.length} contents were used`)
-    table.push(await figures())
+    table.push(await usage())
     if (random.chance(0.5)) await restartAll(sparesFirst ? sites.slice(1) : sites)
     faults = await check(soak)
     log(`${soak.items.filter(({ isSolid }) => isSolid).length} of them are pinned and were read`)
-    table.push(await figures())
-    log(`what the peers hold:\n${table.join('\n')}`)
+    table.push(await usage())
+    log(`resource usage:\n${table.join('\n')}`)
   }
   const explained = await Promise.all(faults.slice(0, FAULTS_MAX).map((fault) => explain(fault, sites)))
   return { faults: explained, count: faults.length, logs: faults.length === 0 ? undefined : await cluster.keepLogs() }
@@ -110,9 +110,9 @@ export async function runSoak(options: SoakOptions): Promise<Outcome> {
 
 async function use(soak: Soak, random: SeededRandom, { slower, sparesFirst }: SoakOptions, ms: number): Promise<void> {
   const { sites } = soak
-  const over = new AbortController()
-  const { signal } = over
-  const timer = setTimeout(() => over.abort(), ms)
+  const stop = new AbortController()
+  const { signal } = stop
+  const timer = setTimeout(() => stop.abort(), ms)
   const next = () => new SeededRandom(random.int(0, 2 ** 31))
   const hasKubo = sites[0]?.kubo !== undefined
   const actors = [
@@ -121,20 +121,20 @@ async function use(soak: Soak, random: SeededRandom, { slower, sparesFirst }: So
   ]
   const act = async (actor: Client | KuboUser) => {
     while (!signal.aborted) {
-      const begun = performance.now()
+      const startedAt = performance.now()
       await actor.act()
-      const restMs = (slower - 1) * (performance.now() - begun)
-      // The rest is cut short when the run ends.
+      const restMs = (slower - 1) * (performance.now() - startedAt)
+      // The sleep is cut short when the run ends.
       if (restMs > 0) await sleep(restMs, undefined, { signal }).catch(() => undefined)
     }
   }
-  const troubles = [collectGarbage, freezePeers, ...(hasKubo ? [restartKubos] : [])]
+  const faults = [collectGarbage, freezePeers, ...(hasKubo ? [restartKubos] : [])]
   const jobs = [
     ...actors.map(act),
     restartPeers({ sites: sparesFirst ? sites.slice(1) : sites, random: next(), slower, signal }),
-    ...troubles.map((trouble) => trouble({ sites, random: next(), slower, signal })),
+    ...faults.map((inject) => inject({ sites, random: next(), slower, signal })),
   ]
-  // Wait for all others before the cluster stops.
-  await Promise.all(jobs.map((job) => job.finally(() => over.abort()))).finally(() => Promise.allSettled(jobs))
+  // If one job fails, stop the others and wait for them before the cluster shuts down.
+  await Promise.all(jobs.map((job) => job.finally(() => stop.abort()))).finally(() => Promise.allSettled(jobs))
   clearTimeout(timer)
 }

@@ -1,17 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '@cluster/testkit'
-import type { Answer } from './fate.ts'
 import { GONE, Item, isOnly, type UserPin } from './items.ts'
+import type { Answer } from './possible-states.ts'
 import { type Reply, read, send, upload } from './requests.ts'
 import type { Site } from './site.ts'
 import type { Soak } from './soak.ts'
 
-/** Milliseconds that a user waits for a pin. Nobody may have the content. */
+/** How long a user waits for a pin, whose content may be unavailable. */
 const PIN_LIMIT_MS = 5_000
-/** Milliseconds for the cluster to cancel a pin. */
-const REST_MS = 10_000
+/** Time allowed for the cluster to cancel a pin. */
+const SETTLE_MS = 10_000
 
-/** A user who uses Kubo directly, without the cluster. */
+/** A user who talks to Kubo directly, bypassing the cluster. */
 export class KuboUser {
   readonly #soak: Soak
   readonly #random: SeededRandom
@@ -49,12 +49,12 @@ export class KuboUser {
     await this.#change(item, site, `ipfs ${path}`, mode, pin)
   }
 
-  /** Unpins only what the cluster does not want: Kubo has a single pin for both. */
+  /** Only unpins CIDs that the cluster does not want, because Kubo keeps a single pin for both. */
   async #unpin(): Promise<void> {
     const site = this.#site()
-    const isMeant = (item: Item) =>
+    const matches = (item: Item) =>
       isOnly(item.pin.possible, GONE) && !item.pin.isOpen && !item.userPin(site).possible.includes('none')
-    const item = this.#pick(isMeant)
+    const item = this.#pick(matches)
     if (item === undefined) return
     item.isReserved = true
     const url = `${urlOf(site)}/pin/rm?arg=${item.cid}`
@@ -62,36 +62,33 @@ export class KuboUser {
     item.isReserved = false
   }
 
-  /**
-   * The cluster starts to pin content that nobody has, and then the pin is cancelled. Afterwards the user adds the
-   * content.
-   */
+  /** The cluster starts pinning unavailable content, the pin is cancelled, and then the user adds the content. */
   async #cancelled(): Promise<void> {
     const item = this.#newItem()
     const url = `${this.#random.pick(this.#soak.sites).peer.restUrl}/pins/${item.cid}`
     const answerTo = async (sent: Promise<Reply>): Promise<Answer> => (await sent).answer
-    await item.change('pin of what nobody has', [Number.POSITIVE_INFINITY], false, answerTo(send('POST', url)))
+    await item.change('pin of unavailable content', [Number.POSITIVE_INFINITY], false, answerTo(send('POST', url)))
     await item.change('unpin', [GONE], false, answerTo(send('DELETE', url)))
     const site = this.#site()
-    const end = performance.now() + REST_MS
-    while ((await restOf(site, item)) === undefined && performance.now() < end) await sleep(100)
+    const end = performance.now() + SETTLE_MS
+    while ((await settledStateOf(site, item)) === undefined && performance.now() < end) await sleep(100)
     await this.#add(item, site)
   }
 
   /**
-   * Changes a pin in Kubo. Kubo has one pin for each CID, and the last request decides. So if the cluster is changing
-   * the same pin, the change of the user may be undone.
+   * Changes a pin in Kubo. Kubo keeps one pin per CID and the last request wins, so the user's change may be undone if
+   * the cluster is changing the same pin.
    */
   async #change(item: Item, site: Site, what: string, becomes: UserPin, act: () => Promise<Reply>): Promise<void> {
-    const before = await restOf(site, item)
+    const before = await settledStateOf(site, item)
     const sent = act()
     const answer = sent.then(({ status, answer }): Answer => (status >= 400 ? 'refused' : answer))
     await item.changeUserPin(site, `${what} on ${site.name}`, becomes, answer)
-    const after = await restOf(site, item)
+    const after = await settledStateOf(site, item)
     const isCertain = (await answer) === 'done' && before !== undefined && before === after
     if (isCertain) return
     item.note(`the cluster's pin was ${before}, then ${after}; ${(await sent).body.slice(0, 300)}`)
-    // Kubo removes a pin before it makes a new one.
+    // Kubo removes the old pin before it creates the new one.
     item.userPin(site).begin('none').end('lost')
   }
 
@@ -102,8 +99,8 @@ export class KuboUser {
     return item
   }
 
-  #pick(isMeant: (item: Item) => boolean): Item | undefined {
-    const items = this.#soak.items.filter((item) => !item.isReserved && isMeant(item))
+  #pick(matches: (item: Item) => boolean): Item | undefined {
+    const items = this.#soak.items.filter((item) => !item.isReserved && matches(item))
     return items.length === 0 ? undefined : this.#random.pick(items)
   }
 
@@ -112,18 +109,18 @@ export class KuboUser {
   }
 }
 
-const AT_REST = ['pinned', 'remote', 'sharded', 'unpinned']
+const SETTLED = ['pinned', 'remote', 'sharded', 'unpinned']
 
 /**
- * What the peer of this site has made of a CID; undefined while it is at work on that, or does not say. The status alone
- * does not tell that a copy goes which others hold, too.
+ * Returns the settled state of a CID on this site's peer, or undefined while the peer is working on it or unreachable.
+ * The status alone does not show that a surplus replica is being dropped.
  */
-async function restOf({ peer }: Site, { cid }: Item): Promise<string | undefined> {
+async function settledStateOf({ peer }: Site, { cid }: Item): Promise<string | undefined> {
   const text = await read(peer, `/pins/${cid}/explain`).catch(() => '{"peers":[]}')
   const { peers }: { peers: readonly Explained[] } = JSON.parse(text)
   const own = peers.find((one) => one.peer === peer.id)
-  const isAtRest = AT_REST.some((one) => one === own?.status) && own?.tracker?.operation === null
-  return isAtRest ? `${own.status} ${own.tracker?.ledger}` : undefined
+  const isSettled = SETTLED.some((one) => one === own?.status) && own?.tracker?.operation === null
+  return isSettled ? `${own.status} ${own.tracker?.ledger}` : undefined
 }
 
 interface Explained {
@@ -133,6 +130,6 @@ interface Explained {
 }
 
 const urlOf = ({ kubo }: Site): string => {
-  if (kubo === undefined) throw new Error('a user of Kubo needs one')
+  if (kubo === undefined) throw new Error('this site has no Kubo')
   return kubo.url
 }

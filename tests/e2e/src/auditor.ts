@@ -14,7 +14,7 @@ export interface AuditedPeer {
   readonly kubo: FakeKubo
 }
 
-/** Holds a cluster to its word: what it acknowledged it must have, and what it calls PINNED its IPFS must hold. */
+/** Checks a cluster's guarantees: acknowledged pins are in the pinset, and pins reported as PINNED are in IPFS. */
 export class Auditor {
   readonly acknowledged = new Set<string>()
   readonly #added = new Set<string>()
@@ -24,7 +24,7 @@ export class Auditor {
     this.#audited = audited
   }
 
-  /** Pins, and remembers what was acknowledged. */
+  /** Pins the CIDs and records the acknowledgements. */
   async pin(peer: Peer, cids: Iterable<string>): Promise<void> {
     for (const cid of cids) {
       await pin(peer, cid)
@@ -32,23 +32,23 @@ export class Auditor {
     }
   }
 
-  /** Remembers what an add has acknowledged: every block of it must be in IPFS. */
+  /** Records an acknowledged add, all of whose blocks must end up in IPFS. */
   added(cid: string): void {
     this.acknowledged.add(cid)
     this.#added.add(cid)
   }
 
-  /** What each peer that runs says of itself is true, now. */
+  /** Checks that every pin that a running peer reports as PINNED is in its IPFS. */
   async check(): Promise<void> {
     for (const { peer, kubo } of this.#audited) {
       if (!peer.running) continue
       const claimed = (await statuses(peer)).filter(({ status }) => status === 'pinned').map(({ cid }) => cid)
       const missing = claimed.filter((cid) => !kubo.repo.pins.has(cid))
-      expect(missing, `called PINNED by ${peer.name}, and not in its IPFS`).toEqual([])
+      expect(missing, `reported as PINNED by ${peer.name}, but not in its IPFS`).toEqual([])
     }
   }
 
-  /** Waits until every peer has all that was acknowledged, and holds it in IPFS but for `open`. Checks on the way. */
+  /** Waits until every peer has all acknowledged pins and, except for `open`, holds them in IPFS. Also runs `check`. */
   async converged(timeoutMs: number, open: ReadonlySet<string> = new Set()): Promise<void> {
     const peers = this.#audited.map(({ peer }) => peer)
     await within(timeoutMs, peers, async () => {
@@ -61,7 +61,7 @@ export class Auditor {
         const missing = [...this.acknowledged].filter((cid) => !open.has(cid) && !kubo.repo.pins.has(cid))
         expect(missing, `not in the IPFS of ${peer.name}`).toEqual([])
         const lost = [...this.#added].filter((cid) => kubo.repo.lacks(cid) !== undefined)
-        expect(lost, `added, and not whole in the IPFS of ${peer.name}`).toEqual([])
+        expect(lost, `added, but incomplete in the IPFS of ${peer.name}`).toEqual([])
       }
     })
   }

@@ -13,18 +13,18 @@ const isProgram = (file: string): boolean => {
   }
 }
 
-/** The Chromium of this machine, if it has one. */
+/** The path of Chromium, if it is installed. */
 export const CHROMIUM = (process.env.PATH ?? '')
   .split(delimiter)
   .flatMap((folder) => NAMES.map((name) => join(folder, name)))
   .find(isProgram)
 
-/** A browser with an empty profile, that talks to nobody but the pages it is sent to. */
+/** Launches a browser with an empty profile and no background network traffic. */
 export const openBrowser = () => {
   if (CHROMIUM === undefined) throw new Error('there is no Chromium on the PATH')
   return chromium.launch({
     executablePath: CHROMIUM,
-    // Its sandbox does not work for root, as which CI runs.
+    // Chromium's sandbox does not work as root, which CI runs as.
     chromiumSandbox: process.getuid?.() !== 0,
     args: [
       '--disable-background-networking',

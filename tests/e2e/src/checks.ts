@@ -1,7 +1,7 @@
 import { expect } from 'vitest'
 import type { Peer } from './peer.ts'
 
-/** "Verifying a good start": `peers ls` on every peer lists all peers, each seeing the same number of others. */
+/** "Verifying a good start": on every peer, `peers ls` lists all peers, and each of them sees all the others. */
 export async function expectGoodStart(peers: readonly Peer[]): Promise<void> {
   for (const peer of peers) {
     const listing = await peer.ctlOk('peers', 'ls')
@@ -11,7 +11,7 @@ export async function expectGoodStart(peers: readonly Peer[]): Promise<void> {
   }
 }
 
-/** The message of an error, with the line of the test that caused it in front: a report may keep only the first lines. */
+/** Prefixes an error's message with the test line that caused it, since a report may keep only the first lines. */
 function summaryOf(err: unknown): string {
   if (!(err instanceof Error)) return String(err)
   const frames = err.stack?.split('\n').filter((line) => /^\s+at /.test(line)) ?? []
@@ -19,7 +19,7 @@ function summaryOf(err: unknown): string {
   return site === undefined ? err.message : `${site}: ${err.message}`
 }
 
-/** Polls until `check` holds; at the limit throws its last failure with the ends of the logs. */
+/** Polls until `check` passes. On timeout, throws its last failure along with the tails of the peers' logs. */
 export async function within<T>(
   timeoutMs: number,
   peers: readonly Pick<Peer, 'tail'>[],
@@ -32,7 +32,7 @@ export async function within<T>(
     } catch (err) {
       if (performance.now() >= end) {
         const tails = peers.map((peer) => peer.tail())
-        throw new Error([`not within ${timeoutMs} ms: ${summaryOf(err)}`, ...tails].join('\n'), { cause: err })
+        throw new Error([`timed out after ${timeoutMs} ms: ${summaryOf(err)}`, ...tails].join('\n'), { cause: err })
       }
     }
     await new Promise((resolve) => setTimeout(resolve, 50))

@@ -6,12 +6,15 @@ import { SlowLink } from '@cluster/testkit'
 import { Peer, type PeerSetup } from './peer.ts'
 import { freePorts } from './ports.ts'
 
-/** Some peers with one secret in a folder of their own, gone with the scope: `await using cluster = await TestCluster.create()`. */
+/**
+ * Peers that share a secret and a temporary directory, cleaned up at the end of the scope: `await using cluster = await
+ * TestCluster.create()`.
+ */
 export class TestCluster implements AsyncDisposable {
   readonly folder: string
   readonly secret = randomBytes(32).toString('hex')
   readonly peers: Peer[] = []
-  /** The ways to the peers, in their order; empty where they are not apart. */
+  /** The latency-adding proxies in front of the peers, in the same order. Empty without `delayMs`. */
   readonly links: SlowLink[] = []
   readonly #delayMs: number | undefined
 
@@ -20,12 +23,12 @@ export class TestCluster implements AsyncDisposable {
     this.#delayMs = delayMs
   }
 
-  /** With `delayMs` each peer is so far from the others, one way, and they never learn the port that it listens on. */
+  /** `delayMs` adds one-way latency between peers through proxies. The peers never learn each other's real ports. */
   static async create({ delayMs }: { delayMs?: number } = {}): Promise<TestCluster> {
     return new TestCluster(await mkdtemp(join(tmpdir(), 'cluster-e2e-')), delayMs)
   }
 
-  /** Adds an initialised peer that does not run yet. */
+  /** Adds an initialized peer without starting it. */
   async addPeer(changes: Partial<PeerSetup> & { initArgs?: readonly string[] } = {}): Promise<Peer> {
     const peer = await this.#newPeer(changes)
     await peer.init(changes.initArgs)
@@ -38,7 +41,7 @@ export class TestCluster implements AsyncDisposable {
     return added
   }
 
-  /** Peers that have ports, and no folder yet. */
+  /** Adds peers that have ports but are not initialized yet. */
   async newPeers(count: number, changes: Partial<PeerSetup> = {}): Promise<Peer[]> {
     const added: Peer[] = []
     for (let i = 0; i < count; i++) added.push(await this.#newPeer(changes))
@@ -51,7 +54,7 @@ export class TestCluster implements AsyncDisposable {
     const peer = new Peer({
       name,
       folder: join(this.folder, name),
-      ports: { cluster, rest, proxy, pinsvc, swarm, ...(await this.#far(cluster)) },
+      ports: { cluster, rest, proxy, pinsvc, swarm, ...(await this.#addLatency(cluster)) },
       secret: this.secret,
       ipfs: 'embedded',
       env: {},
@@ -61,14 +64,14 @@ export class TestCluster implements AsyncDisposable {
     return peer
   }
 
-  async #far(cluster: number): Promise<{ announced: number } | undefined> {
+  async #addLatency(cluster: number): Promise<{ announced: number } | undefined> {
     if (this.#delayMs === undefined) return undefined
     const link = await SlowLink.to(cluster, { delayMs: this.#delayMs })
     this.links.push(link)
     return { announced: link.port }
   }
 
-  /** Everything as the page says for a fixed peerset, then all daemons at once. Resolves when all are ready. */
+  /** Sets up a fixed peerset as documented, then starts all daemons concurrently. Resolves when all are ready. */
   async startFixed(peers: readonly Peer[] = this.peers): Promise<void> {
     const ids = peers.map(({ id }) => id)
     for (const peer of peers) {
@@ -79,14 +82,14 @@ export class TestCluster implements AsyncDisposable {
     await Promise.all(peers.map((peer) => peer.ready()))
   }
 
-  /** Writes all logs into a folder that stays. */
+  /** Writes all logs to a directory that is not cleaned up. */
   async keepLogs(): Promise<string> {
     const folder = await mkdtemp(join(tmpdir(), 'cluster-logs-'))
     for (const peer of this.peers) await writeFile(join(folder, `${peer.name}.log`), peer.log)
     return folder
   }
 
-  /** The end of every log, for the message of a failed test. */
+  /** The tail of every log, for a test's failure message. */
   logs(): string {
     return this.peers.map((peer) => peer.tail()).join('\n')
   }

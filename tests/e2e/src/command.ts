@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 
-/** The programs as they are installed. */
+/** The programs' launchers, as installed. */
 export const SERVICE = fileURLToPath(new URL('../../../apps/service/bin/ipfs-cluster-service', import.meta.url))
 export const CTL = fileURLToPath(new URL('../../../apps/ctl/bin/ipfs-cluster-ctl', import.meta.url))
 
@@ -21,18 +21,18 @@ export interface CommandOptions {
   env?: NodeJS.ProcessEnv
   cwd?: string
   stdin?: string
-  /** Milliseconds after which the command is killed, and the result says so with code null. */
+  /** The command is killed after this time, and the result has the code null. */
   timeoutMs?: number
-  /** A command that runs this one, somewhere else. */
+  /** A command prefix that runs the program elsewhere, such as in a namespace. */
   enter?: readonly string[] | undefined
 }
 
 export interface RunningCommand {
   readonly ended: Promise<CommandResult>
   readonly isRunning: boolean
-  /** What it has printed so far. */
+  /** The output so far. */
   readonly stderr: string
-  /** As Ctrl-C. */
+  /** Sends SIGINT, like Ctrl-C. */
   interrupt(): Promise<CommandResult>
 }
 

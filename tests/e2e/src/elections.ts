@@ -2,7 +2,7 @@ import { expect } from 'vitest'
 import { within } from './checks.ts'
 import type { Peer } from './peer.ts'
 
-/** Peers without IPFS, which has no part in elections, and with what raft says of those: this file reads it. */
+/** Setup for peers without IPFS, which elections do not involve, and with the raft debug log that this file parses. */
 export const PLAIN = {
   ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' },
   env: { IPFS_CLUSTER_LOG_LEVEL: 'info,raft:debug' },
@@ -10,9 +10,9 @@ export const PLAIN = {
 
 const LINE = /\traft\t(became leader|new leader)\t(\{.*\})$/gm
 
-/** The leader of each term, as the peers of one cluster tell it themselves. */
+/** Tracks the leader of each term, as logged by the peers of one cluster. */
 export class Elections {
-  /** How often a peer became the leader of a term: a second time is one too many, also for the same peer. */
+  /** How often each term was won. More than once is a violation, even by the same peer. */
   readonly #won = new Map<number, number>()
   readonly #seen = new Map<number, Set<string>>()
 
@@ -28,20 +28,18 @@ export class Elections {
     return this.#won.size
   }
 
-  get leadersATerm(): number {
+  get leadersPerTerm(): number {
     return Math.max(0, ...this.#won.values(), ...[...this.#seen.values()].map(({ size }) => size))
   }
 }
 
-const TRIES = 5
+const ATTEMPTS = 5
 
-/**
- * Waits until a peer that hears of no leader has asked for votes some times: long enough for whatever it must not do.
- */
-export async function triesInVain(peer: Peer, peers: readonly Peer[]): Promise<void> {
+/** Waits until a leaderless peer has failed several elections, long enough for any misbehaviour to show. */
+export async function failsElections(peer: Peer, peers: readonly Peer[]): Promise<void> {
   const before = peer.log.length
   await within(30_000, peers, async () => {
-    const tries = peer.log.slice(before).match(/\tbecame pre-candidate\t/g) ?? []
-    expect(tries.length, `elections that ${peer.name} has lost`).toBeGreaterThanOrEqual(TRIES)
+    const attempts = peer.log.slice(before).match(/\tbecame pre-candidate\t/g) ?? []
+    expect(attempts.length, `elections that ${peer.name} has lost`).toBeGreaterThanOrEqual(ATTEMPTS)
   })
 }

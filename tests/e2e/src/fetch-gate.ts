@@ -2,15 +2,15 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { pipeline } from 'node:stream'
 
-/** A pin for which Kubo may fetch content. */
+/** Matches pin requests that may make Kubo fetch content. */
 const FETCHING = /^POST \/api\/v0\/pin\/(add|update)\?(?!\S*offline=true)/m
 
 /**
- * Stands between a peer and the RPC of its Kubo. While it is closed, pins that need content from another node wait. All
- * else passes, also uploads and their pins.
+ * A proxy between a peer and its Kubo's RPC API. While it is closed, it blocks pins that may fetch content from other
+ * nodes. Everything else passes, including uploads and their pins.
  */
 export class FetchGate implements AsyncDisposable {
-  /** How many requests it has held up. */
+  /** The number of requests blocked so far. */
   held = 0
   #opened: PromiseWithResolvers<void> | undefined
   readonly #sockets = new Set<Socket>()
@@ -29,7 +29,7 @@ export class FetchGate implements AsyncDisposable {
   }
 
   get api(): string {
-    // For a TCP server, `address()` never returns a text.
+    // `address()` never returns a string for a TCP server.
     return `/ip4/127.0.0.1/tcp/${(this.#server.address() as AddressInfo).port}`
   }
 
@@ -50,7 +50,7 @@ export class FetchGate implements AsyncDisposable {
   #pass(client: Socket): void {
     const kubo = connect({ port: this.#port, host: '127.0.0.1', noDelay: true })
     this.#sockets.add(client).add(kubo)
-    // Each side learns of the other's failure by the end of its own connection.
+    // If either side fails, close both connections.
     const end = () => {
       for (const socket of [client, kubo]) this.#sockets.delete(socket.destroy())
     }

@@ -16,7 +16,7 @@ export interface Member<Kubo> {
   readonly gate: FetchGate
 }
 
-/** Peers that do not run yet, each with a Kubo behind a `FetchGate`. All of it ends with the test. */
+/** Creates stopped peers, each with a Kubo behind a `FetchGate`. Everything is cleaned up after the test. */
 export async function gatedCluster<Kubo extends Daemon>(count: number, startKubo: () => Promise<Kubo>) {
   const all = new AsyncDisposableStack()
   onTestFinished(() => all.disposeAsync())
@@ -35,7 +35,7 @@ export async function gatedCluster<Kubo extends Daemon>(count: number, startKubo
     return found
   }
 
-  /** Adds files that exactly these peers hold, or without any, all peers. Resolves when they are pinned. */
+  /** Adds files allocated to exactly these peers, or to all if none are given. Resolves when they are pinned. */
   const addFiles = async (names: readonly string[], ...holders: readonly Member<Kubo>[]): Promise<string[]> => {
     const running = cluster.peers.filter((peer) => peer.running)
     const via = holders[0]?.peer ?? member(0).peer
@@ -51,7 +51,7 @@ export async function gatedCluster<Kubo extends Daemon>(count: number, startKubo
     )
   }
 
-  /** Starts these peers, and waits until the allocator of each knows all of them. */
+  /** Starts these peers and waits until each has allocation metrics from all of them. */
   const start = async (peers: readonly Peer[] = cluster.peers): Promise<void> => {
     await cluster.startFixed(peers)
     for (const peer of peers) await within(20_000, peers, () => expectMetrics(peer, peers))

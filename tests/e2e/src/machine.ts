@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 
-/** Milliseconds that a bare Node takes to start and end on the machine that limits in seconds are meant for. */
+/** Start-to-exit time of a bare Node on the reference machine that time limits are calibrated for. */
 const REFERENCE_MS = 30
 const STARTS = 9
 
 /**
- * How much slower this machine is at this moment, 1 at least: hosts that many share differ twofold from minute to minute.
- * Node is of one version, so that its start is the same work everywhere.
+ * Returns how much slower than the reference this machine currently is (at least 1). Shared hosts vary twofold from
+ * minute to minute. The Node version is pinned, so starting it is the same work everywhere.
  */
 export async function slowness(): Promise<number> {
   const times: number[] = []

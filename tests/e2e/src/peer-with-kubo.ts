@@ -4,7 +4,7 @@ import { Kubo } from '@cluster/testkit'
 import { TestCluster } from './cluster.ts'
 import type { Peer } from './peer.ts'
 
-/** A cluster of one peer that is ready, with a real Kubo beside it: `await using one = await PeerWithKubo.start()`. */
+/** A ready single-peer cluster with a real Kubo: `await using one = await PeerWithKubo.start()`. */
 export class PeerWithKubo implements AsyncDisposable {
   readonly cluster: TestCluster
   readonly kubo: Kubo
@@ -16,7 +16,7 @@ export class PeerWithKubo implements AsyncDisposable {
     this.peer = peer
   }
 
-  /** `config`: keys of service.json, as paths with dots. */
+  /** `config` sets keys of service.json, given as dotted paths. */
   static async start(config: Record<string, unknown> = {}): Promise<PeerWithKubo> {
     const kubo = await Kubo.start()
     const cluster = await TestCluster.create()
@@ -32,7 +32,7 @@ export class PeerWithKubo implements AsyncDisposable {
     }
   }
 
-  /** Path of a new file, for a command that adds it. */
+  /** Creates a file to add and returns its path. */
   async file(name: string, text = name): Promise<string> {
     const path = join(this.cluster.folder, name)
     await writeFile(path, text)

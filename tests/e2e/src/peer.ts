@@ -20,7 +20,7 @@ export interface PeerPorts {
   proxy: number
   pinsvc: number
   swarm: number
-  /** At which others reach the peer, where that is not `cluster`. */
+  /** The port at which other peers reach this one, if it differs from `cluster`. */
   announced?: number
 }
 
@@ -28,13 +28,13 @@ export interface PeerSetup {
   name: string
   folder: string
   ports: PeerPorts
-  /** Undefined: whatever `init` makes. */
+  /** If undefined, `init` generates one. */
   secret: string | undefined
   /** `embedded`, or the API address of a Kubo. */
   ipfs: 'embedded' | { kubo: string }
-  /** Environment of `init` and of every start. */
+  /** Environment for `init` and every start. */
   env: Record<string, string>
-  /** What makes a command run on the peer's host, where that is not the machine itself. */
+  /** A command prefix that runs programs on the peer's host, if that is not this machine. */
   enter?: readonly string[]
   /** The programs of another release. */
   programs?: Programs | undefined
@@ -43,22 +43,22 @@ export interface PeerSetup {
 export interface StartOptions {
   args?: readonly string[]
   env?: Record<string, string>
-  /** Started again, with the same command, when it has failed: systemd's `Restart=on-failure`. */
+  /** Restart with the same command after a failure, like systemd's `Restart=on-failure`. */
   isSupervised?: boolean
 }
 
 const RESTART_MS = 1_000
 
-/** One cluster peer as an operator has it: a folder, a daemon that runs or not, and its log. */
+/** A cluster peer as an operator sees it: a directory, a daemon that may be running, and its log. */
 export class Peer {
   readonly setup: PeerSetup
-  /** Everything the daemon wrote to stderr since the test began, all runs. */
+  /** Everything that the daemon has written to stderr, across all runs. */
   log = ''
-  /** How often the supervisor had to start it. */
+  /** How often the supervisor has restarted the daemon. */
   restarts = 0
   #child: ChildProcess | undefined
-  /** Aborted when the test ends the daemon, so that no supervisor starts it again. */
-  #told = new AbortController()
+  /** Aborted when the test stops the daemon, so that the supervisor does not restart it. */
+  #stopRequested = new AbortController()
   #isRestarting = false
   #closed: Promise<number | null> = Promise.resolve(null)
 
@@ -86,7 +86,7 @@ export class Peer {
     return `${this.tcpAddress}/p2p/${this.id}`
   }
 
-  /** Where others reach it, known before it has an identity. */
+  /** The peer's address without its id, which is known before `init`. */
   get tcpAddress(): string {
     const { cluster, announced = cluster } = this.setup.ports
     return `/ip4/127.0.0.1/tcp/${announced}`
@@ -104,7 +104,7 @@ export class Peer {
     return this.#child?.pid
   }
 
-  /** What `init` is told of this machine. */
+  /** The environment variables that configure `init`. */
   get initEnv(): Record<string, string> {
     const { ports, secret, ipfs, name } = this.setup
     return {
@@ -126,10 +126,10 @@ export class Peer {
     const { ipfs, name } = this.setup
     const kind = ipfs === 'embedded' ? 'embedded' : 'kubo'
     const { code, stderr } = await this.service(['init', '--ipfs', kind, ...args], this.initEnv)
-    if (code !== 0) throw new Error(`init of ${name} ended with ${code}: ${stderr}`)
+    if (code !== 0) throw new Error(`init of ${name} exited with code ${code}: ${stderr}`)
   }
 
-  /** Runs another command of the service on this peer's folder. */
+  /** Runs another service command on this peer's directory. */
   service(args: readonly string[], env: Record<string, string> = {}, stdin = ''): Promise<CommandResult> {
     return runCommand(this.programs.service, args, { env: { ...this.env, ...env }, stdin, enter: this.setup.enter })
   }
@@ -142,10 +142,11 @@ export class Peer {
     return startCommand(this.programs.ctl, ['--host', `/ip4/127.0.0.1/tcp/${this.setup.ports.rest}`, ...args])
   }
 
-  /** Runs a ctl command that must succeed, and gives what it printed. */
+  /** Runs a ctl command that must succeed, and returns its output. */
   async ctlOk(...args: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.ctl(...args)
-    if (code !== 0) throw new Error(`ctl ${args.join(' ')} on ${this.name} ended with ${code}: ${stdout}${stderr}`)
+    if (code !== 0)
+      throw new Error(`ctl ${args.join(' ')} on ${this.name} exited with code ${code}: ${stdout}${stderr}`)
     return stdout
   }
 
@@ -158,7 +159,7 @@ export class Peer {
     return readFile(join(this.setup.folder, 'peerstore'), 'utf8')
   }
 
-  /** Changes keys of service.json, given as paths with dots. */
+  /** Changes keys of service.json, given as dotted paths. */
   async configure(changes: Record<string, unknown>): Promise<void> {
     const file = join(this.setup.folder, 'service.json')
     const config = JSON.parse(await readFile(file, 'utf8'))
@@ -176,9 +177,9 @@ export class Peer {
   }
 
   start(options: StartOptions = {}): void {
-    if (this.#child !== undefined || this.#isRestarting) throw new Error(`${this.name} runs already`)
+    if (this.#child !== undefined || this.#isRestarting) throw new Error(`${this.name} is already running`)
     const { args = [], env = {}, isSupervised = false } = options
-    this.#told = new AbortController()
+    this.#stopRequested = new AbortController()
     const [program = '', ...rest] = [...(this.setup.enter ?? []), this.programs.service, 'daemon', ...args]
     const child = spawn(program, rest, {
       env: { ...process.env, ...this.env, ...env },
@@ -190,12 +191,12 @@ export class Peer {
     })
     this.#closed = once(child, 'close').then(([code]) => {
       this.#child = undefined
-      return isSupervised && code !== 0 ? this.#startAgain(code, options) : code
+      return isSupervised && code !== 0 ? this.#restart(code, options) : code
     })
   }
 
-  async #startAgain(code: number | null, options: StartOptions): Promise<number | null> {
-    const { signal } = this.#told
+  async #restart(code: number | null, options: StartOptions): Promise<number | null> {
+    const { signal } = this.#stopRequested
     this.#isRestarting = true
     await sleep(RESTART_MS, undefined, { signal }).catch(() => undefined)
     this.#isRestarting = false
@@ -205,23 +206,23 @@ export class Peer {
     return this.#closed
   }
 
-  /** The exit code of the daemon, when it ends by itself. */
+  /** Waits for the daemon to exit on its own, and returns its exit code. */
   async exited(timeoutMs = 40_000): Promise<number | null> {
     const timeout = AbortSignal.timeout(timeoutMs)
     const late = new Promise<never>((_, reject) => {
       timeout.addEventListener('abort', () =>
-        reject(new Error(`${this.name} still runs after ${timeoutMs} ms\n${this.tail()}`)),
+        reject(new Error(`${this.name} is still running after ${timeoutMs} ms\n${this.tail()}`)),
       )
     })
     return Promise.race([this.#closed, late])
   }
 
-  /** Resolves when `GET /health/ready` says so; rejects with the end of the log when it does not come to that. */
+  /** Resolves when `GET /health/ready` succeeds. Rejects with the tail of the log on exit or timeout. */
   async ready(timeoutMs = 30_000): Promise<void> {
     const end = performance.now() + timeoutMs
     while (performance.now() < end) {
       if (this.#child === undefined && !this.#isRestarting)
-        throw new Error(`${this.name} ended before it was ready\n${this.tail()}`)
+        throw new Error(`${this.name} exited before it was ready\n${this.tail()}`)
       const response = await fetch(`${this.restUrl}/health/ready`).catch(() => undefined)
       if (response?.ok) return
       await new Promise((resolve) => setTimeout(resolve, 20))
@@ -230,14 +231,14 @@ export class Peer {
   }
 
   async stop(): Promise<number | null> {
-    this.#told.abort()
+    this.#stopRequested.abort()
     this.#child?.kill('SIGTERM')
     return this.exited()
   }
 
-  /** Like a power cut, for the process: nothing is flushed, nobody is told. */
+  /** Sends SIGKILL: the process flushes nothing and notifies no other peer. */
   async kill(): Promise<void> {
-    this.#told.abort()
+    this.#stopRequested.abort()
     this.#child?.kill('SIGKILL')
     await this.#closed
   }

@@ -6,7 +6,7 @@ import type { Peer } from './peer.ts'
 
 const ALPHABET = 'abcdefghijklmnopqrstuvwxyz234567'
 
-/** The CID (v1, raw) of bytes that nobody needs to have. */
+/** Computes the CID (v1, raw) of some bytes, which need not be stored anywhere. */
 export function cidOf(text: string | Buffer): string {
   const digest = createHash('sha256').update(text).digest()
   const bytes = Buffer.concat([Buffer.from([1, 0x55, 0x12, 0x20]), digest])
@@ -27,7 +27,7 @@ export function cidOf(text: string | Buffer): string {
 
 const agent = new Agent({ keepAlive: true })
 
-/** Pins over REST; resolves when it is acknowledged. By plain node:http: a writer shares the machine with the peers. */
+/** Pins over REST and resolves when acknowledged. Uses plain node:http to leave more CPU for the peers. */
 export function pin(peer: Peer, cid: string, query = ''): Promise<void> {
   return new Promise((resolve, reject) => {
     const signal = AbortSignal.timeout(30_000)
@@ -51,7 +51,7 @@ export async function unpin(peer: Peer, cid: string): Promise<void> {
   await response.arrayBuffer()
 }
 
-/** The CIDs of the pinset as this peer has it. */
+/** Returns the CIDs in this peer's pinset. */
 export async function allocations(peer: Peer, query = ''): Promise<Set<string>> {
   const response = await fetch(`${peer.restUrl}/allocations${query}`, { signal: AbortSignal.timeout(30_000) })
   if (response.status === 204) return new Set()
@@ -66,7 +66,7 @@ export async function expectPins(peer: Peer, cids: Iterable<string>, query = '')
   expect(missing, `acknowledged pins that ${peer.name} does not have`).toEqual([])
 }
 
-/** Adds a small file and gives its CID. */
+/** Adds a small file and returns its CID. */
 export async function addText(peer: Peer, name: string, text: string, query = ''): Promise<string> {
   const form = new FormData()
   form.append('file', new Blob([text]), name)
@@ -80,7 +80,7 @@ interface StatusBody {
   peer_map: Record<string, { status: string; error: string }>
 }
 
-/** Waits until every peer of the status says PINNED (or REMOTE), as seen from `peer`. */
+/** Waits until `peer` reports the status PINNED or REMOTE for every peer. */
 export function pinnedEverywhere(peer: Peer, cid: string, all: readonly Peer[], timeoutMs = 20_000): Promise<void> {
   return within(timeoutMs, all, async () => {
     const response = await fetch(`${peer.restUrl}/pins/${cid}`)
@@ -92,8 +92,8 @@ export function pinnedEverywhere(peer: Peer, cid: string, all: readonly Peer[], 
 }
 
 /**
- * Writes pins at a steady rate until stopped, and remembers what was acknowledged. A write that fails counts, and is not
- * tried again.
+ * Writes pins at a steady rate until stopped, and records the acknowledged ones. Failed writes are counted, not
+ * retried.
  */
 export class SteadyWriter {
   readonly acknowledged = new Set<string>()
@@ -106,7 +106,7 @@ export class SteadyWriter {
     const started = performance.now()
     const write = () => {
       const due = Math.floor(((performance.now() - started) / 1000) * perSecond)
-      // What a stall has left open is not sent in a burst on top of it.
+      // Skip writes while too many are in flight, so that a stall is not followed by a burst.
       for (; this.#sent < due; this.#sent++) if (this.#open.size < OPEN_WRITES_MAX) this.#write(peers(), tag)
     }
     this.#timer = setInterval(write, 5)
@@ -121,7 +121,7 @@ export class SteadyWriter {
   #write(targets: readonly Peer[], tag: string): void {
     const cid = cidOf(`${tag} ${this.#sent}`)
     const target = targets[this.#sent % targets.length]
-    const write = (target === undefined ? Promise.reject(new Error('no peer runs')) : pin(target, cid))
+    const write = (target === undefined ? Promise.reject(new Error('no peer is running')) : pin(target, cid))
       .then(
         () => void this.acknowledged.add(cid),
         () => void this.failures++,

@@ -4,8 +4,8 @@ import type { TestCluster } from './cluster.ts'
 import type { Peer, PeerSetup } from './peer.ts'
 
 /**
- * Peers that share a seed, set up as the manifest of the page on starting does it: one whose volume is new gets its old
- * identity, the peerset and the addresses again.
+ * Peers that derive their identities from a shared seed, like the manifest in docs/operations/starting.md. A peer with
+ * a fresh volume gets back its old identity, the peerset and the addresses.
  */
 export class SeededPeers {
   readonly peers: readonly Peer[]
@@ -25,19 +25,24 @@ export class SeededPeers {
     return seeded
   }
 
-  /** As the container does it, again and again. */
+  /** Starts the peers and restarts them on failure, as a container runtime does. */
   start(...peers: readonly Peer[]): void {
     for (const peer of peers) peer.start({ isSupervised: true })
   }
 
-  /** The next start finds an empty volume. */
+  /** Wipes the peer's directory and reinitializes it, as on a fresh volume. */
   async loseVolume(peer: Peer): Promise<void> {
     await rm(peer.setup.folder, { recursive: true })
     await this.#init(peer)
   }
 
   #init(peer: Peer): Promise<void> {
-    const place = ['--identity-index', `${this.peers.indexOf(peer)}`, '--bootstrap-expect', `${this.peers.length}`]
-    return peer.init([...place, '--peers', this.peers.map(({ tcpAddress }) => tcpAddress).join(',')])
+    const identityArgs = [
+      '--identity-index',
+      `${this.peers.indexOf(peer)}`,
+      '--bootstrap-expect',
+      `${this.peers.length}`,
+    ]
+    return peer.init([...identityArgs, '--peers', this.peers.map(({ tcpAddress }) => tcpAddress).join(',')])
   }
 }

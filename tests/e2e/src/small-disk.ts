@@ -13,7 +13,7 @@ import { pin, pinnedEverywhere } from './pins.ts'
 export const MB = 1_000_000
 const DAG_CBOR = 0x71
 
-/** Writes a file without repeated blocks, the same for the same name. */
+/** Writes a pseudorandom file with no repeated blocks. The name determines the content. */
 export async function noiseFile({ folder }: TestCluster, name: string, bytes: number): Promise<string> {
   const cipher = createCipheriv('aes-256-ctr', createHash('sha256').update(name).digest(), Buffer.alloc(16))
   await writeFile(join(folder, name), cipher.update(Buffer.alloc(bytes)))
@@ -32,8 +32,8 @@ export const getJson = async <T>(peer: Peer, path: string): Promise<T> =>
 export const statusOf = (peer: Peer, cid: string): Promise<PinStatus> => getJson(peer, `/pins/${cid}`)
 
 /**
- * Pins 30 MB on a peer with a 24 MB disk, in a running cluster whose other two peers have room. First the root tells the
- * size, then it does not. `usedBytes` measures the small disk.
+ * Pins 30 MB on a peer with a 24 MB disk, in a running cluster whose other two peers have space: first with a root that
+ * declares the size, then with one that does not. `usedBytes` measures the small disk.
  */
 export async function expectOversizedPinsToMove(cluster: TestCluster, usedBytes: () => Promise<number>): Promise<void> {
   const { peers } = cluster

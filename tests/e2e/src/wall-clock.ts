@@ -1,4 +1,4 @@
-/** Loaded into a daemon: its wall clock is an hour ahead after each SIGUSR2. Its monotonic clock is the one of the machine. */
+/** Preloaded into a daemon. Each SIGUSR2 advances its wall clock by an hour; the monotonic clock is unaffected. */
 const HOUR_MS = 3_600_000
 const now = Date.now
 let aheadMs = 0

@@ -13,12 +13,12 @@ import { Elections, PLAIN } from '../src/elections.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin, SteadyWriter } from '../src/pins.ts'
 
-/** `STILL_SECONDS=60 pnpm exec vitest run --project e2e bad-day` for a longer stop. */
-const STILL_MS = Number(process.env.STILL_SECONDS ?? 3) * 1_000
-const LIMIT_MS = 120_000 + STILL_MS
+/** Use `STILL_SECONDS=60 pnpm exec vitest run --project e2e bad-day` for a longer freeze. */
+const FREEZE_MS = Number(process.env.STILL_SECONDS ?? 3) * 1_000
+const LIMIT_MS = 120_000 + FREEZE_MS
 
-/** Asks for a consistent list of the pinset. Resolves when the question is on its way, with what waits for the answer. */
-async function askForPins(peer: Peer): Promise<{ answer: Promise<{ status: number | undefined; body: string }> }> {
+/** Requests a consistent pinset listing. Resolves once the request is sent, with a promise for the response. */
+async function requestPins(peer: Peer): Promise<{ answer: Promise<{ status: number | undefined; body: string }> }> {
   const asked = request(`${peer.restUrl}/allocations?consistent=true`)
   const answer = once(asked, 'response').then(async ([response]) => ({
     status: response.statusCode,
@@ -33,18 +33,18 @@ async function leaderOf(peers: readonly Peer[]): Promise<Peer> {
   const asked = peers.find(({ running }) => running)
   const { leader } = JSON.parse(await (await fetch(`${asked?.restUrl}/health/ready`)).text())
   const found = peers.find(({ id }) => id === leader)
-  if (found === undefined) throw new Error(`${leader} leads, and is no peer of this test`)
+  if (found === undefined) throw new Error(`${leader} is the leader, but not one of this test's peers`)
   return found
 }
 
-/** Resolves when so many more writes are acknowledged. */
+/** Resolves after some more writes have been acknowledged. */
 function moreWrites(writer: SteadyWriter, peers: readonly Peer[]): Promise<void> {
   const before = writer.acknowledged.size
   return within(20_000, peers, async () => expect(writer.acknowledged.size).toBeGreaterThan(before + 100))
 }
 
 it(
-  'a leader that stands still, a clock that jumps an hour, and a kill -9 of all peers under load lose no acknowledged pin',
+  'loses no acknowledged pin to a frozen leader, a one-hour clock jump or kill -9 of all peers under load',
   async () => {
     await using cluster = await TestCluster.create()
     const env = {
@@ -54,30 +54,31 @@ it(
     }
     const peers = await cluster.addPeers(3, { ...PLAIN, env })
     await cluster.startFixed()
-    const still = await leaderOf(peers)
-    const others = peers.filter((peer) => peer !== still)
+    const frozen = await leaderOf(peers)
+    const others = peers.filter((peer) => peer !== frozen)
     let targets: readonly Peer[] = peers
     const writer = new SteadyWriter(() => targets, 'bad day', 100)
     await moreWrites(writer, peers)
 
-    still.signal('SIGSTOP')
+    frozen.signal('SIGSTOP')
     targets = others
     const stoppedAt = performance.now()
     await moreWrites(writer, others)
-    await new Promise((resolve) => setTimeout(resolve, Math.max(0, STILL_MS - (performance.now() - stoppedAt))))
+    await new Promise((resolve) => setTimeout(resolve, Math.max(0, FREEZE_MS - (performance.now() - stoppedAt))))
     const before = [...writer.acknowledged]
-    // It is the first thing that the old leader sees when it goes on: it must not answer as if it still led.
-    const { answer } = await askForPins(still)
-    still.signal('SIGCONT')
+    // This is the first request that the old leader sees when it resumes. It must not respond as if it were still
+    // leader.
+    const { answer } = await requestPins(frozen)
+    frozen.signal('SIGCONT')
     const { status, body } = await answer
     if (status === 200) expect(before.filter((cid) => !body.includes(cid))).toEqual([])
     else expect(status, body).toBeGreaterThanOrEqual(500)
-    await still.ready()
-    await expectPins(still, before)
+    await frozen.ready()
+    await expectPins(frozen, before)
 
     targets = peers
     const soon = cidOf('expires in 30 minutes')
-    await pin(still, soon, '?expire-in=30m')
+    await pin(frozen, soon, '?expire-in=30m')
     for (const peer of peers) peer.signal('SIGUSR2')
     await within(10_000, peers, async () => {
       for (const { log } of peers) expect(log).toContain('the clock of this machine was set ahead')
@@ -93,16 +94,16 @@ it(
     await expectGoodStart(peers)
     const elections = new Elections()
     for (const { log } of peers) elections.read(log)
-    expect(elections.leadersATerm).toBe(1)
+    expect(elections.leadersPerTerm).toBe(1)
   },
   LIMIT_MS,
 )
 
 const isRoot = process.getuid?.() === 0 && process.platform === 'linux'
-if (!isRoot) console.log('not tested, because only root of Linux makes disks that fill up: full disks in a cluster')
+if (!isRoot) console.log('not tested, because only root on Linux can mount small disks: full disks in a cluster')
 
 it.runIf(isRoot)(
-  'a disk that fills up stops the leader, then a follower, and no pin; with room, each is back',
+  'a full disk stops the leader, then a follower, without losing pins; each recovers once space is freed',
   async () => {
     await using cluster = await TestCluster.create()
     await using disks = new AsyncDisposableStack()
@@ -137,7 +138,7 @@ it.runIf(isRoot)(
       await expectPins(peer, beforeStart)
     }
     const acknowledged = await writer.stop()
-    // A follower hears of the last commit some milliseconds after the client.
+    // A follower learns of the last commit a few milliseconds after the client does.
     for (const peer of peers) await expectPins(peer, acknowledged, '?consistent=true')
   },
 )
@@ -146,44 +147,41 @@ const IDLE = 10_000
 const SLOW = 100
 const filesMax = execFileSync('sh', ['-c', 'ulimit -Hn'], { encoding: 'utf8' }).trim()
 const hasFiles = filesMax === 'unlimited' || Number(filesMax) > IDLE + 1_000
-if (!hasFiles) console.log(`not tested, because a process may open only ${filesMax} files: a crowd of idle clients`)
+if (!hasFiles) console.log(`not tested, because a process may open only ${filesMax} files: many idle clients`)
 
-it.runIf(hasFiles)(
-  '10,000 clients that say nothing, and 100 that read and write slowly, hold up nobody else',
-  async () => {
-    await using cluster = await TestCluster.create()
-    const peer = await cluster.addPeer(PLAIN)
-    peer.start()
-    await peer.ready()
-    for (let n = 0; n < 200; n++) await pin(peer, cidOf(`pin ${n}`), `?name=${'n'.repeat(1_000)}`)
-    using clients = new DisposableStack()
-    const open = async (): Promise<Socket> => {
-      const socket = connect(peer.setup.ports.rest, '127.0.0.1')
-      clients.defer(() => socket.destroy())
-      socket.on('error', () => undefined)
-      await once(socket, 'connect')
-      return socket
-    }
-    for (let n = 0; n < IDLE; n += 500) await Promise.all(Array.from({ length: 500 }, open))
-    const slow = await Promise.all(Array.from({ length: SLOW }, open))
-    for (const [n, socket] of slow.entries()) {
-      // Half of them ask for a list and do not read it; the others begin a request, and send little by little.
-      if (n % 2 === 0) socket.pause().write('GET /allocations HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(20))
-      else socket.write('POST /add HTTP/1.1\r\nHost: a\r\nContent-Length: 1000000\r\n\r\n-')
-    }
-    const dripping = setInterval(() => {
-      for (const [n, socket] of slow.entries()) if (n % 2 === 1) socket.write('-')
-    }, 100)
-    clients.defer(() => clearInterval(dripping))
+it.runIf(hasFiles)('10,000 idle clients and 100 slow ones do not block other requests', async () => {
+  await using cluster = await TestCluster.create()
+  const peer = await cluster.addPeer(PLAIN)
+  peer.start()
+  await peer.ready()
+  for (let n = 0; n < 200; n++) await pin(peer, cidOf(`pin ${n}`), `?name=${'n'.repeat(1_000)}`)
+  using clients = new DisposableStack()
+  const open = async (): Promise<Socket> => {
+    const socket = connect(peer.setup.ports.rest, '127.0.0.1')
+    clients.defer(() => socket.destroy())
+    socket.on('error', () => undefined)
+    await once(socket, 'connect')
+    return socket
+  }
+  for (let n = 0; n < IDLE; n += 500) await Promise.all(Array.from({ length: 500 }, open))
+  const slow = await Promise.all(Array.from({ length: SLOW }, open))
+  for (const [n, socket] of slow.entries()) {
+    // Half request a list and never read it; the other half send a request very slowly (slowloris).
+    if (n % 2 === 0) socket.pause().write('GET /allocations HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(20))
+    else socket.write('POST /add HTTP/1.1\r\nHost: a\r\nContent-Length: 1000000\r\n\r\n-')
+  }
+  const dripping = setInterval(() => {
+    for (const [n, socket] of slow.entries()) if (n % 2 === 1) socket.write('-')
+  }, 100)
+  clients.defer(() => clearInterval(dripping))
 
-    const times: number[] = []
-    for (let n = 0; n < 100; n++) {
-      const from = performance.now()
-      await pin(peer, cidOf(`beside the crowd ${n}`))
-      times.push(performance.now() - from)
-    }
-    times.sort((a, b) => a - b)
-    expect(times[50]).toBeLessThan(100)
-    expect(peer.running).toBe(true)
-  },
-)
+  const times: number[] = []
+  for (let n = 0; n < 100; n++) {
+    const from = performance.now()
+    await pin(peer, cidOf(`beside the crowd ${n}`))
+    times.push(performance.now() - from)
+  }
+  times.sort((a, b) => a - b)
+  expect(times[50]).toBeLessThan(100)
+  expect(peer.running).toBe(true)
+})

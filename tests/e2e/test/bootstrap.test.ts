@@ -22,7 +22,7 @@ describe('starting a single peer and bootstrapping the rest to it', () => {
     await expectGoodStart(cluster.peers)
   })
 
-  it('takes several peers at once', async () => {
+  it('accepts several peers concurrently', async () => {
     await using cluster = await TestCluster.create()
     const first = await cluster.addPeer()
     first.start()
@@ -35,7 +35,7 @@ describe('starting a single peer and bootstrapping the rest to it', () => {
 })
 
 describe('bootstrapping a peer', () => {
-  it('gives it peerset, addresses and state before it says READY; later starts need no flag', async () => {
+  it('syncs the peerset, addresses and state before READY; later starts need no flag', async () => {
     await using cluster = await TestCluster.create()
     const members = await cluster.addPeers(2)
     await cluster.startFixed()
@@ -57,7 +57,7 @@ describe('bootstrapping a peer', () => {
     await expectGoodStart(cluster.peers)
   })
 
-  it('keeps the state of a former life, renamed', async () => {
+  it('backs up the state of a previous cluster', async () => {
     await using cluster = await TestCluster.create()
     const [member, former] = await cluster.addPeers(2)
     if (!member || !former) throw new Error('two peers')
@@ -75,7 +75,7 @@ describe('bootstrapping a peer', () => {
     await expectGoodStart(cluster.peers)
   })
 
-  it('changes nothing of a peer that is a member already', async () => {
+  it('leaves an existing member unchanged', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)
     await cluster.startFixed()
@@ -91,7 +91,7 @@ describe('bootstrapping a peer', () => {
     await expectGoodStart(peers)
   })
 
-  it('touches nothing before the target answered, and says why it does not', async () => {
+  it('changes nothing until the target responds, and logs why it is unreachable', async () => {
     await using cluster = await TestCluster.create()
     const [gone, joiner] = await cluster.addPeers(2)
     if (!gone || !joiner) throw new Error('two peers')
@@ -107,7 +107,7 @@ describe('bootstrapping a peer', () => {
     expect(await readdir(joiner.setup.folder)).not.toContain('raft.old.0')
   })
 
-  it('that failed is remembered: the peer does not become a cluster of its own', async () => {
+  it('remembers a failed join, so the peer does not start its own cluster', async () => {
     await using cluster = await TestCluster.create()
     const [member, joiner] = await cluster.addPeers(2)
     if (!member || !joiner) throw new Error('two peers')

@@ -12,16 +12,16 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 
 if (CHROMIUM === undefined)
-  console.log('the client is not tried in a browser: no chromium on the PATH (apt-get install chromium)')
+  console.log('skipping the browser client tests: no chromium on the PATH (apt-get install chromium)')
 
 const README = readFileSync(join(import.meta.dirname, '../../../packages/rest-api/README.md'), 'utf8')
 const USER = { user: 'alice', password: 'correct horse' }
 const DATA = 2
 
-/** What the bundle gives the page. */
+/** The global that the bundle defines in the page. */
 declare const cluster: { readonly createClient: typeof createClient }
 
-/** Runs in the page, and resolves with what came of each call. */
+/** Runs in the page and resolves with the outcome of each call. */
 const tryClient = async (options: { host: string; auth?: typeof USER; type: number }): Promise<object> => {
   const { type, ...where } = options
   const client = cluster.createClient(where)
@@ -49,7 +49,7 @@ const tryClient = async (options: { host: string; auth?: typeof USER; type: numb
   }
 }
 
-describe.skipIf(CHROMIUM === undefined)('the client in a page from another port', () => {
+describe.skipIf(CHROMIUM === undefined)('the client in a cross-origin page', () => {
   const pages = createServer((_, response) =>
     response.setHeader('content-type', 'text/html').end('<title>A page</title>'),
   )
@@ -98,12 +98,12 @@ describe.skipIf(CHROMIUM === undefined)('the client in a page from another port'
   const use = (auth?: typeof USER) =>
     page.evaluate(tryClient, { host: peer.restUrl, type: DATA, ...(auth && { auth }) })
 
-  it('may only read after `init`, and says CORS for all else', async () => {
+  it('is read-only by default, and reports a CORS error for other calls', async () => {
     const refused = expect.stringContaining(`CORS: the peer does not allow this to pages of ${origin}`)
     expect(await use()).toEqual({ added: refused, pinned: refused, listed: [], unpinned: refused, knowsAge: false })
   })
 
-  it('can do everything with the settings that the README names, and tells a wrong password from them', async () => {
+  it('has full access with the settings from the README, and distinguishes a wrong password from a CORS error', async () => {
     const [, lines = ''] = /```json\n("cors_allowed_origins"[\s\S]*?)```/.exec(README) ?? []
     await reload(JSON.parse(`{${lines.replace('https://page.example', origin)}}`))
     const [pinned, unpinned] = ['from a page', 'from a page']

@@ -6,7 +6,7 @@ import { it } from 'vitest'
 import { TestCluster } from '../src/cluster.ts'
 import { expectOversizedPinsToMove } from '../src/small-disk.ts'
 
-it('a pin that does not fit on the disk of a Kubo moves to a peer with room, and leaves no blocks behind', async ({
+it("a pin that does not fit on Kubo's disk moves to a peer with space and leaves no blocks behind", async ({
   skip,
 }) => {
   await using stack = new AsyncDisposableStack()

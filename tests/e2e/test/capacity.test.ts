@@ -15,7 +15,7 @@ async function start(cluster: TestCluster, limits: readonly string[]): Promise<v
   })
 }
 
-it('a pin that does not fit into an embedded node moves to a peer with room, and leaves no blocks behind', async () => {
+it('a pin that does not fit in an embedded node moves to a peer with space and leaves no blocks behind', async () => {
   await using cluster = await TestCluster.create()
   await start(cluster, ['10GB', '24MB', '10GB'])
   const [, small] = cluster.peers
@@ -37,7 +37,7 @@ it('a pin that does not fit into an embedded node moves to a peer with room, and
   })
 })
 
-it('an add with one replica goes to the peer that has room for it, also when it is the turn of the other', async () => {
+it('a single-replica add goes to the peer with enough space, even if the other peer is next in line', async () => {
   await using cluster = await TestCluster.create()
   await start(cluster, ['15MB', '60MB'])
   const [small, large] = cluster.peers

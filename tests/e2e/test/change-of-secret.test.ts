@@ -5,7 +5,7 @@ import { TestCluster } from '../src/cluster.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
-it('a former member stays out after the others have changed the secret, one after the other', async () => {
+it('a former member is locked out after a rolling change of the secret', async () => {
   await using cluster = await TestCluster.create()
   const peers = await cluster.addPeers(3)
   await cluster.startFixed()

@@ -3,7 +3,7 @@ import { expectGoodStart, within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { expectPins, SteadyWriter } from '../src/pins.ts'
 
-/** `CHAOS_ROUNDS=200 CHAOS_SEED=7 pnpm exec vitest run --project timed tests/e2e/test/chaos` for more. */
+/** Use `CHAOS_ROUNDS=200 CHAOS_SEED=7 pnpm exec vitest run --project timed tests/e2e/test/chaos` for more rounds. */
 const ROUNDS = Number(process.env.CHAOS_ROUNDS ?? 25)
 const SEED = Number(process.env.CHAOS_SEED ?? 1)
 const READY_LIMIT_MS = 15_000
@@ -27,7 +27,7 @@ it(
       victim.start()
       await victim.ready(READY_LIMIT_MS)
       times.push(performance.now() - started)
-      // READY means: nothing that was acknowledged before is missing, at the first look.
+      // READY guarantees that every previously acknowledged pin is present, so check without retrying.
       await expectPins(victim, acknowledged)
     }
     const all = await writer.stop()

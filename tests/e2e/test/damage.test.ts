@@ -8,38 +8,38 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 
-/** Nothing is pinned for real. */
+/** Nothing listens at this address, so nothing is actually pinned. */
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 const walOf = (folder: string) => join(folder, 'raft/wal/000000000001.wal')
 
-/** Where the written part of a file ends. */
+/** Returns the offset at which a file's written data ends. */
 const endOf = (file: string) => readFileSync(file).findLastIndex((byte) => byte !== 0) + 1
 
-/** What is done to the folder of a peer that has pins, and the file that the message has to name. */
+/** Ways to corrupt a peer's directory. Each returns the file that the error message must name. */
 const DAMAGES: Readonly<Record<string, (folder: string) => string>> = {
-  'a log that was cut short': (folder) => {
+  'a truncated log': (folder) => {
     truncateSync(walOf(folder), Math.floor(endOf(walOf(folder)) / 2))
     return walOf(folder)
   },
-  'a log that is empty': (folder) => {
+  'an empty log': (folder) => {
     truncateSync(walOf(folder), 0)
     return walOf(folder)
   },
-  'a log whose end is blank': (folder) => {
+  'a log with a zeroed tail': (folder) => {
     const bytes = readFileSync(walOf(folder))
     writeFileSync(walOf(folder), bytes.fill(0, Math.floor(endOf(walOf(folder)) / 2)))
     return join(folder, 'raft/wal')
   },
-  'a log that is gone': (folder) => {
+  'a missing log': (folder) => {
     rmSync(walOf(folder))
     return join(folder, 'raft/wal')
   },
-  'an intent to join that is no JSON': (folder) => {
+  'a join intent that is invalid JSON': (folder) => {
     writeFileSync(join(folder, 'raft.join'), '{"format":1,')
     return join(folder, 'raft.join')
   },
-  'an intent to join that names nobody': (folder) => {
+  'a join intent without peers': (folder) => {
     writeFileSync(join(folder, 'raft.join'), '{"format":1,"addresses":["nonsense"]}')
     return join(folder, 'raft.join')
   },
@@ -51,14 +51,14 @@ async function peerWithPins(cluster: TestCluster): Promise<Peer> {
   await peer.ready()
   const cids = Array.from({ length: 20 }, (_, n) => cidOf(`pin ${n}`))
   for (const cid of cids) await pin(peer, cid)
-  // What is listed is in the state on disk, by which a log is found out that lacks its end.
+  // Listed pins have reached the on-disk state, which is how a truncated log is detected.
   await expectPins(peer, cids)
   await peer.kill()
   return peer
 }
 
-describe('damaged files', () => {
-  it('end the start with exit code 7 and the name of the file, and nothing is thrown away', async () => {
+describe('corrupt files', () => {
+  it('fail startup with exit code 7 and the file name, without discarding data', async () => {
     await using cluster = await TestCluster.create()
     const peer = await peerWithPins(cluster)
     const { folder } = peer.setup
@@ -84,7 +84,7 @@ describe('damaged files', () => {
     )
   })
 
-  it('the way out that the message tells works', async () => {
+  it('can be recovered from by following the error message', async () => {
     await using cluster = await TestCluster.create()
     const [a, b, c] = await cluster.addPeers(3, NO_IPFS)
     if (!a || !b || !c) throw new Error('three peers')
@@ -105,7 +105,7 @@ describe('damaged files', () => {
   })
 })
 
-it('a snapshot with wrong bytes costs nothing, and one without its end no pin, also when there is no other peer', async () => {
+it('a corrupt snapshot is harmless, and a truncated one loses no pins, even with no other peer', async () => {
   await using cluster = await TestCluster.create()
   const [peer, joiner] = await cluster.addPeers(2, NO_IPFS)
   if (!peer || !joiner) throw new Error('two peers')
@@ -151,7 +151,7 @@ const run = promisify(execFile)
 const isRoot = process.getuid?.() === 0 && process.platform === 'linux'
 
 describe.runIf(isRoot)('a disk', () => {
-  it('that is full at the first start, fills up while the peer runs, and has room again', async () => {
+  it('that is full at first start or fills up at run time is usable again once space is freed', async () => {
     await using cluster = await TestCluster.create()
     const peer = await cluster.addPeer(NO_IPFS)
     const data = join(cluster.folder, 'disk')
@@ -191,7 +191,7 @@ describe.runIf(isRoot)('a disk', () => {
     }
   })
 
-  it('that is read-only is named, with exit code 6', async () => {
+  it('that is read-only is reported with exit code 6', async () => {
     await using cluster = await TestCluster.create()
     const peer = await peerWithPins(cluster)
     const { folder } = peer.setup

@@ -7,7 +7,7 @@ import type { Peer } from '../src/peer.ts'
 
 const COUNT = 200
 
-/** Adds a folder with one small file, and gives the CID of the folder. */
+/** Adds a directory with one small file and returns the directory's CID. */
 async function addFolder(peer: Peer, text: string): Promise<string> {
   const form = new FormData()
   form.append('file', new Blob([text]), 'name')
@@ -18,7 +18,7 @@ async function addFolder(peer: Peer, text: string): Promise<string> {
   return String(JSON.parse(body).at(-1).cid)
 }
 
-/** How many pins the peer itself has in each status. */
+/** Counts the peer's local pins by status. */
 async function ownStatuses(peer: Peer): Promise<Record<string, number>> {
   const response = await fetch(`${peer.restUrl}/pins?local=true`)
   const counts: Record<string, number> = {}
@@ -29,7 +29,7 @@ async function ownStatuses(peer: Peer): Promise<Record<string, number>> {
   return counts
 }
 
-it('an embedded node whose repository was damaged says so, and gets back what it lacks', async () => {
+it('an embedded node reports a corrupt repository and refetches the missing blocks', async () => {
   await using cluster = await TestCluster.create()
   const [damaged, other] = await cluster.addPeers(2)
   if (damaged === undefined || other === undefined) throw new Error('two peers')
@@ -53,7 +53,7 @@ it('an embedded node whose repository was damaged says so, and gets back what it
   await within(20_000, cluster.peers, async () => expect(await ownStatuses(damaged)).toEqual({ pinned: COUNT }))
   expect(damaged.log.slice(before).match(/is damaged/g)).toHaveLength(1)
 
-  // Only what is here can be read now.
+  // With the other peer down, only local blocks can be read.
   await other.kill()
   const read = async (folder: string) => (await fetch(`${damaged.restUrl}/plan/ipfs/${folder}/name`)).status
   expect(await Promise.all(folders.map(read))).toEqual(folders.map(() => 200))

@@ -8,7 +8,7 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, pin, unpin } from '../src/pins.ts'
 
-/** Turns one bit in the middle of the newest of these files, in place: LevelDB may have it in its memory. */
+/** Flips a bit in the middle of the newest matching file. Writes in place, since LevelDB may have it mapped. */
 function flip(folder: string, kind: RegExp): void {
   const name = readdirSync(folder)
     .filter((name) => kind.test(name))
@@ -24,18 +24,18 @@ function flip(folder: string, kind: RegExp): void {
 
 const levelOf = (state: string): string => join(state, readFileSync(join(state, 'CURRENT'), 'utf8').trim())
 
-/** What is done to the folder of the state; `level` is the LevelDB in it. */
+/** Ways to corrupt the state directory; `level` is the LevelDB inside it. */
 const DAMAGES: Readonly<Record<string, (state: string, level: string) => void>> = {
-  // This case comes first: a pinset that was built anew has everything in its log.
+  // This case must come first: a rebuilt pinset has everything in its log and no tables.
   'a wrong bit in a table': (_, level) => flip(level, /\.ldb$/),
   'a wrong bit in its log': (_, level) => flip(level, /\.log$/),
   'no manifest': (_, level) => {
     for (const name of readdirSync(level)) if (name.startsWith('MANIFEST')) rmSync(join(level, name))
   },
-  'a pointer that names nothing': (state) => writeFileSync(join(state, 'CURRENT'), 'x'),
+  'an invalid CURRENT pointer': (state) => writeFileSync(join(state, 'CURRENT'), 'x'),
 }
 
-it('a damaged pin state is built anew before anything is unpinned', async () => {
+it('rebuilds a corrupt pin state before unpinning anything', async () => {
   await using kubo = await FakeKubo.start({ everythingExists: true })
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
@@ -46,7 +46,7 @@ it('a damaged pin state is built anew before anything is unpinned', async () => 
   await Promise.all(cids.map((cid) => pin(peer, cid)))
   for (const cid of cids) auditor.acknowledged.add(cid)
   await auditor.converged(20_000)
-  // What was in the log is in a table from now on.
+  // The restart flushes LevelDB's log to a table.
   expect(await peer.stop()).toBe(0)
   peer.start()
   await peer.ready()
@@ -66,7 +66,7 @@ it('a damaged pin state is built anew before anything is unpinned', async () => 
   }
 })
 
-it('a peer that finds its pin state damaged while it runs starts anew by itself, and makes no snapshot of it', async () => {
+it('a peer that detects a corrupt pin state at run time restarts itself and does not snapshot that state', async () => {
   await using kubo = await FakeKubo.start({ everythingExists: true })
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
@@ -78,11 +78,12 @@ it('a peer that finds its pin state damaged while it runs starts anew by itself,
   await Promise.all(cids.map((cid) => pin(peer, cid)))
   for (const cid of cids) auditor.acknowledged.add(cid)
   await auditor.converged(20_000)
-  // What was in the log is in a table from now on.
+  // The restart flushes LevelDB's log to a table.
   expect(await peer.stop()).toBe(0)
   peer.start()
   await peer.ready()
-  // After a check the files are trusted for a minute, in which the start compares the pinset with IPFS: that is over first.
+  // Files are trusted for a minute after a check. Let the startup comparison of the pinset with IPFS, which falls in
+  // that minute, finish first.
   await peer.ctlOk('recover')
   flip(levelOf(join(peer.setup.folder, 'raft/state')), /\.ldb$/)
 
@@ -99,7 +100,7 @@ it('a peer that finds its pin state damaged while it runs starts anew by itself,
   expect(await peer.stop()).toBe(0)
 })
 
-it('a damaged ledger is built anew, and no pin goes that a user has made', async () => {
+it("rebuilds a corrupt ledger without removing users' pins", async () => {
   await using kubo = await FakeKubo.start({ everythingExists: true })
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
@@ -109,7 +110,7 @@ it('a damaged ledger is built anew, and no pin goes that a user has made', async
   const [own, users, last] = [cidOf('own'), cidOf('a user’s, too'), cidOf('last')]
   await auditor.pin(peer, [own, users, last])
   await auditor.converged(20_000)
-  // As `ipfs pin add` does it.
+  // `ipfs pin add` creates an unnamed pin.
   kubo.repo.pinNames.set(users, '')
   await peer.kill()
   rmSync(join(peer.setup.folder, 'raft/pinned/CURRENT'))
@@ -124,7 +125,7 @@ it('a damaged ledger is built anew, and no pin goes that a user has made', async
 
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
-it('an export after a crash and a new start of the machine has what is pinned, and nothing that was unpinned', async () => {
+it('an export after a crash and a reboot contains all pins and nothing that was unpinned', async () => {
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer(NO_IPFS)
   peer.start()
@@ -144,7 +145,7 @@ it('an export after a crash and a new start of the machine has what is pinned, a
   ).toEqual([kept])
 })
 
-/** The first change that a client gets which has followed the changes up to this index. */
+/** Returns the first event that a client receives when it resumes the change feed from this index. */
 async function firstChange(peer: Peer, since: number): Promise<unknown> {
   const signal = AbortSignal.timeout(20_000)
   const headers = { accept: 'application/x-ndjson' }
@@ -157,7 +158,7 @@ async function firstChange(peer: Peer, since: number): Promise<unknown> {
   throw new Error(`the events ended: ${text}`)
 }
 
-it('who follows the changes is told to read the pinset anew after an import, and after a cleanup', async () => {
+it('tells change feed clients to reload the pinset after an import or a cleanup', async () => {
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer(NO_IPFS)
   peer.start()

@@ -19,7 +19,7 @@ async function state(peer: Peer, words: readonly string[], stdin = ''): Promise<
   expect(code, stderr).toBe(0)
 }
 
-it('a restored peer leads despite init_peerset and a stale peer, and former holders keep their pins', async () => {
+it('a restored peer becomes leader despite init_peerset and a stale peer, and former holders keep their pins', async () => {
   await using cluster = await TestCluster.create()
   const [first, second] = await cluster.addPeers(2)
   if (!first || !second) throw new RangeError('two peers')
@@ -72,7 +72,7 @@ it('shards that an add had not marked yet stay with their restored root', async 
   expect(await allocations(peer)).toEqual(all)
 })
 
-it('a sole peer doubts a clock that has jumped while it was off, and says when its raft folder is gone', async () => {
+it('a sole peer distrusts a clock that jumped while it was down, and reports a missing raft directory', async () => {
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer()
   const raft = join(peer.setup.folder, 'raft')
@@ -96,7 +96,7 @@ const canMount = spawnSync('unshare', ['--map-root-user', '--mount', 'true']).st
 if (!canMount) console.log('not tested, because mount namespaces are not available: raft as a mount point')
 
 it.runIf(canMount)(
-  'a raft folder that is a mount point is put away on removal, restored, imported and cleaned',
+  'a raft directory that is a mount point can be backed up on removal, restored, imported and cleaned',
   async () => {
     await using cluster = await TestCluster.create()
     const volume = join(cluster.folder, 'volume')

@@ -29,7 +29,7 @@ function start(...peers: Peer[]): Promise<unknown> {
   return Promise.all(peers.map((peer) => peer.ready()))
 }
 
-/** Returns the file in which the peer has saved its pins. */
+/** Returns the file in which the peer saved its pins. */
 const untilOutOfService = (peer: Peer): Promise<string> =>
   within(15_000, [peer], async () => {
     const answer = await fetch(`${peer.restUrl}/health/ready`)
@@ -41,7 +41,7 @@ const untilOutOfService = (peer: Peer): Promise<string> =>
     return body.diverged.file
   })
 
-it('after copies of all folders are restored, the peer that differs is out of service until its pins are merged', async () => {
+it('after all peers are restored from copies, the diverged peer is out of service until its pins are merged', async () => {
   await using cluster = await TestCluster.create()
   const [a, b, c] = await cluster.addPeers(3, NO_IPFS)
   if (!a || !b || !c) throw new Error('three peers')
@@ -75,7 +75,7 @@ it('after copies of all folders are restored, the peer that differs is out of se
   since.push(...(await pinSome(b, 'meanwhile', 1)))
   expect((await a.ctl('peers', 'rm', '--force', b.id)).code).not.toBe(0)
 
-  // It remembers, although no other peer can tell it now.
+  // The peer remembers that it has diverged, even with no other peer to tell it.
   await Promise.all(peers.map((peer) => peer.kill()))
   c.start()
   expect(await untilOutOfService(c)).toBe(file)
@@ -101,7 +101,7 @@ it.each(['stop', 'kill'] as const)(
     const early = await pinSome(a, 'early', 3)
     for (const peer of cluster.peers) await expectPins(peer, early, '?consistent=true')
     await Promise.all([copy(a), copy(b), c.stop()])
-    // Each election raises the term, so that the log of c is the most recent one.
+    // Each election raises the term, which makes c's log the most up to date.
     await start(a, b, c)
     await stop(a, b, c)
     await start(a, b, c)

@@ -6,7 +6,7 @@ import { addText } from '../src/pins.ts'
 
 const COUNT = 24
 
-it('a new peer is filled by rebalance and emptied by drain, which outlives a restart', async () => {
+it('rebalance fills a new peer, and a drain empties it, surviving a restart', async () => {
   await using cluster = await TestCluster.create()
   const [a, b] = await cluster.addPeers(2)
   if (!a || !b) throw new Error('two peers')

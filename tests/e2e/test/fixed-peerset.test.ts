@@ -10,7 +10,7 @@ import { addText, cidOf, expectPins, pin, pinnedEverywhere } from '../src/pins.t
 const run = promisify(execFile)
 
 describe('starting multiple peers with a fixed peerset', () => {
-  it('makes one cluster of all peers, which pin and list the same', async () => {
+  it('forms one cluster in which all peers have the same pins', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)
     await cluster.startFixed()
@@ -27,7 +27,7 @@ describe('starting multiple peers with a fixed peerset', () => {
     }
   })
 
-  it('works in any order of starting, with one address of one other peer in each peerstore', async () => {
+  it("works in any start order, with just one other peer's address in each peerstore", async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)
     const ids = peers.map(({ id }) => id)
@@ -39,7 +39,7 @@ describe('starting multiple peers with a fixed peerset', () => {
     for (const peer of peers) await peer.configure({ 'consensus.raft.init_peerset': ids })
     c.start()
     await within(10_000, peers, async () => expect(c.log).toContain('waiting'))
-    // What supervises it can ask how it is.
+    // A supervisor can already query the peer's health.
     expect((await fetch(`${c.restUrl}/health/live`)).status).toBe(204)
     expect((await fetch(`${c.restUrl}/health/ready`)).status).toBe(503)
     a.start()
@@ -48,7 +48,7 @@ describe('starting multiple peers with a fixed peerset', () => {
     await expectGoodStart(peers)
   })
 
-  it('takes the peerset from the environment, and multiaddresses as well as ids', async () => {
+  it('reads the peerset from the environment, as multiaddresses or ids', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)
     for (const peer of peers) await peer.writePeerstore(peers)
@@ -60,7 +60,7 @@ describe('starting multiple peers with a fixed peerset', () => {
     await expectGoodStart(peers)
   })
 
-  it('starts with a majority; the last one follows when it comes', async () => {
+  it('starts with a quorum, and the last peer catches up later', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)
     const ids = peers.map(({ id }) => id)
@@ -81,7 +81,7 @@ describe('starting multiple peers with a fixed peerset', () => {
     await expectGoodStart(peers)
   })
 
-  it('fails after wait_for_leader_timeout without a majority, says who is missing, and can be run again', async () => {
+  it('fails after wait_for_leader_timeout without a quorum, names the missing peers, and can be retried', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)
     const ids = peers.map(({ id }) => id)
@@ -105,7 +105,7 @@ describe('starting multiple peers with a fixed peerset', () => {
     await expectGoodStart(peers)
   })
 
-  it('that failed goes on with its peerset, when that stood in the environment of the first start only', async () => {
+  it('resumes a failed first start with its peerset, even if that was only set in the original environment', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(2, { env: { CLUSTER_RAFT_WAITFORLEADERTIMEOUT: '1s' } })
     const [alone, late] = peers
@@ -124,7 +124,7 @@ describe('starting multiple peers with a fixed peerset', () => {
 })
 
 describe('containers that share a seed', () => {
-  it('form one cluster at their first start, in any order, as the page on starting sets them up', async () => {
+  it('form one cluster on first start, in any order, when set up as documented', async () => {
     const page = await readFile(new URL('../../../docs/operations/starting.md', import.meta.url), 'utf8')
     const script = /- \|\n([\s\S]*?)\n *exec ipfs-cluster-service daemon/.exec(page)?.[1] ?? ''
     await using cluster = await TestCluster.create()

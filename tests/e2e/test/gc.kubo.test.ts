@@ -6,10 +6,10 @@ import type { Peer } from '../src/peer.ts'
 import { PeerWithKubo } from '../src/peer-with-kubo.ts'
 import { allocations, pin } from '../src/pins.ts'
 
-/** So many that Kubo can be stopped before it has pinned them. */
+/** Enough files that Kubo can be stopped before it has pinned them all. */
 const FILES = 1_000
 
-/** Adds many small files with one request, each with a pin of its own; gives their CIDs when all are acknowledged. */
+/** Adds many small files in one request, each with its own pin. Returns their CIDs once all are acknowledged. */
 async function addMany(peer: Peer, count: number, query = ''): Promise<string[]> {
   const form = new FormData()
   for (let i = 0; i < count; i++) form.append('file', new Blob([`the only copy of ${i}`]), `${i}.txt`)
@@ -22,13 +22,13 @@ async function addMany(peer: Peer, count: number, query = ''): Promise<string[]>
   return JSON.parse(body).map(({ cid }: { cid: string }) => cid)
 }
 
-/** Those of the CIDs that this Kubo has no block of. */
+/** Returns the CIDs whose blocks this Kubo does not have. */
 async function goneFrom(kubo: Kubo, cids: readonly string[]): Promise<string[]> {
   const here = new Set((await kubo.ipfs('refs', 'local')).split('\n'))
   return cids.filter((cid) => !here.has(cid))
 }
 
-/** As a script does that frees the disk when the machine is up: until it works. */
+/** Retries garbage collection until it succeeds, like a boot script that frees disk space. */
 const collect = (peer: Peer) =>
   within(60_000, [peer], async () => {
     const { code, stdout, stderr } = await peer.ctl('ipfs', 'gc', '--local')
@@ -36,7 +36,7 @@ const collect = (peer: Peer) =>
     expect(stdout).not.toContain('ERROR')
   })
 
-/** Adds that are acknowledged, and wait for their pins: Kubo was killed when all of their blocks were stored. */
+/** Creates acknowledged adds that are not pinned yet, by killing Kubo once their blocks are stored. */
 async function addWithoutPins({ kubo, peer }: Pick<PeerWithKubo, 'kubo' | 'peer'>, query = ''): Promise<string[]> {
   const adding = addMany(peer, FILES, query)
   // All blocks are stored before the first pin is written.
@@ -45,8 +45,8 @@ async function addWithoutPins({ kubo, peer }: Pick<PeerWithKubo, 'kubo' | 'peer'
   return adding
 }
 
-describe('garbage collection beside a real Kubo', () => {
-  it('takes none of the adds that wait for their pin when Kubo and the peer come back', async () => {
+describe('garbage collection with a real Kubo', () => {
+  it('keeps adds that are waiting for their pin when both Kubo and the peer restart', async () => {
     await using one = await PeerWithKubo.start()
     const { kubo, peer } = one
     const cids = await addWithoutPins(one)
@@ -57,7 +57,7 @@ describe('garbage collection beside a real Kubo', () => {
     expect(await goneFrom(kubo, cids)).toEqual([])
   })
 
-  it('takes none of them, either, when only Kubo was away', async () => {
+  it('keeps them when only Kubo was down', async () => {
     await using one = await PeerWithKubo.start()
     const { kubo, peer } = one
     const cids = await addWithoutPins(one)
@@ -66,7 +66,7 @@ describe('garbage collection beside a real Kubo', () => {
     expect(await goneFrom(kubo, cids)).toEqual([])
   })
 
-  it('takes none of those, either, whose pins move to another peer before Kubo has them', async () => {
+  it('keeps adds whose pins are reallocated before Kubo has pinned them', async () => {
     await using cluster = await TestCluster.create()
     await using first = await Kubo.start()
     await using second = await Kubo.start()
@@ -78,7 +78,7 @@ describe('garbage collection beside a real Kubo', () => {
     await cluster.startFixed()
     const site = { kubo: first, peer: from }
     const cids = await addWithoutPins(site, `&replication=1&user-allocations=${from.id}`)
-    // Without free space, which an IPFS that is away does not tell, it keeps no pin that is made anew.
+    // While its IPFS is down, the peer reports no free space, so re-pinning moves the allocations away from it.
     await within(30_000, cluster.peers, async () => {
       await pin(to, cids.at(-1) ?? '', '?replication=1')
       expect(await to.ctlOk('pin', 'ls', cids.at(-1) ?? '')).toContain(to.id)

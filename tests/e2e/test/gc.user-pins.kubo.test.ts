@@ -15,12 +15,12 @@ beforeAll(async () => {
 })
 afterAll(() => one[Symbol.asyncDispose]())
 
-/** Larger than a block, so that there is something below the root. */
+/** Larger than one block, so that the root has children. */
 const file = (name: string) => one.file(name, name.repeat(100_000))
 const added = async (name: string, ...args: string[]) => kubo.ipfs('add', '--quieter', ...args, await file(name))
 const recursivePins = async () => (await kubo.ipfs('pin', 'ls', '--type=recursive', '--quiet')).split('\n')
 
-/** What the cluster is told to let go of leaves in turn: when this one has gone, those before it would have, too. */
+/** Waits for queued unpins. They run in order, so once this marker is unpinned, all earlier ones are too. */
 async function unpinsAreDone(): Promise<void> {
   const last = await added('last', '--pin=false')
   await peer.ctlOk('pin', 'add', last)
@@ -33,12 +33,12 @@ async function unpinsAreDone(): Promise<void> {
 async function expectWhole(cid: string): Promise<void> {
   expect(await recursivePins()).toContain(cid)
   expect(await peer.ctlOk('ipfs', 'gc')).not.toContain('ERROR')
-  // Fails when a block is missing.
+  // This fails if a block is missing.
   await kubo.ipfs('dag', 'stat', '--offline', '--progress=false', cid)
 }
 
-describe('what a user has pinned with `ipfs pin add`', () => {
-  it('stays after a pin of the same that the cluster has given up', async () => {
+describe('a pin that a user created with `ipfs pin add`', () => {
+  it('survives an abandoned cluster pin of the same CID', async () => {
     const cid = await added('given up', '--only-hash')
     await peer.ctlOk('pin', 'add', '--no-status', cid)
     await within(20_000, [peer], async () => expect(await peer.ctlOk('status', cid)).toContain('PINNING'))
@@ -50,7 +50,7 @@ describe('what a user has pinned with `ipfs pin add`', () => {
     await expectWhole(cid)
   })
 
-  it('stays recursive when the cluster is to have a direct pin of it', async () => {
+  it('stays recursive when the cluster pins the CID directly', async () => {
     const cid = await added('direct')
     await peer.ctlOk('pin', 'add', '--no-status', '--mode', 'direct', cid)
     for (let i = 0; i < 2; i++) {
@@ -61,7 +61,7 @@ describe('what a user has pinned with `ipfs pin add`', () => {
     await expectWhole(cid)
   })
 
-  it('stays when the cluster has pinned it, too, and unpins it, whoever was first', async () => {
+  it('survives the cluster pinning and unpinning the CID, whichever pinned first', async () => {
     const first = await added('user first')
     const second = await added('cluster first', '--pin=false')
     for (const cid of [first, second]) {
@@ -75,7 +75,7 @@ describe('what a user has pinned with `ipfs pin add`', () => {
     await expectWhole(second)
   })
 
-  it('is direct again when the cluster unpins what the user has pinned directly', async () => {
+  it('is restored as a direct pin when the cluster unpins the CID', async () => {
     const cid = await added('direct first', '--pin=false')
     await kubo.ipfs('pin', 'add', '--recursive=false', '--name=notes', cid)
     await peer.ctlOk('pin', 'add', cid)
@@ -88,7 +88,7 @@ describe('what a user has pinned with `ipfs pin add`', () => {
   })
 })
 
-it('content that is added after its pin is pinned at once', async () => {
+it('content added after its pin was requested is pinned immediately', async () => {
   const cid = await added('comes later', '--only-hash')
   await peer.ctlOk('pin', 'add', '--no-status', cid)
   await within(20_000, [peer], async () => expect(await peer.ctlOk('status', cid)).toContain('PINNING'))

@@ -7,21 +7,21 @@ import { row, step } from '../lab/row.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 
 const obstacle = await labObstacle()
-const deafObstacle = obstacle ?? (await missingProgram('iptables'))
+const iptablesObstacle = obstacle ?? (await missingProgram('iptables'))
 
-describe('a host that changes', () => {
+describe('network changes on a host', () => {
   for (const { title, expectToSurvive } of CHANGES) row(title, obstacle, (context) => expectToSurvive({}, context))
 
   row(
-    'and sends, but receives nothing while it leads, gives way to another leader, and is back with all that was written',
-    deafObstacle,
+    'a leader that can send but not receive is replaced, and returns with all writes',
+    iptablesObstacle,
     async (context) => {
       await using cluster = await LabCluster.create()
       const [first, second, third] = await threeJoined(cluster)
-      await first.host.deafen()
+      await first.host.dropIncoming()
       const written = Array.from({ length: 20 }, (_, n) => cidOf(`write ${n}`))
       await step(context, 'writes', () => Promise.all(written.map((cid, n) => pin(n % 2 === 0 ? second : third, cid))))
-      await first.host.hearAgain()
+      await first.host.acceptIncoming()
       await step(context, 'back', () => seeEachOther(cluster.peers))
       await step(context, 'write there', () => pin(first, cidOf('back')))
       await expectPins(first, written)

@@ -9,8 +9,8 @@ import { cidOf, pin } from '../src/pins.ts'
 
 const obstacle = await labObstacle()
 
-describe('a host that changes', () => {
-  row('and vanishes while it leads holds up no write, also none that is under way', obstacle, async (context) => {
+describe('network changes on a host', () => {
+  row('a leader that vanishes blocks no write, not even one in flight', obstacle, async (context) => {
     await using cluster = await LabCluster.create()
     const [first, second, third] = await threeJoined(cluster)
     const writes: Promise<number>[] = []
@@ -25,7 +25,7 @@ describe('a host that changes', () => {
     expect(longest).toBeLessThan(3_000 * Math.max(before, await slowness()))
   })
 
-  row('and gets another address is back in the cluster within seconds', obstacle, async (context) => {
+  row('a peer whose address changes is back in the cluster within seconds', obstacle, async (context) => {
     await using cluster = await LabCluster.create()
     const [, second] = await threeJoined(cluster)
     const before = await slowness()

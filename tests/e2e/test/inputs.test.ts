@@ -5,10 +5,10 @@ import { TestCluster } from '../src/cluster.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
-it('a peer starts with the file and the variables that its operator has had for years, and takes what is copied', async () => {
+it('a peer starts with a legacy configuration file and environment variables, and accepts pasted values', async () => {
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer({ ipfs: 'embedded' })
-  // What `init` of 0.11 to 0.14.4 wrote, saved by Notepad.
+  // A configuration written by `init` in 0.11 to 0.14.4 and saved with Notepad.
   await peer.configure({ 'monitor.pubsubmon.failure_threshold': 3 })
   const file = join(peer.setup.folder, 'service.json')
   await writeFile(file, `\ufeff${(await readFile(file, 'utf8')).replaceAll('\n', '\r\n')}`, 'utf16le')

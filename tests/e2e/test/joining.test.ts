@@ -8,16 +8,16 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 
-/** Nothing is pinned for real. */
+/** Nothing listens at this address, so nothing is actually pinned. */
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 const backupsOf = async (peer: Peer) =>
   (await readdir(peer.setup.folder)).filter((name) => name.startsWith('raft.old')).sort()
 
-const saidBy = (peer: Peer, text: string) => within(20_000, [peer], async () => expect(peer.log).toContain(text))
+const untilLogged = (peer: Peer, text: string) => within(20_000, [peer], async () => expect(peer.log).toContain(text))
 
-describe('a join that is tried again and again', () => {
-  it('never pushes the old state out of the backups', async () => {
+describe('a repeatedly retried join', () => {
+  it('never rotates the old state out of the backups', async () => {
     await using cluster = await TestCluster.create()
     const [member, former] = await cluster.addPeers(2, NO_IPFS)
     if (!member || !former) throw new Error('two peers')
@@ -36,8 +36,8 @@ describe('a join that is tried again and again', () => {
     for (let i = 0; i < 4; i++) {
       const before = former.log.length
       former.start({ args: ['--bootstrap', member.address] })
-      const hasBegun = /peer is ready to join|is a member already/
-      await within(20_000, [former], async () => expect(former.log.slice(before)).toMatch(hasBegun))
+      const hasStarted = /peer is ready to join|is a member already/
+      await within(20_000, [former], async () => expect(former.log.slice(before)).toMatch(hasStarted))
       await former.kill()
     }
     expect(await backupsOf(former)).toEqual(['raft.old.0'])
@@ -48,7 +48,7 @@ describe('a join that is tried again and again', () => {
     await expectGoodStart(cluster.peers)
   })
 
-  it('goes on after kill -9 between any two steps', async () => {
+  it('resumes after kill -9 between any two steps', async () => {
     await using cluster = await TestCluster.create()
     const member = await cluster.addPeer(NO_IPFS)
     member.start()
@@ -58,9 +58,9 @@ describe('a join that is tried again and again', () => {
     for (const moment of ['listening on', 'ready to join', 'Bootstrapping to', 'peerset: joined', 'joined']) {
       const joiner = await cluster.addPeer(NO_IPFS)
       joiner.start({ args: ['--bootstrap', member.address] })
-      await saidBy(joiner, moment)
+      await untilLogged(joiner, moment)
       await joiner.kill()
-      // Before the intent is on disk the restarted peer cannot know that it was to join.
+      // Until the join intent is on disk, the restarted peer cannot know that it was joining.
       const isKnown = existsSync(join(joiner.setup.folder, 'raft.join'))
       joiner.start({ args: isKnown || moment !== 'listening on' ? [] : ['--bootstrap', member.address] })
       await joiner.ready()
@@ -71,8 +71,8 @@ describe('a join that is tried again and again', () => {
   })
 })
 
-describe('--bootstrap that stays in a unit file', () => {
-  it('names a member that came while this peer was off: nothing is replaced', async () => {
+describe('--bootstrap left in a unit file', () => {
+  it('replaces nothing if it names a member that joined while this peer was down', async () => {
     await using cluster = await TestCluster.create()
     const [a, b, c, d] = await cluster.addPeers(4, NO_IPFS)
     if (!a || !b || !c || !d) throw new Error('four peers')
@@ -86,7 +86,7 @@ describe('--bootstrap that stays in a unit file', () => {
     await expectGoodStart(cluster.peers)
   })
 
-  it('names a member that has left since and is gone: the peer starts all the same', async () => {
+  it('does not prevent startup if it names a member that has since left', async () => {
     await using cluster = await TestCluster.create()
     const [a, b, c] = await cluster.addPeers(3, NO_IPFS)
     if (!a || !b || !c) throw new Error('three peers')
@@ -105,7 +105,7 @@ describe('--bootstrap that stays in a unit file', () => {
     await expectGoodStart([b, c])
   })
 
-  it('in every unit file, naming each other, does not hold up the restart of all, however long they may wait', async () => {
+  it('does not block a full restart when all peers name each other, whatever the timeout', async () => {
     await using cluster = await TestCluster.create()
     const [a, b] = await cluster.addPeers(2, NO_IPFS)
     if (!a || !b) throw new Error('two peers')
@@ -119,14 +119,14 @@ describe('--bootstrap that stays in a unit file', () => {
   })
 })
 
-describe('the identity of the cluster', () => {
+describe('the cluster id', () => {
   const clusterOf = async (peer: Peer): Promise<string> => {
     const { cluster }: { cluster: string } = JSON.parse(await (await fetch(`${peer.restUrl}/health/ready`)).text())
     expect(cluster).toMatch(/^[0-9a-f]{32}$/)
     return cluster
   }
 
-  it('is known to who joins, through whomever, and after restarts', async () => {
+  it('is known to peers that join through any member, and survives restarts', async () => {
     await using cluster = await TestCluster.create()
     const [a, b, c] = await cluster.addPeers(3, NO_IPFS)
     if (!a || !b || !c) throw new Error('three peers')
@@ -147,7 +147,7 @@ describe('the identity of the cluster', () => {
     }
   })
 
-  it('tells a cluster that the same peers have founded anew: the old log is put away', async () => {
+  it('identifies a cluster that the same peers bootstrapped again, so the old log is backed up', async () => {
     await using cluster = await TestCluster.create()
     const [a, b] = await cluster.addPeers(2, NO_IPFS)
     if (!a || !b) throw new Error('two peers')
@@ -174,7 +174,7 @@ describe('the identity of the cluster', () => {
     await expectGoodStart([a, b])
   })
 
-  it('of a first start that was refused gives way to that of the cluster that is joined instead', async () => {
+  it('from a rejected first start is replaced by the id of the cluster that the peer joins instead', async () => {
     await using cluster = await TestCluster.create()
     const [a, b, late] = await cluster.addPeers(3, NO_IPFS)
     if (!a || !b || !late) throw new Error('three peers')
@@ -190,8 +190,8 @@ describe('the identity of the cluster', () => {
   })
 })
 
-describe('a target that is not what it should be', () => {
-  it('two new peers that are to join each other: both say so, neither makes a cluster', async () => {
+describe('a bad join target', () => {
+  it('two new peers that try to join each other both report it, and neither starts a cluster', async () => {
     await using cluster = await TestCluster.create()
     const [a, b] = await cluster.addPeers(2, NO_IPFS)
     if (!a || !b) throw new Error('two peers')
@@ -203,7 +203,7 @@ describe('a target that is not what it should be', () => {
     expect(a.log + b.log).not.toContain('READY')
   })
 
-  it('another peer id answers there', async () => {
+  it('a peer with a different id responds at the address', async () => {
     await using cluster = await TestCluster.create()
     const [a, b, joiner] = await cluster.addPeers(3, NO_IPFS)
     if (!a || !b || !joiner) throw new Error('three peers')
@@ -215,16 +215,16 @@ describe('a target that is not what it should be', () => {
     expect(joiner.log).toContain('another peer answers there')
   })
 
-  it('the target leaves while the join goes on: another member lets the peer in', async () => {
+  it('the target leaves during the join, and another member admits the peer', async () => {
     await using cluster = await TestCluster.create()
     const [a, b, c] = await cluster.addPeers(3, NO_IPFS)
     if (!a || !b || !c) throw new Error('three peers')
     await cluster.startFixed()
-    // Without a majority the join has to wait.
+    // Without a quorum, the join has to wait.
     for (const peer of [b, c]) expect(await peer.stop()).toBe(0)
     const joiner = await cluster.addPeer(NO_IPFS)
     joiner.start({ args: ['--bootstrap', a.address] })
-    await saidBy(joiner, 'Bootstrapping to')
+    await untilLogged(joiner, 'Bootstrapping to')
     await a.kill()
     for (const peer of [b, c]) peer.start()
     await joiner.ready(60_000)
@@ -235,14 +235,14 @@ describe('a target that is not what it should be', () => {
 })
 
 describe('removed and lost members', () => {
-  it('a peer that is removed before it has heard that it was let in never waits for ever', async () => {
+  it('a peer that is removed before it learns that it was admitted does not hang', async () => {
     await using cluster = await TestCluster.create()
     const [member, other, joiner] = await cluster.addPeers(3, NO_IPFS)
     if (!member || !other || !joiner) throw new Error('three peers')
     await cluster.startFixed([member, other])
     joiner.start({ args: ['--bootstrap', member.address] })
-    await saidBy(joiner, 'ready to join')
-    await saidBy(member, `peerset: added\t{"peer":"${joiner.id}"`)
+    await untilLogged(joiner, 'ready to join')
+    await untilLogged(member, `peerset: added\t{"peer":"${joiner.id}"`)
     joiner.signal('SIGSTOP')
     await member.ctlOk('peers', 'rm', joiner.id)
     joiner.signal('SIGCONT')
@@ -253,12 +253,12 @@ describe('removed and lost members', () => {
         () => joiner.exited(5_000),
       ),
     ])
-    // Asking was still under way: it is let in anew. Or it had its answer already: it ends.
+    // If its request was still in flight, the peer is admitted again. If it already had the response, it exits.
     expect(['ready', 0, 4], joiner.tail()).toContain(outcome)
     await expectGoodStart(outcome === 'ready' ? cluster.peers : [member, other])
   })
 
-  it('a peer that was removed makes no cluster of its own when it is started again, until it is cleaned', async () => {
+  it('a removed peer does not start its own cluster on restart until it is cleaned', async () => {
     await using cluster = await TestCluster.create()
     const [a, b] = await cluster.addPeers(2, NO_IPFS)
     if (!a || !b) throw new Error('two peers')
@@ -268,7 +268,7 @@ describe('removed and lost members', () => {
     await b.ready()
     await a.ctlOk('peers', 'rm', b.id)
     expect(await b.exited()).toBe(0)
-    // As often as a supervisor tries.
+    // Repeat, as a supervisor would.
     for (let attempt = 0; attempt < 2; attempt++) {
       const before = b.log.length
       b.start()
@@ -288,7 +288,7 @@ describe('removed and lost members', () => {
     await expectGoodStart([b])
   })
 
-  it('a peer that has left by itself makes no cluster of its own either', async () => {
+  it('a peer that left voluntarily does not start its own cluster either', async () => {
     await using cluster = await TestCluster.create()
     const [a, b] = await cluster.addPeers(2, NO_IPFS)
     if (!a || !b) throw new Error('two peers')
@@ -304,7 +304,7 @@ describe('removed and lost members', () => {
     await expectGoodStart([a, b])
   })
 
-  it('a voter that comes back without its log says what that endangers', async () => {
+  it('a voter that returns without its log warns about the risk', async () => {
     await using cluster = await TestCluster.create()
     const [a, b] = await cluster.addPeers(2, NO_IPFS)
     if (!a || !b) throw new Error('two peers')
@@ -312,6 +312,6 @@ describe('removed and lost members', () => {
     await b.kill()
     await rm(join(b.setup.folder, 'raft'), { recursive: true })
     b.start({ args: ['--bootstrap', a.address] })
-    await saidBy(b, 'lists this peer as a member, but its log is not here')
+    await untilLogged(b, 'lists this peer as a member, but its log is not here')
   })
 })

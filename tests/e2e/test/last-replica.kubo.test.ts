@@ -9,13 +9,13 @@ import { freePorts } from '../src/ports.ts'
 const FILES = ['one', 'two', 'three']
 const withKubos = (count: number) => gatedCluster(count, () => Kubo.start())
 
-/** Those of the CIDs that a Kubo has not pinned. One request, so that it shows the moment at which a command has ended. */
+/** Returns the CIDs that a Kubo has not pinned. Uses one request, to capture the state right after a command exits. */
 async function missingIn(kubo: Kubo, cids: readonly string[]): Promise<string[]> {
   const pins = await (await fetch(`${kubo.url}/pin/ls?type=recursive`, { method: 'POST' })).text()
   return cids.filter((cid) => !pins.includes(cid))
 }
 
-/** Runs a command that cannot finish. Only its time limit may end it. */
+/** Runs a command that cannot finish, and expects it to time out. */
 async function expectWaiting(peer: Peer, ...command: string[]): Promise<void> {
   const { code, stdout, stderr } = await peer.ctl('--timeout', '2', ...command)
   expect(code, `${command.join(' ')} has reported success: ${stderr}`).not.toBe(0)
@@ -51,7 +51,7 @@ it.each([
   expect((await membersOf(staying.peer)).includes(leaving.peer.id)).toBe(second === 'drain')
 })
 
-it('what is added while `peers rm` waits is on a peer that stays when it ends', async () => {
+it('content added while `peers rm` is waiting ends up on a remaining peer', async () => {
   const { cluster, member, addFiles, start } = await withKubos(2)
   const [staying, leaving] = [member(0), member(1)]
   await start()
@@ -67,7 +67,7 @@ it('what is added while `peers rm` waits is on a peer that stays when it ends', 
     added.push(cid)
     if ((await allocationsOf(staying.peer, cid)).includes(leaving.peer.id)) onLeaving.push(cid)
   }
-  // Also through the leaving peer, and for it.
+  // Also add through the departing peer, explicitly allocated to it.
   added.push(await addText(leaving.peer, 'file', 'insisted', `&replication=1&user-allocations=${leaving.peer.id}`))
   expect(removal.isRunning).toBe(true)
 
@@ -99,7 +99,7 @@ it('with the default replication, `peers rm` of the old machine waits until the 
   expect(await old.peer.exited()).toBe(0)
 })
 
-it('a pin whose only holder has failed is unavailable in every report, also after it is allocated anew', async () => {
+it('a pin whose only holder has failed is reported as unavailable everywhere, even after reallocation', async () => {
   const { cluster, member, addFiles, start } = await withKubos(3)
   const [{ peer }, other, holder] = [member(0), member(1), member(2)]
   const [port] = await freePorts(1)
@@ -150,11 +150,11 @@ it('a pin whose only holder has failed is unavailable in every report, also afte
   expect(removal.code).toBe(0)
   expect(removal.stderr).toMatch(new RegExp(`WARNING: 1 pin may lose its last replica.*\\n.*${lost}`))
   expect(await listed('--unavailable')).toEqual([lost])
-  // Now every member can be asked, so that the exit code is about the pin alone.
+  // All members are reachable now, so the exit code reflects only the pin.
   expect(await peer.ctl('verify', lost)).toMatchObject({ code: 1 })
   expect(await peer.ctl('verify', healthy)).toMatchObject({ code: 0 })
 
-  // The disk has survived.
+  // The failed peer's disk has survived.
   await holder.kubo.restart()
   holder.peer.start({ args: ['--bootstrap', peer.address] })
   await expectCounts(0)

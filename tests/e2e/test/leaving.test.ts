@@ -10,14 +10,14 @@ const FILES = ['one', 'two', 'three']
 const UNSAFE = 4
 const withFakes = (count: number) => gatedCluster(count, () => FakeKubo.start())
 
-/** Those of the CIDs that none of these members holds. */
+/** Returns the CIDs that none of these members holds. */
 const missingIn = (members: readonly Member<FakeKubo>[], cids: readonly string[]): string[] =>
   cids.filter((cid) => !members.some(({ kubo: { repo } }) => repo.pins.has(cid) && repo.lacks(cid) === undefined))
 
 const leaderOf = async (peer: Peer): Promise<string> =>
   JSON.parse(await (await fetch(`${peer.restUrl}/health/ready`)).text()).leader
 
-it('a removal finishes by itself after Ctrl-C, a restart and a leader change, and only once', async () => {
+it('a removal completes exactly once despite Ctrl-C, a restart and a leader change', async () => {
   const { cluster, member, addFiles, start } = await withFakes(3)
   const [asked, other, leaving] = [member(0), member(1), member(2)]
   const { peers } = cluster
@@ -34,7 +34,7 @@ it('a removal finishes by itself after Ctrl-C, a restart and a leader change, an
   const leaderId = await leaderOf(asked.peer)
   const leader = peers.find(({ id }) => id === leaderId)
   const follower = peers.find(({ id }) => id !== leaderId)
-  if (leader === undefined || follower === undefined) throw new Error(`${leaderId} is no member`)
+  if (leader === undefined || follower === undefined) throw new Error(`${leaderId} is not a member`)
   await leader.kill()
   const followers = peers.filter((peer) => peer !== leader).map(({ id }) => id)
   await within(20_000, peers, async () => expect(followers).toContain(await leaderOf(follower)))
@@ -60,7 +60,7 @@ it('a removal finishes by itself after Ctrl-C, a restart and a leader change, an
   expect(leaving.peer.running).toBe(true)
 })
 
-it('a move without room names its pins and the reason, and waits; --force says what it costs', async () => {
+it('a move without enough space reports its pins and the reason, and waits; --force warns about the loss', async () => {
   const { cluster, member, addFiles, start } = await withFakes(2)
   const [full, leaving] = [member(0), member(1)]
   await start()
@@ -88,7 +88,7 @@ it('a move without room names its pins and the reason, and waits; --force says w
   expect(await membersOf(full.peer)).toEqual([full.peer.id])
 })
 
-it('a move without a source names its pins, and finishes when the source is back', async () => {
+it('a move without a source reports its pins, and finishes when the source is back', async () => {
   const { cluster, member, addFiles, start } = await withFakes(2)
   const [staying, leaving] = [member(0), member(1)]
   await start()
@@ -126,7 +126,7 @@ it('`peers check` tells scripts whether a peer can be stopped, and whether its d
   await asked.peer.ctlOk('peers', 'drain', sole.peer.id)
   expect(await check(sole)).toMatchObject({ stop: 0, wipe: 0 })
 
-  // The answer is about what IPFS holds now, not about allocations.
+  // The verdict is based on what IPFS holds now, not on allocations.
   asked.kubo.contents.set(twice, { type: 'missing' })
   asked.kubo.repo.pins.delete(twice)
   expect(await check(shared)).toEqual({ stop: UNSAFE, wipe: UNSAFE, text: expect.stringContaining(twice) })
@@ -154,7 +154,7 @@ it('the upkeep.json of the previous release still drains a peer, and keeps anoth
   const notes = await kept.peer.ctlOk('peers', 'admin-state')
   expect(notes).toContain(`${drained.peer.id} | drained`)
   expect(notes).toContain(`${kept.peer.id} | in maintenance until`)
-  // The drain was interrupted before it had moved anything. It goes on without a command.
+  // The drain was interrupted before it moved anything. It resumes automatically.
   await within(20_000, peers, async () => {
     for (const cid of cids) expect(await allocationsOf(kept.peer, cid)).toEqual([kept.peer.id])
     expect(missingIn([kept], cids)).toEqual([])

@@ -4,7 +4,7 @@ import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
 import type { Peer } from '../src/peer.ts'
 
-/** A key that is for this test only. */
+/** A key used only by this test. */
 const API_HOST = {
   id: '12D3KooWMEKNFBjmHtd1c7ZNXgperUj8ArEMJFyJ2BuDkqM6UMJ1',
   privateKey: 'CAESQAnm8V9MQqfTJi1IzjOE1NHTLvJX4lrdyNDT8J75eEa3qZNT5JDN5prU+byN9z6febyQW6q89THF1LVDbRQnwjI=',
@@ -24,11 +24,11 @@ afterAll(() => cluster[Symbol.asyncDispose]())
 const ctl = (host: string, ...args: string[]) => runCommand(CTL, ['--timeout', '5', '--host', host, ...args])
 
 describe('the REST API over libp2p', () => {
-  it('is on the host of the peer', () => {
+  it("listens on the peer's libp2p host", () => {
     expect(peer.log).toContain(`RESTAPI (libp2p-http): ENABLED. Listening on: ${peer.address}\n`)
   })
 
-  it('answers ctl, which has the secret', async () => {
+  it('serves a ctl that has the secret', async () => {
     const { code, stdout, stderr } = await ctl(peer.address, '--secret', cluster.secret, '--enc=json', 'id')
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
     expect(JSON.parse(stdout)).toMatchObject({ id: peer.id, peername: peer.name })
@@ -39,20 +39,20 @@ describe('the REST API over libp2p', () => {
     expect((await ctl(peer.address, '--secret', cluster.secret, 'pin', 'ls')).stdout).toContain(cid)
   })
 
-  it('answers ctl, which finds the secret in its environment, as other users do not', async () => {
+  it('serves a ctl that reads the secret from its environment, hidden from other users', async () => {
     const args = ['--timeout', '5', '--host', peer.address, 'id']
     const { code, stdout } = await runCommand(CTL, args, { env: { CLUSTER_SECRET: `"${cluster.secret}"\n` } })
     expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining(peer.id) })
   })
 
-  it('does not answer without it', async () => {
+  it('is unreachable without the secret', async () => {
     const { code, stdout } = await ctl(peer.address, 'id')
     expect(code).toBe(1)
     expect(stdout).toContain('Code: 0')
     expect(stdout).toContain('Set CLUSTER_SECRET')
   })
 
-  it('can have a host of its own, for everybody with credentials', async () => {
+  it('can use a separate host, open to anyone with credentials', async () => {
     const other = await cluster.addPeer()
     await other.configure({
       'api.restapi.libp2p_listen_multiaddress': ['/ip4/127.0.0.1/tcp/0'],

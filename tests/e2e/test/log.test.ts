@@ -7,7 +7,7 @@ import { addText, pinnedEverywhere, unpin } from '../src/pins.ts'
 /** The log writes 20 lines of a kind per period, and a burst may fall into two periods. */
 const BURST = 50
 
-/** What of a peer's log has this text, from the given length on. */
+/** Returns the lines of a peer's log that contain this text, starting at the given offset. */
 const linesOf = (peer: Peer, text: string, from = 0): string[] =>
   peer.log
     .slice(from)
@@ -19,11 +19,11 @@ async function leaderOf(peers: readonly Peer[]): Promise<{ leader: Peer; others:
   const response = await fetch(`${asked?.restUrl}/health/ready`)
   const { leader: id }: { leader: string } = JSON.parse(await response.text())
   const leader = peers.find((peer) => peer.id === id)
-  if (leader === undefined) throw new Error(`${id} leads, which is none of the peers`)
+  if (leader === undefined) throw new Error(`${id} is the leader, but not one of the peers`)
   return { leader, others: peers.filter((peer) => peer !== leader) }
 }
 
-it('the log tells the day: changes and who asked, outcomes, bursts in short, a lost leader, and no ordinary stop', async () => {
+it('logs changes with their origin and outcome, summarizes bursts, and warns about a lost leader but not a clean stop', async () => {
   await using cluster = await TestCluster.create()
   const { peers } = cluster
   const [a, b, c] = await cluster.addPeers(3)

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { expectGoodStart, within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
-import { PLAIN, triesInVain } from '../src/elections.ts'
+import { failsElections, PLAIN } from '../src/elections.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 import { SeededPeers } from '../src/seeded.ts'
@@ -21,7 +21,7 @@ async function expectAllWith(peers: readonly Peer[], cids: readonly string[]): P
 }
 
 describe('a fixed peerset', () => {
-  it('waits for the one that has the latest pins, when of the others one was off and one has lost its volume', async () => {
+  it('waits for the peer with the latest pins if one other peer was down and another lost its volume', async () => {
     await using test = await TestCluster.create()
     const seeded = await SeededPeers.create(test, 3, PLAIN)
     const { peers } = seeded
@@ -36,7 +36,7 @@ describe('a fixed peerset', () => {
     await seeded.loseVolume(empty)
 
     seeded.start(empty, old)
-    await triesInVain(old, peers)
+    await failsElections(old, peers)
     seeded.start(intact)
     await expectAllWith(peers, cids)
   })
@@ -45,7 +45,7 @@ describe('a fixed peerset', () => {
     ['in its first term', 0],
     ['after later leaders', 2],
   ])(
-    'that has lost two of three volumes %s is not founded anew, says what to decide, and has all pins again after that',
+    'that lost two of three volumes %s does not bootstrap again, explains the choice, and then recovers all pins',
     async (_, restarts) => {
       await using test = await TestCluster.create()
       const seeded = await SeededPeers.create(test, 3, PLAIN)
@@ -65,15 +65,15 @@ describe('a fixed peerset', () => {
       for (const peer of empty) await seeded.loseVolume(peer)
 
       const before = peers.map(({ log }) => log.length)
-      const saidSince = (peer: Peer) => peer.log.slice(before[peers.indexOf(peer)])
+      const loggedSince = (peer: Peer) => peer.log.slice(before[peers.indexOf(peer)])
       seeded.start(...empty)
       seeded.start(intact)
       const command = `on ${intact.id} \`ipfs-cluster-service state recover --readmit `
       await within(40_000, peers, async () => {
-        for (const peer of peers) expect(saidSince(peer), `advice of ${peer.name}`).toContain(command)
+        for (const peer of peers) expect(loggedSince(peer), `advice of ${peer.name}`).toContain(command)
       })
       for (const peer of peers) {
-        expect(saidSince(peer)).not.toContain('is READY')
+        expect(loggedSince(peer)).not.toContain('is READY')
         expect((await fetch(`${peer.restUrl}/health/ready`)).status).toBe(503)
       }
 
@@ -90,7 +90,7 @@ describe('a fixed peerset', () => {
   )
 })
 
-describe('a cluster that others have joined', () => {
+describe('a cluster formed by joining', () => {
   async function joined(test: TestCluster, earlyPins: number): Promise<{ peers: [Peer, Peer, Peer]; cids: string[] }> {
     const [founder, second, third] = await test.addPeers(3, PLAIN)
     if (!founder || !second || !third) throw new Error('three peers')
@@ -105,7 +105,7 @@ describe('a cluster that others have joined', () => {
   }
   const loseLog = ({ setup }: Peer) => rm(join(setup.folder, 'raft'), { recursive: true })
 
-  it('takes a member back that has lost its log, and is started as always', async () => {
+  it('readmits a member that lost its log and is started as usual', async () => {
     await using test = await TestCluster.create()
     const { peers, cids } = await joined(test, 5)
     const [first, , last] = peers
@@ -118,8 +118,9 @@ describe('a cluster that others have joined', () => {
     await within(5_000, peers, () => expectPins(first, [cidOf('through it')]))
   })
 
-  it('takes its founder back that has lost its log, as a follower, and not as the one that it was at first', async () => {
-    // Between two messages there is time for an election, and the first one tells of when the founder was alone.
+  it('readmits its initial peer after it lost its log, as a follower rather than a single-peer leader', async () => {
+    // The latency leaves time for an election between two messages, the first of which dates from when the initial peer
+    // was alone.
     await using test = await TestCluster.create({ delayMs: 50 })
     const { peers, cids } = await joined(test, 1_100)
     const [founder, second] = peers

@@ -16,7 +16,7 @@ async function leaderOf(peers: readonly Peer[]): Promise<Peer> {
 }
 
 describe('removing peers', () => {
-  it('ends the removed one, keeps its data renamed, and lets it join again', async () => {
+  it('stops the removed peer, backs up its data, and lets it rejoin', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3, NO_IPFS)
     await cluster.startFixed()
@@ -36,7 +36,7 @@ describe('removing peers', () => {
     await expectGoodStart(peers)
   })
 
-  it('lets the others fetch what only the embedded IPFS of the removed one has', async () => {
+  it("lets the others fetch content that only the removed peer's embedded IPFS has", async () => {
     await using cluster = await TestCluster.create()
     const [rest, gone] = await cluster.addPeers(2)
     if (!rest || !gone) throw new Error('two peers')
@@ -55,24 +55,24 @@ describe('removing peers', () => {
     for (const cid of cids) await within(10_000, [rest], async () => expect(await statusOn(rest, cid)).toBe('pinned'))
   })
 
-  it('does not end one that is added again before it has gone, and keeps what it acknowledges from then on', async () => {
+  it('keeps a peer running if it is re-added before it exits, and keeps the writes that it acknowledges afterwards', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)
     await cluster.startFixed()
     const [a, b, back] = peers
     if (!a || !b || !back) throw new Error('three peers')
-    // A peer that has pins in its embedded IPFS stays for some seconds, in case others need them.
+    // A peer with pins in its embedded IPFS lingers for a few seconds in case others need them.
     await pinnedEverywhere(a, await addText(back, 'file', 'held by all'), peers)
     await a.ctlOk('peers', 'rm', back.id)
     const added = await fetch(`${a.restUrl}/peers`, { method: 'POST', body: JSON.stringify({ peer_id: back.id }) })
     expect(added.status, await added.text()).toBe(200)
     expect(back.running).toBe(true)
     await within(10_000, peers, () => expectGoodStart(peers))
-    // Now it is needed for the majority.
+    // The re-added peer is now needed for a quorum.
     await b.kill()
     const cids = Array.from({ length: 5 }, (_, n) => cidOf(`with the one that is back ${n}`))
     for (const cid of cids) await pin(a, cid)
-    // By then it would have gone.
+    // By this point, a removed peer would have exited.
     await within(10_000, peers, async () =>
       expect(!back.running || back.log.includes('this peer was added again meanwhile')).toBe(true),
     )
@@ -83,7 +83,7 @@ describe('removing peers', () => {
     await expectPins(b, cids)
   })
 
-  it('works for the leader, which hands over first', async () => {
+  it('works for the leader, which transfers leadership first', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3, NO_IPFS)
     await cluster.startFixed()
@@ -97,7 +97,7 @@ describe('removing peers', () => {
     await pin(first, cidOf('after the leader'))
   })
 
-  it('works for a peer that is off, which then ends at each start', async () => {
+  it('works for a peer that is down, which then exits on every start', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3, NO_IPFS)
     await cluster.startFixed()
@@ -106,7 +106,7 @@ describe('removing peers', () => {
     await off.kill()
     await a.ctlOk('peers', 'rm', off.id)
     await within(10_000, peers, () => expectGoodStart([a, b]))
-    // The first time the leader may tell it, if it has not given it up yet. Else it asks the others.
+    // On the first start, the leader may notify the peer if it is still trying. Otherwise the peer asks the others.
     for (let start = 0; start < 2; start++) {
       off.start()
       expect(await off.exited(15_000)).toBe(7)
@@ -114,7 +114,7 @@ describe('removing peers', () => {
     expect(off.log).toContain('was removed from its cluster')
   })
 
-  it('works for a peer that did not run for a moment, and that nobody tells any more', async () => {
+  it('works for a frozen peer that the leader has stopped notifying', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3, { ...NO_IPFS, env: { IPFS_CLUSTER_LOG_LEVEL: 'info,raft:debug' } })
     await cluster.startFixed()
@@ -128,7 +128,7 @@ describe('removing peers', () => {
     expect(held.log).toContain('peer no longer in peerset')
   })
 
-  it('refuses the last peer with the text that Go clients know', async () => {
+  it('refuses to remove the last peer, with the message that Go clients expect', async () => {
     await using cluster = await TestCluster.create()
     const [only] = await cluster.addPeers(1, NO_IPFS)
     if (!only) throw new Error('one peer')
@@ -142,7 +142,7 @@ describe('removing peers', () => {
 })
 
 describe('joining', () => {
-  it('a joiner that vanishes does not take the majority of a cluster of one with it', async () => {
+  it('a joiner that vanishes does not cost a single-peer cluster its quorum', async () => {
     await using cluster = await TestCluster.create()
     const [only, vanishing] = await cluster.addPeers(2, NO_IPFS)
     if (!only || !vanishing) throw new Error('two peers')
@@ -188,7 +188,7 @@ describe('joining', () => {
 })
 
 describe('a minority', () => {
-  it('still serves reads, and says for whom it waits', async () => {
+  it('still serves reads, and reports which peers it is waiting for', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3, NO_IPFS)
     for (const peer of peers) await peer.configure({ 'consensus.raft.wait_for_leader_timeout': '3s' })
@@ -197,7 +197,7 @@ describe('a minority', () => {
     if (!left || !b || !c) throw new Error('three peers')
     const cid = cidOf('readable')
     await pin(left, cid)
-    // A follower hears of a commit a moment after the leader has acknowledged it.
+    // A follower learns of a commit shortly after the leader has acknowledged it.
     await within(5_000, peers, () => expectPins(left, [cid]))
     await Promise.all([b.kill(), c.kill()])
     await expectPins(left, [cid])

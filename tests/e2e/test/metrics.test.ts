@@ -8,11 +8,11 @@ import { addText } from '../src/pins.ts'
 import { freePorts } from '../src/ports.ts'
 
 const FOLDER = join(import.meta.dirname, '../../../docs/operations')
-/** The names that Go's service 1.1.6 serves. */
+/** The metric names that Go's service 1.1.6 exports. */
 const GO =
   'blocks_added blocks_added_size blocks_put blocks_put_errors informer_disk pins pins_ipfs_pins pins_pin_add pins_pin_add_errors pins_pin_error pins_pin_queued pins_pinning'
 
-it('a peer serves Go’s figures, and all that the alerts, the dashboard and the manual name', async () => {
+it("a peer exports Go's metrics and all those used by the alerts, the dashboard and the manual", async () => {
   await using cluster = await TestCluster.create()
   const [peer] = await cluster.addPeers(1)
   if (peer === undefined) throw new Error('a peer')
@@ -30,7 +30,7 @@ it('a peer serves Go’s figures, and all that the alerts, the dashboard and the
     expect(text).toMatch(/^ipfscluster_pins 1$/m)
     expect(text).toMatch(/^ipfscluster_pins_pin_add [1-9]/m)
     expect(text).toMatch(/^ipfscluster_raft_role{role="leader"} 1$/m)
-    // It is absent until the first count.
+    // This metric is absent until the first replica count.
     expect(text).toMatch(/^ipfscluster_pins_unavailable 0$/m)
     expect(text).toMatch(/route="\/add",status="200"/)
     expect(text).toMatch(/^ipfscluster_raft_commit_duration_seconds_count [1-9]/m)

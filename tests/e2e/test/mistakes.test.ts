@@ -7,14 +7,14 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 
-/** Nothing listens there: most mistakes of a start have nothing to do with IPFS. */
+/** Nothing listens at this address: most startup mistakes do not involve IPFS. */
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
 const fingerprintOf = async (peer: Peer): Promise<string | undefined> =>
   /fingerprint (\w{8}) /.exec((await peer.service(['doctor'])).stdout)?.[1]
 
-describe('a start that cannot work says why', () => {
-  it('the secrets differ, with the fingerprint of each, as `doctor` prints it', async () => {
+describe('a failed start explains the cause', () => {
+  it('mismatched secrets, with both fingerprints as `doctor` prints them', async () => {
     await using cluster = await TestCluster.create()
     const [a, b] = await cluster.addPeers(2, NO_IPFS)
     if (!a || !b) throw new Error('two peers')
@@ -33,12 +33,12 @@ describe('a start that cannot work says why', () => {
     expect(ours).not.toBe(theirs)
     expect(a.log).toContain(`Missing ${b.id} (${b.address}: the secrets differ: ours is ${ours}, theirs ${theirs})`)
     expect(b.log).toContain(`the secrets differ: ours is ${theirs}, theirs ${ours}`)
-    // The dialled peers log it as well, and not at each attempt.
+    // The dialled peers log it too, but not on every attempt.
     for (const { log } of [a, b])
       expect(log.split('refused a peer from /ip4/127.0.0.1: the secrets differ')).toHaveLength(2)
   })
 
-  it('the peersets differ, with the difference', async () => {
+  it('mismatched peersets, with the difference', async () => {
     await using cluster = await TestCluster.create()
     const [a, b, c] = await cluster.addPeers(3, NO_IPFS)
     if (!a || !b || !c) throw new Error('three peers')
@@ -54,7 +54,7 @@ describe('a start that cannot work says why', () => {
     expect(log).toContain(c.id)
   })
 
-  it('init_peerset used to add a peer to a cluster that runs, with the command that does', async () => {
+  it('init_peerset used to add a peer to a running cluster, with the correct command', async () => {
     await using cluster = await TestCluster.create()
     const members = await cluster.addPeers(2, NO_IPFS)
     await cluster.startFixed()
@@ -70,7 +70,7 @@ describe('a start that cannot work says why', () => {
     await expectGoodStart(members)
   })
 
-  it('data of another cluster lies here: it says so, and goes on with its own cluster', async () => {
+  it('data from another cluster: the peer warns and continues with its own cluster', async () => {
     await using cluster = await TestCluster.create()
     const [own, other] = await cluster.addPeers(2, NO_IPFS)
     if (!own || !other) throw new Error('two peers')
@@ -84,7 +84,7 @@ describe('a start that cannot work says why', () => {
     expect(own.log).toContain(other.id)
   })
 
-  it('nobody is known, and nobody is found', async () => {
+  it('no known or discoverable peer addresses', async () => {
     await using cluster = await TestCluster.create()
     const [a, b] = await cluster.addPeers(2, NO_IPFS)
     if (!a || !b) throw new Error('two peers')
@@ -98,7 +98,7 @@ describe('a start that cannot work says why', () => {
     expect(a.log).toContain('peerstore')
   })
 
-  it('the port is taken', async () => {
+  it('a port that is in use', async () => {
     await using cluster = await TestCluster.create()
     const [a, b] = await cluster.addPeers(2, NO_IPFS)
     if (!a || !b) throw new Error('two peers')
@@ -111,7 +111,7 @@ describe('a start that cannot work says why', () => {
     expect(await readdir(b.setup.folder)).not.toContain('raft')
   })
 
-  it('another process has the folder, until it is killed', async () => {
+  it('a directory locked by another process, until that process is killed', async () => {
     await using cluster = await TestCluster.create()
     const [a] = await cluster.addPeers(1, NO_IPFS)
     if (!a) throw new Error('one peer')
@@ -126,7 +126,7 @@ describe('a start that cannot work says why', () => {
   })
 })
 
-it('the folder of a Go peer: it starts no cluster of its own, and joins once the others have removed it', async () => {
+it("a Go peer's directory: the peer starts no new cluster, and joins once the others have removed it", async () => {
   await using cluster = await TestCluster.create()
   const [member, replaced] = await cluster.addPeers(2, NO_IPFS)
   if (!member || !replaced) throw new Error('two peers')
@@ -152,7 +152,7 @@ it('the folder of a Go peer: it starts no cluster of its own, and joins once the
   expect(await readdir(`${raft}.old.0`)).toEqual(['raft.db'])
 })
 
-it('an identity that runs on two hosts is told of by the other members, with where it runs, and the later one ends', async () => {
+it('a duplicate identity: the other members report both locations, and the later process exits', async () => {
   await using cluster = await TestCluster.create()
   const [a, b, c] = await cluster.addPeers(3, NO_IPFS)
   if (!a || !b || !c) throw new Error('three peers')
@@ -173,8 +173,8 @@ it('an identity that runs on two hosts is told of by the other members, with whe
   expect(c.running).toBe(true)
 })
 
-describe('a start that works in spite of', () => {
-  it('joins through peers that are only joining themselves', async () => {
+describe('a start succeeds despite', () => {
+  it('joining through peers that are still joining', async () => {
     await using cluster = await TestCluster.create()
     const [first, second, third] = await cluster.addPeers(3, NO_IPFS)
     if (!first || !second || !third) throw new Error('three peers')
@@ -186,7 +186,7 @@ describe('a start that works in spite of', () => {
     await expectGoodStart(cluster.peers)
   })
 
-  it('a peer that can dial out, but not be dialled', async () => {
+  it('a peer that can dial out but cannot be dialled', async () => {
     await using cluster = await TestCluster.create()
     const [a, b, hidden] = await cluster.addPeers(3, NO_IPFS)
     if (!a || !b || !hidden) throw new Error('three peers')
@@ -196,14 +196,14 @@ describe('a start that works in spite of', () => {
     b.start({ args: ['--bootstrap', a.address] })
     hidden.start({ args: ['--bootstrap', a.address] })
     await Promise.all([b.ready(), hidden.ready()])
-    // Two that join at once hear of each other a moment later, and only one of them can dial.
+    // Peers that join concurrently learn of each other slightly later, and only one of these two can dial.
     await within(5_000, cluster.peers, () => expectGoodStart(cluster.peers))
     const cid = cidOf('through the back door')
     await pin(hidden, cid)
     for (const peer of cluster.peers) await within(5_000, cluster.peers, () => expectPins(peer, [cid]))
   })
 
-  it('IPFS that does not run: the peer is ready, and says that it pins later', async () => {
+  it('IPFS being down: the peer is ready and logs that it will pin later', async () => {
     await using cluster = await TestCluster.create()
     const [a] = await cluster.addPeers(1, NO_IPFS)
     if (!a) throw new Error('one peer')
@@ -213,7 +213,7 @@ describe('a start that works in spite of', () => {
     const cid = cidOf('for later')
     await pin(a, cid)
     await expectPins(a, [cid])
-    // Of all parts that need IPFS, one logs the fix, and one logs that this pin waits.
+    // Of all components that need IPFS, one logs the fix and one logs that this pin is waiting.
     await within(10_000, [a], async () => {
       const told = [...a.log.matchAll(/^\S+\t\w+\t(\w+)\t.*IPFS is not reachable/gm)].map(([, facility]) => facility)
       expect(told.toSorted()).toEqual(['cluster', 'pintracker'])
@@ -244,8 +244,8 @@ describe('a start that works in spite of', () => {
   })
 })
 
-describe('addresses are found', () => {
-  it('through /dns4 names in the peerstore, which are kept', async () => {
+describe('peers are discovered', () => {
+  it('through /dns4 names in the peerstore, which are preserved', async () => {
     await using cluster = await TestCluster.create()
     const [a, b] = await cluster.addPeers(2, NO_IPFS)
     if (!a || !b) throw new Error('two peers')
@@ -258,7 +258,7 @@ describe('addresses are found', () => {
     await expectGoodStart(cluster.peers)
   })
 
-  it('through the DHT, when all know one member only', async () => {
+  it('through the DHT, when every peer knows just one member', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(4, NO_IPFS)
     const [hub, ...others] = peers
@@ -270,7 +270,7 @@ describe('addresses are found', () => {
     await within(15_000, peers, () => expectGoodStart(peers))
   })
 
-  it('by mDNS, when nobody knows anything', async () => {
+  it('by mDNS, when no addresses are configured', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3, NO_IPFS)
     for (const peer of peers)

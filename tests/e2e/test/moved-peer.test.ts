@@ -13,7 +13,7 @@ const HASTY = {
     CLUSTER_RAFT_LEADERLEASETIMEOUT: '250ms',
   },
 } as const
-/** Some election timeouts: a peer that has heard nothing for so long is ready to believe others. */
+/** Several election timeouts: long enough that a peer cut off from its leader would accept another one. */
 const OUTAGE_MS = 4_000
 
 async function found(founder: Peer, ...joiners: readonly Peer[]): Promise<void> {
@@ -32,11 +32,11 @@ const pinAll = async (peer: Peer, cids: readonly string[]) => {
 }
 const cids = (tag: string, count: number): string[] => Array.from({ length: count }, (_, n) => cidOf(`${tag} ${n}`))
 
-describe('a peer that has moved to another cluster with the same secret, which nobody told the old one', () => {
+describe('a peer that moved to another cluster with the same secret, without the old cluster knowing', () => {
   it.each([
-    ['both others', false],
-    ['one of the others at first, while the old one has grown', true],
-  ])('stays there while that has no majority, until %s return', async (_, isOneByOne) => {
+    ['both other peers return', false],
+    ['the others return one by one, after the old cluster has grown', true],
+  ])('stays in the new cluster while it has no quorum, until %s', async (_, isOneByOne) => {
     await using test = await TestCluster.create()
     const [old1, old2, old3, new1, new2, moving] = await test.addPeers(6, HASTY)
     if (!old1 || !old2 || !old3 || !new1 || !new2 || !moving) throw new Error('six peers')
@@ -46,7 +46,7 @@ describe('a peer that has moved to another cluster with the same secret, which n
     await moving.stop()
     await found(new1, new2, moving)
     await pinAll(new1, ofNew)
-    // The old cluster has a leader of a later term, and more entries.
+    // Give the old cluster a leader with a higher term and a longer log.
     for (const peer of [old1, old2]) {
       await peer.kill()
       peer.start({ isSupervised: true })

@@ -2,27 +2,27 @@ import { kuboMissing } from '@cluster/testkit'
 import { describe } from 'vitest'
 import { CHANGES } from '../lab/changes.ts'
 import { labObstacle } from '../lab/namespace.ts'
-import { expectToLast, NETWORKS } from '../lab/networks.ts'
+import { expectClusterToWork, NETWORKS } from '../lab/networks.ts'
 import { row } from '../lab/row.ts'
 
-/** Each of them behaves in its own way; with LAB_NETWORKS=all the others follow. */
-const OFTEN = /^(public IPv4|private|lines)/
+/** The networks with distinct behaviour, which run by default. LAB_NETWORKS=all runs the rest too. */
+const DEFAULT_NETWORKS = /^(public IPv4|private|links)/
 
 const obstacle = (await labObstacle()) ?? (await kuboMissing())
 const isWhole = process.env.LAB_NETWORKS === 'all'
-const chosen = isWhole ? NETWORKS : NETWORKS.filter(({ title }) => OFTEN.test(title))
+const chosen = isWhole ? NETWORKS : NETWORKS.filter(({ title }) => DEFAULT_NETWORKS.test(title))
 
-describe('three peers with a Kubo each, of which two have joined through the first', () => {
+describe('three peers with Kubo, two of which joined through the first', () => {
   for (const network of chosen)
     row(
-      `see each other with ${network.title}, share a file, and go on without it`,
+      `connect with ${network.title}, share a file, and survive losing the first`,
       obstacle ?? network.obstacle,
-      (context) => expectToLast(network, { ipfs: 'kubo' }, context),
+      (context) => expectClusterToWork(network, { ipfs: 'kubo' }, context),
     )
 })
 
 if (isWhole)
-  describe('a host with a Kubo that changes', () => {
+  describe('network changes on a host with Kubo', () => {
     for (const { title, expectToSurvive } of CHANGES)
       row(title, obstacle, (context) => expectToSurvive({ ipfs: 'kubo' }, context))
   })

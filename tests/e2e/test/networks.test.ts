@@ -1,23 +1,30 @@
 import { describe } from 'vitest'
 import { LabCluster } from '../lab/cluster.ts'
 import { labObstacle } from '../lab/namespace.ts'
-import { expectToLast, joinThrough, NETWORKS, randomText, seeEachOther, withoutElection } from '../lab/networks.ts'
+import {
+  expectClusterToWork,
+  joinThrough,
+  NETWORKS,
+  randomText,
+  seeEachOther,
+  withoutElection,
+} from '../lab/networks.ts'
 import { row } from '../lab/row.ts'
 import { addText, pinnedEverywhere } from '../src/pins.ts'
 
 const obstacle = await labObstacle()
 
-describe('three peers, of which two have joined through the first', () => {
+describe('three peers, two of which joined through the first', () => {
   for (const network of NETWORKS)
     row(
-      `see each other with ${network.title}, share a file, and go on without it`,
+      `connect with ${network.title}, share a file, and survive losing the first`,
       obstacle ?? network.obstacle,
-      (context) => expectToLast(network, {}, context),
+      (context) => expectClusterToWork(network, {}, context),
     )
 })
 
-describe('peers of one network', () => {
-  row('find each other by their ids, also without a default route', obstacle, async () => {
+describe('peers on one LAN', () => {
+  row('find each other by id, even without a default route', obstacle, async () => {
     await using cluster = await LabCluster.create({ env: { CLUSTER_MDNSINTERVAL: '10s' } })
     const peers = await Promise.all([1, 2, 3].map((n) => cluster.addPeer(`10.0.0.${n}/24`)))
     for (const peer of peers) {
@@ -28,8 +35,8 @@ describe('peers of one network', () => {
   })
 })
 
-describe('peers with slow lines', () => {
-  row('keep their leader while it adds a file, and all pin that, also when there are five', obstacle, async () => {
+describe('peers with slow links', () => {
+  row('keep their leader while it adds a file, and all pin it, even with five peers', obstacle, async () => {
     await using cluster = await LabCluster.create()
     const peers = await Promise.all([1, 2, 3, 4, 5].map((n) => cluster.addPeer(`10.0.0.${n}/24`)))
     await Promise.all(peers.map(({ host }) => host.limitTo('1mbit')))
@@ -42,7 +49,7 @@ describe('peers with slow lines', () => {
     )
   })
 
-  row('hand over to one that joins later what is there', obstacle, async () => {
+  row('transfer existing content to a peer that joins later', obstacle, async () => {
     await using cluster = await LabCluster.create()
     const peers = await Promise.all([1, 2].map((n) => cluster.addPeer(`10.0.0.${n}/24`)))
     await Promise.all(peers.map(({ host }) => host.limitTo('2mbit')))

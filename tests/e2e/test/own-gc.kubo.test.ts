@@ -5,22 +5,22 @@ import { PeerWithKubo } from '../src/peer-with-kubo.ts'
 
 const ADDS = 20
 
-/** Collects garbage without a break, as `ipfs daemon --enable-gc` does when the disk is nearly full, or a script. */
+/** Collects garbage continuously, as a script or `ipfs daemon --enable-gc` on a nearly full disk would. */
 async function collecting(kubo: Kubo, work: () => Promise<void>): Promise<void> {
-  let isOver = false
+  let isDone = false
   const collector = (async () => {
-    while (!isOver) await (await fetch(`${kubo.url}/repo/gc`, { method: 'POST' })).text()
+    while (!isDone) await (await fetch(`${kubo.url}/repo/gc`, { method: 'POST' })).text()
   })()
   try {
     await work()
   } finally {
-    isOver = true
+    isDone = true
     await collector
   }
 }
 
-describe('garbage that Kubo collects by itself', () => {
-  it('is no part of what is being added', async () => {
+describe("Kubo's own garbage collection", () => {
+  it('does not remove blocks of an add in progress', async () => {
     await using one = await PeerWithKubo.start()
     const { kubo, peer } = one
     const pins = async () => (await kubo.ipfs('pin', 'ls', '--type=recursive', '--quiet')).trim().split('\n').length
@@ -37,12 +37,12 @@ describe('garbage that Kubo collects by itself', () => {
         expect(status.match(/ PINNED /g)).toHaveLength(ADDS)
       })
     })
-    // What held the adds goes, too.
+    // The temporary holds of the adds are released too.
     await within(20_000, [peer], async () => expect(await pins()).toBe(before + ADDS))
     expect(await peer.ctlOk('verify', '--full')).not.toMatch(/missing|damaged/i)
   })
 
-  it('is no block that a user has pinned directly, when the cluster unpins what is below', async () => {
+  it("does not remove a user's directly pinned block when the cluster unpins its DAG", async () => {
     await using one = await PeerWithKubo.start()
     const { kubo, peer } = one
     const files = Array.from({ length: ADDS }, (_, i) => one.file(`${i}`, `${i} `.repeat(200_000)))

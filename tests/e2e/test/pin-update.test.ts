@@ -7,7 +7,7 @@ import { addText, allocations, cidOf, pin, pinnedEverywhere } from '../src/pins.
 /** More than one block. */
 const LARGE = 'x'.repeat(300_000) + 'y'.repeat(300_000)
 
-it('an update from a direct pin leaves a new version that is pinned whole as it is', async () => {
+it('an update from a direct pin leaves the new version completely pinned', async () => {
   await using kubo = await FakeKubo.start()
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
@@ -22,7 +22,7 @@ it('an update from a direct pin leaves a new version that is pinned whole as it 
   expect(kubo.repo.lacks(next)).toBeUndefined()
 })
 
-it('`pin/update` of the proxy keeps the old version while nobody has the new one, and says so', async () => {
+it("the proxy's `pin/update` keeps the old version while the new one is unavailable, and reports that", async () => {
   await using kubo = await FakeKubo.start({ everythingExists: true })
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })

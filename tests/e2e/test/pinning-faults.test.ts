@@ -9,7 +9,7 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { addText, cidOf, pin, pinnedEverywhere, SteadyWriter } from '../src/pins.ts'
 
-/** Peers with an IPFS each that the test can look into. */
+/** Peers that each have a fake IPFS that the test can inspect. */
 class AuditedCluster implements AsyncDisposable {
   readonly cluster: TestCluster
   readonly kubos: FakeKubo[] = []
@@ -24,7 +24,7 @@ class AuditedCluster implements AsyncDisposable {
     return world
   }
 
-  /** Peers that do not run yet. Each IPFS is connected with the others. */
+  /** Creates the peers without starting them. Their IPFS nodes are connected to each other. */
   static async create(count: number, options: FakeKuboOptions = { everythingExists: true }): Promise<AuditedCluster> {
     const world = new AuditedCluster(await TestCluster.create())
     for (let i = 0; i < count; i++) {
@@ -59,20 +59,20 @@ const explanation = async (peer: Peer, cid: string): Promise<string> =>
   (await fetch(`${peer.restUrl}/pins/${cid}/explain`)).text()
 const cids = (tag: string, count: number): string[] => Array.from({ length: count }, (_, n) => cidOf(`${tag} ${n}`))
 
-describe('pins through faults', () => {
-  it('an IPFS that is killed and comes back in the middle of pins gets them all, and none is called PINNED before', async () => {
+describe('pinning under faults', () => {
+  it('an IPFS that crashes and restarts during pinning gets all pins, and none is reported as PINNED early', async () => {
     await using world = await AuditedCluster.start(3)
     const auditor = world.auditor()
     const { peer, kubo } = world.at(0)
     const writer = new SteadyWriter(() => world.cluster.peers, 'through a restart', 50)
     await within(10_000, world.cluster.peers, async () => expect(kubo.repo.pins.size).toBeGreaterThan(20))
     await kubo.goAway()
-    // What a crash can take from an IPFS that does not sync: its last pins.
+    // Simulate a crash without fsync, which loses the most recent pins.
     for (const lost of [...kubo.repo.pins.keys()].slice(-3)) kubo.repo.pins.delete(lost)
     const before = writer.acknowledged.size
     await within(10_000, world.cluster.peers, async () => expect(writer.acknowledged.size).toBeGreaterThan(before + 50))
     const [waiting = ''] = [...writer.acknowledged].slice(-1)
-    // Acknowledged by another peer, it may reach this one a moment later.
+    // Another peer acknowledged the pin, so it may reach this one slightly later.
     await within(5_000, world.cluster.peers, async () =>
       expect(await explanation(peer, waiting)).toContain('does not answer'),
     )
@@ -82,7 +82,7 @@ describe('pins through faults', () => {
     await auditor.converged(30_000)
   })
 
-  it('a peer that begins anew after `state cleanup` leaves in IPFS what it had pinned', async () => {
+  it('a peer that starts afresh after `state cleanup` leaves its old pins in IPFS', async () => {
     await using world = await AuditedCluster.start(1)
     const { peer, kubo } = world.at(0)
     const before = cids('before', 5)
@@ -97,7 +97,7 @@ describe('pins through faults', () => {
     expect([...kubo.repo.pins.keys()].sort()).toEqual([...before, cidOf('after')].sort())
   })
 
-  it('content that nobody has stays PINNING and says why, the others go on, and it is pinned as soon as it is there', async () => {
+  it('unavailable content stays PINNING with a reason, blocks no other pins, and is pinned once it appears', async () => {
     await using world = await AuditedCluster.start(1)
     const auditor = world.auditor()
     const { peer, kubo } = world.at(0)
@@ -107,7 +107,7 @@ describe('pins through faults', () => {
     await auditor.pin(peer, cids('others', 40))
     await auditor.converged(40_000, new Set(missing))
     const [stuck = ''] = missing
-    // The others do not wait for it, so they may be done before it has gone 5 s without a block.
+    // The other pins do not wait for it, so they may finish before it has gone 5 s without a block.
     await within(20_000, [peer], async () => {
       expect(await explanation(peer, stuck)).toMatch(/no (new )?block|nobody|no peer/i)
     })
@@ -115,8 +115,8 @@ describe('pins through faults', () => {
     await auditor.converged(30_000)
   })
 
-  it('a peer that dies in the middle of an add is left out of it, and gets the content when it is back', async () => {
-    // Only what was added is there: a pin has to get its blocks.
+  it('a peer that dies during an add is skipped, and gets the content when it is back', async () => {
+    // Only added content exists, so a pin has to fetch its blocks.
     await using world = await AuditedCluster.start(3, { everythingExists: false })
     const auditor = world.auditor()
     const [first, last] = [world.at(0), world.at(2)]
@@ -144,7 +144,7 @@ describe('pins through faults', () => {
     await auditor.converged(30_000)
   })
 
-  it('a disk that is full is named, hinders no other peer, and what was left is pinned when there is room', async () => {
+  it('a full disk is reported, affects no other peer, and the remaining pins complete once space is freed', async () => {
     await using cluster = await TestCluster.create()
     const [roomy, full] = await cluster.addPeers(2)
     if (roomy === undefined || full === undefined) throw new Error('two peers')
@@ -168,7 +168,7 @@ describe('pins through faults', () => {
     await pinnedEverywhere(roomy, added, cluster.peers)
   })
 
-  it('over a link of 10 MiB/s a large add neither stops writes nor the leader, and arrives', async () => {
+  it('a large add over a 10 MiB/s link completes without blocking writes or deposing the leader', async () => {
     await using world = await AuditedCluster.create(2)
     const { cluster } = world
     const { peers } = cluster
@@ -197,7 +197,7 @@ describe('pins through faults', () => {
     await auditor.converged(30_000)
   })
 
-  it('no pin that was acknowledged is lost when peers are killed in turn', async () => {
+  it('no acknowledged pin is lost when peers are killed in turn', async () => {
     await using world = await AuditedCluster.start(3)
     const auditor = world.auditor()
     const writer = new SteadyWriter(() => world.cluster.peers.filter(({ running }) => running), 'through kills', 50)

@@ -4,7 +4,7 @@ import { within } from '../src/checks.ts'
 import type { Peer } from '../src/peer.ts'
 import { PeerWithKubo } from '../src/peer-with-kubo.ts'
 
-/** `ipfs pin remote` of a Kubo that is not the cluster's, as a user of the service has it. */
+/** Tests `ipfs pin remote` from a separate Kubo, as a user of the pinning service would run it. */
 let one: PeerWithKubo
 let behind: Kubo
 let user: Kubo
@@ -28,16 +28,16 @@ afterAll(async () => {
 const remote = (command: string, ...args: string[]) => user.ipfs('pin', 'remote', command, '--service=cluster', ...args)
 
 describe('ipfs pin remote', () => {
-  it('is not let in with another token', async () => {
+  it('is rejected with a wrong token', async () => {
     const answer = await fetch(`http://127.0.0.1:${peer.setup.ports.pinsvc}/pins`)
     expect(answer.status).toBe(401)
     expect(peer.log).toContain(`PINSVCAPI (HTTP - authenticated): /ip4/127.0.0.1/tcp/${peer.setup.ports.pinsvc}`)
   })
 
-  it('pins what only the user has, lists it, and removes it', async () => {
+  it('pins, lists and removes content that only the user has', async () => {
     const cid = await user.ipfs('add', '--quieter', '--pin=false', await one.file('mine'))
     await remote('add', '--name=mine', '--background', cid)
-    // The user's node is told where to connect; on loopback it is helped, since such addresses are told to nobody.
+    // The service normally tells the user's node where to connect, but loopback addresses are never advertised.
     for (const address of await behind.swarmAddresses()) await user.ipfs('swarm', 'connect', address)
     await within(20_000, [peer], async () => {
       expect(await remote('ls', '--name=mine')).toBe(`${cid}\tpinned\tmine`)
@@ -47,7 +47,7 @@ describe('ipfs pin remote', () => {
     expect(await remote('ls', '--status=queued,pinning,pinned,failed')).toBe('')
   })
 
-  it('lists more pins than fit a page', async () => {
+  it('lists more than one page of pins', async () => {
     const names = Array.from({ length: 25 }, (_, i) => `pin ${i}`)
     for (const name of names) {
       await remote('add', `--name=${name}`, '--background', await behind.ipfs('add', '--quieter', await one.file(name)))

@@ -5,7 +5,7 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { addText, cidOf, expectPins, pin, pinnedEverywhere, unpin } from '../src/pins.ts'
 
-/** The main procedures again, each peer with a real Kubo daemon beside it. */
+/** A cluster with a real Kubo daemon per peer, for rerunning the main procedures. */
 class KuboCluster implements AsyncDisposable {
   readonly cluster: TestCluster
   readonly kubos: Kubo[] = []
@@ -24,7 +24,7 @@ class KuboCluster implements AsyncDisposable {
     return this.cluster.addPeer({ ipfs: { kubo: kubo.api } })
   }
 
-  /** What IPFS itself says, whatever the cluster believes. */
+  /** Checks the pin in IPFS directly, regardless of what the cluster reports. */
   async expectInKubo(cid: string, isPinned: boolean, kubos = this.kubos): Promise<void> {
     await within(20_000, this.cluster.peers, async () => {
       for (const kubo of kubos) {
@@ -41,7 +41,7 @@ class KuboCluster implements AsyncDisposable {
 }
 
 describe('with real Kubo daemons', () => {
-  it('a fixed peerset pins what is added on one peer everywhere, unpins it, and keeps it over restarts and kill -9', async () => {
+  it('a fixed peerset replicates an add everywhere, unpins it, and keeps pins across restarts and kill -9', async () => {
     await using world = await KuboCluster.create()
     const { cluster } = world
     for (let i = 0; i < 3; i++) await world.addPeer()
@@ -83,7 +83,7 @@ describe('with real Kubo daemons', () => {
     await expectGoodStart(world.cluster.peers)
   })
 
-  it('replication factors allocate to as many peers, and only those pin', async () => {
+  it('replication factors determine the number of allocated peers, and only those pin', async () => {
     await using world = await KuboCluster.create()
     const { cluster } = world
     for (let i = 0; i < 3; i++) await world.addPeer()
@@ -103,7 +103,7 @@ describe('with real Kubo daemons', () => {
     })
   })
 
-  it('content that nobody has does not hold up the rest, and Kubo may be away for a while', async () => {
+  it('unavailable content does not block other pins, and a Kubo outage is tolerated', async () => {
     await using world = await KuboCluster.create()
     const peer = await world.addPeer()
     peer.start()
@@ -120,7 +120,7 @@ describe('with real Kubo daemons', () => {
     await pinnedEverywhere(peer, later, [peer])
   })
 
-  it('a Kubo that is killed in the middle of pins holds all of them soon after it is back', async () => {
+  it('a Kubo that is killed during pinning holds all pins soon after it restarts', async () => {
     await using world = await KuboCluster.create()
     const { cluster } = world
     for (let i = 0; i < 2; i++) await world.addPeer()
@@ -134,7 +134,7 @@ describe('with real Kubo daemons', () => {
     await kubo.kill('SIGKILL')
     const cids = [...first, ...(await during), await add(40)]
     await kubo.restart()
-    // Less than `connect_swarms_delay`: a Kubo that starts knows no other node until its peer connects it.
+    // The timeout is below `connect_swarms_delay`: a restarted Kubo knows no other node until its peer reconnects it.
     for (const cid of cids) await pinnedEverywhere(b, cid, cluster.peers, 25_000)
     const held = new Set((await kubo.ipfs('pin', 'ls', '--type=recursive', '--quiet')).split('\n'))
     expect(cids.filter((cid) => !held.has(cid))).toEqual([])

@@ -6,7 +6,7 @@ import type { Peer } from '../src/peer.ts'
 import { PeerWithKubo } from '../src/peer-with-kubo.ts'
 import { allocations } from '../src/pins.ts'
 
-/** The `ipfs` program itself as the client of the proxy, as people have it who pin with it. */
+/** Tests the proxy with the real `ipfs` CLI as its client. */
 let one: PeerWithKubo
 let kubo: Kubo
 let peer: Peer
@@ -21,8 +21,8 @@ const ipfs = (...args: string[]) => kubo.ipfs('--api', `/ip4/127.0.0.1/tcp/${pee
 const pinset = async () => [...(await allocations(peer))]
 const file = (text: string) => one.file(`${text}.txt`, text)
 
-describe('the ipfs program with the proxy as its API', () => {
-  it('says in the log where it listens', () => {
+describe('the ipfs CLI with the proxy as its API', () => {
+  it('logs its listen address', () => {
     expect(peer.log).toContain(`IPFS Proxy: /ip4/127.0.0.1/tcp/${peer.setup.ports.proxy} -> ${kubo.api}`)
   })
 
@@ -32,7 +32,7 @@ describe('the ipfs program with the proxy as its API', () => {
     expect(await ipfs('cat', cid)).toBe('added')
   })
 
-  it('gives what it adds the CIDs that IPFS alone would', async () => {
+  it('produces the same CIDs as plain IPFS', async () => {
     const path = await file('the same')
     for (const flags of [['--wrap-with-directory'], ['--hash=blake2b-256'], ['--raw-leaves', '--cid-base=base36']]) {
       const alone = await kubo.ipfs('add', '--pin=false', ...flags, path)
@@ -62,7 +62,7 @@ describe('the ipfs program with the proxy as its API', () => {
     expect(await pinset()).not.toContain(two)
   })
 
-  it('does as its flags say', async () => {
+  it('honours flags', async () => {
     const cids = await Promise.all(
       ['a', 'b', 'c'].map(async (text) => kubo.ipfs('add', '--quieter', '--pin=false', await file(text))),
     )
@@ -78,7 +78,7 @@ describe('the ipfs program with the proxy as its API', () => {
     await expect(ipfs('pin', 'rm', a)).rejects.toThrow('not pinned or pinned indirectly')
   })
 
-  it('pins blocks and nodes that it puts', async () => {
+  it('pins the blocks and DAG nodes that it puts', async () => {
     const block = await ipfs('block', 'put', '--pin', await file('block'))
     expect(await pinset()).toContain(block)
     await ipfs('pin', 'rm', block)
@@ -87,7 +87,7 @@ describe('the ipfs program with the proxy as its API', () => {
     expect(await pinset()).toContain(node)
   })
 
-  it('does all else with the daemon', async () => {
+  it('forwards all other commands to the daemon', async () => {
     expect(await ipfs('version', '--number')).toBe(await kubo.ipfs('version', '--number'))
     expect(await ipfs('repo', 'stat')).toMatch(/NumObjects: +[1-9].*RepoPath: +\/.*Version: +fs-repo@/s)
     expect(await ipfs('repo', 'gc', '--quiet')).toMatch(/\w+/)

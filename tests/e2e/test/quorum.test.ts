@@ -5,7 +5,7 @@ import { cidOf, expectPins, pin } from '../src/pins.ts'
 
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
-it('with one of three peers dead, a running one is neither removed nor leaves; the order of the error works', async () => {
+it('with one of three peers dead, a live peer cannot be removed or leave, and the order suggested by the error works', async () => {
   await using cluster = await TestCluster.create()
   const [a, b, dead] = await cluster.addPeers(3, NO_IPFS)
   if (!a || !b || !dead) throw new Error('three peers')

@@ -5,7 +5,7 @@ import type { Peer } from '../src/peer.ts'
 import { cidOf, pin } from '../src/pins.ts'
 
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
-/** How long a consistent read looks for a leader. */
+/** Shortens how long a consistent read waits for a leader. */
 const SOON = { 'consensus.raft.wait_for_leader_timeout': '4s' }
 
 async function start(): Promise<{ cluster: TestCluster; peers: [Peer, Peer, Peer] }> {
@@ -21,7 +21,7 @@ const read = (peer: Peer, cid: string, query = ''): Promise<Response> =>
   fetch(`${peer.restUrl}/allocations/${cid}${query}`)
 const ageOf = (answer: Response): number => Number(answer.headers.get('x-cluster-age-ms'))
 
-/** The changes that one peer tells of, until `count` are there. */
+/** Reads `count` events from one peer's change feed. */
 async function follow(peer: Peer, since: number, count: number): Promise<{ index: number; cid: string }[]> {
   const control = new AbortController()
   const headers = { accept: 'application/x-ndjson' }
@@ -42,7 +42,7 @@ async function follow(peer: Peer, since: number, count: number): Promise<{ index
 }
 
 describe('reads', () => {
-  it('see on every peer what any peer has acknowledged, if they are asked to', async () => {
+  it('can be made consistent, so that every peer sees all acknowledged writes', async () => {
     const { cluster, peers } = await start()
     await using _ = cluster
     for (let n = 0; n < 15; n++) {
@@ -53,7 +53,7 @@ describe('reads', () => {
     }
   })
 
-  it('say how old they are, and do not claim to be consistent without a majority', async () => {
+  it('report their staleness, and do not claim consistency without a quorum', async () => {
     const { cluster, peers } = await start()
     await using _ = cluster
     const [a, b, c] = peers
@@ -68,7 +68,7 @@ describe('reads', () => {
     await within(10_000, peers, async () => expect(ageOf(await read(a, cid))).toBeGreaterThan(old))
   })
 
-  it('explain a pin with the word of every peer', async () => {
+  it('explain a pin with details from every peer', async () => {
     const { cluster, peers } = await start()
     await using _ = cluster
     const cid = cidOf('a')
@@ -85,7 +85,7 @@ describe('reads', () => {
     })
   })
 
-  it('follow the changes from one peer to the next', async () => {
+  it('can resume the change feed on another peer', async () => {
     const { cluster, peers } = await start()
     await using _ = cluster
     const [a, b] = peers

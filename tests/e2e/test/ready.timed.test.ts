@@ -4,13 +4,13 @@ import { TestCluster } from '../src/cluster.ts'
 import { slowness } from '../src/machine.ts'
 import { expectPins, SteadyWriter } from '../src/pins.ts'
 
-/** READY means: a member, reachable, and everything applied that was committed when the start began. */
+/** READY means that the peer is a reachable member and has applied everything committed before it started. */
 const ROUNDS = Number(process.env.READY_ROUNDS ?? 4)
 const LIMIT_MS = 2_000
 const WRITES_PER_SECOND = 200
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
-/** `before` and after: how slow the machine was. The limit is for a machine that starts Node in 30 ms. */
+/** Scales the limit by the machine's slowness, measured `before` and now. The reference starts Node in 30 ms. */
 async function expectReadyInTime(what: string, times: readonly number[], before: number): Promise<void> {
   const sorted = [...times].sort((a, b) => a - b).map(Math.round)
   const limit = LIMIT_MS * Math.max(before, await slowness())

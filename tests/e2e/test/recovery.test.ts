@@ -1,18 +1,18 @@
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { memoryMb } from '../bench/process-figures.ts'
+import { memoryMb } from '../bench/process-stats.ts'
 import { writeState } from '../bench/state-file.ts'
 import { expectGoodStart, within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
-/** `LARGE_PINS=200000 pnpm exec vitest run --project e2e recovery` for more. */
+/** Use `LARGE_PINS=200000 pnpm exec vitest run --project e2e recovery` for a larger pinset. */
 const LARGE = Number(process.env.LARGE_PINS ?? 60_000)
 const LARGE_LIMIT_MS = 60_000 + LARGE
 
-describe('after the worst', () => {
-  it('a minority that is left goes on by itself with all its data, and grows again', async () => {
+describe('disaster recovery', () => {
+  it('a surviving minority continues alone with all its data, and can grow again', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3, NO_IPFS)
     await cluster.startFixed()
@@ -36,7 +36,7 @@ describe('after the worst', () => {
     await expectGoodStart([left, fresh])
   })
 
-  it('export and import move the pinset into a cluster of one, whatever the peerstore says', async () => {
+  it('export and import move the pinset into a single-peer cluster, regardless of the peerstore', async () => {
     await using cluster = await TestCluster.create()
     const [from, to] = await cluster.addPeers(2, NO_IPFS)
     if (!from || !to) throw new Error('two peers')
@@ -44,7 +44,7 @@ describe('after the worst', () => {
     await from.ready()
     const cids = Array.from({ length: 20 }, (_, n) => cidOf(`moved ${n}`))
     for (const cid of cids) await pin(from, cid)
-    // No clean stop, so no snapshot: the log alone has them.
+    // Without a clean stop there is no snapshot, so the pins are only in the log.
     await from.kill()
     const file = `${cluster.folder}/pins.json`
     expect((await from.service(['state', 'export', '--file', file])).code).toBe(0)
@@ -56,7 +56,7 @@ describe('after the worst', () => {
     await expectGoodStart([to])
   })
 
-  it('peers of a fixed peerset that import different pins say so at once', async () => {
+  it('peers of a fixed peerset that import different pins report it immediately', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(2, NO_IPFS)
     for (const [n, peer] of peers.entries()) {
@@ -94,7 +94,7 @@ describe('after the worst', () => {
     await within(5_000, peers, () => expectPins(peers[2] ?? first, [cidOf('after')]))
   })
 
-  it('two clusters with one secret that meet stay two', async () => {
+  it('two clusters with the same secret stay separate when they meet', async () => {
     await using cluster = await TestCluster.create()
     const [a, b] = await cluster.addPeers(2, NO_IPFS)
     if (!a || !b) throw new Error('two peers')
@@ -112,9 +112,9 @@ describe('after the worst', () => {
   })
 })
 
-describe('a start in spite of what is there', () => {
+describe('starting under difficult conditions', () => {
   it(
-    `${LARGE} pins are joined, also if that takes longer than wait_for_leader_timeout, with less than 512 MB of memory`,
+    `a peer joins a cluster with ${LARGE} pins in under 512 MB, even if that takes longer than wait_for_leader_timeout`,
     async () => {
       await using cluster = await TestCluster.create()
       const [first, joiner] = await cluster.addPeers(2, NO_IPFS)
@@ -136,7 +136,7 @@ describe('a start in spite of what is there', () => {
     LARGE_LIMIT_MS,
   )
 
-  it('right after a restart of all peers a pin with a replication factor is taken', async () => {
+  it('accepts a pin with a replication factor right after all peers restart', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)
     await cluster.startFixed()
@@ -148,7 +148,7 @@ describe('a start in spite of what is there', () => {
     await pin(a, cidOf('allocated'), '?replication=2')
   })
 
-  it('while it waits for what it lacks, it says 503 and not 404', async () => {
+  it('returns 503 rather than 404 while catching up', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3, NO_IPFS)
     await cluster.startFixed()
@@ -172,8 +172,8 @@ describe('a start in spite of what is there', () => {
   })
 })
 
-describe('damage', () => {
-  it('a log that is damaged in its middle is named with file and offset, and nothing is thrown away', async () => {
+describe('corruption', () => {
+  it('a log that is corrupt in the middle is reported with file and offset, and nothing is discarded', async () => {
     await using cluster = await TestCluster.create()
     const [peer] = await cluster.addPeers(1, NO_IPFS)
     if (!peer) throw new Error('one peer')
@@ -185,7 +185,7 @@ describe('damage', () => {
     const wal = `${peer.setup.folder}/raft/wal`
     const [segment = ''] = (await readdir(wal)).sort()
     const file = await open(`${wal}/${segment}`, 'r+')
-    // In the first record, behind the header: what follows is whole, so this is no torn end.
+    // Corrupt the first record after the header. The rest is intact, so this is not a torn write.
     await file.write(Buffer.from([0xff, 0xff, 0xff]), 0, 3, 90)
     await file.close()
     const before = await readFile(`${wal}/${segment}`)
@@ -198,12 +198,12 @@ describe('damage', () => {
     expect((await peer.service(['version'])).code).toBe(0)
   })
 
-  it('a folder that cannot be written is named', async () => {
+  it('an unwritable directory is reported', async () => {
     await using cluster = await TestCluster.create()
     const [peer] = await cluster.addPeers(1, NO_IPFS)
     if (!peer) throw new Error('one peer')
     const { writeFile } = await import('node:fs/promises')
-    // A file where the folder must be: even root cannot write there.
+    // Put a file where the directory should be, so that even root cannot write there.
     await writeFile(`${peer.setup.folder}/raft`, '')
     peer.start()
     expect(await peer.exited()).toBe(6)

@@ -7,17 +7,17 @@ import { addText } from '../src/pins.ts'
 
 const FILES = 200
 
-/** Whether all of a file is on the disk of a Kubo. */
+/** Whether a Kubo has all blocks of a file on disk. */
 const holds = async (kubo: Kubo, cid: string): Promise<boolean> => {
   const answer = await fetch(`${kubo.url}/cat?arg=${cid}&offline=true`, { method: 'POST' })
   return answer.ok && (await answer.text()).length > 0
 }
 
-/** With the settings that `init` writes, and two copies of each file. */
+/** Uses the default settings from `init`, with two replicas of each file. */
 it.each([
   ['that run', async (_: Peer) => {}],
   ['that have failed', (peer: Peer) => peer.kill()],
-])('removing two of four peers %s leaves two copies of each file, and its options', async (_, before) => {
+])('removing two of four peers %s keeps two replicas of each file, and its options', async (_, before) => {
   const cluster = await TestCluster.create()
   onTestFinished(() => cluster[Symbol.asyncDispose]())
   const kubos = await Promise.all(Array.from({ length: 4 }, () => Kubo.start()))

@@ -4,7 +4,7 @@ import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { allocations, cidOf, pin, pinnedEverywhere } from '../src/pins.ts'
 
-it('a pin that was replaced over the pinning service stays until IPFS has the new one, over a restart', async () => {
+it('a pin replaced through the pinning service stays until IPFS has the new one, across a restart', async () => {
   await using kubo = await FakeKubo.start({ everythingExists: true })
   await using cluster = await TestCluster.create()
   const peer = await cluster.addPeer({ ipfs: { kubo: kubo.api } })
@@ -20,7 +20,7 @@ it('a pin that was replaced over the pinning service stays until IPFS has the ne
   await peer.kill()
   peer.start()
   await peer.ready()
-  // What expires after that is unpinned by the look that also finds the old version.
+  // This marker expires later, so the sweep that unpins it has also examined the old version.
   await pin(peer, last, `?expire-in=1s`)
   await within(20_000, [peer], async () => expect(await allocations(peer)).toEqual(new Set([old, next])))
   expect(kubo.repo.pins.has(old)).toBe(true)

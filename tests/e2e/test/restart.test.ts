@@ -5,7 +5,7 @@ import { addText, cidOf, expectPins, pin, pinnedEverywhere } from '../src/pins.t
 import { freePorts } from '../src/ports.ts'
 
 describe('restarting', () => {
-  it('one peer, then all peers, with everything that was pinned', async () => {
+  it('one peer, then all peers, keeps all pins', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)
     await cluster.startFixed()
@@ -24,7 +24,7 @@ describe('restarting', () => {
     await pinnedEverywhere(b, cid, peers)
   })
 
-  it('with another port: the others learn it', async () => {
+  it('with a different port lets the others learn the new address', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)
     await cluster.startFixed()
@@ -43,7 +43,7 @@ describe('restarting', () => {
     await expectGoodStart(peers)
   })
 
-  it('needs no operator when the majority was lost and comes back', async () => {
+  it('recovers from lost quorum without an operator', async () => {
     await using cluster = await TestCluster.create()
     const peers = await cluster.addPeers(3)
     for (const peer of peers) await peer.configure({ 'consensus.raft.wait_for_leader_timeout': '4s' })
@@ -55,7 +55,7 @@ describe('restarting', () => {
     await Promise.all([b.kill(), c.kill()])
     const held = cidOf('while the majority was away')
     const write = () => fetch(`${left.restUrl}/pins/${held}`, { method: 'POST', signal: AbortSignal.timeout(25_000) })
-    // A leader that does not know yet that it is alone cannot say more than that the outcome is unknown.
+    // A leader that has not noticed yet that it is alone can only report an unknown outcome.
     expect((await write()).status).toBeGreaterThanOrEqual(500)
     const refused = await write()
     expect(refused.status).toBeGreaterThanOrEqual(500)

@@ -8,7 +8,7 @@ import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 
 const HAS_SCRIPT = /util-linux/.test(spawnSync('script', ['--version'], { encoding: 'utf8' }).stdout ?? '')
-if (!HAS_SCRIPT) console.log('the question of restore is not tested on a terminal: no `script` of util-linux')
+if (!HAS_SCRIPT) console.log('skipping the restore prompt on a terminal: `script` (util-linux) is missing')
 
 const [SAVED, LATER] = [cidOf('in the backup'), cidOf('not in the backup')]
 let cluster: TestCluster
@@ -32,12 +32,12 @@ beforeEach(() => pin(peer, LATER))
 it.each([
   ['a pipe', () => `${restore} <(cat '${file}')`],
   ['stdin, with CRLF', () => `awk '{ printf "%s\\r\\n", $0 }' '${file}' | ${restore} -`],
-])('a script restores from %s without a question', async (_, line) => {
+])('a script restores from %s without a prompt', async (_, line) => {
   expect(await runCommand('bash', ['-c', line()])).toMatchObject({ code: 0, stderr: '' })
   await expectPins(peer, [SAVED])
 })
 
-/** Runs a shell line on a pseudo-terminal, and types the answer when the question appears. */
+/** Runs a shell command on a pseudo-terminal and types the answer at the prompt. */
 async function onTerminal(line: string, answer: string) {
   const child = spawn('script', ['--quiet', '--return', '--command', line, '/dev/null'], { timeout: 30_000 })
   let screen = ''
@@ -53,7 +53,7 @@ describe.skipIf(!HAS_SCRIPT).each([
   ['a file', () => `${restore} '${file}'`],
   ['stdin', () => `cat '${file}' | ${restore} -`],
 ])('on a terminal, a restore from %s', (_, line) => {
-  it('removes pins only after a yes', async () => {
+  it('removes pins only after confirmation', async () => {
     const declined = await onTerminal(line(), '')
     expect(declined).toEqual({ code: 1, screen: expect.stringContaining(`remove ${LATER}`) })
     await expectPins(peer, [SAVED, LATER])

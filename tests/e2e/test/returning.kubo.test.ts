@@ -6,7 +6,7 @@ import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { addText, pinnedEverywhere, unpin } from '../src/pins.ts'
 
-it('a peer that returns releases the pins that it no longer needs, and nothing else', async () => {
+it('a rejoining peer releases the pins that it no longer needs, and nothing else', async () => {
   await using kubo = await Kubo.start()
   const listPins = async () => (await kubo.ipfs('pin', 'ls', '--type=recursive', '--quiet')).split('\n')
   const initial = await listPins()
@@ -39,7 +39,7 @@ it('a peer that returns releases the pins that it no longer needs, and nothing e
     add('unpinned'),
   ])
 
-  // Removed while it runs.
+  // Removed while running.
   await first.ctlOk('peers', 'rm', peer.id)
   await peer.exited()
   await kubo.ipfs('pin', 'add', users)
@@ -49,7 +49,7 @@ it('a peer that returns releases the pins that it no longer needs, and nothing e
   await rejoin()
   await expectPins(needed, users)
 
-  // Removed while it is off, and cleaned while it is a member.
+  // Removed while down, and cleaned while still a member.
   const remove = () => peer.stop().then(() => first.ctlOk('peers', 'rm', peer.id))
   for (const leave of [remove, cleanUp]) {
     const cid = await add(`unpinned after ${leave.name}`)
@@ -59,7 +59,7 @@ it('a peer that returns releases the pins that it no longer needs, and nothing e
     await expectPins(needed, users)
   }
 
-  // In a new cluster, nothing is released, and the list brings the pin back.
+  // In a new cluster nothing is released, and the orphan list can restore the pin.
   await cleanUp()
   await peer.configure({ 'consensus.raft.init_peerset': [] })
   peer.start()

@@ -6,7 +6,7 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { addText, pinnedEverywhere, unpin } from '../src/pins.ts'
 
-it('an embedded node that returns by a snapshot frees what was unpinned, and orphans only on request', async () => {
+it('an embedded node that catches up by snapshot frees unpinned content, and orphans only on request', async () => {
   await using cluster = await TestCluster.create()
   const [first, peer] = await cluster.addPeers(2)
   if (!first || !peer) throw new RangeError('two peers')
@@ -42,7 +42,7 @@ it('an embedded node that returns by a snapshot frees what was unpinned, and orp
   await peer.stop()
   expect(await snapshots(peer)).not.toEqual([])
 
-  // Alone, since a peer that has just started beside others collects nothing for a minute.
+  // Run the peer alone: in a larger cluster, a freshly started peer collects no garbage for a minute.
   await peer.service(['state', 'cleanup', '--force'])
   await peer.configure({ 'consensus.raft.init_peerset': [] })
   peer.start()

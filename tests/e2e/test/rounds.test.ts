@@ -6,7 +6,7 @@ import { TestCluster } from '../src/cluster.ts'
 const DELAY_MS = 10
 const LIMIT_MS = 180_000
 
-it('peers that are apart reach each other by the long way only, at the address that they announce', async () => {
+it('peers with added latency reach each other only through the proxy, at their announced address', async () => {
   await using cluster = await TestCluster.create({ delayMs: DELAY_MS })
   const peers = await cluster.addPeers(3, { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } })
   await cluster.startFixed()
@@ -14,12 +14,12 @@ it('peers that are apart reach each other by the long way only, at the address t
   for (const peer of peers) {
     let shortest = Number.POSITIVE_INFINITY
     for (let i = 0; i < 10; i++) {
-      // It asks all the others for what they say of themselves.
+      // This request makes the peer query all the others.
       const started = performance.now()
       told.push(await (await fetch(`${peer.restUrl}/peers`)).text())
       shortest = Math.min(shortest, performance.now() - started)
     }
-    expect(shortest, `an answer of the others to ${peer.name}`).toBeGreaterThanOrEqual(2 * DELAY_MS)
+    expect(shortest, `round trip from ${peer.name} to the others`).toBeGreaterThanOrEqual(2 * DELAY_MS)
     told.push(await peer.readPeerstore())
   }
   for (const { bytes } of cluster.links) expect(bytes).toBeGreaterThan(0)
@@ -29,13 +29,13 @@ it('peers that are apart reach each other by the long way only, at the address t
   }
 })
 
-/** `npx pnpm rounds` runs more of them. */
-describe('pins go on, none that was acknowledged is lost, and nobody has to help, when', () => {
+/** `npx pnpm rounds` runs more rounds. */
+describe('writes continue, with no acknowledged pin lost and no operator help, when', () => {
   it.each<[string, ScenarioName]>([
-    ['the founder is removed and joins again', 'founder'],
-    ['any peer is removed, while it runs or is off, and joins again', 'returning'],
-    ['a peer of a fixed peerset loses its volume while another is off', 'lost-volume'],
-    ['a peer moves between two clusters with one secret, and the one that it is in loses its majority', 'two-clusters'],
+    ['the initial peer is removed and rejoins', 'founder'],
+    ['any peer is removed, running or not, and rejoins', 'returning'],
+    ['a peer of a fixed peerset loses its volume while another is down', 'lost-volume'],
+    ['a peer moves between two clusters with the same secret, and its new cluster loses quorum', 'two-clusters'],
   ])(
     '%s',
     async (_, name) => {

@@ -7,7 +7,7 @@ import { TestCluster } from '../src/cluster.ts'
 import { CTL, runCommand } from '../src/command.ts'
 import { freePorts } from '../src/ports.ts'
 
-it('secrets come from files, and are in no log, error, figure or list of processes', async () => {
+it('reads secrets from files and keeps them out of logs, errors, metrics and the process list', async () => {
   await using cluster = await TestCluster.create()
   const [password, wrong] = [randomBytes(16).toString('hex'), randomBytes(16).toString('hex')]
   const file = async (name: string, text: string): Promise<string> => {
@@ -49,13 +49,13 @@ it('secrets come from files, and are in no log, error, figure or list of process
     expect(text).toMatch(/^127\.0\.0\.1 - ada \[.*"GET \/id HTTP\/1\.1" 200 \d+ \d+\.\d{3}$/m)
     return text
   })
-  const figures = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text()
-  expect(figures).toContain('ipfscluster_pins')
+  const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text()
+  expect(metrics).toContain('ipfscluster_pins')
   const processes = await readFile(`/proc/${peer.pid}/cmdline`, 'utf8')
   const seen = [
     peer.log,
     access,
-    figures,
+    metrics,
     processes,
     ...refused.flatMap(({ stdout, stderr }) => [stdout, stderr]),
   ].join()

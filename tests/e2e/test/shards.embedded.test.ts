@@ -7,16 +7,16 @@ import type { Peer } from '../src/peer.ts'
 import { allocations, cidOf } from '../src/pins.ts'
 
 const CHUNK = 262_144
-/** One chunk a shard. */
+/** One chunk per shard. */
 const QUERY = `shard=true&shard-size=${CHUNK + 100_000}&raw-leaves=true&name=big`
 
-/** Chunks that differ, the same ones in each version. */
+/** Distinct chunks that are the same in every version of the content. */
 const chunk = (n: number): Buffer => {
   const block = createHash('sha256').update(`chunk ${n}`).digest()
   return Buffer.concat(Array.from({ length: CHUNK / block.length }, () => block))
 }
 
-/** An upload whose pace the test sets. */
+/** An upload whose pace the test controls. */
 class Upload {
   readonly #boundary = 'shards'
   readonly #request: ReturnType<typeof request>
@@ -34,7 +34,7 @@ class Upload {
         response.on('error', reject).on('end', () => resolve(this.said))
       })
     })
-    // A test that cuts the upload does not wait for its end.
+    // A test that aborts the upload does not await its result.
     this.#ended.catch(() => undefined)
     this.#request.write(
       `--${this.#boundary}\r\nContent-Disposition: form-data; name="file"; filename="big"\r\n` +
@@ -46,7 +46,7 @@ class Upload {
     for (let n = from; n < to; n++) this.#request.write(chunk(n))
   }
 
-  /** Gives the CIDs that it was told, by name. */
+  /** Finishes the upload and returns the reported CIDs, by name. */
   async finish(): Promise<Map<string, string>> {
     this.#request.end(`\r\n--${this.#boundary}--\r\n`)
     const lines = (await this.#ended).split('\n').filter((line) => line !== '')
@@ -72,11 +72,11 @@ const reaches = (upload: Upload, peer: Peer, shard: string): Promise<void> =>
 const cidIn = (upload: Upload, name: string): string =>
   String(JSON.parse(upload.said.split('\n').find((line) => line.includes(`"${name}"`)) ?? '{}').cid)
 
-/** All that the add was told of is pinned, and a garbage collection takes none of its `count` chunks. */
-async function expectWhole(peer: Peer, told: ReadonlyMap<string, string>, count: number): Promise<void> {
+/** Checks that everything the add reported is pinned, and that garbage collection keeps all `count` chunks. */
+async function expectWhole(peer: Peer, reported: ReadonlyMap<string, string>, count: number): Promise<void> {
   const held = await allocations(peer)
-  expect([...told].filter(([, cid]) => !held.has(cid))).toEqual([])
-  const shards = [...told].filter(([name]) => name.startsWith('shard-'))
+  expect([...reported].filter(([, cid]) => !held.has(cid))).toEqual([])
+  const shards = [...reported].filter(([name]) => name.startsWith('shard-'))
   expect(shards.length).toBeGreaterThanOrEqual(count)
   await within(20_000, [peer], async () => {
     for (const [, cid] of shards) expect(await peer.ctlOk('status', cid)).toContain('PINNED')
@@ -92,7 +92,7 @@ describe('sharded content that shares shards', () => {
   it.each([
     ['unpinned', ''],
     ['expired', '&expire-in=4s'],
-  ])('is whole when its old version is %s while it is added', async (how, query) => {
+  ])('stays complete when its old version is %s during the add', async (how, query) => {
     await using cluster = await start(1)
     const [peer] = cluster.peers
     if (!peer) throw new Error('one peer')
@@ -111,7 +111,7 @@ describe('sharded content that shares shards', () => {
   it.each([
     ['the same peer', 1],
     ['another peer', 2],
-  ])('is whole when another add of the same content, through %s, is cut', async (_, count) => {
+  ])('stays complete when another add of the same content, through %s, is aborted', async (_, count) => {
     await using cluster = await start(count)
     const [peer, other = peer] = cluster.peers
     if (!peer || !other) throw new Error('a peer')
@@ -122,7 +122,7 @@ describe('sharded content that shares shards', () => {
     await reaches(kept, peer, 'shard-2')
     const last = cidIn(cut, 'shard-4')
     cut.cut()
-    // The others have been looked at before.
+    // Once the last one is gone, the others have been examined too.
     await within(20_000, [peer], async () => expect(await allocations(peer)).not.toContain(last))
     kept.send(5, 9)
     await expectWhole(peer, await kept.finish(), 9)

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
 import { faultText } from '../soak/explain.ts'
-import { Fate } from '../soak/fate.ts'
+import { PossibleStates } from '../soak/possible-states.ts'
 import { runSoak } from '../soak/soak.ts'
 
 const LIMIT_MS = 180_000
 
 it(
-  'what was taken in stays, however the cluster is used; `npx pnpm soak` goes on for longer',
+  'keeps all accepted content under a mixed workload; `npx pnpm soak` runs for longer',
   async () => {
     const options = { ms: 10_000, seed: 2, kind: 'embedded', slower: 1, sparesFirst: false, log: () => {} } as const
     const { faults, logs } = await runSoak(options)
@@ -15,20 +15,20 @@ it(
   LIMIT_MS,
 )
 
-it('the soak does not know what came of requests that ran at the same time, or got no answer', () => {
-  const fate = new Fate('unpinned')
-  const pin = fate.begin('pinned')
-  const unpin = fate.begin('unpinned')
+it('the soak model treats the outcome of concurrent or unanswered requests as uncertain', () => {
+  const states = new PossibleStates('unpinned')
+  const pin = states.begin('pinned')
+  const unpin = states.begin('unpinned')
   pin.end('done')
-  expect(fate.possible).toEqual(['pinned', 'unpinned'])
+  expect(states.possible).toEqual(['pinned', 'unpinned'])
   unpin.end('done')
-  expect(fate.possible).toEqual(['unpinned', 'pinned'])
-  fate.begin('unpinned').end('done')
-  expect(fate.possible).toEqual(['unpinned'])
-  fate.begin('pinned').end('lost')
-  fate.begin('unpinned').end('done')
-  expect(fate.possible).toEqual(['unpinned', 'pinned'])
-  fate.know('pinned')
-  fate.begin('unpinned').end('refused')
-  expect(fate.possible).toEqual(['pinned'])
+  expect(states.possible).toEqual(['unpinned', 'pinned'])
+  states.begin('unpinned').end('done')
+  expect(states.possible).toEqual(['unpinned'])
+  states.begin('pinned').end('lost')
+  states.begin('unpinned').end('done')
+  expect(states.possible).toEqual(['unpinned', 'pinned'])
+  states.know('pinned')
+  states.begin('unpinned').end('refused')
+  expect(states.possible).toEqual(['pinned'])
 })

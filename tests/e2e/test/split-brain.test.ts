@@ -37,13 +37,13 @@ async function expectNamed(peer: Peer, pins: readonly Named[]): Promise<void> {
   ).toEqual(pins)
 }
 
-/** Runs the commands of the page, in their order: the first block on each peer that is given up, then the second. */
-async function doAsThePageSays(given: readonly Peer[], kept: Peer): Promise<void> {
+/** Runs the documented commands in order: the first block on each abandoned peer, then the second block. */
+async function followRunbook(abandoned: readonly Peer[], kept: Peer): Promise<void> {
   const blocks = [...(await readFile(DOC, 'utf8')).matchAll(/```console\n([\s\S]*?)```/g)].map((match) =>
     [...(match[1] ?? '').matchAll(/^ *\$ (.*)$/gm)].map((line) => line[1] ?? ''),
   )
   expect(blocks.map((lines) => lines.length)).toEqual([3, 2])
-  for (const lines of blocks) for (const peer of given) for (const line of lines) await runLine(line, peer, kept)
+  for (const lines of blocks) for (const peer of abandoned) for (const line of lines) await runLine(line, peer, kept)
 }
 
 async function runLine(line: string, peer: Peer, kept: Peer): Promise<void> {
@@ -59,126 +59,128 @@ async function runLine(line: string, peer: Peer, kept: Peer): Promise<void> {
   }
 }
 
-/** A peer that founds a cluster, and two that join it. Between the two, `alone` may look at the folder of the founder. */
-async function founded(cluster: TestCluster, alone: (founder: Peer) => Promise<void> = async () => {}) {
-  const [founder, b, c] = await cluster.addPeers(3, NO_IPFS)
-  if (!founder || !b || !c) throw new Error('three peers')
-  founder.start()
-  await founder.ready()
-  const early = await pinSome(founder, 'early')
-  await founder.stop()
-  await alone(founder)
-  founder.start()
-  await founder.ready()
+/**
+ * One peer bootstraps a cluster and two join it. `alone` runs in between, and can access the first peer's directory.
+ */
+async function bootstrapped(cluster: TestCluster, alone: (initial: Peer) => Promise<void> = async () => {}) {
+  const [initial, b, c] = await cluster.addPeers(3, NO_IPFS)
+  if (!initial || !b || !c) throw new Error('three peers')
+  initial.start()
+  await initial.ready()
+  const early = await pinSome(initial, 'early')
+  await initial.stop()
+  await alone(initial)
+  initial.start()
+  await initial.ready()
   for (const peer of [b, c]) {
-    peer.start({ args: ['--bootstrap', founder.address] })
+    peer.start({ args: ['--bootstrap', initial.address] })
     await peer.ready()
   }
-  return { founder, b, c, pins: [...early, ...(await pinSome(b, 'together'))] }
+  return { initial, b, c, pins: [...early, ...(await pinSome(b, 'together'))] }
 }
 
-/** The founder is back at a copy of its folder from when it was alone, and both sides have pins since. */
-async function copyPutBack(cluster: TestCluster, logSettings: Record<string, unknown> = {}) {
+/** Restores the initial peer from a copy taken while it was alone. Both sides have added pins since then. */
+async function restoreOldCopy(cluster: TestCluster, logSettings: Record<string, unknown> = {}) {
   const copy = `${cluster.folder}/copy`
-  const { founder, b, c, pins } = await founded(cluster, async ({ setup }) => {
+  const { initial, b, c, pins } = await bootstrapped(cluster, async ({ setup }) => {
     for (const peer of cluster.peers) await peer.configure(logSettings)
     await cp(setup.folder, copy, { recursive: true })
   })
-  await Promise.all([founder, b, c].map((peer) => peer.stop()))
-  await rm(founder.setup.folder, { recursive: true })
-  await cp(copy, founder.setup.folder, { recursive: true })
-  founder.start()
-  await founder.ready()
-  pins.push(...(await pinSome(founder, 'alone')))
+  await Promise.all([initial, b, c].map((peer) => peer.stop()))
+  await rm(initial.setup.folder, { recursive: true })
+  await cp(copy, initial.setup.folder, { recursive: true })
+  initial.start()
+  await initial.ready()
+  pins.push(...(await pinSome(initial, 'alone')))
 
   b.start()
   c.start()
-  expect(await founder.exited()).toBe(7)
-  expect(founder.log).toMatch(/have different pins since log entry \d+.* Fix: .*split-brain\.md/)
+  expect(await initial.exited()).toBe(7)
+  expect(initial.log).toMatch(/have different pins since log entry \d+.* Fix: .*split-brain\.md/)
   await Promise.all([b.ready(), c.ready()])
-  return { founder, b, c, pins }
+  return { initial, b, c, pins }
 }
 
-it('a founder that is back at an old copy stops, and brings its pins over to the others', async () => {
+it("an initial peer restored from an old copy stops, and its pins can be merged into the others'", async () => {
   await using cluster = await TestCluster.create()
-  const { founder, b, c, pins } = await copyPutBack(cluster)
-  await doAsThePageSays([founder], b)
-  await expectGoodStart([founder, b, c])
-  for (const peer of [founder, b, c]) await expectNamed(peer, pins)
+  const { initial, b, c, pins } = await restoreOldCopy(cluster)
+  await followRunbook([initial], b)
+  await expectGoodStart([initial, b, c])
+  for (const peer of [initial, b, c]) await expectNamed(peer, pins)
 })
 
-it('so it does when the others would send a snapshot, and they can bring theirs over to it', async () => {
+it('it also stops when the others would send a snapshot, and their pins can be merged into its own', async () => {
   await using cluster = await TestCluster.create()
-  // Each stop writes a snapshot, which leaves nothing of the log.
-  const { founder, b, c, pins } = await copyPutBack(cluster, { 'consensus.raft.trailing_logs': 1 })
+  // Each stop writes a snapshot, which truncates the whole log.
+  const { initial, b, c, pins } = await restoreOldCopy(cluster, { 'consensus.raft.trailing_logs': 1 })
   await Promise.all([b.stop(), c.stop()])
-  founder.start()
-  await founder.ready()
-  await doAsThePageSays([b, c], founder)
-  await expectGoodStart([founder, b, c])
-  for (const peer of [founder, b, c]) await expectNamed(peer, pins)
+  initial.start()
+  await initial.ready()
+  await followRunbook([b, c], initial)
+  await expectGoodStart([initial, b, c])
+  for (const peer of [initial, b, c]) await expectNamed(peer, pins)
 })
 
-it('peers that were left out of a recovery bring their pins over', async () => {
+it('peers left out of a recovery can merge their pins', async () => {
   await using cluster = await TestCluster.create()
-  const { founder, b, c, pins } = await founded(cluster)
-  await founder.stop()
+  const { initial, b, c, pins } = await bootstrapped(cluster)
+  await initial.stop()
   pins.push(...(await pinSome(b, 'left out')))
-  expect((await founder.service(['state', 'recover', '--force'])).code).toBe(0)
-  founder.start()
-  await founder.ready()
-  pins.push(...(await pinSome(founder, 'recovered')))
-  await expectGoodStart([founder])
+  expect((await initial.service(['state', 'recover', '--force'])).code).toBe(0)
+  initial.start()
+  await initial.ready()
+  pins.push(...(await pinSome(initial, 'recovered')))
+  await expectGoodStart([initial])
   await Promise.all([b.stop(), c.stop()])
-  await doAsThePageSays([b, c], founder)
-  await expectGoodStart([founder, b, c])
-  for (const peer of [founder, b, c]) await expectNamed(peer, pins)
+  await followRunbook([b, c], initial)
+  await expectGoodStart([initial, b, c])
+  for (const peer of [initial, b, c]) await expectNamed(peer, pins)
 })
 
-it('a peer that a recovery took for lost does not put its pins away when its unit file says --bootstrap', async () => {
+it('a peer that a recovery assumed lost keeps its pins, even if its unit file has --bootstrap', async () => {
   await using cluster = await TestCluster.create()
-  const { founder, b, c, pins } = await founded(cluster)
-  await founder.stop()
+  const { initial, b, c, pins } = await bootstrapped(cluster)
+  await initial.stop()
   pins.push(...(await pinSome(b, 'left out')))
   await Promise.all([b.stop(), c.stop()])
-  expect((await founder.service(['state', 'recover', '--force', '--readmit', `${b.id},${c.id}`])).code).toBe(0)
-  founder.start()
-  await founder.ready()
-  b.start({ args: ['--bootstrap', founder.address] })
+  expect((await initial.service(['state', 'recover', '--force', '--readmit', `${b.id},${c.id}`])).code).toBe(0)
+  initial.start()
+  await initial.ready()
+  b.start({ args: ['--bootstrap', initial.address] })
   expect(await b.exited()).not.toBe(0)
   expect(b.log).toMatch(/its cluster was recovered, and expects this peer without its log.*split-brain\.md/)
-  await doAsThePageSays([b, c], founder)
-  for (const peer of [founder, b, c]) await expectNamed(peer, pins)
+  await followRunbook([b, c], initial)
+  for (const peer of [initial, b, c]) await expectNamed(peer, pins)
 })
 
-it('a member does not put its pins away for a founder that is back at an old copy, though it starts with --bootstrap', async () => {
+it('a member started with --bootstrap keeps its pins when the initial peer was restored from an old copy', async () => {
   await using cluster = await TestCluster.create()
-  const [founder, b] = await cluster.addPeers(2, NO_IPFS)
-  if (!founder || !b) throw new Error('two peers')
+  const [initial, b] = await cluster.addPeers(2, NO_IPFS)
+  if (!initial || !b) throw new Error('two peers')
   const copy = `${cluster.folder}/copy`
-  founder.start()
-  await founder.ready()
-  await founder.stop()
-  await cp(founder.setup.folder, copy, { recursive: true })
-  founder.start()
-  await founder.ready()
-  const args = ['--bootstrap', founder.address]
+  initial.start()
+  await initial.ready()
+  await initial.stop()
+  await cp(initial.setup.folder, copy, { recursive: true })
+  initial.start()
+  await initial.ready()
+  const args = ['--bootstrap', initial.address]
   b.start({ args })
   await b.ready()
   const pins = await pinSome(b, 'together')
-  await Promise.all([founder, b].map((peer) => peer.stop()))
+  await Promise.all([initial, b].map((peer) => peer.stop()))
 
-  await rm(founder.setup.folder, { recursive: true })
-  await cp(copy, founder.setup.folder, { recursive: true })
-  founder.start()
-  await founder.ready()
-  // More than the lost ones, so that its log is the longer one.
-  pins.push(...(await pinSome(founder, 'alone')), ...(await pinSome(founder, 'still alone')))
+  await rm(initial.setup.folder, { recursive: true })
+  await cp(copy, initial.setup.folder, { recursive: true })
+  initial.start()
+  await initial.ready()
+  // Write more entries than were lost, so that the restored peer has the longer log.
+  pins.push(...(await pinSome(initial, 'alone')), ...(await pinSome(initial, 'still alone')))
   b.start({ args })
   await b.exited()
   expect(b.log).toMatch(/have different pins since log entry \d+.* Fix: .*split-brain\.md/)
 
-  await doAsThePageSays([b], founder)
-  await expectGoodStart([founder, b])
-  for (const peer of [founder, b]) await expectNamed(peer, pins)
+  await followRunbook([b], initial)
+  await expectGoodStart([initial, b])
+  for (const peer of [initial, b]) await expectNamed(peer, pins)
 })

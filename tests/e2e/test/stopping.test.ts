@@ -7,12 +7,12 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 import { cidOf, expectPins, pin } from '../src/pins.ts'
 
-/** Nothing is pinned for real. */
+/** Nothing listens at this address, so nothing is actually pinned. */
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
-const saidBy = (peer: Peer, text: string) => within(10_000, [peer], async () => expect(peer.log).toContain(text))
+const untilLogged = (peer: Peer, text: string) => within(10_000, [peer], async () => expect(peer.log).toContain(text))
 
-/** Ends with 0, within seconds, and leaves the folder to the next process. */
+/** Expects exit code 0 within seconds, with the directory unlocked for the next process. */
 async function expectCleanStop(peer: Peer): Promise<void> {
   peer.signal('SIGTERM')
   expect(await peer.exited(5_000), peer.tail()).toBe(0)
@@ -20,44 +20,44 @@ async function expectCleanStop(peer: Peer): Promise<void> {
   expect(existsSync(join(peer.setup.folder, 'cluster.lock'))).toBe(false)
 }
 
-describe('SIGTERM ends a start with exit code 0', () => {
+describe('SIGTERM during startup exits with code 0', () => {
   it.each(['Initializing', 'listening on', 'initializing raft cluster', 'READY'])('at "%s"', async (moment) => {
     await using cluster = await TestCluster.create()
     const peer = await cluster.addPeer(NO_IPFS)
     peer.start()
-    await saidBy(peer, moment)
+    await untilLogged(peer, moment)
     await expectCleanStop(peer)
     peer.start()
     await peer.ready()
   })
 
-  it('while it waits for a majority', async () => {
+  it('while waiting for a quorum', async () => {
     await using cluster = await TestCluster.create()
     const [peer, missing] = await cluster.addPeers(2, NO_IPFS)
     if (!peer || !missing) throw new Error('two peers')
     await peer.configure({ 'consensus.raft.init_peerset': [peer.id, missing.id] })
     peer.start()
-    await saidBy(peer, 'waiting to hear from')
+    await untilLogged(peer, 'waiting to hear from')
     await expectCleanStop(peer)
   })
 
-  it.each(['15s', '0s'])('while it waits for the target of a join, for %s', async (limit) => {
+  it.each(['15s', '0s'])('while waiting for a join target, with a timeout of %s', async (limit) => {
     await using cluster = await TestCluster.create()
     const [peer, missing] = await cluster.addPeers(2, NO_IPFS)
     if (!peer || !missing) throw new Error('two peers')
     await peer.configure({ 'consensus.raft.wait_for_leader_timeout': limit })
     peer.start({ args: ['--bootstrap', missing.address] })
-    await saidBy(peer, 'trying again')
+    await untilLogged(peer, 'trying again')
     await expectCleanStop(peer)
   })
 })
 
-it('a first start that is killed at any moment is simply run again', async () => {
+it('a first start that is killed at any point can simply be rerun', async () => {
   await using cluster = await TestCluster.create()
   for (const moment of ['Initializing', 'listening on', 'initializing raft cluster', 'new leader', 'READY']) {
     const peer = await cluster.addPeer(NO_IPFS)
     peer.start()
-    await saidBy(peer, moment)
+    await untilLogged(peer, moment)
     await peer.kill()
     peer.start()
     await peer.ready()
@@ -72,7 +72,7 @@ it('a first start that is killed at any moment is simply run again', async () =>
   }
 })
 
-it('a peer that shall leave and cannot, for want of a majority, stops all the same and keeps its state', async () => {
+it('a peer that cannot leave for lack of a quorum still stops, and keeps its state', async () => {
   await using cluster = await TestCluster.create()
   const [a, b] = await cluster.addPeers(2, NO_IPFS)
   if (!a || !b) throw new Error('two peers')

@@ -20,7 +20,7 @@ interface Sent {
   }[]
 }
 
-/** Takes OTLP in JSON, and keeps the steps with the peer that they are of. */
+/** An OTLP/JSON collector that records each span with the peer that sent it. */
 async function startCollector() {
   const spans: Span[] = []
   const server = createServer(async (request, response) => {
@@ -41,7 +41,7 @@ async function startCollector() {
   return { spans, url: `http://127.0.0.1:${typeof address === 'object' ? address?.port : 0}` }
 }
 
-it('a request is one trace, from its client over raft to the IPFS of all peers', async () => {
+it("a request produces one trace, from the client through raft to every peer's IPFS", async () => {
   const { spans, url } = await startCollector()
   await using cluster = await TestCluster.create()
   const env = { CLUSTER_TRACING_OTLPENDPOINT: url, CLUSTER_TRACING_SAMPLINGPROB: '0' }
@@ -60,7 +60,7 @@ it('a request is one trace, from its client over raft to the IPFS of all peers',
   await within(20_000, peers, async () => {
     expect(new Set(spans.filter(({ name }) => name === 'IPFS: pin').map(({ peer }) => peer)).size).toBe(2)
     expect(spans.filter(({ name }) => name === 'POST /pins/:hash')).toHaveLength(2)
-    // One of them is no leader.
+    // Only one of the peers is the leader.
     expect(spans.filter(({ name }) => name === 'raft: commit')).toHaveLength(1)
   })
   // Nothing else is sampled.

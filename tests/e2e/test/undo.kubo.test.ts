@@ -25,7 +25,7 @@ async function addFiles(peer: Peer): Promise<Map<string, string>> {
   return new Map(added.map(({ cid, name }) => [cid, `the only copy of ${name}`]))
 }
 
-/** Every pin with all its options, shards included. Sizes are left out: peers measure them in the background. */
+/** Returns every pin with all its options, including shards. Omits sizes, which peers measure in the background. */
 async function pinsetOf(peer: Peer): Promise<Record<string, unknown>> {
   const text = await (await fetch(`${peer.restUrl}/allocations?filter=all&consistent=true`)).text()
   // Each write of a shard gives it a new version.
@@ -36,7 +36,7 @@ async function pinsetOf(peer: Peer): Promise<Record<string, unknown>> {
   return Object.fromEntries(pins.map(({ size: _, ...pin }) => [pin.cid, pin]))
 }
 
-/** The content, if this Kubo has all of it. */
+/** Returns the content if this Kubo has all of it. */
 async function contentIn(kubo: Kubo, cid: string): Promise<string | undefined> {
   const response = await fetch(`${kubo.url}/cat?offline=true&arg=${cid}`, { method: 'POST' })
   const text = await response.text()

@@ -6,7 +6,7 @@ import { within } from '../src/checks.ts'
 import { TestCluster } from '../src/cluster.ts'
 import { pinnedEverywhere } from '../src/pins.ts'
 
-it('verify finds blocks that a disk has damaged, and has them fetched from the other peer', async () => {
+it('verify detects corrupt blocks and refetches them from the other peer', async () => {
   const cluster = await TestCluster.create()
   onTestFinished(() => cluster[Symbol.asyncDispose]())
   const kubos = await Promise.all([Kubo.start(), Kubo.start()])
@@ -32,12 +32,12 @@ it('verify finds blocks that a disk has damaged, and has them fetched from the o
   const { code, stdout } = await first.ctl('verify', cid)
   expect(code).toBe(1)
   expect(stdout).toContain('1 fault, being mended')
-  // Blocks are read side by side: either of the two may be found first.
-  expect(stdout).toMatch(new RegExp(`${cid}: block (${leaves[0]}|${leaves[1]}) has other bytes than were stored`))
+  // Blocks are read concurrently, so either one may be found first.
+  expect(stdout).toMatch(new RegExp(`${cid}: block (${leaves[0]}|${leaves[1]}) does not match its hash`))
   await within(60_000, [first, second], async () => expect(await first.ctlOk('verify', cid)).not.toContain('fault'))
   expect(await kubos[1].ipfs('repo', 'verify')).toContain('all blocks validated')
 
-  // Now nobody has it whole.
+  // Now no peer has an intact copy.
   for (const kubo of kubos) await kubo.damage(leaves[3] ?? '')
   await first.ctl('verify', cid)
   await within(20_000, [first, second], async () => {

@@ -17,7 +17,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// The way in for tests: the paths of the cluster's REST API that they use, in its forms, and /raft and /mdns for the rest.
+// control returns the HTTP API for tests: the cluster REST routes that they use, plus /raft and /mdns.
 func control(p *Peer) http.Handler {
 	mux := http.NewServeMux()
 	handle := func(pattern string, serve func(r *http.Request) (any, error)) {
@@ -117,7 +117,7 @@ func (p *Peer) handleUnpin(r *http.Request) (any, error) {
 	return pinJSON(pin), p.logUnpin(r.Context(), pin)
 }
 
-// handleStatus asks every member, as a Go peer does for its users.
+// handleStatus queries every member, as a Go peer does.
 func (p *Peer) handleStatus(r *http.Request) (any, error) {
 	c, err := cid.Decode(r.PathValue("cid"))
 	if err != nil {
@@ -173,7 +173,7 @@ func (p *Peer) handleRemovePeer(r *http.Request) (any, error) {
 	return struct{}{}, p.rmPeer(r.Context(), id)
 }
 
-// pinOf takes the options as the REST API does. Without allocations it is pinned everywhere.
+// pinOf parses pin options like the REST API. A pin without allocations is pinned everywhere.
 func pinOf(text string, query url.Values) (Pin, error) {
 	c, err := cid.Decode(text)
 	if err != nil {

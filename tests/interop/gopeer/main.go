@@ -1,5 +1,5 @@
-// gopeer is a peer of IPFS Cluster as far as the wire goes, built from the public Go modules that Go peers are built from. Tests run it beside
-// peers of this repository. It keeps nothing on disk and pins nothing.
+// gopeer speaks the IPFS Cluster wire protocols, using the same public Go modules as real Go peers. Tests run it
+// alongside this repository's peers. It keeps nothing on disk and pins nothing.
 package main
 
 import (
@@ -19,7 +19,7 @@ func main() {
 	listen := flag.String("listen", "/ip4/127.0.0.1/tcp/0", "multiaddress to listen on")
 	name := flag.String("name", "gopeer", "name of this peer")
 	every := flag.Duration("metrics", 15*time.Second, "how often metrics are published")
-	discovery := flag.String("mdns", "off", "off, look (others are found, not dialed) or dial")
+	discovery := flag.String("mdns", "off", "off, look (discover peers without dialing them) or dial")
 	flag.Parse()
 	log.SetFlags(log.Lmicroseconds)
 	if err := run(*secret, *listen, *name, *discovery, *every); err != nil {
@@ -56,7 +56,7 @@ func run(secret, listen, name, discovery string, every time.Duration) error {
 		return err
 	}
 	go func() {
-		// Whoever started this peer holds its standard input open, and the peer ends with it.
+		// Exit when the parent process closes our standard input.
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		os.Exit(0)
 	}()

@@ -8,10 +8,10 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/discovery/mdns"
 )
 
-// The name under which cluster peers look for each other.
+// The mDNS service name of cluster peers.
 const mdnsService = "_ipfs-cluster-discovery._udp"
 
-// Discovery remembers whom multicast DNS has found, and dials them if it is told to, as Go peers do.
+// Discovery records the peers found by mDNS and optionally dials them, as Go peers do.
 type Discovery struct {
 	peer  *Peer
 	dials bool
@@ -20,7 +20,7 @@ type Discovery struct {
 	found map[peer.ID][]string
 }
 
-// startDiscovery announces this peer and looks for others, as "dial" or "look" says; "off" does neither.
+// startDiscovery announces this peer and browses for others in the modes "dial" and "look"; "off" does neither.
 func startDiscovery(p *Peer, mode string) (*Discovery, error) {
 	d := &Discovery{peer: p, dials: mode == "dial", found: map[peer.ID][]string{}}
 	if mode == "off" {

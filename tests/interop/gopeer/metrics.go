@@ -17,7 +17,7 @@ import (
 
 const metricTTL = 30 * time.Second
 
-// Metrics publishes what this peer measures, and remembers the latest of everybody.
+// Metrics publishes this peer's metrics and keeps the latest from every peer.
 type Metrics struct {
 	peer  *Peer
 	topic *pubsub.Topic
@@ -106,7 +106,7 @@ func (m *Metrics) publish(metric Metric) error {
 	return m.topic.Publish(ctx, buf.Bytes())
 }
 
-// list gives the latest valid metric of each peer.
+// list returns the latest valid metric of each peer.
 func (m *Metrics) list(name string) []map[string]any {
 	m.mu.Lock()
 	defer m.mu.Unlock()

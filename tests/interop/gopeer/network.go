@@ -22,7 +22,7 @@ import (
 
 const metricsTopic = "monitor.metrics"
 
-// newHost makes a host as a Go cluster peer has it: TCP behind the secret, noise, yamux, both DHTs, gossipsub.
+// newHost creates a host like a Go cluster peer's: TCP on a private network, noise, yamux, both DHTs, gossipsub.
 func newHost(ctx context.Context, secret, listen string) (host.Host, *pubsub.PubSub, error) {
 	psk, err := hex.DecodeString(secret)
 	if err != nil || len(psk) != 32 {
@@ -44,7 +44,7 @@ func newHost(ctx context.Context, secret, listen string) (host.Host, *pubsub.Pub
 	if err != nil {
 		return nil, nil, err
 	}
-	// Tests use loopback only, which the LAN table leaves out of its answers unless told otherwise.
+	// Tests only use loopback addresses, which the LAN DHT filters out by default.
 	all := func(addresses []ma.Multiaddr) []ma.Multiaddr { return addresses }
 	routing, err := dual.New(ctx, bare, dual.DHTOption(dht.Concurrency(10)), dual.LanDHTOption(dht.AddressFilter(all)))
 	if err != nil {
@@ -81,13 +81,13 @@ func newGossip(ctx context.Context, h host.Host) (*pubsub.PubSub, error) {
 	)
 }
 
-// The first 16 bytes of the sender and the sequence number.
+// messageID is the first 16 bytes of the sender's id, followed by the sequence number.
 func messageID(message *pb.Message) string {
 	from := message.GetFrom()
 	return string(from[:min(16, len(from))]) + string(message.GetSeqno())
 }
 
-// connect dials an address that ends in /p2p/ID, and keeps it known for good.
+// connect dials an address ending in /p2p/ID and keeps it in the peerstore for a day.
 func connect(ctx context.Context, h host.Host, address string) (peer.ID, error) {
 	info, err := peer.AddrInfoFromString(address)
 	if err != nil {

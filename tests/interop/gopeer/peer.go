@@ -27,9 +27,9 @@ const (
 	pollInterval   = 50 * time.Millisecond
 )
 
-var errNotStarted = errors.New("raft does not run yet")
+var errNotStarted = errors.New("raft is not running yet")
 
-// Peer is a cluster peer as far as the wire goes.
+// Peer implements a cluster peer's wire protocols.
 type Peer struct {
 	ctx       context.Context
 	name      string
@@ -47,20 +47,20 @@ type Peer struct {
 	leaderships atomic.Int64
 }
 
-// Start says how raft begins. Of Peers and Join one is given.
+// Start configures how raft starts. Exactly one of Peers and Join is set.
 type Start struct {
-	// The voters of a new cluster; each of them writes the same first entry.
+	// The voters of a new cluster. Each of them writes the same first entry.
 	Peers []string `json:"peers"`
-	// The address of a member to ask.
+	// The address of a member to join through.
 	Join string `json:"join"`
-	// Known to this peer from the beginning.
+	// Addresses to connect to at startup.
 	Addresses []string `json:"addresses"`
 
 	SnapshotThreshold uint64 `json:"snapshot_threshold"`
 	TrailingLogs      uint64 `json:"trailing_logs"`
 }
 
-// countingFSM counts the snapshots that came from other peers.
+// countingFSM counts the snapshots received from other peers.
 type countingFSM struct {
 	*raftp2p.FSM
 	restored *atomic.Int64
@@ -73,7 +73,7 @@ func (f countingFSM) Restore(r io.ReadCloser) error {
 
 func (p *Peer) start(s Start) error {
 	if p.raft != nil {
-		return errors.New("raft runs already")
+		return errors.New("raft is already running")
 	}
 	for _, address := range s.Addresses {
 		if _, err := connect(p.ctx, p.host, address); err != nil {
@@ -131,7 +131,7 @@ func (p *Peer) startRaft(s Start) error {
 	return nil
 }
 
-// join asks a member to be let in and waits as Go peers do: for a leader, for the vote, for the log.
+// join asks a member to add this peer. Like a Go peer, it then waits for a leader, for voter status and for the log.
 func (p *Peer) join(address string) error {
 	ctx, cancel := context.WithTimeout(p.ctx, joinTimeout)
 	defer cancel()
@@ -194,7 +194,7 @@ func (p *Peer) members() []peer.ID {
 	return out
 }
 
-// A peer that was removed ends, as Go peers do, which look every five seconds.
+// watchMembership exits once this peer is removed. Go peers do the same, checking every five seconds.
 func (p *Peer) watchMembership() {
 	for range time.Tick(time.Second) {
 		isMember := false
@@ -202,7 +202,7 @@ func (p *Peer) watchMembership() {
 			isMember = isMember || id == p.host.ID()
 		}
 		if !isMember {
-			log.Print("no longer a member: ending")
+			log.Print("no longer a member: exiting")
 			os.Exit(0)
 		}
 	}
@@ -221,7 +221,7 @@ func (p *Peer) countLeaderships() {
 	}
 }
 
-// onLeader runs a change here, or asks the leader for it.
+// onLeader applies a change locally if this peer is the leader, and otherwise forwards it to the leader.
 func (p *Peer) onLeader(ctx context.Context, method string, arg any, here func() error) error {
 	if p.raft == nil {
 		return errNotStarted
@@ -239,7 +239,7 @@ func (p *Peer) onLeader(ctx context.Context, method string, arg any, here func()
 	return p.client.CallContext(ctx, leader, "Consensus", method, arg, &struct{}{})
 }
 
-// waitForLeader waits as long as the cluster's peers do, and fails with their words.
+// waitForLeader uses the same timeout and error message as real cluster peers.
 func (p *Peer) waitForLeader(ctx context.Context) (peer.ID, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()

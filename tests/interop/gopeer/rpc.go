@@ -63,7 +63,7 @@ func (s *clusterService) Peers(ctx context.Context, _ <-chan struct{}, out chan<
 	return nil
 }
 
-// PeerAdd answers with what the new peer says of itself.
+// PeerAdd adds the peer and returns the ID that it reports.
 func (s *clusterService) PeerAdd(ctx context.Context, id peer.ID, out *ID) error {
 	if err := s.peer.addPeer(ctx, id); err != nil {
 		return err
@@ -115,7 +115,7 @@ func (s *trackerService) StatusAll(_ context.Context, filters <-chan int, out ch
 	return nil
 }
 
-// Whatever is in the pinset counts as pinned here.
+// pinInfo reports every pin allocated to this peer as pinned.
 func (p *Peer) pinInfo(c Cid) PinInfo {
 	pin, ok := p.state.get(c)
 	status := statusUnpin
@@ -142,7 +142,7 @@ func (p *Peer) pinInfo(c Cid) PinInfo {
 	}
 }
 
-// everyID asks all members who they are. Who does not answer is listed with the error.
+// everyID requests the ID of every member. Unreachable members are listed with the error.
 func (p *Peer) everyID(ctx context.Context) []ID {
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
@@ -154,7 +154,7 @@ func (p *Peer) everyID(ctx context.Context) []ID {
 		err := p.client.Stream(ctx, member, "Cluster", "IDStream", args, replies)
 		id, ok := <-replies
 		if !ok {
-			id = ID{ID: member, Error: "no answer"}
+			id = ID{ID: member, Error: "no response"}
 			if err != nil {
 				id.Error = err.Error()
 			}

@@ -19,7 +19,7 @@ const (
 	opUnpin = 2
 )
 
-// Entry is what a log entry says.
+// Entry is the payload of a raft log entry.
 type Entry struct {
 	Span map[string]any `codec:"s,omitempty"`
 	Tags []byte         `codec:"t,omitempty"`
@@ -27,7 +27,7 @@ type Entry struct {
 	Type int            `codec:"p,omitempty"`
 }
 
-// LogOp decodes each entry into a fresh one, and takes an unknown key for an error.
+// LogOp decodes each entry into a fresh value and treats unknown keys as errors.
 type LogOp struct {
 	Entry
 	rejected func(data []byte, err error)
@@ -67,7 +67,7 @@ func (op *LogOp) ApplyTo(cstate consensus.State) (consensus.State, error) {
 	return state, nil
 }
 
-// State is the pinset: the stored form of each pin by the bytes of its CID.
+// State is the pinset: each pin's stored form, keyed by its CID bytes.
 type State struct {
 	mu   sync.Mutex
 	pins map[string][]byte
@@ -133,7 +133,7 @@ type snapshotEntry struct {
 
 var snapshotKey = base32.StdEncoding.WithPadding(base32.NoPadding)
 
-// Marshal writes the snapshot: entries one after another until the end, as Go peers do.
+// Marshal writes a snapshot as a plain sequence of entries, as Go peers do.
 func (s *State) Marshal(w io.Writer) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -146,13 +146,13 @@ func (s *State) Marshal(w io.Writer) error {
 	return nil
 }
 
-// Unmarshal takes a snapshot in the place of what was there.
+// Unmarshal replaces the state with a snapshot.
 func (s *State) Unmarshal(r io.Reader) error {
 	data, err := io.ReadAll(r)
 	if err != nil {
 		return err
 	}
-	// The codec stops at the end of its input, which it reports differently from a cut value.
+	// The codec reports a clean end of input differently from a truncated value.
 	reader := bytes.NewReader(data)
 	dec := codec.NewDecoder(reader, &codec.MsgpackHandle{})
 	pins := map[string][]byte{}

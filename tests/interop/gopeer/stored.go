@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// The stored form of a pin: protobuf Pin and PinOptions, proto3, fields in the order of their numbers.
+// The stored form of a pin: the proto3 messages Pin and PinOptions, with fields in numeric order.
 
 func encodeStored(pin Pin) []byte {
 	var b []byte

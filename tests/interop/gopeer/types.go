@@ -8,7 +8,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// Values of the cluster RPC, with their keys on the wire and in the order in which Go peers write them.
+// Cluster RPC types, with their wire keys, in the field order that Go peers write.
 
 // Cid is written as its bytes, and as nil when it is undefined.
 type Cid struct{ cid.Cid }

@@ -4,42 +4,42 @@ import type { Speaker } from './rest.ts'
 export interface GoOptions {
   readonly name: string
   readonly secret: string
-  /** Only of Go's own service, which cannot join others then. Default: `raft`. */
+  /** Only supported by the real Go service, which then cannot join other peers. Default: `raft`. */
   readonly consensus?: 'crdt'
-  /** Raft takes a snapshot after so many entries, and keeps so many behind it. */
+  /** Raft takes a snapshot after `threshold` entries and retains `trailing` entries. */
   readonly snapshots?: { readonly threshold: number; readonly trailing: number }
   /**
-   * Off by default. It announces itself and looks for others by multicast DNS, and dials them or only remembers them (Go's own
-   * service always dials). No addresses are told to it then.
+   * Off by default. If set, the peer is given no addresses and uses mDNS instead, either dialing discovered peers or
+   * only recording them. The real Go service always dials.
    */
   readonly mdns?: 'look' | 'dial'
-  /** In a lab, where it listens on the port that all peers have. Default: this machine, on loopback. */
+  /** The lab host to run on, using the default cluster port. Default: this machine, on loopback. */
   readonly host?: Host
 }
 
-/** Any peer with an id and an address, also a peer of ours. */
-export type Founder = Pick<GoMember, 'id' | 'address'>
+/** Any peer with an id and an address, Go or TypeScript. */
+export type InitialPeer = Pick<GoMember, 'id' | 'address'>
 
-/** A peer that is not ours: the Go program of this folder, or Go's own service. */
+/** A Go peer: either gopeer or the real Go service. */
 export interface GoMember extends Speaker {
   readonly id: string
   /** Ends in /p2p/ID. */
   readonly address: string
   readonly running: boolean
-  /** What it has logged, raft's lines among it. */
+  /** The peer's log output, including raft's. */
   readonly log: string
-  /** Begins a cluster of these peers; all of them are told the same. */
-  found(founders: readonly Founder[]): Promise<void>
-  /** Resolves when it is a voter with the whole log. `others`: Go peers that it knows from the beginning. */
+  /** Bootstraps a cluster of these peers. Call it on each of them with the same list. */
+  found(initialPeers: readonly InitialPeer[]): Promise<void>
+  /** Resolves when the peer is a voter and has caught up. `others` are Go peers that it knows from the start. */
   join(address: string, others?: readonly GoMember[]): Promise<void>
   leads(): Promise<boolean>
-  /** How many log entries it could not decode. */
+  /** The number of log entries that the peer could not decode. */
   rejected(): Promise<number>
-  /** How many snapshots it has installed. */
+  /** The number of snapshots that the peer has installed. */
   restored(): Promise<number>
-  /** Like a power cut, for the process. */
+  /** Sends SIGKILL. */
   kill(): Promise<void>
-  /** Resolves when the process has ended by itself. */
+  /** Resolves when the process exits on its own. */
   exited(timeoutMs?: number): Promise<void>
   tail(): string
 }

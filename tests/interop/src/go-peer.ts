@@ -1,4 +1,4 @@
-import type { Founder, GoMember, GoOptions } from './go-member.ts'
+import type { GoMember, GoOptions, InitialPeer } from './go-member.ts'
 import { goPeerProgram } from './go-program.ts'
 import { RunningProgram } from './process.ts'
 import { call } from './rest.ts'
@@ -12,21 +12,21 @@ export interface GoRaftStatus {
   servers: Record<string, string>
   /** Log entries that could not be decoded. */
   rejected: number
-  /** Snapshots that came from other peers. */
+  /** Snapshots received from other peers. */
   restored: number
-  /** How often a leader was elected, as this peer saw it. */
+  /** The number of leader elections that this peer has observed. */
   leaderships: number
   streams: number
 }
 
-/** What it prints when it listens. */
+/** The JSON line that gopeer prints once it is listening. */
 interface Ready {
   id: string
   addresses: string[]
   control: string
 }
 
-/** A peer made of the Go modules that Go's service is made of, steered over HTTP. See ../gopeer. */
+/** Runs gopeer, which is built from the same modules as the Go service and controlled over HTTP. See ../gopeer. */
 export class GoPeer implements GoMember {
   readonly id: string
   readonly address: string
@@ -66,13 +66,13 @@ export class GoPeer implements GoMember {
     return this.#program.log
   }
 
-  async found(founders: readonly Founder[]): Promise<void> {
-    const others = this.#options.mdns ? [] : founders.filter((founder) => founder !== this)
-    await this.#begin({ peers: founders.map(({ id }) => id), addresses: others.map(({ address }) => address) })
+  async found(initialPeers: readonly InitialPeer[]): Promise<void> {
+    const others = this.#options.mdns ? [] : initialPeers.filter((initialPeer) => initialPeer !== this)
+    await this.#startRaft({ peers: initialPeers.map(({ id }) => id), addresses: others.map(({ address }) => address) })
   }
 
   async join(address: string, others: readonly GoMember[] = []): Promise<void> {
-    await this.#begin({ join: address, addresses: others.map((other) => other.address) })
+    await this.#startRaft({ join: address, addresses: others.map((other) => other.address) })
   }
 
   async raft(): Promise<GoRaftStatus> {
@@ -91,12 +91,12 @@ export class GoPeer implements GoMember {
     return (await this.raft()).restored
   }
 
-  /** Hands the leadership to this peer, with raft's TimeoutNow. */
+  /** Transfers leadership to the given peer with raft's TimeoutNow. */
   async transferTo(id: string): Promise<void> {
     await call(this, 'POST', `/raft/transfer?to=${id}`)
   }
 
-  /** Addresses that multicast DNS has told it of, by peer id. */
+  /** Returns the addresses discovered by mDNS, by peer id. */
   async discovered(): Promise<Readonly<Record<string, readonly string[]>>> {
     return JSON.parse(await call(this, 'GET', '/mdns'))
   }
@@ -113,9 +113,9 @@ export class GoPeer implements GoMember {
     return this.#program.tail()
   }
 
-  async #begin(how: Record<string, unknown>): Promise<void> {
+  async #startRaft(membership: Record<string, unknown>): Promise<void> {
     const { snapshots } = this.#options
     const limits = snapshots && { snapshot_threshold: snapshots.threshold, trailing_logs: snapshots.trailing }
-    await call(this, 'POST', '/raft/start', { ...how, ...limits })
+    await call(this, 'POST', '/raft/start', { ...membership, ...limits })
   }
 }

@@ -9,17 +9,17 @@ import { beforeEach } from 'vitest'
 const run = promisify(execFile)
 const MODULE = join(import.meta.dirname, '../gopeer')
 const CACHE = join(import.meta.dirname, '../.cache')
-const BUILD_LIMIT_MS = 900_000
+const BUILD_TIMEOUT_MS = 900_000
 
-/** For the top of a file whose tests all need Go: without it they are skipped, with the reason. */
+/** Call at the top of a test file that needs Go. Without Go, its tests are skipped with a reason. */
 export function needsGo(): void {
   if (spawnSync('go', ['version']).status === 0) return
-  const reason = 'there is no `go` on this machine, which builds the Go peer'
+  const reason = '`go` is not installed, and is needed to build the Go peer'
   process.stdout.write(`skipped: ${reason}\n`)
   beforeEach(({ skip }) => skip(reason))
 }
 
-/** Path of the Go peer's program. Built once per version of its sources, which takes minutes then. Throws without Go. */
+/** Returns the path of gopeer. Each version of its sources is built once, which takes minutes. Throws without Go. */
 export async function goPeerProgram(): Promise<string> {
   const names = (await readdir(MODULE)).sort()
   const files = await Promise.all(names.map((name) => readFile(join(MODULE, name))))
@@ -28,9 +28,9 @@ export async function goPeerProgram(): Promise<string> {
   if (existsSync(program)) return program
   await run('go', ['version'])
   await mkdir(CACHE, { recursive: true })
-  // Under a name of its own first: several test files may build at the same time.
+  // Build under a temporary name, because several test files may build concurrently.
   const unfinished = `${program}.${process.pid}`
-  await run('go', ['build', '-trimpath', '-o', unfinished, '.'], { cwd: MODULE, timeout: BUILD_LIMIT_MS })
+  await run('go', ['build', '-trimpath', '-o', unfinished, '.'], { cwd: MODULE, timeout: BUILD_TIMEOUT_MS })
   await rename(unfinished, program)
   return program
 }

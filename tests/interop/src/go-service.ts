@@ -7,18 +7,18 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { freePorts } from '@cluster/e2e/ports.ts'
 import { FakeKubo } from '@cluster/testkit'
-import type { Founder, GoMember, GoOptions } from './go-member.ts'
+import type { GoMember, GoOptions, InitialPeer } from './go-member.ts'
 import { RunningProgram } from './process.ts'
 
 const run = promisify(execFile)
 const READY_MS = 30_000
-/** Besides what is needed to see a peer start: who leads, and who gets a snapshot. */
+/** raftlib's log reveals which peer is the leader and which peers install snapshots. */
 const LOG_LEVELS = 'info,raftlib:info'
 
-/** Path of Go's own `ipfs-cluster-service`, where there is one. */
+/** Path of Go's `ipfs-cluster-service`, if available. */
 export const GO_SERVICE = process.env.GO_CLUSTER_SERVICE
 
-/** Go's own peer, in a folder of its own, with a stand-in for its IPFS daemon. */
+/** The real Go service, in its own directory, with a fake IPFS daemon. */
 export class GoService implements GoMember {
   readonly id: string
   readonly address: string
@@ -39,7 +39,7 @@ export class GoService implements GoMember {
     this.restUrl = `http://127.0.0.1:${ports[1]}`
   }
 
-  /** An initialised peer that does not run yet. */
+  /** Initializes a peer without starting it. */
   static async create(program: string, options: GoOptions): Promise<GoService> {
     const folder = await mkdtemp(join(tmpdir(), 'go-service-'))
     const ports = await freePorts(4)
@@ -78,15 +78,17 @@ export class GoService implements GoMember {
     return this.#running?.log ?? ''
   }
 
-  async found(founders: readonly Founder[]): Promise<void> {
-    if (!this.#options.mdns) await this.#know(founders)
-    const ids = founders.map(({ id }) => id)
+  async found(initialPeers: readonly InitialPeer[]): Promise<void> {
+    if (!this.#options.mdns) await this.#writePeerstore(initialPeers)
+    const ids = initialPeers.map(({ id }) => id)
     await this.#start([], ids)
   }
 
-  /** Go's DHT does not tell loopback addresses: without knowing each other, Go peers only talk to peers that dial them. */
+  /**
+   * Go's DHT does not share loopback addresses, so a Go peer only talks to peers in `others` and those that dial it.
+   */
   async join(address: string, others: readonly GoMember[] = []): Promise<void> {
-    await this.#know(others)
+    await this.#writePeerstore(others)
     await this.#start(['--bootstrap', address], [])
   }
 
@@ -103,7 +105,7 @@ export class GoService implements GoMember {
     return [...this.log.matchAll(/Installed remote snapshot/g)].length
   }
 
-  /** Its folder goes with it. */
+  /** Also removes the peer's directory. */
   async kill(): Promise<void> {
     await this.#running?.kill()
     await this.#ipfs[Symbol.asyncDispose]()
@@ -118,7 +120,7 @@ export class GoService implements GoMember {
     return this.#running?.tail() ?? `--- ${this.name} was not started`
   }
 
-  async #know(peers: readonly Founder[]): Promise<void> {
+  async #writePeerstore(peers: readonly InitialPeer[]): Promise<void> {
     const lines = peers.filter((peer) => peer !== this).map((peer) => `${peer.address}\n`)
     await writeFile(join(this.folder, 'peerstore'), lines.join(''))
   }

@@ -2,20 +2,20 @@ import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import type { Peer } from '@cluster/e2e/peer.ts'
 
-/** Environment of a peer of ours whose memory is measured. */
+/** Environment that enables memory measurement in a TypeScript peer. */
 export const MEASURABLE = { NODE_OPTIONS: '--inspect=127.0.0.1:0' }
 
-/** Megabytes. */
+/** Memory usage in megabytes. */
 export interface Memory {
-  /** What is in use, in the heap and in buffers: after a full garbage collection, so that all of it is needed. */
+  /** Heap and buffer memory still in use after a full garbage collection. */
   readonly live: number
-  /** What the process holds. */
+  /** The resident set size. */
   readonly resident: number
 }
 
 /**
- * The memory of a running peer, by Node's inspector. The size of a process alone says little: it grows towards what garbage
- * collection settles at, for a minute and more, and keeps what it has once used.
+ * Measures a running peer's memory through Node's inspector. RSS alone is a poor signal: it grows for a minute or more
+ * until garbage collection reaches a steady state, and it does not shrink.
  */
 export class MemoryMeter implements Disposable {
   readonly #peer: Peer
@@ -34,7 +34,7 @@ export class MemoryMeter implements Disposable {
       else waiting?.resolve(result)
     })
     socket.addEventListener('close', () => {
-      for (const { reject } of this.#waiting.values()) reject(new Error(`${peer.name} has ended`))
+      for (const { reject } of this.#waiting.values()) reject(new Error(`${peer.name} has exited`))
     })
   }
 
@@ -62,9 +62,9 @@ export class MemoryMeter implements Disposable {
 
   #call(method: string): Promise<Record<string, number>> {
     const id = ++this.#lastId
-    const answer = Promise.withResolvers<Record<string, number>>()
-    this.#waiting.set(id, answer)
+    const response = Promise.withResolvers<Record<string, number>>()
+    this.#waiting.set(id, response)
     this.#socket.send(JSON.stringify({ id, method }))
-    return answer.promise
+    return response.promise
   }
 }

@@ -7,15 +7,15 @@ import { GoPeer } from './go-peer.ts'
 import { GO_SERVICE, GoService } from './go-service.ts'
 import { type PinFields, pinset, type Speaker } from './rest.ts'
 
-/** Nobody answers there: pins are only about the log here. */
+/** Nothing listens at this address: these tests only care about pins in the raft log. */
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
 
-/** The Go program of this folder, and Go's own service where there is one. */
+/** The Go implementations under test: gopeer, and the real Go service if available. */
 export type GoKind = 'gopeer' | 'ipfs-cluster-service'
 export const GO_KINDS: readonly GoKind[] = GO_SERVICE ? ['gopeer', 'ipfs-cluster-service'] : ['gopeer']
-if (!GO_SERVICE) process.stdout.write("Go's own service: skipped, GO_CLUSTER_SERVICE does not say where it is\n")
+if (!GO_SERVICE) process.stdout.write('skipping the real Go service: GO_CLUSTER_SERVICE is not set\n')
 
-/** Peers of both kinds with one secret. All processes end with the scope. */
+/** TypeScript and Go peers that share a secret. All processes are killed at the end of the scope. */
 export class MixedCluster implements AsyncDisposable {
   readonly #ours: TestCluster
   readonly #go: GoMember[] = []
@@ -26,7 +26,7 @@ export class MixedCluster implements AsyncDisposable {
     this.#kubos = hasIpfs ? [] : undefined
   }
 
-  /** With `hasIpfs` our peers have a fake Kubo that pins everything, so that they can take over from a peer that leaves. */
+  /** With `hasIpfs`, our peers get a fake Kubo that pins anything, so they can take over from a departing peer. */
   static async create({ hasIpfs = false } = {}): Promise<MixedCluster> {
     return new MixedCluster(await TestCluster.create(), hasIpfs)
   }
@@ -39,7 +39,7 @@ export class MixedCluster implements AsyncDisposable {
     return this.#ours.peers
   }
 
-  /** A peer of ours that does not run yet. */
+  /** Adds a TypeScript peer without starting it. */
   async addOurs(configuration: Record<string, unknown> = {}): Promise<Peer> {
     const kubo = this.#kubos && (await FakeKubo.start({ everythingExists: true }))
     if (kubo !== undefined) this.#kubos?.push(kubo)
@@ -51,7 +51,7 @@ export class MixedCluster implements AsyncDisposable {
     return peer
   }
 
-  /** A Go peer that belongs to nothing yet. */
+  /** Adds a Go peer that is not in any cluster yet. */
   async addGo(kind: GoKind, options: Pick<GoOptions, 'snapshots' | 'mdns'> = {}): Promise<GoMember> {
     const all: GoOptions = { name: `go${this.#go.length}`, secret: this.#ours.secret, ...options }
     const peer = kind === 'gopeer' ? await GoPeer.start(all) : await GoService.create(GO_SERVICE ?? '', all)
@@ -59,7 +59,7 @@ export class MixedCluster implements AsyncDisposable {
     return peer
   }
 
-  /** A cluster of so many Go peers. */
+  /** Bootstraps a cluster of `count` Go peers. */
   async foundGo(kind: GoKind, count: number, options: Pick<GoOptions, 'snapshots'> = {}): Promise<GoMember[]> {
     const peers: GoMember[] = []
     for (let i = 0; i < count; i++) peers.push(await this.addGo(kind, options))
@@ -68,20 +68,20 @@ export class MixedCluster implements AsyncDisposable {
     return peers
   }
 
-  /** A cluster of Go peers that can be steered. */
-  async foundGoPeers(count: number): Promise<GoPeer[]> {
+  /** Bootstraps a cluster of gopeers, which expose raft controls. */
+  async bootstrapGoPeers(count: number): Promise<GoPeer[]> {
     return (await this.foundGo('gopeer', count)).filter((peer) => peer instanceof GoPeer)
   }
 
-  /** A cluster of so many peers of ours. */
-  async foundOurs(count: number, configuration: Record<string, unknown> = {}): Promise<Peer[]> {
+  /** Bootstraps a cluster of `count` TypeScript peers. */
+  async bootstrapOurs(count: number, configuration: Record<string, unknown> = {}): Promise<Peer[]> {
     const peers: Peer[] = []
     for (let i = 0; i < count; i++) peers.push(await this.addOurs(configuration))
     await this.#ours.startFixed(peers)
     return peers
   }
 
-  /** Adds a peer of ours that joins the cluster of this member, and waits until it is ready. */
+  /** Adds a TypeScript peer, joins it through this member, and waits until it is ready. */
   async joinOurs(
     member: { address: string },
     configuration: Record<string, unknown> = {},
@@ -93,7 +93,7 @@ export class MixedCluster implements AsyncDisposable {
     return peer
   }
 
-  /** Polls until `check` holds; at the limit throws its last failure with the ends of all logs. */
+  /** Polls until `check` passes. On timeout, throws its last failure along with the tails of all logs. */
   async within<T>(timeoutMs: number, check: () => Promise<T>): Promise<T> {
     const end = performance.now() + timeoutMs
     for (;;) {
@@ -101,7 +101,7 @@ export class MixedCluster implements AsyncDisposable {
         return await check()
       } catch (err) {
         if (performance.now() >= end)
-          throw new Error(`not within ${timeoutMs} ms: ${err}\n${this.logs()}`, { cause: err })
+          throw new Error(`timed out after ${timeoutMs} ms: ${err}\n${this.logs()}`, { cause: err })
       }
       await pause(50)
     }
@@ -111,7 +111,7 @@ export class MixedCluster implements AsyncDisposable {
     return [...this.#ours.peers, ...this.#go].map((peer) => peer.tail()).join('\n')
   }
 
-  /** All that the rafts of all peers have logged. */
+  /** The raft log lines of all peers. */
   raftLogs(): string {
     const linesOf = ({ name, log }: Peer | GoMember) =>
       [`--- ${name}`, ...log.split('\n').filter((line) => /raft/.test(line))].join('\n')
@@ -125,15 +125,15 @@ export class MixedCluster implements AsyncDisposable {
   }
 }
 
-/** Which of these peers leads. */
+/** Returns the leader among these peers. */
 export async function goLeader<P extends GoMember>(peers: readonly P[]): Promise<P> {
   for (const peer of peers) if (peer.running && (await peer.leads())) return peer
-  throw new Error('no Go peer leads')
+  throw new Error('no Go peer is the leader')
 }
 
 export async function leaderOf(peers: readonly Peer[]): Promise<Peer> {
   for (const peer of peers) if (peer.running && (await roleOf(peer)) === 'leader') return peer
-  throw new Error('no peer of ours leads')
+  throw new Error('no TypeScript peer is the leader')
 }
 
 export async function roleOf(peer: Peer): Promise<string> {
@@ -141,7 +141,7 @@ export async function roleOf(peer: Peer): Promise<string> {
   return role
 }
 
-/** The same pins with the same fields on all of them. */
+/** Checks that all peers have identical pins, field by field, and returns them. */
 export async function equalPinsets(peers: readonly Speaker[]): Promise<Map<string, PinFields>> {
   const sets = await Promise.all(peers.map(pinset))
   const [first = new Map<string, PinFields>()] = sets

@@ -3,22 +3,22 @@ import { once } from 'node:events'
 import { networkInterfaces } from 'node:os'
 import { beforeEach } from 'vitest'
 
-/** The group of multicast DNS. */
+/** The mDNS multicast group. */
 const GROUP = '224.0.0.251'
-const LIMIT_MS = 2_000
+const TIMEOUT_MS = 2_000
 
-/** For the top of a file whose tests all need multicast: where there is none they are skipped, with the reason. */
+/** Call at the top of a test file that needs multicast. Without it, the tests are skipped with a reason. */
 export async function needsMulticast(): Promise<void> {
   const reason = await whyNoMulticast()
   if (reason === undefined) return
-  process.stdout.write(`skipped: there is no multicast here: ${reason}\n`)
+  process.stdout.write(`skipped: multicast is unavailable: ${reason}\n`)
   beforeEach(({ skip }) => skip(reason))
 }
 
-/** Sends a packet to the group over a network card, as both kinds of peers do, and waits for it. */
+/** Sends a packet to the group over a network interface, as both kinds of peer do, and waits to receive it. */
 async function whyNoMulticast(): Promise<string | undefined> {
-  const cards = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])
-  if (!cards.some(({ family, internal }) => family === 'IPv4' && !internal)) return 'there is no network card with IPv4'
+  const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])
+  if (!interfaces.some(({ family, internal }) => family === 'IPv4' && !internal)) return 'no IPv4 network interface'
   const socket = createSocket({ type: 'udp4', reuseAddr: true })
   const failed = once(socket, 'error').then(([err]) => Promise.reject(err))
   try {
@@ -26,9 +26,9 @@ async function whyNoMulticast(): Promise<string | undefined> {
     await Promise.race([once(socket, 'listening'), failed])
     socket.addMembership(GROUP)
     socket.setMulticastLoopback(true)
-    const came = once(socket, 'message', { signal: AbortSignal.timeout(LIMIT_MS) })
+    const received = once(socket, 'message', { signal: AbortSignal.timeout(TIMEOUT_MS) })
     socket.send('here', socket.address().port, GROUP)
-    await Promise.race([came, failed])
+    await Promise.race([received, failed])
     return undefined
   } catch (err) {
     return err instanceof Error ? err.message : String(err)

@@ -2,10 +2,10 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 
-/** A program that runs until it is killed, with what it logs. It never outlives these tests. */
+/** A long-running child process and its log. It never outlives the tests. */
 export class RunningProgram {
   readonly name: string
-  /** All of its standard error. */
+  /** Everything written to standard error. */
   log = ''
   readonly #child: ChildProcess
   readonly #closed: Promise<unknown>
@@ -14,7 +14,7 @@ export class RunningProgram {
 
   constructor(name: string, program: string, args: readonly string[], env: NodeJS.ProcessEnv = {}) {
     this.name = name
-    // Its standard input stays open as long as this process lives.
+    // The child's standard input stays open as long as this process runs.
     const child = spawn(program, [...args], { env: { ...process.env, ...env }, stdio: ['pipe', 'pipe', 'pipe'] })
     this.#child = child
     child.stderr.setEncoding('utf8').on('data', (chunk: string) => {
@@ -33,10 +33,10 @@ export class RunningProgram {
     return this.#running
   }
 
-  /** The first line of its standard output. Rejects when it ends before. */
+  /** Returns the first line of standard output. Rejects if the process exits first. */
   async firstLine(): Promise<string> {
     const [line] = await this.#firstLine
-    if (typeof line !== 'string') throw new Error(`${this.name} ended\n${this.tail()}`)
+    if (typeof line !== 'string') throw new Error(`${this.name} exited\n${this.tail()}`)
     return line
   }
 
@@ -48,7 +48,7 @@ export class RunningProgram {
   async exited(timeoutMs = 20_000): Promise<void> {
     const timeout = AbortSignal.timeout(timeoutMs)
     const late = once(timeout, 'abort').then(() => {
-      throw new Error(`${this.name} still runs after ${timeoutMs} ms\n${this.tail()}`)
+      throw new Error(`${this.name} is still running after ${timeoutMs} ms\n${this.tail()}`)
     })
     await Promise.race([this.#closed, late])
   }

@@ -1,10 +1,10 @@
-/** A server for the paths of the cluster's REST API that these tests use: a peer of ours, gopeer, or Go's service. */
+/** Anything that serves the REST routes used by these tests: a TypeScript peer, gopeer, or the Go service. */
 export interface Speaker {
   readonly name: string
   readonly restUrl: string
 }
 
-/** What both sides must agree on about a pin. Seconds, because snapshots hold no more. */
+/** The pin fields that both implementations must agree on. Times are in seconds, the precision of snapshots. */
 export interface PinFields {
   name: string
   mode: string
@@ -19,13 +19,13 @@ export interface PinFields {
   timestamp: number
 }
 
-const LIMIT_MS = 30_000
+const TIMEOUT_MS = 30_000
 
 export async function call(speaker: Speaker, method: string, path: string, body?: unknown): Promise<string> {
   const response = await fetch(`${speaker.restUrl}${path}`, {
     method,
-    signal: AbortSignal.timeout(LIMIT_MS),
-    // A Go peer may close a connection that is kept just as the next request is sent.
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+    // A Go peer may close a keep-alive connection just as the next request is sent.
     headers: { connection: 'close' },
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
   })
@@ -53,12 +53,12 @@ export async function unpin(speaker: Speaker, cid: string): Promise<void> {
   await call(speaker, 'DELETE', `/pins/${cid}`)
 }
 
-/** The pinset as this peer has it. */
+/** Returns this peer's pinset. */
 export async function pinset(speaker: Speaker): Promise<Map<string, PinFields>> {
   return new Map(linesOf(await call(speaker, 'GET', '/allocations')).map((json) => [json.cid, fieldsOf(json)]))
 }
 
-// biome-ignore lint/suspicious/noExplicitAny: what came over HTTP; a wrong shape fails the comparison that follows.
+// biome-ignore lint/suspicious/noExplicitAny: untyped JSON; a wrong shape fails the comparison that follows.
 function fieldsOf(json: any): PinFields {
   const seconds = (text: string | null) => Math.max(0, Math.floor(Date.parse(text ?? '') / 1000) || 0)
   return {
@@ -74,7 +74,7 @@ function fieldsOf(json: any): PinFields {
   }
 }
 
-/** Writes pins one after another, on the speakers in turn, until stopped; remembers what was acknowledged. */
+/** Writes pins sequentially, round-robin across peers, until stopped. Records the acknowledged ones. */
 export class Writer {
   readonly acknowledged = new Set<string>()
   readonly failures: string[] = []
@@ -102,7 +102,7 @@ export class Writer {
       const target = targets[n % targets.length]
       const cid = cidOf(`${tag} ${n}`)
       try {
-        if (target === undefined) throw new Error('no peer runs')
+        if (target === undefined) throw new Error('no peer is running')
         await pin(target, cid, { name: `${tag} ${n}` })
         this.acknowledged.add(cid)
       } catch (err) {

@@ -12,10 +12,10 @@ await needsMulticast()
 const MDNS = { 'cluster.mdns_interval': '10s' }
 const LIMIT_MS = 20_000
 
-describe('multicast DNS, without any address being told', () => {
-  it.each(GO_KINDS)('ours finds %s: a cluster of both that knows only ids comes together', async (kind) => {
+describe('mDNS discovery with no configured addresses', () => {
+  it.each(GO_KINDS)('our peer discovers %s, and a mixed cluster forms from peer ids alone', async (kind) => {
     await using cluster = await MixedCluster.create()
-    // Where Go does not dial, ours must.
+    // The Go peer does not dial here, so ours must.
     const go = await cluster.addGo(kind, { mdns: 'look' })
     const ours = await cluster.addOurs(MDNS)
     await ours.configure({ 'consensus.raft.init_peerset': [go.id, ours.id] })
@@ -27,9 +27,9 @@ describe('multicast DNS, without any address being told', () => {
     await cluster.within(LIMIT_MS, async () => expect((await equalPinsets([go, ours])).size).toBe(2))
   })
 
-  it('Go finds ours, dials it, and joins it by its id', async () => {
+  it('Go discovers our peer, dials it and joins by its id', async () => {
     await using cluster = await MixedCluster.create()
-    const [ours] = await cluster.foundOurs(1, MDNS)
+    const [ours] = await cluster.bootstrapOurs(1, MDNS)
     if (!ours) throw new Error('one peer')
     const go = await cluster.addGo('gopeer', { mdns: 'dial' })
     if (!(go instanceof GoPeer)) throw new Error('gopeer')

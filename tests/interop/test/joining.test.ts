@@ -7,14 +7,14 @@ import { call, linesOf, pin, type Speaker, unpin } from '../src/rest.ts'
 
 needsGo()
 
-/** Whom this peer lists, each by its own answer. */
+/** Returns the peers that this peer lists, each as reported by that peer itself. */
 async function listedBy(speaker: Speaker): Promise<string[]> {
   const peers = linesOf(await call(speaker, 'GET', '/peers'))
   return peers.map(({ id, error }) => (error ? `${id}: ${error}` : id)).sort()
 }
 
 describe.each(GO_KINDS)('%s', (kind) => {
-  it('ours joins one Go peer; pins and unpins go both ways', async () => {
+  it('our peer joins one Go peer; pins and unpins replicate both ways', async () => {
     await using cluster = await MixedCluster.create()
     const [go] = await cluster.foundGo(kind, 1)
     if (!go) throw new Error('one peer')
@@ -30,7 +30,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
     expect(await go.rejected()).toBe(0)
   })
 
-  it('ours joins three Go peers by asking one that follows; every peer lists all', async () => {
+  it('our peer joins three Go peers through a follower; every peer lists all members', async () => {
     await using cluster = await MixedCluster.create()
     const group = await cluster.foundGo(kind, 3)
     const leader = await goLeader(group)
@@ -46,9 +46,9 @@ describe.each(GO_KINDS)('%s', (kind) => {
       await cluster.within(10_000, async () => expect(await listedBy(peer)).toEqual(ids))
   })
 
-  it('Go joins one peer of ours, which makes it a voter when it keeps up', async () => {
+  it('Go joins one of our peers, which promotes it to voter once it has caught up', async () => {
     await using cluster = await MixedCluster.create()
-    const [ours] = await cluster.foundOurs(1)
+    const [ours] = await cluster.bootstrapOurs(1)
     if (!ours) throw new Error('one peer')
     await pin(ours, cidOf('before'))
     const go = await cluster.addGo(kind)
@@ -63,9 +63,9 @@ describe.each(GO_KINDS)('%s', (kind) => {
     expect(await go.rejected()).toBe(0)
   })
 
-  it('Go joins three peers of ours by asking one that follows; every peer lists all', async () => {
+  it('Go joins three of our peers through a follower; every peer lists all members', async () => {
     await using cluster = await MixedCluster.create()
-    const group = await cluster.foundOurs(3)
+    const group = await cluster.bootstrapOurs(3)
     const leader = await leaderOf(group)
     const follower = group.find((peer) => peer !== leader)
     if (!follower) throw new Error('three peers')

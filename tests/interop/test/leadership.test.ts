@@ -7,20 +7,23 @@ import { pin, type Speaker, Writer } from '../src/rest.ts'
 
 needsGo()
 
-/** What a Go peer logs that asks for votes because it has not heard of the leader for long. */
+/** What a Go peer logs when it starts an election after losing contact with the leader. */
 const MISSED_LEADER = 'heartbeat timeout reached'
 
-/** A Go leader gives up after a second on a peer without its log, as one has that started late: it is tried ever more rarely. */
+/**
+ * Waits for the target to catch up, because a Go leader abandons a transfer to a lagging peer after a second. A peer
+ * that started late can lag for a while, as replication to it backs off.
+ */
 async function moveLeadership(cluster: MixedCluster, from: GoPeer, to: GoPeer): Promise<void> {
   const { applied } = await from.raft()
   await cluster.within(20_000, async () => expect((await to.raft()).applied).toBeGreaterThanOrEqual(applied))
   await from.transferTo(to.id)
 }
 
-describe('leadership moves by TimeoutNow', () => {
-  it('from Go to ours, and from ours, which stops, to Go', async () => {
+describe('leadership transfer with TimeoutNow', () => {
+  it('works from Go to our peer, and back to Go when our peer stops', async () => {
     await using cluster = await MixedCluster.create()
-    const group = await cluster.foundGoPeers(2)
+    const group = await cluster.bootstrapGoPeers(2)
     const [first] = group
     if (!first) throw new Error('two peers')
     const ours = await cluster.joinOurs(first)
@@ -41,9 +44,9 @@ describe('leadership moves by TimeoutNow', () => {
   })
 })
 
-it('ours that was away when a Go peer joined follows it as the leader', async () => {
+it('our peer follows a Go leader that joined while our peer was down', async () => {
   await using cluster = await MixedCluster.create()
-  const [first] = await cluster.foundGoPeers(1)
+  const [first] = await cluster.bootstrapGoPeers(1)
   if (!first) throw new Error('one peer')
   const [, away] = [await cluster.joinOurs(first), await cluster.joinOurs(first)]
   await away.stop()
@@ -59,9 +62,9 @@ it('ours that was away when a Go peer joined follows it as the leader', async ()
   expect((await first.raft()).term).toBe(term)
 })
 
-it('no write by ours fails while leadership moves between Go peers, or when the Go leader is killed', async () => {
+it('no write through our peer fails during a transfer between Go peers, or when the Go leader is killed', async () => {
   await using cluster = await MixedCluster.create()
-  const group = await cluster.foundGoPeers(3)
+  const group = await cluster.bootstrapGoPeers(3)
   const [first] = group
   if (!first) throw new Error('three peers')
   const ours = await cluster.joinOurs(first)
@@ -84,7 +87,7 @@ it('no write by ours fails while leadership moves between Go peers, or when the 
   await expectNothingLost(cluster, [...group.filter((peer) => peer !== leader), ours], acknowledged)
 })
 
-/** Every acknowledged pin is on every peer that is left, and they are equal. */
+/** Checks that the remaining peers have identical pinsets that include every acknowledged pin. */
 async function expectNothingLost(
   cluster: MixedCluster,
   left: readonly Speaker[],
@@ -101,10 +104,10 @@ async function expectProgress(cluster: MixedCluster, writer: Writer): Promise<vo
   await cluster.within(20_000, async () => expect(writer.acknowledged.size).toBeGreaterThan(before + 20))
 }
 
-describe.each(GO_KINDS)('a leader is killed under load beside %s', (kind) => {
-  it('one of ours: the Go peers elect another, no acknowledged pin is lost', async () => {
+describe.each(GO_KINDS)('the leader is killed under load, with %s', (kind) => {
+  it('our leader: the Go peers elect another, and no acknowledged pin is lost', async () => {
     await using cluster = await MixedCluster.create()
-    const [ours] = await cluster.foundOurs(1)
+    const [ours] = await cluster.bootstrapOurs(1)
     if (!ours) throw new Error('one peer')
     const group = [await cluster.addGo(kind), await cluster.addGo(kind)]
     for (const [n, go] of group.entries()) await go.join(ours.address, group.slice(0, n))
@@ -121,7 +124,7 @@ describe.each(GO_KINDS)('a leader is killed under load beside %s', (kind) => {
     await expectNothingLost(cluster, [...group, ours], acknowledged)
   })
 
-  it('the Go peer: ours elect another, no acknowledged pin is lost', async () => {
+  it('a Go leader: our peers elect another, and no acknowledged pin is lost', async () => {
     await using cluster = await MixedCluster.create()
     const [go] = await cluster.foundGo(kind, 1)
     if (!go) throw new Error('one peer')

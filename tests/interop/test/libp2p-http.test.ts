@@ -4,11 +4,11 @@ import { eventually } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { GO_SERVICE, GoService } from '../src/go-service.ts'
 
-if (!GO_SERVICE) process.stdout.write("Go's own service: skipped, GO_CLUSTER_SERVICE does not say where it is\n")
+if (!GO_SERVICE) process.stdout.write('skipping the real Go service: GO_CLUSTER_SERVICE is not set\n')
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
-it.skipIf(!GO_SERVICE)("ctl asks Go's own service over libp2p", async () => {
+it.skipIf(!GO_SERVICE)('ctl calls the real Go service over libp2p', async () => {
   const secret = randomBytes(32).toString('hex')
   const go = await GoService.create(GO_SERVICE ?? '', { name: 'go', secret })
   try {

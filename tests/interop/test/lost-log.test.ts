@@ -8,9 +8,9 @@ import { pin } from '../src/rest.ts'
 
 needsGo()
 
-it('ours that has lost its log leaves a cluster that Go leads, and comes back by itself', async () => {
+it('our peer leaves a Go-led cluster after losing its log, and rejoins automatically', async () => {
   await using cluster = await MixedCluster.create()
-  const group = await cluster.foundGoPeers(2)
+  const group = await cluster.bootstrapGoPeers(2)
   const leader = await goLeader(group)
   const ours = await cluster.joinOurs(leader)
   await pin(ours, cidOf('before'))
@@ -28,7 +28,7 @@ it('ours that has lost its log leaves a cluster that Go leads, and comes back by
   expect((await leader.raft()).servers[ours.id]).toBe('Voter')
 })
 
-it('a cluster with a fixed peerset is founded where Go peers are no majority of it', async () => {
+it('a fixed peerset bootstraps when Go peers are not a majority of it', async () => {
   await using cluster = await MixedCluster.create()
   const go = await cluster.addGo('gopeer')
   const ours = [await cluster.addOurs(), await cluster.addOurs()]

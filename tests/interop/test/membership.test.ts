@@ -8,7 +8,7 @@ needsGo()
 
 describe.each(GO_KINDS)('%s', (kind) => {
   describe('removing peers', () => {
-    it('Go removes ours, which ends and can join again', async () => {
+    it('Go removes our peer, which exits and can rejoin', async () => {
       await using cluster = await MixedCluster.create()
       const group = await cluster.foundGo(kind, 2)
       const [go] = group
@@ -23,7 +23,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
       await cluster.within(5_000, async () => expect((await equalPinsets([...group, ours])).size).toBe(1))
     })
 
-    it('ours removes Go, also where Go leads', async () => {
+    it('our peer removes a Go peer, even the leader', async () => {
       await using cluster = await MixedCluster.create({ hasIpfs: true })
       const [go] = await cluster.foundGo(kind, 1)
       if (!go) throw new Error('one peer')

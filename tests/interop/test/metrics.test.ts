@@ -9,7 +9,7 @@ needsGo()
 const NAMES = ['ping', 'pinqueue', 'tag:group'] as const
 
 describe.each(GO_KINDS)('%s', (kind) => {
-  it('metrics go both ways, and pins are allocated by them', async () => {
+  it('metrics propagate both ways and drive allocation', async () => {
     await using cluster = await MixedCluster.create()
     const group = await cluster.foundGo(kind, 2)
     const [go] = group
@@ -28,7 +28,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
     }
     const listing = await ours.ctlOk('health', 'metrics', 'ping')
     for (const { name } of group) expect(listing).toContain(name)
-    // Only Go peers tell how much space they have.
+    // Only the Go peers report free space.
     await pin(ours, cidOf('allocated'), { 'replication-min': '1', 'replication-max': '1' })
     await cluster.within(5_000, async () => {
       const allocated = (await pinset(ours)).get(cidOf('allocated'))?.allocations

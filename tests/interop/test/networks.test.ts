@@ -14,12 +14,12 @@ needsGo()
 
 const obstacle = await labObstacle()
 
-describe('a Go peer on a host of its own, which has joined through the first of two others', () => {
+describe('a Go peer on its own host, joined through the first of two other peers', () => {
   for (const [title, net] of [
     ['public', '11.0.0'],
     ['private', '10.0.0'],
   ])
-    row(`writes with them, and without the first, with ${title} addresses`, obstacle, async (context) => {
+    row(`replicates writes with and without the first peer, on ${title} addresses`, obstacle, async (context) => {
       await using cluster = await LabCluster.create()
       const [first, second] = await Promise.all([cluster.addPeer(`${net}.1/24`), cluster.addPeer(`${net}.2/24`)])
       await joinThrough(first, [second])

@@ -8,7 +8,7 @@ import { call, pin, pinset, type Speaker, unpin } from '../src/rest.ts'
 
 needsGo()
 
-/** Every option that a peer stores; a pin with options before one without, so that a carried-over field would show. */
+/** Covers every stored option. A pin with options precedes one without, to expose fields that leak between pins. */
 const cases = (id: string) => ({
   full: {
     name: 'with everything ✓',
@@ -23,16 +23,18 @@ const cases = (id: string) => ({
   other: { name: 'other', 'meta-team': 'red' },
 })
 
-/** Pins all cases by this peer, and expects them with every field where `exact` says, and no foreign pins anywhere. */
+/**
+ * Pins all cases through this peer. Expects every field to match on the `exact` peers, and no unexpected pins anywhere.
+ */
 async function expectAllFields(
   cluster: MixedCluster,
   { from, go, all, exact }: { from: Speaker; go: GoMember; all: readonly Speaker[]; exact: readonly Speaker[] },
 ): Promise<void> {
   const { direct, ...recursive } = cases(go.id)
-  // The REST API of Go's own service makes every pin recursive.
+  // The real Go service's REST API makes every pin recursive.
   const canDirect = !(from instanceof GoService)
   const wanted = canDirect ? { ...recursive, direct } : recursive
-  // The allocator of a fresh peer may not have heard of the others yet.
+  // A fresh peer's allocator may not have metrics from the others yet.
   for (const [text, options] of Object.entries(wanted))
     await cluster.within(20_000, () => pin(from, cidOf(text), options))
   const cids = Object.keys(wanted).map(cidOf).sort()
@@ -58,9 +60,9 @@ async function expectAllFields(
 }
 
 describe.each(GO_KINDS)('%s', (kind) => {
-  it('gets all fields of a pin from a leader of ours, and ours from it', async () => {
+  it('receives all pin fields from our leader, and sends all of them to it', async () => {
     await using cluster = await MixedCluster.create()
-    const [ours] = await cluster.foundOurs(1)
+    const [ours] = await cluster.bootstrapOurs(1)
     if (!ours) throw new Error('one peer')
     const go = await cluster.addGo(kind)
     await go.join(ours.address)
@@ -68,18 +70,18 @@ describe.each(GO_KINDS)('%s', (kind) => {
     for (const from of all) await expectAllFields(cluster, { from, go, all, exact: all })
   })
 
-  it('leads, and ours gets all fields', async () => {
+  it('as the leader, replicates all pin fields to our peer', async () => {
     await using cluster = await MixedCluster.create()
     const [go] = await cluster.foundGo(kind, 1)
     if (!go) throw new Error('one peer')
     const ours = await cluster.joinOurs(go)
     const all = [go, ours]
-    // Go's own service mixes fields of the pin before into what it stores (docs/compatibility.md).
+    // The real Go service leaks fields of the previous pin into the one that it stores (docs/compatibility.md).
     const exact = kind === 'gopeer' ? all : [ours]
     for (const from of all) await expectAllFields(cluster, { from, go, all, exact })
   })
 
-  it('is asked for the status of a pin by ours, and asks ours', async () => {
+  it('exchanges pin statuses with our peer in both directions', async () => {
     await using cluster = await MixedCluster.create()
     const [go] = await cluster.foundGo(kind, 1)
     if (!go) throw new Error('one peer')
@@ -97,7 +99,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
     expect(all.peer_map[go.id]).toMatchObject({ status: 'pinned' })
   })
 
-  it('leads, and so ours reads with an age, but not consistently, and explains with the status of Go', async () => {
+  it("as the leader, gives our peer stale reads with an age but no consistent reads, and explanations with Go's status", async () => {
     await using cluster = await MixedCluster.create()
     const [go] = await cluster.foundGo(kind, 1)
     if (!go) throw new Error('one peer')

@@ -9,16 +9,18 @@ import { pin, unpin } from '../src/rest.ts'
 
 needsGo()
 
-/** Snapshots on the disk of a peer of ours, taken or received. */
+/** Lists the snapshots on our peer's disk, whether taken or received. */
 const snapshotsOf = (peer: Peer): Promise<string[]> => readdir(join(peer.setup.folder, 'raft/snapshots'))
 
-/** The same for all: Go's own service gives a pin without them those of the one before (docs/compatibility.md). */
+/**
+ * Use the same options for all pins: the real Go service would leak them from the previous pin (docs/compatibility.md).
+ */
 const OPTIONS = { 'meta-a': 'b', 'expire-at': '2041-02-03T04:05:06Z' }
 const COUNT = 60
 const texts = Array.from({ length: COUNT }, (_, n) => `pin ${n}`)
 
 describe.each(GO_KINDS)('%s', (kind) => {
-  it('Go sends a snapshot to ours when the log no longer goes back to the start', async () => {
+  it('Go sends a snapshot to our peer once its log has been compacted', async () => {
     await using cluster = await MixedCluster.create()
     const [go] = await cluster.foundGo(kind, 1, { snapshots: { threshold: 20, trailing: 5 } })
     if (!go) throw new Error('one peer')
@@ -33,9 +35,9 @@ describe.each(GO_KINDS)('%s', (kind) => {
     expect(pins.get(cidOf('pin 1'))).toMatchObject({ name: 'pin 1', metadata: { a: 'b' }, mode: 'recursive' })
   })
 
-  it('ours sends a snapshot to Go', async () => {
+  it('our peer sends a snapshot to Go', async () => {
     await using cluster = await MixedCluster.create()
-    const [ours] = await cluster.foundOurs(1, {
+    const [ours] = await cluster.bootstrapOurs(1, {
       'consensus.raft.snapshot_threshold': 20,
       'consensus.raft.trailing_logs': 5,
       'consensus.raft.snapshot_interval': '1s',
@@ -43,7 +45,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
     if (!ours) throw new Error('one peer')
     for (const text of texts) await pin(ours, cidOf(text), { ...OPTIONS, name: text })
     await unpin(ours, cidOf('pin 0'))
-    // Whether one is due is looked at when an entry is applied.
+    // The peer only checks whether a snapshot is due when it applies an entry.
     await cluster.within(10_000, async () => {
       await pin(ours, cidOf('more'))
       expect(await snapshotsOf(ours)).not.toEqual([])

@@ -10,20 +10,20 @@ import { pin, type Speaker, unpin } from '../src/rest.ts'
 
 needsGo()
 
-/** `INTEROP_SOAK_S=600 pnpm exec vitest run --project interop tests/interop/test/soak.test.ts` for ten minutes. */
+/** Use `INTEROP_SOAK_S=600 pnpm exec vitest run --project interop tests/interop/test/soak.test.ts` for ten minutes. */
 const SECONDS = Number(process.env.INTEROP_SOAK_S ?? 60)
 const SAMPLE_MS = 1_000
-/** As many pins are held at a time, so that what grows is a leak. */
+/** The pinset stays at this size, so any growth in memory is a leak. */
 const PINS = 200
-/** By then, everything that is bounded has come to its bound. */
+/** After this many pins, every bounded structure has reached its limit. */
 const WARM_PINS = 3 * PINS
-/** Open streams of a Go peer beyond those at the start. Calls come and go; 5 s of leaked heartbeats are more. */
+/** Allowed growth in a Go peer's open streams. Covers calls in flight; 5 s of leaked heartbeats would exceed it. */
 const STREAMS_MORE = 30
 
 /**
- * What is kept in use may grow by so much from the end of the warm-up to the end of the load, however long that is. All that
- * is meant to fill up (the tail of the log, the pinset) has done so before, but for the latest changes of the pinset:
- * 32,768 of them are remembered, and these take some 260 bytes each.
+ * Allowed growth in live memory between the end of the warm-up and the end of the load, whatever its duration. The log
+ * tail and the pinset are full by then. Only the change history still grows, up to 32,768 entries of about 260 bytes
+ * each.
  */
 const LIVE_MORE_MB = 4
 const CHANGES_MAX = 32_768
@@ -34,7 +34,7 @@ const SETTINGS = {
   'consensus.raft.snapshot_interval': '1s',
 }
 
-/** Pins on all peers in turn, and unpins what is older than the latest `PINS`. Anything that fails ends it. */
+/** Pins round-robin across all peers, and unpins all but the latest `PINS`. Stops on the first failure. */
 class Load {
   #next = 0
 
@@ -56,7 +56,7 @@ class Load {
 
 const medianOf = (values: readonly number[]): number => [...values].sort((a, b) => a - b)[values.length >> 1] ?? 0
 
-/** Open streams of the Go peer that has most, once a second while the load runs. */
+/** Samples the highest open stream count among the Go peers, once a second during the load. */
 async function streamsDuring(seconds: number, go: readonly GoPeer[], loading: Promise<unknown>): Promise<number[]> {
   const samples: number[] = []
   const end = performance.now() + seconds * 1_000
@@ -68,14 +68,14 @@ async function streamsDuring(seconds: number, go: readonly GoPeer[], loading: Pr
   return samples
 }
 
-/** One peer after the other: a majority must not pause at the same time. */
+/** Measures one peer at a time, so that a quorum is never paused at once. */
 async function memoryOf(meters: readonly MemoryMeter[]): Promise<Memory[]> {
   const all: Memory[] = []
   for (const meter of meters) all.push(await meter.measure())
   return all
 }
 
-/** Open streams in each second of a load that goes on for so long. */
+/** Runs the load for this long and returns the open stream count for each second. */
 async function loaded(seconds: number, all: readonly Speaker[], go: readonly GoPeer[], load: Load): Promise<number[]> {
   const stop = new AbortController()
   const loading = load.run(all, stop.signal)
@@ -86,8 +86,8 @@ async function loaded(seconds: number, all: readonly Speaker[], go: readonly GoP
 }
 
 /**
- * Loads the group for a while. Expects that at the end no more is open, and no more memory in use, than after the first
- * third, and that no leader was elected in between. While memory is measured, nothing is written.
+ * Runs a load and expects no growth in open streams or memory after the first third, and no election in between. Writes
+ * are paused while memory is measured.
  */
 async function soak(
   cluster: MixedCluster,
@@ -96,7 +96,7 @@ async function soak(
   lead: () => Promise<void>,
 ): Promise<void> {
   const [first] = go
-  if (!first) throw new Error('a Go peer')
+  if (!first) throw new Error('a Go peer is required')
   const { ours } = cluster
   const all = [...go, ...ours]
   const names = new Map(all.map(({ id, name }) => [id, name]))
@@ -132,13 +132,13 @@ async function soak(
 }
 
 it(
-  `${SECONDS} s of load on two peers of each kind, led by either for half of it: no stream leaks, memory is flat, nobody is elected`,
+  `${SECONDS} s of load on two peers of each kind, each kind leading for half: no stream leaks, flat memory, no elections`,
   async () => {
-    // Without IPFS each unpin would wait for it, and be kept.
+    // Without IPFS, every unpin would stay queued and use memory.
     await using ipfs = await FakeKubo.start({ everythingExists: true })
     await using cluster = await MixedCluster.create()
     const settings = { ...SETTINGS, 'ipfs_connector.ipfshttp.node_multiaddress': ipfs.api }
-    const go = await cluster.foundGoPeers(2)
+    const go = await cluster.bootstrapGoPeers(2)
     const [first] = go
     if (!first) throw new Error('two peers')
     // The debug log of raft shows which peer asked for votes, and why.

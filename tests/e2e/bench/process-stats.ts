@@ -1,19 +1,19 @@
 import { readFileSync } from 'node:fs'
 
-/** A process of the system, as far as it runs. */
+/** An OS process. `pid` is undefined while it is not running. */
 export interface Measured {
   readonly pid: number | undefined
 }
 
-/** CPU milliseconds of all threads of a peer so far. Linux only. */
+/** Total CPU milliseconds used by all of a peer's threads. Linux only. */
 export function cpuMs({ pid }: Measured): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? []
   return (Number(fields[11]) + Number(fields[12])) * 10
 }
 
 /**
- * Megabytes of memory of a peer. `own`: without the pages of files that are mapped, which the system may take back.
- * `peak`: the most that it had so far. Linux only.
+ * A peer's memory in megabytes. `own` excludes mapped files, which the OS can reclaim; `peak` is the high-water mark.
+ * Linux only.
  */
 export function memoryMb({ pid }: Measured): { all: number; own: number; peak: number } {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8')

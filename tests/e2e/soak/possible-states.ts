@@ -1,10 +1,10 @@
 /**
- * All states that something may have. There can be several, since requests run at the same time, and some get no
- * answer.
+ * The set of states that a value may be in. There can be several, because requests run concurrently and some get no
+ * response.
  */
-export class Fate<T> {
+export class PossibleStates<T> {
   #ended: Set<T>
-  /** States that requests without an answer may still cause. */
+  /** States that unanswered requests may still produce. */
   readonly #late = new Set<T>()
   readonly #open = new Set<Change<T>>()
 
@@ -20,7 +20,7 @@ export class Fate<T> {
     return this.#open.size > 0
   }
 
-  /** Call this when a request begins that leads to one of these states. */
+  /** Call when starting a request that leads to one of these states. */
   begin(...outcomes: readonly T[]): Change<T> {
     const change: Change<T> = { outcomes, others: new Set(), end: (how) => this.#end(change, how) }
     for (const other of this.#open) {
@@ -31,7 +31,7 @@ export class Fate<T> {
     return change
   }
 
-  /** Sets the state after a check, when no request was running. */
+  /** Sets the known state after a check with no requests in flight. */
   know(value: T): void {
     this.#ended = new Set([value])
     this.#late.clear()
@@ -49,12 +49,12 @@ export class Fate<T> {
   }
 }
 
-/** `lost` means that there was no answer. The request may have succeeded, or may still do so. */
+/** `lost` means that there was no response. The request may have succeeded, or may still succeed. */
 export type Answer = 'done' | 'refused' | 'lost'
 
 export interface Change<T> {
   readonly outcomes: readonly T[]
-  /** The possible results of requests that ran at the same time. */
+  /** The possible outcomes of concurrent requests. */
   readonly others: Set<T>
   end(how: Answer): void
 }

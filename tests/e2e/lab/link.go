@@ -1,5 +1,5 @@
-// line joins pairs of network interfaces, as long lines do: every frame arrives later, and some never. It prints a line when it has begun,
-// and ends with its standard input.
+// This program connects pairs of network interfaces like a long-distance link, adding latency and packet loss. It
+// prints a line once it has started, and exits when its standard input closes.
 package main
 
 import (
@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	// Of Linux, and not in package syscall.
+	// Linux socket options that package syscall lacks.
 	packetVnetHdr        = 15
 	packetIgnoreOutgoing = 23
-	// What the kernel has put off stands before each frame: without that, frames of this machine arrive with a wrong checksum.
+	// Each frame is preceded by its offload header. Without it, locally generated frames arrive with a wrong checksum.
 	vnetHeader = 10
 	frameMax   = vnetHeader + 1<<16
-	// Frames on their way. More are dropped, as routers do.
+	// Maximum frames in flight. Any more are dropped, as in a router.
 	queueMax = 10_000
 )
 
@@ -31,12 +31,12 @@ type frame struct {
 }
 
 func main() {
-	delay := flag.Duration("delay", 0, "what a frame takes")
-	loss := flag.Float64("loss", 0, "the share of frames that are lost")
-	seed := flag.Int64("seed", 1, "decides which are")
+	delay := flag.Duration("delay", 0, "latency per frame")
+	loss := flag.Float64("loss", 0, "fraction of frames to drop")
+	seed := flag.Int64("seed", 1, "random seed for choosing the dropped frames")
 	flag.Parse()
 	if flag.NArg()%2 != 0 {
-		log.Fatal("interfaces come in pairs")
+		log.Fatal("interfaces must be given in pairs")
 	}
 	for i := 0; i < flag.NArg(); i += 2 {
 		near, far := open(flag.Arg(i)), open(flag.Arg(i+1))
@@ -47,7 +47,7 @@ func main() {
 	_, _ = io.Copy(io.Discard, os.Stdin)
 }
 
-// open gives a socket that takes and sends the frames of an interface.
+// open returns a raw socket that receives and sends the frames of an interface.
 func open(name string) int {
 	every := uint16(syscall.ETH_P_ALL<<8 | syscall.ETH_P_ALL>>8)
 	socket, err := syscall.Socket(syscall.AF_PACKET, syscall.SOCK_RAW, int(every))
@@ -59,7 +59,7 @@ func open(name string) int {
 			log.Fatal(err)
 		}
 	}
-	// Package net knows the index, too, but takes half a minute to build.
+	// Package net could look up the index too, but takes half a minute to build.
 	var request struct {
 		name  [syscall.IFNAMSIZ]byte
 		index int32
@@ -81,7 +81,7 @@ func carry(from, to int, delay time.Duration, loss float64, random *rand.Rand) {
 	go func() {
 		for next := range queue {
 			time.Sleep(time.Until(next.due))
-			// An interface that is down takes nothing: that is a loss, too.
+			// Writes to an interface that is down fail, which is just more packet loss.
 			_, _ = syscall.Write(to, next.bytes)
 		}
 	}()

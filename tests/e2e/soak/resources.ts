@@ -1,7 +1,7 @@
 import type { Site } from './site.ts'
 
-/** What a peer would lose little by little if it did not give something back. */
-const FIGURES = {
+/** Resource metrics that would reveal a slow leak. */
+const RESOURCES = {
   'up, min': ['process_start_time_seconds', (since: number) => (Date.now() / 1000 - since) / 60],
   'memory, MB': ['process_resident_memory_bytes', (bytes: number) => bytes / 1e6],
   'heap, MB': ['nodejs_heap_size_used_bytes', (bytes: number) => bytes / 1e6],
@@ -14,14 +14,14 @@ const FIGURES = {
 
 const line = (cells: readonly unknown[]) => `| ${cells.join(' | ')} |`
 
-/** The first two lines of the table. */
-export const FIGURES_HEAD = [line(['min', 'peer', ...Object.keys(FIGURES)]), `|${' --- |'.repeat(10)}`].join('\n')
+/** The table's two header lines. */
+export const RESOURCES_HEADER = [line(['min', 'peer', ...Object.keys(RESOURCES)]), `|${' --- |'.repeat(10)}`].join('\n')
 
-/** One line of the table for each peer. */
-export async function figuresOf(sites: readonly Site[], minutes: number): Promise<string> {
+/** Returns one table row per peer. */
+export async function resourceRows(sites: readonly Site[], minutes: number): Promise<string> {
   const lines = sites.map(async ({ name, metricsUrl }) => {
     const text = await (await fetch(metricsUrl)).text()
-    const values = Object.values(FIGURES).map(([metric, inUnit]) =>
+    const values = Object.values(RESOURCES).map(([metric, inUnit]) =>
       inUnit(Number(new RegExp(`^${metric} (.+)$`, 'm').exec(text)?.[1])).toFixed(0),
     )
     return line([minutes.toFixed(0), name, ...values])
