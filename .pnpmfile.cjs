@@ -1,5 +1,5 @@
-// npm installs the programs from a git URL by package.json, and knows no `workspace:`. What only the checkout needs of them in
-// node_modules/.bin is therefore added here: both programs, and the Node that they bring.
+// npm reads the root package.json when installing from a git URL, and does not understand `workspace:`. So the dependencies
+// that only a checkout needs in node_modules/.bin are added here: both programs and their bundled Node.
 const { optionalDependencies } = require('./apps/service/package.json')
 const programs = { '@cluster/ctl': 'workspace:*', '@cluster/service': 'workspace:*' }
 

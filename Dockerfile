@@ -1,5 +1,5 @@
 # syntax=docker/dockerfile:1
-# From the archives of `pnpm release`: docker build --tag ipfs-cluster .
+# Builds from the archives written by `pnpm release`: docker build --tag ipfs-cluster .
 FROM debian:bookworm-slim
 ARG TARGETARCH
 RUN --mount=type=bind,source=dist,target=/dist \
@@ -8,7 +8,7 @@ RUN --mount=type=bind,source=dist,target=/dist \
     install -d -o 1000 -g 1000 /data/ipfs-cluster
 COPY --chmod=755 tools/container/entrypoint.sh /usr/local/bin/entrypoint.sh
 
-# The HTTP APIs listen on all addresses of the container: who reaches them from outside is decided by its ports.
+# The HTTP APIs listen on all of the container's interfaces; published ports control access from outside.
 ENV IPFS_CLUSTER_PATH=/data/ipfs-cluster \
     CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS=/ip4/0.0.0.0/tcp/9094 \
     CLUSTER_IPFSPROXY_LISTENMULTIADDRESS=/ip4/0.0.0.0/tcp/9095 \

@@ -1,5 +1,5 @@
-# Three peers, each with a Kubo of its own:
-#   export CLUSTER_IDENTITYSEED=$(openssl rand -hex 32)    # keep it: it is the key of every peer
+# Three peers, each with its own Kubo:
+#   export CLUSTER_IDENTITYSEED=$(openssl rand -hex 32)    # keep it: all peer keys derive from it
 #   docker compose up --detach
 #   docker compose exec cluster0 ipfs-cluster-ctl peers ls
 name: ipfs-cluster
@@ -12,11 +12,11 @@ x-cluster: &cluster
   build: .
   image: ipfs-cluster
   restart: unless-stopped
-  # A stop hands over what the peer leads, and ends its writes.
+  # On shutdown, a peer transfers leadership and finishes pending writes.
   stop_grace_period: 1m
 
 x-environment: &environment
-  CLUSTER_IDENTITYSEED: ${CLUSTER_IDENTITYSEED:?make one with openssl rand -hex 32, and keep it}
+  CLUSTER_IDENTITYSEED: ${CLUSTER_IDENTITYSEED:?generate one with openssl rand -hex 32 and keep it}
   CLUSTER_BOOTSTRAPEXPECT: "3"
   IPFS_CLUSTER_PEERS: /dns4/cluster0/tcp/9096,/dns4/cluster1/tcp/9096,/dns4/cluster2/tcp/9096
 

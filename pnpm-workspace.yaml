@@ -1,10 +1,10 @@
 packages: ["packages/*", "apps/*", "tests/*", "examples/*", "!examples/cluster-plugin-hello"]
-# The version pin of the package manager itself is not recorded: pnpm 12 would ask for platform packages that were never published.
+# Don't lock the package manager's own version: pnpm 12 would request platform packages that were never published.
 pmOnFail: ignore
-# Engine checks run against the Node that the workspace installs, not against the one of the shell.
+# Check engines against the Node that the workspace installs, not the one on PATH.
 nodeVersion: 24.21.0
 verifyDepsBeforeRun: false
-# Otherwise an install after `git pull` would not build what has changed, unless a dependency has.
+# Otherwise an install after `git pull` would skip the build unless a dependency had changed.
 optimisticRepeatInstall: false
 allowBuilds:
   pnpm: true
@@ -13,8 +13,8 @@ allowBuilds:
   # Only prints a notice.
   protobufjs: false
 overrides:
-  # Only for phones; 300 packages that no Node program loads.
+  # Mobile only; it pulls in 300 packages that Node never loads.
   react-native-webrtc: "-"
-  # @helia/bitswap, a partner in tests, uses its types only.
-  # It brings WebRTC with a native binary, UPnP, HTTP gateways: 200 packages nobody loads.
+  # @helia/bitswap, which the interop tests use, only needs its types.
+  # It pulls in 200 unused packages: WebRTC with a native binary, UPnP, HTTP gateways.
   "@helia/libp2p": "-"

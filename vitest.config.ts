@@ -11,7 +11,7 @@ const project = (name: string, include: string[], extra: Record<string, unknown>
   test: { name, include, retry: 0, environment: 'node', setupFiles: ['tools/test/seeded.ts'], ...extra },
 })
 
-/** Vitest leaves one processor to itself, which waits most of the time: with two of them half of the tests' would idle. */
+/** Vitest reserves one CPU for its mostly idle main process, which would waste half of a two-CPU machine. */
 const maxWorkers = Math.max(2, availableParallelism() - 1)
 
 export default defineConfig({
@@ -20,10 +20,10 @@ export default defineConfig({
     projects: [
       project('unit', ['packages/*/test/**/*.test.ts', 'apps/*/test/**/*.test.ts', 'tools/**/*.test.ts'], {
         exclude: ['**/*.sim.test.ts', '**/*.slow.test.ts', '**/*.timed.test.ts'],
-        // Ends what hangs; how long something may take, its test says itself. A busy machine can hold a process up for ten.
+        // Only catches hangs; tests assert their own time limits. A busy machine can stall a process for ten seconds.
         testTimeout: 30_000,
         hookTimeout: 30_000,
-        // Most of the time of these files went into loading the same modules again.
+        // With isolation, these files spend most of their time reloading the same modules.
         isolate: false,
         maxWorkers,
       }),
@@ -43,7 +43,7 @@ export default defineConfig({
         maxWorkers: 2,
         sequence: { groupOrder: 1 },
       }),
-      // What is measured in them must have the machine for itself.
+      // These tests measure time, so they need the machine to themselves.
       project('timed', ['{tests/e2e,packages/*}/test/**/*.timed.test.ts'], {
         testTimeout: 120_000,
         hookTimeout: 120_000,

@@ -19,7 +19,7 @@ describe('a link in a document', () => {
     '../packages/one/',
     '#own',
     'https://a.example/b.md',
-  ])('leads to %s', (target) => {
+  ])('resolves: %s', (target) => {
     expect(faultsOf('docs/other.md', `## Own\n\n[text](${target})`)).toEqual([])
   })
 
@@ -29,12 +29,12 @@ describe('a link in a document', () => {
     ['page.md#gone', 'there is no such heading'],
     ['page.md#no-heading', 'there is no such heading'],
     ['#gone', 'there is no such heading'],
-  ])('does not lead to %s', (target, fault) => {
+  ])('is broken: %s', (target, fault) => {
     expect(faultsOf('docs/other.md', `[text](${target})`)).toEqual([`docs/other.md: (${target}): ${fault}`])
   })
 })
 
-describe('a file that is named in a comment', () => {
+describe('a file mentioned in a comment', () => {
   it.each([
     'docs/page.md',
     'docs/page.md#how-it-begins',
@@ -42,7 +42,7 @@ describe('a file that is named in a comment', () => {
     'core/view.tsx',
     'core/work.ts',
     '../../docs/format.md',
-  ])('is there: %s', (name) => {
+  ])('exists: %s', (name) => {
     expect(faultsOf('packages/one/src/core/other.ts', `/** As ${name} says. */`)).toEqual([])
   })
 
@@ -54,19 +54,19 @@ describe('a file that is named in a comment', () => {
     ['core/gone.ts', 'there is no such file'],
     ['docs/page.md#gone', 'there is no such heading'],
     ['docs/page.md 4', 'name the heading instead of a number'],
-  ])('is not there: %s', (name, fault) => {
+  ])('is reported as broken: %s', (name, fault) => {
     const file = 'packages/one/src/core/other.ts'
     expect(faultsOf(file, `const a = 1 // (${name})`)).toEqual([`${file}: ${name}: ${fault}`])
     expect(faultsOf(file, `/**\n * See ${name}.\n */`)).toEqual([`${file}: ${name}: ${fault}`])
   })
 
-  it('is no matter of the code itself', () => {
+  it('is ignored outside comments', () => {
     expect(faultsOf('packages/one/src/core/other.ts', "write('gone.md')")).toEqual([])
   })
 })
 
 it.each(['// As before (S7).', '/** Waits (C5, C8). */', "it('R2: works')"])(
-  'a number of a list is no explanation: %s',
+  'rejects an unexplained item number: %s',
   (text) => {
     expect(faultsOf('packages/one/src/a.ts', text)).toMatchObject([
       expect.stringContaining('say what the number stands for'),
@@ -74,7 +74,7 @@ it.each(['// As before (S7).', '/** Waits (C5, C8). */', "it('R2: works')"])(
   },
 )
 
-it('headings have the anchors that GitHub gives them', () => {
+it('generates the same heading anchors as GitHub', () => {
   const document = '# `state` export, as in [Go](go.md)\n## Why?\n## Why?\n### service.json\n### Ein Öl_1'
   expect(anchorsOf(document)).toEqual(['state-export-as-in-go', 'why', 'why-1', 'servicejson', 'ein-öl_1'])
 })

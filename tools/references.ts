@@ -1,45 +1,45 @@
 import { posix } from 'node:path'
 
-/** Finds references in comments and documents that lead nowhere, so that nobody can look them up. */
+/** Finds broken references in comments and Markdown files. */
 
 const LINK = /\]\((?!https?:|mailto:)([^)#\s]*)(?:#([^)\s]+))?[^)]*\)/g
-/** A file that is named in a text, maybe with a heading: `docs/go/rpc.md#headers`, `core/types.ts`. */
+/** A file mentioned in prose, with an optional anchor: `docs/go/rpc.md#headers`, `core/types.ts`. */
 const NAMED_FILE = /(?<![\w/.:*@-])((?:[\w.-]+\/)*[\w.-]+\.(?:md|tsx?))\b(?:#([\w-]+))?(?:,? §?(\d))?/g
-/** A number of a list that is not in the repository: `(S7)`, `(C5, C8)`, `it('R2: …')`. */
+/** An item number from a list outside the repository: `(S7)`, `(C5, C8)`, `it('R2: …')`. */
 const NUMBER = /[('][CNQRSW]\d{1,2}(?:, [CNQRSW]\d{1,2})*(?:\)|: )/g
 const COMMENT = /\/\*[\s\S]*?\*\/|(?<=^|\s)\/\/.*$/gm
-/** Readers look for these folders at the root, although a package may have one of the same name. */
+/** Paths starting with these are resolved from the root, even if a package has a directory of the same name. */
 const FROM_ROOT = /^(apps|docs|packages|tests|tools)\//
 const FENCE = /^( *)```[\s\S]*?^\1```/gm
 
 /**
- * One line for each broken reference. `texts` has the documents and sources by their path from the root, `files` the paths of
- * all files.
+ * Returns one line per broken reference. `texts` maps root-relative paths to the contents of documents and sources;
+ * `files` lists all paths.
  */
 export function brokenReferences(texts: ReadonlyMap<string, string>, files: readonly string[]): string[] {
-  const places = new Places(texts, files)
+  const resolver = new Targets(texts, files)
   return [...texts].flatMap(([file, text]) => {
     const isDocument = file.endsWith('.md')
     const prose = isDocument ? text.replace(FENCE, '') : (text.match(COMMENT) ?? []).join('\n')
     const links = isDocument ? [...prose.replace(/`[^`\n]*`/g, '').matchAll(LINK)] : []
     const names = [...prose.replace(LINK, ']').matchAll(NAMED_FILE)]
     return [
-      ...links.map(([link, path = '', heading]) => [link.slice(1), places.faultOfLink(file, path, heading)]),
+      ...links.map(([link, path = '', heading]) => [link.slice(1), resolver.checkLink(file, path, heading)]),
       ...names.map(([name, path = '', heading, number]) => [
         name,
-        number === undefined ? places.faultOfName(file, path, heading) : 'name the heading instead of a number',
+        number === undefined ? resolver.checkName(file, path, heading) : 'name the heading instead of a number',
       ]),
       ...[...text.matchAll(NUMBER)].map(([number]) => [number, 'say what the number stands for']),
     ].flatMap(([reference, fault]) => (fault === undefined ? [] : [`${file}: ${reference}: ${fault}`]))
   })
 }
 
-class Places {
+class Targets {
   readonly #texts: ReadonlyMap<string, string>
-  /** With the folders that they are in. */
+  /** All files and their parent directories. */
   readonly #paths = new Set<string>()
-  /** Files by each end of their paths: a text may leave out the folders that are clear from its own place. */
-  readonly #byEnd = new Map<string, string[]>()
+  /** Files by each suffix of their path, since prose may omit leading directories that are clear from context. */
+  readonly #bySuffix = new Map<string, string[]>()
 
   constructor(texts: ReadonlyMap<string, string>, files: readonly string[]) {
     this.#texts = texts
@@ -47,20 +47,20 @@ class Places {
       for (let path = file; path !== '.'; path = posix.dirname(path)) this.#paths.add(path)
       const parts = file.split('/')
       for (const start of parts.keys()) {
-        const end = parts.slice(start).join('/')
-        this.#byEnd.set(end, [...(this.#byEnd.get(end) ?? []), file])
+        const suffix = parts.slice(start).join('/')
+        this.#bySuffix.set(suffix, [...(this.#bySuffix.get(suffix) ?? []), file])
       }
     }
   }
 
-  faultOfLink(from: string, path: string, heading: string | undefined): string | undefined {
+  checkLink(from: string, path: string, heading: string | undefined): string | undefined {
     const target = path === '' ? from : posix.join(posix.dirname(from), path).replace(/\/$/, '')
     return this.#fault(this.#paths.has(target) ? [target] : [], heading)
   }
 
-  faultOfName(from: string, name: string, heading: string | undefined): string | undefined {
+  checkName(from: string, name: string, heading: string | undefined): string | undefined {
     const path = name.startsWith('.') ? posix.join(posix.dirname(from), name) : name
-    const files = this.#byEnd.get(path) ?? []
+    const files = this.#bySuffix.get(path) ?? []
     const isFromRoot = name.startsWith('.') || FROM_ROOT.test(name)
     return this.#fault(isFromRoot ? files.filter((file) => file === path) : files, heading)
   }
@@ -73,7 +73,7 @@ class Places {
   }
 }
 
-/** The anchors that GitHub gives to the headings of a document. */
+/** Returns the anchors that GitHub generates for a document's headings. */
 export function anchorsOf(document: string): string[] {
   const counts = new Map<string, number>()
   return [...document.replace(FENCE, '').matchAll(/^#{1,6} (.+)$/gm)].map(([, heading = '']) => {

@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 
 /**
- * `pnpm bench [NAME] [ARGUMENTS]`: without a name the table of docs/performance.md. The others print their figures as ratios
- * to limits that they measure in the same run.
+ * `pnpm bench [NAME] [ARGUMENTS]`. Without a name, prints the table in docs/performance.md. The other benchmarks report
+ * their results relative to baselines measured in the same run.
  */
 const BENCHES: Readonly<Record<string, readonly string[]>> = {
   goals: ['tests/e2e/bench/goals.ts', 'tests/e2e/bench/starvation.ts'],
@@ -24,16 +24,16 @@ const BENCHES: Readonly<Record<string, readonly string[]>> = {
   msgpack: ['packages/msgpack/bench/codec.ts'],
 }
 
-const words = process.argv.slice(2)
-const name = words[0]?.startsWith('-') === false ? words.shift() : 'goals'
+const args = process.argv.slice(2)
+const name = args[0]?.startsWith('-') === false ? args.shift() : 'goals'
 const files = BENCHES[name ?? '']
 if (files === undefined) {
-  console.error(`no bench ${JSON.stringify(name)}: there are ${Object.keys(BENCHES).join(', ')}`)
+  console.error(`unknown benchmark ${JSON.stringify(name)}: choose one of ${Object.keys(BENCHES).join(', ')}`)
   process.exit(2)
 }
 for (const file of files) {
   const path = join(import.meta.dirname, '../..', file)
-  const { status } = spawnSync(process.execPath, ['--conditions=@cluster/source', path, ...words], { stdio: 'inherit' })
-  // A goal that is missed does not keep the others from being measured.
+  const { status } = spawnSync(process.execPath, ['--conditions=@cluster/source', path, ...args], { stdio: 'inherit' })
+  // Keep running the remaining benchmarks when one misses its target.
   if (status !== 0) process.exitCode = status ?? 1
 }

@@ -5,15 +5,15 @@ import { LAZILY, lazyModules } from './lazily.ts'
 import { writeNotices } from './notices.ts'
 
 export interface BundleOptions {
-  /** Its exports are those of the bundle: `COMMANDS` for oclif and `main` for the bin file. */
+  /** The entry module. The bundle re-exports its `COMMANDS` (for oclif) and `main` (for the bin file). */
   entry: string
-  /** Gets `program.cjs`, and `index.cjs` that loads it with its code cache, and the licences of what is in it. */
+  /** Output directory for `program.cjs`, its loader `index.cjs`, and the licences of the bundled packages. */
   folder: string
-  /** Packages that stay outside: native ones, and those that are loaded only when they are needed. */
+  /** Packages that are not bundled: native ones, and those loaded on demand. */
   external?: readonly string[]
   /**
-   * Modules that get a file of their own beside the program: those of threads, and those behind `import()` of which not
-   * even the file is read where they are not used.
+   * Modules emitted as separate files next to the program: worker threads, and `import()` targets that should not even
+   * be read from disk unless they are used.
    */
   apart?: readonly string[]
 }
@@ -21,8 +21,8 @@ export interface BundleOptions {
 const nameOf = (file: string): string => `${basename(file, '.ts')}.cjs`
 
 /**
- * The program as V8 gets it from `loader.cjs`: one function, in ASCII. For a single other character, which esbuild leaves in
- * regular expressions, V8 takes two bytes for each character of the program, as long as it runs.
+ * Wraps the program in a single function for `loader.cjs`, and escapes it to ASCII. esbuild leaves non-ASCII characters
+ * in regular expressions, and just one makes V8 keep the whole source at two bytes per character.
  */
 const asFunction = (source: string): string =>
   `(function(exports,require,module,__filename,__dirname){${source.replace(
@@ -31,8 +31,8 @@ const asFunction = (source: string): string =>
   )}\n})`
 
 /**
- * esbuild names the function of each module after its file. V8 would keep a string and a hidden class for each of two thousand
- * modules. Spaces take the place of the name, so that the source map stays right.
+ * esbuild names each module's function after its file, so V8 would keep a string and a hidden class for each of two
+ * thousand modules. The replacement name is padded with spaces to keep the source map valid.
  */
 const withoutModuleNames = (source: string): string =>
   source.replace(/(?<=__(?:esm|commonJS)\(\{)"[^"]+"/g, (name) => 'module'.padEnd(name.length))
@@ -49,12 +49,12 @@ const setApart = (files: readonly string[]): Plugin => ({
 })
 
 /**
- * Bundles a command-line program, with the sources of the workspace in it, to one minified CommonJS file: with a code
- * cache that form starts fastest. Modules behind `import()` are in it too and run only when they are asked for; those that
- * are set apart lie beside it.
+ * Bundles a command-line program and its workspace sources into one minified CommonJS file, the format that starts
+ * fastest with a code cache. `import()` targets are included but only evaluated on demand, except for those listed in
+ * `apart`, which get their own files.
  */
 export async function bundleProgram({ entry, folder, external = [], apart = [] }: BundleOptions): Promise<void> {
-  // V8 tells a cache of other sources by their length only.
+  // V8 only compares the source length to detect a stale cache.
   for (const name of ['program', 'daemon']) await rm(join(folder, `${name}.${process.arch}.cache`), { force: true })
   const options = {
     metafile: true,
@@ -63,16 +63,16 @@ export async function bundleProgram({ entry, folder, external = [], apart = [] }
     platform: 'node',
     format: 'cjs',
     target: 'node24',
-    // What runs from a code cache has no loader for `import()` that does not warn.
+    // Code that runs from a code cache cannot use `import()` without printing a warning.
     supported: { 'dynamic-import': false },
     conditions: ['@cluster/source'],
     minifyWhitespace: true,
     minifySyntax: true,
-    // Names are in messages, logs and stacks. `keepNames` would set that of every closure anew each time that one is made.
+    // Names appear in messages, logs and stack traces. `keepNames` would set the name on every closure it creates.
     minifyIdentifiers: false,
     legalComments: 'none',
     sourcemap: 'linked',
-    // What CommonJS does not have, and bundled ES modules ask for.
+    // Bundled ES modules use `import.meta.url`, which CommonJS lacks.
     define: { 'import.meta.url': 'importMetaUrl' },
     banner: { js: `const importMetaUrl=require("node:url").pathToFileURL(__filename).href;${LAZILY}` },
     plugins: [lazyModules, setApart(apart)],

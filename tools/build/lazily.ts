@@ -1,18 +1,18 @@
 import { readFile } from 'node:fs/promises'
 import type { Plugin } from 'esbuild'
 
-/** Code of `lazily`, for the head of the bundle: an object that becomes the module when something of it is asked for. */
+/** Source of `lazily`, for the bundle's banner. It returns a proxy that loads a module on first property access. */
 export const LAZILY = 'const lazily=load=>{let m;return new Proxy({},{get:(_,name)=>(m??=load())[name]})};'
 
-/** How oclif's files load each other, and what they need. */
+/** Matches the `require` statements in oclif's files. */
 const MODULE = /const (\w+) = (require\("[^"]+"\)|__importDefault\(require\("[^"]+"\)\));/g
-/** How the table of a program gets its commands, and lists them. */
+/** Match the imports and the entries of a program's command table. */
 const COMMAND = /^import \{ (\w+) \} from ('\.\/(?!base-command)[^']+')$/gm
 const LISTED = /^( {2}(?:\w+|'[^']+')): (\w+),$/gm
 
 /**
- * Loads the commands of a program, and the files of oclif, at their first use. One command needs a few of them, and all take
- * longer than the rest of it.
+ * Loads a program's commands and oclif's files on first use. A command needs only a few of them, and loading them all
+ * would take longer than running it.
  */
 export const lazyModules: Plugin = {
   name: 'lazy-modules',

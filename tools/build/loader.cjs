@@ -1,8 +1,8 @@
 'use strict'
 /*
- * Loads the program beside this file. With its code cache V8 need not compile what a start runs, which is half of the
- * time that a start takes: the build writes it after a run of the program (warm-up.ts). Node's own compile cache keeps
- * only what is compiled at loading.
+ * Loads program.cjs with its V8 code cache, which halves startup time by skipping compilation. The build writes the
+ * cache after a warm-up run (warm-up.ts), so it also covers lazily compiled functions. Node's own compile cache only
+ * covers what is compiled at load time.
  */
 const { existsSync, readFileSync, writeFileSync } = require('node:fs')
 const { createRequire, Module } = require('node:module')
@@ -10,17 +10,17 @@ const { join } = require('node:path')
 
 const file = join(__dirname, 'program.cjs')
 const isDaemon = process.argv.includes('daemon')
-// A daemon runs ten times as much of the program as any other command, which would wait for what it does not need.
-// Processors have caches of their own: V8 would take the one of another kind for its own.
+// The daemon runs ten times as much code as other commands, so it has its own cache to keep theirs small.
+// Caches are also per CPU architecture, because V8 would wrongly accept one from another architecture.
 const cacheFile = join(__dirname, `${isDaemon ? 'daemon' : 'program'}.${process.arch}.cache`)
-// biome-ignore lint/suspicious/noUndeclaredEnvVars: the build sets it for a run of its own
+// biome-ignore lint/suspicious/noUndeclaredEnvVars: only set by the build for its warm-up run
 const isWarmUp = process.env.WRITE_CODE_CACHE === '1'
 
-/** Parts of Node that take long to load, and that most commands have no use for. */
-const SELDOM =
+/** Node modules that are slow to load and that most commands never use. */
+const RARELY_USED =
   /^(node:)?(child_process|crypto|dns|https?|http2|readline|perf_hooks|tls|tty|worker_threads|zlib|(dns|fs|readline|timers)\/promises)$/
 
-/** A module that is loaded when something of it is asked for. */
+/** Returns a proxy that loads the module on first access. */
 function lazily(load) {
   let loaded
   const get = () => {
@@ -33,16 +33,16 @@ function lazily(load) {
       get: (_, name) => get()[name],
       has: (_, name) => name in get(),
       ownKeys: () => Reflect.ownKeys(get()),
-      // Not the value itself: to read all of them would warn of those that Node will drop, as `crypto.fips`.
+      // Use a getter: reading every value eagerly would trigger deprecation warnings, such as for `crypto.fips`.
       getOwnPropertyDescriptor: (_, name) => ({ get: () => get()[name], enumerable: true, configurable: true }),
     },
   )
 }
 
-/** A daemon needs all of them, and uses them often. */
+/** The daemon uses all of these modules heavily, so it loads them directly. */
 function requireOf() {
   const load = createRequire(file)
-  return isDaemon ? load : (name) => (SELDOM.test(name) ? lazily(() => load(name)) : load(name))
+  return isDaemon ? load : (name) => (RARELY_USED.test(name) ? lazily(() => load(name)) : load(name))
 }
 
 function load(cachedData) {
@@ -52,10 +52,10 @@ function load(cachedData) {
     cachedData,
     importModuleDynamically: constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
   })
-  // V8 has read it. An idle peer would keep these megabytes: nothing makes it search its memory for garbage. A file of a few
-  // bytes, which no cache has, is in memory that Node uses for others, too.
+  // V8 has consumed the cache, so free these megabytes now: an idle peer never triggers garbage collection. Skip tiny
+  // (invalid) cache files, whose buffer is a slice of Node's shared pool.
   if (cachedData?.buffer.byteLength === cachedData?.length) cachedData?.buffer.transfer(0)
-  // At the end: functions that have run by then are in it.
+  // Write the cache on exit, so that it includes every function that has run.
   if (isWarmUp) process.on('exit', () => writeFileSync(cacheFile, script.createCachedData()))
   const loaded = new Module(file, module)
   loaded.filename = file

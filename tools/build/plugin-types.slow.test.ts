@@ -23,7 +23,7 @@ export default class Expiring extends BaseCommand {
 }
 `
 
-it('a plugin in TypeScript is checked against the types that a package of the program has', () => {
+it('a TypeScript plugin is type-checked against the types shipped with the program', () => {
   const place = mkdtempSync(join(tmpdir(), 'plugin-types-'))
   onTestFinished(() => rmSync(place, { recursive: true }))
   const put = (name: string, from: string) => {
@@ -31,7 +31,7 @@ it('a plugin in TypeScript is checked against the types that a package of the pr
     mkdirSync(dirname(folder), { recursive: true })
     symlinkSync(realpathSync(join(ROOT, from)), folder)
   }
-  // The version for which oclif generates plugins, not that of the program.
+  // Use the oclif version of generated plugins, not the program's.
   put('@oclif/core', 'packages/testkit/node_modules/oclif-core-4')
   put('@types/node', 'node_modules/@types/node')
   const installed = join(place, 'node_modules/@cluster/ctl')

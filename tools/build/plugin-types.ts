@@ -2,13 +2,14 @@ import { rollup } from 'rollup'
 import { dts } from 'rollup-plugin-dts'
 
 /**
- * Writes the types of `src/plugin.ts` into one file, for plugins in TypeScript: the packages that they come from are
- * bundled, and so not installed with a program. Run in the folder of a program, with the file to write.
+ * Rolls up the types of `src/plugin.ts` into one file for TypeScript plugins. The packages that define them are
+ * bundled, so they are not installed with the program. Run it in the program's directory, with the output file as
+ * argument.
  */
 const [file = 'dist/plugin.d.ts'] = process.argv.slice(2)
 const bundle = await rollup({
   input: 'src/plugin.ts',
-  // A plugin has its own oclif.
+  // Plugins bring their own oclif.
   external: [/^node:/, /^@oclif\//],
   plugins: [dts({ respectExternal: true, tsconfig: 'tsconfig.json', compilerOptions: { preserveSymlinks: false } })],
 })

@@ -1,14 +1,14 @@
-# What an install ends with: everything is built.
+# The `prepare` script: builds everything at the end of an install.
 case $npm_execpath in
   */npm-cli.js) ;;
   *) exec turbo run build --output-logs=errors-only ;;
 esac
 
-# npm comes here when it installs from a git URL. It does not know the workspace, so that pnpm installs it, and it packs what
-# is in `programs`: both with all that they need.
+# npm runs this part when installing from a git URL. It does not understand the workspace, so pnpm does the install.
+# npm then packs `programs`, which holds both programs and their dependencies.
 set -e
 if [ ! -e programs ]; then
-  # Of `npm install --global`.
+  # Inherited from `npm install --global`.
   unset npm_config_global
   npx --yes pnpm@12 install --frozen-lockfile --ignore-scripts
   PATH=$PWD/node_modules/.bin:$PATH
@@ -16,7 +16,7 @@ if [ ! -e programs ]; then
   exec node tools/release/lay-out.ts programs
 fi
 
-# It comes here again before it packs. With `--global` it has by then linked this folder, which it will delete, where it is
-# about to unpack the package.
+# npm runs this script again before packing. With `--global`, it has by then symlinked this temporary directory at the
+# path where it is about to unpack the package.
 place=$npm_config_global_prefix/lib/node_modules/ipfs-cluster-typescript
 if [ -L "$place" ]; then rm "$place" && mkdir "$place"; fi

@@ -4,31 +4,31 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-const LIMIT_MS = 60_000
+const TIMEOUT_MS = 60_000
 
 export interface WarmUp {
-  /** For files of the run; gone afterwards. */
+  /** A temporary directory that is removed after the run. */
   readonly folder: string
   readonly signal: AbortSignal
-  /** Starts the program. With `cached` its code cache is written when it exits. */
-  start(words: readonly string[], options?: { env?: Record<string, string>; cached?: boolean }): ChildProcess
+  /** Starts the program. With `cached`, it writes its code cache on exit. */
+  start(args: readonly string[], options?: { env?: Record<string, string>; cached?: boolean }): ChildProcess
 }
 
 /**
- * Runs a program that was just built, so that its code cache has what a run needs. It is started as users start it: V8 takes
- * a cache only where its flags are those with which it was written. A program without one only starts slower: whatever fails
- * is said in a line, and the build goes on.
+ * Runs a freshly built program to populate its code cache. The program is started the way users start it, because V8
+ * only accepts a cache written with the same flags. A missing cache only slows startup, so a failure prints a warning
+ * and the build continues.
  */
 export async function warmUp(bin: string, run: (warmUp: WarmUp) => Promise<void>): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'warm-up-'))
   const children: ChildProcess[] = []
   try {
-    const signal = AbortSignal.timeout(LIMIT_MS)
+    const signal = AbortSignal.timeout(TIMEOUT_MS)
     await run({
       folder,
       signal,
-      start: (words, { env = {}, cached = false } = {}) => {
-        const child = spawn(bin, [...words], {
+      start: (args, { env = {}, cached = false } = {}) => {
+        const child = spawn(bin, [...args], {
           env: { ...process.env, ...env, ...(cached ? { WRITE_CODE_CACHE: '1' } : {}) },
           stdio: ['ignore', 'pipe', 'pipe'],
         })
@@ -37,14 +37,16 @@ export async function warmUp(bin: string, run: (warmUp: WarmUp) => Promise<void>
       },
     })
   } catch (err) {
-    console.warn(`${bin} has no code cache and starts slower: ${err instanceof Error ? err.message : String(err)}`)
+    console.warn(
+      `${bin} has no code cache and will start more slowly: ${err instanceof Error ? err.message : String(err)}`,
+    )
   } finally {
     for (const child of children) child.kill('SIGKILL')
     await rm(folder, { recursive: true, force: true })
   }
 }
 
-/** Resolves with the first match in what the program writes. Throws with all that it wrote if it ends before. */
+/** Resolves with the first match in the program's output. Rejects with the full output if the program exits first. */
 export async function said(child: ChildProcess, what: RegExp, signal: AbortSignal): Promise<RegExpExecArray> {
   let output = ''
   const found = Promise.withResolvers<RegExpExecArray>()
@@ -55,18 +57,18 @@ export async function said(child: ChildProcess, what: RegExp, signal: AbortSigna
   }
   child.stdout?.on('data', read)
   child.stderr?.on('data', read)
-  child.once('close', (code) => found.reject(new Error(`it ended with ${code}: ${output}`)))
+  child.once('close', (code) => found.reject(new Error(`exited with code ${code}: ${output}`)))
   signal.addEventListener('abort', () =>
-    found.reject(new Error(`nothing like ${what} within ${LIMIT_MS} ms: ${output}`)),
+    found.reject(new Error(`no output matching ${what} within ${TIMEOUT_MS} ms: ${output}`)),
   )
   return found.promise
 }
 
-/** Resolves when the program has ended well. */
+/** Resolves when the program exits successfully. */
 export async function ended(child: ChildProcess, signal: AbortSignal): Promise<void> {
   if (child.exitCode !== null) return
   child.stdout?.resume()
   child.stderr?.resume()
   const [code] = await once(child, 'close', { signal })
-  if (code !== 0) throw new Error(`it ended with ${code}`)
+  if (code !== 0) throw new Error(`exited with code ${code}`)
 }

@@ -1,6 +1,6 @@
 #!/bin/sh
-# What the container runs: `daemon`, unless it is told otherwise. The first start writes the configuration from the
-# variables CLUSTER_*, and IPFS_CLUSTER_PEERS has the addresses of the other peers, with commas.
+# Container entry point; the default command is `daemon`. On first start it writes the configuration from the CLUSTER_*
+# environment variables and IPFS_CLUSTER_PEERS, a comma-separated list of the other peers' addresses.
 set -e
 
 case ${1:-} in

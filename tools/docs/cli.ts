@@ -3,7 +3,7 @@ import { join } from 'node:path'
 
 const ROOT = join(import.meta.dirname, '../..')
 
-/** The files of the programs, from the root. */
+/** The programs' entry files, relative to the repository root. */
 export const PROGRAMS: Readonly<Record<string, string>> = {
   'ipfs-cluster-service': 'apps/service/bin/ipfs-cluster-service.cjs',
   'ipfs-cluster-ctl': 'apps/ctl/bin/ipfs-cluster-ctl.cjs',
@@ -11,26 +11,26 @@ export const PROGRAMS: Readonly<Record<string, string>> = {
 
 export interface ProgramTexts {
   readonly root: string
-  /** Of commands that only group others, those are here. */
+  /** Leaf commands only: a command group is replaced by its subcommands. */
   readonly commands: readonly { readonly words: readonly string[]; readonly text: string }[]
 }
 
-/** The help of a built program, and of all its commands. */
+/** Returns the help texts of a built program and all its commands. */
 export function helpOf(program: string): ProgramTexts {
   const bin = PROGRAMS[program]
-  if (bin === undefined) throw new Error(`there is no program ${program}`)
+  if (bin === undefined) throw new Error(`unknown program ${program}`)
   const help = (...words: readonly string[]): string =>
     execFileSync(process.execPath, [join(ROOT, bin), ...words, '--help'], { encoding: 'utf8' }).trimEnd()
   const root = help()
   const commands = commandsOf(root).flatMap((command) => {
     const text = help(command)
-    const below = commandsOf(text).map((verb) => ({ words: [command, verb], text: help(command, verb) }))
-    return below.length > 0 ? below : [{ words: [command], text }]
+    const subcommands = commandsOf(text).map((verb) => ({ words: [command, verb], text: help(command, verb) }))
+    return subcommands.length > 0 ? subcommands : [{ words: [command], text }]
   })
   return { root, commands }
 }
 
-/** `docs/reference/cli.md` from the help of the built programs. */
+/** Generates `docs/reference/cli.md` from the help of the built programs. */
 export function cliPage(): string {
   const block = (text: string) => `\`\`\`text\n${text}\n\`\`\``
   const parts = Object.keys(PROGRAMS).map((name) => {
@@ -41,7 +41,7 @@ export function cliPage(): string {
   return `# Command line\n\n${parts.join('\n\n')}\n`
 }
 
-/** The names in the COMMANDS table of a help text. */
+/** Extracts the command names from the COMMANDS table of a help text. */
 function commandsOf(help: string): string[] {
   const [, table = ''] = help.split('\nCOMMANDS:\n')
   const [rows = ''] = table.split('\n\n')

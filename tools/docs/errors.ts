@@ -3,7 +3,7 @@ import { ERRORS, type ErrorCode } from '../../packages/interface/src/errors.ts'
 import { STATUS } from '../../packages/rest-api/src/http/error-status.ts'
 import { MEANINGS } from './error-meanings.ts'
 
-/** `docs/reference/errors.md` from the one table of errors. */
+/** Generates `docs/reference/errors.md` from the error table. */
 export function errorsPage(): string {
   const codes = Object.keys(ERRORS) as ErrorCode[]
   const rows = codes.map((code) => {
@@ -12,8 +12,8 @@ export function errorsPage(): string {
   })
   return `# Errors
 
-Every expected failure has a code. It is the same in the packages, in REST answers (header \`X-Cluster-Error\` where the server
-sends one) and in the exit codes of the programs. Compare codes, never texts.
+Every expected failure has an error code. The same code is used in the libraries and in REST responses (the \`X-Cluster-Error\`
+header, where present), and it determines the programs' exit code. Match on codes, never on messages.
 
 | code | meaning | what to do | HTTP status | [exit code](exit-codes.md) |
 | --- | --- | --- | --- | --- |

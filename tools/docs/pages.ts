@@ -4,7 +4,7 @@ import { configPage } from './config.ts'
 import { errorsPage } from './errors.ts'
 import { restPage } from './rest.ts'
 
-/** Pages below docs/reference that are written by `pnpm run docs`, and checked to be what it would write. */
+/** The pages in docs/reference that `pnpm run docs` generates. A test checks that they are up to date. */
 export const PAGES: Readonly<Record<string, () => string>> = {
   'cli.md': cliPage,
   'config.md': configPage,

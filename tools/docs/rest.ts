@@ -1,6 +1,6 @@
 import { openApiDocument } from '../../packages/rest-api/src/contract/openapi.ts'
 
-/** The parts of an OpenAPI document that the page shows. */
+/** The subset of OpenAPI that the page uses. */
 interface Schema {
   $ref?: string
   type?: string | readonly string[]
@@ -40,10 +40,10 @@ interface Document {
 }
 
 const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ')
-const table = (heads: readonly string[], rows: readonly (readonly string[])[]): string =>
-  [heads, heads.map(() => '---'), ...rows].map((row) => `| ${row.map(cell).join(' | ')} |`).join('\n')
+const table = (columns: readonly string[], rows: readonly (readonly string[])[]): string =>
+  [columns, columns.map(() => '---'), ...rows].map((row) => `| ${row.map(cell).join(' | ')} |`).join('\n')
 
-/** `docs/reference/rest.md` from the OpenAPI document. */
+/** Generates `docs/reference/rest.md` from the OpenAPI document. */
 export function restPage(): string {
   const { paths, components }: Document = JSON.parse(JSON.stringify(openApiDocument('')))
   const operations = Object.entries(paths).flatMap(([path, methods]) =>
@@ -52,11 +52,11 @@ export function restPage(): string {
   const rows = operations.map(({ line, operation }) => [`[\`${line}\`](#${anchorOf(line)})`, operation.summary])
   return `# REST API
 
-Served on \`/ip4/127.0.0.1/tcp/9094\` unless the section \`api.restapi\` says otherwise. The machine-readable form of this
-page is \`GET /openapi.json\`. Errors are \`{"code": <status>, "message": "..."}\`, with the name of the error in the header
-\`X-Cluster-Error\` ([errors](errors.md)).
+The API listens on \`/ip4/127.0.0.1/tcp/9094\` by default; configure it in the \`api.restapi\` section. \`GET /openapi.json\` returns
+this reference as an OpenAPI document. Errors have the body \`{"code": <status>, "message": "..."}\`, with the error code in the
+\`X-Cluster-Error\` header (see [errors](errors.md)).
 
-${table(['route', 'what it does'], rows)}
+${table(['route', 'description'], rows)}
 
 ${operations.map(({ line, operation }) => section(line, operation)).join('\n\n')}
 
@@ -66,7 +66,7 @@ ${Object.entries(components.schemas).map(type).join('\n\n')}
 `
 }
 
-/** As GitHub makes them of headings. */
+/** Derives an anchor from a heading, as GitHub does. */
 const anchorOf = (heading: string): string =>
   heading
     .toLowerCase()
@@ -76,24 +76,26 @@ const anchorOf = (heading: string): string =>
 function section(line: string, operation: Operation): string {
   const { summary, description, parameters = [], requestBody, responses, security } = operation
   const query = parameters.map((each) => [`\`${each.name}\``, each.in, typeText(each.schema), each.description ?? ''])
-  const answers = Object.entries(responses).map(([status, response]) => [
-    status === 'default' ? 'else' : status,
+  const rows = Object.entries(responses).map(([status, response]) => [
+    status === 'default' ? 'other' : status,
     contentText(response.content),
     response.description,
     Object.keys(response.headers ?? {})
       .map((name) => `\`${name}\``)
       .join(', '),
   ])
-  const hasHeaders = answers.some(([, , , headers]) => headers !== '')
-  const heads = ['status', 'body', 'meaning', ...(hasHeaders ? ['headers'] : [])]
+  const hasHeaders = rows.some(([, , , headers]) => headers !== '')
+  const columns = ['status', 'body', 'meaning', ...(hasHeaders ? ['headers'] : [])]
   return [
     `## ${line}`,
-    [summary, description ?? '', security.length === 0 ? 'Needs no credentials.' : ''].filter((text) => text).join(' '),
+    [summary, description ?? '', security.length === 0 ? 'No authentication required.' : '']
+      .filter((text) => text)
+      .join(' '),
     ...(query.length === 0 ? [] : [table(['parameter', 'in', 'type', 'meaning'], query)]),
     ...(requestBody === undefined ? [] : [`Body: ${contentText(requestBody.content)}.`]),
     table(
-      heads,
-      answers.map((row) => row.slice(0, heads.length)),
+      columns,
+      rows.map((row) => row.slice(0, columns.length)),
     ),
   ].join('\n\n')
 }

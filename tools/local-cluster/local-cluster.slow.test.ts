@@ -16,13 +16,13 @@ const running = new Set<ChildProcess>()
 
 beforeEach(async () => {
   data = await mkdtemp(join(tmpdir(), 'local-cluster-'))
-  // Below the ephemeral ports of the system.
+  // Stay below the ephemeral port range.
   do portOffset = Math.floor(Math.random() * 20_000) + 2_000
   while (await takenPort(planPeers(3, data, portOffset)))
 })
 
 afterEach(async () => {
-  // Its peers run on without a program that is killed.
+  // The peers would keep running if the program were killed.
   for (const child of running) {
     child.kill('SIGTERM')
     await once(child, 'close')
@@ -50,15 +50,15 @@ class Program {
     })
   }
 
-  /** Resolves when the program has printed this. */
-  async says(text: string): Promise<void> {
+  /** Resolves when the program has printed this text. */
+  async printed(text: string): Promise<void> {
     const ended = this.closed.then(() => {
       throw new Error(`ended without "${text}":\n${this.output}`)
     })
     while (!this.output.includes(text)) await Promise.race([once(this.#child, 'output'), ended])
   }
 
-  /** As a terminal does it: the signal goes to all processes of the group. */
+  /** Signals the whole process group, as a terminal does. */
   async end(signal: NodeJS.Signals): Promise<number | null> {
     if (this.#child.pid !== undefined) process.kill(-this.#child.pid, signal)
     return this.closed
@@ -68,17 +68,17 @@ class Program {
 const start = (...args: string[]): Program =>
   new Program([MAIN, '--data', data, '--port-offset', String(portOffset), ...args])
 
-/** Id and role of each peer, as the table has them. */
+/** Parses each peer's id and role from the printed table. */
 const tableOf = (output: string): { id: string; role: string }[] =>
   [...output.matchAll(/^peer\d +(12D3\w+) +(\w+)/gm)].map(([, id = '', role = '']) => ({ id, role }))
 
-it('runs one cluster of three peers, also after a start that was interrupted, and resumes it', async () => {
+it('runs a three-peer cluster, even after an interrupted start, and resumes it', async () => {
   const interrupted = start()
-  await interrupted.says('setting up peer2')
+  await interrupted.printed('setting up peer2')
   await interrupted.end('SIGINT')
 
   const first = start()
-  await first.says('Ctrl-C stops all peers')
+  await first.printed('Ctrl-C to stop all peers')
   const peers = tableOf(first.output)
   expect(peers.map(({ role }) => role).toSorted(), first.output).toEqual(['follower', 'follower', 'leader'])
   const ctl = new Program([CTL, '--host', `/ip4/127.0.0.1/tcp/${9094 + portOffset}`, 'peers', 'ls'])
@@ -87,18 +87,18 @@ it('runs one cluster of three peers, also after a start that was interrupted, an
   expect(await first.end('SIGINT')).toBe(0)
 
   const second = start()
-  await second.says('Ctrl-C stops all peers')
+  await second.printed('Ctrl-C to stop all peers')
   expect(tableOf(second.output).map(({ id }) => id)).toEqual(peers.map(({ id }) => id))
-  // As when the terminal is closed.
+  // SIGHUP is sent when the terminal is closed.
   expect(await second.end('SIGHUP')).toBe(0)
   expect(await takenPort(planPeers(3, data, portOffset))).toBeUndefined()
 
   const fewer = start('--peers', '1')
   expect(await fewer.closed).toBe(2)
-  expect(fewer.output).toContain('has 3, and waits for a majority of them')
+  expect(fewer.output).toContain('has 3 peers and needs a quorum of them')
 })
 
-it('names any port that is taken, with the way out, before it sets anything up', async () => {
+it('reports a port that is in use, with a fix, before setting anything up', async () => {
   const [peer] = planPeers(1, data, portOffset)
   if (!peer) throw new Error('one peer')
   for (const port of [peer.rest, peer.proxy, peer.cluster, peer.pinsvc, peer.swarm]) {
@@ -113,7 +113,7 @@ it('names any port that is taken, with the way out, before it sets anything up',
   }
 })
 
-it('says how it is used when an option is unknown', async () => {
+it('prints the usage for an unknown option', async () => {
   const program = start('--peer', '2')
   expect(await program.closed).toBe(2)
   expect(program.output).toMatch(/^Unknown option '--peer'\n\nusage: pnpm start/)

@@ -6,34 +6,34 @@ import { parseArgs } from 'node:util'
 import { clusterAddress, initPeer, PeerProcess } from './peer-process.ts'
 import { countPeers, isInitialised, memberToJoin, PEERS_MAX, type PeerPlan, planPeers, takenPort } from './plan.ts'
 
-/** A cluster of real peers on this machine: `pnpm start [--peers N] [--port-offset N] [--data FOLDER]`. */
+/** Runs a cluster of real peers on this machine: `pnpm start [--peers N] [--port-offset N] [--data DIR]`. */
 
-const USAGE = `usage: pnpm start [--peers N] [--port-offset N] [--data FOLDER]
+const USAGE = `usage: pnpm start [--peers N] [--port-offset N] [--data DIR]
 
-  --peers N         how many peers to run (default 3, or as many as there are already; at most ${PEERS_MAX})
-  --port-offset N   added to every port (default 0: REST on 9094, 9194, 9294, ...)
-  --data FOLDER     where their data is kept (default .cluster; a later start resumes it)`
+  --peers N         number of peers (default 3, or the existing cluster's size if larger; maximum ${PEERS_MAX})
+  --port-offset N   offset added to every port (default 0: REST API on 9094, 9194, 9294, ...)
+  --data DIR        data directory (default .cluster); an existing cluster there is resumed`
 
 function readOptions() {
-  const values = parseWords()
+  const values = parseFlags()
   if (values.help) fail(USAGE, 0)
   const data = resolve(values.data)
   const known = countPeers(data)
   const peers = Number(values.peers ?? Math.max(3, known))
   const portOffset = Number(values['port-offset'])
   if (!Number.isInteger(peers) || peers < 1 || peers > PEERS_MAX)
-    fail(`--peers ${values.peers}: a number from 1 to ${PEERS_MAX}`)
+    fail(`--peers ${values.peers}: expected a number from 1 to ${PEERS_MAX}`)
   if (peers < known)
     fail(
-      `--peers ${peers}: the cluster in ${data} has ${known}, and waits for a majority of them.\n` +
-        'Leave --peers out to start them all, or start another cluster: pnpm start --peers N --data .cluster-small',
+      `--peers ${peers}: the cluster in ${data} has ${known} peers and needs a quorum of them.\n` +
+        'Omit --peers to start them all, or create a separate cluster: pnpm start --peers N --data .cluster-small',
     )
   if (!Number.isInteger(portOffset) || portOffset < 0 || portOffset > 55_000)
-    fail(`--port-offset ${values['port-offset']}: a number from 0 to 55000`)
+    fail(`--port-offset ${values['port-offset']}: expected a number from 0 to 55000`)
   return { peers, portOffset, data }
 }
 
-function parseWords() {
+function parseFlags() {
   try {
     return parseArgs({
       args: process.argv.slice(2).filter((arg) => arg !== '--'),
@@ -55,7 +55,7 @@ function fail(text: string, code = 2): never {
   process.exit(code)
 }
 
-/** Sets up the peers that are missing, with the secret of the existing peers. */
+/** Initializes any missing peers, reusing the cluster secret of the existing ones. */
 async function setUp(plans: readonly PeerPlan[]): Promise<void> {
   const known = plans.find(isInitialised)
   const secret = known ? secretOf(known) : randomBytes(32).toString('hex')
@@ -106,8 +106,8 @@ async function main(): Promise<void> {
   const taken = await takenPort(plans)
   if (taken)
     fail(
-      `port ${taken.port} (${taken.what}) is already taken.\n` +
-        `Stop the program that uses it, or move the whole cluster: pnpm start --port-offset 1000 --data .cluster-1000`,
+      `port ${taken.port} (${taken.what}) is already in use.\n` +
+        `Stop the program that uses it, or run a cluster on other ports: pnpm start --port-offset 1000 --data .cluster-1000`,
       1,
     )
   await mkdir(data, { recursive: true })
@@ -115,7 +115,7 @@ async function main(): Promise<void> {
   const targets = plans.map((plan) => memberToJoin(plan, plans))
   const processes: PeerProcess[] = []
   const stop = stopOnce(processes)
-  // SIGHUP: the terminal was closed. The peers would go on without it.
+  // SIGHUP means that the terminal was closed. The peers are detached and would otherwise keep running.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => void stop(0))
 
   for (const [index, plan] of plans.entries()) {
@@ -132,17 +132,17 @@ async function main(): Promise<void> {
   }
   const host = portOffset === 0 ? '' : ` --host /ip4/127.0.0.1/tcp/${9094 + portOffset}`
   console.log(`
-See it in the browser: http://127.0.0.1:${9094 + portOffset}/ui/
+Dashboard: http://127.0.0.1:${9094 + portOffset}/ui/
 
-Or try, in another terminal:
+Try these in another terminal:
   npx ipfs-cluster-ctl${host} peers ls
   npx ipfs-cluster-ctl${host} add README.md
   npx ipfs-cluster-ctl${host} status
 
-Ctrl-C stops all peers; the next start resumes this cluster.`)
+Press Ctrl-C to stop all peers. The next start resumes this cluster.`)
   for (const peer of processes)
     void peer.closed.then((code) => {
-      if (!stop.started) console.error(`${peer.plan.name} ended with code ${code}: see ${peer.logFile}`)
+      if (!stop.started) console.error(`${peer.plan.name} exited with code ${code}: see ${peer.logFile}`)
     })
 }
 
@@ -154,7 +154,7 @@ function stopOnce(processes: readonly PeerProcess[]) {
       console.log('\nstopping all peers')
       const codes = await Promise.all(processes.map((peer) => peer.stop()))
       const clean = codes.every((each) => each === 0)
-      if (!clean) console.error(`not all peers stopped cleanly: ${codes.join(', ')}`)
+      if (!clean) console.error(`not all peers stopped cleanly; exit codes: ${codes.join(', ')}`)
       process.exit(clean ? code : 1)
     }
     return new Promise(() => {})

@@ -15,7 +15,7 @@ const environment = (plan: PeerPlan, extra: Record<string, string> = {}): NodeJS
   ...extra,
 })
 
-/** Writes the configuration of one peer, with all its ports, on loopback. */
+/** Writes one peer's configuration, with all its ports on loopback. */
 export async function initPeer(plan: PeerPlan, secret: string): Promise<void> {
   await mkdir(plan.folder, { recursive: true, mode: 0o700 })
   const child = spawn(SERVICE, ['init', '--ipfs', 'embedded'], {
@@ -45,7 +45,7 @@ function peerIdOf(plan: PeerPlan): string {
 
 export const clusterAddress = (plan: PeerPlan): string => `/ip4/127.0.0.1/tcp/${plan.cluster}/p2p/${peerIdOf(plan)}`
 
-/** A running daemon. Its log goes to a file in its folder. */
+/** A running daemon that logs to a file in its directory. */
 export class PeerProcess {
   readonly plan: PeerPlan
   readonly logFile: string
@@ -53,7 +53,7 @@ export class PeerProcess {
   readonly #log: WriteStream
   readonly closed: Promise<number | null>
 
-  /** `bootstrap`: the address of a member, for a peer that is to join. */
+  /** `bootstrap` is the address of an existing member, if this peer needs to join. */
   constructor(plan: PeerPlan, bootstrap: string | undefined) {
     this.plan = plan
     this.logFile = join(plan.folder, 'daemon.log')
@@ -61,7 +61,7 @@ export class PeerProcess {
     this.#child = spawn(SERVICE, ['daemon', ...(bootstrap ? ['--bootstrap', bootstrap] : [])], {
       env: environment(plan),
       stdio: ['ignore', 'pipe', 'pipe'],
-      // A process group of its own: Ctrl-C reaches this program only, which then stops the peers in order.
+      // Use a separate process group, so Ctrl-C only reaches this program, which then stops the peers gracefully.
       detached: true,
     })
     this.#child.stdout?.pipe(this.#log, { end: false })
@@ -76,12 +76,12 @@ export class PeerProcess {
     return `http://127.0.0.1:${this.plan.rest}`
   }
 
-  /** Resolves when the peer says that it is ready. Rejects with the end of its log when it ends before. */
+  /** Resolves when the peer reports ready. Rejects with the tail of its log if it exits first. */
   async ready(): Promise<void> {
     for (;;) {
-      const ended = await Promise.race([this.closed.then((code) => ({ code })), delay(READY_POLL_MS)])
-      if (ended !== undefined)
-        throw new Error(`${this.plan.name} ended with code ${ended.code}:\n${await this.#lastLines()}`)
+      const exited = await Promise.race([this.closed.then((code) => ({ code })), delay(READY_POLL_MS)])
+      if (exited !== undefined)
+        throw new Error(`${this.plan.name} exited with code ${exited.code}:\n${await this.#lastLines()}`)
       const response = await fetch(`${this.restUrl}/health/ready`).catch(() => undefined)
       if (response?.ok) return
     }
@@ -94,7 +94,7 @@ export class PeerProcess {
 
   async #lastLines(): Promise<string> {
     const text = await readFile(this.logFile, 'utf8')
-    return `${text.trimEnd().split('\n').slice(-8).join('\n')}\n(the whole log: ${this.logFile})`
+    return `${text.trimEnd().split('\n').slice(-8).join('\n')}\n(full log: ${this.logFile})`
   }
 }
 

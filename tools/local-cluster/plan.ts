@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 
-/** One peer of the local cluster: its folder and where it listens. All on loopback. */
+/** The directory and loopback ports of one peer in the local cluster. */
 export interface PeerPlan {
   readonly name: string
   readonly folder: string
@@ -15,7 +15,7 @@ export interface PeerPlan {
 
 export const PEERS_MAX = 9
 
-/** Peer 0 has the well-known ports of IPFS Cluster; each further peer has them 100 higher. */
+/** Peer 0 uses IPFS Cluster's default ports; each further peer adds 100. */
 export function planPeers(count: number, dataFolder: string, portOffset: number): PeerPlan[] {
   return Array.from({ length: count }, (_, index) => {
     const shift = portOffset + 100 * index
@@ -31,7 +31,7 @@ export function planPeers(count: number, dataFolder: string, portOffset: number)
   })
 }
 
-/** How many peers a data folder has already. */
+/** Counts the peers that already exist in a data directory. */
 export function countPeers(dataFolder: string): number {
   const known = planPeers(PEERS_MAX, dataFolder, 0)
   return known.findLastIndex(isInitialised) + 1
@@ -40,8 +40,8 @@ export function countPeers(dataFolder: string): number {
 export const isInitialised = ({ folder }: PeerPlan): boolean => existsSync(join(folder, 'service.json'))
 
 /**
- * The member through which a new peer joins: the first peer that has been in the cluster, or else the founder. This is
- * decided for each peer at each start, so that an interrupted or failed first start is simply continued.
+ * Returns the member that a new peer should join through: the first peer with raft state, or else peer 0, which
+ * bootstraps the cluster. This is decided on every start, so an interrupted or failed first start simply resumes.
  */
 export function memberToJoin(peer: PeerPlan, all: readonly PeerPlan[]): PeerPlan | undefined {
   const hasState = ({ folder }: PeerPlan): boolean => existsSync(join(folder, 'raft'))
@@ -49,7 +49,7 @@ export function memberToJoin(peer: PeerPlan, all: readonly PeerPlan[]): PeerPlan
   return peer === member || hasState(peer) ? undefined : member
 }
 
-/** The first port that another program holds, with what it is for. */
+/** Returns the first planned port that is already in use, and its purpose. */
 export async function takenPort(peers: readonly PeerPlan[]): Promise<{ port: number; what: string } | undefined> {
   for (const peer of peers)
     for (const what of ['rest', 'proxy', 'cluster', 'pinsvc', 'swarm'] as const)

@@ -14,31 +14,31 @@ const LIBC = [
   '/lib64/ld-linux-x86-64.so.2',
   ...['libc.so.6', 'libm.so.6', 'libdl.so.2', 'libpthread.so.0'].map((name) => `/lib/x86_64-linux-gnu/${name}`),
 ]
-/** Whoever runs in the container. */
+/** The uid that the container runs as. */
 const USER = 1000
 
 const missing = [
   ...(process.getuid?.() === 0 ? [] : ['root']),
   ...['/usr/bin/unshare', '/usr/sbin/chroot', '/usr/sbin/ip', ...LIBC].filter((file) => !existsSync(file)),
 ]
-if (missing.length > 0) console.log(`the archive is not tried out: that needs ${missing.join(', ')}`)
+if (missing.length > 0) console.log(`skipping the archive tests, which need ${missing.join(', ')}`)
 
-describe.skipIf(missing.length > 0)('the archive, in a root file system that has libc and nothing else', async () => {
+describe.skipIf(missing.length > 0)('the archive, in a root file system with only libc', async () => {
   const root = await mkdtemp(join(tmpdir(), 'bare-'))
   afterAll(() => rm(root, { recursive: true, force: true }))
   const add = async (file: string, from = file) => {
     await mkdir(dirname(join(root, file)), { recursive: true })
     await copyFile(from, join(root, file))
   }
-  /** Runs a program there, with loopback and /proc, as a container has them. */
-  const start = (user: number, ...words: readonly string[]): ChildProcess => {
+  /** Runs a program in the chroot, with loopback and /proc as in a container. */
+  const start = (user: number, ...args: readonly string[]): ChildProcess => {
     const inside = `ip link set lo up && mount -t proc proc ${root}/proc && exec chroot --userspec=${user}:${user} ${root} "$@"`
     const alone = ['--mount', '--net', '--pid', '--fork', '--kill-child', 'sh', '-c', inside, 'sh']
     const env = { PATH: '/usr/local/bin:/usr/sbin:/usr/bin:/bin', IPFS_CLUSTER_PATH: '/data/ipfs-cluster', HOME: '/' }
-    return spawn('unshare', [...alone, ...words], { env, stdio: ['ignore', 'pipe', 'pipe'] })
+    return spawn('unshare', [...alone, ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] })
   }
-  const run = async (...words: readonly string[]) => {
-    const child = start(0, ...words)
+  const run = async (...args: readonly string[]) => {
+    const child = start(0, ...args)
     const output = (async () => (await child.stdout?.setEncoding('utf8').toArray())?.join(''))()
     expect(await once(child, 'close')).toEqual([0, null])
     return output
@@ -52,13 +52,13 @@ describe.skipIf(missing.length > 0)('the archive, in a root file system that has
     await chmod(root, 0o755)
   })
 
-  it('has both programs, which say the version of the release', async () => {
+  it('contains both programs, which print the release version', async () => {
     const { version } = JSON.parse(await readFile(join(ROOT, 'package.json'), 'utf8'))
     for (const name of ['ipfs-cluster-service', 'ipfs-cluster-ctl'])
       expect(await run(`/usr/local/bin/${name}`, '--version')).toBe(`${name} version ${version}\n`)
   })
 
-  it('has manuals, and the licence of everything in it', async () => {
+  it('contains man pages and all licences', async () => {
     const manual = join(root, 'usr/local/share/man/man1/ipfs-cluster-ctl.1')
     if (existsSync('/usr/bin/man'))
       expect(execFileSync('man', ['--warnings', '-l', manual], { encoding: 'utf8' })).toContain('CLI for IPFS Cluster')
@@ -67,7 +67,7 @@ describe.skipIf(missing.length > 0)('the archive, in a root file system that has
       expect(notices).toContain(name)
   })
 
-  it('runs a peer as the image does, once there is a shell: without root, from its variables, until SIGTERM', async () => {
+  it('runs a peer like the image does, given a shell: unprivileged, configured by environment variables, until SIGTERM', async () => {
     await add('/bin/sh')
     await add('/usr/local/bin/entrypoint.sh', join(ROOT, 'tools/container/entrypoint.sh'))
     await mkdir(join(root, 'data/ipfs-cluster'), { recursive: true })

@@ -11,7 +11,7 @@ import { copyPrograms, packagesOf } from './packages.ts'
 import { nodeOf, type Platform } from './platforms.ts'
 import { writeScript } from './script.ts'
 
-/** Where the programs and the packages that they need are. `/usr/local` can have it, too. */
+/** Location of the programs and their dependencies. The layout also works when unpacked into `/usr/local`. */
 const HOME = 'lib/ipfs-cluster'
 const COMPLETIONS = {
   bash: (name: string) => `share/bash-completion/completions/${name}`,
@@ -19,7 +19,7 @@ const COMPLETIONS = {
   fish: (name: string) => `share/fish/vendor_completions.d/${name}.fish`,
 }
 
-/** Makes the archive of a platform. Resolves with its path. */
+/** Builds the archive for a platform and returns its path. */
 export async function makeArchive(root: string, folder: string, platform: Platform): Promise<string> {
   const { version }: { version: string } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
   const name = `ipfs-cluster-${version}-${platform}`
@@ -34,54 +34,53 @@ export async function makeArchive(root: string, folder: string, platform: Platfo
   }
 }
 
-/** Fills a folder with what the programs need but libc, their documents, and all licences. */
-export async function layOut(root: string, place: string, platform: Platform): Promise<void> {
-  const home = join(place, HOME)
+/** Fills a directory with the programs, all their dependencies except libc, their documentation and all licences. */
+export async function layOut(root: string, target: string, platform: Platform): Promise<void> {
+  const home = join(target, HOME)
   await installPrograms(root, home, platform)
   const bundled = ['service/dist', 'service/dist/page', 'ctl/dist'].map((part) =>
     readFile(join(root, 'apps', part, NOTICES), 'utf8'),
   )
   const notices = [...(await Promise.all(bundled)), ...(await noticesIn(home)), await noticeOf(nodeOf(platform))]
-  await mkdir(join(place, 'bin'))
+  await mkdir(join(target, 'bin'))
   if (platform.startsWith('linux-')) {
     notices.push(...(await copyLibraries(platform, home)))
-    await writeExecutable(join(nodeOf(platform), 'bin/node'), join(place, 'bin'), platform)
-  } else await writeScript(join(nodeOf(platform), 'bin/node'), place, HOME)
-  await symlink('ipfs-cluster-service', join(place, 'bin/ipfs-cluster-ctl'))
-  await writeFile(join(place, NOTICES), notices.join(`\n\n${'-'.repeat(80)}\n\n`))
-  for (const file of ['LICENSE', 'CHANGELOG.md']) await copyFile(join(root, file), join(place, file))
-  await copyFile(join(root, 'docs/operations/installing.md'), join(place, 'README.md'))
-  await addDocuments(root, place)
+    await writeExecutable(join(nodeOf(platform), 'bin/node'), join(target, 'bin'), platform)
+  } else await writeScript(join(nodeOf(platform), 'bin/node'), target, HOME)
+  await symlink('ipfs-cluster-service', join(target, 'bin/ipfs-cluster-ctl'))
+  await writeFile(join(target, NOTICES), notices.join(`\n\n${'-'.repeat(80)}\n\n`))
+  for (const file of ['LICENSE', 'CHANGELOG.md']) await copyFile(join(root, file), join(target, file))
+  await copyFile(join(root, 'docs/operations/installing.md'), join(target, 'README.md'))
+  await addDocuments(root, target)
 }
 
-/** Puts both programs somewhere, with the packages that they need, for one platform. */
+/** Copies both programs and their dependencies for one platform. */
 async function installPrograms(root: string, to: string, platform: Platform): Promise<void> {
   await copyPrograms(root, to)
-  const [system = '', processor = ''] = platform.split('-')
-  // LevelDB in source text is only for who builds it.
-  const isUseless = (path: string) =>
+  const [os = '', arch = ''] = platform.split('-')
+  // LevelDB's sources are only needed to build it.
+  const isUnneeded = (path: string) =>
     /classic-level\/deps$/.test(path) ||
-    (basename(dirname(path)) === 'prebuilds' && ![system, processor].every((word) => basename(path).includes(word)))
+    (basename(dirname(path)) === 'prebuilds' && ![os, arch].every((word) => basename(path).includes(word)))
   const service = join(root, 'apps/service')
   for (const [name, folder] of await packagesOf(service))
-    await cp(folder, join(to, 'node_modules', name), { recursive: true, filter: (path) => !isUseless(path) })
-  for (const path of await readdir(to, { recursive: true }))
-    if (isCacheForOther(path, processor)) await rm(join(to, path))
+    await cp(folder, join(to, 'node_modules', name), { recursive: true, filter: (path) => !isUnneeded(path) })
+  for (const path of await readdir(to, { recursive: true })) if (isForeignCache(path, arch)) await rm(join(to, path))
 }
 
-/** The code caches are of the processor that this runs on. */
-const isCacheForOther = (path: string, processor: string): boolean =>
-  path.endsWith('.cache') && !path.endsWith(`.${processor}.cache`)
+/** Code caches are only valid for the CPU architecture of the build machine. */
+const isForeignCache = (path: string, arch: string): boolean =>
+  path.endsWith('.cache') && !path.endsWith(`.${arch}.cache`)
 
 async function noticesIn(folder: string): Promise<string[]> {
   const packages = (await readdir(join(folder, 'node_modules'))).filter((name) => !name.startsWith('.'))
   return Promise.all(packages.map((name) => noticeOf(join(folder, 'node_modules', name))))
 }
 
-async function addDocuments(root: string, place: string): Promise<void> {
+async function addDocuments(root: string, target: string): Promise<void> {
   const write = async (path: string, text: string) => {
-    await mkdir(dirname(join(place, path)), { recursive: true })
-    await writeFile(join(place, path), text)
+    await mkdir(dirname(join(target, path)), { recursive: true })
+    await writeFile(join(target, path), text)
   }
   for (const [name, bin] of Object.entries(PROGRAMS)) {
     await write(`share/man/man1/${name}.1`, manPage(name))
@@ -91,5 +90,5 @@ async function addDocuments(root: string, place: string): Promise<void> {
         execFileSync(process.execPath, [join(root, bin), 'completion', shell], { encoding: 'utf8' }),
       )
   }
-  await cp(join(import.meta.dirname, 'ipfs-cluster.service'), join(place, 'share/systemd/ipfs-cluster.service'))
+  await cp(join(import.meta.dirname, 'ipfs-cluster.service'), join(target, 'share/systemd/ipfs-cluster.service'))
 }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { parseChange, sectionOf } from './changes.ts'
 
-it('puts the texts of .changeset where users look for them: the largest first, what was mended last', () => {
+it('groups changesets for the changelog, with major changes first and fixes last', () => {
   const file = (head: string, text: string) => parseChange(`---\n${head}---\n\n${text}\n`) ?? expect.unreachable()
   const changes = [
     file('"@cluster/core": patch\n"@cluster/ctl": patch\n', 'A peer starts.'),

@@ -6,10 +6,10 @@ import { nodeFlags } from './node-flags.ts'
 import { setRunPath } from './run-path.ts'
 
 const POSTJECT = join(import.meta.dirname, '../../node_modules/postject/dist/cli.js')
-/** Node looks for its script only if this text was changed in its file. */
+/** Node only runs an embedded script if this sentinel has been flipped in its binary. */
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2'
 
-/** What the file runs: the program by whose name it was called. */
+/** The embedded script. It picks the program from the name that the executable was invoked with. */
 const MAIN = `'use strict'
 const name = require('node:path').basename(process.argv0)
 const program = name === 'ipfs-cluster-ctl' ? 'ctl' : 'service'
@@ -17,7 +17,7 @@ const load = require('node:module').createRequire(process.execPath)
 load(\`../lib/ipfs-cluster/apps/\${program}/bin/ipfs-cluster-\${program}.cjs\`)
 `
 
-/** Where distributions have libstdc++. Theirs are taken first: ours may need a newer libc. */
+/** Search path for libstdc++. The distribution's copy comes first, because the bundled one may need a newer libc. */
 const LIBRARIES = {
   'linux-x64': '/usr/lib/x86_64-linux-gnu:/lib/x86_64-linux-gnu:/usr/lib64:/lib64:/usr/lib:$ORIGIN/../lib/ipfs-cluster',
   'linux-arm64':
@@ -25,8 +25,8 @@ const LIBRARIES = {
 }
 
 /**
- * Makes one file of Linux that is both programs, by the name under which it is called. It needs no shell, as a script
- * would, and finds its libraries where there are none.
+ * Builds one Linux executable that acts as either program, depending on the name it is invoked with. Unlike a script it
+ * needs no shell, and it falls back to the bundled libraries on systems that lack them.
  */
 export async function writeExecutable(node: string, bin: string, platform: string): Promise<void> {
   const runPath = platform === 'linux-arm64' ? LIBRARIES['linux-arm64'] : LIBRARIES['linux-x64']

@@ -1,9 +1,9 @@
 import { it } from 'vitest'
-import { emptyPlace, ROOT } from './empty-place.ts'
+import { ROOT, sandbox } from './sandbox.ts'
 
-const { at, run, tryPrograms } = await emptyPlace()
+const { at, run, smokeTest } = await sandbox()
 
-it('npm installs both programs from a git URL, and they run a peer that takes a file', async () => {
+it('npm installs both programs from a git URL, and they can run a peer and add a file', async () => {
   await run('npm', 'install', '--global', `git+file://${ROOT}`)
-  await tryPrograms(at('global/bin'))
+  await smokeTest(at('global/bin'))
 })

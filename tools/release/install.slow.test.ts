@@ -4,12 +4,12 @@ import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { emptyPlace, LOOPBACK, ROOT } from './empty-place.ts'
 import { packPackages, publishedPackages } from './packages.ts'
+import { LOOPBACK, ROOT, sandbox } from './sandbox.ts'
 
-/** What users get who install the packages and the programs. Nothing here may come from the checkout. */
+/** Tests the packages and programs as users install them. Nothing here may come from the checkout. */
 
-/** What the examples import besides our packages, as their READMEs say. */
+/** The third-party packages that the README examples import. */
 const OTHERS = [
   'fastify',
   'libp2p',
@@ -19,8 +19,8 @@ const OTHERS = [
   '@chainsafe/libp2p-yamux',
 ]
 
-const { at, env, run, runIn, tryPrograms } = await emptyPlace()
-/** The Node that the package of the programs has brought. */
+const { at, env, run, runIn, smokeTest } = await sandbox()
+/** The Node that was installed with the programs. */
 const node = at('node_modules/.bin/node')
 
 beforeAll(async () => {
@@ -33,7 +33,7 @@ beforeAll(async () => {
   await run('npm', 'install', '--no-audit', '--no-fund', ...ours, ...others)
 })
 
-/** What a program of a README lacks to run: the call of what it exports. */
+/** Returns the call to a README example's export that makes the example runnable. */
 const callOf = (code: string): string => {
   if (code.includes('export async function main(words')) return "console.log(await main(['greet', 'ada']))\n"
   const [signature = ''] = /^export const run = .*$/m.exec(code) ?? []
@@ -42,7 +42,7 @@ const callOf = (code: string): string => {
   return signature === '' ? '' : `await run(${values.join(', ')})\n`
 }
 
-describe('the examples of the READMEs run where the packages are installed', async () => {
+describe('the README examples run against the installed packages', async () => {
   const packages = (await publishedPackages(ROOT)).filter((folder) => !folder.includes('/apps/'))
   const examples = packages.map(async (folder) => {
     const readme = await readFile(join(folder, 'README.md'), 'utf8')
@@ -53,7 +53,7 @@ describe('the examples of the READMEs run where the packages are installed', asy
     }))
   })
   const isWhole = ({ name, language, code }: { name: string; language: string; code: string }) =>
-    // Those of the REST API are parts of the programs below. The other one needs Kubo, and has a test of its own.
+    // The REST API snippets are fragments of the programs tested below. The Kubo example has its own test.
     !(/^(rest-api|dashboard)/.test(name) && language === 'ts') && !code.includes('kuboAddress')
 
   it.concurrent.each((await Promise.all(examples)).flat().filter(isWhole))(
@@ -83,7 +83,7 @@ describe('the examples of the READMEs run where the packages are installed', asy
   })
 })
 
-it('nothing is installed that is never loaded', async () => {
+it('installs no packages that are never loaded', async () => {
   const { packages }: Lockfile = JSON.parse(await readFile(at('package-lock.json'), 'utf8'))
   const names = Object.keys(packages).map((path) => path.replace(/^.*node_modules\//, ''))
   expect(names.filter((name) => /^(react-native|vitest|@cluster\/testkit|@helia\/.*)$/.test(name))).toEqual([])
@@ -104,13 +104,13 @@ it('TypeScript finds the types of all exports', async () => {
   await run(join(ROOT, 'node_modules/.bin/tsc'), ...flags, ...types, 'types.ts')
 })
 
-it('the programs run a peer that takes a file', () => tryPrograms(at('node_modules/.bin')))
+it('the programs can run a peer and add a file', () => smokeTest(at('node_modules/.bin')))
 
 interface Lockfile {
   readonly packages: Readonly<Record<string, { readonly dependencies?: Readonly<Record<string, string>> }>>
 }
 
-/** The packages that npm installs with one, wherever they are. */
+/** Returns a package's transitive dependencies, wherever npm has placed them. */
 function neededBy(packages: Lockfile['packages'], name: string, found = new Set<string>()): Set<string> {
   if (found.has(name)) return found
   found.add(name)

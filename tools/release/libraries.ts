@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs'
 import { copyFile, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-/** What Node needs of a Linux, besides libc. */
+/** The shared libraries that Node needs on Linux, besides libc. */
 const NAMES = ['libstdc++.so.6', 'libgcc_s.so.1']
 
-/** The folders in which Debian has them, and its package: that of a machine of this kind, and that for others. */
+/** Debian's directories and packages for these libraries: the native package first, then the cross-compilation one. */
 const SOURCES: Readonly<Record<string, readonly (readonly [folder: string, name: string])[]>> = {
   'linux-x64': [
     ['/usr/lib/x86_64-linux-gnu', 'libstdc++6'],
@@ -18,8 +18,8 @@ const SOURCES: Readonly<Record<string, readonly (readonly [folder: string, name:
 }
 
 /**
- * Copies the libraries for a root file system that has libc only, and resolves with their licence. Where this machine does
- * not have them, it says what is missing: nearly every Linux has its own.
+ * Copies the libraries, for root file systems that only have libc, and returns their licence. If this machine lacks
+ * them, only warns: nearly every Linux system has its own.
  */
 export async function copyLibraries(platform: string, to: string): Promise<readonly string[]> {
   const sources = SOURCES[platform] ?? []
@@ -27,7 +27,7 @@ export async function copyLibraries(platform: string, to: string): Promise<reado
   if (found === undefined) {
     const wanted = sources.map(([, name]) => name).join(' or ')
     console.warn(
-      `${platform}: without ${NAMES.join(' and ')}, which the system then must have. Debian's ${wanted} has them`,
+      `${platform}: ${NAMES.join(' and ')} are not bundled, so the target system must provide them. To bundle them, install Debian's ${wanted}`,
     )
     return []
   }
@@ -37,6 +37,6 @@ export async function copyLibraries(platform: string, to: string): Promise<reado
     readFile(path, 'utf8'),
   )
   return [
-    `${NAMES.join(', ')}: as in Debian, whose package gcc has the sources\n\n${(await Promise.all(texts)).join('\n\n')}`,
+    `${NAMES.join(', ')}: unmodified from Debian; the sources are in its gcc package\n\n${(await Promise.all(texts)).join('\n\n')}`,
   ]
 }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 
-// Building and packing take minutes, and have tests of their own.
+// Building and packing take minutes and are tested separately.
 vi.mock('node:child_process', () => ({ execFileSync: () => '' }))
 vi.mock('./platforms.ts', () => ({ PLATFORMS: { 'linux-x64': {} }, isPlatform: () => true, installNodes: () => {} }))
 vi.mock('./packages.ts', () => ({ packPackages: (_: string, to: string) => writeFile(join(to, 'package.tgz'), 'new') }))

@@ -11,8 +11,8 @@ import { packPackages } from './packages.ts'
 import { installNodes, isPlatform, PLATFORMS } from './platforms.ts'
 
 /*
- * `pnpm release [--folder dist] [--platform linux-x64]...` writes what is published: an archive for each platform, which
- * needs nothing else, the packages for npm, and the checksums of all.
+ * `pnpm release [--folder dist] [--platform linux-x64]...` writes the release artifacts: a self-contained archive per
+ * platform, the npm packages, and their checksums.
  */
 
 const ROOT = join(import.meta.dirname, '../..')
@@ -35,17 +35,17 @@ const { values } = parseArgs({
 })
 const platforms = values.platform.filter(isPlatform)
 if (platforms.length < values.platform.length) {
-  console.error(`there are archives for ${Object.keys(PLATFORMS).join(', ')}`)
+  console.error(`unknown platform: choose from ${Object.keys(PLATFORMS).join(', ')}`)
   process.exit(1)
 }
 installNodes(platforms)
 const folder = resolve(values.folder)
 await mkdir(folder, { recursive: true })
 execFileSync('turbo', ['run', 'build', '--output-logs=errors-only'], { cwd: ROOT, stdio: 'inherit' })
-// The types for plugins, which take longer than all else.
+// Build the plugin types, which take longer than everything else.
 for (const name of ['ctl', 'service'])
   execFileSync('pnpm', ['run', 'prepack'], { cwd: join(ROOT, 'apps', name), stdio: ['ignore', 'ignore', 'inherit'] })
-// The folder may have other files, which stay and get no checksums.
+// Stage the files, so that anything else in the output directory is kept and gets no checksum.
 const staging = await mkdtemp(join(tmpdir(), 'release-files-'))
 try {
   await packPackages(ROOT, staging)

@@ -1,22 +1,22 @@
 import { helpOf } from '../docs/cli.ts'
 
-/** Text for roff, as it is: no line may begin with a command of roff. */
-const plain = (text: string): string =>
+/** Escapes text for roff, including lines that would start with a control character. */
+const escapeRoff = (text: string): string =>
   text
     .replaceAll('\\', '\\e')
     .replaceAll('-', '\\-')
     .replace(/^([.'])/gm, '\\&$1')
 
-const verbatim = (text: string): string => `.nf\n${plain(text)}\n.fi\n`
+const verbatim = (text: string): string => `.nf\n${escapeRoff(text)}\n.fi\n`
 
-/** The manual of a program in section 1, from its help. */
+/** Generates a program's section 1 man page from its help. */
 export function manPage(program: string): string {
   const { root, commands } = helpOf(program)
   const [, summary = ''] = /^ {3}\S+ - (.*)$/m.exec(root) ?? []
-  const parts = commands.map(({ words, text }) => `.SS ${plain(words.join(' '))}\n${verbatim(text)}`)
+  const parts = commands.map(({ words, text }) => `.SS ${escapeRoff(words.join(' '))}\n${verbatim(text)}`)
   return [
     `.TH ${program.toUpperCase()} 1\n`,
-    `.SH NAME\n${plain(program)} \\- ${plain(summary)}\n`,
+    `.SH NAME\n${escapeRoff(program)} \\- ${escapeRoff(summary)}\n`,
     `.SH DESCRIPTION\n${verbatim(root)}`,
     `.SH COMMANDS\n${parts.join('')}`,
   ].join('')

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 
 const START_SCRIPT = join(import.meta.dirname, '../../apps/service/bin/ipfs-cluster-service')
 
-/** What the script tells Node with which the programs start elsewhere. */
+/** Reads the Node flags from the regular launcher script, so that releases use the same ones. */
 export async function nodeFlags(): Promise<readonly string[]> {
   const [, flags] = /^flags='(.*)'$/m.exec(await readFile(START_SCRIPT, 'utf8')) ?? []
-  if (flags === undefined) throw new Error(`${START_SCRIPT} has no line with the flags of Node`)
+  if (flags === undefined) throw new Error(`${START_SCRIPT} has no flags='…' line`)
   return flags.split(' ')
 }

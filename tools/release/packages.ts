@@ -16,7 +16,7 @@ interface Manifest {
 const manifestOf = async (folder: string): Promise<Manifest> =>
   JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'))
 
-/** The folders of all packages that are published, besides that of both programs. */
+/** Returns the directories of all published packages, except the root package that contains both programs. */
 export async function publishedPackages(root: string): Promise<string[]> {
   const folders = ['packages', 'apps'].map(async (kind) =>
     (await readdir(join(root, kind))).map((name) => join(root, kind, name)),
@@ -28,7 +28,7 @@ export async function publishedPackages(root: string): Promise<string[]> {
   return (await Promise.all(published)).flat()
 }
 
-/** Writes the packages, which are built already, as npm takes them. */
+/** Packs the already built packages into npm tarballs. */
 export async function packPackages(root: string, to: string): Promise<void> {
   const programs = await mkdtemp(join(tmpdir(), 'programs-'))
   try {
@@ -42,7 +42,7 @@ export async function packPackages(root: string, to: string): Promise<void> {
   }
 }
 
-/** The package with both programs, which needs what the peer needs. */
+/** The manifest of the package that contains both programs. It has the service's dependencies. */
 async function programsManifest(root: string): Promise<Manifest> {
   const { name, version, description, license } = await manifestOf(root)
   const { engines, dependencies = {}, optionalDependencies } = await manifestOf(join(root, 'apps/service'))
@@ -52,7 +52,7 @@ async function programsManifest(root: string): Promise<Manifest> {
   return { name, version, description, license, engines, bin, dependencies, optionalDependencies }
 }
 
-/** Copies both programs as they are in their packages. */
+/** Copies both programs, keeping their package layout. */
 export async function copyPrograms(root: string, to: string): Promise<void> {
   const filter = (file: string) => !file.endsWith('.map')
   for (const path of ['ctl', 'service'].flatMap((name) =>
@@ -62,18 +62,18 @@ export async function copyPrograms(root: string, to: string): Promise<void> {
 }
 
 /**
- * The folders of all packages that one needs, by name, where pnpm has put them. Throws if two versions of one are needed:
- * they could not lie beside each other.
+ * Resolves a package's transitive dependencies to their pnpm directories, by name. Throws if two versions of a package
+ * are needed, since they could not share a flat node_modules.
  */
 export async function packagesOf(folder: string, found = new Map<string, string>()): Promise<Map<string, string>> {
   const { dependencies = {} } = await manifestOf(folder)
-  // Those of a package in pnpm's store are beside it, and those of one in the workspace below it.
-  const [, beside = join(folder, 'node_modules')] = /^(.*\/node_modules)\//.exec(folder) ?? []
+  // In pnpm's store, dependencies are siblings of the package; in the workspace, they are in its own node_modules.
+  const [, modules = join(folder, 'node_modules')] = /^(.*\/node_modules)\//.exec(folder) ?? []
   for (const name of Object.keys(dependencies)) {
-    const place = await realpath(join(beside, name))
-    if (found.get(name) === place) continue
+    const resolved = await realpath(join(modules, name))
+    if (found.get(name) === resolved) continue
     if (found.has(name)) throw new Error(`two versions of ${name} are needed`)
-    await packagesOf(place, found.set(name, place))
+    await packagesOf(resolved, found.set(name, resolved))
   }
   return found
 }

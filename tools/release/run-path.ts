@@ -1,4 +1,4 @@
-/** Types of segments, and of entries of the dynamic section, as in elf(5). */
+/** Segment types and dynamic section tags, from elf(5). */
 const PT_LOAD = 1
 const PT_DYNAMIC = 2
 const DT_NULL = 0n
@@ -27,8 +27,8 @@ const segmentsOf = (elf: Buffer): readonly Segment[] =>
   })
 
 /**
- * Sets the folders in which a program for 64-bit Linux looks for its libraries. Its file must have the path already,
- * ended by a zero, in a part that is loaded: linkers leave room for some entries, but not for their texts.
+ * Sets the library search path (RUNPATH) of a 64-bit Linux executable. A loaded segment must already contain the
+ * NUL-terminated path, because linkers leave room for extra dynamic entries but not for their strings.
  */
 export function setRunPath(elf: Buffer, path: string): void {
   const segments = segmentsOf(elf)
@@ -36,14 +36,14 @@ export function setRunPath(elf: Buffer, path: string): void {
   const loaded = segments.find(({ type, offset, size }) => type === PT_LOAD && offset <= text && text < offset + size)
   const dynamic = segments.find(({ type }) => type === PT_DYNAMIC)
   if (text < 0 || loaded === undefined || dynamic === undefined)
-    throw new Error('the path is in no part that is loaded')
+    throw new Error('the run path is not in a loaded segment')
   let strings = 0
   let at = dynamic.offset
   for (; elf.readBigUInt64LE(at) !== DT_NULL; at += ENTRY_BYTES) {
     if (elf.readBigUInt64LE(at) === DT_STRTAB) strings = numberAt(elf, at + 8)
   }
   const next = elf.subarray(at + ENTRY_BYTES, at + 2 * ENTRY_BYTES)
-  if (next.some((byte) => byte !== 0)) throw new Error('there is no room for another entry of the dynamic section')
+  if (next.some((byte) => byte !== 0)) throw new Error('no room for another entry in the dynamic section')
   elf.writeBigUInt64LE(DT_RUNPATH, at)
   elf.writeBigUInt64LE(BigInt(loaded.address + text - loaded.offset - strings), at + 8)
 }

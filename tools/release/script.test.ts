@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { nodeFlags } from './node-flags.ts'
 import { writeScript } from './script.ts'
 
-it('starts the program by whose name it is called with the Node beside it, also through links from elsewhere', async () => {
+it('runs the program matching its invoked name with the bundled Node, even through symlinks', async () => {
   const place = mkdtempSync(join(tmpdir(), 'with spaces '))
   onTestFinished(() => rmSync(place, { recursive: true }))
   writeFileSync(join(place, 'node'), '#!/bin/sh\necho "$@"\n', { mode: 0o755 })

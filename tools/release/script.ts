@@ -3,8 +3,8 @@ import { dirname, join } from 'node:path'
 import { nodeFlags } from './node-flags.ts'
 
 /**
- * Starts a program with the Node beside it, by the name under which it is called. `uname` is not asked: a shell that runs
- * under Rosetta gets another processor from it.
+ * A launcher that runs the bundled Node with the program matching its own name. It avoids `uname`, which reports the
+ * wrong architecture in a shell running under Rosetta.
  */
 const script = (home: string, node: string, flags: readonly string[]): string => `#!/bin/sh
 name=\${0##*/}
@@ -22,10 +22,10 @@ flags=
 exec "$home/${node}" $flags "$home/apps/\${name#ipfs-cluster-}/bin/$name.cjs" "$@"
 `
 
-/** Makes the file for both programs where a changed Node would have to be signed anew: Node stays as it is. */
-export async function writeScript(node: string, place: string, home: string): Promise<void> {
+/** Writes a launcher script for both programs, on platforms where a modified Node binary would need re-signing. */
+export async function writeScript(node: string, target: string, home: string): Promise<void> {
   const to = 'bin/node'
-  await mkdir(dirname(join(place, home, to)), { recursive: true })
-  await copyFile(node, join(place, home, to))
-  await writeFile(join(place, 'bin/ipfs-cluster-service'), script(home, to, await nodeFlags()), { mode: 0o755 })
+  await mkdir(dirname(join(target, home, to)), { recursive: true })
+  await copyFile(node, join(target, home, to))
+  await writeFile(join(target, 'bin/ipfs-cluster-service'), script(home, to, await nodeFlags()), { mode: 0o755 })
 }

@@ -16,7 +16,7 @@ const OTHER_FILES = [
   'var/ipfs-cluster.backup',
 ]
 
-it('the documented commands remove all that the archive has installed, and nothing else', async () => {
+it('the documented commands remove everything that the archive installed, and nothing else', async () => {
   const root = await mkdtemp(join(tmpdir(), 'uninstall-'))
   onTestFinished(() => rm(root, { recursive: true }))
   const prefix = join(root, 'prefix')
@@ -31,7 +31,7 @@ it('the documented commands remove all that the archive has installed, and nothi
   const runCommandsAfter = (words: string) => {
     const [, script = ''] = /```sh\n(.*?)```/s.exec(page.slice(page.indexOf(words))) ?? []
     const local = script.replaceAll('sudo ', '').replaceAll('/usr/local', '"$PREFIX"')
-    expect(local, 'only the stand-in is touched').not.toMatch(/\s[/~]|\.\./)
+    expect(local, 'only the temporary prefix is touched').not.toMatch(/\s[/~]|\.\./)
     execFileSync('sh', ['-ec', local.replace(/-\d+\.\d+\.\d+-/, `-${version}-`)], {
       cwd: root,
       env: { PATH: process.env.PATH, PREFIX: prefix },

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { parseChange, sectionOf } from './changes.ts'
 
 /*
- * `pnpm run version` makes a new version of what lies in .changeset: the number in every package.json, and a section of
- * CHANGELOG.md. All packages have the same number, and so has the root, which is the package of the programs.
+ * `pnpm run version` turns the pending changesets into a new version: it bumps every package.json and adds a section to
+ * CHANGELOG.md. All packages share one version number, including the root package that contains the programs.
  */
 
 const ROOT = join(import.meta.dirname, '../..')
@@ -14,7 +14,7 @@ const read = (...path: readonly string[]) => readFileSync(at(...path), 'utf8')
 
 const files = readdirSync(at('.changeset')).filter((name) => name.endsWith('.md'))
 const changes = files.flatMap((name) => parseChange(read('.changeset', name)) ?? [])
-if (changes.length === 0) throw new Error('nothing has changed: there is no file in .changeset')
+if (changes.length === 0) throw new Error('nothing to release: .changeset has no changesets')
 execFileSync('changeset', ['version'], { cwd: ROOT, stdio: 'inherit' })
 
 const { version }: { version: string } = JSON.parse(read('apps/service/package.json'))

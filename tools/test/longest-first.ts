@@ -1,7 +1,7 @@
 import { basename } from 'node:path'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
-/** What takes long in a fresh clone: one of these at the end would leave the other processors idle. */
+/** The slowest test files in a fresh clone. Starting one of these last would leave the other CPUs idle. */
 const long: readonly string[] = [
   'networks.test.ts',
   'hosts.test.ts',
@@ -22,12 +22,12 @@ const rank = ({ moduleId }: TestSpecification): number => {
   return at === -1 ? long.length : at
 }
 
-/** Vitest knows how long a file takes only where it has run before. Else the size would decide, which says little. */
+/** Runs slow files first. Without timings from an earlier run, Vitest sorts by file size, which is a poor predictor. */
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files)
     const projects = [...new Set(sorted.map(({ project }) => project.name))]
-    const placeOf = ({ project }: TestSpecification) => projects.indexOf(project.name)
-    return sorted.toSorted((a, b) => placeOf(a) - placeOf(b) || rank(a) - rank(b))
+    const projectIndex = ({ project }: TestSpecification) => projects.indexOf(project.name)
+    return sorted.toSorted((a, b) => projectIndex(a) - projectIndex(b) || rank(a) - rank(b))
   }
 }

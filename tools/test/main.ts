@@ -5,19 +5,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 /**
- * The test command: style, types, build, then every test, cheapest first, and one summary line at the end.
- * What needs Go (the real Kubo, Go raft peers) runs where `go` is, and says so where it is not.
+ * The test command: lint, type check and build, then all tests from cheapest to most expensive, and a one-line summary.
+ * Tests that need Go (real Kubo, Go raft peers) are skipped with a notice if `go` is not installed.
  */
 
 interface Counts {
   passed: number
   failed: number
   skipped: number
-  /** Each failure with its test, to be told once more at the end. */
+  /** Each failure with its test name, to be repeated at the end. */
   readonly failures: string[]
 }
 
-/** What is read of vitest's report. */
+/** The fields of vitest's JSON report that are used here. */
 interface Report {
   numPassedTests: number
   numFailedTests: number
@@ -30,7 +30,7 @@ interface Report {
   }[]
 }
 
-/** Lines of an error that are shown again. */
+/** Number of lines of each error to repeat. */
 const SHOWN = 12
 
 const failuresOf = ({ testResults }: Report): readonly string[] =>
@@ -38,7 +38,7 @@ const failuresOf = ({ testResults }: Report): readonly string[] =>
     .filter(({ status }) => status === 'failed')
     .flatMap(({ name, message, assertionResults }) => {
       const tests = assertionResults.filter(({ status }) => status === 'failed')
-      // A hook that fails has no test.
+      // A failing hook has no associated test.
       if (tests.length === 0) return [`${name}\n${message}`]
       return tests.map(({ fullName, failureMessages }) => `${name}: ${fullName}\n${failureMessages.join('\n')}`)
     })

@@ -1,4 +1,4 @@
 import fc from 'fast-check'
 
-/** Property tests draw the same values each time: what they find can be found again. */
+/** Use a fixed seed for property tests, so that failures are reproducible. */
 fc.configureGlobal({ seed: 1 })

@@ -10,11 +10,11 @@ import { afterAll, expect, onTestFinished } from 'vitest'
 export const ROOT = join(import.meta.dirname, '../..')
 export const LOOPBACK = '/ip4/127.0.0.1/tcp/0'
 
-/** An empty folder, and programs that run there without anything of the checkout. */
-export async function emptyPlace() {
-  const place = await mkdtemp(join(tmpdir(), 'install-'))
-  afterAll(() => rm(place, { recursive: true, force: true }))
-  const at = (...path: readonly string[]) => join(place, ...path)
+/** Creates an empty directory, with helpers that run programs there in isolation from the checkout. */
+export async function sandbox() {
+  const directory = await mkdtemp(join(tmpdir(), 'install-'))
+  afterAll(() => rm(directory, { recursive: true, force: true }))
+  const at = (...path: readonly string[]) => join(directory, ...path)
   const env = {
     ...process.env,
     PATH: (process.env.PATH ?? '')
@@ -31,17 +31,17 @@ export async function emptyPlace() {
     CLUSTER_EMBEDDED_LISTENMULTIADDRESS: LOOPBACK,
     CLUSTER_MDNSINTERVAL: '0s',
   }
-  const runIn = async (cwd: string, program: string, ...words: readonly string[]): Promise<string> => {
-    const { stdout } = await promisify(execFile)(program, [...words], { cwd, env, maxBuffer: 2 ** 26 })
+  const runIn = async (cwd: string, program: string, ...args: readonly string[]): Promise<string> => {
+    const { stdout } = await promisify(execFile)(program, [...args], { cwd, env, maxBuffer: 2 ** 26 })
     return stdout
   }
-  const run = (program: string, ...words: readonly string[]) => runIn(place, program, ...words)
+  const run = (program: string, ...args: readonly string[]) => runIn(directory, program, ...args)
 
-  /** Runs a peer with the programs of a folder, and adds a file. */
-  const tryPrograms = async (bin: string): Promise<void> => {
+  /** Smoke-tests the programs in `bin`: starts a peer and adds a file. */
+  const smokeTest = async (bin: string): Promise<void> => {
     const { version }: { version: string } = JSON.parse(await readFile(join(ROOT, 'package.json'), 'utf8'))
     const service = join(bin, 'ipfs-cluster-service')
-    const ctl = (...words: readonly string[]) => run(join(bin, 'ipfs-cluster-ctl'), ...words)
+    const ctl = (...args: readonly string[]) => run(join(bin, 'ipfs-cluster-ctl'), ...args)
     expect(await ctl('--version')).toBe(`ipfs-cluster-ctl version ${version}\n`)
     expect(await run(service, '--version')).toBe(`ipfs-cluster-service version ${version}\n`)
 
@@ -61,5 +61,5 @@ export async function emptyPlace() {
     daemon.kill()
     expect(await once(daemon, 'close')).toEqual([0, null])
   }
-  return { at, env, run, runIn, tryPrograms }
+  return { at, env, run, runIn, smokeTest }
 }
