@@ -194,7 +194,7 @@ if (missing !== undefined) {
       expect(await kubo.ownerOf(root, withTimeout())).toBeUndefined()
     })
 
-    it("does not lose a user's direct pin when a pin with a damaged root is removed", async () => {
+    it("does not lose a user's direct pin when a pin with a corrupt root is removed", async () => {
       const { daemon, kubo, call, repair } = shared
       const { root, blocks } = tree('direct')
       await kubo.blockPut(stream(blocks))

@@ -21,7 +21,7 @@ describe('network changes on a host', () => {
       await sleep(20)
     }
     const longest = Math.max(...(await Promise.all(writes)))
-    context.task.meta.figures = { 'longest write': longest }
+    context.task.meta.timings = { 'longest write': longest }
     expect(longest).toBeLessThan(3_000 * Math.max(before, await slowness()))
   })
 
