@@ -38,16 +38,16 @@ const program: ProgramHelp = {
 }
 const pjson = { name: 'greeter', version: '1.0.0', oclif: { bin: 'greeter' } }
 
-/** Gives what a command line prints. */
+/** Returns the output of a command line. */
 export async function main(words: readonly string[]): Promise<string> {
-  const asked = readCommandLine(words, { commands: Object.keys(program.commands), globals: program.globals })
-  if (asked.type === 'version') return `${program.version}\n`
-  if (asked.type === 'help') return helpText(program, asked.topic)
+  const invocation = readCommandLine(words, { commands: Object.keys(program.commands), globals: program.globals })
+  if (invocation.type === 'version') return `${program.version}\n`
+  if (invocation.type === 'help') return helpText(program, invocation.topic)
   try {
-    return String(await runCommand(Greet, asked.words, pjson))
+    return String(await runCommand(Greet, invocation.words, pjson))
   } catch (err) {
     if (err instanceof FlagError) return `Incorrect Usage: ${err.message}\n`
-    if (err instanceof HelpRequested) return helpText(program, asked.id)
+    if (err instanceof HelpRequested) return helpText(program, invocation.id)
     throw err
   }
 }

@@ -1,4 +1,4 @@
-/** The number of characters to insert, delete or replace that makes one word the other. */
+/** The Levenshtein distance between two words. */
 function distance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, index) => index)
   for (const [i, letter] of [...a].entries()) {
@@ -12,7 +12,7 @@ function distance(a: string, b: string): number {
   return row[b.length] ?? 0
 }
 
-/** The known name that is most similar to a wrong one. Undefined if none is similar. */
+/** Returns the known name closest to a misspelled one, or undefined if none is within `editsMax` edits. */
 export function closestMatch(
   word: string,
   known: Iterable<string>,

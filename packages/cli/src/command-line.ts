@@ -3,15 +3,15 @@ import { type FlagShapes, flagNames, flagWord, isFlag, readFlag } from './go-fla
 import { UnknownCommand } from './usage-error.ts'
 
 export type Invocation =
-  /** `asked` is false if help is shown only because there is no command. */
+  /** `asked` is false if help is only shown because no command was given. */
   | { type: 'help'; topic: string | undefined; asked: boolean }
   | { type: 'version' }
-  /** `words` are the flags before the command, and then everything after it. The command parses them. */
+  /** `words` holds the global flags before the command, then all arguments after it. The command parses them. */
   | { type: 'command'; id: string; words: readonly string[] }
 
-/** What must be known to find the command in a command line. */
+/** The information needed to find the command in a command line. */
 export interface Grammar {
-  /** The ids of the commands. If one has several words, colons separate them. */
+  /** The command ids. The words of a subcommand are separated by colons. */
   readonly commands: readonly string[]
   /** The flags that are allowed before the command. */
   readonly globals: FlagShapes
@@ -21,8 +21,8 @@ const HELP = ['help', 'h']
 const VERSION = { version: { type: 'boolean', char: 'v' } } as const
 
 /**
- * Finds the command in a command line. The order is that of Go: global flags, the words of the command, its flags and
- * arguments. Throws FlagError for a wrong flag before the command, and UnknownCommand.
+ * Finds the command in a command line. As in Go, the order is: global flags, command, its flags and arguments. Throws
+ * FlagError for an invalid flag before the command, and UnknownCommand.
  */
 export function readCommandLine(words: readonly string[], grammar: Grammar): Invocation {
   const known = flagNames(grammar.globals, VERSION)
@@ -43,7 +43,7 @@ export function readCommandLine(words: readonly string[], grammar: Grammar): Inv
     names.push(word)
     const id = names.join(':')
     if (grammar.commands.includes(id)) {
-      const more = longer(id, words.slice(index), grammar)
+      const more = subcommandOf(id, words.slice(index), grammar)
       const rest = words.slice(index + more.length)
       return { type: 'command', id: [id, ...more].join(':'), words: [...globals, ...rest] }
     }
@@ -53,8 +53,11 @@ export function readCommandLine(words: readonly string[], grammar: Grammar): Inv
   return { type: 'help', topic: topicOf(names), asked: names.length > 0 }
 }
 
-/** The next words that belong to the command: with `topic` and `topic sub`, the longest one is meant. */
-function longer(id: string, next: readonly string[], { commands }: Grammar): readonly string[] {
+/**
+ * Returns the following arguments that name a subcommand. If both `topic` and `topic sub` exist, the longest match
+ * wins.
+ */
+function subcommandOf(id: string, next: readonly string[], { commands }: Grammar): readonly string[] {
   const end = next.findIndex(isFlag)
   const words = end < 0 ? next : next.slice(0, end)
   const lengths = commands.filter((command) => command.startsWith(`${id}:`)).map((command) => command.split(':').length)
@@ -76,13 +79,13 @@ function helpFor(names: readonly string[], grammar: Grammar): Invocation {
   return { type: 'help', topic, asked: true }
 }
 
-/** The error for an unknown command. It suggests a similar command if there is one. */
+/** Builds the error for an unknown command, suggesting a similar one if there is any. */
 function unknownCommand(names: readonly string[], { commands }: Grammar): UnknownCommand {
   const before = names.slice(0, -1)
-  const places = commands
+  const candidates = commands
     .map((command) => command.split(':'))
     .filter((path) => before.every((name, level) => path[level] === name))
     .map((path) => path[before.length] ?? '')
-  const like = closestMatch(names.at(-1) ?? '', places)
-  return new UnknownCommand(names, like === undefined ? undefined : [...before, like].join(' '))
+  const suggestion = closestMatch(names.at(-1) ?? '', candidates)
+  return new UnknownCommand(names, suggestion === undefined ? undefined : [...before, suggestion].join(' '))
 }

@@ -7,20 +7,20 @@ import { type PluginHost, withPlugins } from './plugin-host.ts'
 import type { CommandClass } from './run-command.ts'
 import { UsageError } from './usage-error.ts'
 
-/** Makes the command `completion` of a program. `baseFlags` are the flags that all its commands have. */
+/** Creates a program's `completion` command. `baseFlags` are the flags shared by all its commands. */
 export function completionCommand(
   name: string,
   host: () => PluginHost,
   baseFlags: Interfaces.FlagInput,
 ): CommandClass & CommandHelp {
   return class Completion extends GoCommand {
-    static override summary = 'Print a script that completes command lines in a shell'
+    static override summary = 'Print a shell completion script'
     static override description = `
 bash, in ~/.bashrc:  source <(${name} completion bash)
 zsh, in ~/.zshrc:    source <(${name} completion zsh)
 fish:                ${name} completion fish > ~/.config/fish/completions/${name}.fish
 
-Commands of plugins that are installed later need a new script.`
+Regenerate the script after installing a plugin.`
     static override argsUsage = `<${SHELLS.join('|')}>`
     static override args = { shell: Args.string() }
     static override baseFlags = baseFlags
@@ -28,7 +28,7 @@ Commands of plugins that are installed later need a new script.`
     async run(): Promise<void> {
       const { args } = await this.parse(Completion)
       const shell = SHELLS.find((each) => each === args.shell)
-      if (shell === undefined) throw new UsageError(`name a shell: ${SHELLS.join(', ')}`)
+      if (shell === undefined) throw new UsageError(`specify a shell: ${SHELLS.join(', ')}`)
       const program = await withPlugins(this.program, host(), (text) => process.stderr.write(`${text}\n`))
       process.stdout.write(completionScript(shell, program))
     }

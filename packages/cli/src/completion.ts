@@ -8,14 +8,14 @@ interface Word {
   readonly text: string
 }
 
-/** What can follow at one point of a command line: after the program, after a group of commands, or after a command. */
-interface Place {
-  /** The words before this point, separated by spaces. Empty after the program. */
+/** The completions at one position in a command line: after the program name, a command group or a command. */
+interface Position {
+  /** The command words before this position, separated by spaces. Empty directly after the program name. */
   readonly path: string
   readonly commands: readonly Word[]
-  /** The flags that are allowed here, without those that are allowed everywhere. */
+  /** The flags allowed here, excluding global flags. */
   readonly flags: readonly Word[]
-  /** All flags whose value is the next word. */
+  /** All flags that take the next argument as their value. */
   readonly withValue: readonly string[]
 }
 
@@ -34,8 +34,8 @@ const namesOf = (flags: Flags) =>
       })),
     )
 
-/** The flags of a place. Its own flags replace global ones with the same name. */
-const flagsOf = (own: Flags, globals: Flags): Pick<Place, 'flags' | 'withValue'> => {
+/** The flags at a position. A command's own flags shadow global flags with the same name. */
+const flagsOf = (own: Flags, globals: Flags): Pick<Position, 'flags' | 'withValue'> => {
   const flags = namesOf(own)
   const others = namesOf(globals).filter(({ name }) => flags.every((flag) => flag.name !== name))
   return { flags, withValue: [...flags, ...others].filter(({ takesValue }) => takesValue).map(({ name }) => name) }
@@ -46,8 +46,8 @@ const everywhere = ({ globals }: ProgramHelp): readonly Word[] => [
   { name: '--help', text: 'show help' },
 ]
 
-/** All places: first the program, then groups of commands, then commands. */
-const placesOf = ({ commands, topics, globals }: ProgramHelp): readonly Place[] => {
+/** All positions: first the program, then command groups, then commands. */
+const positionsOf = ({ commands, topics, globals }: ProgramHelp): readonly Position[] => {
   const shown = Object.entries(commands).filter(([, { hidden }]) => !hidden)
   const below = (path: string): Word[] => {
     const start = path === '' ? '' : `${path.replaceAll(' ', ':')}:`
@@ -71,14 +71,14 @@ const placesOf = ({ commands, topics, globals }: ProgramHelp): readonly Place[] 
   ]
 }
 
-/** A name for shell functions of this program. */
+/** The name of this program's shell completion function. */
 const functionName = (program: string): string => `_${program.replaceAll(/[^A-Za-z0-9]/g, '_')}`
 const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`
 const names = (words: readonly Word[]): string => words.map(({ name }) => name).join(' ')
 
-const bash = (program: string, places: readonly Place[], common: readonly Word[]): string => {
+const bash = (program: string, positions: readonly Position[], common: readonly Word[]): string => {
   const fn = functionName(program)
-  const cases = places.map(
+  const cases = positions.map(
     ({ path, commands, flags, withValue }) =>
       `    ${quoted(path)}) commands=${quoted(names(commands))} flags=${quoted(names(flags))} values=${quoted(withValue.join(' '))} ;;`,
   )
@@ -96,7 +96,7 @@ ${fn}() {
   for ((i = 1; i < COMP_CWORD; i++)); do
     word=\${COMP_WORDS[i]}
     if [[ -n $skip ]]; then
-      # "=" is a word of its own here, and the value comes behind it.
+      # bash splits "=" into a separate word, followed by the value.
       [[ $word == = ]] || skip=
     elif [[ " $values " == *" $word "* ]]; then
       skip=1
@@ -118,13 +118,13 @@ complete -F ${fn} ${program}
 `
 }
 
-/** Words for `_describe` of zsh, where a colon separates the name and the description. */
+/** Formats entries for zsh's `_describe`, in which a colon separates name and description. */
 const described = (words: readonly Word[]): string =>
   words.map(({ name, text }) => quoted(`${name.replaceAll(':', '\\:')}:${text}`)).join(' ')
 
-const zsh = (program: string, places: readonly Place[], common: readonly Word[]): string => {
+const zsh = (program: string, positions: readonly Position[], common: readonly Word[]): string => {
   const fn = functionName(program)
-  const cases = places.map(
+  const cases = positions.map(
     ({ path, commands, flags, withValue }) =>
       `    ${quoted(path)})\n      subcommands=(${described(commands)})\n      options=(${described(flags)})\n      taking=(${withValue.map(quoted).join(' ')}) ;;`,
   )
@@ -170,19 +170,19 @@ fi
 
 const fishQuoted = (text: string): string => `'${text.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`
 
-const fish = (program: string, places: readonly Place[], common: readonly Word[]): string => {
+const fish = (program: string, positions: readonly Position[], common: readonly Word[]): string => {
   const fn = `_${functionName(program)}_at`
-  const paths = places.map(({ path }) => path).filter((path) => path !== '')
-  const cases = places.map(
+  const paths = positions.map(({ path }) => path).filter((path) => path !== '')
+  const cases = positions.map(
     ({ path, withValue }) => `            case ${fishQuoted(path)}\n                set values ${withValue.join(' ')}`,
   )
   const flagLine = (start: string, { name, text }: Word, withValue: readonly string[]) => {
     const letter = name.startsWith('--') ? `-l ${name.slice(2)}` : `-s ${name.slice(1)}`
     return `${start} ${letter}${withValue.includes(name) ? ' -r' : ''} -d ${fishQuoted(text)}`
   }
-  const [{ withValue: everywhereWithValue = [] } = {}] = places
+  const [{ withValue: everywhereWithValue = [] } = {}] = positions
   const start = `complete -c ${program}`
-  const lines = places.flatMap(({ path, commands, flags, withValue }) => {
+  const lines = positions.flatMap(({ path, commands, flags, withValue }) => {
     const here = `${start} -n ${fishQuoted(`test "$(${fn})" = '${path}'`)}`
     return [
       ...commands.map(({ name, text }) => `${here} -f -a ${fishQuoted(name)} -d ${fishQuoted(text)}`),
@@ -213,8 +213,8 @@ ${lines.join('\n')}
 `
 }
 
-/** A script for a shell that completes the commands and flags of a program, and file names. */
+/** Returns a shell script that completes a program's commands and flags, and file names. */
 export const completionScript = (shell: Shell, program: ProgramHelp): string => {
   const scripts = { bash, zsh, fish }
-  return scripts[shell](program.name, placesOf(program), everywhere(program))
+  return scripts[shell](program.name, positionsOf(program), everywhere(program))
 }

@@ -1,19 +1,19 @@
-/** Internals that the first release exported. They stay importable, but should not be used: they may change. */
+/** Internals that the first release exported. They remain importable but may change, so avoid them. */
 
 export {
   /** @deprecated Use `closestMatch`. */
   closestMatch as nearest,
 } from './closest-match.ts'
 export type {
-  /** @deprecated An internal. */
+  /** @deprecated Internal API. */
   Grammar,
 } from './command-line.ts'
 export {
-  /** @deprecated An internal. */
+  /** @deprecated Internal API. */
   completionScript,
-  /** @deprecated An internal. */
+  /** @deprecated Internal API. */
   SHELLS,
-  /** @deprecated An internal. */
+  /** @deprecated Internal API. */
   type Shell,
 } from './completion.ts'
 export {

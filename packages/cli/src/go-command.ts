@@ -9,12 +9,14 @@ type FlagDefinitions = Readonly<Record<string, FlagDefinition>>
 
 /** An oclif command that parses flags as Go's flag package does, with the same errors (docs/go/cli.md#flags). */
 export abstract class GoCommand extends Command {
-  /** The arguments in the help, such as `<CID|Path>`. By default their names. */
+  /** How the help shows the arguments, such as `<CID|Path>`. Defaults to their names. */
   static argsUsage?: string
 
   #program: Program | undefined
 
-  /** Takes the command through oclif's lifecycle. The static `run` would first search the disk for plugins. */
+  /**
+   * Runs the command through oclif's lifecycle. Avoids the static `run`, which would first scan the disk for plugins.
+   */
   async execute(program?: Program): Promise<unknown> {
     this.#program = program
     let result: unknown
@@ -23,7 +25,7 @@ export abstract class GoCommand extends Command {
       await this.init()
       result = await this.run()
     } catch (err) {
-      // oclif passes on whatever was thrown, although its types speak of errors only.
+      // oclif passes on any thrown value, although its types only allow errors.
       failure = err as Error
       await this.catch(failure)
     } finally {
@@ -35,13 +37,13 @@ export abstract class GoCommand extends Command {
 
   /** The program to which the command belongs. */
   protected get program(): Program {
-    if (this.#program === undefined) throw new Error('this command is run by no program')
+    if (this.#program === undefined) throw new Error('this command was run without a program')
     return this.#program
   }
 
   /**
-   * If a flag of the command and a global one have the same letter, that of the command is used. Throws FlagError,
-   * HelpRequested.
+   * Parses the arguments. If a command flag and a global flag share a short name, the command's flag wins. Throws
+   * FlagError, HelpRequested.
    */
   protected override async parse<
     F extends Interfaces.OutputFlags<FlagDefinitions>,
@@ -64,7 +66,7 @@ export abstract class GoCommand extends Command {
       nonExistentFlags: [],
       raw: [],
     }
-    // `flag.parse` has made the values, so that they have these types. TypeScript cannot infer that here.
+    // The values come from `flag.parse`, so they have these types, but TypeScript cannot infer that.
     return result as unknown as Interfaces.ParserOutput<F, B, A>
   }
 
@@ -79,7 +81,7 @@ export abstract class GoCommand extends Command {
     return values
   }
 
-  /** The value of a flag: the last one in the command line, or the environment variable, or the default. */
+  /** Resolves a flag's value from its last occurrence on the command line, its environment variable, or its default. */
   async #value(flag: FlagDefinition, given: readonly GivenFlag[]): Promise<unknown> {
     const last = given.at(-1)
     if (flag.type === 'boolean') return last?.value ?? flag.default ?? false

@@ -1,7 +1,7 @@
 import { parseGoBool } from '@cluster/interface'
 import { FlagError } from './usage-error.ts'
 
-/** What must be known of a flag to parse it. */
+/** The properties of a flag that the parser needs. */
 export interface FlagShape {
   readonly type: 'boolean' | 'option'
   readonly char?: string | undefined
@@ -9,20 +9,20 @@ export interface FlagShape {
 }
 export type FlagShapes = Readonly<Record<string, FlagShape>>
 
-/** All names of flags, also short ones. Each has the long name of its flag. `isSwitch` flags have no value. */
+/** Maps every flag name, including short names and aliases, to its long name. `isSwitch` flags take no value. */
 export type FlagNames = ReadonlyMap<string, { readonly name: string; readonly isSwitch: boolean }>
 
 export interface GivenFlag {
   /** The long name. */
   readonly name: string
-  /** The name in the command line, without dashes. */
+  /** The name as written on the command line, without dashes. */
   readonly written: string
   readonly value: string | boolean
 }
 
 const HELP = { name: 'help', isSwitch: true }
 
-/** Collects the names of flags. If several have the same name, the first one is used. `help` and `h` are always added. */
+/** Collects the names of flags. On a conflict the first definition wins. `help` and `h` are always added. */
 export function flagNames(...all: readonly FlagShapes[]): FlagNames {
   const names = new Map<string, { name: string; isSwitch: boolean }>()
   for (const shapes of all) {
@@ -39,7 +39,7 @@ export function flagNames(...all: readonly FlagShapes[]): FlagNames {
 /** In Go, `-name` and `--name` are the same. A single `-` is an argument. */
 export const isFlag = (word: string): boolean => word.length > 1 && word.startsWith('-')
 
-/** Reads the flag at `index`, with its value. `next` is the index of the word after it. Throws FlagError. */
+/** Reads the flag at `index` and its value. `next` is the index of the following argument. Throws FlagError. */
 export function readFlag(words: readonly string[], index: number, names: FlagNames): { flag: GivenFlag; next: number } {
   const word = words[index] ?? ''
   const [, written = '', hasValue, inline = ''] = /^--?([^-=][^=]*)(=)?(.*)$/s.exec(word) ?? []
@@ -48,20 +48,20 @@ export function readFlag(words: readonly string[], index: number, names: FlagNam
   if (known === undefined) throw new FlagError(`flag provided but not defined: -${written}`)
   const { name, isSwitch } = known
   const next = index + 1
-  if (isSwitch) return { flag: { name, written, value: hasValue ? truthOf(inline, written) : true }, next }
+  if (isSwitch) return { flag: { name, written, value: hasValue ? parseBoolFlag(inline, written) : true }, next }
   if (hasValue) return { flag: { name, written, value: inline }, next }
   const value = words[next]
   if (value === undefined) throw new FlagError(`flag needs an argument: -${written}`)
   return { flag: { name, written, value }, next: next + 1 }
 }
 
-function truthOf(text: string, written: string): boolean {
-  const truth = parseGoBool(text)
-  if (truth !== undefined) return truth
+function parseBoolFlag(text: string, written: string): boolean {
+  const value = parseGoBool(text)
+  if (value !== undefined) return value
   throw new FlagError(`invalid boolean value ${JSON.stringify(text)} for -${written}: parse error`)
 }
 
-/** Reads the flags and arguments of a command, in any order. After `--` there are only arguments. Stops at `--help`. */
+/** Reads a command's flags and arguments in any order. Everything after `--` is an argument. Stops at `--help`. */
 export function readWords(
   words: readonly string[],
   names: FlagNames,
@@ -84,5 +84,5 @@ export function readWords(
   return { given, args }
 }
 
-/** The flag and its value as one word, for another parser. */
+/** Formats a flag and its value as a single argument, for another parser. */
 export const flagWord = ({ name, value }: GivenFlag): string => (value === true ? `--${name}` : `--${name}=${value}`)

@@ -15,21 +15,21 @@ export interface CommandHelp {
   summary?: string | undefined
   description?: string | undefined
   hidden?: boolean
-  /** The arguments in the help, such as `<CID|path>`. By default their names. */
+  /** How the help shows the arguments, such as `<CID|path>`. Defaults to their names. */
   argsUsage?: string
   args?: Readonly<Record<string, { name?: string }>>
   flags?: Readonly<Record<string, FlagHelp>>
 }
 
-/** The data for the help of a program. */
+/** The input for a program's help text. */
 export interface ProgramHelp {
   name: string
-  /** One line that says what the program is. */
+  /** A one-line description of the program. */
   title: string
   version: string
   about: string
   examples?: string
-  /** Descriptions of groups: the first word of commands with several words. */
+  /** Descriptions of command groups, by the first word of their commands. */
   topics: Readonly<Record<string, string>>
   commands: Readonly<Record<string, CommandHelp>>
   globals: Readonly<Record<string, FlagHelp>>
@@ -131,7 +131,7 @@ function commandHelp(name: string, id: string, command: CommandHelp): string {
   )
 }
 
-/** The help in the layout of Go. `topic` is the id of a command or the name of a group. */
+/** Formats help in Go's layout. `topic` is a command id or the name of a group. */
 export function helpText(program: ProgramHelp, topic: string | undefined): string {
   if (topic === undefined) return rootHelp(program)
   const command = program.commands[topic]

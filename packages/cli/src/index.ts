@@ -1,5 +1,5 @@
 /**
- * Command lines that behave as those of the Go cluster: flags, help, completion, exit codes, plugins.
+ * Command lines that behave like those of Go's IPFS Cluster: flags, help, completion, exit codes, plugins.
  *
  * @example
  * ```ts

@@ -17,7 +17,7 @@ const readPackage = (folder: string): Json => {
   }
 }
 
-/** The packages that are installed in a folder. The value is the version or path that was asked for. */
+/** Returns the packages installed in a directory, each with the requested version or path. */
 export const installed = (folder: string): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(objectOf(readPackage(folder).dependencies)).map(([name, wanted]) => [name, String(wanted)]),

@@ -1,22 +1,22 @@
-/** The exit code of a process that SIGPIPE has ended. Node ignores this signal. */
-const NOBODY_READS = 141
+/** The exit code of a process killed by SIGPIPE. Node ignores that signal. */
+const SIGPIPE_EXIT_CODE = 141
 
 let isWatched = false
 
 /**
- * Handles output that cannot be written. Without this, Node would end the program with a stack trace.
+ * Handles write errors on the output streams, which would otherwise crash Node with a stack trace.
  *
- * - stderr, which has the log: the program continues. The disk of the log may be full while the peer itself works.
- * - stdout, which has the results: the program ends with `exitCode`. If only the reader has ended, as in `… | head`,
- *   there is no error message.
+ * - stderr carries the log: the program continues, since the log's disk may be full while the peer itself works.
+ * - stdout carries the results: the program exits with `exitCode`. If the reader has merely closed the pipe, as with
+ *   `… | head`, it exits silently.
  */
 export function watchOutput(exitCode: number): void {
   if (isWatched) return
   isWatched = true
   process.stderr.on('error', () => undefined)
-  // This listener must come before that of oclif, which throws.
+  // This listener must run before oclif's, which throws.
   process.stdout.prependListener('error', (err: NodeJS.ErrnoException) => {
-    if (err.code === 'EPIPE') process.exit(NOBODY_READS)
+    if (err.code === 'EPIPE') process.exit(SIGPIPE_EXIT_CODE)
     process.stderr.write(`error writing output: ${err.message}\n`)
     process.exit(exitCode)
   })

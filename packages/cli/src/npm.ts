@@ -7,26 +7,26 @@ import { installed } from './installed.ts'
 import { type PluginHost, type Program, pluginsOf, wordsOf } from './plugin-host.ts'
 import { UsageError } from './usage-error.ts'
 
-/** Runs npm in the folder of the plugins. Its output goes to stderr. */
-async function npm(folder: string, words: readonly string[]): Promise<void> {
-  const child = spawn('npm', [...words, '--prefix', folder, '--no-audit', '--no-fund', '--loglevel=error'], {
+/** Runs npm in the plugin directory, with its output redirected to stderr. */
+async function npm(folder: string, args: readonly string[]): Promise<void> {
+  const child = spawn('npm', [...args, '--prefix', folder, '--no-audit', '--no-fund', '--loglevel=error'], {
     stdio: ['ignore', 2, 2],
   })
   const [code] = await once(child, 'close').catch((err: unknown) => {
-    throw new UsageError(`npm cannot be run: ${errorText(err)}`)
+    throw new UsageError(`cannot run npm: ${errorText(err)}`)
   })
-  if (code !== 0) throw new UsageError(`npm ended with ${code}`)
+  if (code !== 0) throw new UsageError(`npm exited with code ${code}`)
 }
 
-/** Installs a plugin. If it has no commands, removes it again. Throws UsageError. */
+/** Installs a plugin, and uninstalls it again if it cannot be loaded. Throws UsageError. */
 export async function install(program: Program, host: PluginHost, wanted: string): Promise<void> {
   const { folder } = host
   mkdirSync(folder, { recursive: true })
   const file = join(folder, 'package.json')
   if (!existsSync(file)) writeFileSync(file, '{\n  "private": true\n}\n')
   const before = installed(folder)
-  // Peer dependencies of a plugin are parts of this program, which are not in a registry, so that they must not be
-  // installed. If the plugin is a folder, it is copied and not linked.
+  // Skip peer dependencies: this program provides them, and they are not in a registry. A plugin given as a directory
+  // is copied rather than linked.
   const spec = existsSync(wanted) ? resolve(wanted) : wanted
   await npm(folder, ['install', '--legacy-peer-deps', '--install-links', '--save-exact', spec])
   const isNew = ([name, version]: readonly [string, string]) => before[name] !== version
@@ -35,7 +35,7 @@ export async function install(program: Program, host: PluginHost, wanted: string
   const failure = failures.find((each) => each.name === name)
   if (failure !== undefined) {
     await npm(folder, ['uninstall', name])
-    throw new UsageError(`${name} is no plugin that can be used: ${failure.why}`)
+    throw new UsageError(`${name} is not a usable plugin: ${failure.why}`)
   }
   process.stderr.write(`installed ${name}: ${wordsOf(plugins.find((each) => each.name === name)?.ids ?? [])}\n`)
 }

@@ -7,8 +7,8 @@ import type { CommandClass } from './run-command.ts'
 import { UsageError } from './usage-error.ts'
 
 /**
- * Makes the commands `plugins ls`, `plugins install` and `plugins uninstall` of a program. `baseFlags` are the flags
- * that all its commands have.
+ * Creates a program's `plugins ls`, `plugins install` and `plugins uninstall` commands. `baseFlags` are the flags
+ * shared by all its commands.
  */
 export function pluginCommands(
   host: () => PluginHost,
@@ -27,10 +27,10 @@ export function pluginCommands(
   }
 
   class PluginsInstall extends GoCommand {
-    static override summary = 'Install a plugin: a package of the npm registry, an archive or a folder'
+    static override summary = 'Install a plugin from the npm registry, a tarball or a directory'
     static override description = `
-A plugin is a package with commands for oclif. Its code runs with
-your rights: install only what you trust.`
+A plugin is a package of oclif commands. Its code runs with
+your permissions, so only install plugins that you trust.`
     static override argsUsage = '<package>'
     static override args = { package: Args.string() }
     static override baseFlags = baseFlags
@@ -38,7 +38,7 @@ your rights: install only what you trust.`
     async run(): Promise<void> {
       const { args } = await this.parse(PluginsInstall)
       const wanted = args.package
-      if (wanted === undefined) throw new UsageError('name a package, an archive or a folder')
+      if (wanted === undefined) throw new UsageError('specify a package, a tarball or a directory')
       const { install } = await import('./npm.ts')
       await install(this.program, host(), wanted)
     }
@@ -52,7 +52,7 @@ your rights: install only what you trust.`
 
     async run(): Promise<void> {
       const { args } = await this.parse(PluginsUninstall)
-      if (args.package === undefined) throw new UsageError('name a plugin, as `plugins ls` shows it')
+      if (args.package === undefined) throw new UsageError('specify a plugin name from `plugins ls`')
       const { uninstall } = await import('./npm.ts')
       await uninstall(host(), args.package)
     }
@@ -61,5 +61,5 @@ your rights: install only what you trust.`
   return { 'plugins:ls': PluginsLs, 'plugins:install': PluginsInstall, 'plugins:uninstall': PluginsUninstall }
 }
 
-/** The description of this group in the help. */
-export const PLUGINS_TOPIC = { plugins: 'Commands that others made' } as const
+/** The description of the `plugins` group in the help. */
+export const PLUGINS_TOPIC = { plugins: 'Manage plugins' } as const

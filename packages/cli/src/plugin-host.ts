@@ -9,16 +9,16 @@ import type { CommandClass } from './run-command.ts'
 
 /** What a program offers its plugins. */
 export interface PluginHost {
-  /** The folder in which npm installs the plugins. */
+  /** The directory in which npm installs the plugins. */
   readonly folder: string
-  /** A module that plugins can import. It has parts of the program, such as its base command. */
+  /** A module that plugins can import to use exports of the program, such as its base command. */
   readonly api: { readonly name: string; readonly exports: Readonly<Record<string, unknown>> }
 }
 
-/** The home folder, as in Go. If HOME is empty, Node's `homedir` would give the working directory. */
+/** The home directory, as in Go. Node's `homedir` would lead to the working directory if HOME is empty. */
 export const homeFolder = (env: Readonly<Record<string, string | undefined>>): string => env.HOME || userInfo().homedir
 
-/** The folder for the plugins of a program: `PROGRAM_DATA_DIR`, or a folder in the user's data folder. */
+/** A program's plugin directory: `PROGRAM_DATA_DIR`, or a subdirectory of the user's XDG data directory. */
 export const pluginFolder = (program: string, env: Readonly<Record<string, string | undefined>>): string =>
   env[`${program.toUpperCase().replaceAll('-', '_')}_DATA_DIR`] ||
   join(env.XDG_DATA_HOME || join(homeFolder(env), '.local/share'), program)
@@ -26,14 +26,14 @@ export const pluginFolder = (program: string, env: Readonly<Record<string, strin
 /** A program whose commands can be run. */
 export interface Program extends ProgramHelp {
   readonly commands: Readonly<Record<string, CommandHelp & (CommandClass | PluginCommand)>>
-  /** The configuration that oclif gives to the commands and hooks of plugins. Missing without plugins. */
+  /** The oclif configuration passed to plugin commands and hooks. Unset if there are no plugins. */
   readonly config?: LoadedPlugins['config']
 }
 
-/** Commands as users type them. */
+/** Formats command ids as users type them. */
 export const wordsOf = (ids: readonly string[]): string => ids.map((id) => id.replaceAll(':', ' ')).join(', ')
 
-/** Loads the plugins of a program. Undefined if none is installed: oclif is not loaded then. */
+/** Loads a program's plugins. Returns undefined, without loading oclif, if none are installed. */
 export async function pluginsOf(
   { name, version }: Pick<Program, 'name' | 'version'>,
   host: PluginHost,
@@ -44,7 +44,9 @@ export async function pluginsOf(
   return loadPlugins(host, names, { name, version, oclif: { bin: name } })
 }
 
-/** Adds the commands of plugins to a program, but does not replace its own. `warn` gets the errors of plugins that fail. */
+/**
+ * Adds plugin commands to a program without overriding its own. `warn` is called for each plugin that fails to load.
+ */
 export async function withPlugins<P extends Program>(
   program: P,
   host: PluginHost,
@@ -58,14 +60,14 @@ export async function withPlugins<P extends Program>(
   for (const { name, why } of failures) warn(`the plugin ${name} cannot be loaded: ${why}`)
   return {
     ...program,
-    // The commands of the program override those of plugins, and come first in the help.
+    // Built-in commands override plugin commands and come first in the help.
     commands: { ...program.commands, ...commands, ...program.commands },
     topics: { ...topics, ...program.topics },
     config,
   }
 }
 
-/** Finds the command in a command line. `extend` adds the commands of plugins. Throws FlagError, UnknownCommand. */
+/** Finds the command in a command line. `extend` adds the plugin commands. Throws FlagError, UnknownCommand. */
 export async function readProgramLine(
   words: readonly string[],
   _program: Program,

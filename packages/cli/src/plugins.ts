@@ -9,11 +9,11 @@ import type { PluginHost } from './plugin-host.ts'
 import type { CommandClass, ProgramPackage } from './run-command.ts'
 
 /**
- * Loads plugins with oclif, so that they have all that its documentation promises: hooks, topics, aliases, manifests,
- * modules of any kind. The bundles of the programs have this module in a file of its own.
+ * Loads plugins through oclif, so that all its documented features work: hooks, topics, aliases, manifests and any
+ * module format. The programs bundle this module as a separate file.
  */
 
-/** A command of a plugin. Its help is available without loading its code. */
+/** A plugin command. Its help is available without loading its code. */
 export interface PluginCommand {
   readonly summary: string
   readonly hidden: boolean
@@ -30,21 +30,21 @@ export interface LoadedPlugins {
   readonly failures: readonly { readonly name: string; readonly why: string }[]
   /** The commands by id. An id is the words of the command, separated by colons. */
   readonly commands: Readonly<Record<string, PluginCommand>>
-  /** The descriptions of groups of commands. */
+  /** Descriptions of command groups. */
   readonly topics: Readonly<Record<string, string>>
-  /** The configuration that oclif gives to commands and hooks. */
+  /** The configuration that oclif passes to commands and hooks. */
   readonly config: Config
 }
 
-/** Characters of a line of help. */
+/** Maximum width of a help line. */
 const WIDTH = 110
 
-const offered = new Set<string>()
+const registered = new Set<string>()
 
-/** Lets plugins import parts of this program by the name of its package, even if a package of this name is installed. */
-const offer = ({ name, exports }: PluginHost['api']): void => {
-  if (offered.has(name)) return
-  offered.add(name)
+/** Registers the program's API as a virtual module for plugins. It shadows any installed package of the same name. */
+const registerApi = ({ name, exports }: PluginHost['api']): void => {
+  if (registered.has(name)) return
+  registered.add(name)
   const address = `cluster-plugin:${name}`
   const key = `Symbol.for(${JSON.stringify(address)})`
   Reflect.set(globalThis, Symbol.for(address), exports)
@@ -66,17 +66,17 @@ async function loadPlugin(folder: string, name: string): Promise<Plugin> {
   })
   await plugin.load()
   if (plugin.commands.length === 0 && Object.keys(plugin.hooks).length === 0)
-    throw new Error('`oclif` in its package.json names neither commands nor hooks')
+    throw new Error('`oclif` in its package.json declares neither commands nor hooks')
   return plugin
 }
 
-/** Loads plugins of a program by their names. If one fails, the others are still loaded. */
+/** Loads a program's plugins by name. A plugin that fails does not prevent the others from loading. */
 export async function loadPlugins(
   { folder, api }: PluginHost,
   names: readonly string[],
   { name, version, oclif }: ProgramPackage,
 ): Promise<LoadedPlugins> {
-  offer(api)
+  registerApi(api)
   const pjson = { name, version, oclif: { ...oclif, plugins: [], topicSeparator: ' ' as const } }
   const root = new Plugin({ isRoot: true, pjson, root: folder })
   await root.load()

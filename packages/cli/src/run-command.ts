@@ -6,17 +6,17 @@ import type { Program } from './plugin-host.ts'
 import type { PluginCommand } from './plugins.ts'
 import { HelpRequested, PluginExit } from './usage-error.ts'
 
-/** The class of a command: a GoCommand, or any other command of oclif. */
+/** A command class: a GoCommand or any other oclif command. */
 export type CommandClass = typeof Command
 
-/** The fields of package.json that are needed. */
+/** The required fields of package.json. */
 export interface ProgramPackage {
   name: string
   version: string
   oclif: { bin: string }
 }
 
-/** Without plugins, commands are run without reading anything from disk. */
+/** The oclif configuration for a program without plugins. Reads nothing from disk. */
 function plainConfig({ name, version, oclif }: ProgramPackage): Config {
   const config = new Config({ root: process.cwd(), pjson: { name, version, oclif } })
   config.bin = oclif.bin
@@ -24,7 +24,7 @@ function plainConfig({ name, version, oclif }: ProgramPackage): Config {
   return config
 }
 
-/** Runs a command, with the hooks of the plugins that the program has. Throws the errors of the command. */
+/** Runs a command with the hooks of the program's plugins. Rethrows the command's errors. */
 export async function runCommand(
   command: CommandClass | PluginCommand,
   words: readonly string[],
@@ -38,7 +38,7 @@ export async function runCommand(
     // `new Class` does not compile: oclif types every command class as its abstract `Command`.
     const instance: unknown = Reflect.construct(Class, [argv, config])
     if (instance instanceof GoCommand) return instance.execute(program)
-    // The program shows the help.
+    // The program prints the help, not oclif.
     if (argv.some((word) => word === '--help' || word === '-h')) throw new HelpRequested()
     return Reflect.apply(Class.run, Class, [argv, config])
   }
@@ -47,7 +47,7 @@ export async function runCommand(
   return withHooks(program.config, { id, argv, Command: Class }, run)
 }
 
-/** Runs the hooks of plugins around a command, in the order of oclif. */
+/** Runs plugin hooks around a command, in the same order as oclif. */
 async function withHooks(
   config: Config,
   { id, argv, Command: Class }: { id: string; argv: string[]; Command: CommandClass },
@@ -68,7 +68,7 @@ async function withHooks(
   }
 }
 
-/** How a plugin has ended the program with `this.exit` or `this.error`, of whatever version of oclif. */
+/** Recognizes the error that a plugin's `this.exit` or `this.error` throws, in any version of oclif. */
 function exitOf(err: Error): PluginExit | undefined {
   if (!('oclif' in err) || typeof err.oclif !== 'object' || err.oclif === null) return undefined
   const code = 'exit' in err.oclif ? err.oclif.exit : undefined
@@ -76,7 +76,7 @@ function exitOf(err: Error): PluginExit | undefined {
   return new PluginExit(typeof code === 'number' ? code : 1, isQuiet ? '' : err.message, { cause: err })
 }
 
-/** The help for a command, a group of commands, or the whole program. Commands of plugins have that of oclif. */
+/** Returns the help for a command, a command group or the whole program. Plain oclif commands use oclif's layout. */
 export async function programHelp(program: Program, topic: string | undefined): Promise<string> {
   const command = topic === undefined ? undefined : program.commands[topic]
   if (topic === undefined || command === undefined || !('load' in command)) return helpText(program, topic)

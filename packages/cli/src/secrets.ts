@@ -2,14 +2,14 @@ import { readFileSync } from 'node:fs'
 import { errorText } from '@cluster/interface'
 import { UsageError } from './usage-error.ts'
 
-/** Variables with secrets. `NAME_FILE` may name a file that has the value, as containers get secrets. */
+/** Matches `NAME_FILE` variables for secrets. They point to a file with the value, as is usual in containers. */
 const SECRET =
   /^(CLUSTER_(?:SECRET|PRIVATEKEY|CREDENTIALS|IDENTITYSEED|\w+_PRIVATEKEY|\w+_BASICAUTHCREDENTIALS|\w+_AUTHORIZATION))_FILE$/
 const BYTES_MAX = 64 * 1024
 
 type Environment = Record<string, string | undefined>
 
-/** Sets the variables whose values are in files. Throws UsageError, which never has a value in it. */
+/** Sets each secret variable from its `_FILE` counterpart. Throws UsageError, whose message never contains a secret. */
 export function readSecretFiles(env: Environment): void {
   for (const [name, path] of Object.entries(env)) {
     const variable = SECRET.exec(name)?.[1]
@@ -20,7 +20,8 @@ export function readSecretFiles(env: Environment): void {
 }
 
 function contentOf(name: string, path: string): string {
-  const refuse = (why: string) => new UsageError(`${name}: ${why}. Fix: let it name a file that has the secret alone`)
+  const refuse = (why: string) =>
+    new UsageError(`${name}: ${why}. Fix: point it to a file that contains only the secret`)
   let text: string
   try {
     text = readFileSync(path, 'utf8')
@@ -33,7 +34,7 @@ function contentOf(name: string, path: string): string {
   return value
 }
 
-/** Other users see the words of a command in lists of processes. If a flag for a secret is among them, they are hidden. */
+/** Hides the arguments from the process list, where other users can see them, if they include a secret flag. */
 export function hideSecrets(name: string, words: readonly string[], flags: readonly string[]): void {
   const isSecret = (word: string) => flags.includes(/^--?([^=]+)/.exec(word)?.[1] ?? '')
   if (words.some(isSecret)) process.title = name

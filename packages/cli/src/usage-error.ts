@@ -1,9 +1,9 @@
-/** The command line is wrong. The text says why. */
+/** The command line is invalid. */
 export class UsageError extends Error {
   override readonly name: string = 'UsageError'
 }
 
-/** A flag is unknown, or its value is missing or wrong. The text is that of Go. */
+/** A flag is unknown, or its value is missing or invalid. The message is the same as in Go. */
 export class FlagError extends UsageError {
   override readonly name = 'FlagError'
 }
@@ -11,9 +11,9 @@ export class FlagError extends UsageError {
 /** There is no such command. */
 export class UnknownCommand extends UsageError {
   override readonly name = 'UnknownCommand'
-  /** The first wrong word. */
+  /** The first unrecognized word. */
   readonly word: string
-  /** All words up to the wrong one. */
+  /** All words up to and including the unrecognized one. */
   readonly command: string
   /** A similar command, if there is one. */
   readonly like: string | undefined
@@ -26,12 +26,12 @@ export class UnknownCommand extends UsageError {
   }
 }
 
-/** Thrown when `--help` is among the words of a command, so that the program shows the help. */
+/** Thrown when a command's arguments include `--help`, so that the program shows the help. */
 export class HelpRequested extends Error {
   override readonly name = 'HelpRequested'
 }
 
-/** A command or a hook of a plugin has ended the program. There may be no text. */
+/** A plugin command or hook has asked the program to exit. The message may be empty. */
 export class PluginExit extends Error {
   override readonly name = 'PluginExit'
   readonly exitCode: number

@@ -27,7 +27,7 @@ describe('a command line', () => {
     ['init -- -x', 'init', '-- -x'],
     ['init version', 'init', 'version'],
     ['init -v', 'init', '-v'],
-  ])('%s is that of a command', (line, id, rest) => {
+  ])('%s resolves to a command', (line, id, rest) => {
     expect(read(line)).toEqual({ type: 'command', id, words: words(rest) })
   })
 
@@ -62,11 +62,11 @@ describe('a command line', () => {
     ['--debug=maybe daemon', 'invalid boolean value "maybe" for -debug: parse error'],
     ['---d daemon', 'bad flag syntax: ---d'],
     ['-= daemon', 'bad flag syntax: -='],
-  ])('%s is refused', (line, text) => {
+  ])('%s is rejected', (line, text) => {
     expect(() => read(line)).toThrow(text)
   })
 
-  it('never takes what was not meant for a command that destroys something', () => {
+  it('never resolves a mistyped line to a destructive command', () => {
     expect(() => read('peers add')).toThrow('unknown command "peers add": see --help')
   })
 })

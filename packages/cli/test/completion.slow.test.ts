@@ -30,7 +30,7 @@ const program: ProgramHelp = {
   },
 }
 
-/** How each shell is made to say what it would offer behind the words, without a terminal. */
+/** For each shell, how to make it print its completions for the given words without a terminal. */
 const DRIVERS: Readonly<Record<Shell, (script: string, words: readonly string[]) => readonly string[]>> = {
   bash: (script, words) => [
     '-c',
@@ -88,7 +88,7 @@ describe.each(SHELLS)('the script for %s', (shell) => {
     [['my-tool', 'id', '--ho'], ['--host']],
     [['my-tool', 'id', 'one-f'], ['one-file']],
     [['my-tool', 'pin', 'add', '-f', 'one-f'], ['one-file']],
-  ])('what it offers: %j', ([words, offered], { skip }) => {
+  ])('offers the right completions: %j', ([words, offered], { skip }) => {
     const reason = missing(shell)
     if (reason !== undefined) skip(reason)
     const folder = mkdtempSync(join(tmpdir(), 'completion-'))

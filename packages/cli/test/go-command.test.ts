@@ -2,7 +2,7 @@ import { Args, Flags } from '@oclif/core'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { FlagError, GoCommand, HelpRequested, runCommand } from '../src/index.ts'
 
-/** Shows what it was given. */
+/** Returns its parsed flags and arguments. */
 class Probe extends GoCommand {
   static override baseFlags = {
     host: Flags.string({ char: 'l', default: 'here', env: 'PROBE_HOST' }),
@@ -31,7 +31,7 @@ afterEach(() => {
   vi.unstubAllEnvs()
 })
 
-describe('the words of a command', () => {
+describe('the arguments of a command', () => {
   it.each([
     ['', {}, []],
     ['a b', {}, ['a', 'b']],
@@ -48,7 +48,7 @@ describe('the words of a command', () => {
     ['--chunker=--wait', { chunker: '--wait' }, []],
     ['b -w a b', { wait: true }, ['b', 'a', 'b']],
     ['a - -- -w --help', {}, ['a', '-', '-w', '--help']],
-  ])('%s is understood as in Go', async (line, flags, argv) => {
+  ])('%s is parsed as in Go', async (line, flags, argv) => {
     const [first, second] = argv
     expect(await run(line)).toEqual({ ...DEFAULTS, limit: undefined, ...flags, args: { first, second }, argv })
   })
@@ -60,7 +60,7 @@ describe('the words of a command', () => {
     ['-rmin x', 'invalid value "x" for flag -rmin: parse error'],
     ['--replication-min=', 'invalid value "" for flag -replication-min: parse error'],
     ['-w=perhaps', 'invalid boolean value "perhaps" for -w: parse error'],
-  ])('%s is refused with the text of Go', async (line, text) => {
+  ])("%s is rejected with Go's message", async (line, text) => {
     await expect(run(line)).rejects.toThrow(new FlagError(text))
   })
 
@@ -68,7 +68,7 @@ describe('the words of a command', () => {
     await expect(run(line)).rejects.toThrow(HelpRequested)
   })
 
-  it('leave a variable its say', async () => {
+  it('fall back on environment variables', async () => {
     vi.stubEnv('PROBE_HOST', 'there')
     expect(await run('')).toMatchObject({ host: 'there' })
     expect(await run('-l=')).toMatchObject({ host: '' })

@@ -26,7 +26,7 @@ const program: ProgramHelp = {
 }
 
 describe('help', () => {
-  it('of the program has the headings of Go', () => {
+  it("for the program has Go's headings", () => {
     expect(helpText(program, undefined)).toBe(`NAME:
    probe - tries things
 
@@ -51,7 +51,7 @@ GLOBAL OPTIONS:
 `)
   })
 
-  it('of a topic lists its commands', () => {
+  it('for a topic lists its commands', () => {
     expect(helpText(program, 'pin')).toBe(`NAME:
    probe pin - About pins
 
@@ -67,7 +67,7 @@ OPTIONS:
 `)
   })
 
-  it('of a command lists its flags, within 120 columns', () => {
+  it('for a command lists its flags within 120 columns', () => {
     const text = helpText(program, 'pin:add')
     expect(text).toContain('   probe pin add [command options] <CID>\n')
     expect(text).toContain('DESCRIPTION:\nIt adds a pin.\n')
@@ -79,13 +79,13 @@ OPTIONS:
   })
 })
 
-describe('the nearest name', () => {
+describe('the closest match', () => {
   it.each([
     ['pining', 'pinning'],
     ['PINNED', 'pinned'],
     ['unpined', 'unpinned'],
     ['zzz', undefined],
-  ])('of %s is %s', (word, name) => {
+  ])('for %s is %s', (word, name) => {
     expect(closestMatch(word, ['pinned', 'pinning', 'unpinned'])).toBe(name)
   })
 })

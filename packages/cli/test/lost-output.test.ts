@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest'
 
 const SOURCE = join(import.meta.dirname, '../src/lost-output.ts')
 
-/** Runs a program of one line, whose output goes to the given places. */
+/** Runs a one-line program with the given stdout and stderr. */
 function start(line: string, stdout: number | 'pipe', stderr: number | 'pipe') {
   const program = `import { watchOutput } from ${JSON.stringify(SOURCE)}; watchOutput(6); ${line}`
   const args = ['--input-type=module', '--no-warnings', '-e', program]
@@ -20,24 +20,24 @@ describe.runIf(process.platform === 'linux')('a program whose output cannot be w
     await run(disk).finally(() => closeSync(disk))
   }
 
-  it('goes on without its log', () =>
+  it('keeps running if stderr fails', () =>
     withFullDisk(async (disk) => {
       const child = start(`process.stderr.write('log'); setImmediate(() => console.log('alive'))`, 'pipe', disk)
       const [output, [code]] = await Promise.all([child.stdout && text(child.stdout), once(child, 'close')])
       expect([code, output]).toEqual([0, 'alive\n'])
     }))
 
-  it('says that results are lost, and fails', () =>
+  it('reports the error and fails if stdout fails', () =>
     withFullDisk(async (disk) => {
       const child = start(`process.stdout.write('result')`, disk, 'pipe')
-      const [said, [code]] = await Promise.all([child.stderr && text(child.stderr), once(child, 'close')])
-      expect([code, said]).toEqual([6, 'error writing output: ENOSPC: no space left on device, write\n'])
+      const [logged, [code]] = await Promise.all([child.stderr && text(child.stderr), once(child, 'close')])
+      expect([code, logged]).toEqual([6, 'error writing output: ENOSPC: no space left on device, write\n'])
     }))
 
-  it('ends without a word when nobody reads on', async () => {
+  it('exits silently when the reader closes the pipe', async () => {
     const child = start(`setInterval(() => process.stdout.write('result'), 1)`, 'pipe', 'pipe')
     child.stdout?.destroy()
-    const [said, [code]] = await Promise.all([child.stderr && text(child.stderr), once(child, 'close')])
-    expect([code, said]).toEqual([141, ''])
+    const [logged, [code]] = await Promise.all([child.stderr && text(child.stderr), once(child, 'close')])
+    expect([code, logged]).toEqual([141, ''])
   })
 })

@@ -40,7 +40,7 @@ const program: Program = {
 }
 const pjson = { name: 'tool', version: '1.0.0', oclif: { bin: 'tool' } }
 
-/** A folder as npm leaves it, with these files of each package. */
+/** Creates a directory laid out as by npm, with the given files for each package. */
 const hostWith = (packages: Readonly<Record<string, Readonly<Record<string, string>>>>): PluginHost => {
   const folder = mkdtempSync(join(tmpdir(), 'plugins-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
@@ -67,7 +67,7 @@ export default class extends Base {
   async run() { const { flags } = await this.parse(this.constructor); return '${text} ' + flags.name }
 }`
 
-/** A plugin as oclif's documentation has them, which knows nothing of the program. */
+/** A standard oclif plugin that knows nothing about the program. */
 const plainHost = (): PluginHost => {
   const oclif = pathToFileURL(createRequire(import.meta.url).resolve('@oclif/core')).href
   const hook = (text: string) => `export default async (options) => { globalThis.seenByHooks?.push(${text}) }`
@@ -114,8 +114,8 @@ const run = async (words: readonly string[], host: PluginHost) => {
   return { result: await runCommand(Class, read.asked.words, pjson, read.program), warnings }
 }
 
-describe('commands of plugins', () => {
-  it('are those of the files of a folder, each with the parts of the program', async () => {
+describe('plugin commands', () => {
+  it('are loaded from the files in a directory, and can import the API of the program', async () => {
     const host = hostWith({
       one: {
         'package.json': '{"version":"1.2.3","type":"module","oclif":{"commands":"./commands"}}',
@@ -129,25 +129,25 @@ describe('commands of plugins', () => {
     expect(await run(['help'], host)).toMatchObject({ commands: ['pin:add', 'pin:find', 'top'] })
   })
 
-  it('are those of a table, and need know nothing of the program', async () => {
+  it('are loaded from an explicit table, without depending on the program', async () => {
     const result = await run(['two', 'words', 'a', '-b'], plainHost())
     expect(result).toMatchObject({ result: { args: { first: 'a' }, flags: { b: true } } })
     await expect(run(['two', 'words', '--help'], plainHost())).rejects.toThrow(HelpRequested)
   })
 
-  it('are the longest that fit the words', async () => {
+  it('resolve by longest match', async () => {
     expect(await run(['two', 'a'], plainHost())).toMatchObject({ result: 'two a' })
     expect(await run(['two', 'words', 'a'], plainHost())).toMatchObject({ result: { args: { first: 'a' } } })
   })
 
-  it('end the program as they want', async () => {
+  it('can exit with their own code', async () => {
     await expect(run(['two', 'words'], plainHost())).rejects.toMatchObject({
       ...{ name: 'PluginExit', exitCode: 2, message: expect.stringContaining('Missing 1 required arg') },
     })
     await expect(run(['two', 'end'], plainHost())).rejects.toMatchObject({ exitCode: 7, message: '' })
   })
 
-  it('have the help of oclif, with the texts and topics of the plugin', async () => {
+  it("use oclif's help, with the plugin's texts and topics", async () => {
     const whole = await withPlugins(program, plainHost(), () => {})
     expect(await programHelp(whole, 'two:words')).toContain('$ tool two words FIRST [-b]')
     expect(await programHelp(whole, 'two:words')).toContain('tool two words a -b')
@@ -155,7 +155,7 @@ describe('commands of plugins', () => {
     expect(all).toMatch(/two +Words of tool/)
   })
 
-  it('run between the hooks of the plugins, and so do those of the program', async () => {
+  it('run between the plugin hooks, as do built-in commands', async () => {
     const seen: string[] = []
     Reflect.set(globalThis, 'seenByHooks', seen)
     onTestFinished(() => void Reflect.deleteProperty(globalThis, 'seenByHooks'))
@@ -163,7 +163,7 @@ describe('commands of plugins', () => {
     expect(seen).toEqual(['init pin:add', 'prerun Own', 'postrun own', 'finally pin:add'])
   })
 
-  it('never take the place of the program’s own', async () => {
+  it('never override built-in commands', async () => {
     const host = hostWith({
       one: {
         'package.json': '{"type":"module","oclif":{"commands":"./commands"}}',
@@ -185,9 +185,9 @@ describe('commands of plugins', () => {
       { 'package.json': '{"oclif":{"commands":"./c"}}', 'c/x.cjs': 'exports.a = 1' },
       'command x not found',
     ],
-    ['is no plugin', { 'package.json': '{}' }, 'names neither commands nor hooks'],
+    ['is not a plugin', { 'package.json': '{}' }, 'declares neither commands nor hooks'],
     ['is missing', {}, 'could not find package.json'],
-  ])('are told of, and do no harm, when one %s', async (_, files, why) => {
+  ])('are skipped with a warning if a plugin %s', async (_, files, why) => {
     const good = { 'package.json': '{"type":"module","oclif":{"commands":"./c"}}', 'c/good.js': command('good') }
     const host = hostWith({ bad: files, good })
     const { result, warnings } = await run(['good'], host)
@@ -197,7 +197,7 @@ describe('commands of plugins', () => {
     expect(warnings[0]).toContain(why)
   })
 
-  it('are told of, and do no harm, when their list is cut off', async () => {
+  it('are skipped with a warning if the plugin list is truncated', async () => {
     const host = hostWith({})
     writeFileSync(join(host.folder, 'package.json'), '{"depend')
     const { commands, warnings } = await run(['help'], host)
@@ -205,28 +205,28 @@ describe('commands of plugins', () => {
     expect(warnings).toEqual([expect.stringContaining(`${join(host.folder, 'package.json')}: `)])
   })
 
-  it('are not looked for when none is installed', async () => {
+  it('are not loaded if no plugin is installed', async () => {
     const host = { ...hostWith({}), folder: '/nonexistent' }
     await expect(run(['pin', 'find'], host)).rejects.toThrow(UnknownCommand)
   })
 })
 
-it('a plugin is not installed without npm, and that is said', async () => {
+it('installing a plugin without npm fails with a clear error', async () => {
   vi.stubEnv('PATH', '/nonexistent')
   onTestFinished(() => void vi.unstubAllEnvs())
   await expect(install(program, hostWith({}), 'some-plugin')).rejects.toThrow(
-    new UsageError('npm cannot be run: spawn npm ENOENT'),
+    new UsageError('cannot run npm: spawn npm ENOENT'),
   )
 })
 
-it('an empty HOME is none, not the working directory', () => {
+it('an empty HOME counts as unset, not as the working directory', () => {
   vi.stubEnv('HOME', '')
   onTestFinished(() => void vi.unstubAllEnvs())
   expect(pluginFolder('my-tool', process.env)).toBe(join(userInfo().homedir, '.local/share/my-tool'))
   expect(homeFolder({ HOME: '/h' })).toBe('/h')
 })
 
-it('the folder of plugins follows the environment', () => {
+it('the plugin directory follows the environment', () => {
   expect(pluginFolder('my-tool', { HOME: '/h' })).toBe('/h/.local/share/my-tool')
   expect(pluginFolder('my-tool', { HOME: '/h', XDG_DATA_HOME: '/x' })).toBe('/x/my-tool')
   expect(pluginFolder('my-tool', { MY_TOOL_DATA_DIR: '/d' })).toBe('/d')

@@ -16,20 +16,20 @@ const fileWith = async (text: string): Promise<string> => {
 }
 
 describe('secrets in files', () => {
-  it('stand for the variable without _FILE, without the line end', async () => {
+  it('set the variable without _FILE, with the trailing newline removed', async () => {
     const env = { CLUSTER_SECRET_FILE: await fileWith('\ufeffabc\r\n'), CLUSTER_RESTAPI_BASICAUTHCREDENTIALS_FILE: '' }
     readSecretFiles(env)
     expect(env).toMatchObject({ CLUSTER_SECRET: 'abc' })
     expect(env).not.toHaveProperty('CLUSTER_RESTAPI_BASICAUTHCREDENTIALS')
   })
 
-  it('are only looked for where a variable has a secret', () => {
+  it('are only read for variables that hold secrets', () => {
     const env = { CLUSTER_PEERNAME_FILE: '/nowhere', SECRET_FILE: '/nowhere' }
     readSecretFiles(env)
     expect(Object.keys(env)).toHaveLength(2)
   })
 
-  it('may be beside an empty variable, and not beside one with a value', async () => {
+  it('may be combined with an empty variable, but not with a non-empty one', async () => {
     const CLUSTER_SECRET_FILE = await fileWith('abcd')
     const env = { CLUSTER_SECRET: '', CLUSTER_SECRET_FILE }
     readSecretFiles(env)
