@@ -1,12 +1,12 @@
 import type { Bandwidth } from '@cluster/interface'
 import { type Metrics, type Stream, StreamMessageEvent } from '@libp2p/interface'
 
-/** Rates are exponential averages with this time constant. */
+/** Time constant of the exponential moving average used for rates. */
 const RATE_SECONDS = 10
 
 interface Counter {
   total: number
-  /** Bytes a second at the time `at`. */
+  /** Bytes per second at time `at`. */
   rate: number
   at: number
 }
@@ -21,7 +21,7 @@ function count(counter: Counter, bytes: number, now: number): void {
 
 const decayed = ({ rate, at }: Counter, now: number): number => rate * Math.exp((at - now) / 1000 / RATE_SECONDS)
 
-/** Counts the bytes that each libp2p protocol receives and sends. `monotonic` gives milliseconds. */
+/** Counts the bytes received and sent per libp2p protocol. `monotonic` returns milliseconds. */
 export class BandwidthCounter {
   readonly #monotonic: () => number
   readonly #protocols = new Map<string, { in: Counter; out: Counter }>()
@@ -45,10 +45,10 @@ export class BandwidthCounter {
     )
   }
 
-  /** The option `metrics` of `createLibp2p`. It counts only the bytes of streams, nothing else that libp2p offers. */
+  /** Returns the `metrics` option for `createLibp2p`. It only counts stream bytes; all other metrics are no-ops. */
   metrics(): Metrics {
-    const nothing = { update: noop, increment: noop, decrement: noop, reset: noop, observe: noop, timer: () => noop }
-    const register = () => nothing
+    const noopMetric = { update: noop, increment: noop, decrement: noop, reset: noop, observe: noop, timer: () => noop }
+    const register = () => noopMetric
     return {
       trackMultiaddrConnection: noop,
       trackProtocolStream: (stream) => this.#track(stream),
@@ -69,8 +69,8 @@ export class BandwidthCounter {
     const { protocol } = stream
     const counters = this.#protocols.get(protocol) ?? { in: newCounter(0), out: newCounter(0) }
     this.#protocols.set(protocol, counters)
-    // A listener cannot be used here: libp2p starts to read with the first listener, and bytes that arrive before the
-    // handler of the protocol listens, too, would be lost.
+    // Do not add a listener: libp2p starts reading when the first one is added, and bytes that arrive before the
+    // protocol handler adds its own would be lost.
     const dispatch = stream.dispatchEvent.bind(stream)
     stream.dispatchEvent = (event) => {
       if (event instanceof StreamMessageEvent) count(counters.in, event.data.byteLength, this.#monotonic())

@@ -3,7 +3,7 @@ import type { MultiaddrText } from '@cluster/interface'
 export interface PubSubConfig {
   /** Milliseconds. */
   heartbeatIntervalMs: number
-  /** Factor of the mesh sizes (docs/go/network.md#gossip). */
+  /** Multiplier for the gossipsub mesh sizes (docs/go/network.md#gossip). */
   dFactor: number
   historyGossip: number
   historyLength: number
@@ -34,7 +34,7 @@ export const defaultPubSubConfig: PubSubConfig = {
   seenMessagesTtlMs: 30 * 60_000,
 }
 
-/** Listens nowhere, and is not private: members of a cluster need its secret. */
+/** Has no listen addresses and no secret. To connect to members of a cluster, set its secret. */
 export const defaultHostConfig: HostConfig = {
   listen: [],
   announce: [],

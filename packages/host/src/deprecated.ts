@@ -1,4 +1,4 @@
-/** Former names that the first release exported. They stay importable, but should not be used. */
+/** Former names exported by the first release. They remain importable but should not be used. */
 
 export type {
   /** @deprecated Use `HostDeps`. */

@@ -3,8 +3,8 @@ import type { PeerInfo } from '@libp2p/interface'
 import { removePrivateAddressesMapper } from '@libp2p/kad-dht'
 
 /**
- * The DHT of Go peers removes loopback addresses (docs/go/network.md#dht), so that Go peers on one machine do not find
- * each other through it. Here, they are removed only if the peer has another address.
+ * Go's DHT strips loopback addresses (docs/go/network.md#dht), so Go peers on one machine cannot find each other
+ * through it. This mapper only strips them if the peer has another address.
  */
 export function lanAddresses(peer: PeerInfo): PeerInfo {
   const reachable = peer.multiaddrs.filter((address) => !isLoopback(address.toString()))

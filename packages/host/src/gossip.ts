@@ -2,14 +2,15 @@ import type { GossipsubOpts, Message } from '@libp2p/gossipsub'
 import type { PubSubConfig } from './config.ts'
 
 /**
- * Bytes that may wait for one subscriber: all metrics of a few minutes in a large cluster. If there are more, it gets
+ * Maximum bytes buffered per subscriber: a few minutes of metrics in a large cluster. A subscriber that exceeds it gets
  * no further messages on this connection.
  */
 const UNREAD_BYTES_MAX = 4 * 1024 * 1024
 
 /**
- * The parameters and message ids of Go (docs/go/network.md#gossip). Go peers do not score each other. js-libp2p always
- * does, so that the thresholds here are too low to be reached. Many peers may also have the same IP address.
+ * Go's gossipsub parameters and message ids (docs/go/network.md#gossip). Go peers do not score each other, but
+ * js-libp2p always does, so the thresholds are set too low to ever be reached. IP colocation is not penalized, because
+ * many peers may share an address.
  */
 export function gossipOptions(config: PubSubConfig): Partial<GossipsubOpts> {
   const f = config.dFactor
@@ -31,7 +32,7 @@ export function gossipOptions(config: PubSubConfig): Partial<GossipsubOpts> {
     maxOutboundBufferSize: UNREAD_BYTES_MAX,
     allowPublishToZeroTopicPeers: true,
     msgIdFn: messageId,
-    // The library computes scores of all peers at this interval, which has to be a second at least. Here they have no
+    // The library recomputes all peer scores at this interval, which must be at least one second. The scores have no
     // effect, since no peer can reach the thresholds below.
     scoreParams: {
       IPColocationFactorWeight: 0,
@@ -49,8 +50,7 @@ export function gossipOptions(config: PubSubConfig): Partial<GossipsubOpts> {
 }
 
 /**
- * The first 16 bytes of the sender's id, then the sequence number. Long ids may lead to equal ones, but Go does the
- * same.
+ * The first 16 bytes of the sender's id, followed by the sequence number. Long peer ids can collide, as they do in Go.
  */
 function messageId(message: Message): Uint8Array {
   if (message.type !== 'signed') throw new Error('unsigned messages are never accepted')

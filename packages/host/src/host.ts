@@ -24,11 +24,11 @@ import { lanAddresses, publicAddresses } from './dht-addresses.ts'
 import { gossipOptions } from './gossip.ts'
 import { watchInstances } from './instances.ts'
 import { libp2pLogger } from './libp2p-logger.ts'
-import { noticeMoves } from './moved.ts'
+import { watchAddressChanges } from './moved.ts'
 import { fastNoise } from './noise-crypto.ts'
 import { privateNetwork } from './private-network.ts'
 import { renewGossip } from './renew-gossip.ts'
-import { strangerReport } from './stranger-report.ts'
+import { secretMismatchReporter } from './secret-mismatch.ts'
 import { pacedYamux } from './yamux/index.ts'
 
 export type HostServices = {
@@ -42,26 +42,26 @@ export type Host = Libp2p<HostServices>
 
 export interface HostDeps {
   privateKey: PrivateKey
-  /** Default: an empty one in memory. */
+  /** Default: an empty in-memory address book. */
   book?: AddressBook
   /** Default: nothing is logged. */
   logger?: Logger
   agentVersion?: string
-  /** Counts the bytes of the streams. */
+  /** Counts the bytes on all streams. */
   bandwidth?: BandwidthCounter
-  /** Resolves `/dnsaddr` names. By default the system does. */
+  /** Resolves `/dnsaddr` names. Default: the system resolver. */
   dns?: NonNullable<Libp2pOptions['dns']>
 }
 
 /**
- * How many streams the other side may open before the connection is ready here. With the default of 10, the connection
- * would be closed: when a peer comes back, others open more streams to it at once.
+ * Maximum streams that the remote side may open before the connection is ready locally. The default of 10 would close
+ * the connection: when a peer reconnects, other peers immediately open more streams than that.
  */
 const EARLY_STREAMS_MAX = 1_000
 
 /**
- * The libp2p host of a cluster peer, not started yet. Register the protocol handlers before `start`: a Go peer
- * remembers the protocols that identify has told it (docs/go/network.md#identify). `start` throws PORT_IN_USE.
+ * Creates the libp2p host of a cluster peer without starting it. Register protocol handlers before `start`, because Go
+ * peers cache the protocols from the first identify (docs/go/network.md#identify). `start` throws PORT_IN_USE.
  */
 export async function createHost(deps: HostDeps, settings: Partial<HostConfig> = {}): Promise<Host> {
   const config = { ...defaultHostConfig, ...settings }
@@ -84,8 +84,8 @@ export async function createHost(deps: HostDeps, settings: Partial<HostConfig> =
     ...(deps.dns ? { dns: deps.dns } : {}),
     connectionGater: selfDialGater(() => host.getMultiaddrs()),
     connectionManager: {
-      // Many peers on one machine, or behind one NAT, may start at the same moment. There may also be connections that
-      // send nothing, which are pending for ten seconds.
+      // Many peers on one machine or behind one NAT may start at the same moment. In addition, connections that send
+      // nothing stay pending for ten seconds.
       inboundConnectionThreshold: 1_000,
       maxIncomingPendingConnections: 1_000,
       maxConnections: config.connectionsMax,
@@ -121,11 +121,11 @@ export async function createHost(deps: HostDeps, settings: Partial<HostConfig> =
   host.addEventListener('peer:identify', ({ detail }) => learnFrom(detail, host, { book, logger }))
   watchInstances(host, logger.child('cluster'))
   renewGossip(host, logger.child('cluster'))
-  noticeMoves(host, logger.child('cluster'))
+  watchAddressChanges(host, logger.child('cluster'))
   return host
 }
 
-/** Starts to listen. Throws PORT_IN_USE, or CONFIG_INVALID if this machine does not have one of the addresses. */
+/** Starts listening. Throws PORT_IN_USE, or CONFIG_INVALID if an address does not belong to this machine. */
 export async function startHost(host: Host, config: HostConfig): Promise<void> {
   try {
     await host.start()
@@ -143,7 +143,7 @@ export async function startHost(host: Host, config: HostConfig): Promise<void> {
 }
 
 const protectorOf = (secret: Uint8Array, logger: Logger) =>
-  privateNetwork(secret, { onStranger: strangerReport(logger.child('cluster')) })
+  privateNetwork(secret, { onStranger: secretMismatchReporter(logger.child('cluster')) })
 
 const withMetrics = (bandwidth: BandwidthCounter | undefined) =>
   bandwidth === undefined ? {} : { metrics: () => bandwidth.metrics() }
@@ -156,7 +156,7 @@ function learnFrom(
   { book, logger }: { book: AddressBook; logger: Logger },
 ): void {
   const peer = result.peerId.toString()
-  // The addresses of the signed record come second: if the clock of the peer was set back, libp2p keeps an old record.
+  // The signed peer record is only a fallback: if the peer's clock was set back, libp2p keeps an outdated record.
   const listed = result.listenAddrs.length > 0 ? result.listenAddrs : (result.signedPeerRecord?.addresses ?? [])
   const all = listed.map((address) => withPeerId(address.toString(), peer))
   const connectedAt = result.connection.remoteAddr.toString()
@@ -166,8 +166,10 @@ function learnFrom(
   const guessed = result.connection.direction === 'inbound' ? withPortMapping(usable, [connectedAt]) : []
   book.replace(peer, [...seen, ...guessed, ...usable]).catch((err: unknown) => logger.error(errorText(err)))
   if (guessed.length === 0) return
-  // The DHT tells others the addresses that libp2p has stored.
+  // The DHT advertises the addresses in libp2p's peer store.
   peerStore
     .merge(result.peerId, { multiaddrs: guessed.map((address) => multiaddr(address)) })
-    .catch((err: unknown) => logger.debug('the DHT does not learn where a peer is seen', { err: errorText(err) }))
+    .catch((err: unknown) =>
+      logger.debug('cannot add the observed address of a peer to the DHT', { err: errorText(err) }),
+    )
 }

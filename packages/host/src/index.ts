@@ -1,5 +1,5 @@
 /**
- * The libp2p node of a cluster peer: TCP, private network, noise, yamux, identify, DHT and gossip as Go peers have them.
+ * A cluster peer's libp2p node, compatible with Go peers: TCP, private network, noise, yamux, identify, DHT, gossipsub.
  *
  * @example
  * ```ts
@@ -17,11 +17,11 @@
 export { BandwidthCounter } from './bandwidth.ts'
 export { defaultHostConfig, defaultPubSubConfig, type HostConfig, type PubSubConfig } from './config.ts'
 export * from './deprecated.ts'
+export { secretFingerprint } from './fingerprint-nonce.ts'
 export { createHost, type Host, type HostDeps, type HostServices, startHost } from './host.ts'
 export { instanceAgent, onDuplicateIdentity } from './instances.ts'
 export { type MdnsDeps, MdnsDiscovery } from './mdns.ts'
 export { fastNoise } from './noise-crypto.ts'
 export { privateNetwork } from './private-network.ts'
 export { HostPubSub } from './pubsub.ts'
-export { secretFingerprint } from './telling-nonce.ts'
 export { pacedYamux } from './yamux/index.ts'

@@ -4,31 +4,31 @@ import { asError } from '@cluster/runtime'
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'
 
 const PING = '/ipfs/ping/1.0.0'
-/** The protocol that tells a process that another one with the same identity runs, and where. */
-const TWIN = '/ipfs-cluster-typescript/twin/1.0.0'
-/** Milliseconds. If the other end of a connection just disappears, the connection stays open for a while. */
-const ANSWER_MS = 5_000
-/** The most bytes of that message. */
-const PLACE_MAX = 4_096
+/** The protocol that notifies a process that another one is running with the same identity, and where. */
+const DUPLICATE_IDENTITY = '/ipfs-cluster-typescript/twin/1.0.0'
+/** Timeout for a response. A connection stays open for a while after its remote end has disappeared. */
+const TIMEOUT_MS = 5_000
+/** Maximum size of a duplicate identity notification. */
+const LOCATION_MAX = 4_096
 
 const INSTANCE_DIGITS = 16
-/** So many of these digits are the time when the process started, in milliseconds since 1970. */
+/** How many of these hex digits encode the process's start time, in milliseconds since the Unix epoch. */
 const TIME_DIGITS = 11
 /**
- * The earliest valid start time. Releases before December 2026 send random digits in place of the time. Read as a time,
- * these mostly lie centuries ahead, so the old process counts as the later one and is told to end. It does not know
- * that protocol, and keeps running.
+ * The earliest valid start time. Releases before December 2026 send random digits instead of the time. These usually
+ * decode to a time centuries ahead, so the old process counts as the later one and is told to exit. It does not support
+ * that protocol and keeps running.
  */
 const FIRST_TIME = Date.UTC(2026, 11)
 
 /**
- * The agent version of a process, which libp2p tells other peers. Its end is different for each process, so that others
- * notice two processes with the same identity. `startedAt`, in milliseconds since 1970, tells which one started later.
+ * Returns the agent version that libp2p announces for this process. Its suffix is unique per process, so that other
+ * peers can detect duplicate identities. `startedAt` (Unix milliseconds) lets them tell which process started later.
  */
 export function instanceAgent(agent: string, startedAt?: number): string {
   const time = startedAt === undefined ? '' : Math.floor(startedAt).toString(16).padStart(TIME_DIGITS, '0')
-  const chance = randomBytes(INSTANCE_DIGITS / 2).toString('hex')
-  return `${agent}/${time}${chance.slice(time.length)}`
+  const random = randomBytes(INSTANCE_DIGITS / 2).toString('hex')
+  return `${agent}/${time}${random.slice(time.length)}`
 }
 
 function startOf(instance: string): number | undefined {
@@ -45,31 +45,31 @@ interface Seen {
 }
 
 /**
- * Notices when two processes use the same identity, for example because a folder was copied to another machine. This is
- * dangerous: votes and answers of one count as those of the other, so that the log could lose entries. A warning is
- * logged, and the process that started later is told, so that it ends.
+ * Detects two processes that use the same identity, for example after a data directory was copied to another machine.
+ * This is dangerous: the votes and acknowledgements of one count for the other, so the log could lose entries. Logs an
+ * error and tells the process that started later to exit.
  */
 export function watchInstances(host: Libp2p, logger: Logger): void {
   const seen = new WeakMap<Connection, Seen>()
-  const said = new Set<string>()
+  const reported = new Set<string>()
   const compare = async (one: Connection, other: Connection, pair: string): Promise<void> => {
-    said.add(pair)
-    const alive = await Promise.all([one, other].map((each) => answers(each, ANSWER_MS)))
+    reported.add(pair)
+    const alive = await Promise.all([one, other].map((each) => isAlive(each, TIMEOUT_MS)))
     if (!alive.every(Boolean)) {
-      said.delete(pair)
+      reported.delete(pair)
       return
     }
-    const [first, second] = [other, one].map((connection) => placeOf(connection, seen.get(connection)))
+    const [first, second] = [other, one].map((connection) => locationOf(connection, seen.get(connection)))
     logger.error(
       `two processes run with the identity of ${one.remotePeer}: one at ${first}, one at ${second}. ` +
-        'Stop the one that is a copy, and run `ipfs-cluster-service init` for an identity of its own',
+        'Stop the copy and run `ipfs-cluster-service init` to give it its own identity',
     )
     const later = laterOf(one, other)
     if (later === undefined) return
-    await tellTwin(later, later === one ? (first ?? '') : (second ?? '')).catch((err: unknown) => {
-      // The next attempt is made when one of them connects again.
-      said.delete(pair)
-      logger.debug(`cannot tell ${one.remotePeer} of its twin`, { why: errorText(err) })
+    await notifyDuplicate(later, later === one ? (first ?? '') : (second ?? '')).catch((err: unknown) => {
+      // Retry when one of them reconnects.
+      reported.delete(pair)
+      logger.debug(`cannot notify ${one.remotePeer} of its duplicate identity`, { why: errorText(err) })
     })
   }
   const startedAt = (connection: Connection) => startOf(seen.get(connection)?.instance ?? '')
@@ -86,56 +86,56 @@ export function watchInstances(host: Libp2p, logger: Logger): void {
       const known = seen.get(other)?.instance
       if (other === connection || known === undefined || known === instance) continue
       const pair = [peerId, ...[known, instance].sort()].join()
-      if (!said.has(pair)) void compare(connection, other, pair)
+      if (!reported.has(pair)) void compare(connection, other, pair)
     }
   })
 }
 
 /**
- * Where a process runs. If it has opened the connection itself, the port of the address says nothing, so that the
- * addresses on which it listens are added.
+ * Describes where a process runs. The remote port of an inbound connection is ephemeral, so the process's listen
+ * addresses are added in that case.
  */
-const placeOf = ({ direction, remoteAddr }: Connection, seen: Seen | undefined): string =>
+const locationOf = ({ direction, remoteAddr }: Connection, seen: Seen | undefined): string =>
   direction === 'outbound' || !seen?.listens.length
     ? String(remoteAddr)
     : `${remoteAddr} (listening on ${seen.listens.join(', ')})`
 
-/** Whether the other end of a connection is still there. */
-export async function answers(connection: Connection, timeoutMs: number): Promise<boolean> {
+/** Whether the remote end of a connection still responds. */
+export async function isAlive(connection: Connection, timeoutMs: number): Promise<boolean> {
   try {
-    // This resolves only after the other end has accepted the protocol.
+    // Only resolves once the remote end has accepted the protocol.
     const stream = await connection.newStream(PING, { signal: AbortSignal.timeout(timeoutMs), maxOutboundStreams: 8 })
-    stream.abort(new Error('it was only to be seen whether somebody answers'))
+    stream.abort(new Error('liveness probe complete'))
     return true
   } catch {
     return false
   }
 }
 
-async function tellTwin(connection: Connection, place: string): Promise<void> {
-  const stream = await connection.newStream(TWIN, { signal: AbortSignal.timeout(ANSWER_MS) })
-  stream.send(new TextEncoder().encode(place.slice(0, PLACE_MAX)))
-  await stream.close({ signal: AbortSignal.timeout(ANSWER_MS) })
+async function notifyDuplicate(connection: Connection, location: string): Promise<void> {
+  const stream = await connection.newStream(DUPLICATE_IDENTITY, { signal: AbortSignal.timeout(TIMEOUT_MS) })
+  stream.send(new TextEncoder().encode(location.slice(0, LOCATION_MAX)))
+  await stream.close({ signal: AbortSignal.timeout(TIMEOUT_MS) })
 }
 
 /**
  * Calls `listener` when a peer reports that another process has the same identity as this one and started earlier.
- * `place` says where that process runs. Any peer with the secret can say so: it is for the listener to know whether `from`
- * is a member. Call this before the host starts.
+ * `location` says where that process runs. Any peer with the secret can send such a report, so the listener must check
+ * that `from` is a member. Call this before the host starts.
  */
 export async function onDuplicateIdentity(
   host: Libp2p,
-  listener: (place: string, from: string) => void,
+  listener: (location: string, from: string) => void,
 ): Promise<void> {
   const read = async (stream: Stream, from: string): Promise<void> => {
-    let place = ''
+    let location = ''
     for await (const chunk of stream) {
-      place += new TextDecoder().decode(chunk.subarray())
-      if (place.length > PLACE_MAX) throw new Error('too long')
+      location += new TextDecoder().decode(chunk.subarray())
+      if (location.length > LOCATION_MAX) throw new Error('too long')
     }
-    listener(place, from)
+    listener(location, from)
   }
-  await host.handle(TWIN, (stream, connection) => {
+  await host.handle(DUPLICATE_IDENTITY, (stream, connection) => {
     read(stream, connection.remotePeer.toString()).catch((err: unknown) => stream.abort(asError(err)))
   })
 }

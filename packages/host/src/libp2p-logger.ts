@@ -3,8 +3,8 @@ import type { Logger } from '@cluster/interface'
 import type { ComponentLogger, Logger as Libp2pLogger } from '@libp2p/interface'
 
 /**
- * Writes libp2p's own messages at the level debug, since they are for developers. They are only formatted if the level
- * is switched on: libp2p writes several for each stream.
+ * Logs libp2p's own messages at debug level, since they are meant for developers. They are only formatted if that level
+ * is enabled, because libp2p logs several per stream.
  */
 export function libp2pLogger(logger: Logger): ComponentLogger {
   const forComponent = (name: string): Libp2pLogger => {

@@ -5,44 +5,44 @@ import { errorText, type Logger, type MultiaddrText, type PeerId, type Startable
 import { withoutLoopback } from '@cluster/peerstore'
 import multicastDns from 'multicast-dns'
 
-/** The service that Go peers look for (docs/go/network.md#mdns). */
+/** The service name that Go peers query (docs/go/network.md#mdns). */
 const SERVICE = '_ipfs-cluster-discovery._udp.local'
 const TTL_S = 120
 const MDNS_GROUP = '224.0.0.251'
 const MDNS_PORT = 5353
 const QUERY_INTERVAL_MS = 10_000
 /**
- * Milliseconds between two answers (RFC 6762, section 6). All peers receive each answer: with 200 peers that ask and
- * answer without a limit, each would receive 4,000 a second.
+ * Minimum interval between responses (RFC 6762, section 6). Responses are multicast: without a limit, each of 200 peers
+ * would receive 4,000 per second.
  */
-const ANSWER_INTERVAL_MS = 1_000
-/** A text in DNS has at most 255 bytes. Longer addresses are left out. */
+const RESPONSE_INTERVAL_MS = 1_000
+/** A string in a TXT record holds at most 255 bytes. Longer addresses are omitted. */
 const TXT_BYTES_MAX = 255
 
 export interface MdnsDeps {
   self: PeerId
-  /** The addresses of this peer, each with /p2p/<self> at its end. */
+  /** The addresses of this peer, each ending in /p2p/<self>. */
   addresses: () => readonly MultiaddrText[]
   onPeer: (addresses: readonly MultiaddrText[]) => void
   logger: Logger
-  /** By default the network of this machine. */
+  /** Opens the mDNS socket. Defaults to this machine's local network. */
   openNetwork?: () => multicastDns.MulticastDNS
 }
 
 /**
- * Finds peers in the local network, and lets them find this one. The mDNS of js-libp2p is not used, because its answers
- * have no address record, and Go peers ignore such answers (docs/go/network.md#mdns). Peers that are found can only
- * connect if they have the secret.
+ * Discovers peers on the local network and advertises this one. js-libp2p's mDNS is not used because its responses have
+ * no address record, and Go peers ignore such responses (docs/go/network.md#mdns). Discovered peers still need the
+ * secret to connect.
  */
 export class MdnsDiscovery implements Startable {
   readonly #deps: MdnsDeps
-  /** Random, as in Go, where this name has 32 to 63 characters. */
+  /** A random instance name. Go also uses a random one, of 32 to 63 characters. */
   readonly #instance = randomBytes(20).toString('hex')
   #mdns: multicastDns.MulticastDNS | undefined
   #timer: NodeJS.Timeout | undefined
-  #answeredMs = Number.NEGATIVE_INFINITY
-  /** Set while an answer has to wait. */
-  #late: NodeJS.Timeout | undefined
+  #respondedMs = Number.NEGATIVE_INFINITY
+  /** Set while a rate-limited response is pending. */
+  #pendingResponse: NodeJS.Timeout | undefined
 
   constructor(deps: MdnsDeps) {
     this.#deps = deps
@@ -52,51 +52,51 @@ export class MdnsDiscovery implements Startable {
     const { logger, openNetwork = openLocalNetwork } = this.#deps
     const mdns = openNetwork()
     this.#mdns = mdns
-    // Some networks have no multicast, for example in containers. This is no reason to stop: peers can be found by
-    // their addresses. Each question would fail with the same error, so that it is only logged once.
-    let isSaid = false
+    // Some networks have no multicast, for example in containers. That is not fatal, since peers can be dialed by
+    // address. Every query would fail with the same error, so log it only once.
+    let isLogged = false
     const onError = (err: unknown): void => {
-      if (!isSaid)
-        logger.warn('mDNS does not work here; peers are found by their addresses only', { err: errorText(err) })
-      isSaid = true
+      if (!isLogged)
+        logger.warn('mDNS is unavailable; peers can only be reached at known addresses', { err: errorText(err) })
+      isLogged = true
     }
     mdns.on('error', onError)
     mdns.on('warning', (err) => logger.debug('mDNS', { err: errorText(err) }))
-    mdns.on('query', (query) => this.#answer(query))
+    mdns.on('query', (query) => this.#onQuery(query))
     mdns.on('response', (response) => this.#read(response))
-    const ask = () =>
+    const sendQuery = () =>
       mdns.query({ questions: [{ name: SERVICE, type: 'PTR' }] }, (err) => {
         if (err) onError(err)
       })
-    mdns.on('ready', ask)
-    this.#timer = setInterval(ask, QUERY_INTERVAL_MS)
+    mdns.on('ready', sendQuery)
+    this.#timer = setInterval(sendQuery, QUERY_INTERVAL_MS)
     this.#timer.unref()
   }
 
   async stop(): Promise<void> {
     clearInterval(this.#timer)
-    clearTimeout(this.#late)
+    clearTimeout(this.#pendingResponse)
     const mdns = this.#mdns
     this.#mdns = undefined
     if (mdns !== undefined) await new Promise<void>((resolve) => mdns.destroy(() => resolve()))
   }
 
-  #answer(query: multicastDns.QueryPacket): void {
-    if (this.#late !== undefined || !query.questions?.some(({ name }) => name === SERVICE)) return
-    const waitMs = this.#answeredMs + ANSWER_INTERVAL_MS - performance.now()
+  #onQuery(query: multicastDns.QueryPacket): void {
+    if (this.#pendingResponse !== undefined || !query.questions?.some(({ name }) => name === SERVICE)) return
+    const waitMs = this.#respondedMs + RESPONSE_INTERVAL_MS - performance.now()
     if (waitMs <= 0) {
-      this.#tell()
+      this.#sendResponse()
       return
     }
-    this.#late = setTimeout(() => {
-      this.#late = undefined
-      this.#tell()
+    this.#pendingResponse = setTimeout(() => {
+      this.#pendingResponse = undefined
+      this.#sendResponse()
     }, waitMs)
-    this.#late.unref()
+    this.#pendingResponse.unref()
   }
 
-  #tell(): void {
-    this.#answeredMs = performance.now()
+  #sendResponse(): void {
+    this.#respondedMs = performance.now()
     const addresses = this.#deps.addresses().filter((address) => /^\/ip[46]\/[^/]+\/tcp\/\d+\/p2p\//.test(address))
     const [first] = withoutLoopback(addresses)
     if (first === undefined) return
@@ -123,30 +123,30 @@ export class MdnsDiscovery implements Startable {
           })
         : [],
     )
-    // Anybody may answer, so that only IP addresses are accepted. Names would be kept for ever, and would replace the
-    // IP addresses in the peerstore file.
+    // Anyone can respond, so only accept IP addresses. Hostnames would be kept forever and would replace the IP
+    // addresses in the peerstore file.
     const others = found.filter((address) => /^\/ip[46]\/.*\/p2p\//.test(address) && !address.endsWith(this.#deps.self))
-    // Loopback addresses are only used if the peer has no other address: they may be those of another machine.
+    // Only use loopback addresses if the peer has no others: they may belong to another machine.
     if (others.length > 0) this.#deps.onPeer(withoutLoopback(others))
   }
 }
 
 /**
- * The system sends multicast over its default route. If there is none, nothing is sent, and the first network interface
- * must be chosen here. To find out, a UDP socket is connected, which sends nothing.
+ * The OS sends multicast over the default route. Without one, nothing is sent unless an interface is selected
+ * explicitly, so this falls back on the first one. Connecting a UDP socket tests for a route without sending anything.
  */
 function openLocalNetwork(): multicastDns.MulticastDNS {
   const socket = createSocket({ type: 'udp4', reuseAddr: true })
   const mdns = multicastDns({ socket })
-  // The library has chosen an interface just before this event.
+  // The library selects an interface just before this event.
   mdns.on('networkInterface', () => {
     const probe = createSocket('udp4')
     probe.connect(MDNS_PORT, MDNS_GROUP, (err?: Error) => {
       probe.close()
-      const card = Object.values(networkInterfaces())
+      const nic = Object.values(networkInterfaces())
         .flat()
         .find((each) => each?.family === 'IPv4' && !each.internal)
-      if (err && card !== undefined) socket.setMulticastInterface(card.address)
+      if (err && nic !== undefined) socket.setMulticastInterface(nic.address)
     })
   })
   return mdns

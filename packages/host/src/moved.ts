@@ -1,11 +1,11 @@
 import { networkInterfaces } from 'node:os'
 import { errorText, type Logger } from '@cluster/interface'
 import type { Connection, Libp2p } from '@libp2p/interface'
-import { answers } from './instances.ts'
+import { isAlive } from './instances.ts'
 
-const LOOK_MS = 1_000
-/** Milliseconds. This can be short: a connection that is closed by mistake is opened again at once. */
-const ANSWER_MS = 1_000
+const POLL_MS = 1_000
+/** Probe timeout. It can be short, because a connection that is closed by mistake is reopened immediately. */
+const PROBE_TIMEOUT_MS = 1_000
 
 const ownAddresses = (): ReadonlySet<string> =>
   new Set(
@@ -15,21 +15,23 @@ const ownAddresses = (): ReadonlySet<string> =>
   )
 
 /**
- * When a machine gets another address, its connections stop working, but neither end is told. The pings of libp2p would
- * notice it after 15 seconds. So the connections are tested at once: on that machine when an address has disappeared,
- * and on the others when it connects again.
+ * When a machine's IP address changes, its connections die without either end being notified. libp2p's pings would take
+ * 15 seconds to notice. So connections are probed immediately: on that machine when an address disappears, and on the
+ * other peers when it reconnects.
  */
-export function noticeMoves(host: Libp2p, logger: Logger): void {
-  const tryOut = async (connection: Connection): Promise<void> => {
-    if (!(await answers(connection, ANSWER_MS)))
-      connection.abort(new Error('nobody answers since an address has changed'))
+export function watchAddressChanges(host: Libp2p, logger: Logger): void {
+  const probe = async (connection: Connection): Promise<void> => {
+    if (!(await isAlive(connection, PROBE_TIMEOUT_MS)))
+      connection.abort(new Error('no response after an address change'))
   }
-  const tryAll = (connections: readonly Connection[]): void => {
+  const probeAll = (connections: readonly Connection[]): void => {
     for (const connection of connections)
-      tryOut(connection).catch((err: unknown) => logger.debug('a connection was not ended', { err: errorText(err) }))
+      probe(connection).catch((err: unknown) =>
+        logger.debug('cannot close a stale connection', { err: errorText(err) }),
+      )
   }
   host.addEventListener('connection:open', ({ detail }) =>
-    tryAll(host.getConnections(detail.remotePeer).filter((connection) => connection !== detail)),
+    probeAll(host.getConnections(detail.remotePeer).filter((connection) => connection !== detail)),
   )
   let timer: NodeJS.Timeout | undefined
   host.addEventListener('start', () => {
@@ -39,9 +41,9 @@ export function noticeMoves(host: Libp2p, logger: Logger): void {
       const lost = [...known].filter((address) => !now.has(address))
       known = now
       if (lost.length === 0) return
-      logger.info(`this machine has lost the address ${lost.join(', ')}: looking which connections still work`)
-      tryAll(host.getConnections())
-    }, LOOK_MS)
+      logger.info(`this machine has lost the address ${lost.join(', ')}: checking which connections still work`)
+      probeAll(host.getConnections())
+    }, POLL_MS)
     timer.unref()
   })
   host.addEventListener('stop', () => clearInterval(timer))

@@ -20,13 +20,13 @@ const TAG_BYTES = 16
 const OPTIONS = { authTagLength: TAG_BYTES }
 
 /**
- * From this length on, OpenSSL is used. For shorter texts, such as an entry of raft's log, WebAssembly is faster: OpenSSL
- * needs a new cipher object for each message.
+ * Messages of at least this size use OpenSSL. For shorter ones, such as a raft log entry, WebAssembly is faster,
+ * because OpenSSL needs a new cipher object per message.
  */
 const NATIVE_FROM_BYTES = 1_200
-const short = new ChaCha20Poly1305(newInstance())
+const wasmCipher = new ChaCha20Poly1305(newInstance())
 
-/** If a key is given as bytes, Node prepares it for each message, which takes 18 us. A KeyObject is prepared only once. */
+/** Caches KeyObjects. Given a key as bytes, Node imports it again for every message, which takes 18 us. */
 const keys = new WeakMap<Uint8Array, KeyObject>()
 const keyOf = (bytes: Uint8Array): KeyObject => {
   const known = keys.get(bytes)
@@ -38,21 +38,21 @@ const keyOf = (bytes: Uint8Array): KeyObject => {
 
 const partsOf = (bytes: Bytes): Iterable<Uint8Array> => (bytes instanceof Uint8Array ? [bytes] : bytes)
 
-/** What comes before the 32 bytes of an X25519 key in the formats that Node reads. */
-const PUBLIC_HEAD = Buffer.from('302a300506032b656e032100', 'hex')
-const PRIVATE_HEAD = Buffer.from('302e020100300506032b656e04220420', 'hex')
+/** The DER prefixes of a 32-byte X25519 key in the formats that Node reads (SPKI and PKCS #8). */
+const PUBLIC_PREFIX = Buffer.from('302a300506032b656e032100', 'hex')
+const PRIVATE_PREFIX = Buffer.from('302e020100300506032b656e04220420', 'hex')
 const publicKeyOf = (bytes: Bytes): KeyObject =>
-  createPublicKey({ key: Buffer.concat([PUBLIC_HEAD, bytes.subarray()]), type: 'spki', format: 'der' })
+  createPublicKey({ key: Buffer.concat([PUBLIC_PREFIX, bytes.subarray()]), type: 'spki', format: 'der' })
 const privateKeyOf = (bytes: Bytes): KeyObject =>
-  createPrivateKey({ key: Buffer.concat([PRIVATE_HEAD, bytes.subarray()]), type: 'pkcs8', format: 'der' })
+  createPrivateKey({ key: Buffer.concat([PRIVATE_PREFIX, bytes.subarray()]), type: 'pkcs8', format: 'der' })
 const keyPairOf = (privateKey: Uint8Array) => {
   const publicKey = createPublicKey(privateKeyOf(privateKey)).export({ type: 'spki', format: 'der' })
-  return { privateKey, publicKey: publicKey.subarray(PUBLIC_HEAD.length) }
+  return { privateKey, publicKey: publicKey.subarray(PUBLIC_PREFIX.length) }
 }
 
 /**
- * The cryptography of noise, with OpenSSL where that is faster. libp2p-noise has such an implementation, too, but it
- * prepares the key again for each message.
+ * Crypto primitives for noise, using OpenSSL where it is faster. libp2p-noise also has a native implementation, but it
+ * imports the key again for every message.
  */
 export const noiseCrypto: ICryptoInterface = {
   getHKDF: pureJsCrypto.getHKDF,
@@ -62,10 +62,10 @@ export const noiseCrypto: ICryptoInterface = {
   generateX25519SharedKey: (own, other) =>
     diffieHellman({ privateKey: privateKeyOf(own), publicKey: publicKeyOf(other) }),
 
-  chaCha20Poly1305Encrypt(text, nonce, extra, key) {
-    if (text.byteLength < NATIVE_FROM_BYTES) return short.seal(key, nonce, text.subarray(), extra)
+  chaCha20Poly1305Encrypt(text, nonce, aad, key) {
+    if (text.byteLength < NATIVE_FROM_BYTES) return wasmCipher.seal(key, nonce, text.subarray(), aad)
     const cipher = createCipheriv(ALGORITHM, keyOf(key), nonce, OPTIONS)
-    cipher.setAAD(extra, { plaintextLength: text.byteLength })
+    cipher.setAAD(aad, { plaintextLength: text.byteLength })
     const out = new Uint8ArrayList()
     for (const part of partsOf(text)) out.append(cipher.update(part))
     cipher.final()
@@ -73,15 +73,15 @@ export const noiseCrypto: ICryptoInterface = {
     return out
   },
 
-  chaCha20Poly1305Decrypt(text, nonce, extra, key, into) {
+  chaCha20Poly1305Decrypt(text, nonce, aad, key, into) {
     if (text.byteLength < NATIVE_FROM_BYTES) {
-      const opened = short.open(key, nonce, text.subarray(), extra, into)
-      if (opened === null) throw new Error('a message was changed on its way')
+      const opened = wasmCipher.open(key, nonce, text.subarray(), aad, into)
+      if (opened === null) throw new Error('message authentication failed')
       return opened
     }
     const end = text.byteLength - TAG_BYTES
     const decipher = createDecipheriv(ALGORITHM, keyOf(key), nonce, OPTIONS)
-    decipher.setAAD(extra, { plaintextLength: end })
+    decipher.setAAD(aad, { plaintextLength: end })
     decipher.setAuthTag(text.subarray(end))
     const out = new Uint8ArrayList()
     for (const part of partsOf(text instanceof Uint8Array ? text.subarray(0, end) : text.sublist(0, end))) {
@@ -92,5 +92,5 @@ export const noiseCrypto: ICryptoInterface = {
   },
 }
 
-/** libp2p-noise with this cryptography. */
+/** libp2p-noise with the faster crypto primitives of `noiseCrypto`. */
 export const fastNoise = (): ReturnType<typeof noise> => noise({ crypto: noiseCrypto })

@@ -1,35 +1,35 @@
 import { ClusterError } from '@cluster/interface'
 import type { AbortOptions, ConnectionProtector, Logger, MessageStream, MultiaddrConnection } from '@libp2p/interface'
 import { AbstractMultiaddrConnection, byteStream } from '@libp2p/utils'
-import { NONCE_BYTES, secretFingerprint, tellingNonce, toldFingerprint } from './telling-nonce.ts'
+import { fingerprintIn, fingerprintNonce, NONCE_BYTES, secretFingerprint } from './fingerprint-nonce.ts'
 import { createXsalsa20, type StreamCipher } from './xsalsa20.ts'
 
-/** Milliseconds for the exchange of the nonces, unless the caller sets a limit. */
-const NONCES_MS = 1_000
+/** Default timeout for the nonce exchange. */
+const NONCE_TIMEOUT_MS = 1_000
 
 export interface PrivateNetworkOptions {
   nonceOf?: () => Uint8Array
-  /** Called when a peer with another secret has connected to this one. On the other side, the attempt itself fails. */
+  /** Called for an inbound connection from a peer with a different secret. The dialing side gets an error instead. */
   onStranger?: (connection: MultiaddrConnection, mismatch: ClusterError<'SECRET_MISMATCH'>) => void
 }
 
 /**
- * A private network of libp2p (docs/go/network.md#private-network): only peers with the secret of the cluster, 32
- * bytes, can connect. It replaces @libp2p/pnet, which took a quarter of the processor time of a busy cluster. Here, the
- * cipher is native code, and bytes that arrive are decrypted without a copy.
+ * A libp2p private network (docs/go/network.md#private-network): only peers with the 32-byte cluster secret can
+ * connect. It replaces @libp2p/pnet, which used a quarter of the CPU time of a busy cluster. This version uses a native
+ * cipher and decrypts incoming bytes in place.
  *
- * TypeScript peers also tell each other by their nonces which secret they have. If two have different ones, `protect`
- * throws SECRET_MISMATCH on both sides.
+ * TypeScript peers also embed a fingerprint of their secret in the nonce. If the fingerprints differ, `protect` throws
+ * SECRET_MISMATCH on both sides.
  */
 export const privateNetwork = (
   secret: Uint8Array,
   options: PrivateNetworkOptions = {},
 ): (() => ConnectionProtector) => {
   const ours = secretFingerprint(secret)
-  const { nonceOf = () => tellingNonce(ours), onStranger } = options
+  const { nonceOf = () => fingerprintNonce(ours), onStranger } = options
   return () => ({
-    async protect(connection, options = { signal: AbortSignal.timeout(NONCES_MS) }) {
-      if (!isOfNetwork(connection)) throw new TypeError('only a connection has a private network, not a stream in it')
+    async protect(connection, options = { signal: AbortSignal.timeout(NONCE_TIMEOUT_MS) }) {
+      if (!isConnection(connection)) throw new TypeError('only a connection can be protected, not a stream')
       const logger = connection.log.newScope('pnet')
       const localNonce = nonceOf()
       const bytes = byteStream(connection)
@@ -38,7 +38,7 @@ export const privateNetwork = (
         bytes.write(localNonce, options),
       ])
       const received = remoteNonce.slice()
-      const theirs = toldFingerprint(received)
+      const theirs = fingerprintIn(received)
       if (theirs !== undefined && theirs !== ours) {
         const mismatch = new ClusterError('SECRET_MISMATCH', { ours, theirs })
         if (connection.direction === 'inbound') onStranger?.(connection, mismatch)
@@ -51,12 +51,12 @@ export const privateNetwork = (
   })
 }
 
-const isOfNetwork = (stream: MessageStream): stream is MultiaddrConnection => 'remoteAddr' in stream
+const isConnection = (stream: MessageStream): stream is MultiaddrConnection => 'remoteAddr' in stream
 
 /**
- * libp2p-noise finds the end of each packet by throwing and catching a RangeError. To record its stack takes a tenth of the
- * time of a small message. Other errors that are made during this call have no stack either, but handlers of protocols mostly
- * run later.
+ * Runs a function with stack traces disabled. libp2p-noise detects the end of each packet by throwing and catching a
+ * RangeError, and capturing its stack takes a tenth of the time spent on a small message. Other errors created during
+ * the call lose their stack too, but protocol handlers mostly run later.
  */
 function withoutStacks(run: () => void): void {
   const { stackTraceLimit } = Error
@@ -68,14 +68,17 @@ function withoutStacks(run: () => void): void {
   }
 }
 
-/** Bytes that may wait for the end of the turn. If there are more, they are sent at once. */
+/** Maximum bytes batched within one event-loop iteration. A full batch is sent immediately. */
 const BATCH_BYTES = 64 * 1024
-/** After so many received bytes other work gets its turn. Node reads 2 MiB without a pause, which take up to 10 ms to handle. */
-const TURN_BYTES = 512 * 1024
+/**
+ * Yield to the event loop after receiving this many bytes. Node otherwise reads 2 MiB in one go, which takes up to 10
+ * ms to process.
+ */
+const YIELD_BYTES = 512 * 1024
 
 /**
- * Everything that is sent in one turn of the event loop is put together and sent at its end. A busy peer sends many
- * small messages in one turn, and each would need a system call here and an event on the other side.
+ * Coalesces all writes of one event-loop iteration into a single write at its end. A busy peer sends many small
+ * messages per iteration, and each would otherwise cost a system call here and an event on the remote side.
  */
 class SecretConnection extends AbstractMultiaddrConnection {
   readonly #inner: MultiaddrConnection
@@ -89,13 +92,13 @@ class SecretConnection extends AbstractMultiaddrConnection {
     this.#inner = inner
     this.#outgoing = outgoing
     inner.addEventListener('message', ({ data }) => {
-      // Nobody else uses these bytes, so that they can be decrypted without a copy.
+      // Nothing else uses these bytes, so they can be decrypted in place.
       for (const part of data instanceof Uint8Array ? [data] : data) {
         incoming(part, part)
         withoutStacks(() => this.onData(part))
       }
       this.#receivedBytes += data.byteLength
-      if (this.#receivedBytes >= TURN_BYTES) this.#pauseForTurn()
+      if (this.#receivedBytes >= YIELD_BYTES) this.#yieldToEventLoop()
     })
     inner.addEventListener('drain', () => this.onMuxerDrain())
     inner.addEventListener('close', ({ error, local }) => {
@@ -105,12 +108,12 @@ class SecretConnection extends AbstractMultiaddrConnection {
     })
   }
 
-  #pauseForTurn(): void {
+  #yieldToEventLoop(): void {
     this.#receivedBytes = 0
     if (this.#inner.status !== 'open') return
     this.#inner.pause()
     setImmediate(() => {
-      // The connection may have ended meanwhile, or its reader may have paused it.
+      // The connection may have closed in the meantime, or its reader may have paused it.
       if (this.#inner.status === 'open' && this.readStatus !== 'paused') this.#inner.resume()
     })
   }
@@ -123,7 +126,7 @@ class SecretConnection extends AbstractMultiaddrConnection {
     return { sentBytes: data.byteLength, canSendMore: !this.#inner.writableNeedsDrain }
   }
 
-  /** Encrypts a copy: the sender may still need its bytes. */
+  /** Encrypts and sends a copy of the batch, since the sender may still need its bytes. */
   #flush(): void {
     if (this.#batchBytes === 0 || this.#inner.status !== 'open') return
     const out = Buffer.concat(this.#batch, this.#batchBytes)

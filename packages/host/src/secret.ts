@@ -4,14 +4,14 @@ import * as z from 'zod'
 
 const SECRET_BYTES = 32
 
-/** Reads a secret of 64 hexadecimal digits. Errors leave the secret out, since they are logged. */
+/** Parses a secret of 64 hexadecimal digits. Errors never contain the secret, since they are logged. */
 export const parseSecret = (written: string): Uint8Array<ArrayBuffer> | undefined => {
   const text = written.trim()
   if (text === '') return undefined
   const wrong = /[^0-9a-f]/i.exec(text)
   if (wrong !== null)
     throw new Error(
-      `input secret has a character that is not hexadecimal, at ${wrong.index + 1}: 64 digits from 0 to 9 and a to f are needed`,
+      `input secret has a non-hexadecimal character at position ${wrong.index + 1}: expected 64 digits from 0-9 and a-f`,
     )
   if (text.length % 2 === 1) throw new Error('input secret has an odd number of hexadecimal digits')
   if (text.length !== SECRET_BYTES * 2) {

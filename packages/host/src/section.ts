@@ -10,59 +10,59 @@ const connectionManager = about(
   z.strictObject({
     high_water: about(
       positiveInt,
-      'Most connections. Beyond that new ones are refused, and idle connections are closed.',
-      'It has to be larger than the number of peers, since each is connected with all others.',
-      'More: more memory, if so many come.',
+      'Maximum number of connections. Above it, new connections are rejected and idle ones are closed.',
+      'It must be larger than the number of peers, since every peer connects to all others.',
+      'Higher values use more memory if that many connections are opened.',
     ),
     low_water: withoutEffect(positiveInt, 'a peer always keeps a connection to each member', 'high_water'),
-    grace_period: withoutEffect(positiveDuration, 'only idle connections are closed, whatever their age'),
+    grace_period: withoutEffect(positiveDuration, 'only idle connections are closed, regardless of their age'),
   }),
-  'How many connections this peer has to others.',
+  'Limits on the number of connections to other peers.',
 )
 
-const OF_SYSTEM = 'the limits of the system count, such as those of `ulimit` or of a container'
+const SYSTEM_LIMITS = 'only operating system limits apply, such as those of `ulimit` or of a container'
 const resourceManager = about(
   z.strictObject({
-    enabled: withoutEffect(z.boolean().prefault(false), OF_SYSTEM),
-    memory_limit_bytes: withoutEffect(wholeNumber.prefault(0), OF_SYSTEM),
-    file_descriptors_limit: withoutEffect(wholeNumber.prefault(0), OF_SYSTEM),
+    enabled: withoutEffect(z.boolean().prefault(false), SYSTEM_LIMITS),
+    memory_limit_bytes: withoutEffect(wholeNumber.prefault(0), SYSTEM_LIMITS),
+    file_descriptors_limit: withoutEffect(wholeNumber.prefault(0), SYSTEM_LIMITS),
   }),
-  'Limits of libp2p in Go.',
+  'Resource limits of go-libp2p.',
 )
 
 const pubsub = about(
   z.strictObject({
     seen_messages_ttl: about(
       positiveDuration.prefault(formatGoDuration(defaultPubSubConfig.seenMessagesTtlMs)),
-      'How long a peer remembers which messages it has had, so that it passes each on once.',
-      'Longer: more memory. Shorter than a message travels: it is passed on again.',
+      'How long a peer remembers the messages it has seen, so that it forwards each only once.',
+      'Longer values use more memory. If it is shorter than the propagation time, messages are forwarded again.',
     ),
     heartbeat_interval: about(
       positiveDuration.prefault(formatGoDuration(defaultPubSubConfig.heartbeatIntervalMs)),
-      'How often a peer looks to whom it passes messages on, and tells others which it has.',
-      'Longer: the way round a failed peer is found later. Shorter: more traffic.',
+      'How often a peer maintains its gossip mesh and advertises the messages it has.',
+      'Longer values delay routing around a failed peer; shorter values cause more traffic.',
     ),
     d_factor: about(
       positiveInt,
-      'A peer passes messages on to about 6 times so many others.',
-      'More: each message arrives in more copies. Fewer: it takes more steps, and a lost message is found later.',
+      'Mesh size multiplier: a peer forwards messages to about 6 times this many peers.',
+      'Higher values cause more duplicates; with lower values, messages take more hops and losses are detected later.',
     ),
     history_gossip: about(
       positiveInt,
-      'For how many heartbeats others are told of a message. At most `history_length` count.',
-      'More: more traffic. Fewer: lost messages are found less often.',
+      'Number of heartbeats for which a message is advertised to other peers, capped at `history_length`.',
+      'Higher values cause more traffic; lower values recover fewer lost messages.',
     ),
     history_length: about(
       positiveInt,
-      'For how many heartbeats a message is kept for peers that ask for it.',
-      'More: more memory. Fewer: a peer that asks late gets nothing.',
+      'Number of heartbeats for which a message is cached for peers that request it.',
+      'Higher values use more memory; with lower values, late requests cannot be served.',
     ),
     flood_publish: about(
       z.boolean().prefault(defaultPubSubConfig.floodPublish),
-      "Whether this peer sends its own messages to all others at once. They arrive sooner, and cost this peer's line more.",
+      'Whether this peer sends its own messages directly to all other peers. This lowers latency but uses more of its bandwidth.',
     ),
   }),
-  'How the metrics of the peers travel: each peer passes on what it hears.',
+  'Settings for gossipsub, over which peers exchange their metrics.',
 )
 
 const connectionManagerInit = { high_water: defaultHostConfig.connectionsMax, low_water: 100, grace_period: '2m0s' }
@@ -73,43 +73,43 @@ const pubsubInit = {
   history_length: defaultPubSubConfig.historyLength,
 }
 
-/** The keys of section `cluster` of service.json that the host uses. */
+/** The settings in the `cluster` section of service.json that the host uses. */
 export const hostKeys = z.object({
   secret: about(
     clusterSecret.meta({ secret: true }).prefault(''),
     'Key of the private network: 64 hexadecimal digits, the same on all peers.',
-    'Any peer with the secret can connect. Empty: every peer can. `init` writes a new one.',
+    'Any peer with the secret can connect. If it is empty, anyone can. `init` generates a new one.',
   ),
   listen_multiaddress: about(
     multiaddresses,
-    'Where this peer listens for others: one address, or several. Only TCP is spoken; others are passed over.',
+    'One or more addresses on which this peer listens for other peers. Only TCP is supported; other transports are ignored.',
   ),
   announce_multiaddress: about(
     multiaddresses.prefault([]),
-    'Where others reach this peer, if that is not where it listens, as behind a mapping to another port.',
-    'Empty: all addresses of this machine are told.',
+    'Addresses to announce to other peers if they differ from the listen addresses, for example behind NAT with port forwarding.',
+    'If empty, all addresses of this machine are announced.',
   ),
   no_announce_multiaddress: about(
     multiaddresses.prefault([]),
-    'Addresses that others are never told, and whole networks, such as `/ip4/10.0.0.0/ipcidr/8`.',
+    'Addresses or whole networks that are never announced, such as `/ip4/10.0.0.0/ipcidr/8`.',
   ),
-  enable_relay_hop: withoutEffect(z.boolean().prefault(false), 'a peer relays no connections of others'),
+  enable_relay_hop: withoutEffect(z.boolean().prefault(false), 'peers do not act as circuit relays'),
   connection_manager: connectionManager.prefault(connectionManagerInit),
   resource_manager: resourceManager.prefault(resourceManagerInit),
   pubsub: pubsub.prefault(pubsubInit),
   dial_peer_timeout: about(
     positiveDuration.prefault(formatGoDuration(defaultHostConfig.dialTimeoutMs)),
-    'How long connecting with one address of a peer may take.',
-    'Longer: an address that is dead holds up the next one. Shorter than a slow line needs: the peer is not reached.',
+    'Timeout for dialing one address of a peer.',
+    'With longer values, a dead address delays trying the next one. If it is too short for a slow link, the peer cannot be reached.',
   ),
   mdns_interval: about(
     goDuration.prefault('10s'),
-    '`0s`: peers in the local network are not looked for. With any other value they are, every 10 seconds.',
+    '`0s` disables mDNS discovery of peers on the local network. Any other value enables it, with a query every 10 seconds.',
   ),
 })
 export type HostKeys = z.output<typeof hostKeys>
 
-/** What `init` writes for the keys that have another default if they are missing. */
+/** The values that `init` writes where they differ from the defaults for missing keys. */
 export const hostInit = {
   listen_multiaddress: ['/ip4/0.0.0.0/tcp/9096', '/ip6/::/tcp/9096', '/ip4/0.0.0.0/udp/9096/quic'],
   enable_relay_hop: true,
@@ -117,9 +117,13 @@ export const hostInit = {
 
 export function checkHostKeys(ctx: z.core.ParsePayload<HostKeys>): void {
   const { listen_multiaddress, connection_manager } = ctx.value
-  if (listen_multiaddress.length === 0) refuseKey(ctx, 'listen_multiaddress', 'is undefined: name one address at least')
+  if (listen_multiaddress.length === 0) refuseKey(ctx, 'listen_multiaddress', 'is undefined: set at least one address')
   else if (!listen_multiaddress.some((address) => /\/tcp\/\d+$/.test(address)))
-    refuseKey(ctx, 'listen_multiaddress', 'has no address that others can reach: write one as /ip4/0.0.0.0/tcp/9096')
+    refuseKey(
+      ctx,
+      'listen_multiaddress',
+      'has no TCP address that other peers can reach: add one such as /ip4/0.0.0.0/tcp/9096',
+    )
   if (connection_manager.low_water > connection_manager.high_water)
     refuseKey(ctx, 'connection_manager', 'low_water is larger than high_water')
 }

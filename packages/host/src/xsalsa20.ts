@@ -4,12 +4,12 @@ import { arch, platform } from 'node:process'
 import xsalsa20 from 'xsalsa20'
 
 /**
- * Encrypts or decrypts `from` into `into`, which may be the same array. Each call continues in the key stream where the
- * last one has stopped.
+ * Encrypts or decrypts `from` into `into`, which may be the same array. Each call continues the keystream where the
+ * previous one stopped.
  */
 export type StreamCipher = (into: Uint8Array, from: Uint8Array) => void
 
-/** The functions of libsodium that are used here, with the names of `sodium-native`. */
+/** The libsodium functions used here, as `sodium-native` names them. */
 interface Sodium {
   readonly crypto_stream_xor_STATEBYTES: number
   crypto_stream_xor_init(state: Uint8Array, nonce: Uint8Array, key: Uint8Array): void
@@ -24,8 +24,8 @@ const isSodium = (module: unknown): module is Sodium =>
   'crypto_stream_xor_update' in module
 
 /**
- * Loads libsodium. Undefined if there is no binary for this platform. The file is loaded directly, because the package
- * itself takes 20 ms longer to find it.
+ * Loads libsodium, or returns undefined if there is no prebuilt binary for this platform. The binary is loaded
+ * directly, because the package's own lookup takes 20 ms longer.
  */
 export const loadSodium = (): Sodium | undefined => {
   const require = createRequire(import.meta.url)
@@ -38,14 +38,14 @@ export const loadSodium = (): Sodium | undefined => {
   }
 }
 
-/** XSalsa20 by libsodium, which takes 0.4 ns for each byte. */
+/** XSalsa20 from libsodium: 0.4 ns per byte. */
 export const nativeXsalsa20 = (sodium: Sodium, nonce: Uint8Array, key: Uint8Array): StreamCipher => {
   const state = new Uint8Array(sodium.crypto_stream_xor_STATEBYTES)
   sodium.crypto_stream_xor_init(state, nonce, key)
   return (into, from) => sodium.crypto_stream_xor_update(state, into, from)
 }
 
-/** XSalsa20 in WebAssembly, for all platforms. It takes 2.8 ns for each byte. */
+/** XSalsa20 in WebAssembly, for all platforms: 2.8 ns per byte. */
 export const portableXsalsa20 = (nonce: Uint8Array, key: Uint8Array): StreamCipher => {
   const cipher = xsalsa20(nonce, key)
   return (into, from) => void cipher.update(from, into)
@@ -53,7 +53,7 @@ export const portableXsalsa20 = (nonce: Uint8Array, key: Uint8Array): StreamCiph
 
 let sodium: Sodium | 'none' | undefined
 
-/** XSalsa20, as fast as possible on this platform. libsodium is loaded with the first call, which takes 3 ms. */
+/** Returns the fastest XSalsa20 available on this platform. The first call loads libsodium, which takes 3 ms. */
 export const createXsalsa20 = (nonce: Uint8Array, key: Uint8Array): StreamCipher => {
   sodium ??= loadSodium() ?? 'none'
   return sodium === 'none' ? portableXsalsa20(nonce, key) : nativeXsalsa20(sodium, nonce, key)

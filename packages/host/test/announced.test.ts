@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { announceFilter } from '../src/announced.ts'
 import { startPeer } from './hosts.ts'
 
-it('a host does not dial itself, whoever is said to be there', async () => {
+it('a host does not dial its own address, whichever peer id it is given', async () => {
   await using peer = await startPeer()
   await using other = await startPeer()
   const [address = ''] = peer.addresses()
@@ -11,8 +11,8 @@ it('a host does not dial itself, whoever is said to be there', async () => {
   await expect(dialled).rejects.toMatchObject({ name: 'DialDeniedError' })
 })
 
-describe('what a host tells others of its addresses', () => {
-  it('leaves out addresses and networks that shall not be announced', () => {
+describe('announced addresses', () => {
+  it('omit excluded addresses and networks', () => {
     const shown = announceFilter(['/ip4/10.0.0.0/ipcidr/8', '/ip6/fd00::/ipcidr/8', '/ip4/192.0.2.1/tcp/9096'])
     const peer = '/p2p/12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'
     const kept = ['/ip4/192.0.2.1/tcp/9097', '/ip4/11.0.0.1/tcp/9096', '/ip6/3fff::1/tcp/9096', '/dns4/a.example/tcp/1']
@@ -22,7 +22,7 @@ describe('what a host tells others of its addresses', () => {
     expect(shown(all).map(String)).toEqual(kept.map((address) => address + peer))
   })
 
-  it('does so for a host that runs', async () => {
+  it('are filtered on a running host', async () => {
     await using peer = await startPeer({ noAnnounce: ['/ip4/127.0.0.0/ipcidr/8'] })
     expect(peer.addresses()).toEqual([])
   })

@@ -3,13 +3,13 @@ import type { TestPeer } from './hosts.ts'
 
 export const PROTOCOL = '/test/1.0.0'
 
-/** A stream that both sides know of, and how many bytes have come out of it. */
+/** Opens a stream, waits until both sides have it, and counts the bytes received. */
 export async function openCounted(
   a: TestPeer,
   b: TestPeer,
   addresses = b.addresses(),
 ): Promise<{ stream: Stream; received: () => number }> {
-  // The first byte does not count: its answer shows that the stream is open on both sides.
+  // The first byte is not counted: its reply confirms that the stream is open on both sides.
   let received = -1
   await b.host.handle(PROTOCOL, (stream) => {
     stream.addEventListener('message', ({ data }) => {

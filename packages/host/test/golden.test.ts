@@ -15,7 +15,10 @@ import { vectors } from './vectors.ts'
 
 const bytes = (field: { hex: string } | undefined): Uint8Array => new Uint8Array(Buffer.from(field?.hex ?? '', 'hex'))
 
-/** How gossipsub looks at what comes. Not exported: messages are read from streams only. */
+/**
+ * gossipsub's validation of incoming messages. The package does not export it, since it only reads messages from
+ * streams.
+ */
 const { validateToRawMessage } = await import(
   new URL('utils/buildRawMessage.js', import.meta.resolve('@libp2p/gossipsub')).href
 )
@@ -43,7 +46,7 @@ describe('message ids of Go peers', () => {
       from: peerIdFromString(value.from?.peer ?? ''),
       sequenceNumber: Buffer.from(bytes(value.seqno)).readBigUInt64BE(),
     }
-    // The rest of a message has no part in its id.
+    // The other fields of a message do not affect its id.
     const id = await gossipOptions(defaultPubSubConfig).msgIdFn?.(message as SignedMessage)
     expect(Buffer.from(id ?? [])).toEqual(Buffer.from(bytes(value.messageId)))
   })
@@ -51,7 +54,7 @@ describe('message ids of Go peers', () => {
 
 describe('messages of Go peers over pubsub', () => {
   const messages = vectors('pubsub', 'pubsub').filter(({ value }) => value.messageId !== undefined)
-  it.each(messages)('$name is what Go says it is, and is written as Go writes it', async ({ hex, value }) => {
+  it.each(messages)('$name decodes and encodes as in Go', async ({ hex, value }) => {
     const message = RPC.Message.decode(bytes({ hex }))
     const field = (name: string) => Buffer.from(bytes(value[name]))
     const [from, data, seqno] = [field('from'), field('data'), field('seqno')]
@@ -72,12 +75,12 @@ describe('messages of Go peers over pubsub', () => {
     expect(Buffer.from(RPC.Message.encode(signed)).toString('hex')).toBe(hex)
   })
 
-  it('one that was changed on its way is not signed by its sender', async () => {
+  it('a tampered message fails signature verification', async () => {
     const message = RPC.Message.decode(bytes(messages[0]))
     expect(await isSigned({ ...message, data: Uint8Array.of(1) })).toMatchObject({ valid: false })
   })
 
-  // No peer of ours is in these: they belong to crdt, and are only told apart.
+  // These topics belong to crdt. Our peers never subscribe to them and only need to recognize them.
   const topics = vectors('pubsub', 'pubsub').filter(({ value }) => value.clusterName !== undefined)
   it.each(topics)('$name is the base58 of the MD5 of its name', ({ hex, value }) => {
     const md5 = createHash('md5').update(String(value.clusterName)).digest('hex')
@@ -88,11 +91,11 @@ describe('messages of Go peers over pubsub', () => {
   })
 })
 
-describe('what Go puts on the wire of a private network', () => {
+describe("Go's private network traffic", () => {
   /** A nonce, `/multistream/1.0.0` and `/noise`. */
   const ANSWER_BYTES = 24 + 20 + 8
 
-  /** Sends what Go has sent. Whether it is answered; if not, the connection is closed. */
+  /** Replays the bytes that Go sent. Returns true if the host responds, false if it closes the connection. */
   const isAnswered = async (sent: Uint8Array, secret: Uint8Array): Promise<boolean> => {
     await using peer = await startPeer({ secret })
     const port = Number(/\/tcp\/(\d+)/.exec(peer.addresses()[0] ?? '')?.[1])
@@ -109,26 +112,23 @@ describe('what Go puts on the wire of a private network', () => {
     return received >= ANSWER_BYTES
   }
 
-  it.each(vectors('secret-pnet', 'pnet'))(
-    '$name is understood with its secret, and with no other',
-    async ({ hex, value }) => {
-      const sent = bytes({ hex })
-      const secret = bytes(value.psk)
-      expect(await isAnswered(sent, secret)).toBe(true)
-      expect(
-        await isAnswered(
-          sent,
-          secret.map((byte) => byte ^ 1),
-        ),
-      ).toBe(false)
-    },
-  )
+  it.each(vectors('secret-pnet', 'pnet'))('$name is accepted only with its own secret', async ({ hex, value }) => {
+    const sent = bytes({ hex })
+    const secret = bytes(value.psk)
+    expect(await isAnswered(sent, secret)).toBe(true)
+    expect(
+      await isAnswered(
+        sent,
+        secret.map((byte) => byte ^ 1),
+      ),
+    ).toBe(false)
+  })
 })
 
-describe('what a Go peer says of itself', () => {
+describe('the identify response of a Go peer', () => {
   it('is decoded', async () => {
     const [vector] = vectors('identify', 'identify')
-    // Not exported: the message is read from streams only.
+    // The package does not export this codec, since it only reads the message from streams.
     const { Identify } = await import(new URL('pb/message.js', import.meta.resolve('@libp2p/identify')).href)
     const prefix = 2
     const message = Identify.decode(bytes({ hex: vector?.hex ?? '' }).subarray(prefix))

@@ -8,17 +8,17 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { HostPubSub, MdnsDiscovery, secretFingerprint } from '../src/index.ts'
 import { SECRET, startPeer, type TestPeer } from './hosts.ts'
 
-/** Takes connections, and says nothing: as a machine that is not there any more. */
+/** Accepts connections but never responds, like a machine that has disappeared. */
 async function silentServer() {
   const server = createServer().listen(0, '127.0.0.1')
   onTestFinished(() => void server.close())
   await once(server, 'listening')
-  const { port } = server.address() as AddressInfo // a listening server has one
+  const { port } = server.address() as AddressInfo // a listening TCP server has an AddressInfo
   return { port, dialled: once(server, 'connection') }
 }
 
-/** A dial that goes to an address where nobody answers, and is under way. */
-async function dialInVain({ book, connections }: TestPeer, peer: PeerId) {
+/** Starts a dial that hangs on an unresponsive address. */
+async function hangingDial({ book, connections }: TestPeer, peer: PeerId) {
   const silent = await silentServer()
   await book.learn([`/ip4/127.0.0.1/tcp/${silent.port}/p2p/${peer}`])
   const connected = connections.connect(peer)
@@ -27,7 +27,7 @@ async function dialInVain({ book, connections }: TestPeer, peer: PeerId) {
 }
 
 describe('connections to members', () => {
-  it('are made from known addresses, and made again when they break', async () => {
+  it('are opened to known addresses, and reopened when they break', async () => {
     await using a = await startPeer()
     await using b = await startPeer()
     await a.book.learn(b.addresses())
@@ -37,7 +37,7 @@ describe('connections to members', () => {
     await eventually(() => expect(a.connections.isConnected(b.id)).toBe(true))
   })
 
-  it('are made again less and less often where each is ended at once', async () => {
+  it('are reopened with backoff if each one closes immediately', async () => {
     const waits: number[] = []
     const clock: Clock = {
       ...systemClock,
@@ -48,7 +48,7 @@ describe('connections to members', () => {
     }
     await using a = await startPeer({}, { clock })
     await using b = await startPeer()
-    b.host.addEventListener('connection:open', ({ detail }) => detail.abort(new Error('nobody is wanted here')))
+    b.host.addEventListener('connection:open', ({ detail }) => detail.abort(new Error('rejecting all connections')))
     await a.book.learn(b.addresses())
     a.connections.keep([b.id])
     await eventually(() => expect(waits.some((wait) => wait > 500)).toBe(true))
@@ -56,18 +56,18 @@ describe('connections to members', () => {
     expect(a.logger.lines.filter(({ text }) => text.startsWith(`each connection to ${b.id} ends soon`))).toHaveLength(1)
   })
 
-  it('are made at an address that is learned while an older one hangs', async () => {
+  it('use a newly learned address while a dial to an older one hangs', async () => {
     await using a = await startPeer({ dialTimeoutMs: 500 })
     await using b = await startPeer()
-    const { connected } = await dialInVain(a, b.id)
+    const { connected } = await hangingDial(a, b.id)
     await a.book.learn(b.addresses())
     expect((await connected).remotePeer.toString()).toBe(b.id)
   })
 
-  it('are those that the peer makes itself, at once, while it is dialled in vain', async () => {
+  it('use an inbound connection immediately while a dial to that peer hangs', async () => {
     await using a = await startPeer({ dialTimeoutMs: 60_000 })
     await using b = await startPeer()
-    const { connected } = await dialInVain(a, b.id)
+    const { connected } = await hangingDial(a, b.id)
     await b.book.learn(a.addresses())
     await b.connections.connect(a.id)
     expect((await connected).direction).toBe('inbound')
@@ -96,8 +96,8 @@ describe('connections to members', () => {
     await comes()
   })
 
-  it('keep the address at which a peer is reached that does not know of it', async () => {
-    // Of a network behind a router; nobody is there.
+  it('keep the address at which a peer was reached, even if it does not announce it', async () => {
+    // An unreachable address behind a NAT.
     const inside = '/ip4/192.0.2.1/tcp/9096'
     const port = await freePort()
     await using a = await startPeer()
@@ -121,7 +121,7 @@ describe('connections to members', () => {
     expect(a.connections.isConnected(c.id)).toBe(true)
   })
 
-  it('are not dialled for who has given up already: a failure that nobody looks at ends the process', async () => {
+  it('are not dialed for an aborted caller, since an unhandled rejection would crash the process', async () => {
     await using a = await startPeer()
     await using b = await startPeer()
     await a.book.learn(b.addresses())
@@ -131,7 +131,7 @@ describe('connections to members', () => {
     expect(dial).not.toHaveBeenCalled()
   })
 
-  it('explain why they cannot be made, address by address', async () => {
+  it('report the dial error for each address', async () => {
     await using a = await startPeer()
     await using gone = await startPeer()
     const addresses = gone.addresses()
@@ -144,33 +144,33 @@ describe('connections to members', () => {
     expect(a.connections.lastFailure(gone.id)).toHaveLength(1)
   })
 
-  it('are missed in the log: at once, as a warning when the peer stays away, and when it is back', async () => {
+  it('are logged when lost, with a warning if the peer stays unreachable, and when restored', async () => {
     const clock = new VirtualClock()
     const privateKey = await generateKeyPair('Ed25519')
     await using a = await startPeer({}, { clock })
     const gone = await startPeer({}, { privateKey })
     await a.book.learn(gone.addresses())
     await gone[Symbol.asyncDispose]()
-    const said = (level: string, text: string) =>
+    const logged = (level: string, text: string) =>
       a.logger.lines.filter((line) => line.level === level && line.text.startsWith(`${text} ${gone.id}`)).length
     a.connections.keep([gone.id])
     await clock.advance(0)
-    await eventually(() => expect(said('info', 'cannot reach')).toBe(1))
+    await eventually(() => expect(logged('info', 'cannot reach')).toBe(1))
     await clock.advance(9_000)
-    expect(said('warn', 'cannot reach')).toBe(0)
+    expect(logged('warn', 'cannot reach')).toBe(0)
     await eventually(async () => {
       await clock.advance(1_000)
-      expect(said('warn', 'cannot reach')).toBe(1)
+      expect(logged('warn', 'cannot reach')).toBe(1)
     })
     await clock.advance(60_000)
     await using back = await startPeer({}, { privateKey })
     await back.book.learn(a.addresses())
     await back.connections.connect(a.id)
-    await eventually(() => expect(said('info', 'connected to')).toBe(1))
-    expect([said('info', 'cannot reach'), said('warn', 'cannot reach')]).toEqual([1, 1])
+    await eventually(() => expect(logged('info', 'connected to')).toBe(1))
+    expect([logged('info', 'cannot reach'), logged('warn', 'cannot reach')]).toEqual([1, 1])
   })
 
-  it('tell both sides when their secrets differ: who dials each time, who is dialled once', async () => {
+  it('report a secret mismatch on both sides: to the dialer every time, to the listener once', async () => {
     const secret = new Uint8Array(32).fill(8)
     await using a = await startPeer()
     await using b = await startPeer({ secret })
@@ -189,7 +189,7 @@ describe('connections to members', () => {
     ])
   })
 
-  it('point at the secret when a port accepts connections, and what answers there is no peer of ours', async () => {
+  it('suggest checking the secret if a port accepts connections but the handshake fails', async () => {
     await using a = await startPeer()
     await using b = await startPeer()
     const server = createServer((socket) => {
@@ -198,12 +198,12 @@ describe('connections to members', () => {
     })
     await once(server.listen(0, '127.0.0.1'), 'listening')
     onTestFinished(() => void server.close())
-    const { port } = server.address() as AddressInfo // a listening server has one
+    const { port } = server.address() as AddressInfo // a listening TCP server has an AddressInfo
     await a.book.learn([`/ip4/127.0.0.1/tcp/${port}/p2p/${b.id}`])
     await expect(a.connections.connect(b.id)).rejects.toThrow(/is cluster\.secret the same on both peers/)
   })
 
-  it('notice that another peer answers at the address', async () => {
+  it('detect a different peer at the address', async () => {
     await using a = await startPeer()
     await using b = await startPeer()
     await using other = await startPeer()
@@ -211,28 +211,28 @@ describe('connections to members', () => {
     await expect(a.connections.connect(other.id)).rejects.toThrow(/another peer answers there/)
   })
 
-  it('do not blame the secret alone when nobody answers in time', async () => {
+  it('do not blame only the secret for a timeout', async () => {
     await using a = await startPeer({ dialTimeoutMs: 300 })
     await using b = await startPeer()
-    const { connected } = await dialInVain(a, b.id)
+    const { connected } = await hangingDial(a, b.id)
     await expect(connected).rejects.toThrow(/has not answered within 300 ms: it is busy, or/)
   })
 
-  it('are not tried at an address of this peer itself, which another one has on its machine', async () => {
+  it("are not attempted at an address that is also this peer's own", async () => {
     await using a = await startPeer()
     await using b = await startPeer()
     await a.book.learn(a.addresses().map((address) => address.replace(a.id, b.id)))
     await expect(a.connections.connect(b.id)).rejects.toThrow(/this peer itself has that address/)
   })
 
-  it('say so when no address is known', async () => {
+  it('report that no address is known', async () => {
     await using a = await startPeer()
     await using b = await startPeer()
     await expect(a.connections.connect(b.id)).rejects.toThrow(/no address is known/)
   })
 })
 
-it('peers are let in beside hundreds of connections that say nothing', async () => {
+it('peers can connect despite hundreds of idle connections', async () => {
   await using a = await startPeer()
   await using b = await startPeer()
   const port = Number(/tcp\/(\d+)/.exec(b.addresses()[0] ?? '')?.[1])
@@ -240,7 +240,7 @@ it('peers are let in beside hundreds of connections that say nothing', async () 
   onTestFinished(() => {
     for (const socket of silent) socket.destroy()
   })
-  // The first thing that a peer sends: it has been taken in.
+  // Receiving the first bytes shows that the host has accepted the connection.
   await Promise.all(silent.slice(0, 100).map((socket) => once(socket, 'data')))
   await a.book.learn(b.addresses())
   await a.connections.connect(b.id)
@@ -259,7 +259,7 @@ it('bytes are counted by protocol, in both directions', async () => {
   await eventually(() => expect(b.bandwidth.byProtocol().get('/ipfs/ping/1.0.0')?.totalIn).toBeGreaterThanOrEqual(32n))
 })
 
-it('a port that is taken is named', async () => {
+it('a port that is in use is reported', async () => {
   await using a = await startPeer()
   const taken = a.addresses()[0]?.split('/p2p/')[0] ?? ''
   await expect(startPeer({ listen: [taken] })).rejects.toMatchObject({ code: 'PORT_IN_USE', data: { address: taken } })
@@ -280,7 +280,7 @@ it('pubsub delivers signed messages to the others, not to the sender', async () 
   expect(heard.every(([, from]) => from === a.id)).toBe(true)
 })
 
-it('pubsub does not collect without end what a subscriber never reads', async () => {
+it('pubsub bounds its buffer for a subscriber that never reads', async () => {
   await using a = await startPeer()
   await using b = await startPeer()
   new HostPubSub(b.host).subscribe('t', () => undefined)
@@ -292,7 +292,7 @@ it('pubsub does not collect without end what a subscriber never reads', async ()
       .getConnections()
       .flatMap(({ streams }) => streams)
       .find((stream) => stream.direction === direction && stream.protocol.startsWith('/meshsub/'))
-  // It goes on to answer pings, but grants no room for gossip.
+  // The subscriber still answers pings but sends no window updates for gossip.
   Reflect.set(gossipOf(b, 'inbound') ?? {}, 'sendWindowUpdate', () => undefined)
   const stream = gossipOf(a, 'outbound')
   for (let i = 0; i < 200; i++) await new HostPubSub(a.host).publish('t', new Uint8Array(64 * 1024).fill(i))

@@ -29,11 +29,11 @@ export interface TestPeerExtras {
   privateKey?: PrivateKey
   agentVersion?: string
   dns?: HostDeps['dns']
-  /** Of what keeps members connected. */
+  /** The clock for `PeerConnections`. */
   clock?: Clock
 }
 
-/** A host on loopback, with what keeps it connected. Ends with the scope. */
+/** Starts a host on loopback with its connection manager. Both stop when the scope ends. */
 export async function startPeer(config: Partial<HostConfig> = {}, extras: TestPeerExtras = {}): Promise<TestPeer> {
   const privateKey = extras.privateKey ?? (await generateKeyPair('Ed25519'))
   const logger = new MemoryLogger()

@@ -8,7 +8,7 @@ const AGENT = 'ipfs-cluster-typescript/1.2.3'
 const errorsOf = ({ logger }: TestPeer) => logger.lines.filter(({ level }) => level === 'error')
 
 describe('two processes with one identity', () => {
-  it('are told of by a member that both are connected to, with where they are', async () => {
+  it('are reported with their locations by a member connected to both', async () => {
     const privateKey = await generateKeyPair('Ed25519')
     await using member = await startPeer()
     await using one = await startPeer({}, { privateKey, agentVersion: instanceAgent(AGENT) })
@@ -22,7 +22,7 @@ describe('two processes with one identity', () => {
     for (const peer of [one, copy]) expect(entry?.text).toContain(peer.addresses()[0]?.split('/p2p/')[0])
   })
 
-  it('the later one is told by a member where the other runs, however they came to be connected', async () => {
+  it('the later one is told where the other runs, regardless of the connection order', async () => {
     const privateKey = await generateKeyPair('Ed25519')
     await using member = await startPeer()
     const now = Date.now()
@@ -39,7 +39,7 @@ describe('two processes with one identity', () => {
     expect(told[0]).toContain(one.addresses()[0]?.split('/p2p/')[0])
   })
 
-  it('are not seen in two connections of one process, nor in a process and its gone predecessor', async () => {
+  it('are not reported for two connections of one process, or for a restarted process', async () => {
     const privateKey = await generateKeyPair('Ed25519')
     await using member = await startPeer()
     const agentVersion = instanceAgent(AGENT)

@@ -11,7 +11,7 @@ const question = { questions: [{ name: SERVICE, type: 'PTR' }] }
 let network: MulticastDNS
 let answers: Mock
 beforeEach(() => {
-  // Nothing is sent: port 5353 belongs to the machine.
+  // Use a private socket that sends nothing: port 5353 is shared by the whole machine.
   network = multicastDns({ port: 0, multicast: false })
   vi.spyOn(network, 'query').mockReturnValue()
   answers = vi.spyOn(network, 'respond').mockReturnValue()
@@ -30,20 +30,20 @@ async function startDiscovery(found: string[] = [], logger = new MemoryLogger())
   return logger
 }
 
-it('says once that mDNS does not work, however often it is tried', async () => {
+it('logs only once that mDNS is unavailable', async () => {
   const logger = await startDiscovery()
   for (let i = 0; i < 3; i++) network.emit('error', new Error('bind EADDRINUSE 0.0.0.0:5353'))
   expect(logger.lines.filter(({ level }) => level === 'warn')).toHaveLength(1)
 })
 
-it('answers many questions at once with one answer, and one that comes soon after a little later', async () => {
+it('sends one response to many simultaneous queries, and delays the response to the next one', async () => {
   await startDiscovery()
   for (let i = 0; i < 100; i++) network.emit('query', question)
   expect(answers).toHaveBeenCalledTimes(1)
   await eventually(() => expect(answers).toHaveBeenCalledTimes(2))
 })
 
-it('believes no names, which are kept for ever: whoever is in the network can tell of any', async () => {
+it('ignores hostnames, which anyone on the network could inject permanently', async () => {
   const found: string[] = []
   await startDiscovery(found)
   const told = [
@@ -57,7 +57,7 @@ it('believes no names, which are kept for ever: whoever is in the network can te
   expect(found).toEqual([`/ip4/10.0.0.2/tcp/9096/p2p/${OTHER}`, `/ip6/fd00::2/tcp/9096/p2p/${OTHER}`])
 })
 
-it('passes over the loopback of another machine', async () => {
+it('ignores the loopback addresses of another machine', async () => {
   const found: string[] = []
   await startDiscovery(found)
   const data = ['127.0.0.1', '10.0.0.2'].map((ip) => Buffer.from(`dnsaddr=/ip4/${ip}/tcp/9096/p2p/${OTHER}`))

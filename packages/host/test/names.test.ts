@@ -8,7 +8,7 @@ import { decode, encode } from 'dns-packet'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { startPeer } from './hosts.ts'
 
-/** A DNS server on loopback that knows these TXT records, and a resolver that asks it. */
+/** Starts a DNS server on loopback with these TXT records, and a resolver that queries it. */
 async function namesFrom(records: Readonly<Record<string, readonly string[]>>) {
   const socket = createSocket('udp4')
   socket.on('message', (message, { port, address }) => {
@@ -34,8 +34,8 @@ async function namesFrom(records: Readonly<Record<string, readonly string[]>>) {
   }
 }
 
-describe('names in addresses', () => {
-  it('/dnsaddr leads to the address of the peer that is asked for, and is kept', async () => {
+describe('hostnames in addresses', () => {
+  it('/dnsaddr resolves to the address of the requested peer, and is kept', async () => {
     await using b = await startPeer()
     await using other = await startPeer()
     const records = [...other.addresses(), ...b.addresses()].map((address) => `dnsaddr=${address}`)
@@ -49,12 +49,12 @@ describe('names in addresses', () => {
     expect(a.book.addressesOf(b.id)).toContain(name)
   })
 
-  it('/dnsaddr leads to a peer though the first of its addresses is dead', async () => {
+  it('/dnsaddr reaches a peer even if its first address is dead', async () => {
     await using b = await startPeer()
     const silent = createServer().listen(0, '127.0.0.1')
     onTestFinished(() => void silent.close())
     await once(silent, 'listening')
-    const { port } = silent.address() as AddressInfo // a listening server has one
+    const { port } = silent.address() as AddressInfo // a listening TCP server has an AddressInfo
     const records = [`/ip4/127.0.0.1/tcp/${port}/p2p/${b.id}`, ...b.addresses()].map((address) => `dnsaddr=${address}`)
     await using names = await namesFrom({ '_dnsaddr.cluster.test': records })
     await using a = await startPeer({ dialTimeoutMs: 500 }, { dns: names.dns })
@@ -63,7 +63,7 @@ describe('names in addresses', () => {
     expect(a.connections.isConnected(b.id)).toBe(true)
   })
 
-  it('/dnsaddr that does not exist, or does not name the peer, is said so', async () => {
+  it('a /dnsaddr that does not exist or does not list the peer is reported', async () => {
     await using b = await startPeer()
     await using other = await startPeer()
     await using names = await namesFrom({ '_dnsaddr.cluster.test': other.addresses().map((one) => `dnsaddr=${one}`) })
@@ -79,7 +79,7 @@ describe('names in addresses', () => {
     ['dns4', '127.0.0.1', 4],
     ['dns6', '::1', 6],
   ] as const)('/%s is dialled', async (kind, ip, family) => {
-    // Not every system has a name for ::1.
+    // Not every system has a hostname for ::1.
     vi.spyOn(dns, 'lookup').mockImplementation((_: string, ...rest: unknown[]) => {
       const found = rest.at(-1)
       if (typeof found === 'function') found(null, [{ address: ip, family }])

@@ -8,14 +8,17 @@ const [key, nonce, extra] = [random.bytes(32), random.bytes(12), new Uint8Array(
 const { chaCha20Poly1305Encrypt: encrypt, chaCha20Poly1305Decrypt: decrypt } = noiseCrypto
 const flat = (bytes: { subarray(): Uint8Array }): Buffer => Buffer.from(bytes.subarray())
 
-it.each([0, 1, 383, 384, 399, 400, 401, 4_096, 65_519])('%i bytes are encrypted and decrypted as by noise', (size) => {
-  const text = random.bytes(size)
-  const sealed = flat(encrypt(text, nonce, extra, key))
-  expect(sealed.equals(flat(pureJsCrypto.chaCha20Poly1305Encrypt(text, nonce, extra, key)))).toBe(true)
-  expect(flat(decrypt(sealed, nonce, extra, key)).equals(text)).toBe(true)
-})
+it.each([0, 1, 383, 384, 399, 400, 401, 4_096, 65_519])(
+  '%i bytes are encrypted and decrypted as by libp2p-noise',
+  (size) => {
+    const text = random.bytes(size)
+    const sealed = flat(encrypt(text, nonce, extra, key))
+    expect(sealed.equals(flat(pureJsCrypto.chaCha20Poly1305Encrypt(text, nonce, extra, key)))).toBe(true)
+    expect(flat(decrypt(sealed, nonce, extra, key)).equals(text)).toBe(true)
+  },
+)
 
-it.each([20, 4_000])('%i bytes of which one was changed are refused', (size) => {
+it.each([20, 4_000])('%i bytes are rejected if one was modified', (size) => {
   const sealed = flat(encrypt(random.bytes(size), nonce, extra, key))
   for (const at of [0, size, sealed.length - 1]) {
     const damaged = Buffer.from(sealed)
@@ -24,7 +27,7 @@ it.each([20, 4_000])('%i bytes of which one was changed are refused', (size) => 
   }
 })
 
-it('agrees on keys with noise', () => {
+it('derives the same keys as libp2p-noise', () => {
   const [own, other] = [noiseCrypto.generateX25519KeyPair(), pureJsCrypto.generateX25519KeyPair()]
   const shared = noiseCrypto.generateX25519SharedKey(own.privateKey, other.publicKey)
   expect(flat(shared)).toEqual(flat(pureJsCrypto.generateX25519SharedKey(other.privateKey, own.publicKey)))

@@ -8,21 +8,21 @@ const STREAM = 1
 const paceOf = (ping: () => Promise<number>, onRoom = () => {}) =>
   new Pace({ ping, onRoom, latestRoundTrip: () => -1, log: () => undefined })
 
-it('a transfer goes on when the way has become slow, though nothing else is sent', async () => {
-  // Fast at first, so that much is on the way when that ends.
+it('a transfer continues after the link has become slow, even with no other traffic', async () => {
+  // Start fast, so that a lot of data is in flight when the link slows down.
   const answers = Array.from({ length: 10 }, () => 1)
   await transfer(5_000_000, async () => answers.shift() ?? 1_000)
 })
 
-it('between machines whose answers are always late, a transfer still gets 16 kB a second', async () => {
+it('a transfer still gets 16 kB/s if all responses are late', async () => {
   expect(await rate(1_000_000, [1], 700)).toBeGreaterThan(16)
 })
 
-it('a packet that is lost in each round trip, and sent again, does not slow a transfer down', async () => {
+it('one retransmitted packet per round trip does not slow down a transfer', async () => {
   expect(await rate(5_000_000, [240], 480)).toBeGreaterThan(200)
 })
 
-it('a steady flow of small batches is not followed by a ping each', async () => {
+it('a steady flow of small batches does not trigger a ping for each', async () => {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const ping = vi.fn(async () => 1)
@@ -32,11 +32,11 @@ it('a steady flow of small batches is not followed by a ping each', async () => 
     await vi.advanceTimersByTimeAsync(5)
   }
   expect(ping.mock.calls.length).toBeLessThan(30)
-  // The limit is no more than the line has carried in a fifth of a second.
+  // The limit is at most what the link has carried in 200 ms.
   expect(pace.roomFor(STREAM, 1e9)).toBeLessThanOrEqual(200_000)
 })
 
-/** Bytes for each millisecond, if the first answers take so long, and all others `later`. */
+/** Returns the throughput in bytes per millisecond, if the first round trips take `first` and all others `later`. */
 async function rate(size: number, first: readonly number[], later: number): Promise<number> {
   const answers = [...first]
   let ms = 0
@@ -48,7 +48,7 @@ async function rate(size: number, first: readonly number[], later: number): Prom
   return size / ms
 }
 
-/** Sends so many bytes; `ping` gives the milliseconds of each round trip. */
+/** Sends `size` bytes. `ping` returns the duration of each round trip in milliseconds. */
 async function transfer(size: number, ping: () => Promise<number>): Promise<void> {
   const pace = paceOf(ping, () => send())
   let left = size

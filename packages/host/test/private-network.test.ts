@@ -4,8 +4,8 @@ import type { ConnectionProtector, MessageStream } from '@libp2p/interface'
 import { preSharedKey } from '@libp2p/pnet'
 import { multiaddrConnectionPair, streamPair } from '@libp2p/utils'
 import { describe, expect, it } from 'vitest'
+import { fingerprintIn, fingerprintNonce, secretFingerprint } from '../src/fingerprint-nonce.ts'
 import { privateNetwork } from '../src/private-network.ts'
-import { secretFingerprint, tellingNonce, toldFingerprint } from '../src/telling-nonce.ts'
 import { loadSodium, nativeXsalsa20, portableXsalsa20 } from '../src/xsalsa20.ts'
 import { vectors } from './vectors.ts'
 
@@ -18,7 +18,7 @@ const theirs = (): ConnectionProtector => {
   return preSharedKey({ psk })()
 }
 
-/** All that comes until the other end closes. */
+/** Collects all data until the other end closes. */
 const received = (stream: MessageStream): Promise<Buffer> =>
   new Promise((resolve, reject) => {
     const parts: Uint8Array[] = []
@@ -31,7 +31,7 @@ describe('a private network', () => {
     ['ours', 'ours', ours, ours],
     ['ours', '@libp2p/pnet', ours, theirs],
     ['@libp2p/pnet', 'ours', theirs, ours],
-  ])('from %s to %s everything arrives as it was sent, in pieces of any size', async (_from, _to, from, to) => {
+  ])('from %s to %s all data arrives intact, in chunks of any size', async (_from, _to, from, to) => {
     const [a, b] = multiaddrConnectionPair()
     const [sender, receiver] = await Promise.all([from().protect(a), to().protect(b)])
     const arrived = received(receiver)
@@ -40,11 +40,11 @@ describe('a private network', () => {
     for (const piece of sent) sender.send(piece)
     await sender.close()
     expect((await arrived).equals(Buffer.concat(copies))).toBe(true)
-    // A sender may send the same bytes again.
+    // The sender's buffers must be unchanged, since it may send them again.
     expect(sent).toEqual(copies)
   })
 
-  it('sends what belongs to one turn of the event loop as one piece', async () => {
+  it('coalesces the writes of one event-loop iteration', async () => {
     const [a, b] = multiaddrConnectionPair()
     const pieces: number[] = []
     b.addEventListener('message', ({ data }) => void pieces.push(data.byteLength))
@@ -55,7 +55,7 @@ describe('a private network', () => {
     expect(pieces).toEqual([24, 500])
   })
 
-  it('holds a sender back while the connection takes no more', async () => {
+  it('applies backpressure while the connection is full', async () => {
     const [a, b] = multiaddrConnectionPair({ capacity: 5 })
     const [sender, receiver] = await Promise.all([ours().protect(a), ours().protect(b)])
     const arrived = received(receiver)
@@ -68,7 +68,7 @@ describe('a private network', () => {
   })
 
   describe('after half a megabyte', () => {
-    /** A receiver for which 768 KiB arrive in one turn of the event loop. */
+    /** Creates a receiver that gets 768 KiB in one event-loop iteration. */
     const flooded = async () => {
       const [a, b] = multiaddrConnectionPair()
       const [, receiver] = await Promise.all([ours().protect(a), ours().protect(b)])
@@ -78,21 +78,22 @@ describe('a private network', () => {
       })
       for (let n = 0; n < 12; n++) {
         b.push(new Uint8Array(2 ** 16))
-        // libp2p delivers pushed bytes in a timer, which is the next turn. A new listener gets the bytes in this turn.
+        // libp2p delivers pushed bytes from a timer, in the next iteration. Adding a listener delivers them
+        // immediately.
         b.addEventListener('message', () => {})
         await Promise.resolve()
       }
       return { receiver, kibibytes: () => size / 1024 }
     }
 
-    it('reads the rest in the next turn of the event loop', async () => {
+    it('reads the rest in the next event-loop iteration', async () => {
       const { kibibytes } = await flooded()
       expect(kibibytes()).toBe(512)
       await setImmediate()
       expect(kibibytes()).toBe(768)
     })
 
-    it('stays paused if its reader has paused it meanwhile', async () => {
+    it('stays paused if its reader has paused it in the meantime', async () => {
       const { receiver, kibibytes } = await flooded()
       receiver.pause()
       await setImmediate()
@@ -101,36 +102,36 @@ describe('a private network', () => {
       expect(kibibytes()).toBe(768)
     })
 
-    it('can be ended before the next turn', async () => {
+    it('can be aborted before the next iteration', async () => {
       const { receiver, kibibytes } = await flooded()
-      receiver.abort(new Error('away with it'))
+      receiver.abort(new Error('aborted by the test'))
       await setImmediate()
       expect(kibibytes()).toBe(512)
     })
   })
 
-  it('tells an end from a reset', async () => {
+  it('distinguishes a close from a reset', async () => {
     const [a, b] = multiaddrConnectionPair()
     const [left, right] = await Promise.all([ours().protect(a), ours().protect(b)])
     const ended = received(right)
-    left.abort(new Error('away with it'))
+    left.abort(new Error('aborted by the test'))
     await expect(ended).rejects.toThrow()
   })
 
-  it('refuses a peer of ours with another secret at once, on both sides, with both fingerprints', async () => {
+  it('immediately rejects a TypeScript peer with another secret, on both sides, with both fingerprints', async () => {
     const [a, b] = multiaddrConnectionPair()
     const other = Buffer.alloc(32, 1)
-    const strangers: string[] = []
-    const guarded = privateNetwork(other, { onStranger: (_, { message }) => void strangers.push(message) })
+    const mismatches: string[] = []
+    const guarded = privateNetwork(other, { onStranger: (_, { message }) => void mismatches.push(message) })
     const [left, right] = await Promise.allSettled([ours().protect(a), guarded().protect(b)])
     const [print, otherPrint] = [SECRET, other].map(secretFingerprint)
     const refused = { status: 'rejected', reason: { code: 'SECRET_MISMATCH' } }
     expect(left).toMatchObject({ ...refused, reason: { data: { ours: print, theirs: otherPrint } } })
     expect(right).toMatchObject({ ...refused, reason: { data: { ours: otherPrint, theirs: print } } })
-    expect(strangers).toEqual([`the secrets differ: ours is ${otherPrint}, theirs ${print}`])
+    expect(mismatches).toEqual([`the secrets differ: ours is ${otherPrint}, theirs ${print}`])
   })
 
-  it('is not for a stream inside of a connection', async () => {
+  it('rejects a stream instead of a connection', async () => {
     const [stream] = await streamPair()
     await expect(ours().protect(stream)).rejects.toThrow('only a connection')
   })
@@ -148,28 +149,28 @@ describe('a private network', () => {
 })
 
 describe('a nonce', () => {
-  it('tells the fingerprint, and is another one each time', () => {
-    const nonces = Array.from({ length: 100 }, () => tellingNonce('a1b2c3d4'))
+  it('carries the fingerprint and is different each time', () => {
+    const nonces = Array.from({ length: 100 }, () => fingerprintNonce('a1b2c3d4'))
     for (const nonce of nonces) {
       expect(nonce).toHaveLength(24)
-      expect(toldFingerprint(nonce)).toBe('a1b2c3d4')
+      expect(fingerprintIn(nonce)).toBe('a1b2c3d4')
     }
-    const chance = nonces.map((nonce) => Buffer.from(nonce).toString('hex', 0, 12))
-    expect(new Set(chance).size).toBe(nonces.length)
+    const randomNonce = nonces.map((nonce) => Buffer.from(nonce).toString('hex', 0, 12))
+    expect(new Set(randomNonce).size).toBe(nonces.length)
   })
 
-  it('of another program tells none, nor does one that was changed', () => {
-    for (let i = 0; i < 100; i++) expect(toldFingerprint(random.bytes(24))).toBeUndefined()
-    const nonce = tellingNonce('a1b2c3d4')
+  it('has no fingerprint if it comes from another implementation or was modified', () => {
+    for (let i = 0; i < 100; i++) expect(fingerprintIn(random.bytes(24))).toBeUndefined()
+    const nonce = fingerprintNonce('a1b2c3d4')
     for (let at = 0; at < nonce.length; at++) {
       const changed = Uint8Array.from(nonce)
       changed[at] = (changed[at] ?? 0) ^ 1
-      expect(toldFingerprint(changed)).toBeUndefined()
+      expect(fingerprintIn(changed)).toBeUndefined()
     }
   })
 })
 
-it('the native cipher and the portable one make the same', () => {
+it('the native and the portable cipher produce the same output', () => {
   const sodium = loadSodium()
   if (sodium === undefined) throw new Error('this machine has no binary of sodium-native')
   const nonce = random.bytes(24)
@@ -180,7 +181,7 @@ it('the native cipher and the portable one make the same', () => {
     native(one, text)
     portable(other, text)
     expect(Buffer.from(one).equals(other)).toBe(true)
-    // Where it lies.
+    // In place.
     native(one, one)
     portable(other, other)
     expect(Buffer.from(one).equals(other)).toBe(true)

@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest'
 import { drained, openCounted, PROTOCOL } from './counted-stream.ts'
 import { startPeer } from './hosts.ts'
 
-it('a burst of streams on a fresh connection arrives whole', async () => {
+it('a burst of streams on a new connection arrives intact', async () => {
   await using a = await startPeer()
   await using b = await startPeer()
   let arrived = 0
@@ -17,7 +17,7 @@ it('a burst of streams on a fresh connection arrives whole', async () => {
   expect(a.host.getConnections()).toHaveLength(1)
 })
 
-it('a peer that does not speak a protocol is told apart from one that cannot be reached', async () => {
+it('a peer that does not support a protocol is distinguished from an unreachable one', async () => {
   await using a = await startPeer()
   await using b = await startPeer({}, { agentVersion: 'other-program/2' })
   await a.book.learn(b.addresses())
@@ -30,7 +30,7 @@ it('a peer that does not speak a protocol is told apart from one that cannot be 
   expect(String(failure)).toContain(`it answers, but does not speak ${PROTOCOL}`)
 })
 
-it('small messages are not answered with window updates, and large ones arrive whole', async () => {
+it('small messages trigger no window updates, and large ones arrive intact', async () => {
   await using a = await startPeer()
   await using b = await startPeer()
   const { stream, received } = await openCounted(a, b)

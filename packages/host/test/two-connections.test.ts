@@ -11,7 +11,7 @@ const gossipOf = ({ host }: TestPeer) => {
   return { heard, tell: (text: string) => pubsub.publish('t', new TextEncoder().encode(text)) }
 }
 
-/** How many connections of a peer were identified. */
+/** Counts the identified connections of a peer. */
 const identifiedBy = ({ host }: TestPeer): (() => number) => {
   const connections = new Set<string>()
   host.addEventListener('peer:identify', ({ detail }) => void connections.add(detail.connection.id))
@@ -21,7 +21,7 @@ const identifiedBy = ({ host }: TestPeer): (() => number) => {
 const dial = (from: TestPeer, to: TestPeer) => from.host.dial(to.addresses().map(multiaddr), { force: true })
 
 describe('a peer with two connections', () => {
-  it('is talked to over the latest one: it may have come from elsewhere because the first is dead', async () => {
+  it('is reached over the newest one, since the first may be dead after an address change', async () => {
     await using a = await startPeer()
     await using b = await startPeer()
     for (const [from, to] of [
@@ -37,10 +37,10 @@ describe('a peer with two connections', () => {
     expect((await b.connections.connect(a.id)).direction).toBe('outbound')
   })
 
-  it.each(['outbound', 'inbound'])('hears gossip, and is heard, when the first one (%s) ends', async (direction) => {
+  it.each(['outbound', 'inbound'])('still exchanges gossip after the first one (%s) closes', async (direction) => {
     await using a = await startPeer()
     await using b = await startPeer()
-    // What a peer says of itself shortly after its start would mend it by chance.
+    // An identify push shortly after startup would hide the problem.
     for (const { host } of [a, b]) await host.unhandle('/ipfs/id/push/1.0.0')
     const [ours, theirs] = [gossipOf(a), gossipOf(b)]
     const expectBoth = async (word: string) =>

@@ -7,7 +7,7 @@ export interface Vector {
   value: Record<string, { hex: string; peer?: string }>
 }
 
-/** What Go peers have sent, of one layer of the wire. */
+/** Returns the recorded traffic of Go peers for one protocol layer. */
 export const vectors = (file: string, layer: string): Vector[] => {
   const all: Vector[] = JSON.parse(readFileSync(new URL(`golden/${file}.json`, import.meta.url), 'utf8'))
   return all.filter((vector) => vector.layer === layer)

@@ -8,14 +8,14 @@ import {
   DATA,
   FIN,
   type Frame,
-  frameIn,
   frameOf,
   GO_AWAY,
-  GRANT,
   type Header,
   HeaderReader,
+  parseFrame,
   RST,
   SYN,
+  WINDOW_UPDATE,
 } from '../src/yamux/frames.ts'
 import { pacedYamux } from '../src/yamux/index.ts'
 import { Outbox } from '../src/yamux/outbox.ts'
@@ -24,10 +24,11 @@ import { drained } from './counted-stream.ts'
 
 const data = (stream: number, length: number, flags = 0): Frame =>
   frameOf({ type: DATA, flags, stream, length }, new Uint8Array(length).fill(1))
-const grant = (stream: number, length: number, flags = 0): Frame => frameOf({ type: GRANT, flags, stream, length })
+const grant = (stream: number, length: number, flags = 0): Frame =>
+  frameOf({ type: WINDOW_UPDATE, flags, stream, length })
 const headerOf = ({ type, flags, stream, length }: Header): Header => ({ type, flags, stream, length })
 
-it('headers are found wherever the bytes are cut', () => {
+it('headers are found at any chunk boundary', () => {
   const number = fc.nat(2 ** 32 - 1)
   const frame = fc.oneof(
     fc.tuple(number, fc.nat(40), fc.nat(15)).map((args) => data(...args)),
@@ -44,12 +45,12 @@ it('headers are found wherever the bytes are cut', () => {
         rest = rest.subarray(size)
       }
       expect(found).toEqual(frames.map(headerOf))
-      expect(frames.map(({ bytes }) => headerOf(frameIn(bytes)))).toEqual(found)
+      expect(frames.map(({ bytes }) => headerOf(parseFrame(bytes)))).toEqual(found)
     }),
   )
 })
 
-describe('frames that find no room on the line', () => {
+describe('frames queued on a full link', () => {
   function line(first: number) {
     let room = first
     const sent: Header[] = []
@@ -61,18 +62,18 @@ describe('frames that find no room on the line', () => {
           room -= bytes
         },
       },
-      send: (bytes) => sent.push(headerOf(frameIn(bytes))),
+      send: (bytes) => sent.push(headerOf(parseFrame(bytes))),
       onWaiting: (stream) => writers.push(`${stream} waits`),
       onSent: (stream) => writers.push(`${stream} goes on`),
     })
     const widen = (bytes: number) => {
       room += bytes
-      outbox.goOn()
+      outbox.resume()
     }
     return { outbox, sent, writers, widen }
   }
 
-  it('hold up their writer and the end of their stream, but no grant', () => {
+  it('block their writer and the close of their stream, but not window updates', () => {
     const { outbox, sent, writers, widen } = line(10)
     outbox.put(data(1, 30, SYN | FIN))
     outbox.put(grant(1, 500))
@@ -83,7 +84,7 @@ describe('frames that find no room on the line', () => {
     expect(writers).toEqual(['1 waits', '1 goes on'])
   })
 
-  it('take turns with those of other streams', () => {
+  it('are sent round-robin with those of other streams', () => {
     const { outbox, sent, widen } = line(0)
     for (const stream of [1, 3]) outbox.put(data(stream, 100))
     for (let round = 0; round < 4; round++) widen(10)
@@ -98,7 +99,7 @@ describe('frames that find no room on the line', () => {
     expect(sent).toEqual([headerOf(grant(1, 0, RST))])
   })
 
-  it('are sent before the reset if their writer had ended', () => {
+  it('are sent before the reset if their writer had closed the stream', () => {
     const { outbox, sent, widen } = line(0)
     const frames = [data(1, 100), grant(1, 0, FIN), grant(1, 0, RST)]
     for (const frame of frames) outbox.put(frame)
@@ -116,7 +117,9 @@ describe('frames that find no room on the line', () => {
 
 describe('a window', () => {
   const HALF = FIRST_WINDOW / 2
-  /** The grant on the wire after half of the first window has arrived, when the library grants `offered` bytes. */
+  /**
+   * Returns the window update sent after half of the initial window has arrived, if the library grants `offered` bytes.
+   */
   function grantAtHalf(shortest: number, offered: number): number {
     const windows = new Windows({ measure: () => undefined, shortest })
     windows.received(grant(1, 0, SYN))
@@ -130,7 +133,7 @@ describe('a window', () => {
     expect(grantAtHalf(60_000, 16 * FIRST_WINDOW)).toBe(HALF + FIRST_WINDOW)
   })
 
-  it('keeps its size while the round trip is not known, whatever the library grants', () => {
+  it('keeps its size while the round-trip time is unknown, regardless of what the library grants', () => {
     expect(grantAtHalf(Number.POSITIVE_INFINITY, 16 * FIRST_WINDOW)).toBe(HALF)
   })
 
@@ -143,7 +146,7 @@ it.each([
   ['to another', pacedYamux, pacedYamux],
   ['to the plain library', pacedYamux, yamux],
   ['from the plain library', yamux, pacedYamux],
-])('streams arrive whole %s, also if their reader pauses and the connection is closed at once', async (_, from, to) => {
+])('streams arrive intact %s, even if the reader pauses and the connection closes immediately', async (_, from, to) => {
   const [near, far] = multiaddrConnectionPair()
   const [sender, receiver] = [from()().createStreamMuxer(near), to()().createStreamMuxer(far)]
   onTestFinished(() => receiver.abort(new Error('the test is over')))

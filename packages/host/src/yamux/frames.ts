@@ -1,18 +1,18 @@
 import type { MessageStream } from '@libp2p/interface'
 
-/** The frames of yamux, as its specification has them: https://github.com/libp2p/specs/blob/master/yamux/README.md */
+/** yamux frames, as specified in https://github.com/libp2p/specs/blob/master/yamux/README.md */
 
-/** An array of bytes, or a list of such arrays. */
+/** A byte array or a list of byte arrays. */
 export type Bytes = Parameters<MessageStream['send']>[0]
 
 export const HEADER_BYTES = 12
 
-/** Types of frames. A grant is what the specification calls a window update. */
+/** Frame types. */
 export const DATA = 0
-export const GRANT = 1
+export const WINDOW_UPDATE = 1
 export const GO_AWAY = 3
 
-/** Flags. SYN opens a stream, FIN ends what one side writes, and RST ends both sides at once. */
+/** Flags. SYN opens a stream, FIN half-closes it, and RST resets it in both directions. */
 export const SYN = 1
 export const FIN = 4
 export const RST = 8
@@ -21,16 +21,16 @@ export interface Header {
   readonly type: number
   readonly flags: number
   readonly stream: number
-  /** Bytes of the data, or of the grant. */
+  /** Payload size of a data frame, or the increment of a window update. */
   readonly length: number
 }
 
 export interface Frame extends Header {
-  /** The whole frame, with its header. */
+  /** The whole frame, including its header. */
   readonly bytes: Bytes
 }
 
-/** A number whose highest byte comes first. */
+/** Reads a big-endian unsigned integer. */
 function numberAt(bytes: Uint8Array, from: number, to: number): number {
   let number = 0
   for (let at = from; at < to; at++) number = number * 256 + (bytes[at] ?? 0)
@@ -44,15 +44,15 @@ const headerOf = (bytes: Uint8Array): Header => ({
   length: numberAt(bytes, 8, 12),
 })
 
-/** Reads a whole frame. */
-export function frameIn(bytes: Bytes): Frame {
+/** Parses a complete frame. */
+export function parseFrame(bytes: Bytes): Frame {
   const { type, flags, stream, length } = headerOf(
     bytes instanceof Uint8Array ? bytes : bytes.subarray(0, HEADER_BYTES),
   )
   return { type, flags, stream, length, bytes }
 }
 
-/** Makes a frame. If `data` is a list, the header is put into it, so that nothing is copied. */
+/** Builds a frame. If `data` is a list, the header is prepended to it to avoid a copy. */
 export function frameOf({ type, flags, stream, length }: Header, data: Bytes = new Uint8Array()): Frame {
   const header = Buffer.allocUnsafe(HEADER_BYTES)
   // The first byte is the version, 0.
@@ -65,8 +65,8 @@ export function frameOf({ type, flags, stream, length }: Header, data: Bytes = n
   return { type, flags, stream, length, bytes: data }
 }
 
-/** Cuts a frame of data in two. The first one gets `length` bytes and the flags that open a stream. */
-export function cut({ flags, stream, length: all, bytes }: Frame, length: number): [Frame, Frame] {
+/** Splits a data frame in two. The first gets `length` bytes and the flags that open a stream. */
+export function splitFrame({ flags, stream, length: all, bytes }: Frame, length: number): [Frame, Frame] {
   const part = (from: number, to: number) =>
     bytes instanceof Uint8Array ? bytes.subarray(from, to) : bytes.sublist(from, to)
   const middle = HEADER_BYTES + length
@@ -76,12 +76,12 @@ export function cut({ flags, stream, length: all, bytes }: Frame, length: number
   ]
 }
 
-/** Finds the headers in bytes that are cut anywhere. It keeps no data. */
+/** Finds the frame headers in a byte stream with arbitrary chunk boundaries. Does not buffer payloads. */
 export class HeaderReader {
   readonly #onHeader: (header: Header) => void
   readonly #header = new Uint8Array(HEADER_BYTES)
   #filled = 0
-  /** So many bytes of data come before the next header. */
+  /** Payload bytes to skip before the next header. */
   #skipped = 0
 
   constructor(onHeader: (header: Header) => void) {

@@ -1,7 +1,7 @@
 import { type YamuxMuxerInit, yamux } from '@chainsafe/libp2p-yamux'
 import { type AbortOptions, type MessageStream, StreamMessageEvent, serviceCapabilities } from '@libp2p/interface'
 import { AbstractMessageStream } from '@libp2p/utils'
-import { type Bytes, frameIn, frameOf, HeaderReader, RST } from './frames.ts'
+import { type Bytes, frameOf, HeaderReader, parseFrame, RST } from './frames.ts'
 import { Outbox } from './outbox.ts'
 import { Pace } from './pace.ts'
 import { FIRST_WINDOW, Windows } from './windows.ts'
@@ -12,12 +12,12 @@ type YamuxMuxer = ReturnType<YamuxFactory['createStreamMuxer']>
 const LARGEST_WINDOW = 16 * 2 ** 20
 
 /**
- * yamux for connections that have both large transfers and the heartbeats of raft. Followers that hear no heartbeat for too
- * long elect another leader, so heartbeats must not wait behind much data.
+ * yamux for connections that carry both bulk transfers and raft heartbeats. Followers that miss heartbeats for too long
+ * elect a new leader, so heartbeats must not suffer head-of-line blocking.
  *
- * - Data is sent in small frames, and only as fast as the line takes it (`Outbox`, `Pace`).
- * - The receiver of a stream grants the sender a window: the bytes that it may send before the next grant. A window grows
- *   only until it keeps the line busy, and small messages are not answered with a grant each (`Windows`).
+ * - Data is sent in small frames, and only as fast as the link can carry it (`Outbox`, `Pace`).
+ * - A stream's receive window only grows until it saturates the link, and small messages do not each trigger a window
+ * update (`Windows`).
  */
 export const pacedYamux =
   (init: YamuxMuxerInit = {}): (() => YamuxFactory) =>
@@ -32,7 +32,7 @@ export const pacedYamux =
     }
   }
 
-/** Stands between noise and libp2p-yamux. It reads the frames of both directions, and changes only outgoing frames. */
+/** Sits between noise and libp2p-yamux. It inspects frames in both directions but only modifies outgoing ones. */
 class ShapedConnection extends AbstractMessageStream {
   readonly muxer: YamuxMuxer
   readonly #inner: MessageStream
@@ -45,7 +45,7 @@ class ShapedConnection extends AbstractMessageStream {
     const pace = new Pace({
       ping: () => this.muxer.ping(),
       latestRoundTrip: () => this.muxer.getRTT(),
-      onRoom: () => this.#outbox.goOn(),
+      onRoom: () => this.#outbox.resume(),
       log: inner.log,
     })
     const streamOf = (id: number) => this.muxer.streams.find(({ streamId }) => streamId === id)
@@ -74,9 +74,12 @@ class ShapedConnection extends AbstractMessageStream {
     this.#inner.addEventListener('close', ({ error }) => this.onTransportClosed(error))
   }
 
-  /** The library sends one frame with each call. It goes on at once: the inner connection has a buffer already. */
+  /**
+   * The library sends one frame per call. It is forwarded without buffering, since the inner connection already
+   * buffers.
+   */
   override send(data: Bytes): boolean {
-    const frame = frameIn(data)
+    const frame = parseFrame(data)
     const length = this.#windows.sending(frame)
     if (length === frame.length) this.#outbox.put(frame)
     else if (length > 0 || frame.flags !== 0) this.#outbox.put(frameOf({ ...frame, length }))

@@ -1,28 +1,28 @@
-import { type Bytes, cut, DATA, FIN, type Frame, GO_AWAY, GRANT, HEADER_BYTES, RST } from './frames.ts'
+import { type Bytes, DATA, FIN, type Frame, GO_AWAY, HEADER_BYTES, RST, splitFrame, WINDOW_UPDATE } from './frames.ts'
 import type { Pace } from './pace.ts'
 
 /**
- * The most data in one frame. With its header it fits exactly into one message of noise. The receiver handles only whole
- * frames, so a frame as large as the window would have to arrive before any room is granted.
+ * Maximum payload per frame. With its header, it fills exactly one noise message. The receiver only processes complete
+ * frames, so a frame as large as the window would have to arrive in full before any window update is sent.
  */
 const DATA_MAX = 65_535 - 16 - HEADER_BYTES
 
 export interface OutboxDeps {
   readonly pace: Pick<Pace, 'roomFor' | 'sent'>
   send(bytes: Bytes): void
-  /** Frames of this stream wait, so its writer should wait, too. */
+  /** Frames of this stream are queued, so its writer should apply backpressure. */
   onWaiting(stream: number): void
-  /** The frames of this stream that waited are sent. */
+  /** All queued frames of this stream have been sent. */
   onSent(stream: number): void
 }
 
 /**
- * Sends the frames of one connection as fast as `Pace` allows. The frames of a stream keep their order, and streams take
- * turns. Pings and grants never wait. No more of a stream can wait here than its receiver has granted.
+ * Sends the frames of one connection as fast as `Pace` allows, in order within a stream and round-robin across streams.
+ * Pings and window updates are never queued. A stream's queue is bounded by its receiver's window.
  */
 export class Outbox {
   readonly #deps: OutboxDeps
-  /** By stream, in the order of their next turns. */
+  /** Queued frames by stream, in round-robin order. */
   readonly #waiting = new Map<number, Frame[]>()
 
   constructor(deps: OutboxDeps) {
@@ -31,11 +31,11 @@ export class Outbox {
 
   put(frame: Frame): void {
     const { type, flags, stream } = frame
-    // The connection is closed next.
+    // The connection is about to close, so flush everything.
     if (type === GO_AWAY) this.#sendAll()
-    // What a writer has completed is delivered, even if the stream is reset afterwards.
+    // If the writer has already closed the stream, its data is delivered even if a reset follows.
     if (flags & RST && !this.#waiting.get(stream)?.some((each) => each.flags & FIN)) this.drop(stream)
-    if (type === GRANT && flags === 0) this.#deps.send(frame.bytes)
+    if (type === WINDOW_UPDATE && flags === 0) this.#deps.send(frame.bytes)
     else this.#sendOrQueue(frame)
   }
 
@@ -43,9 +43,9 @@ export class Outbox {
     this.#waiting.delete(stream)
   }
 
-  /** Sends frames that wait, as far as there is room. */
-  goOn(): void {
-    // A stream that has sent goes to the end of the map, where this loop meets it again.
+  /** Sends queued frames while there is room. */
+  resume(): void {
+    // A stream that has sent a frame moves to the end of the map, so this loop reaches it again.
     for (const [stream, frames] of this.#waiting) {
       if (!this.#sendNext(frames)) continue
       this.#waiting.delete(stream)
@@ -62,7 +62,7 @@ export class Outbox {
     this.#deps.onWaiting(frame.stream)
   }
 
-  /** Sends the first frame, or a part of it. Gives false if nothing was sent. */
+  /** Sends all or part of the first frame. Returns false if nothing was sent. */
   #sendNext(frames: Frame[]): boolean {
     const { pace, send } = this.#deps
     const [frame] = frames
@@ -70,7 +70,7 @@ export class Outbox {
     const size = frame.type === DATA ? frame.length : 0
     const length = size === 0 ? 0 : Math.min(size, DATA_MAX, pace.roomFor(frame.stream, size))
     if (length === 0 && size > 0) return false
-    const [first, rest] = length < size ? cut(frame, length) : [frame]
+    const [first, rest] = length < size ? splitFrame(frame, length) : [frame]
     if (rest === undefined) frames.shift()
     else frames[0] = rest
     send(first.bytes)

@@ -1,26 +1,30 @@
-import { DATA, GRANT, type Header, SYN } from './frames.ts'
+import { DATA, type Header, SYN, WINDOW_UPDATE } from './frames.ts'
 import type { Pace } from './pace.ts'
 
-/** Bytes. Every stream of yamux begins with this window. */
+/** The initial window of every yamux stream, in bytes. */
 export const FIRST_WINDOW = 256 * 1024
-/** Milliseconds. A busy peer answers a ping at once, but needs so much longer to handle data and grant new room. */
+/**
+ * Allowance for processing time: a busy peer answers a ping immediately but takes this much longer to handle data and
+ * update the window.
+ */
 const HANDLING_MS = 20
 
 interface Window {
   size: number
-  /** So many bytes the sender may still send. */
+  /** Bytes that the sender may still send. */
   open: number
-  /** So many bytes the library has granted that the sender does not know of. */
+  /** Bytes that the library has granted but that have not been announced to the sender yet. */
   withheld: number
   grantedAt: number
 }
 
 /**
- * Decides which grants of the library reach the sender. The library grants after each frame, and doubles a window by the
- * last round trip. That is longer if much data is on its way, so its windows grow because they are too large already.
+ * Decides which of the library's window updates reach the sender. The library sends one after every frame, and doubles
+ * a window based on the last round-trip time. That time increases with the data in flight, so windows that are already
+ * too large keep growing.
  *
- * Here a grant leaves when half of the window is used, as in Go. The window doubles only if that took no longer than a round
- * trip of an idle connection. The sender never gets more room than the library has granted.
+ * Here, as in Go, an update is sent when half of the window is used. The window only doubles if that took no longer
+ * than an idle round trip. The sender never gets more credit than the library has granted.
  */
 export class Windows {
   readonly #pace: Pick<Pace, 'measure' | 'shortest'>
@@ -36,16 +40,16 @@ export class Windows {
     if (window !== undefined && header.type === DATA) window.open -= header.length
   }
 
-  /** To be called for each frame that the library sends. Gives the length that the frame has on the wire. */
+  /** Call this for each frame that the library sends. Returns the length to put in its header on the wire. */
   sending(header: Header): number {
     const window = this.#windowOf(header)
-    if (header.type !== GRANT) return header.length
+    if (header.type !== WINDOW_UPDATE) return header.length
     if (window === undefined || header.length === 0) return 0
     window.withheld += header.length
     return window.open > window.size / 2 ? 0 : this.#grant(window)
   }
 
-  /** Forgets the windows of other streams. So there are never more than the library allows streams. */
+  /** Drops the windows of all other streams, so that their number stays within the library's stream limit. */
   keepOnly(streams: readonly { readonly streamId: number }[]): void {
     if (this.#windows.size <= streams.length) return
     const open = new Set(streams.map(({ streamId }) => streamId))
@@ -53,7 +57,7 @@ export class Windows {
   }
 
   #windowOf({ stream, flags }: Header): Window | undefined {
-    // Stream 0 is the connection itself, whose pings have the flag, too.
+    // Stream 0 is the connection itself, whose pings also carry the SYN flag.
     if (flags & SYN && stream !== 0 && !this.#windows.has(stream))
       this.#windows.set(stream, { size: FIRST_WINDOW, open: FIRST_WINDOW, withheld: 0, grantedAt: performance.now() })
     return this.#windows.get(stream)
@@ -61,7 +65,7 @@ export class Windows {
 
   #grant(window: Window): number {
     const pace = this.#pace
-    // Measure again: the first ping was sent while the peers were starting, when answers are slow.
+    // Measure again: the first ping was sent while the peers were starting, when responses are slow.
     pace.measure()
     const now = performance.now()
     const isFast = Number.isFinite(pace.shortest) && now - window.grantedAt <= pace.shortest + HANDLING_MS

@@ -5,7 +5,7 @@ import { startPeer, type TestPeer } from './hosts.ts'
 
 const tcpPort = (peer: TestPeer): number => Number(peer.addresses()[0]?.match(/\/tcp\/(\d+)/)?.[1])
 
-it('a large transfer fills a long and narrow link, and the messages of others still arrive in time', async () => {
+it('a bulk transfer saturates a slow, high-latency link without delaying other messages', async () => {
   await using a = await startPeer()
   await using b = await startPeer()
   const bytesPerSecond = 10 * 2 ** 20
@@ -21,7 +21,7 @@ it('a large transfer fills a long and narrow link, and the messages of others st
   for (let sent = 0; sent < size; sent += 65_536) if (!stream.send(new Uint8Array(65_536))) await drained(stream)
   await pinging
   const seconds = (performance.now() - started) / 1000
-  // A leader that hears nothing for a second gives up its office.
+  // A leader steps down after a second without responses.
   expect(Math.max(...roundTrips)).toBeLessThan(500)
   expect(size / seconds).toBeGreaterThan(bytesPerSecond / 2)
 })
