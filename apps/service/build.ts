@@ -8,19 +8,22 @@ const [folder] = process.argv.slice(2)
 await bundleProgram({
   entry: 'src/main.ts',
   folder: folder ?? 'dist',
-  // Native. The embedded IPFS is in the bundle, too, and runs only in peers that have one.
+  // Native modules. The embedded IPFS node is bundled too, but only runs in peers configured to use it.
   external: ['classic-level', 'sodium-native'],
   apart: ['../../packages/core/src/state/import-thread.ts', '../../packages/cli/src/plugins.ts'],
 })
-// The web page, which the program looks for beside itself.
+// The dashboard, which the program expects next to its bundle.
 const page = join(folder ?? 'dist', 'page')
 await rm(page, { recursive: true, force: true })
 await cp('../../packages/dashboard/dist/page', page, { recursive: true })
-if (folder === undefined) await warmUp('bin/ipfs-cluster-service', joinOfAPeer)
+if (folder === undefined) await warmUp('bin/ipfs-cluster-service', joinAndPin)
 
-/** A join, and a pin that a follower forwards: what has to be quick in a peer that starts under load. */
-async function joinOfAPeer({ folder, start, signal }: WarmUp): Promise<void> {
-  const daemon = async (name: string, words: readonly string[], cached: boolean) => {
+/**
+ * Warm-up workload for the code cache: a join and pins forwarded by a follower. These paths must be fast in a peer that
+ * starts under load.
+ */
+async function joinAndPin({ folder, start, signal }: WarmUp): Promise<void> {
+  const daemon = async (name: string, args: readonly string[], cached: boolean) => {
     const env = {
       IPFS_CLUSTER_PATH: join(folder, name),
       CLUSTER_SECRET: '00'.repeat(32),
@@ -32,7 +35,7 @@ async function joinOfAPeer({ folder, start, signal }: WarmUp): Promise<void> {
       CLUSTER_MDNSINTERVAL: '0s',
     }
     await ended(start(['init'], { env, cached }), signal)
-    const child = start(['daemon', ...words], { env, cached })
+    const child = start(['daemon', ...args], { env, cached })
     const [address, rest] = await Promise.all([
       said(child, /\/ip4\/127\.0\.0\.1\/tcp\/\d+\/p2p\/\w+/, signal),
       said(child, /RESTAPI \(HTTP\): \/ip4\/127\.0\.0\.1\/tcp\/(\d+)/, signal),
@@ -42,7 +45,7 @@ async function joinOfAPeer({ folder, start, signal }: WarmUp): Promise<void> {
   }
   const first = await daemon('first', [], false)
   const second = await daemon('second', ['--bootstrap', first.address], true)
-  for (let i = 0; i < 20; i++) await fetch(`${second.rest}/id`, { signal }).then((answer) => answer.text())
+  for (let i = 0; i < 20; i++) await fetch(`${second.rest}/id`, { signal }).then((response) => response.text())
   const cid = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
   for (let i = 0; i < 20; i++) {
     const pinned = await fetch(`${second.rest}/pins/${cid}?name=${i}`, { method: 'POST', signal })

@@ -5,7 +5,7 @@ if (Number(process.versions.node.split('.')[0]) < 24) {
   process.stderr.write(`error: ipfs-cluster-service needs Node 24 or newer, this is ${process.version}\n`)
   process.exit(70)
 }
-// A user whom the system does not know, as containers have them, may have no home, which oclif asks for as it is loaded.
+// A user without a passwd entry, as is common in containers, may have no home directory, which oclif reads on load.
 if (!process.env.HOME) {
   try {
     require('node:os').userInfo()
@@ -16,6 +16,6 @@ if (!process.env.HOME) {
 const { main } = require('../dist/index.cjs')
 main(process.argv.slice(2)).then((code) => {
   process.exitCode = code
-  // Whatever still holds the event loop by then is of no use any more.
+  // Exit even if leftover handles keep the event loop alive.
   setTimeout(() => process.exit(), 100).unref()
 })

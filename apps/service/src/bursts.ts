@@ -1,23 +1,25 @@
 import type { Clock } from '@cluster/interface'
 
-/** How many lines of one kind are written in a period. The others are counted, and summed up at its end. */
+/**
+ * Maximum lines of one kind per period. Further lines are suppressed, and their count is logged when the period ends.
+ */
 const LINES_MAX = 20
-/** Milliseconds of the first period. Each further one is twice as long, up to a limit. */
-const FIRST_MS = 10_000
-const LAST_MS = 60_000
-/** How many kinds are remembered. The limit is needed because some texts contain the name of a peer or an address. */
+/** Length of the first period. Each following period is twice as long, up to `PERIOD_MAX_MS`. */
+const FIRST_PERIOD_MS = 10_000
+const PERIOD_MAX_MS = 60_000
+/** Maximum kinds of line tracked. A limit is needed because some messages contain a peer name or an address. */
 const KINDS_MAX = 1_000
 
 interface Burst {
   lengthMs: number
   endsAt: number
-  left: number
-  /** How many lines of this kind were not written. */
-  more: number
-  sumUp: (more: number) => void
+  remaining: number
+  /** Number of suppressed lines of this kind. */
+  suppressed: number
+  summarize: (suppressed: number) => void
 }
 
-/** Keeps thousands of similar lines out of the log. It writes the first ones, and then how many more there were. */
+/** Rate-limits repeated log lines: writes the first few of each kind, then a count of the suppressed ones. */
 export class Bursts {
   readonly #clock: Pick<Clock, 'monotonic' | 'schedule'>
   readonly #bursts = new Map<string, Burst>()
@@ -26,27 +28,27 @@ export class Bursts {
     this.#clock = clock
   }
 
-  /** Whether to write a line. If not, `sumUp` is called once at the end of the period. */
-  admits(kind: string, sumUp: (more: number) => void): boolean {
+  /** Returns whether a line may be written. If not, `summarize` is called once at the end of the period. */
+  admits(kind: string, summarize: (suppressed: number) => void): boolean {
     const known = this.#bursts.get(kind)
-    const isOver = known === undefined || (known.more === 0 && known.endsAt <= this.#clock.monotonic())
-    const burst = isOver ? this.#begin(kind, FIRST_MS) : known
-    if (burst.left > 0) {
-      burst.left--
+    const isExpired = known === undefined || (known.suppressed === 0 && known.endsAt <= this.#clock.monotonic())
+    const burst = isExpired ? this.#begin(kind, FIRST_PERIOD_MS) : known
+    if (burst.remaining > 0) {
+      burst.remaining--
       return true
     }
-    burst.sumUp = sumUp
-    if (burst.more++ === 0) {
+    burst.summarize = summarize
+    if (burst.suppressed++ === 0) {
       this.#clock.schedule(burst.endsAt - this.#clock.monotonic(), () => {
-        if (burst.more === 0) return
-        this.#begin(kind, Math.min(2 * burst.lengthMs, LAST_MS))
+        if (burst.suppressed === 0) return
+        this.#begin(kind, Math.min(2 * burst.lengthMs, PERIOD_MAX_MS))
         this.#end(burst)
       })
     }
     return false
   }
 
-  /** Writes how many lines were left out so far. Call this before the process ends. */
+  /** Logs the counts of all lines suppressed so far. Call this before the process exits. */
   end(): void {
     for (const burst of this.#bursts.values()) this.#end(burst)
   }
@@ -54,18 +56,18 @@ export class Bursts {
   #begin(kind: string, lengthMs: number): Burst {
     if (this.#bursts.size >= KINDS_MAX) this.#forget()
     const endsAt = this.#clock.monotonic() + lengthMs
-    const burst: Burst = { lengthMs, endsAt, left: LINES_MAX, more: 0, sumUp: () => undefined }
+    const burst: Burst = { lengthMs, endsAt, remaining: LINES_MAX, suppressed: 0, summarize: () => undefined }
     this.#bursts.set(kind, burst)
     return burst
   }
 
   #end(burst: Burst): void {
-    const { more, sumUp } = burst
-    burst.more = 0
-    if (more > 0) sumUp(more)
+    const { suppressed, summarize } = burst
+    burst.suppressed = 0
+    if (suppressed > 0) summarize(suppressed)
   }
 
   #forget(): void {
-    for (const [kind, { more }] of this.#bursts) if (more === 0) this.#bursts.delete(kind)
+    for (const [kind, { suppressed }] of this.#bursts) if (suppressed === 0) this.#bursts.delete(kind)
   }
 }

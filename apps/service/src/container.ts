@@ -1,10 +1,10 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { statfs } from 'node:fs/promises'
 
-/** The number of overlayfs in Linux (statfs(2)). A folder of a container is on it if it is not in a volume. */
+/** The Linux filesystem type of overlayfs (statfs(2)). In a container, directories outside a volume have this type. */
 const OVERLAYFS = 0x794c7630
 
-/** Whether this process runs in a container: docker, podman, kubernetes. */
+/** Whether this process runs in a Docker, Podman or Kubernetes container. */
 export function isContainer(env: Readonly<Record<string, string | undefined>>): boolean {
   if (existsSync('/.dockerenv') || existsSync('/run/.containerenv') || env.KUBERNETES_SERVICE_HOST !== undefined) {
     return true
@@ -16,7 +16,7 @@ export function isContainer(env: Readonly<Record<string, string | undefined>>): 
   }
 }
 
-/** Whether a folder is deleted together with its container. */
+/** Whether a directory is deleted together with its container. */
 export async function isEphemeral(folder: string): Promise<boolean> {
   try {
     return (await statfs(folder)).type === OVERLAYFS

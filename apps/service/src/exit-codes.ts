@@ -4,7 +4,10 @@ import { type ErrorCode, isClusterError } from '@cluster/interface'
 /** The exit codes. docs/reference/exit-codes.md explains them. */
 export const EXIT = {
   ok: 0,
-  /** service.json, identity.json, an environment variable, or an input file is wrong or missing. Go's only code. */
+  /**
+   * service.json, identity.json, an environment variable or an input file is invalid or missing. Go uses this code for
+   * all errors.
+   */
   config: 1,
   usage: 2,
   locked: 3,
@@ -12,11 +15,11 @@ export const EXIT = {
   noMajority: 5,
   /** The disk is full, read-only or failing, or a file cannot be read or written. */
   io: 6,
-  /** The data of this peer is damaged, belongs to another cluster or a former one, or was written by a Go peer. */
+  /** This peer's data is corrupt, belongs to another or a former cluster, or was written by a Go peer. */
   data: 7,
-  /** A port is in use, or a peer, IPFS or the source of the configuration does not answer. */
+  /** A port is in use, or a peer, IPFS or the remote configuration source is unreachable. */
   network: 8,
-  /** The cluster has refused the request. */
+  /** The cluster rejected the request. */
   refused: 9,
   internal: 70,
 } as const
@@ -87,7 +90,7 @@ export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   INTERNAL: EXIT.internal,
 }
 
-/** The exit code for an error of a command. */
+/** Returns the exit code for an error thrown by a command. */
 export function exitCodeOf(err: unknown): ExitCode {
   if (err instanceof UsageError) return EXIT.usage
   return isClusterError(err) ? EXIT_CODES[err.code] : EXIT.internal

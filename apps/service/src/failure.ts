@@ -1,7 +1,7 @@
 import { UsageError } from '@cluster/cli'
 import { errorText, isClusterError } from '@cluster/interface'
 
-/** An error with the step in which it happened. `cause` is the error itself. */
+/** Wraps an error (`cause`) with the step in which it occurred. */
 export class Failure extends Error {
   override readonly name = 'Failure'
 
@@ -10,7 +10,7 @@ export class Failure extends Error {
   }
 }
 
-/** Runs a step; if it throws, the message begins with `error <doing>`. */
+/** Runs a step. If it throws, the message shown to the user starts with `error <doing>`. */
 export async function during<T>(doing: string, step: () => T | Promise<T>): Promise<T> {
   try {
     return await step()
@@ -21,7 +21,7 @@ export async function during<T>(doing: string, step: () => T | Promise<T>): Prom
 
 export const rootCauseOf = (err: unknown): unknown => (err instanceof Failure ? rootCauseOf(err.cause) : err)
 
-/** One line for the user: what has failed, why, and what to do. */
+/** Formats an error as one line for the user: what failed, why, and how to fix it. */
 export function failureLine(err: unknown): string {
   const cause = rootCauseOf(err)
   const doing = err instanceof Failure ? `error ${err.message}: ` : cause instanceof UsageError ? '' : 'error: '
@@ -29,7 +29,7 @@ export function failureLine(err: unknown): string {
   return `${doing}${oneLine(errorText(cause))}${fix}`
 }
 
-/** Errors of libraries may have several lines, and even stack traces. */
+/** Library errors can span several lines and even include stack traces. */
 const oneLine = (text: string): string =>
   text
     .replace(/\n\s+at .*/g, '')

@@ -12,7 +12,7 @@ import { formatJson, JsonError, parseJsonObject } from './config/json.ts'
 
 export const IDENTITY_FILE = 'identity.json'
 
-/** The id and the key of this peer. */
+/** The peer id and private key of this peer. */
 export interface Identity {
   id: PeerId
   privateKey: PrivateKey
@@ -28,7 +28,7 @@ export async function generateIdentity(): Promise<Identity> {
 
 const invalid = (file: string, problem: string) => new ClusterError('CONFIG_INVALID', { file, problems: [problem] })
 
-/** Checks that the id and the key are valid and match. No message contains the key. */
+/** Validates the id and the key and checks that they match. Error messages never contain the key. */
 export function parseIdentity({ id, private_key }: IdentityKeys, file: string): Identity {
   if (id === undefined || id === '') throw invalid(file, 'identity ID not set')
   if (private_key === undefined || private_key === '') throw invalid(file, 'no identity private_key set')
@@ -40,23 +40,23 @@ export function parseIdentity({ id, private_key }: IdentityKeys, file: string): 
   }
   let privateKey: PrivateKey
   try {
-    if (!/^[A-Za-z0-9+/]*={0,2}$/.test(private_key)) throw new Error('it is not base64')
+    if (!/^[A-Za-z0-9+/]*={0,2}$/.test(private_key)) throw new Error('invalid base64')
     privateKey = privateKeyFromProtobuf(Buffer.from(private_key, 'base64'))
   } catch (err) {
     throw invalid(file, `private_key: error decoding private_key: ${errorText(err)}`)
   }
   const own = peerIdFromPrivateKey(privateKey).toString()
   if (own !== canonical) {
-    throw invalid(file, `identity ID does not match the private_key: id is ${canonical}, the key's is ${own}`)
+    throw invalid(file, `identity ID does not match the private_key: id is ${canonical}, but the key belongs to ${own}`)
   }
   return { id: canonical, privateKey }
 }
 
-/** Writes identity.json as Go does. */
+/** Formats identity.json as Go does. */
 export const formatIdentity = ({ id, privateKey }: Identity): string =>
   formatJson({ id, private_key: Buffer.from(privateKeyToProtobuf(privateKey)).toString('base64') }, 4)
 
-/** Replaces the values of the file by CLUSTER_ID and CLUSTER_PRIVATEKEY if they are set. */
+/** Overrides the values from the file with CLUSTER_ID and CLUSTER_PRIVATEKEY, if set. */
 export function withEnvironment(keys: IdentityKeys, env: Environment): IdentityKeys {
   const { CLUSTER_ID: id, CLUSTER_PRIVATEKEY: private_key } = env
   return {
@@ -68,7 +68,7 @@ export function withEnvironment(keys: IdentityKeys, env: Environment): IdentityK
 
 const hasVariables = (env: Environment): boolean => env.CLUSTER_ID !== undefined || env.CLUSTER_PRIVATEKEY !== undefined
 
-/** Reads identity.json. Undefined if there is no file. */
+/** Reads identity.json. Returns undefined if the file does not exist. */
 export async function readIdentityFile(folder: string): Promise<IdentityKeys | undefined> {
   const path = join(folder, IDENTITY_FILE)
   const text = await readFile(path).catch((err: NodeJS.ErrnoException) => {
@@ -79,18 +79,21 @@ export async function readIdentityFile(folder: string): Promise<IdentityKeys | u
   try {
     return identityFile.parse(parseJsonObject(text))
   } catch (err) {
-    throw invalid(path, err instanceof JsonError ? err.message : 'id and private_key must be texts')
+    throw invalid(path, err instanceof JsonError ? err.message : 'id and private_key must be strings')
   }
 }
 
 export interface IdentitySources {
   folder: string
   env: Environment
-  /** The id and key from service.json, where they were before release 0.11. They are moved to identity.json. */
+  /** The id and key from a service.json older than Go release 0.11. They are migrated to identity.json. */
   legacy: IdentityKeys | undefined
 }
 
-/** Finds the identity. `legacy` is set if it must still be moved to identity.json. Throws the errors of `loadIdentity`. */
+/**
+ * Finds the identity without writing anything. `toMove` is set if it still has to be migrated to identity.json. Throws
+ * like `loadIdentity`.
+ */
 export async function findIdentity({
   folder,
   env,
@@ -104,7 +107,7 @@ export async function findIdentity({
     return { identity, toMove }
   }
   if (keys === undefined && !hasVariables(env)) throw new ClusterError('CONFIG_MISSING', { file: path })
-  const from = hasVariables(env) ? `${path} with CLUSTER_ID and CLUSTER_PRIVATEKEY of the environment` : path
+  const from = hasVariables(env) ? `${path} with CLUSTER_ID and CLUSTER_PRIVATEKEY from the environment` : path
   return { identity: parseIdentity(withEnvironment(keys ?? {}, env), from), toMove: undefined }
 }
 

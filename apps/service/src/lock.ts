@@ -16,15 +16,16 @@ const RETRIES_MAX = 10
 const inodeOf = (path: string): number | undefined => statSync(path, { throwIfNoEntry: false })?.ino
 
 /**
- * Locks a folder for this process, which is a peer or a command that changes its files. Throws LOCKED, DISK_FAILED.
+ * Locks the configuration directory for this process: a peer, or a command that modifies its files. Throws LOCKED,
+ * DISK_FAILED.
  *
- * The lock must meet two conditions:
+ * The lock has two requirements:
  *
- * - It ends with the process, even after `kill -9`. So it must be a lock of the kernel.
- * - It works together with Go peers, which use a POSIX record lock on the empty file `cluster.lock`.
+ * - It must be released when the process dies, even by `kill -9`, so it has to be a kernel lock.
+ * - It must interoperate with Go peers, which take a POSIX record lock on the empty file `cluster.lock`.
  *
- * Node has no function for such locks, but its SQLite uses them: an exclusive transaction locks the file. Nothing is
- * written in it, so that the file stays empty, as Go requires.
+ * Node has no API for such locks, but its built-in SQLite uses them: an exclusive transaction locks the file. The
+ * transaction writes nothing, so the file stays empty, as Go requires.
  */
 export async function lockFolder(folder: string): Promise<FolderLock> {
   await onDisk(folder, () => makeFolder(folder))
@@ -36,15 +37,16 @@ export async function lockFolder(folder: string): Promise<FolderLock> {
   throw new ClusterError('LOCKED', { folder })
 }
 
-/** Takes the lock. Undefined if the last process with the lock has just removed the file: then try again. */
+/** Takes the lock. Returns undefined if the previous holder has just removed the file; the caller should retry. */
 function tryLock(path: string, folder: string): DatabaseSync | undefined {
   let database: DatabaseSync | undefined
   try {
     database = new DatabaseSync(path)
     const problem = lockFileProblem(path)
     if (problem !== undefined) {
-      // Maybe a process of another user has the lock.
-      const why = holderOf(path) === undefined ? `${problem}: remove it if no other process uses the folder` : 'locked'
+      // The lock may be held by another user's process.
+      const why =
+        holderOf(path) === undefined ? `${problem}: remove it if no other process uses the directory` : 'locked'
       throw new Error(why)
     }
     const before = inodeOf(path)
@@ -59,32 +61,32 @@ function tryLock(path: string, folder: string): DatabaseSync | undefined {
       const pid = holderOf(path)
       throw new ClusterError('LOCKED', { folder, ...(pid !== undefined && { pid }) })
     }
-    throw new ClusterError('DISK_FAILED', { file: path, why: whyNot(text) }, { cause: err })
+    throw new ClusterError('DISK_FAILED', { file: path, why: explainSqliteError(text) }, { cause: err })
   }
 }
 
-/** Replaces an error text of SQLite that would be misleading for a lock file. */
-const whyNot = (text: string): string =>
-  /unable to open/.test(text) ? 'it cannot be made or opened by this user' : text
+/** Replaces a SQLite error message that would be misleading for a lock file. */
+const explainSqliteError = (text: string): string =>
+  /unable to open/.test(text) ? 'this user cannot create or open it' : text
 
-/** The reason why an existing file cannot be used as a lock. Undefined if it can, or if there is none. */
+/** Returns why an existing file cannot be used as the lock, or undefined if it is usable or does not exist. */
 export function lockFileProblem(path: string): string | undefined {
   const file = statSync(path, { throwIfNoEntry: false })
   if (file === undefined) return undefined
-  if (file.size > 0) return 'it is not empty, so it is no lock file'
+  if (file.size > 0) return 'it is not empty, so it is not a lock file'
   try {
     accessSync(path, constants.W_OK)
     return undefined
   } catch {
     // SQLite would take a shared lock, which does not exclude other processes.
-    return 'this user may not write to it'
+    return 'it is not writable by this user'
   }
 }
 
-/** The id of the process that has locked the folder, if the system tells it. This does not lock anything. */
+/** Returns the PID of the process that has locked the directory, if the OS reveals it. Does not take the lock. */
 export const holderOfFolder = (folder: string): number | undefined => holderOf(join(folder, LOCK_FILE))
 
-/** The id of the process with the lock. Only Linux tells it, and not for processes outside of the container. */
+/** Returns the PID of the lock holder. Only works on Linux, and not for processes outside the current container. */
 function holderOf(path: string): number | undefined {
   try {
     const inode = statSync(path).ino
@@ -93,7 +95,7 @@ function holderOf(path: string): number | undefined {
       if (file?.split(':')[2] === String(inode) && Number(pid) > 0) return Number(pid)
     }
   } catch {
-    // This is not Linux.
+    // No lock file, or no /proc/locks because this is not Linux.
   }
   return undefined
 }
@@ -111,11 +113,12 @@ class HeldLock implements FolderLock {
     const database = this.#database
     if (database === undefined) return
     this.#database = undefined
-    // Remove the file before the lock ends. A process that has opened it meanwhile notices that, and opens a new one.
+    // Remove the file before releasing the lock. A process that has opened it in the meantime notices and creates a new
+    // one.
     try {
       rmSync(this.#path, { force: true })
     } catch {
-      // On a read-only disk the file stays. This does no harm, since only the lock matters.
+      // The file stays on a read-only disk. That is harmless, since only the lock matters.
     }
     database.close()
   }

@@ -1,10 +1,10 @@
 import { stripVTControlCharacters } from 'node:util'
 
 const LINES_MAX = 300
-/** A line may have a whole stack. */
+/** Maximum line length. A line can contain a whole stack trace. */
 const LENGTH_MAX = 2_000
 
-/** Remembers the latest lines of the log, so that the REST API can show them. */
+/** Keeps the most recent log lines for the REST API. */
 export class LogTail {
   #lines: string[] = []
 
@@ -12,7 +12,7 @@ export class LogTail {
     return this.#lines
   }
 
-  /** `line` ends with a line break, and may have colours. */
+  /** `line` ends with a newline and may contain color codes. */
   add(line: string): void {
     this.#lines.push(stripVTControlCharacters(line.slice(0, LENGTH_MAX)).trimEnd())
     if (this.#lines.length >= 2 * LINES_MAX) this.#lines = this.#lines.slice(-LINES_MAX)

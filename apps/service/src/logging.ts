@@ -4,7 +4,7 @@ import type { Bursts } from './bursts.ts'
 export const LEVELS = ['debug', 'info', 'warn', 'error', 'fatal'] as const
 export type Level = (typeof LEVELS)[number]
 
-/** The names of the levels in Go. The help of Go also names two that its logger does not know (docs/go/cli.md#logs). */
+/** Go's level names, plus two that Go's help lists but its logger does not accept (docs/go/cli.md#logs). */
 const LEVEL_NAMES: Readonly<Record<string, Level>> = {
   debug: 'debug',
   info: 'info',
@@ -18,7 +18,7 @@ const LEVEL_NAMES: Readonly<Record<string, Level>> = {
   fatal: 'fatal',
 }
 
-/** Parts of libraries. They only log errors, unless the user sets another level. */
+/** Facilities of libraries. They only log errors unless the user sets another level. */
 const QUIET: Readonly<Record<string, Level>> = {
   'libp2p-raft': 'fatal',
   libp2p: 'error',
@@ -32,13 +32,13 @@ export interface LevelRules {
   facilities: ReadonlyMap<string, Level>
 }
 
-const USUAL: LevelRules = { overall: 'info', facilities: new Map(Object.entries(QUIET)) }
+const DEFAULT_RULES: LevelRules = { overall: 'info', facilities: new Map(Object.entries(QUIET)) }
 
 /**
- * Reads a text such as `info,cluster:debug`. If a part is named twice, the last level is used. Parts that are not named
- * keep their level. Throws with the item that is wrong.
+ * Parses a level specification such as `info,cluster:debug`. If a facility is listed twice, the last level wins.
+ * Unlisted facilities keep their level. Throws an error that names the invalid item.
  */
-export function parseLevels(text: string, before: LevelRules = USUAL): LevelRules {
+export function parseLevels(text: string, before: LevelRules = DEFAULT_RULES): LevelRules {
   let { overall } = before
   const facilities = new Map(before.facilities)
   for (const item of text.split(',').map((part) => part.trim())) {
@@ -47,7 +47,9 @@ export function parseLevels(text: string, before: LevelRules = USUAL): LevelRule
     const name = parts.at(-1) ?? ''
     const level = name === '' ? 'info' : LEVEL_NAMES[name.toLowerCase()]
     if (parts.length > 2 || level === undefined) {
-      throw new Error(`"${item}" is no LEVEL and no FACILITY:LEVEL; levels are ${Object.keys(LEVEL_NAMES).join(', ')}`)
+      throw new Error(
+        `"${item}" is not a valid LEVEL or FACILITY:LEVEL; the levels are ${Object.keys(LEVEL_NAMES).join(', ')}`,
+      )
     }
     if (parts.length === 1) overall = level
     else facilities.set(parts[0] ?? '', level)
@@ -72,13 +74,13 @@ export class Levels implements LogLevels {
     this.#rules = parseLevels(text, this.#rules)
   }
 
-  /** Begins anew with these. */
+  /** Replaces all rules, discarding earlier changes. */
   reset(rules: LevelRules): void {
     this.#rules = rules
   }
 
-  /** Which of LEVELS is the least that is written. */
-  leastOf(facility: string): number {
+  /** Returns the index in `LEVELS` of the lowest level that is logged for a facility. */
+  thresholdOf(facility: string): number {
     return LEVELS.indexOf(this.#rules.facilities.get(facility) ?? this.#rules.overall)
   }
 }
@@ -86,29 +88,29 @@ export class Levels implements LogLevels {
 export type LineFormat = 'plain' | 'color' | 'json'
 
 /**
- * Reads `GOLOG_LOG_FMT`, or the older `IPFS_LOGGING_FMT`: `color`, `nocolor` or `json`. By default there are colours on
- * a terminal.
+ * Reads the format from `GOLOG_LOG_FMT` or the older `IPFS_LOGGING_FMT`: `color`, `nocolor` or `json`. Defaults to
+ * color on a terminal.
  */
 export function lineFormat(env: Readonly<Record<string, string | undefined>>, isTerminal: boolean): LineFormat {
-  const asked = env.GOLOG_LOG_FMT || env.IPFS_LOGGING_FMT || undefined
-  if (asked === 'json') return 'json'
-  return asked === 'color' || (asked === undefined && isTerminal) ? 'color' : 'plain'
+  const requested = env.GOLOG_LOG_FMT || env.IPFS_LOGGING_FMT || undefined
+  if (requested === 'json') return 'json'
+  return requested === 'color' || (requested === undefined && isTerminal) ? 'color' : 'plain'
 }
 
-const two = (n: number): string => String(n).padStart(2, '0')
+const pad2 = (n: number): string => String(n).padStart(2, '0')
 
-/** A time in Go's format `2006-01-02T15:04:05.000-0700`, with `Z` for UTC. */
+/** Formats a time in Go's layout `2006-01-02T15:04:05.000-0700`, with `Z` for UTC. */
 export function formatTime(ms: number): string {
   const east = -new Date(ms).getTimezoneOffset()
   const text = new Date(ms + east * 60_000).toISOString()
   if (east === 0) return text
   const minutes = Math.abs(east)
-  return `${text.slice(0, -1)}${east < 0 ? '-' : '+'}${two(Math.floor(minutes / 60))}${two(minutes % 60)}`
+  return `${text.slice(0, -1)}${east < 0 ? '-' : '+'}${pad2(Math.floor(minutes / 60))}${pad2(minutes % 60)}`
 }
 
 const COLORS: Readonly<Record<Level, number>> = { debug: 35, info: 34, warn: 33, error: 31, fatal: 31 }
 
-/** Converts values that JSON does not have: large integers to text, and errors to their message. */
+/** JSON replacer for values that JSON cannot represent: bigints, errors, maps and sets. */
 function plainValue(_key: string, value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString()
   if (value instanceof Error) return errorText(value)
@@ -121,12 +123,12 @@ export interface LogSink {
   levels: Levels
   format: LineFormat
   clock: Pick<Clock, 'now'>
-  /** Sums up similar lines, except for parts at the level debug. Without it, each line is written. */
+  /** Rate-limits repeated lines, except for facilities at debug level. If omitted, every line is written. */
   bursts?: Bursts
   write(line: string): void
 }
 
-/** Writes lines as Go does: time, level, part and text, separated by tabs, and then the fields as JSON. */
+/** Writes lines in Go's format: time, level, facility and message separated by tabs, then the fields as JSON. */
 export class LineLogger implements Logger {
   readonly #sink: LogSink
   readonly #facility: string
@@ -145,7 +147,7 @@ export class LineLogger implements Logger {
   }
 
   debugEnabled(): boolean {
-    return this.#sink.levels.leastOf(this.#facility) === 0
+    return this.#sink.levels.thresholdOf(this.#facility) === 0
   }
 
   debug(text: string, fields?: LogFields): void {
@@ -165,10 +167,10 @@ export class LineLogger implements Logger {
   }
 
   #log(level: Level, text: string, fields: LogFields | undefined): void {
-    if (LEVELS.indexOf(level) < this.#sink.levels.leastOf(this.#facility)) return
+    if (LEVELS.indexOf(level) < this.#sink.levels.thresholdOf(this.#facility)) return
     const { bursts } = this.#sink
-    const sumUp = (more: number) => this.#write(level, `${text}: and more`, { more })
-    const isWritten = this.debugEnabled() || bursts?.admits(`${level} ${this.#facility} ${text}`, sumUp) !== false
+    const summarize = (more: number) => this.#write(level, `${text}: similar lines suppressed`, { more })
+    const isWritten = this.debugEnabled() || bursts?.admits(`${level} ${this.#facility} ${text}`, summarize) !== false
     if (isWritten) this.#write(level, text, fields)
   }
 

@@ -3,16 +3,18 @@ import type { Session } from './commands/base-command.ts'
 import type { ServiceConfig } from './config/schema.ts'
 import { loadPeer as load } from './daemon/load-peer.ts'
 
-/** The module `@cluster/service/plugin` for plugins. They share these parts with the program. */
+/** The `@cluster/service/plugin` module, through which plugins share these exports with the program. */
 export { Args, Flags, UsageError } from '@cluster/cli'
 export { ClusterError, errorText, isClusterError } from '@cluster/interface'
 export { BaseCommand, type Session } from './commands/base-command.ts'
 
-/** These types leave out the private key. Otherwise plugins would have to install the types of libp2p. */
+/** Omits the private key, so that plugins do not have to install libp2p's types. */
 export interface LoadedPeer {
   config: ServiceConfig
   identity: { id: PeerId }
 }
 
-/** Loads the configuration and the identity of a peer, whether it runs or not. `say` gets notices for the user. */
+/**
+ * Loads the configuration and identity of a peer, whether or not it is running. `say` receives notices for the user.
+ */
 export const loadPeer: (session: Session, say: (text: string) => void) => Promise<LoadedPeer> = load

@@ -21,7 +21,7 @@ import { failureLine, rootCauseOf } from './failure.ts'
 import { pluginHost } from './plugin-host.ts'
 
 const ABOUT = `ipfs-cluster-service runs a peer of an IPFS Cluster: a group of peers that
-agree by raft on what is pinned, and that each drive one IPFS node.
+agree on a shared pinset using Raft, each managing one IPFS node.
 
 It needs a configuration and an identity, which "init" writes to
 ~/.ipfs-cluster/service.json and ~/.ipfs-cluster/identity.json.`
@@ -38,34 +38,38 @@ Launch a peer and join an existing cluster:
 
 $ ipfs-cluster-service daemon --bootstrap /ip4/192.168.1.2/tcp/9096/p2p/PEER_ID
 
-Choose what is logged, for all and for single facilities; levels are critical,
+Set log levels, overall and per facility. The levels are critical,
 error, warning, notice, info and debug:
 
 $ ipfs-cluster-service --loglevel info,cluster:debug,pintracker:debug daemon
 
-Check everything that a start needs:
+Diagnose problems with the setup:
 
 $ ipfs-cluster-service doctor`
 
-/** The commands and the texts for the help. */
+/** The commands and help texts of the program. */
 export const PROGRAM: Program = {
   name: 'ipfs-cluster-service',
   title: 'IPFS Cluster peer',
   version: pjson.version,
   about: ABOUT,
   examples: EXAMPLES,
-  topics: { config: 'Looks at service.json', state: "Manages the peer's persistent state (pinset)", ...PLUGINS_TOPIC },
+  topics: {
+    config: 'Inspects and validates the configuration',
+    state: "Manages the peer's persistent state (pinset)",
+    ...PLUGINS_TOPIC,
+  },
   commands: COMMANDS,
   globals: BaseCommand.baseFlags,
 }
 
-/** Runs a command line, and gives the exit code. An error is one line on stderr. */
-export async function main(words: readonly string[]): Promise<number> {
+/** Runs a command line and returns the exit code. Errors are printed as one line on stderr. */
+export async function main(argv: readonly string[]): Promise<number> {
   watchOutput(EXIT.io)
-  hideSecrets(PROGRAM.name, words, ['identity-seed'])
+  hideSecrets(PROGRAM.name, argv, ['identity-seed'])
   try {
     readSecretFiles(process.env)
-    const { asked, program } = await readProgramLine(words, PROGRAM, extended)
+    const { asked, program } = await readProgramLine(argv, PROGRAM, programWithPlugins)
     if (asked.type === 'command') return await run(program, asked.id, asked.words)
     if (asked.type === 'version') process.stdout.write(`${program.name} version ${program.version}\n`)
     else {
@@ -78,14 +82,14 @@ export async function main(words: readonly string[]): Promise<number> {
   }
 }
 
-const extended = (): Promise<Program> =>
+const programWithPlugins = (): Promise<Program> =>
   withPlugins(PROGRAM, pluginHost(), (text) => process.stderr.write(`warning: ${text}\n`))
 
-async function run(program: Program, id: string, words: readonly string[]): Promise<number> {
+async function run(program: Program, id: string, argv: readonly string[]): Promise<number> {
   const command = program.commands[id]
   if (command === undefined) throw new Error(`no command ${id}`)
   try {
-    const code = await runCommand(command, words, pjson, program)
+    const code = await runCommand(command, argv, pjson, program)
     return typeof code === 'number' ? code : EXIT.ok
   } catch (err) {
     if (!(err instanceof HelpRequested)) throw err

@@ -1,6 +1,6 @@
 import type { Readable, Writable } from 'node:stream'
 
-/** Asks questions at the terminal. The answers, and data after them, may also come from a pipe. */
+/** Prompts the user on the terminal. The answers, and any data after them, may also come from a pipe. */
 export class Prompt {
   readonly #chunks: AsyncIterator<string | Uint8Array>
   readonly #output: Pick<Writable, 'write'>
@@ -11,7 +11,7 @@ export class Prompt {
     this.#output = output
   }
 
-  /** Gives the answer without its line break. Undefined at the end of the input. */
+  /** Returns the answer without its newline, or undefined at the end of the input. */
   async ask(question: string): Promise<string | undefined> {
     this.#output.write(question)
     for (;;) {
@@ -23,7 +23,7 @@ export class Prompt {
     }
   }
 
-  /** Asks up to three times, as in Go. An empty line, the end of the input or a third wrong answer mean no. */
+  /** Asks up to three times, as Go does. An empty line, the end of the input or a third invalid answer means no. */
   async confirm(question: string): Promise<boolean> {
     for (let attempt = 0; attempt < 3; attempt++) {
       const answer = (await this.ask(`${question} `))?.trim().toLowerCase() ?? ''
@@ -34,14 +34,14 @@ export class Prompt {
     return false
   }
 
-  /** The rest of the input. */
+  /** Yields the remaining input. */
   async *rest(): AsyncGenerator<Uint8Array> {
     if (this.#pending.length > 0) yield this.#pending
     this.#pending = Buffer.alloc(0)
     for (let chunk = await this.#next(); chunk !== undefined; chunk = await this.#next()) yield chunk
   }
 
-  /** Ends reading. Otherwise the open input would keep the process running. */
+  /** Stops reading. Otherwise the open input would keep the process alive. */
   async close(): Promise<void> {
     await this.#chunks.return?.()
   }

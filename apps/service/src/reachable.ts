@@ -2,7 +2,7 @@ import { networkInterfaces } from 'node:os'
 import { isLoopback } from '@cluster/interface'
 import type { ServiceConfig } from './config/schema.ts'
 
-/** The addresses of this machine that others may reach. Link-local ones of IPv6 are left out. */
+/** The IP addresses of this machine that other machines may be able to reach. Omits IPv6 link-local addresses. */
 export const ownIps = (): readonly string[] =>
   Object.values(networkInterfaces())
     .flat()
@@ -15,8 +15,8 @@ export const listensEverywhere = ({ listen_multiaddress }: ServiceConfig['cluste
   listen_multiaddress.some((address) => WILDCARD.test(address))
 
 /**
- * The addresses at which others reach this peer: those that it announces, or else those on which it listens. IPv4 comes
- * first.
+ * Returns the addresses at which other peers can reach this one: its announce addresses if set, otherwise its listen
+ * addresses. IPv4 comes first.
  */
 export function reachableAddresses(
   { announce_multiaddress, listen_multiaddress }: ServiceConfig['cluster'],

@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest'
 import { main } from '../src/program.ts'
 import { temporaryFolder } from './folder.ts'
 
-it('--config is the folder, and the path of service.json is refused, whether it is there or not', async () => {
+it('--config rejects the path of service.json, whether or not the file exists', async () => {
   const folder = temporaryFolder()
   const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   const refusal = async (path: string) => {
@@ -13,9 +13,9 @@ it('--config is the folder, and the path of service.json is refused, whether it 
     return String(stderr.mock.calls.at(-1)?.[0])
   }
   const file = join(folder, 'service.json')
-  expect(await refusal(file)).toContain(`Fix: write --config ${folder}`)
+  expect(await refusal(file)).toContain(`Fix: use --config ${folder}`)
   writeFileSync(file, '{}')
-  expect(await refusal(file)).toContain('is the path of a folder, not of a file')
+  expect(await refusal(file)).toContain('must be a directory, not a file')
   const odd = join(temporaryFolder(), 'service.json')
   mkdirSync(odd)
   expect(await main(['--config', odd, 'status'])).toBe(1)

@@ -4,19 +4,19 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { temporaryFolder } from './folder.ts'
 
-/** What Node does for a user id without a name, as containers have them. */
+/** Simulates how Node behaves for a user id without a passwd entry, as is common in containers. */
 const NAMELESS = `
 const os = require('node:os')
 const unknown = () => { throw new Error('ENOENT') }
 os.userInfo = unknown
 os.homedir = () => process.env.HOME ?? unknown()`
 
-it.each(['service', 'ctl'])('ipfs-cluster-%s runs for a user whom the system does not know, without HOME', (name) => {
+it.each(['service', 'ctl'])('ipfs-cluster-%s runs without HOME for a user with no passwd entry', (name) => {
   const folder = temporaryFolder()
   const at = (path: string) => join(folder, path)
   cpSync(join(import.meta.dirname, '../..', name, 'bin'), at('bin'), { recursive: true })
   mkdirSync(at('dist'))
-  // What the program loads asks for the home at once.
+  // The real bundle reads the home directory as soon as it is loaded.
   writeFileSync(
     at('dist/index.cjs'),
     `const home = require('node:os').homedir(); exports.main = async () => console.log(home)`,

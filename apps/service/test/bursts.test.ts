@@ -12,7 +12,7 @@ function logged(levels = '') {
   return { logger, lines, clock, bursts }
 }
 
-it('writes the first of many like lines, and sums up the rest', async () => {
+it('writes the first of many similar lines and summarizes the rest', async () => {
   const { logger, lines, clock } = logged()
   for (let i = 0; i < 332; i++) logger.info('pin', { i })
   logger.info('unpin')
@@ -21,13 +21,13 @@ it('writes the first of many like lines, and sums up the rest', async () => {
   expect(lines.slice(19)).toEqual([
     'INFO service pin {"i":19}',
     'INFO service unpin',
-    'INFO service pin: and more {"more":312}',
+    'INFO service pin: similar lines suppressed {"more":312}',
   ])
   await clock.advance(60_000)
   expect(lines).toHaveLength(22)
 })
 
-it('writes few lines of what goes on for hours, and all of what comes now and then', async () => {
+it('writes few lines for a flood that lasts hours, and all lines that are only occasional', async () => {
   const { logger, lines, clock } = logged()
   let sent = 0
   for (; sent < 60 * 600; sent++) {
@@ -46,25 +46,25 @@ it('writes few lines of what goes on for hours, and all of what comes now and th
   expect(lines).toHaveLength(100)
 })
 
-it('writes each line of a component at debug level', () => {
+it('writes every line of a component at debug level', () => {
   const { logger, lines } = logged('cluster:debug')
   for (let i = 0; i < 100; i++) logger.child('cluster').info('pin')
   expect(lines).toHaveLength(100)
 })
 
-it('sums up what is left when the process ends, once', async () => {
+it('writes the remaining summary once when the process exits', async () => {
   const { logger, lines, clock, bursts } = logged()
   for (let i = 0; i < 25; i++) logger.warn('x')
   bursts.end()
-  expect(lines.at(-1)).toBe('WARN service x: and more {"more":5}')
+  expect(lines.at(-1)).toBe('WARN service x: similar lines suppressed {"more":5}')
   await clock.advance(60_000)
   expect(lines).toHaveLength(21)
 })
 
-it('remembers a limited number of kinds, and loses none that has more to tell', async () => {
+it('tracks a limited number of kinds, and keeps those with suppressed lines', async () => {
   const { logger, lines, clock } = logged()
   for (let i = 0; i < 25; i++) logger.info('x')
   for (let i = 0; i < 3_000; i++) logger.info(`peer ${i}`)
   await clock.advance(10_000)
-  expect(lines.at(-1)).toBe('INFO service x: and more {"more":5}')
+  expect(lines.at(-1)).toBe('INFO service x: similar lines suppressed {"more":5}')
 })

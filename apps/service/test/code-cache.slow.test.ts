@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 
 const DIST = join(import.meta.dirname, '../dist')
-/** The start script gives these flags to Node. V8 refuses a code cache that was written with other flags. */
+/** The start script passes these flags to Node. V8 rejects a code cache that was written with different flags. */
 const FLAGS = /^flags='?([^'\n]+)/m
 const script = readFileSync(join(import.meta.dirname, '../bin/ipfs-cluster-service'), 'utf8')
 const flags = FLAGS.exec(script)?.[1]?.split(' ') ?? []
 
-/** In a process of its own: V8 remembers what it has compiled, and would not look at the cache. */
+/** Runs in a separate process, because V8 reuses code it has already compiled and would ignore the cache. */
 const LOAD = `
   const { readFileSync } = require('node:fs')
   const { constants, Script } = require('node:vm')
@@ -21,7 +21,7 @@ const LOAD = `
   })
   console.log(script.cachedDataRejected ? 'refused' : 'taken')`
 
-it.each(['program', 'daemon'])('V8 takes the code cache of the %s that was built', (name) => {
+it.each(['program', 'daemon'])('V8 accepts the built code cache for %s', (name) => {
   expect(flags).not.toEqual([])
   const args = [...flags, '-e', LOAD, join(DIST, 'program.cjs'), join(DIST, `${name}.${process.arch}.cache`)]
   expect(execFileSync(process.execPath, args, { encoding: 'utf8' }).trim()).toBe('taken')

@@ -42,7 +42,7 @@ const write = (changes: Readonly<Record<string, Json | undefined>>) =>
   writeFileSync(at('service.json'), JSON.stringify(changed(changes)))
 
 describe('a daemon that cannot start', () => {
-  /** The recording of Go with the same fault, what brings it about, and what the line names. */
+  /** Go's recording of the same failure, a function that causes it, and the expected message. */
   const rows: ReadonlyArray<readonly [string, () => void, string]> = [
     ['svc-daemon-bad-json', () => writeFileSync(at('service.json'), '{"cluster":'), 'line 1, column 12'],
     [
@@ -50,7 +50,7 @@ describe('a daemon that cannot start', () => {
       () => write({ 'cluster.secret': '1122' }),
       'input secret is 2 bytes, cluster secret should be 32',
     ],
-    ['svc-daemon-bad-type', () => write({ 'cluster.secret': 5 }), 'cluster.secret: expected a text, not a number'],
+    ['svc-daemon-bad-type', () => write({ 'cluster.secret': 5 }), 'cluster.secret: expected a string, not a number'],
     [
       'svc-daemon-bad-duration',
       () => write({ 'cluster.monitor_ping_interval': 'abc' }),
@@ -90,21 +90,24 @@ describe('a daemon that cannot start', () => {
     ],
     ['svc-daemon-no-identity', () => rmSync(at('identity.json')), 'identity.json: no such file or directory'],
   ]
-  it.each(rows)('as in %s says why in one line, exits with 1 and lets go of the lock', async (name, breakIt, text) => {
-    breakIt()
-    const { code, stdout, stderr } = await run(['daemon'])
-    expect({ code, stdout }).toEqual({ code: goldenRun(name).exit, stdout: '' })
-    const lines = stderr.trimEnd().split('\n')
-    expect(lines).toHaveLength(2)
-    expect(lines[0]).toMatch(
-      /\tINFO\tservice\tInitializing\. For verbose output run with "-l debug"\. Please wait\.\.\.$/,
-    )
-    expect(lines[1]).toMatch(/^error loading configurations: .*\. Fix: /)
-    expect(lines[1]).toContain(text)
-    expect(existsSync(at('cluster.lock'))).toBe(false)
-  })
+  it.each(rows)(
+    'as in %s, prints the cause on one line, exits with 1 and releases the lock',
+    async (name, breakIt, text) => {
+      breakIt()
+      const { code, stdout, stderr } = await run(['daemon'])
+      expect({ code, stdout }).toEqual({ code: goldenRun(name).exit, stdout: '' })
+      const lines = stderr.trimEnd().split('\n')
+      expect(lines).toHaveLength(2)
+      expect(lines[0]).toMatch(
+        /\tINFO\tservice\tInitializing\. For verbose output run with "-l debug"\. Please wait\.\.\.$/,
+      )
+      expect(lines[1]).toMatch(/^error loading configurations: .*\. Fix: /)
+      expect(lines[1]).toContain(text)
+      expect(existsSync(at('cluster.lock'))).toBe(false)
+    },
+  )
 
-  it('without init says so', async () => {
+  it('reports that init has not been run', async () => {
     rmSync(at('service.json'))
     const { code, stderr } = await run(['daemon'])
     expect(code).toBe(1)
@@ -113,18 +116,18 @@ describe('a daemon that cannot start', () => {
     )
   })
 
-  it('for variables that do not fit says which', async () => {
+  it('names the invalid environment variable', async () => {
     const bad = await run(['daemon'], { CLUSTER_RAFT_COMMITRETRIES: 'x' })
     expect(bad.code).toBe(1)
-    expect(bad.stderr).toContain('CLUSTER_RAFT_COMMITRETRIES="x": no number')
+    expect(bad.stderr).toContain('CLUSTER_RAFT_COMMITRETRIES="x": not a number')
     const id = '12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN'
     const identity = await run(['daemon'], { CLUSTER_ID: id })
     expect(identity.code).toBe(1)
     expect(identity.stderr).toContain('identity ID does not match the private_key')
   })
 
-  it('because its folder is read-only says so', async () => {
-    // Root may write everywhere, so then the command runs as another user.
+  it('reports a read-only directory', async () => {
+    // Root can write anywhere, so in that case run the command as another user.
     const isRoot = process.getuid?.() === 0
     for (const folder of [root, place]) chmodSync(folder, 0o755)
     chmodSync(conf(), 0o555)
@@ -139,7 +142,7 @@ describe('a daemon that cannot start', () => {
     expect(stderr).toContain(`error obtaining execution lock: cannot write ${at('cluster.lock')}: `)
   })
 
-  it('because its port is taken, or an address is not of this machine, names it', async () => {
+  it('names a port that is in use, or an address that is not local', async () => {
     const server = createServer()
     await once(server.listen(0, '127.0.0.1'), 'listening')
     const { port } = server.address() as AddressInfo // a listening server has one
@@ -162,7 +165,7 @@ describe('a daemon that cannot start', () => {
   })
 })
 
-it('nothing but version and help runs beside a running peer', async () => {
+it('only version and help run while a peer holds the lock', async () => {
   const lock = await lockFolder(conf())
   for (const args of [
     ['daemon'],
@@ -182,8 +185,8 @@ it('nothing but version and help runs beside a running peer', async () => {
   expect(readFileSync(at('service.json'), 'utf8')).toBe(goldenText('service.json'))
 })
 
-describe('a peer of its own', () => {
-  it('runs until a signal, leaves nothing behind, and goes on at the next start', async () => {
+describe('a standalone peer', () => {
+  it('runs until a signal, cleans up, and resumes on the next start', async () => {
     write({
       'cluster.listen_multiaddress': '/ip4/127.0.0.1/tcp/0',
       api: { restapi: { http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0' } },
@@ -233,7 +236,7 @@ it('the commands of the README run as printed', async () => {
 })
 
 describe('the command line', () => {
-  it('without a command, or with a wrong one, fails', async () => {
+  it('fails on a missing or unknown command', async () => {
     const bare = await run([])
     expect(bare.code).toBe(1)
     expect(bare.stdout).toMatch(/^NAME:\n {3}ipfs-cluster-service - IPFS Cluster peer/)
@@ -245,7 +248,7 @@ describe('the command line', () => {
     expect((await run(['-l', 'a:b:c', 'daemon'])).code).toBe(2)
     const forgotten = await run(['daemon', '/ip4/192.0.2.1/tcp/9096'])
     expect(forgotten.code).toBe(2)
-    expect(forgotten.stderr).toContain('not "/ip4/192.0.2.1/tcp/9096". Fix: to join write --bootstrap ADDRESS')
+    expect(forgotten.stderr).toContain('got "/ip4/192.0.2.1/tcp/9096". Fix: to join a cluster, use --bootstrap ADDRESS')
     expect(await run(['state', 'import', '--rmin', 'x'])).toEqual({
       code: 2,
       stdout: '',

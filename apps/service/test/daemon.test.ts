@@ -13,7 +13,7 @@ import { temporaryFolder } from './folder.ts'
 
 const ADDRESS = '/ip4/10.0.0.1/tcp/9096/p2p/12D3KooWRN8KRjpyg9rsW2w7StbBRGper65psTZm68cjud9KAkaW'
 
-/** A peer that does what the test says. */
+/** A fake peer controlled by the test. */
 class ScriptedPeer {
   readonly isReady = Promise.withResolvers<void>()
   readonly isStopped = Promise.withResolvers<void>()
@@ -62,7 +62,7 @@ async function started(options: DaemonOptions) {
 }
 
 describe('the daemon', () => {
-  it('holds the lock while it runs, and gives its flags to the peer', async () => {
+  it('holds the lock while it runs, and passes its flags to the peer', async () => {
     const folder = preparedFolder()
     const { peer, daemon, given } = await started(
       optionsOf(folder, { bootstrap: ` ${ADDRESS} ,`, leave: true, stats: true }),
@@ -76,7 +76,7 @@ describe('the daemon', () => {
     expect(existsSync(join(folder, 'cluster.lock'))).toBe(false)
   })
 
-  it('takes the log levels of its file, and others when it reads that again', async () => {
+  it('applies the log levels from service.json, also on reload', async () => {
     const folder = preparedFolder()
     const options = optionsOf(folder)
     const taken: string[] = []
@@ -90,11 +90,13 @@ describe('the daemon', () => {
     }
     expect(taken).toEqual(['warn', 'info,raft:debug'])
     write(changed({ 'cluster.log_level': 'raft:loud' }))
-    await expect(given.live?.reload()).rejects.toThrow('cluster.log_level "raft:loud": "raft:loud" is no LEVEL')
+    await expect(given.live?.reload()).rejects.toThrow(
+      'cluster.log_level "raft:loud": "raft:loud" is not a valid LEVEL',
+    )
     expect(taken).toHaveLength(2)
   })
 
-  it('starts its peer anew when that finds its data damaged while it runs, but not when it cannot start', async () => {
+  it('restarts a running peer that finds corrupt data, but not one that fails to start', async () => {
     const damaged = () =>
       new ClusterError('DATA_DAMAGED', { file: 'the pin state', offset: 0, why: 'a wrong checksum' })
     const peers = [new ScriptedPeer(), new ScriptedPeer()] as const
@@ -116,7 +118,7 @@ describe('the daemon', () => {
     expect(starts).toHaveLength(2)
   })
 
-  it('does not found a cluster with an empty --bootstrap, but goes on as a member', async () => {
+  it('rejects an empty --bootstrap on a new peer, but accepts it on a member', async () => {
     const folder = preparedFolder()
     const runs: RunPeerOptions[] = []
     const run = async (options: RunPeerOptions) => {
@@ -142,7 +144,7 @@ describe('the daemon', () => {
     await expect(runDaemon(optionsOf(folder), run)).rejects.toThrow('api.restapi.ssl_cert_file: ENOENT')
   })
 
-  it('stops its peer when it is told to', async () => {
+  it('stops its peer on request', async () => {
     const stopping = new AbortController()
     const { peer, daemon } = await started(optionsOf(preparedFolder(), { stop: stopping.signal }))
     stopping.abort()
@@ -150,7 +152,7 @@ describe('the daemon', () => {
     expect(peer.stops).toBeGreaterThan(0)
   })
 
-  it('ends well when it is told to stop while its peer is being built, or waits to be ready', async () => {
+  it('exits cleanly if stopped while its peer is being created or is not ready yet', async () => {
     const stopping = new AbortController()
     const options = optionsOf(preparedFolder(), { stop: stopping.signal })
     let isBuilding = false
@@ -170,14 +172,14 @@ describe('the daemon', () => {
     await daemon
   })
 
-  it('ends well when its peer ends itself before it was ready: it was removed', async () => {
+  it('exits cleanly if its peer stops itself before it is ready, as after a removal', async () => {
     const { peer, daemon } = await started(optionsOf(preparedFolder()))
     peer.isReady.reject(new ClusterError('STOPPED', {}))
     peer.isStopped.resolve()
     await daemon
   })
 
-  it('fails with what made the start fail, and stops the peer', async () => {
+  it('fails with the cause of a failed start, and stops the peer', async () => {
     const folder = preparedFolder()
     const { peer, daemon } = await started(optionsOf(folder))
     peer.isReady.reject(new ClusterError('NO_LEADER', { waitedMs: 15_000, missing: ['B'] }))
@@ -191,7 +193,7 @@ describe('the daemon', () => {
     lock.release()
   })
 
-  it('fails with what made a running peer stop', async () => {
+  it('fails with the error that stopped a running peer', async () => {
     const { peer, daemon } = await started(optionsOf(preparedFolder()))
     peer.isReady.resolve()
     peer.isStopped.reject(new ClusterError('DISK_FAILED', { file: 'wal', why: 'ENOSPC' }))
@@ -200,7 +202,7 @@ describe('the daemon', () => {
     expect(exitCodeOf(rootCauseOf(err))).toBe(6)
   })
 
-  it('lets go of the lock when the peer cannot be built', async () => {
+  it('releases the lock if the peer cannot be created', async () => {
     const folder = preparedFolder()
     const failing = runDaemon(optionsOf(folder), async () => {
       throw new ClusterError('PORT_IN_USE', { address: '/ip4/0.0.0.0/tcp/9096', what: 'cluster.listen_multiaddress' })
@@ -210,7 +212,7 @@ describe('the daemon', () => {
     lock.release()
   })
 
-  it('refuses a bad --bootstrap before it touches anything', async () => {
+  it('rejects an invalid --bootstrap before it touches anything', async () => {
     const folder = join(temporaryFolder(), 'none')
     const failing = runDaemon(optionsOf(folder, { bootstrap: 'foo' }), async () => new ScriptedPeer())
     await expect(failing).rejects.toThrow('error parsing --bootstrap multiaddress "foo": a multiaddress begins with /')

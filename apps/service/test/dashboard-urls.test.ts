@@ -7,6 +7,6 @@ test.each([
   ['/ip6/::1/tcp/1', false, ['http://[::1]:1/ui/']],
   ['/dns4/peer.example/tcp/2', false, ['http://peer.example:2/ui/']],
   ['/unix/run/api.sock', false, []],
-])('%s is at %s', (address, hasTls, urls) => {
+])('returns the dashboard URLs for %s (TLS: %s)', (address, hasTls, urls) => {
   expect(dashboardUrls([address], { hasTls, ips: ['10.0.0.1', 'fd00::1'] })).toEqual(urls)
 })

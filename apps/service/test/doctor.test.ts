@@ -11,7 +11,7 @@ import { MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { loadConfig } from '../src/config/load.ts'
 import type { Json } from '../src/config/walk.ts'
-import { checkMajority } from '../src/doctor/network.ts'
+import { checkQuorum } from '../src/doctor/network.ts'
 import { runDoctor } from '../src/doctor/run-doctor.ts'
 import { generateIdentity } from '../src/identity.ts'
 import { lockFolder } from '../src/lock.ts'
@@ -20,7 +20,7 @@ import { temporaryFolder } from './folder.ts'
 
 const SELF = '12D3KooWNJUBeZDs1D3bymopUWr5P837kPRLUSpJkoJ2qJ8exYNe'
 const logger = new MemoryLogger()
-/** The system chooses free ports. The IPFS is the embedded one, which needs no daemon. */
+/** Uses ephemeral ports and the embedded IPFS node, which needs no daemon. */
 const quiet = {
   api: {},
   'cluster.listen_multiaddress': '/ip4/127.0.0.1/tcp/0',
@@ -42,7 +42,7 @@ async function doctor(folder: string, env: Record<string, string> = {}) {
   return { code, lines, about }
 }
 
-/** A peer of another process, as far as a dial can tell. */
+/** Starts a host that looks like another peer to a dial. */
 async function otherPeer(secret: Uint8Array): Promise<string> {
   const { privateKey, id } = await generateIdentity()
   const config = {
@@ -65,11 +65,11 @@ async function otherPeer(secret: Uint8Array): Promise<string> {
 const goldenSecret = (): Uint8Array =>
   Uint8Array.from(Buffer.from(String((goldenFile().cluster as { secret: string }).secret), 'hex'))
 
-/** Of a member of the cluster to join. */
+/** The address of a member of the cluster to join. */
 const ADDRESS = '/ip4/10.0.0.1/tcp/9096/p2p/12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'
 
 describe('doctor', () => {
-  it('passes a folder that is in order', async () => {
+  it('passes a healthy directory', async () => {
     const { code, lines } = await doctor(folderWith())
     expect(lines.filter((line) => line.startsWith('FAIL'))).toEqual([])
     expect(code).toBe(0)
@@ -91,21 +91,21 @@ describe('doctor', () => {
     expect(lines.at(-1)).toMatch(/^\d+ passed, \d+ warnings, 0 failed$/)
   })
 
-  it('says that nothing was set up', async () => {
+  it('reports that init has not been run', async () => {
     const folder = join(temporaryFolder(), 'none')
     const { code, lines } = await doctor(folder)
     expect(code).toBe(1)
     expect(lines[0]).toContain('Fix: run `ipfs-cluster-service init`')
   })
 
-  it('names every fault of the configuration, and goes on with what it can', async () => {
+  it('reports every configuration problem and continues with the checks it can run', async () => {
     const { code, about } = await doctor(folderWith({ 'cluster.secret': 'xyz', 'cluster.peernam': 'me' }))
     expect(code).toBe(1)
     expect(about('service.json')[0]).toMatch(/^FAIL .*cluster\.secret.*cluster\.peernam: unknown key/)
     expect(about('identity')[0]).toMatch(/^PASS/)
   })
 
-  it('finds a certificate that is missing', async () => {
+  it('finds a missing certificate', async () => {
     const tls = { api: { restapi: { ssl_cert_file: 'cert.pem', ssl_key_file: 'key.pem' } } }
     const { code, about } = await doctor(folderWith(tls))
     expect(code).toBe(1)
@@ -125,36 +125,36 @@ describe('doctor', () => {
     expect(about('permissions')[0]).toContain(`chmod 600 ${join(folder, 'service.json')}`)
   })
 
-  it('finds a port that is taken', async () => {
+  it('finds a port that is in use', async () => {
     const server = createServer()
     await once(server.listen(0, '127.0.0.1'), 'listening')
     onTestFinished(() => void server.close())
-    const { port } = server.address() as AddressInfo // a listening server has one
+    const { port } = server.address() as AddressInfo // a listening TCP server has an AddressInfo
     const { code, about } = await doctor(folderWith({ 'cluster.listen_multiaddress': `/ip4/127.0.0.1/tcp/${port}` }))
     expect(code).toBe(1)
     expect(about('port')).toContainEqual(
       expect.stringContaining(
-        `FAIL  port: /ip4/127.0.0.1/tcp/${port} is taken by another program (cluster.listen_multiaddress)`,
+        `FAIL  port: /ip4/127.0.0.1/tcp/${port} is in use by another program (cluster.listen_multiaddress)`,
       ),
     )
   })
 
-  it('runs beside a running peer, and names it', async () => {
+  it('runs alongside a running peer and reports its process id', async () => {
     const folder = folderWith()
     const lock = await lockFolder(folder)
     onTestFinished(() => lock.release())
     const { about } = await doctor(folder)
-    expect(about('lock')[0]).toContain(`process ${process.pid} runs on the folder`)
-    expect(about('ports')[0]).toContain('held by the peer')
+    expect(about('lock')[0]).toContain(`held by process ${process.pid}`)
+    expect(about('ports')[0]).toContain('held by the running peer')
     await expect(lockFolder(folder)).rejects.toMatchObject({ code: 'LOCKED' })
   })
 
-  it('asks the running peer whether others have another history', async () => {
+  it('asks the running peer whether pinsets have diverged', async () => {
     const standing = { ready: true, role: 'leader', leader: SELF, applied_index: 9, commit_index: 9 }
     const server = createHttpServer((_, answer) => answer.end(JSON.stringify(standing)))
     await once(server.listen(0, '127.0.0.1'), 'listening')
     onTestFinished(() => void server.close())
-    const { port } = server.address() as AddressInfo // a listening server has one
+    const { port } = server.address() as AddressInfo // a listening TCP server has an AddressInfo
     const restapi = { http_listen_multiaddress: `/ip4/127.0.0.1/tcp/${port}` }
     const folder = folderWith({ api: { restapi } })
     expect((await doctor(folder)).about('history')).toEqual([])
@@ -170,18 +170,18 @@ describe('doctor', () => {
     ])
     server.closeAllConnections()
     await new Promise((resolve) => server.close(resolve))
-    expect((await doctor(folder)).about('history')[0]).toMatch(/^WARN .*does not say/)
+    expect((await doctor(folder)).about('history')[0]).toMatch(/^WARN .*cannot query the running peer/)
   })
 
-  it('finds a lock file that no start can take', async () => {
+  it('finds an unusable lock file', async () => {
     const folder = folderWith()
     writeFileSync(join(folder, 'cluster.lock'), 'content')
     const { code, about } = await doctor(folder)
     expect(code).toBe(1)
-    expect(about('lock')[0]).toMatch(/^FAIL .*cluster\.lock: it is not empty, so it is no lock file.*Fix: remove it/)
+    expect(about('lock')[0]).toMatch(/^FAIL .*cluster\.lock: it is not empty, so it is not a lock file.*Fix: remove it/)
   })
 
-  it('tells peers that answer from those with another secret and those that are away, and counts the majority', async () => {
+  it('distinguishes reachable peers, peers with another secret and unreachable peers, and checks the quorum', async () => {
     const reachable = await otherPeer(goldenSecret())
     const stranger = await otherPeer(new Uint8Array(32))
     const away = '/ip4/127.0.0.1/tcp/1/p2p/12D3KooWGXbQDTi3ukuHn8yeXZu6sux2WK4AEbhv6Tn1XBjQYWJX'
@@ -189,33 +189,33 @@ describe('doctor', () => {
     const folder = folderWith({ 'consensus.raft.init_peerset': [SELF, ...ids] })
     writeFileSync(join(folder, 'peerstore'), `${reachable}\n${stranger}\n${away}\n/ip4/bad\n`)
     const { about } = await doctor(folder)
-    expect(about('peer')[0]).toContain(`PASS  peer: ${reachable} answers, with the same secret`)
+    expect(about('peer')[0]).toContain(`PASS  peer: ${reachable} is reachable and has the same secret`)
     const [ours, theirs] = [goldenSecret(), new Uint8Array(32)].map(secretFingerprint)
     expect(about('secret')[0]).toContain(`fingerprint ${ours}`)
     expect(about('peer')[1]).toMatch(
       new RegExp(`^WARN .*the secrets differ: ours is ${ours}, theirs ${theirs}. Fix: copy cluster.secret`),
     )
     expect(about('peer')[2]).toMatch(/^WARN .*connection refused/)
-    expect(about('peerstore')[0]).toMatch(/peerstore:4 is left out: \/ip4\/bad/)
+    expect(about('peerstore')[0]).toMatch(/peerstore:4 is skipped: \/ip4\/bad/)
     expect(about('majority')[0]).toContain(
-      'WARN  majority: 2 of 4 peers of init_peerset are up, counting this one; 3 are needed',
+      'WARN  majority: 2 of 4 peers in init_peerset are up, including this one; a quorum needs 3',
     )
   })
 
-  it('counts the majority of a member by those whom the peerstore has', async () => {
+  it('checks the quorum of a member against its peerstore', async () => {
     const reachable = await otherPeer(goldenSecret())
     const away = '/ip4/127.0.0.1/tcp/1/p2p/12D3KooWGXbQDTi3ukuHn8yeXZu6sux2WK4AEbhv6Tn1XBjQYWJX'
     const folder = folderWith()
     mkdirSync(join(folder, 'raft/wal'), { recursive: true })
     writeFileSync(join(folder, 'peerstore'), `${reachable}\n${away}\n`)
     expect((await doctor(folder)).about('majority')[0]).toContain(
-      'PASS  majority: 2 of 3 peers of the peerstore are up',
+      'PASS  majority: 2 of 3 peers in the peerstore are up',
     )
     writeFileSync(join(folder, 'peerstore'), `${away}\n`)
     expect((await doctor(folder)).about('majority')[0]).toMatch(/^WARN .*1 of 2 .* nothing can be pinned without them/)
   })
 
-  it('finds no majority for a peer that was removed', async () => {
+  it('skips the quorum check for a removed peer', async () => {
     const folder = folderWith()
     await new RaftFolder(join(folder, 'raft')).rememberRemoval()
     writeFileSync(join(folder, 'peerstore'), `${await otherPeer(goldenSecret())}\n`)
@@ -232,15 +232,15 @@ describe('doctor', () => {
     const indexes = { appliedIndex: 1, commitIndex: 1, leaderContactMs: 5_000 }
     const status = { ready: false, role, leader: undefined, cluster: undefined, ...indexes }
     const reached = [{ address: '', peer: 'other', error: undefined, fix: '' }]
-    expect(checkMajority(config, { id: SELF, isMember: true, status }, reached)).toMatchObject([
+    expect(checkQuorum(config, { id: SELF, isMember: true, status }, reached)).toMatchObject([
       { level: 'WARN', text: expect.stringContaining(text) },
     ])
   })
 
-  it('names first peers of which no address is known', async () => {
+  it('lists initial peers without a known address', async () => {
     const unknown = '12D3KooWGXbQDTi3ukuHn8yeXZu6sux2WK4AEbhv6Tn1XBjQYWJX'
     const { about } = await doctor(folderWith({ 'consensus.raft.init_peerset': [SELF, unknown] }))
-    expect(about('peerstore')[0]).toContain(`no address is known of ${unknown}`)
+    expect(about('peerstore')[0]).toContain(`no known address for ${unknown}`)
     expect(about('init_peerset')[0]).toContain('2 voters tolerate 0 failures')
   })
 
@@ -258,32 +258,34 @@ describe('doctor', () => {
     expect(about('state')[0]).toMatch(/^FAIL .*was removed from its cluster.*Fix: start it with --bootstrap/)
   })
 
-  it('says what the next start makes of an import that was cut short', async () => {
+  it('explains how the next start handles an interrupted import', async () => {
     const folder = folderWith()
     await new RaftFolder(join(folder, 'raft')).rememberRemoval()
     mkdirSync(join(folder, 'raft.next/wal'), { recursive: true })
     const { code, about } = await doctor(folder)
     expect(code).toBe(0)
-    expect(about('state')).toEqual([expect.stringMatching(/^WARN .*cut short.*the next start completes it/)])
+    expect(about('state')).toEqual([expect.stringMatching(/^WARN .*was interrupted.*the next start will complete it/)])
     expect(about('init_peerset')).toEqual([])
     mkdirSync(join(folder, 'raft/wal'), { recursive: true })
-    expect((await doctor(folder)).about('state')[0]).toMatch(/^WARN .*cut short.*still has its old state.*import again/)
+    expect((await doctor(folder)).about('state')[0]).toMatch(
+      /^WARN .*was interrupted.*still has its old state.*run the import again/,
+    )
   })
 
-  it('takes an empty raft folder for no state, as a start does', async () => {
+  it('treats an empty raft directory as no state, as a start does', async () => {
     const folder = folderWith()
     mkdirSync(join(folder, 'raft'))
     expect((await doctor(folder)).about('state')[0]).toBe('PASS  state: none yet')
   })
 
-  it('finds an identity.json that is cut off, also beside an identity of old in service.json', async () => {
+  it('finds a truncated identity.json, even if service.json has a legacy identity', async () => {
     const { id, private_key } = JSON.parse(goldenText('identity.json'))
     const folder = folderWith({ 'cluster.id': id, 'cluster.private_key': private_key })
     const file = join(folder, 'identity.json')
     writeFileSync(file, '{"id":')
-    expect((await doctor(folder)).about('identity')[0]).toMatch(/^FAIL .*no JSON/)
+    expect((await doctor(folder)).about('identity')[0]).toMatch(/^FAIL .*invalid JSON/)
     rmSync(file)
-    expect((await doctor(folder)).about('identity')[0]).toMatch(/^PASS .*the next start moves it/)
+    expect((await doctor(folder)).about('identity')[0]).toMatch(/^PASS .*the next start will move it/)
     writeFileSync(
       join(folder, 'service.json'),
       JSON.stringify(changed({ ...quiet, 'cluster.id': id, 'cluster.private_key': 'x' })),
@@ -291,16 +293,16 @@ describe('doctor', () => {
     expect((await doctor(folder)).about('identity')[0]).toMatch(/^FAIL .*error decoding private_key/)
   })
 
-  it('finds IPFS away, and a disk that is too small for the embedded one', async () => {
+  it('finds an unreachable IPFS daemon, and a disk that is too small for the embedded node', async () => {
     const kubo = { ipfs_connector: { ipfshttp: { node_multiaddress: '/ip4/127.0.0.1/tcp/1' } } }
     expect((await doctor(folderWith(kubo))).about('IPFS')[0]).toMatch(
-      /^FAIL .*not reachable at \/ip4\/127\.0\.0\.1\/tcp\/1/,
+      /^FAIL .*not reachable at \/ip4\/127\.0\.0\.1\/tcp\/1.*Fix: .*init --ipfs embedded/,
     )
     const large = { ipfs_connector: { embedded: { storage_max: '8000TB' } } }
     expect((await doctor(folderWith(large))).about('IPFS')[0]).toMatch(/^WARN .*storage_max/)
   })
 
-  it('finds a clock that went back', async () => {
+  it('finds a clock that was set back', async () => {
     const folder = folderWith()
     mkdirSync(join(folder, 'raft'))
     const future = Date.now() / 1_000 + 3_600

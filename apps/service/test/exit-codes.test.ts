@@ -6,13 +6,13 @@ import { expect, it } from 'vitest'
 import { EXIT, exitCodeOf } from '../src/exit-codes.ts'
 import { Failure, failureLine } from '../src/failure.ts'
 
-it('the exit codes are those of docs/reference/exit-codes.md', () => {
+it('the exit codes match docs/reference/exit-codes.md', () => {
   const file = join(import.meta.dirname, '..', '..', '..', 'docs', 'reference', 'exit-codes.md')
   const rows = [...readFileSync(file, 'utf8').matchAll(/^\| (\d+) \| (\w+) \|/gm)]
   expect(Object.fromEntries(rows.map(([, code, name]) => [name, Number(code)]))).toEqual(EXIT)
 })
 
-it('causes that ask for different things have different codes', () => {
+it('causes that need different responses have different codes', () => {
   const codes = [
     new ClusterError('CONFIG_INVALID', { file: 'f', problems: [] }),
     new UsageError('x'),
@@ -28,7 +28,7 @@ it('causes that ask for different things have different codes', () => {
   expect(codes).not.toContain(0)
 })
 
-it('a failure is one line: what was done, cause, fix', () => {
+it('a failure is printed as one line with step, cause and fix', () => {
   const cause = new ClusterError('LOCKED', { folder: '/conf', pid: 7 })
   expect(failureLine(new Failure('obtaining execution lock', cause))).toBe(
     'error obtaining execution lock: another process (7) already uses /conf. Fix: stop it first, or give this peer a folder of its own with --config',

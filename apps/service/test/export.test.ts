@@ -22,7 +22,7 @@ const pin = (index: number, cid: string, name: string): Entry =>
 const unpin = (index: number, cid: string): Entry => command(index, encodeLogOp({ type: 'unpin', pin: pinOf(cid) }))
 const goldenId: string = JSON.parse(goldenText('identity.json')).id
 
-/** A stopped peer with this log, whose state has applied some of it. */
+/** Creates a stopped peer with this log, applied up to index `applied`. */
 async function peerWith(entries: readonly Entry[], applied: number) {
   const folder = temporaryFolder()
   mkdirSync(folder, { recursive: true })
@@ -48,7 +48,7 @@ async function peerWith(entries: readonly Entry[], applied: number) {
   return { peer, logger, statePath, exported }
 }
 
-it('an export has the pins at the end of the log, but takes no unpin there for committed, and passes over what is no command', async () => {
+it('an export includes pins from the log tail, but ignores possibly uncommitted unpins and non-command entries', async () => {
   const entries = [pin(1, A, 'old'), command(2, Uint8Array.of(0xc1)), pin(3, A, 'new'), pin(4, B, 'later'), unpin(5, A)]
   const { logger, exported } = await peerWith(entries, 1)
   expect(await exported()).toEqual([
@@ -58,7 +58,7 @@ it('an export has the pins at the end of the log, but takes no unpin there for c
   expect(logger.lines.filter(({ level }) => level === 'warn')).toMatchObject([{ fields: { index: 2 } }])
 })
 
-describe('an export after a crash and a new start of the machine', () => {
+describe('an export after a crash and a reboot', () => {
   const peerset = (...others: readonly string[]): Entry => ({
     index: 1,
     term: 1,
@@ -69,12 +69,8 @@ describe('an export after a crash and a new start of the machine', () => {
   const commands = [pin(2, A, 'a'), pin(3, B, 'b'), unpin(4, A), unpin(5, B)]
 
   it.each([
-    ['of a peer that is alone has none of the pins that were removed', [], []],
-    [
-      'has no pin of which the state knew that it was removed',
-      ['12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'],
-      [[B, 'b']],
-    ],
+    ['omits all removed pins on a single peer', [], []],
+    ['omits pins whose removal had been applied', ['12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'], [[B, 'b']]],
   ])('%s', async (_, others, expected) => {
     const { statePath, exported } = await peerWith([peerset(...others), ...commands], 4)
     writeFileSync(join(statePath, 'BOOT'), 'another start of this machine\n')
@@ -82,7 +78,7 @@ describe('an export after a crash and a new start of the machine', () => {
   })
 })
 
-it('an export of a peer whose log is damaged has what its pinset still has, if that is asked for', async () => {
+it('an export with a corrupt log returns the stored pinset on request', async () => {
   const { peer, logger, statePath } = await peerWith([pin(1, A, 'a'), pin(2, B, 'b')], 1)
   const wal = join(statePath, '../wal')
   for (const name of readdirSync(wal)) writeFileSync(join(wal, name), 'no log')
@@ -97,7 +93,7 @@ async function* twoLines() {
   yield 'two\n'
 }
 
-it('an export to a link replaces the file that it leads to', async () => {
+it('an export to a symlink replaces its target', async () => {
   const folder = temporaryFolder()
   const link = join(folder, 'link')
   writeFileSync(join(folder, 'file'), 'old')
@@ -108,22 +104,25 @@ it('an export to a link replaces the file that it leads to', async () => {
   expect(readdirSync(folder)).toEqual(['file', 'link'])
 })
 
-it.runIf(process.platform === 'linux')('an export leaves a device one, and says that it is full', async () => {
-  const link = join(temporaryFolder(), 'link')
-  symlinkSync('/dev/full', link)
-  await expect(writeStream(twoLines(), link)).rejects.toMatchObject({ code: 'DISK_FAILED', data: { file: link } })
-  expect(lstatSync(link).isSymbolicLink()).toBe(true)
-})
+it.runIf(process.platform === 'linux')(
+  'an export to a device does not replace it, and reports that it is full',
+  async () => {
+    const link = join(temporaryFolder(), 'link')
+    symlinkSync('/dev/full', link)
+    await expect(writeStream(twoLines(), link)).rejects.toMatchObject({ code: 'DISK_FAILED', data: { file: link } })
+    expect(lstatSync(link).isSymbolicLink()).toBe(true)
+  },
+)
 
-it('an export and a recovery of nothing leave no state behind', async () => {
+it('exporting or recovering an empty peer creates no state', async () => {
   const folder = temporaryFolder()
   for (const name of ['service.json', 'identity.json']) writeFileSync(join(folder, name), goldenText(name))
-  // As a fresh volume.
+  // Like a fresh volume.
   mkdirSync(join(folder, 'raft'))
   const logger = new MemoryLogger()
   const peer = await loadPeer({ folder, force: false, logger, env: {} }, () => undefined)
   expect(await Array.fromAsync(exportedLines(peer, logger))).toEqual([])
-  await expect(recoverPeerset(peer, { left: [], readmitted: [] }, logger)).rejects.toThrow(
+  await expect(recoverPeerset(peer, { survivors: [], readmitted: [] }, logger)).rejects.toThrow(
     'there is nothing to recover',
   )
   expect(readdirSync(join(folder, 'raft'))).toEqual([])

@@ -6,7 +6,7 @@ import { PROGRAM } from '../src/program.ts'
 const help = (topic?: string) => helpText({ ...PROGRAM, version: '1.2.3' }, topic)
 
 describe('help', () => {
-  it('has the headings of Go, and all commands', () => {
+  it("has Go's headings and lists all commands", () => {
     const text = help()
     for (const heading of ['NAME', 'USAGE', 'VERSION', 'DESCRIPTION', 'COMMANDS', 'GLOBAL OPTIONS']) {
       expect(text).toContain(`${heading}:\n`)
@@ -17,13 +17,13 @@ describe('help', () => {
     expect(text).toContain('   1.2.3\n')
   })
 
-  it.each(['state', ...Object.keys(COMMANDS)])('of %s says what it is for, within 120 columns', (id) => {
+  it.each(['state', ...Object.keys(COMMANDS)])('for %s has a summary and fits in 120 columns', (id) => {
     const text = help(id)
     expect(text).toContain(`ipfs-cluster-service ${id.replace(':', ' ')} - `)
     expect(Math.max(...`${help()}${text}`.split('\n').map((line) => line.length))).toBeLessThanOrEqual(120)
   })
 
-  it('of a command lists its flags with short names and defaults', () => {
+  it('for a command lists its flags with short names and defaults', () => {
     const text = help('init')
     expect(text).toContain('--custom-secret, -s')
     expect(text).toContain('(default: "raft")')

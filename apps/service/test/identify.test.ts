@@ -14,7 +14,7 @@ import { runPeer } from '../src/peer/run-peer.ts'
 import { changed, read } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
 
-/** What a Go peer says of itself when it is connected to. */
+/** The identify response of a Go peer. */
 const [{ value: GO }]: [{ value: { protocols: string[]; protocolVersion: string; agentVersion: string } }] = JSON.parse(
   readFileSync(join(import.meta.dirname, 'golden/wire/identify.json'), 'utf8'),
 )
@@ -22,11 +22,11 @@ const QUIET = {
   'cluster.listen_multiaddress': '/ip4/127.0.0.1/tcp/0',
   'cluster.mdns_interval': '0s',
   api: { restapi: { http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0' } },
-  // Nobody answers there.
+  // Nothing listens on this port.
   'ipfs_connector.ipfshttp.node_multiaddress': '/ip4/127.0.0.1/tcp/1',
 }
 
-/** Starts a peer of this program; with `bootstrap`, it waits to join. Gives where it listens. */
+/** Starts a peer and returns its listen address. With `bootstrap`, it stays waiting to join. */
 async function startedPeer(bootstrap: readonly string[] = []): Promise<string> {
   const logger = new MemoryLogger()
   const configFolder = temporaryFolder()
@@ -42,7 +42,7 @@ async function startedPeer(bootstrap: readonly string[] = []): Promise<string> {
     await peer.ready
   } else {
     const end = started.then(
-      () => 'it has joined nobody',
+      () => 'the peer has not joined',
       (err: unknown) => err,
     )
     onTestFinished(async () => {
@@ -53,12 +53,12 @@ async function startedPeer(bootstrap: readonly string[] = []): Promise<string> {
   return eventually(() => {
     const listening = logger.lines.map(({ text }) => /listening on:\s+(\S+)/.exec(text)?.[1])
     const address = listening.find((found) => found !== undefined)
-    if (address === undefined) throw new Error('it does not listen yet')
+    if (address === undefined) throw new Error('the peer is not listening yet')
     return address
   })
 }
 
-/** The identify answer that the peer at this address gives to a host with the secret. */
+/** Returns the identify response that the peer at this address sends to a host with the secret. */
 async function identified(address: string): Promise<IdentifyResult> {
   const { id, privateKey } = await generateIdentity()
   const logger = new MemoryLogger()
@@ -77,7 +77,7 @@ async function identified(address: string): Promise<IdentifyResult> {
   return result
 }
 
-it('a peer says of itself what a Go peer does, but for what docs/compatibility.md lists', async () => {
+it("a peer's identify response matches Go's, except as listed in docs/compatibility.md", async () => {
   const address = await startedPeer()
   const { protocols, protocolVersion, agentVersion, signedPeerRecord } = await identified(address)
   const missing = GO.protocols.filter((protocol) => !protocols.includes(protocol))
@@ -93,7 +93,7 @@ it('a peer says of itself what a Go peer does, but for what docs/compatibility.m
   for (const text of [...missing, ...more, protocolVersion]) expect(listed).toContain(`\`${text}\``)
 })
 
-it('a peer that still waits to join says the same, since Go remembers what the first connection says', async () => {
+it('a peer waiting to join sends the same response, since Go caches the first one', async () => {
   const ready = await identified(await startedPeer())
   const { id: nobody } = await generateIdentity()
   const waiting = await identified(await startedPeer([`/ip4/127.0.0.1/tcp/1/p2p/${nobody}`]))

@@ -9,7 +9,7 @@ interface Vector {
 const vectors: Vector[] = JSON.parse(readFileSync(new URL('golden/wire/identity.json', import.meta.url), 'utf8'))
 
 describe('identities of Go peers', () => {
-  it.each(vectors)('$name: is read, and written the same', ({ value }) => {
+  it.each(vectors)('$name: round-trips unchanged', ({ value }) => {
     const identity = parseIdentity(JSON.parse(value.identityJson), 'identity.json')
     expect(identity.id).toBe(value.id)
     expect(formatIdentity(identity)).toBe(value.identityJson)

@@ -10,17 +10,17 @@ import { temporaryFolder } from './folder.ts'
 const golden = () => JSON.parse(goldenText('identity.json'))
 const OTHER = '12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN'
 const noNotice = () => {
-  throw new Error('nothing was to be said')
+  throw new Error('unexpected notice')
 }
 const load = (folder: string, env: Record<string, string> = {}) =>
   loadIdentity({ folder, env, legacy: undefined, notice: noNotice })
 
 describe('identity.json', () => {
-  it('of Go is read and written byte for byte', () => {
+  it('from Go round-trips byte for byte', () => {
     expect(formatIdentity(parseIdentity(golden(), 'identity.json'))).toBe(goldenText('identity.json'))
   })
 
-  it('is new with an Ed25519 key, and only readable by its owner', async () => {
+  it('is generated with an Ed25519 key and is only readable by its owner', async () => {
     const folder = temporaryFolder()
     const identity = await generateIdentity()
     await saveIdentity(folder, identity)
@@ -43,7 +43,7 @@ describe('identity.json', () => {
     [{ private_key: 'y!' }, 'private_key: error decoding private_key'],
     [{ private_key: 'AAAA' }, 'private_key: error decoding private_key'],
     [{ id: OTHER }, 'identity ID does not match the private_key'],
-  ])('with %j is refused, naming the file', async (change, text) => {
+  ])('with %j is rejected, naming the file', async (change, text) => {
     const folder = temporaryFolder()
     const file = join(folder, 'identity.json')
     writeFileSync(file, JSON.stringify({ ...golden(), ...change }))
@@ -53,19 +53,19 @@ describe('identity.json', () => {
     await expect(failure).rejects.not.toThrow(golden().private_key)
   })
 
-  it('that is no JSON is refused with line and column', async () => {
+  it('is rejected with the line and column if it is not JSON', async () => {
     const folder = temporaryFolder()
     writeFileSync(join(folder, 'identity.json'), '{"id": ')
     await expect(load(folder)).rejects.toThrow('(line 1, column 8)')
   })
 
-  it('that is missing says so', async () => {
+  it('is reported if it is missing', async () => {
     await expect(load(temporaryFolder())).rejects.toMatchObject({ code: 'CONFIG_MISSING' })
   })
 })
 
 describe('CLUSTER_ID and CLUSTER_PRIVATEKEY', () => {
-  it('count more than the file, and do without one', async () => {
+  it('override the file, and work without one', async () => {
     const folder = temporaryFolder()
     const env = { CLUSTER_ID: golden().id, CLUSTER_PRIVATEKEY: golden().private_key }
     expect((await load(folder, env)).id).toBe(golden().id)
@@ -73,15 +73,15 @@ describe('CLUSTER_ID and CLUSTER_PRIVATEKEY', () => {
     expect((await load(folder, env)).id).toBe(golden().id)
   })
 
-  it('must fit together', async () => {
+  it('must match', async () => {
     const folder = temporaryFolder()
     writeFileSync(join(folder, 'identity.json'), goldenText('identity.json'))
     await expect(load(folder, { CLUSTER_ID: OTHER })).rejects.toThrow('identity ID does not match the private_key')
   })
 })
 
-describe('a service.json of before release 0.11', () => {
-  it('gives its identity to identity.json', async () => {
+describe('a service.json from before release 0.11', () => {
+  it('has its identity migrated to identity.json', async () => {
     const folder = temporaryFolder()
     const notices: string[] = []
     const options = { folder, env: {}, legacy: golden(), notice: (text: string) => void notices.push(text) }
@@ -92,7 +92,7 @@ describe('a service.json of before release 0.11', () => {
     ])
   })
 
-  it('gives nothing when its key does not match', async () => {
+  it('is not migrated if its key does not match', async () => {
     const folder = temporaryFolder()
     const options = { folder, env: {}, legacy: { ...golden(), id: OTHER }, notice: noNotice }
     await expect(loadIdentity(options)).rejects.toThrow('does not match')

@@ -47,7 +47,7 @@ it.skipIf(process.platform === 'win32')('an import reads a named pipe, which can
   expect(lines.join('')).toContain(CID)
 })
 
-it('an import says how many pins it has read, and refuses none unless it is told to', async () => {
+it('an import reports the number of pins, and rejects empty input unless allowed', async () => {
   const session = stoppedPeer()
   const file = join(session.folder, 'pins')
   const pinsOf = async () => (await Array.fromAsync(exportedLines(await loadPeer(session, say), logger))).join('')
@@ -57,7 +57,7 @@ it('an import says how many pins it has read, and refuses none unless it is told
   for (const nothing of ['', '\n', '[]']) {
     writeFileSync(file, nothing)
     await expect(importFrom(session, file)).rejects.toMatchObject({
-      cause: { code: 'BAD_REQUEST', message: expect.stringContaining('there are no pins in it') },
+      cause: { code: 'BAD_REQUEST', message: expect.stringContaining('it contains no pins') },
     })
     expect(await pinsOf()).toContain(CID)
   }
@@ -65,7 +65,7 @@ it('an import says how many pins it has read, and refuses none unless it is told
   expect(await pinsOf()).toBe('')
 })
 
-it('an import stays on the disk that a link to the raft folder leads to', async () => {
+it('an import stays on the disk that a symlinked raft directory points to', async () => {
   const session = stoppedPeer()
   const disk = temporaryFolder()
   mkdirSync(join(disk, 'raft'))
@@ -77,13 +77,13 @@ it('an import stays on the disk that a link to the raft folder leads to', async 
     expect(readdirSync(disk).sort()).toEqual(['pins', 'raft', 'raft.format', ...old])
     expect(readdirSync(session.folder).sort()).toEqual(['identity.json', 'raft', 'service.json'])
   }
-  // The link leads to nothing then.
+  // This leaves the symlink dangling.
   await cleanRaftFolder((await loadPeer(session, say)).config, logger)
   await importFrom(session, file)
   expect(readdirSync(disk).sort()).toEqual(['pins', 'raft', 'raft.format', 'raft.old.0', 'raft.old.1'])
 })
 
-it('the log of an import goes on behind the state that it replaces, but is the same on all peers of an init_peerset', async () => {
+it('an imported log continues the indexes of the old state, but is identical on all peers of an init_peerset', async () => {
   const alone = stoppedPeer()
   const others = { CLUSTER_RAFT_INITPEERSET: '12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M' }
   const file = join(alone.folder, 'pins')
@@ -96,7 +96,7 @@ it('the log of an import goes on behind the state that it replaces, but is the s
   expect(applied).toEqual([2, 3, 2])
 })
 
-it('an import of a file that is no text, or no export, says so', async () => {
+it('an import reports a file that is binary or not an export', async () => {
   const session = stoppedPeer()
   const file = join(session.folder, 'pins')
   for (const [content, why] of [
@@ -110,14 +110,14 @@ it('an import of a file that is no text, or no export, says so', async () => {
   }
 })
 
-it('an import from a folder, or from nothing, is the fault of whoever asked for it', async () => {
+it('an import from a directory or a missing file is a user error', async () => {
   const session = stoppedPeer()
   for (const file of [session.folder, join(session.folder, 'nothing')]) {
     await expect(importFrom(session, file)).rejects.toMatchObject({ cause: { code: 'BAD_REQUEST' } })
   }
 })
 
-it('an import that was cut short is completed by whoever holds the folder, not by a plugin that only looks', async () => {
+it('an interrupted import is completed by the lock holder, not by a read-only plugin', async () => {
   const session = stoppedPeer()
   mkdirSync(join(session.folder, 'raft.next/wal'), { recursive: true })
   await loadPeer(session, say)

@@ -25,7 +25,9 @@ afterAll(() => rmSync(root, { recursive: true, force: true }))
 const run = (args: readonly string[], more: { env?: Record<string, string>; stdin?: string } = {}) =>
   runProgram({ bin, home: home(), args: ['-c', conf(), ...args], ...more })
 
-/** The folders of the recording, and of this run, by the same names; log lines without time, caller and host. */
+/**
+ * Normalizes output for comparison with the recording: same directory names, and no time, caller or host in log lines.
+ */
 const comparable = (text: string): string =>
   text
     .replaceAll(place, '/mnt')
@@ -35,7 +37,7 @@ const comparable = (text: string): string =>
 const withoutSecrets = (text: string): string =>
   text.replace(/"secret": "\w+"/, '"secret": ""').replace(/"peername": "[^"]*"/, '"peername": ""')
 
-/** The values of init that are not Go's (docs/compatibility.md). */
+/** Applies the `init` defaults that differ from Go's (docs/compatibility.md). */
 const withOurDefaults = (text: string): string =>
   text
     .replace(/^\{\n(?= *"cluster")/, '$&  "$schema": "./service.schema.json",\n')
@@ -49,8 +51,8 @@ async function replay({ argv, env, stdin }: GoldenRun) {
   return runProgram({ bin, home: home(), args, env: Object.fromEntries(variables), stdin })
 }
 
-describe('init answers as the recording of Go', () => {
-  /** Recording, and what was in the folder before. */
+describe('init matches the recordings of Go', () => {
+  /** The recording, and the prior content of the directory. */
   const cases: ReadonlyArray<readonly [string, 'nothing' | 'raft' | 'identity' | 'service']> = [
     ['svc-init-raft', 'nothing'],
     ['svc-init-crdt', 'nothing'], // a bare init: here it is raft
@@ -87,7 +89,7 @@ describe('init answers as the recording of Go', () => {
     }
   })
 
-  it('with the modes of the recording', async () => {
+  it('uses the recorded file modes', async () => {
     await run(['init'])
     const { folder, files } = JSON.parse(goldenText('modes.json'))
     const mode = (path: string) => `0o${(statSync(path).mode & 0o777).toString(8)}`
@@ -97,7 +99,7 @@ describe('init answers as the recording of Go', () => {
 })
 
 describe('init differs from Go, on purpose:', () => {
-  it('--force counts at either place', async () => {
+  it('--force works before and after the command', async () => {
     await run(['init'])
     expect(await runProgram({ bin, home: home(), args: ['-c', conf(), '--force', 'init'] })).toMatchObject({
       code: 0,
@@ -105,11 +107,11 @@ describe('init differs from Go, on purpose:', () => {
     })
   })
 
-  it('crdt is refused, with what to do', async () => {
+  it('crdt is rejected with a fix', async () => {
     const { code, stderr } = await run(['init', '--consensus', 'crdt'])
     expect(code).toBe(2)
     expect(stderr).toBe(
-      'error choosing consensus: this program has no crdt, only raft. Fix: leave --consensus out, or write --consensus raft\n',
+      'error choosing consensus: crdt is not supported, only raft. Fix: omit --consensus, or use --consensus raft\n',
     )
     expect(existsSync(conf())).toBe(false)
   })
@@ -125,7 +127,7 @@ describe('init differs from Go, on purpose:', () => {
     [['--ipfs', 'x'], 2, `flag value must be set to 'kubo' or 'embedded'`],
     [['ftp://x'], 2, 'error in the source URL "ftp://x"'],
     [['--nosuch'], 2, 'Incorrect Usage: flag provided but not defined: -nosuch'],
-  ])('%j is refused before anything is written', async (args, expected, text) => {
+  ])('%j is rejected before anything is written', async (args, expected, text) => {
     const { code, stderr } = await run(['init', ...args])
     expect(code).toBe(expected)
     expect(stderr).toContain(text)
@@ -133,14 +135,14 @@ describe('init differs from Go, on purpose:', () => {
     expect(existsSync(conf())).toBe(false)
   })
 
-  it('a bad variable is named, and nothing is written', async () => {
+  it('an invalid variable is named, and nothing is written', async () => {
     const { code, stderr } = await run(['init'], { env: { CLUSTER_REPLICATIONFACTORMIN: 'x' } })
     expect(code).toBe(1)
-    expect(stderr).toContain('CLUSTER_REPLICATIONFACTORMIN="x": no number')
+    expect(stderr).toContain('CLUSTER_REPLICATIONFACTORMIN="x": not a number')
     expect(existsSync(conf())).toBe(false)
   })
 
-  it('a source URL leaves a peerstore with the peers that were given', async () => {
+  it('a source URL still writes the given peers to the peerstore', async () => {
     const address = '/ip4/1.2.3.4/tcp/9096/p2p/12D3KooWRN8KRjpyg9rsW2w7StbBRGper65psTZm68cjud9KAkaW'
     const { code } = await run(['init', 'http://127.0.0.1:7777/conf.json', '--peers', address])
     expect(code).toBe(0)
@@ -149,7 +151,7 @@ describe('init differs from Go, on purpose:', () => {
   })
 })
 
-it('init takes a whole word for no answer, and the end of the input for a no', async () => {
+it('init rejects a whole word as an answer, and treats the end of the input as no', async () => {
   await run(['init'])
   const { code, stdout, stderr } = await run(['init'], { stdin: 'yes\n' })
   expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
@@ -157,7 +159,7 @@ it('init takes a whole word for no answer, and the end of the input for a no', a
 })
 
 describe('init --custom-secret', () => {
-  it('asks for the secret', async () => {
+  it('prompts for the secret', async () => {
     const secret = 'ab'.repeat(32)
     const { code, stdout } = await run(['init', '-s'], { stdin: `${secret}\n` })
     expect(code).toBe(0)
@@ -166,10 +168,10 @@ describe('init --custom-secret', () => {
   })
 
   it.each([
-    ['', 'there is none'],
+    ['', 'the secret is empty'],
     ['1122', 'input secret is 2 bytes, cluster secret should be 32'],
-    ['z'.repeat(64), 'input secret has a character that is not hexadecimal, at 1'],
-  ])('refuses %s', async (secret, text) => {
+    ['z'.repeat(64), 'input secret has a non-hexadecimal character at position 1'],
+  ])('rejects %s', async (secret, text) => {
     const { code, stderr } = await run(['init', '-s'], { stdin: `${secret}\n` })
     expect(code).toBe(2)
     expect(stderr).toContain(`error parsing user-provided secret: ${text}`)
@@ -186,7 +188,7 @@ it('init prints how another peer joins, without the secret', async () => {
   expect(stderr).not.toContain(JSON.parse(readFileSync(at('service.json'), 'utf8')).cluster.secret)
 })
 
-it('init --randomports gives each listener a port of its own', async () => {
+it('init --randomports gives each listener a different port', async () => {
   await run(['init', '--randomports', '--ipfs', 'embedded'])
   const ports = [...readFileSync(at('service.json'), 'utf8').matchAll(/\/(?:tcp|udp)\/(\d+)/g)].map(([, port]) => port)
   const used = ports.filter((port) => port !== '8888' && port !== '6831' && port !== '5001')
@@ -194,7 +196,7 @@ it('init --randomports gives each listener a port of its own', async () => {
   expect(used).not.toContain('9096')
 })
 
-it('init --ipfs embedded writes that section in the place of ipfshttp', async () => {
+it('init --ipfs embedded writes that section instead of ipfshttp', async () => {
   await run(['init', '--ipfs', 'embedded'])
   expect(JSON.parse(readFileSync(at('service.json'), 'utf8')).ipfs_connector).toEqual({
     embedded: {
@@ -211,21 +213,21 @@ it('init --ipfs embedded writes that section in the place of ipfshttp', async ()
   })
 })
 
-it('init makes no new identity beside the state of an old one', async () => {
+it('init does not create a new identity next to existing raft state', async () => {
   await run(['init'])
   rmSync(at('identity.json'))
   mkdirSync(at('raft/wal'), { recursive: true })
   const refused = await run(['init'], { stdin: 'y\n' })
   expect(refused.code).toBe(1)
   expect(refused.stderr).toContain(
-    `error creating identity: ${at('identity.json')}: it is gone, but raft/ holds the state`,
+    `error creating identity: ${at('identity.json')}: the file is missing, but raft/ holds the state`,
   )
   expect((await run(['init', '--force'])).code).toBe(0)
 })
 
 describe('init with a seed', () => {
   const SEED = 'a seed of thirty-two characters!'
-  /** Another implementation of HKDF and Ed25519 comes to the same. */
+  /** Cross-checked with an independent implementation of HKDF and Ed25519. */
   const IDS = [
     '12D3KooWJqsEgCVSXNqL4v6cj5eNdUTDgEyoSYW7BEbbsbP6cd4z',
     '12D3KooWQyvbEHoGGycsyFTdkLzqikLv5yet4zD3oCpZ7SNf12LV',
@@ -236,7 +238,7 @@ describe('init with a seed', () => {
     config: JSON.parse(readFileSync(at('service.json'), 'utf8')),
   })
 
-  it('knows all first peers and their addresses, and has the secret that they have', async () => {
+  it('derives all initial peers, their addresses and the shared secret', async () => {
     const peers = '/dns4/c-0/tcp/9096,/dns4/c-1/tcp/9096,/dns4/c-2/tcp/9096'
     const all: ReturnType<typeof written>[] = []
     for (const index of ['0', '1', '2']) {
@@ -246,7 +248,7 @@ describe('init with a seed', () => {
       rmSync(at('identity.json'))
     }
     const ids = all.map(({ id }) => id)
-    // For ever: a later release must come to the same.
+    // These ids must never change in a later release.
     expect(ids).toEqual(IDS)
     for (const { config } of all) {
       expect(config.consensus.raft.init_peerset).toEqual(ids)
@@ -255,7 +257,7 @@ describe('init with a seed', () => {
     expect(readFileSync(at('peerstore'), 'utf8')).toBe(ids.map((id, n) => `/dns4/c-${n}/tcp/9096/p2p/${id}\n`).join(''))
   })
 
-  it('takes a secret that is given, and is run again without harm', async () => {
+  it('uses an explicit secret, and is idempotent', async () => {
     const args = ['init', '--force', '--identity-seed', SEED, '--identity-index', '7']
     const secret = 'ab'.repeat(32)
     for (let i = 0; i < 2; i++) expect(await run(args, { env: { CLUSTER_SECRET: secret } })).toMatchObject({ code: 0 })
@@ -263,7 +265,7 @@ describe('init with a seed', () => {
     expect(written().config.consensus.raft.init_peerset).toEqual([])
     const other = await run([...args.slice(0, -1), '8'])
     expect(other.code).toBe(1)
-    expect(other.stderr).toContain(`this peer is ${written().id} already, and by its seed and index it is 12D3`)
+    expect(other.stderr).toContain(`this peer already has the id ${written().id}, but the seed and index yield 12D3`)
   })
 
   it.each([
@@ -271,9 +273,12 @@ describe('init with a seed', () => {
     [['--identity-seed', SEED], '--identity-index is missing'],
     [['--identity-seed', SEED, '--identity-index', 'c-1'], '--identity-index is "c-1"'],
     [['--identity-seed', SEED, '--identity-index', '0', '--bootstrap-expect', '0'], '--bootstrap-expect is "0"'],
-    [['--identity-seed', SEED, '--identity-index', '3', '--bootstrap-expect', '3'], 'index 3 is none of the first 3'],
-    [['--bootstrap-expect', '3'], '--bootstrap-expect says nothing without a seed'],
-  ])('refuses %j', async (args, text) => {
+    [
+      ['--identity-seed', SEED, '--identity-index', '3', '--bootstrap-expect', '3'],
+      'index 3 is outside the 3 initial peers',
+    ],
+    [['--bootstrap-expect', '3'], '--bootstrap-expect requires a seed'],
+  ])('rejects %j', async (args, text) => {
     const { code, stderr } = await run(['init', ...args])
     expect(code).toBe(2)
     expect(stderr).toContain(text)
@@ -282,7 +287,7 @@ describe('init with a seed', () => {
   })
 })
 
-it('init in a folder that cannot be written says so, and leaves nothing', async () => {
+it('init reports a read-only directory and leaves nothing behind', async () => {
   mkdirSync(place, { recursive: true })
   writeFileSync(conf(), '')
   const { code, stderr } = await run(['--config', at('below'), 'init'])

@@ -8,7 +8,7 @@ import { goldenText } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
 
 function init(folder: string, force = false, customSecret = false): Promise<string> {
-  const said: string[] = []
+  const logged: string[] = []
   const input = new PassThrough()
   input.end()
   return initialise({
@@ -21,13 +21,13 @@ function init(folder: string, force = false, customSecret = false): Promise<stri
     peers: undefined,
     seed: { seed: undefined, index: undefined, expect: undefined },
     randomPorts: false,
-    say: (text) => said.push(text),
+    say: (text) => logged.push(text),
     input,
     output: { write: () => true },
-  }).then(() => said.join('\n'))
+  }).then(() => logged.join('\n'))
 }
 
-it('init keeps the identity that a service.json of old holds', async () => {
+it('init keeps the identity from a legacy service.json', async () => {
   const { id, private_key } = JSON.parse(goldenText('identity.json'))
   const folder = temporaryFolder()
   writeFileSync(join(folder, 'service.json'), JSON.stringify({ cluster: { id, private_key } }))
@@ -36,13 +36,13 @@ it('init keeps the identity that a service.json of old holds', async () => {
   expect(readFileSync(join(folder, 'identity.json'), 'utf8')).toBe(goldenText('identity.json'))
 })
 
-it('init without the secret that it was to ask for writes nothing', async () => {
+it('init writes nothing if the secret prompt is left empty', async () => {
   const folder = join(temporaryFolder(), 'conf')
-  await expect(init(folder, false, true)).rejects.toThrow('error parsing user-provided secret: there is none')
+  await expect(init(folder, false, true)).rejects.toThrow('error parsing user-provided secret: the secret is empty')
   expect(existsSync(folder)).toBe(false)
 })
 
-it('of several inits at once one writes the files, and the others say why they do not', async () => {
+it('of several concurrent inits, one writes the files and the others report why they did not', async () => {
   const folder = join(temporaryFolder(), 'conf')
   const results = await Promise.allSettled(Array.from({ length: 5 }, () => init(folder, true)))
   const [winner, ...more] = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))

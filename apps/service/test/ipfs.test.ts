@@ -18,7 +18,7 @@ const ipfsOf = (section: JsonObject) => {
   return createIpfs(config, folder, { clock: new VirtualClock(), logger: new MemoryLogger() })
 }
 
-it('tells of many changes, so that metrics can follow at once', async () => {
+it('signals after many changes, so that metrics can be refreshed immediately', async () => {
   await using kubo = await FakeKubo.start({ everythingExists: true })
   const { connector, onManyChanges } = await ipfsOf({
     ipfshttp: { node_multiaddress: kubo.api, informer_trigger_interval: 2 },
@@ -30,7 +30,7 @@ it('tells of many changes, so that metrics can follow at once', async () => {
   await connector.stop()
 })
 
-it('counts no more free space than the disk of Kubo has', async () => {
+it('caps the free space at what is available on the disk of Kubo', async () => {
   await using kubo = await FakeKubo.start()
   kubo.fail('diag/sys', { type: 'answer', status: 200, body: '{"diskinfo":{"free_space":7,"total_space":7}}' })
   const { connector, freeBytes } = await ipfsOf({ ipfshttp: { node_multiaddress: kubo.api } })
@@ -38,7 +38,7 @@ it('counts no more free space than the disk of Kubo has', async () => {
   await connector.stop()
 })
 
-it('gives the embedded node what its section says', async () => {
+it('passes its settings to the embedded node', async () => {
   const { connector, address } = await ipfsOf({ embedded: { folder: 'blocks', unpin_disable: true } })
   expect(address).toBe(`the embedded node in ${join(folder, 'blocks')}`)
   expect(connector.keepsPins).toBe(true)

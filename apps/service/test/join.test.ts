@@ -45,7 +45,7 @@ async function startNetwork(folder = temporaryFolder()): Promise<{ network: Netw
   return { network, id: identity.id }
 }
 
-/** Answers who it is, as each peer of a cluster does, whatever the consensus. */
+/** Serves the `ID` call, as every cluster peer does regardless of its consensus. */
 async function serveId({ network, id }: { network: Network; id: PeerId }): Promise<void> {
   const server = new RpcServer({
     libp2p: network.host,
@@ -67,7 +67,7 @@ async function contact(target: { network: Network; id: PeerId }, timeoutMs = 1, 
   return contactTarget({ self: id, network, remote, clock, logger }, addresses, { timeoutMs, signal })
 }
 
-it('a crdt peer lets everybody in, but is no target: the join says what it lacks and what it runs', async () => {
+it('a crdt peer is rejected as a target, with the protocol it lacks and the one it runs', async () => {
   const target = await startNetwork()
   await serveId(target)
   const failure = await contact(target).catch((err: unknown) => err)
@@ -77,12 +77,12 @@ it('a crdt peer lets everybody in, but is no target: the join says what it lacks
   expect(String(failure)).toContain('crdt')
 })
 
-it('a peer that speaks no cluster protocol at all is told apart from one that is away', async () => {
+it('a peer without any cluster protocol is distinguished from an unreachable one', async () => {
   const failure = await contact(await startNetwork()).catch((err: unknown) => err)
   expect(String(failure)).toContain(`it answers, but does not speak ${CLUSTER_RPC_PROTOCOL}`)
 })
 
-it('a peer that is starting itself says so, whatever it is asked', async () => {
+it('a peer that is still starting reports that for every call', async () => {
   const target = await startNetwork()
   const rpc = createRpc(target.network, { clock, logger })
   await rpc.offer()
@@ -94,25 +94,25 @@ it('a peer that is starting itself says so, whatever it is asked', async () => {
   await expect(remote.rmPeer(target.id, target.id)).rejects.toMatchObject({ code: 'STARTING' })
 })
 
-it('a peer of a raft cluster is a target, also one that cannot tell the identity of its cluster', async () => {
+it('a raft peer is a valid target, even if it cannot report a cluster id', async () => {
   const target = await startNetwork()
   await target.network.host.handle(RAFT_PROTOCOL, (stream) => void stream.close())
   await serveId(target)
   expect(await contact(target, 5_000)).toMatchObject({ peer: target.id, info: { clusterPeers: [target.id] } })
 })
 
-it('a peerstore file that cannot be written is no reason not to join', async () => {
+it('an unwritable peerstore file does not prevent a join', async () => {
   const target = await startNetwork()
   await target.network.host.handle(RAFT_PROTOCOL, (stream) => void stream.close())
   await serveId(target)
   const folder = temporaryFolder()
-  // It is in the way.
+  // A directory at this path makes the write fail.
   mkdirSync(join(folder, 'peerstore.tmp'))
   expect(await contact(target, 5_000, folder)).toMatchObject({ peer: target.id })
   expect(logger.lines.some(({ level, text }) => level === 'error' && text.includes('peerstore'))).toBe(true)
 })
 
-it('a member counts as removed when a majority says so: who is asked first may only be behind', async () => {
+it('a removal needs confirmation by a majority, since the first peer asked may be lagging', async () => {
   const { network, id: self } = await startNetwork()
   const { remote } = createRpc(network, { clock, logger })
   const isRemoved = (answers: Record<PeerId, readonly PeerId[]>) => {
@@ -125,7 +125,7 @@ it('a member counts as removed when a majority says so: who is asked first may o
   expect(await isRemoved({ a: ['a', 'b', 'c'], b: ['a', 'b', 'c'], c: ['a', 'b', 'c', self] })).toBe(true)
 })
 
-it('a peer that its members do not list is removed, unless they have another cluster or an older log now', async () => {
+it('an unlisted peer counts as removed, unless the members now have another cluster or an older log', async () => {
   const { network, id: self } = await startNetwork()
   const { remote } = createRpc(network, { clock, logger })
   const pinset = { index: 7, digest: 'ours' }
@@ -137,20 +137,20 @@ it('a peer that its members do not list is removed, unless they have another clu
       comparePinset: async () => point,
     }
     const mismatch = { peer: 'a', onlyHere: [self], onlyThere: [], isListed: false, address: '/p2p/a' }
-    const log = { members: ['a', 'b', self], group: 'one', pinset, isToJoin: false, signal }
+    const log = { members: ['a', 'b', self], group: 'one', pinset, hasBootstrapFlag: false, signal }
     return missedRemoval({ self, network, remote: answering, clock, logger }, mismatch, log)
   }
   expect(await end('one')).toMatchObject({ code: 'REMOVED' })
   expect(await end(undefined)).toMatchObject({ code: 'REMOVED' })
   expect(await end('recovered')).toBeUndefined()
-  // A member that is back at an old copy of its folder has not all of the log, or has written other pins since.
+  // A member rolled back to an old copy of its data lacks part of the log, or has written different pins since.
   expect(await end('one', { index: 6, digest: 'ours' })).toBeUndefined()
   expect(await end('one', { index: 7, digest: 'theirs' })).toBeUndefined()
-  // It does not know any more which pins there were.
+  // The member no longer has a digest for that index.
   expect(await end('one', { index: 0, digest: '' })).toMatchObject({ code: 'REMOVED' })
 })
 
-it('a peer that was let in stops waiting when it is stopped while it asks whether it is listed', async () => {
+it('an admitted peer can be stopped while it checks whether it is still listed', async () => {
   const { network, id } = await startNetwork()
   const virtual = new VirtualClock()
   const { remote } = createRpc(network, { clock: virtual, logger })

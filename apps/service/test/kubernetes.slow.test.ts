@@ -11,7 +11,7 @@ import { randomCid } from './running.ts'
 const PAGE = join(import.meta.dirname, '..', '..', '..', 'docs', 'operations', 'starting.md')
 const COUNT = 3
 
-/** What the container of the manifest runs. */
+/** Returns the container script from the manifest in the docs. */
 function scriptOfThePage(ports: readonly number[]): string {
   const text = /\n {12}- \|\n([\s\S]*?) {10}volumeMounts/.exec(readFileSync(PAGE, 'utf8'))?.[1] ?? ''
   expect(text).toContain('exec ipfs-cluster-service daemon')
@@ -44,7 +44,7 @@ class Pod {
     })
   }
 
-  /** `kubectl delete pod`; the StatefulSet would make the next one. */
+  /** Like `kubectl delete pod`, after which the StatefulSet would create a new one. */
   async stop(): Promise<void> {
     const child = this.#process
     this.#process = undefined
@@ -87,7 +87,7 @@ async function statefulSet(): Promise<Pod[]> {
     return new Pod(volume, scriptOfThePage(ports), {
       ...{ PATH: `${bin}:${process.env.PATH}`, HOME: root, HOSTNAME: `cluster-${n}`, IPFS_CLUSTER_PATH: volume },
       ...{ CLUSTER_RAFT_WAITFORLEADERTIMEOUT: '0s', CLUSTER_IDENTITYSEED: 'ab'.repeat(32) },
-      // All on one machine, where a pod has its own.
+      // All pods share one machine here, so each needs its own port.
       ...{ CLUSTER_LISTENMULTIADDRESS: `/ip4/127.0.0.1/tcp/${port}`, CLUSTER_MDNSINTERVAL: '0s' },
       CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS: '/ip4/127.0.0.1/tcp/0',
       CLUSTER_IPFSPROXY_LISTENMULTIADDRESS: '/ip4/127.0.0.1/tcp/0',
@@ -100,7 +100,7 @@ async function statefulSet(): Promise<Pod[]> {
   return pods
 }
 
-it('the manifest of the page survives the loss of one volume by itself, and of two after one decision', async () => {
+it('the documented manifest survives losing one volume automatically, and two with one operator action', async () => {
   const pods = await statefulSet()
   const [first, second, third] = pods
   if (!first || !second || !third) throw new Error('three pods')
@@ -135,12 +135,12 @@ it('the manifest of the page survives the loss of one volume by itself, and of t
   if (command === false) throw new Error('no command')
   expect(command[1]).toBe(third.id)
   expect(command[2]?.split(',').toSorted()).toEqual([first.id, second.id].toSorted())
-  // As `kubectl exec` and `kubectl delete pod` do.
+  // Equivalent to `kubectl exec` and `kubectl delete pod`.
   writeFileSync(join(third.volume, 'readmit'), `${command[2]}\n`)
   await third.stop()
   third.start()
   await Promise.all(pods.map((pod) => pod.ready()))
   await pinOn(second)
   await expectPins()
-  expect(third.log).toContain('come back by themselves')
+  expect(third.log).toContain('will rejoin automatically')
 }, 180_000)

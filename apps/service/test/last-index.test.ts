@@ -19,8 +19,8 @@ const nothing = {
   restore: async () => undefined,
 }
 
-/** A server of a new group that has no majority. */
-async function founder(network: MemoryNetwork): Promise<RaftNode> {
+/** Starts a server of a new raft group that has no quorum. */
+async function initialServer(network: MemoryNetwork): Promise<RaftNode> {
   const surroundings = { clock: systemClock, random: systemRandom, logger: silentLogger }
   const storage = new MemoryStorage(new MemoryDisk())
   const id = 'founder'
@@ -34,9 +34,9 @@ async function founder(network: MemoryNetwork): Promise<RaftNode> {
   return node
 }
 
-it('a peer tells where its log ends, and the question changes nothing there', async () => {
+it('the probe returns the last log index of a peer without side effects', async () => {
   const network = new MemoryNetwork()
-  const node = await founder(network)
+  const node = await initialServer(network)
   const go = network.transport('go')
   const asked: Request[] = []
   go.onRequest(async (request) => {

@@ -5,7 +5,9 @@ import { expect, it } from 'vitest'
 import { changed } from './config/golden-file.ts'
 import { temporaryFolder } from './folder.ts'
 
-/** Loads all that a peer consists of, makes one IPFS node after the other, and prints what each adds of the embedded one. */
+/**
+ * Loads all modules of a peer, creates each IPFS node in turn, and prints which embedded-node modules each one loads.
+ */
 const LOADED = `
   import { registerHooks } from 'node:module'
   const loaded = []
@@ -27,7 +29,7 @@ const LOADED = `
   }
   process.exit()`
 
-it('a peer with a Kubo loads nothing of the embedded node but its configuration', async () => {
+it('a peer that uses Kubo loads only the configuration module of the embedded node', async () => {
   const sections = [{ ipfshttp: { node_multiaddress: '/ip4/127.0.0.1/tcp/1' } }, { embedded: { folder: 'blocks' } }]
   const configs = sections.map((section) => JSON.stringify(changed({ ipfs_connector: section })))
   const source = join(import.meta.dirname, '../src')

@@ -26,8 +26,8 @@ function running(before: ServiceConfig) {
   return { live, applied, reload }
 }
 
-describe('reading the configuration again', () => {
-  it('takes what can change, says what needs a restart, and says that again until it has happened', async () => {
+describe('reloading the configuration', () => {
+  it('applies reloadable keys, and keeps reporting those that need a restart', async () => {
     const { live, applied, reload } = running(configOf())
     const after = configOf({
       'cluster.replication_factor_min': 1,
@@ -41,7 +41,7 @@ describe('reading the configuration again', () => {
       changed: [
         { key: 'cluster.replication_factor_min', what: '1, was -1' },
         { key: 'cluster.replication_factor_max', what: '2, was -1' },
-        { key: 'api.restapi.basic_auth_credentials', what: 'is another one' },
+        { key: 'api.restapi.basic_auth_credentials', what: 'has changed' },
         { key: 'informer.tags.tags', what: '{"group":"a","region":"eu"}, was {"group":"default"}' },
       ],
       restart,
@@ -61,7 +61,7 @@ describe('reading the configuration again', () => {
     )
   })
 
-  it('changes nothing if the file is wrong', async () => {
+  it('changes nothing if the file is invalid', async () => {
     const before = configOf()
     const { live, applied, reload } = running(before)
     const wrong = new ClusterError('CONFIG_INVALID', { file: 'service.json', problems: ['x'] })
@@ -74,7 +74,7 @@ describe('reading the configuration again', () => {
     expect((await reload(() => configOf({ 'cluster.disable_repinning': false }))).changed).toHaveLength(1)
   })
 
-  it('cannot switch TLS, or a part of the peer, on or off', async () => {
+  it('cannot enable or disable TLS or a component', async () => {
     const tls = { 'api.restapi.ssl_cert_file': 'cert.pem', 'api.restapi.ssl_key_file': 'key.pem' }
     const { reload } = running(configOf())
     const { changed: taken, restart } = await reload(() => configOf(tls))
@@ -85,13 +85,13 @@ describe('reading the configuration again', () => {
     expect((await reload(() => ({ ...others, api: left }))).changed).toEqual([])
   })
 
-  it('knows its keys', () => {
+  it('lists only existing keys as reloadable', () => {
     const keys = [...shownValues(readConfig(changed({}), 'f', '/conf', {}))].map(({ key }) => key)
     for (const key of LIVE_KEYS) expect(keys).toContain(key)
   })
 })
 
-it('each value is shown with where it comes from, and no secret is', () => {
+it('each value is shown with its source, and secrets are hidden', () => {
   const file = changed({ 'cluster.peername': 'one', 'cluster.repin_grace_period': undefined })
   const env = {
     CLUSTER_REPLICATIONFACTORMIN: '-1',

@@ -17,7 +17,7 @@ await lockFolder(process.argv[1])
 process.stdout.write('locked')
 setInterval(() => {}, 1_000_000)`
 
-/** A script that takes the lock as a user other than root, and prints the result. */
+/** A script that takes the lock as a non-root user and prints the result. */
 const AS_NOBODY = `
 const { lockFolder } = await import(${SOURCE})
 if (process.getuid() === 0) process.setuid(${NOBODY})
@@ -36,8 +36,8 @@ async function holderOf(folder: string): Promise<ChildProcess> {
   return child
 }
 
-describe('the lock of a folder', () => {
-  it('makes the folder, leaves the file empty as Go wants it, and removes it', async () => {
+describe('the directory lock', () => {
+  it('creates the directory, keeps the file empty as Go requires, and removes it on release', async () => {
     const folder = join(temporaryFolder(), 'a', 'b')
     const lock = await lockFolder(folder)
     expect(statSync(folder).mode & 0o777).toBe(0o700)
@@ -47,7 +47,7 @@ describe('the lock of a folder', () => {
     expect(existsSync(join(folder, 'cluster.lock'))).toBe(false)
   })
 
-  it('is not given twice, not even to the same process', async () => {
+  it('cannot be taken twice, not even by the same process', async () => {
     const folder = temporaryFolder()
     const lock = await lockFolder(folder)
     await expect(lockFolder(folder)).rejects.toMatchObject({ code: 'LOCKED' })
@@ -56,7 +56,7 @@ describe('the lock of a folder', () => {
     next.release()
   })
 
-  it('of another process names its pid, and ends with kill -9', async () => {
+  it('reports the pid of another holder, and is released by kill -9', async () => {
     const folder = temporaryFolder()
     const child = await holderOf(folder)
     const { pid } = child
@@ -69,28 +69,30 @@ describe('the lock of a folder', () => {
     lock.release()
   })
 
-  it('does not take a file of something else', async () => {
+  it('rejects a non-empty file', async () => {
     const folder = temporaryFolder()
     writeFileSync(
       join(folder, 'cluster.lock'),
       'this is the content of some other program, and long enough\n'.repeat(9),
     )
-    await expect(lockFolder(folder)).rejects.toThrow('it is not empty, so it is no lock file')
+    await expect(lockFolder(folder)).rejects.toThrow('it is not empty, so it is not a lock file')
   })
 
-  it('is not taken with a file that may only be read, as root leaves one behind: others could take it, too', async () => {
+  it('rejects a read-only file such as root leaves behind, which would not exclude other processes', async () => {
     const folder = temporaryFolder()
     writeFileSync(join(folder, 'cluster.lock'), '', { mode: 0o444 })
-    // Root may write to everything.
+    // Root can write to any file.
     if (process.getuid?.() === 0) chownSync(folder, NOBODY, NOBODY)
-    expect(await text(run(AS_NOBODY, folder).stdout)).toMatch(/cluster\.lock: this user may not write to it: remove it/)
+    expect(await text(run(AS_NOBODY, folder).stdout)).toMatch(
+      /cluster\.lock: it is not writable by this user: remove it/,
+    )
     const lock = process.getuid?.() === 0 ? await lockFolder(folder) : undefined
     if (lock === undefined) return
     expect(await text(run(AS_NOBODY, folder).stdout)).toContain(`another process (${process.pid}) already uses`)
     lock.release()
   })
 
-  it('fails where a file stands in the place of the folder', async () => {
+  it('fails if the directory path is a file', async () => {
     const file = join(temporaryFolder(), 'file')
     writeFileSync(file, '')
     await expect(lockFolder(file)).rejects.toMatchObject({ code: 'DISK_FAILED' })

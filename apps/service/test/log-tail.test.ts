@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { LogTail } from '../src/log-tail.ts'
 
-test('the latest lines are remembered, without colours, and not too many of them', () => {
+test('keeps a bounded number of recent lines, without colors', () => {
   const tail = new LogTail()
   tail.add('\u001b[34mINFO\u001b[0m\ttext\n')
   expect(tail.lines).toEqual(['INFO\ttext'])

@@ -15,7 +15,7 @@ function logged(levels: string, format: 'plain' | 'color' | 'json' = 'plain') {
 }
 
 describe('levels', () => {
-  it('change for all loggers while they are in use, and not at all if one is wrong', () => {
+  it('change for all loggers at runtime, and not at all if one is invalid', () => {
     const { logger, lines } = logged('info')
     const tracker = logger.child('pintracker')
     tracker.debug('one')
@@ -32,7 +32,7 @@ describe('levels', () => {
 })
 
 describe('a log line', () => {
-  it('has time, level, facility and text between tabs, and fields as JSON', () => {
+  it('has tab-separated time, level, facility and message, and fields as JSON', () => {
     const { logger, lines } = logged('')
     logger.info('started')
     logger.child('raft').warn('slow', { ms: 5, bytes: 7n, err: new ClusterError('STOPPED', {}) })
@@ -43,19 +43,19 @@ describe('a log line', () => {
     ])
   })
 
-  it('has a text for every error', () => {
+  it('has a message for every error', () => {
     const { logger, lines } = logged('')
     logger.info('away', { err: new AggregateError([new Error('refused')]) })
     expect(lines[0]).toContain('{"err":"refused"}')
   })
 
-  it('is JSON where that is asked for', () => {
+  it('is JSON on request', () => {
     const { logger, lines } = logged('', 'json')
     logger.child('cluster').error('no', { a: 1 })
     expect(JSON.parse(lines[0] ?? '')).toMatchObject({ level: 'error', logger: 'cluster', msg: 'no', a: 1 })
   })
 
-  it('has a coloured level at a terminal', () => {
+  it('has a colored level on a terminal', () => {
     const { logger, lines } = logged('', 'color')
     logger.info('x')
     expect(lines[0]).toContain('\t\u001b[34mINFO\u001b[0m\t')
@@ -67,7 +67,7 @@ describe('a log line', () => {
     expect(lineFormat({ GOLOG_LOG_FMT: '' }, true)).toBe('color')
   })
 
-  it('has the time of the zone, Z for UTC', () => {
+  it('uses the local time zone, with Z for UTC', () => {
     expect(formatTime(Date.UTC(2026, 0, 2, 3, 4, 5, 6))).toMatch(/^2026-01-0[1-3]T\d\d:\d\d:05\.006(Z|[+-]\d{4})$/)
   })
 })
@@ -81,7 +81,7 @@ describe('levels', () => {
     expect(lines).toHaveLength(1)
   })
 
-  it('are set for all and for single facilities, the last one counts', () => {
+  it('can be set overall and per facility, and the last one wins', () => {
     const { logger, lines } = logged('error,cluster:warn,cluster:debug')
     logger.warn('x')
     logger.child('cluster').debug('x')
@@ -90,12 +90,12 @@ describe('levels', () => {
     expect(logger.debugEnabled()).toBe(false)
   })
 
-  it('know critical and notice, in any case', () => {
+  it('accept critical and notice, case-insensitively', () => {
     expect(parseLevels('CRITICAL').overall).toBe('error')
     expect(parseLevels('notice').overall).toBe('info')
   })
 
-  it.each(['a:b:c', 'loud', 'cluster:loud'])('refuse %s', (text) => {
+  it.each(['a:b:c', 'loud', 'cluster:loud'])('reject %s', (text) => {
     expect(() => parseLevels(text)).toThrow(`"${text}"`)
   })
 })

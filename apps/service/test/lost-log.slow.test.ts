@@ -4,13 +4,13 @@ import { eventually } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { startAll, stopAll, TestPeer } from './running.ts'
 
-/** All of them have the same pins, and these. */
+/** Expects every peer to have exactly these pins. */
 const expectPins = (peers: readonly TestPeer[], pins: readonly string[]) =>
   eventually(async () => {
     for (const peer of peers) expect(await peer.pins()).toEqual([...pins].sort())
   })
 
-async function founded(settings = {}) {
+async function bootstrapped(settings = {}) {
   const peers = await TestPeer.listed(3, settings)
   const [a, b, c] = peers
   if (!a || !b || !c) throw new Error('three peers')
@@ -18,16 +18,16 @@ async function founded(settings = {}) {
   return { peers, a, b, c }
 }
 
-it('a founding peer that lost its volume waits for those that have what it had acknowledged', async () => {
-  const { peers, a, b, c } = await founded()
+it('an initial peer that lost its volume waits for the peers that have its acknowledged writes', async () => {
+  const { peers, a, b, c } = await bootstrapped()
   const pins = [await a.pin()]
   await c.stop()
   for (let n = 0; n < 3; n++) pins.push(await a.pin())
   await stopAll([a, b])
   b.wipe()
-  // The one that has everything takes longer to come back.
+  // The peer that has all entries comes back later.
   const early = await Promise.all([b.start(), c.start()])
-  await eventually(() => b.said.includes('lists this peer as a member, but its log is not here'))
+  await eventually(() => b.logged.includes('lists this peer as a member, but its log is missing'))
   await startAll([a])
   await Promise.all(early.map(({ ready }) => ready))
   pins.push(await b.pin())
@@ -35,19 +35,19 @@ it('a founding peer that lost its volume waits for those that have what it had a
   expect(new Set(await Promise.all(peers.map((peer) => peer.cluster()))).size).toBe(1)
 }, 60_000)
 
-it('two that have lost their raft folders found nothing while the third is silent, however long', async () => {
-  const { peers, a, b, c } = await founded({ 'consensus.raft.wait_for_leader_timeout': '3s' })
+it('two peers that lost their raft directories never bootstrap while the third is down', async () => {
+  const { peers, a, b, c } = await bootstrapped({ 'consensus.raft.wait_for_leader_timeout': '3s' })
   const pins = [await a.pin()]
   await expectPins([c], pins)
   await stopAll(peers)
   for (const peer of [a, b]) rmSync(join(peer.folder, 'raft'), { recursive: true })
   const starts = await Promise.allSettled([a.start(), b.start()])
   for (const start of starts) expect(start).toMatchObject({ status: 'rejected', reason: { code: 'NO_LEADER' } })
-  expect(a.said).toContain(`Missing ${c.id}`)
+  expect(a.logged).toContain(`Missing ${c.id}`)
   await stopAll([a, b])
   const left = await c.start()
   const lost = await Promise.all([a.start(), b.start()])
-  await eventually(() => c.said.includes('state recover --readmit'), { timeoutMs: 20_000 })
+  await eventually(() => c.logged.includes('state recover --readmit'), { timeoutMs: 20_000 })
   await left.stop()
   await c.recover([a, b])
   await startAll([c])
@@ -55,20 +55,20 @@ it('two that have lost their raft folders found nothing while the third is silen
   await expectPins(peers, pins)
 }, 60_000)
 
-it('when two of three have lost their volumes nobody founds, and all say who has the data, and what to run', async () => {
-  const { a, b, c } = await founded({ 'consensus.raft.wait_for_leader_timeout': '0s' })
+it('when two of three peers lose their volumes, none bootstraps, and all log who has the data and what to run', async () => {
+  const { a, b, c } = await bootstrapped({ 'consensus.raft.wait_for_leader_timeout': '0s' })
   const pins = [await a.pin(), await a.pin()]
   await expectPins([c], pins)
   await stopAll([a, b, c])
   for (const peer of [a, b]) peer.wipe()
   const starting = [a.start(), b.start()]
-  await eventually(() => a.said.includes('waiting to hear from') && b.said.includes('waiting to hear from'))
+  await eventually(() => a.logged.includes('waiting to hear from') && b.logged.includes('waiting to hear from'))
   const left = await c.start()
   const lost = await Promise.all(starting)
   const advice = new RegExp(
     `on ${c.id} .ipfs-cluster-service state recover --readmit (${a.id},${b.id}|${b.id},${a.id})`,
   )
-  await eventually(() => [a, b, c].every(({ said }) => advice.test(said)), { timeoutMs: 20_000 })
+  await eventually(() => [a, b, c].every(({ logged }) => advice.test(logged)), { timeoutMs: 20_000 })
   await left.stop()
   await c.recover([a, b])
   await startAll([c])
@@ -77,7 +77,7 @@ it('when two of three have lost their volumes nobody founds, and all say who has
   await expectPins([a, b, c], pins)
 }, 60_000)
 
-it('a joined peer without its raft folder comes back by itself, started as every day', async () => {
+it('a joined peer that lost its raft directory rejoins automatically on a normal start', async () => {
   const [a, b, c] = await Promise.all([TestPeer.create(), TestPeer.create(), TestPeer.create()])
   await startAll([a])
   for (const joiner of [b, c]) await (await joiner.start([a.address])).ready
@@ -89,14 +89,14 @@ it('a joined peer without its raft folder comes back by itself, started as every
   await expectPins([a, b, c], pins)
   expect(await c.members()).toHaveLength(3)
 
-  // Once more, while the other peers are off: then an operator has to decide.
+  // Lose it again while the other peers are down. Now an operator has to decide.
   await stopAll([a, b, c])
   rmSync(join(c.folder, 'raft'), { recursive: true })
   c.settings['consensus.raft.wait_for_leader_timeout'] = '1s'
   await expect(c.start()).rejects.toMatchObject({ code: 'LOG_MISSING' })
 }, 60_000)
 
-it('a peer that is removed, and added again before it has ended, goes on, and keeps its log', async () => {
+it('a peer that is removed and added back before it exits keeps running and keeps its log', async () => {
   const [a, b, c] = await Promise.all([TestPeer.create(), TestPeer.create(), TestPeer.create()])
   for (const { settings } of [a, b, c]) {
     const embedded = { listen_multiaddress: '/ip4/127.0.0.1/tcp/0', connect_swarms_delay: '1s' }
@@ -106,13 +106,13 @@ it('a peer that is removed, and added again before it has ended, goes on, and ke
   for (const joiner of [b, c]) await (await joiner.start([a.address])).ready
   const cid = await a.upload('what c keeps for others')
   await eventually(async () => (await c.hasPinned(cid)) || false, { timeoutMs: 10_000 })
-  // It stays as long as others may want its blocks.
+  // The removed peer keeps running while other peers may need its blocks.
   await a.remove(c)
-  await eventually(() => c.said.includes('peer no longer in peerset'))
+  await eventually(() => c.logged.includes('peer no longer in peerset'))
   await a.add(c)
-  await eventually(() => c.said.includes('was added again meanwhile, and goes on'), { timeoutMs: 20_000 })
+  await eventually(() => c.logged.includes('was added back in the meantime and keeps running'), { timeoutMs: 20_000 })
   await b.stop()
-  // The majority needs it.
+  // The quorum depends on the re-added peer.
   await a.pin()
   await c.stop()
   expect(existsSync(join(c.folder, 'raft', 'wal'))).toBe(true)

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { type Mismatch, PeersetCheck } from '../src/peer/peerset-check.ts'
 import { infoOf } from './peer-info.ts'
 
-test('a member that connects between two looks, and is slow, is heard before the check is settled', async () => {
+test('the check waits for a slow member that connects between two polls', async () => {
   const connected = new Set<string>()
   const answer = Promise.withResolvers<PeerInfo>()
   const found: Mismatch[] = []

@@ -15,7 +15,7 @@ export class Where extends BaseCommand {
   }
 }`
 
-it('a plugin has the folder and the failures of the program', async () => {
+it('a plugin shares the configuration directory and error handling of the program', async () => {
   const data = mkdtempSync(join(tmpdir(), 'service-plugins-'))
   const commands = join(data, 'node_modules/where/commands/state')
   mkdirSync(commands, { recursive: true })
@@ -46,6 +46,6 @@ it('a plugin has the folder and the failures of the program', async () => {
   expect(await run('state', 'where', '-f')).toEqual([2, 'not by force\n'])
   expect((await run('state', '--help'))[1]).toContain('where    Print the folder')
   expect((await run('completion', 'zsh'))[1]).toContain("'where:Print the folder'")
-  expect(await run('completion', 'csh')).toEqual([2, 'name a shell: bash, zsh, fish\n'])
+  expect(await run('completion', 'csh')).toEqual([2, 'specify a shell: bash, zsh, fish\n'])
   expect((await run('state', 'nowhere'))[0]).toBe(2)
 })

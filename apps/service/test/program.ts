@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 const APP = join(import.meta.dirname, '..')
 
-/** Builds the program into `folder` as it is shipped, its bin file beside its bundle. Gives the bin file. */
+/** Builds the program into `folder` as it is shipped, with the bin file next to the bundle. Returns the bin file. */
 export function buildProgram(folder: string): string {
   execFileSync(process.execPath, ['build.ts', join(folder, 'dist')], { cwd: APP })
   for (const name of ['bin', 'package.json']) cpSync(join(APP, name), join(folder, name), { recursive: true })
@@ -15,7 +15,9 @@ export function buildProgram(folder: string): string {
   return bin
 }
 
-/** These tests are mostly starts, which take half of the time with a code cache, as they do where it is installed. */
+/**
+ * These tests mostly consist of process starts, which are twice as fast with a code cache, as in a real installation.
+ */
 function writeCodeCache(bin: string, home: string): void {
   mkdirSync(home)
   const run = (args: readonly string[], env: Readonly<Record<string, string>> = {}) =>
@@ -23,7 +25,7 @@ function writeCodeCache(bin: string, home: string): void {
       env: { PATH: process.env.PATH, HOME: home, WRITE_CODE_CACHE: '1', ...env },
     })
   run(['init'])
-  // It loads all that a daemon has, and ends.
+  // Loads all modules of the daemon, then exits on the invalid secret.
   run(['daemon'], { CLUSTER_SECRET: 'none' })
   rmSync(home, { recursive: true })
 }
@@ -33,9 +35,9 @@ export interface RunOptions {
   home: string
   args: readonly string[]
   env?: Readonly<Record<string, string>>
-  /** Null: no input at all. */
+  /** `null` means no input at all. */
   stdin?: string | null
-  /** The user to run as, where this one may do that. */
+  /** The user to run as, if this process is allowed to switch users. */
   uid?: number
 }
 
@@ -50,12 +52,12 @@ export function startProgram({ bin, home, args, env = {}, uid }: Omit<RunOptions
   return spawn(process.execPath, [bin, ...args], {
     cwd: home,
     ...(uid !== undefined && { uid }),
-    // Nothing of this process's environment that would change it.
+    // Do not inherit environment variables that would affect the program.
     env: { PATH: process.env.PATH, HOME: home, XDG_CACHE_HOME: join(bin, '..', '..', 'cache'), TZ: 'UTC', ...env },
   })
 }
 
-/** Runs a command to its end. */
+/** Runs a command to completion. */
 export async function runProgram({ stdin = null, ...options }: RunOptions): Promise<RunResult> {
   const child = startProgram(options)
   let stdout = ''

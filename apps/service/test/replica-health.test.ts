@@ -17,7 +17,7 @@ function scraped() {
   return { cluster, samples }
 }
 
-it('the replica gauges have no sample before the first count, and then the counts as of the scrape', async () => {
+it('the replica gauges have no sample before the first count, and current values afterwards', async () => {
   const { cluster, samples } = scraped()
   const names = /under_replicated|unavailable|scarce/
   expect(await samples(names)).toEqual([])

@@ -19,7 +19,7 @@ const B = 'QmaRBkAqVsxHs1MnLUBeD7onrWyNnKYctSpBh4mkau5PFg'
 const lineOf = (cid: string, name: string): string => `{"cid":"${cid}","name":"${name}"}\n`
 const say = () => undefined
 
-/** A stopped peer, whose log goes to `logger`. */
+/** Creates a stopped peer that logs to `logger`. */
 function stoppedPeer() {
   const folder = temporaryFolder()
   for (const name of ['service.json', 'identity.json']) writeFileSync(join(folder, name), goldenText(name))
@@ -47,7 +47,7 @@ function stoppedPeer() {
   return { folder, session, restore, peer, pins }
 }
 
-it('a stopped peer gets the pins of a backup, after it was told what that changes', async () => {
+it('restores a backup on a stopped peer after printing the changes', async () => {
   const { restore, pins } = stoppedPeer()
   expect(await restore([lineOf(A, 'a'), lineOf(B, 'b')])).toBe(
     'the backup of 2026-12-20T10:00:00.000Z has 2 pins: 2 added, 0 changed, 0 removed\n',
@@ -58,8 +58,8 @@ it('a stopped peer gets the pins of a backup, after it was told what that change
   expect(await pins()).toEqual([`${A} a`, `${B} b`])
 })
 
-describe('data on the disk', () => {
-  it('of a newer version is refused with that version, and can be replaced by a backup', async () => {
+describe('data on disk', () => {
+  it('from a newer version is rejected with that version, and can be replaced by a backup', async () => {
     const { folder, session, restore, peer, pins } = stoppedPeer()
     mkdirSync(join(folder, 'raft/of a newer version'), { recursive: true })
     const note = join(folder, 'raft.format')
@@ -68,12 +68,12 @@ describe('data on the disk', () => {
     for (const read of [pins, () => prepareData(stopped, session.logger)]) {
       await expect(read()).rejects.toMatchObject({ code: 'NEWER_DATA', data: { format: 99, version: '9.8.7' } })
     }
-    expect(await restore([lineOf(B, 'b')])).toContain('The present state cannot be read: ')
+    expect(await restore([lineOf(B, 'b')])).toContain('The current state cannot be read: ')
     expect(await pins()).toEqual([`${B} b`])
     expect(readFileSync(note, 'utf8')).toMatch(/^\{"format":2,/)
   })
 
-  it('of an older version is upgraded after its pins were saved', async () => {
+  it('from an older version is upgraded after its pins are backed up', async () => {
     const { folder, session, restore, peer } = stoppedPeer()
     expect(await prepareData(await peer(), session.logger)).toBeUndefined()
     await restore([lineOf(A, 'a')])
@@ -88,7 +88,7 @@ describe('data on the disk', () => {
   })
 })
 
-it('a backup that was changed is refused, and nothing is replaced', async () => {
+it('a modified backup is rejected, and nothing is replaced', async () => {
   const { folder, session, restore, pins } = stoppedPeer()
   await restore([lineOf(A, 'a')])
   const file = join(folder, 'backup')
@@ -117,19 +117,19 @@ describe('a backup from stdin', () => {
   const thrice = `{"cid":"${A}","replication_factor_min":3,"replication_factor_max":4}\n`
   const expired = `{"cid":"${B}","replication_factor_min":-1,"replication_factor_max":-1,"expire_at":"2020-01-01T00:00:00Z"}\n`
 
-  it.each(['\r\n', '\r'])('is restored with the line end %j and a byte order mark', async (end) => {
+  it.each(['\r\n', '\r'])('is restored with the line ending %j and a byte order mark', async (end) => {
     const edit = (text: string) => `\ufeff${text.trim().replaceAll('\n', end)}`
     const { stored } = await restoreText([lineOf(A, 'a'), lineOf(B, 'b')], edit)
     expect(stored.match(/"name":"."/g)).toEqual(['"name":"a"', '"name":"b"'])
   })
 
-  it('needs --force, since no question can be answered', async () => {
+  it('needs --force, since there can be no prompt', async () => {
     await expect(restoreText([], same, {}, false)).rejects.toThrow('add --force')
   })
 
-  it('has its expired pins counted, and those that need other peers', async () => {
+  it('reports expired pins and pins that need more peers', async () => {
     const { output, stored } = await restoreText([thrice, expired], same)
-    expect(output).toMatch(/\nexpired pins: 1\. .*\npins that need more than one peer: 1\. .* 3 for all of them/)
+    expect(output).toMatch(/\nexpired pins: 1\. .*\npins that need more than one peer: 1\. .* \(3 in total\)/)
     expect(stored).toContain('"replication_factor_min":3,"replication_factor_max":4')
   })
 

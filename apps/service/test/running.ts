@@ -16,17 +16,17 @@ import { temporaryFolder } from './folder.ts'
 const QUIET = {
   'cluster.mdns_interval': '0s',
   api: { restapi: { http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0' } },
-  // A leader gives up a removed peer that is silent after four of them.
+  // A leader gives up on an unreachable removed peer after four of these timeouts.
   'consensus.raft.heartbeat_timeout': '500ms',
   'consensus.raft.election_timeout': '500ms',
   'consensus.raft.leader_lease_timeout': '250ms',
-  // Nobody answers there.
+  // Nothing listens on this port.
   'ipfs_connector.ipfshttp.node_multiaddress': '/ip4/127.0.0.1/tcp/1',
 }
 
 const BASE32 = 'abcdefghijklmnopqrstuvwxyz234567'
 
-/** Of raw content with a random SHA2-256. */
+/** Returns a raw CID with a random SHA2-256 digest. */
 export function randomCid(): string {
   const bytes = [1, 0x55, 0x12, 0x20, ...randomBytes(32)]
   const bits = bytes.map((byte) => byte.toString(2).padStart(8, '0')).join('')
@@ -34,11 +34,11 @@ export function randomCid(): string {
   return `b${digits.join('')}`
 }
 
-/** A peer of this program with a folder of its own, which can be started again and again. */
+/** A real peer with its own directory, which can be restarted any number of times. */
 export class TestPeer {
   readonly folder = temporaryFolder()
   readonly logger = new MemoryLogger()
-  /** Keys of its service.json that are not those of all. */
+  /** Overrides for this peer's service.json. */
   readonly settings: Record<string, Json | undefined> = {}
   readonly #identity: Identity
   readonly #port: number
@@ -55,7 +55,7 @@ export class TestPeer {
     return peer
   }
 
-  /** Peers that found a cluster together at their first start. */
+  /** Creates peers that bootstrap a cluster together on their first start. */
   static async listed(count: number, settings: Record<string, Json> = {}): Promise<TestPeer[]> {
     const peers = await Promise.all(Array.from({ length: count }, () => TestPeer.create()))
     const list = peers.map(({ address }) => address)
@@ -67,7 +67,7 @@ export class TestPeer {
     return this.#identity.id
   }
 
-  get said(): string {
+  get logged(): string {
     return this.logger.lines.map(({ text }) => text).join('\n')
   }
 
@@ -75,30 +75,30 @@ export class TestPeer {
     return `/ip4/127.0.0.1/tcp/${this.#port}/p2p/${this.id}`
   }
 
-  /** Takes another peer out of the cluster, as `ipfs-cluster-ctl peers rm` does. */
+  /** Removes another peer from the cluster, like `ipfs-cluster-ctl peers rm`. */
   async remove(other: TestPeer): Promise<void> {
     await this.#rest(`/peers/${other.id}`, 'DELETE')
   }
 
-  /** Whom it takes for the peerset, sorted. */
+  /** Returns this peer's view of the peerset, sorted. */
   async members(): Promise<readonly string[]> {
     const { cluster_peers: peers } = JSON.parse(await this.#rest('/id', 'GET'))
     return peers.sort()
   }
 
-  /** Adds a peer as a client does that knows its id. */
+  /** Adds a peer by id through the REST API. */
   async add(other: TestPeer): Promise<void> {
     await this.#rest('/peers', 'POST', JSON.stringify({ peer_id: other.id }))
   }
 
-  /** Pins something new, and gives its CID when that was acknowledged. */
+  /** Pins a new CID and returns it once the write is acknowledged. */
   async pin(): Promise<string> {
     const cid = randomCid()
     await this.#rest(`/pins/${cid}`, 'POST')
     return cid
   }
 
-  /** Adds a file, and gives its CID. */
+  /** Adds a file and returns its CID. */
   async upload(content: string): Promise<string> {
     const form = new FormData()
     form.append('file', new Blob([content]))
@@ -115,13 +115,13 @@ export class TestPeer {
     return lines.map((line) => JSON.parse(line).cid).sort()
   }
 
-  /** The identity of its cluster. */
+  /** Returns the cluster id. */
   async cluster(): Promise<string> {
     return JSON.parse(await this.#rest('/health/ready', 'GET')).cluster
   }
 
   async #rest(path: string, method: string, body?: string | FormData): Promise<string> {
-    const [, host, port] = [...this.said.matchAll(/RESTAPI \(HTTP\): \/ip4\/([^/]+)\/tcp\/(\d+)/g)].at(-1) ?? []
+    const [, host, port] = [...this.logged.matchAll(/RESTAPI \(HTTP\): \/ip4\/([^/]+)\/tcp\/(\d+)/g)].at(-1) ?? []
     const answer = await fetch(`http://${host}:${port}${path}`, { method, ...(body !== undefined && { body }) })
     const text = await answer.text()
     if (!answer.ok) throw new Error(text)
@@ -145,15 +145,15 @@ export class TestPeer {
     await this.running?.stop()
   }
 
-  /** Its volume is gone, with all that was on it. */
+  /** Simulates the loss of the peer's volume. */
   wipe(): void {
     for (const name of readdirSync(this.folder)) rmSync(join(this.folder, name), { recursive: true })
   }
 
-  /** As `state recover` on its stopped data, which is all that is left. */
+  /** Runs `state recover` on this stopped peer as the only survivor. */
   async recover(readmitted: readonly TestPeer[]): Promise<void> {
     const peer = { config: this.#config(), identity: this.#identity }
-    await recoverPeerset(peer, { left: [], readmitted: readmitted.map(({ id }) => id) }, this.logger)
+    await recoverPeerset(peer, { survivors: [], readmitted: readmitted.map(({ id }) => id) }, this.logger)
   }
 
   writePeerstore(...peers: readonly TestPeer[]): void {
@@ -161,7 +161,7 @@ export class TestPeer {
   }
 }
 
-/** Resolves when all of them are ready. */
+/** Starts the peers and resolves when all are ready. */
 export async function startAll(peers: readonly TestPeer[]): Promise<void> {
   const running = await Promise.all(peers.map((peer) => peer.start()))
   await Promise.all(running.map(({ ready }) => ready))

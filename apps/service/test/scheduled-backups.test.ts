@@ -30,31 +30,31 @@ function started(more: { isPinned?: boolean; folder?: string } = {}) {
   }
   onTestFinished(stop)
   const files = () => readdirSync(folder).sort()
-  /** Files are written in real time, beside the virtual one. */
+  /** Files are written in real time, independently of the virtual clock. */
   const until = (name: string) => eventually(() => files().includes(name), { intervalMs: 1 })
   return { folder, clock, cluster, logger, files, until, stop }
 }
 
-it('the pinset is saved at once and after each interval, and the oldest files go', async () => {
+it('backs up the pinset immediately and at every interval, and deletes the oldest files', async () => {
   const { folder, clock, files, until, stop } = started()
   await until('pins-20261220T100000Z.backup')
-  writeFileSync(join(folder, 'of somebody else'), '')
+  writeFileSync(join(folder, 'other file'), '')
   for (const hour of [11, 12]) {
     await clock.advance(HOUR_MS)
     await until(`pins-20261220T${hour}0000Z.backup`)
   }
-  const kept = ['of somebody else', 'pins-20261220T110000Z.backup', 'pins-20261220T120000Z.backup']
+  const kept = ['other file', 'pins-20261220T110000Z.backup', 'pins-20261220T120000Z.backup']
   await eventually(() => files().length === 3, { intervalMs: 1 })
   expect(files()).toEqual(kept)
   expect(readFileSync(join(folder, kept[1] ?? ''), 'utf8')).toBe('some pins\n')
   await stop()
-  // A peer that is started again goes on with the interval.
+  // A restarted peer resumes the schedule.
   const again = started({ folder })
   await again.clock.advance(HOUR_MS / 2)
   expect(again.files()).toEqual(kept)
 })
 
-it('goes on with other settings as soon as it has them', async () => {
+it('applies new settings immediately', async () => {
   const { folder, clock, cluster, logger, files } = started()
   const control = new AbortController()
   onTestFinished(() => control.abort())
@@ -70,7 +70,7 @@ it('goes on with other settings as soon as it has them', async () => {
   expect(readdirSync(other)).toEqual([name])
 })
 
-it('one that fails leaves no file, is told, and tried again', async () => {
+it('a failed backup leaves no file, is logged, and is retried', async () => {
   const { cluster, clock, logger, files, until } = started()
   await until('pins-20261220T100000Z.backup')
   cluster.fails = true

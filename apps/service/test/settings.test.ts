@@ -9,17 +9,17 @@ const raftOf = (section: Readonly<Record<string, Json>>) => {
   return raftConfig.parse({ ...peerSettings(read(changed(Object.fromEntries(keys))), false).raft, id: 'A' })
 }
 
-describe('the times of raft', () => {
-  it('by default are a heartbeat each fifth of a second, and a second of silence before an election', () => {
+describe('raft timeouts', () => {
+  it('default to a heartbeat every 200 ms and an election timeout of one second', () => {
     expect(raftOf({})).toMatchObject({ heartbeatIntervalMs: 200, electionTimeoutMs: 1_000, leaderLeaseMs: 1_000 })
   })
 
-  it('leave a leader several heartbeats in its lease, also when only the other timeouts are longer', () => {
+  it('fit several heartbeats into the leader lease, even if only the other timeouts are raised', () => {
     const slow = { heartbeat_timeout: '10s', election_timeout: '10s' }
     expect(raftOf(slow)).toMatchObject({ heartbeatIntervalMs: 200, electionTimeoutMs: 10_000, leaderLeaseMs: 1_000 })
   })
 
-  it('may be as short as service.json allows, and have fractions', () => {
+  it('may be as short as service.json allows, and may be fractional', () => {
     const shortest = { heartbeat_timeout: '5ms', election_timeout: '5ms', leader_lease_timeout: '5ms' }
     expect(raftOf(shortest).heartbeatIntervalMs).toBe(1)
     const odd = { heartbeat_timeout: '99.5ms', leader_lease_timeout: '99.5ms', snapshot_interval: '60.0005s' }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { onSignals } from '../src/daemon/signals.ts'
 
-it('the first signal stops, the second warns, the third ends, whichever they are', () => {
+it('the first signal stops, the second warns and the third exits, in any combination', () => {
   const steps: string[] = []
   const end = onSignals({
     stop: () => steps.push('stop'),
@@ -18,7 +18,7 @@ it('the first signal stops, the second warns, the third ends, whichever they are
   end()
 })
 
-it('a hang-up lets the peer read its configuration again, however often', () => {
+it('every SIGHUP reloads the configuration', () => {
   const steps: string[] = []
   const step = (name: string) => () => void steps.push(name)
   const end = onSignals({ stop: step('stop'), kill: step('kill'), write: step('write'), reload: step('reload') })

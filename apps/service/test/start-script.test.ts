@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 
-/** Stands in for a later Node: it refuses one flag, and otherwise prints its arguments. */
+/** A fake newer Node that rejects one flag and otherwise prints its arguments. */
 const NODE = `#!/bin/sh
 case "$*" in *--no-parallel-scavenge*) exit 9 ;; esac
 echo "$@"
 `
 
-it('the Node of the system gets only the flags that it knows', () => {
+it('the system Node only gets the flags that it supports', () => {
   const folder = mkdtempSync(join(tmpdir(), 'start-script-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const script = join(folder, 'service')

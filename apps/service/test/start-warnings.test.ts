@@ -13,54 +13,58 @@ const withPeerset = (...peers: readonly string[]) =>
   startWarnings(read(changed({ 'consensus.raft.init_peerset': peers })), A, bare).map(({ text }) => text)
 
 describe('init_peerset', () => {
-  it('of three peers, this one among them, is fine', () => {
+  it('of three peers including this one is fine', () => {
     expect(withPeerset(A, B, C)).toEqual([])
     expect(withPeerset()).toEqual([])
   })
 
   it('of two peers tolerates no failure', () => {
-    expect(withPeerset(A, B)).toEqual(['2 voters tolerate 0 failures: when one is down nothing can be pinned'])
+    expect(withPeerset(A, B)).toEqual(['2 voters tolerate 0 failures: nothing can be pinned while either is down'])
   })
 
   it('of four peers gains nothing over three', () => {
-    expect(withPeerset(A, B, C, D)).toEqual(['4 voters tolerate 1 failures, as 3 would'])
+    expect(withPeerset(A, B, C, D)).toEqual(['4 voters tolerate 1 failures, no more than 3 voters do'])
   })
 
-  it('without this peer, or with one twice, is pointed out', () => {
-    expect(withPeerset(B, C)).toEqual([`init_peerset does not name this peer (${A}), which is a voter all the same`])
-    expect(withPeerset(A, B, B, C)).toEqual([`init_peerset names ${B} more than once`])
+  it('causes a warning if it omits this peer or has a duplicate', () => {
+    expect(withPeerset(B, C)).toEqual([`init_peerset does not list this peer (${A}), which will be a voter anyway`])
+    expect(withPeerset(A, B, B, C)).toEqual([`init_peerset lists ${B} more than once`])
   })
 })
 
-it('a machine that others cannot reach is pointed out, unless it says where they do', () => {
+it('warns if other machines cannot reach this one, unless an announce address is set', () => {
   const warningsOf = (changes: Parameters<typeof changed>[0], ips: readonly string[]) =>
     startWarnings(read(changed(changes)), A, { ...bare, ips }).map(({ text }) => text)
   const [text, ...more] = warningsOf({}, [])
   expect(more).toEqual([])
-  expect(text).toContain('no other machine reaches this peer: it listens on /ip4/0.0.0.0/tcp/9096')
+  expect(text).toContain('other machines cannot reach this peer: it listens on /ip4/0.0.0.0/tcp/9096')
   expect(warningsOf({}, ['3fff::1'])).toEqual([text])
   expect(warningsOf({ 'cluster.listen_multiaddress': ['/ip6/::/tcp/9096'] }, ['3fff::1'])).toEqual([])
   expect(warningsOf({ 'cluster.announce_multiaddress': '/dns4/a.example/tcp/9096' }, [])).toEqual([])
 })
 
-describe('an API that others reach', () => {
+describe('an API reachable from other machines', () => {
   const OPEN = '/ip4/0.0.0.0/tcp/9094'
   const warnings = (changes: Parameters<typeof changed>[0]) => startWarnings(read(changed(changes)), A, bare)
 
   it.each([
     ['restapi', 'api.restapi.http_listen_multiaddress', 'CLUSTER_RESTAPI_BASICAUTHCREDENTIALS=NAME:PASSWORD'],
     ['pinsvcapi', 'api.pinsvcapi.http_listen_multiaddress', 'CLUSTER_PINSVCAPI_BASICAUTHCREDENTIALS=NAME:PASSWORD'],
-    ['ipfsproxy', 'api.ipfsproxy.listen_multiaddress', 'listen on 127.0.0.1, or put something in front'],
-  ])('without credentials is warned of: %s', (name, key, fix) => {
+    [
+      'ipfsproxy',
+      'api.ipfsproxy.listen_multiaddress',
+      'listen on 127.0.0.1, or put an authenticating reverse proxy in front',
+    ],
+  ])('causes a warning without credentials: %s', (name, key, fix) => {
     expect(warnings({ [key]: ['/ip4/127.0.0.1/tcp/1', OPEN] })).toEqual([
       {
-        text: `api.${name} listens on ${OPEN} without credentials: whoever reaches it can change the pinset`,
+        text: `api.${name} listens on ${OPEN} without credentials: anyone who can reach it can change the pinset`,
         fix: expect.stringContaining(fix),
       },
     ])
   })
 
-  it('is fine with credentials, and so is one that only this machine reaches', () => {
+  it('is fine with credentials, as is a local-only API', () => {
     const basic_auth_credentials = { admin: 'secret' }
     expect(warnings({ 'api.restapi': { http_listen_multiaddress: OPEN, basic_auth_credentials } })).toEqual([])
     expect(warnings({ 'api.restapi.http_listen_multiaddress': ['/ip6/::1/tcp/1', '/unix/run/api'] })).toEqual([])
@@ -71,19 +75,19 @@ describe('in a container', () => {
   const texts = (file: ReturnType<typeof goldenFile>, ephemeral = false) =>
     startWarnings(read(file), A, { ...bare, container: true, ephemeral }).map(({ text }) => text)
 
-  it('an API on loopback is reached by nobody, and neither is IPFS there', () => {
+  it('warns about an API or an IPFS address on loopback', () => {
     expect(texts(goldenFile())).toEqual([
-      'api.restapi listens on /ip4/127.0.0.1/tcp/9094, which nothing outside of this container reaches',
+      'api.restapi listens on /ip4/127.0.0.1/tcp/9094, which is unreachable from outside this container',
       'ipfshttp.node_multiaddress is /ip4/127.0.0.1/tcp/5001, which is this container itself',
     ])
   })
 
-  it('nobody is told to open the API without credentials', () => {
+  it('never advises exposing the API without credentials', () => {
     const [warning] = startWarnings(read(goldenFile()), A, { ...bare, container: true })
     expect(warning?.fix).toContain(' and CLUSTER_RESTAPI_BASICAUTHCREDENTIALS=')
   })
 
-  it('addresses of the network are fine', () => {
+  it('non-loopback addresses are fine', () => {
     const file = changed({
       'api.restapi.basic_auth_credentials': { admin: 'secret' },
       'api.restapi.http_listen_multiaddress': '/ip4/0.0.0.0/tcp/9094',
@@ -92,10 +96,10 @@ describe('in a container', () => {
     expect(texts(file)).toEqual([])
   })
 
-  it('a folder that is on no volume loses the identity', () => {
+  it('warns that the identity is lost without a volume', () => {
     const file = changed({ api: {}, ipfs_connector: { embedded: {} } })
     expect(texts(file, true)).toEqual([
-      'the configuration folder is not on a volume: identity and state are lost with this container',
+      'the configuration directory is not on a volume: identity and state will be lost when this container is removed',
     ])
   })
 })

@@ -54,7 +54,7 @@ const pinsOf = (text: string) =>
     .map((each) => JSON.parse(each))
     .map(({ cid, name }) => [cid, name])
 
-/** The text of the log lines. */
+/** Returns the facility and message of each log line. */
 const logOf = (stderr: string) => stderr.split('\n').map((each) => each.split('\t').slice(2).join(' '))
 
 describe('state export', () => {
@@ -65,7 +65,7 @@ describe('state export', () => {
     expect(existsSync(at('raft'))).toBe(false)
   })
 
-  it('and import are the inverse of each other, by file and by pipe', async () => {
+  it('round-trips with import, through a file and through a pipe', async () => {
     await run(['import', '-f'], `${line(A, 'na')}\n${line(B, 'nb')}\n`)
     const first = await run(['export'])
     await run(['export', '-f', at('out.json')])
@@ -80,7 +80,7 @@ describe('state export', () => {
     expect((await run(['export'])).stdout).toBe(first.stdout)
   })
 
-  it('has what the log holds beyond the state, all of it where nobody else has a vote', async () => {
+  it('includes unapplied log entries, all of them if the peer is the only voter', async () => {
     await run(['import', '-f'], `${line(A, 'na')}\n${line(B, 'nb')}\n`)
     const folder = new RaftFolder(at('raft'))
     const storage = new FileStorage({ folder: folder.path, nodeId: SELF, logger })
@@ -100,13 +100,13 @@ describe('state export', () => {
     await state.close()
   })
 
-  it('to a file that cannot be written leaves none', async () => {
+  it('to an unwritable path leaves no file', async () => {
     const { code, stderr } = await run(['export', '-f', at('none/out.json')])
     expect(code).toBe(6)
     expect(stderr).toContain(`error exporting state: cannot write ${at('none/out.json')}`)
   })
 
-  it('of the folder of a Go peer says how to come over', async () => {
+  it('of the data of a Go peer explains how to migrate', async () => {
     mkdirSync(at('raft'))
     writeFileSync(at('raft/raft.db'), '')
     for (const command of ['export', 'recover']) {
@@ -118,7 +118,7 @@ describe('state export', () => {
 })
 
 describe('state import', () => {
-  it('asks first, and takes the pins that follow the answer', async () => {
+  it('prompts first, and reads the pins that follow the answer', async () => {
     const no = await run(['import'], `n\n${line(A, 'na')}\n`)
     expect(no).toMatchObject({
       code: 0,
@@ -133,7 +133,7 @@ describe('state import', () => {
     expect(pinsOf((await run(['export'])).stdout)).toEqual([[A, 'na']])
   })
 
-  it('reads objects however they are laid out, and missing keys', async () => {
+  it('accepts any JSON layout and missing keys', async () => {
     const text = `[\n  {\n    "cid": "${A}",\n    "name": "x{\\"}"\n  }, {"cid": "${B}"}]`
     expect((await run(['import', '-f'], text)).code).toBe(0)
     expect(pinsOf((await run(['export'])).stdout)).toEqual([
@@ -149,14 +149,14 @@ describe('state import', () => {
     expect(pin).toMatchObject({ replication_factor_min: 2, replication_factor_max: 3, allocations: [OTHER] })
   })
 
-  it('is complete after the next start when a crash has left no state in its place', async () => {
+  it('is completed by the next start if a crash interrupted the replacement', async () => {
     await run(['import', '-f'], line(A, 'na'))
     renameSync(at('raft'), at('raft.next'))
     expect(pinsOf((await run(['export'])).stdout)).toEqual([[A, 'na']])
     expect(readdirSync(conf()).filter((name) => name.startsWith('raft'))).toEqual(['raft', 'raft.format'])
   })
 
-  it('leaves the peer a cluster of its own, with a new identity from its start', async () => {
+  it('leaves a single-peer cluster that has a new cluster id from the start', async () => {
     await run(['import', '-f'], line(A, 'na'))
     const folder = new RaftFolder(at('raft'))
     const storage = new FileStorage({ folder: folder.path, nodeId: SELF, logger })
@@ -175,7 +175,7 @@ describe('state import', () => {
 
   it.each([
     ['nonsense', 'nonsense', 'line 1: '],
-    ['a pin that is cut', `${line(A, 'na')}\n{"cid": "${B}"`, 'line 2: '],
+    ['a truncated pin', `${line(A, 'na')}\n{"cid": "${B}"`, 'line 2: '],
     ['a bad CID', '{"cid": "nope"}', 'line 1: '],
   ])('of %s changes nothing', async (_name, text, place) => {
     await run(['import', '-f'], line(A, 'na'))
@@ -186,7 +186,7 @@ describe('state import', () => {
     expect(readdirSync(conf()).filter((name) => name.startsWith('raft'))).toEqual(['raft', 'raft.format'])
   })
 
-  it('of a missing file, or for a bad peer, is refused', async () => {
+  it('rejects a missing file or an invalid peer id', async () => {
     const missing = await run(['import', '-f', at('nosuch.json')])
     expect(missing.code).toBe(1)
     expect(missing.stderr).toContain(
@@ -194,12 +194,12 @@ describe('state import', () => {
     )
     const peer = await run(['import', '-f', '--allocations', 'bogus', at('nosuch.json')])
     expect(peer.code).toBe(2)
-    expect(peer.stderr).toContain('--allocations: "bogus" is no peer id')
+    expect(peer.stderr).toContain('--allocations: "bogus" is not a peer id')
   })
 })
 
 describe('state cleanup', () => {
-  it('asks first', async () => {
+  it('prompts first', async () => {
     await run(['import', '-f'], line(A, 'na'))
     const { code, stdout } = await run(['cleanup'], 'n\n')
     expect({ code, stdout }).toEqual({
@@ -209,7 +209,7 @@ describe('state cleanup', () => {
     expect(existsSync(at('raft'))).toBe(true)
   })
 
-  it('keeps the old folders, as many as the configuration says, and forgets a join', async () => {
+  it('keeps as many old directories as configured, and forgets a pending join', async () => {
     for (let round = 0; round < 8; round++) {
       mkdirSync(at('raft'))
       writeFileSync(at('raft/round'), String(round))
@@ -224,7 +224,7 @@ describe('state cleanup', () => {
     const folders: string[] = JSON.parse(goldenText('folders.json'))[
       'after 8 rounds of start, pin, stop, state cleanup -f'
     ]
-    // Go notes neither its version nor that this peer is free to found a cluster.
+    // Go writes neither a format marker nor a record that the peer may bootstrap a cluster.
     expect(kept).toEqual(['raft.format', ...folders.filter((name) => name.startsWith('raft')), 'raft.start'])
     expect(await new RaftFolder(at('raft')).startNote()).toMatchObject({ isAnew: true })
     expect(readFileSync(at('raft.old.0/round'), 'utf8')).toBe('7')
@@ -236,15 +236,15 @@ describe('state cleanup', () => {
 })
 
 describe('state recover', () => {
-  it('keeps the data, makes this peer the only voter, and lets those of --readmit come back', async () => {
+  it('keeps the data, makes this peer the only voter, and lets --readmit peers rejoin', async () => {
     await run(['import', '-f'], line(A, 'na'))
     const folder = new RaftFolder(at('raft'))
     await folder.claim('0123456789abcdef0123456789abcdef')
     const { code, stderr } = await run(['recover', '-f', '--readmit', OTHER])
     expect(code).toBe(0)
     expect(logOf(stderr)).toEqual([
-      `service the peerset is now ${SELF}: start them`,
-      `service ${OTHER} come back by themselves when their disks are empty`,
+      `service the peerset is now ${SELF}: start these peers`,
+      `service ${OTHER} will rejoin automatically when started with empty disks`,
       '',
     ])
     const storage = new FileStorage({ folder: folder.path, nodeId: SELF, logger })
@@ -259,11 +259,11 @@ describe('state recover', () => {
     expect(pinsOf((await run(['export'])).stdout)).toEqual([[A, 'na']])
   })
 
-  it('refuses a peer that is both left and lost, and what is no peer', async () => {
+  it('rejects a peer that is both surviving and readmitted, and an invalid peer id', async () => {
     await run(['import', '-f'], line(A, 'na'))
     const both = await run(['recover', '-f', '--readmit', SELF])
     expect({ code: both.code, stderr: both.stderr }).toMatchObject({ code: 2 })
-    expect(both.stderr).toContain(`--readmit names ${SELF}, which is left with its data`)
+    expect(both.stderr).toContain(`--readmit lists ${SELF}, which is a surviving peer`)
     const bogus = await run(['recover', '-f', '--readmit', 'bogus'])
     expect(bogus.code).toBe(2)
     expect(bogus.stderr).toContain('error parsing --readmit item "bogus"')

@@ -28,14 +28,14 @@ const facts: StatusFacts = {
   peers: [peer('A'), peer('B')],
 }
 
-it('a status line says cluster, role, leader, peers, lag and IPFS', () => {
+it('a status line shows cluster, role, leader, peers, lag and IPFS', () => {
   expect(statusLine(facts)).toBe('READY; cluster abc; follower of A; 2 of 2 peers up; up to date; IPFS I')
 })
 
-it('a status line begins with other histories, and where to read what to do', () => {
+it('a status line reports a split brain first, with a link to the docs', () => {
   const differsFrom = [{ peer: 'C', index: 3 }]
   expect(statusLine({ ...facts, status: { ...facts.status, differsFrom } })).toMatch(
-    /^READY; TWO HISTORIES: other pins than C, see docs\/operations\/split-brain\.md; cluster abc;/,
+    /^READY; TWO HISTORIES: pinset differs from that of C, see docs\/operations\/split-brain\.md; cluster abc;/,
   )
 })
 

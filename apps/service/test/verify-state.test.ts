@@ -19,7 +19,7 @@ const entry = (index: number, cid: string, type: 'pin' | 'unpin' = 'pin'): Entry
   return { index, term: 1, type: EntryType.command, data: encodeLogOp({ type, pin: pinOf(cid, all) }) }
 }
 
-it('log, pinset and IPFS of a stopped peer are compared, and each difference is named', async () => {
+it('compares the log, pinset and IPFS of a stopped peer, and reports each difference', async () => {
   const kubo = await FakeKubo.start()
   onTestFinished(() => kubo.goAway())
   const folder = temporaryFolder()
@@ -29,11 +29,11 @@ it('log, pinset and IPFS of a stopped peer are compared, and each difference is 
   const logger = new MemoryLogger()
   const peer = await loadPeer({ folder, force: true, logger, env: {} }, () => undefined)
   const { path, statePath } = new RaftFolder(peer.config.consensus.raft.data_folder)
-  const look = async () => {
+  const verify = async () => {
     const findings = await Array.fromAsync(verifyState(peer, folder, logger))
     return findings.map(({ level, subject, text }) => `${level} ${subject}: ${text}`)
   }
-  expect(await look()).toEqual([`PASS log: ${path} has no data`])
+  expect(await verify()).toEqual([`PASS log: ${path} has no data`])
 
   const storage = new FileStorage({ folder: path, nodeId: peer.identity.id, logger })
   await storage.open()
@@ -46,13 +46,13 @@ it('log, pinset and IPFS of a stopped peer are compared, and each difference is 
     await state.close()
   }
   await apply(...entries)
-  expect(await look()).toEqual([
-    'PASS log: 3 entries and no snapshot are as they were written',
-    'PASS pinset: 1 pins are those of the log',
-    `WARN IPFS: it lacks 1 of the 1 pins of this peer: ${A}`,
+  expect(await verify()).toEqual([
+    'PASS log: 3 entries and no snapshot verified, no corruption',
+    'PASS pinset: 1 pins match the log',
+    `WARN IPFS: lacks 1 of the 1 pins allocated to this peer: ${A}`,
   ])
   // A pin that the log does not have.
   await apply(entry(4, B))
-  expect((await look())[1]).toBe(`FAIL pinset: 1 pins are not those of the log: ${B}`)
+  expect((await verify())[1]).toBe(`FAIL pinset: 1 pins do not match the log: ${B}`)
   expect(existsSync(`${path}.verify`)).toBe(false)
 })

@@ -2,7 +2,7 @@ import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { WaitingReport } from '../src/peer/waiting.ts'
 
-it('a start that waits for days says it at once, and then more and more seldom', async () => {
+it('a start that waits for days logs immediately, then with exponential backoff', async () => {
   const clock = new VirtualClock()
   const logger = new MemoryLogger()
   const missing = ['b', 'c']

@@ -16,11 +16,11 @@ import { pause } from '@cluster/runtime'
 import { makeFolder, onDisk, writeStream } from '@cluster/runtime/files'
 
 export interface BackupSettings {
-  /** Milliseconds between two backups; 0 for none. */
+  /** Backup interval in milliseconds; 0 disables backups. */
   readonly intervalMs: number
   readonly folder: string
   readonly keep: number
-  /** Whether each is pinned in the cluster, too. */
+  /** Whether each backup is also pinned in the cluster. */
   readonly isPinned: boolean
 }
 
@@ -31,13 +31,13 @@ export interface BackupDeps {
   readonly logger: Logger
 }
 
-/** As `pins-20261220T181448Z.backup`: the time in UTC. */
+/** Matches names such as `pins-20261220T181448Z.backup`. The time is in UTC. */
 const NAME = /^pins-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.backup$/
 const nameOf = (ms: number): string => `pins-${new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '')}.backup`
 const timeOf = (name: string): number => Date.parse(name.replace(NAME, '$1-$2-$3T$4:$5:$6Z'))
 
-/** Milliseconds until the next try, if a backup has failed. */
-const AGAIN_MS = 10 * 60_000
+/** Delay before a failed backup is retried. */
+const RETRY_MS = 10 * 60_000
 
 /** Runs `keepBackups`, and restarts it when the settings change. */
 export class ScheduledBackups {
@@ -46,7 +46,7 @@ export class ScheduledBackups {
   #settings: BackupSettings | undefined
   #former = new AbortController()
 
-  /** The backups end when `signal` fires. */
+  /** Backups stop when `signal` aborts. */
   constructor(deps: Omit<BackupDeps, 'settings'>, signal: AbortSignal) {
     this.#deps = deps
     this.#signal = signal
@@ -62,8 +62,8 @@ export class ScheduledBackups {
 }
 
 /**
- * Saves the pinset at each interval, until `signal` fires. The interval counts from the latest file, also after a
- * restart.
+ * Backs up the pinset at every interval until `signal` aborts. The interval is measured from the newest backup file, so
+ * the schedule survives restarts.
  */
 export async function keepBackups(deps: BackupDeps, signal: AbortSignal): Promise<void> {
   const { settings, clock, logger } = deps
@@ -73,19 +73,19 @@ export async function keepBackups(deps: BackupDeps, signal: AbortSignal): Promis
     try {
       const latest = (await backupsIn(folder))[0]
       const dueMs = latest === undefined ? 0 : timeOf(latest) + intervalMs - clock.now()
-      // If the clock was set back, the latest backup seems to come from the future.
+      // If the clock was set back, the newest backup is dated in the future: wait at most one interval.
       if (dueMs > 0) await pause(clock, Math.min(dueMs, intervalMs), signal)
       if (!signal.aborted) await saveNow(deps, signal)
     } catch (err) {
       if (signal.aborted) return
-      logger.error('the pinset was not backed up, which is tried again', { folder, err })
-      // The pause only rejects when `signal` fires, which ends the loop.
-      await pause(clock, Math.min(AGAIN_MS, intervalMs), signal).catch(() => undefined)
+      logger.error('pinset backup failed, will retry', { folder, err })
+      // `pause` only rejects when `signal` aborts, which also ends the loop.
+      await pause(clock, Math.min(RETRY_MS, intervalMs), signal).catch(() => undefined)
     }
   }
 }
 
-/** The names, the newest first. */
+/** Returns the names of the backup files, newest first. */
 async function backupsIn(folder: string): Promise<readonly string[]> {
   await onDisk(folder, () => makeFolder(folder))
   return (await readdir(folder))
@@ -97,17 +97,18 @@ async function backupsIn(folder: string): Promise<readonly string[]> {
 async function saveNow(deps: BackupDeps, signal: AbortSignal): Promise<void> {
   const { cluster, settings, clock, logger } = deps
   const { folder, keep, isPinned } = settings
-  if (cluster.backup === undefined) throw new ClusterError('BAD_REQUEST', { why: 'this cluster makes no backups' })
+  if (cluster.backup === undefined)
+    throw new ClusterError('BAD_REQUEST', { why: 'this cluster does not support backups' })
   const file = join(folder, nameOf(clock.now()))
   await writeStream(cluster.backup({ signal }), file)
   logger.info('the pinset was backed up', { file })
-  // Files that a wrong clock has dated in the future must not displace the new one.
+  // Files dated in the future by a wrong clock must not cause the new backup to be deleted.
   const older = (await backupsIn(folder)).filter((name) => name < basename(file))
   for (const name of older.slice(keep - 1)) await rm(join(folder, name))
   if (isPinned) logger.info('the backup is pinned in the cluster', { cid: await pinFile(deps, file, signal) })
 }
 
-/** The pin expires when the file goes, too. */
+/** Pins a backup file. The pin expires when the file is due to be rotated out. */
 async function pinFile({ cluster, settings, clock }: BackupDeps, file: string, signal: AbortSignal): Promise<CidText> {
   const { intervalMs, keep } = settings
   const options: AddOptions = {

@@ -7,15 +7,15 @@ import { Bursts } from '../bursts.ts'
 import { LogTail } from '../log-tail.ts'
 import { type LevelRules, Levels, LineLogger, lineFormat, parseLevels } from '../logging.ts'
 
-/** What a command is given by its surroundings. */
+/** The context that a command runs in. */
 export interface Session {
-  /** Absolute. */
+  /** Absolute path of the configuration directory. */
   folder: string
   force: boolean
   logger: Logger
-  /** Sets the log levels of service.json. Levels of the command line or the environment win. Missing in tests. */
+  /** Applies the log levels from service.json. The command line and the environment take precedence. Unset in tests. */
   setLogLevels?: (levels: string) => void
-  /** The latest lines of the log. Missing in tests. */
+  /** The most recent log lines. Unset in tests. */
   logTail?: LogTail
   env: Readonly<Record<string, string | undefined>>
 }
@@ -80,26 +80,25 @@ export abstract class BaseCommand extends GoCommand {
     }
   }
 
-  /** A line for people, on stderr. */
+  /** Prints a message for the user to stderr. */
   protected say(text: string): void {
     process.stderr.write(`${text}\n`)
   }
 }
 
-/** Resolves the configuration folder. Refuses a file: users often give the path of service.json by mistake. */
+/**
+ * Resolves the configuration directory. Rejects a file, because users often pass the path of service.json by mistake.
+ */
 function folderOf(path: string | undefined): string {
   const folder = resolve(path || defaultFolder())
   const isFile = statSync(folder, { throwIfNoEntry: false })?.isFile() ?? basename(folder) === 'service.json'
-  if (isFile)
-    throw new UsageError(
-      `--config is the path of a folder, not of a file in it. Fix: write --config ${dirname(folder)}`,
-    )
+  if (isFile) throw new UsageError(`--config must be a directory, not a file. Fix: use --config ${dirname(folder)}`)
   return folder
 }
 
-function levelsOf({ debug, loglevel }: GlobalFlags, ofFile = ''): LevelRules {
+function levelsOf({ debug, loglevel }: GlobalFlags, fromFile = ''): LevelRules {
   if (debug) return { overall: 'debug', facilities: new Map() }
-  const before = parseLevels(ofFile)
+  const before = parseLevels(fromFile)
   try {
     return parseLevels(loglevel ?? '', before)
   } catch (err) {

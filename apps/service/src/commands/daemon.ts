@@ -8,30 +8,30 @@ export class Daemon extends BaseCommand {
   static override description = `
 Runs the peer until it is stopped by SIGINT or SIGTERM.
 
-On SIGHUP the peer reads service.json again and applies the changes. The log
-says which of them need a restart. On a terminal SIGHUP stops the peer.
+On SIGHUP the peer reloads service.json and applies the changes. It logs
+which changes need a restart. When run in a terminal, SIGHUP stops the peer.
 
---bootstrap makes it join the cluster of the given peers at its first start.
-Once it is a member the flag does nothing, so it may stay in a unit file.`
+--bootstrap makes the peer join the cluster of the given peers on its first start.
+The flag has no effect on a member, so it can stay in a systemd unit file.`
 
   static override flags = {
-    upgrade: Flags.boolean({ char: 'u', description: 'accepted for old scripts, does nothing' }),
+    upgrade: Flags.boolean({ char: 'u', description: 'no effect; accepted for compatibility' }),
     bootstrap: Flags.string({
       char: 'j',
       description: 'join a cluster providing a comma-separated list of existing peers multiaddress(es)',
     }),
     leave: Flags.boolean({ char: 'x', hidden: true, description: 'remove peer from cluster on exit' }),
     stats: Flags.boolean({ description: 'enable stats collection' }),
-    tracing: Flags.boolean({ description: 'send traces of requests to observations.tracing.otlp_endpoint' }),
-    'no-trust': Flags.boolean({ description: 'accepted for old scripts, does nothing' }),
+    tracing: Flags.boolean({ description: 'send request traces to observations.tracing.otlp_endpoint' }),
+    'no-trust': Flags.boolean({ description: 'no effect; accepted for compatibility' }),
   }
 
   async run(): Promise<void> {
     const stopping = new AbortController()
     const hangUp = new EventTarget()
     const isOnTerminal = process.stderr.isTTY === true
-    // This must come first: a signal may come while the rest of the program is still being loaded.
-    const ended = onSignals({
+    // Install the handlers first: a signal may arrive while the rest of the program is still loading.
+    const removeHandlers = onSignals({
       stop: () => stopping.abort(),
       kill: () => process.exit(EXIT.config),
       write: (text) => process.stderr.write(text),
@@ -40,15 +40,18 @@ Once it is a member the flag does nothing, so it may stay in a unit file.`
     try {
       await this.#run(stopping.signal, hangUp)
     } finally {
-      ended()
+      removeHandlers()
     }
   }
 
   async #run(stop: AbortSignal, hangUp: EventTarget): Promise<void> {
     const { flags, argv } = await this.parse(Daemon)
-    // A user who forgets `--bootstrap` wants to join. Without this error, the peer would found its own cluster.
+    // A stray argument is probably an address without `--bootstrap`. Ignoring it would start a new cluster instead of
+    // joining one.
     if (argv.length > 0)
-      throw new UsageError(`daemon takes no arguments, not "${argv.join(' ')}". Fix: to join write --bootstrap ADDRESS`)
+      throw new UsageError(
+        `daemon takes no arguments, got "${argv.join(' ')}". Fix: to join a cluster, use --bootstrap ADDRESS`,
+      )
     const session = this.session(flags)
     session.logger.info('Initializing. For verbose output run with "-l debug". Please wait...')
     const { runDaemon } = await import('../daemon/run-daemon.ts')

@@ -2,12 +2,12 @@ import type { ExitCode } from '../exit-codes.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Doctor extends BaseCommand {
-  static override summary = 'Checks everything that a start needs, and says how to mend it'
+  static override summary = 'Diagnoses problems with this peer and suggests fixes'
   static override description = `
-Looks at files, identity, secret, ports, addresses, the majority of the peers,
-IPFS and the clock, without changing anything. It may run beside a running peer.
+Checks files, identity, secret, ports, addresses, quorum, IPFS and the clock
+without changing anything. It is safe to run while the peer is running.
 
-Each line begins with PASS, WARN or FAIL. The exit code is 0 without a FAIL.`
+Each line starts with PASS, WARN or FAIL. The exit code is 0 unless a check fails.`
 
   async run(): Promise<ExitCode> {
     const { flags } = await this.parse(Doctor)

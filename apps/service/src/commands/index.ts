@@ -16,7 +16,7 @@ import { Status } from './status.ts'
 import { UpgradeCheck } from './upgrade-check.ts'
 import { Version } from './version.ts'
 
-/** All commands by id, for oclif's strategy `explicit`. */
+/** All commands by id, for oclif's `explicit` command discovery strategy. */
 export const COMMANDS = {
   init: Init,
   daemon: Daemon,

@@ -4,42 +4,46 @@ import { BaseCommand } from './base-command.ts'
 export class Init extends BaseCommand {
   static override summary = 'Creates a configuration and generates an identity'
   static override description = `
-Writes service.json, identity.json (unless there is one) and peerstore to the
-configuration folder, and service.schema.json for editors of service.json.
+Writes service.json, identity.json (unless it exists) and peerstore to the
+configuration directory, plus service.schema.json for completion in editors.
 
-With a source URL, service.json only holds that URL, and the configuration is
-fetched from there at every start.
+With a source URL, service.json only contains that URL, and the configuration is
+fetched from it on every start.
 
-A cluster secret is generated, unless CLUSTER_SECRET has one or --custom-secret
-asks for it. All peers of a cluster need the same secret. CLUSTER_* variables
-are written to the file.
+A cluster secret is generated unless CLUSTER_SECRET is set or --custom-secret
+prompts for one. All peers of a cluster need the same secret. Values from
+CLUSTER_* environment variables are written to the file.
 
 --peers fills the peerstore with the given multiaddresses, and
 consensus.raft.init_peerset with their peer ids.
 
-Peers that are to know each other before any of them exists, in containers for
-instance, take their identities from a seed, the same on all, and an index, which
-each has for itself. With --bootstrap-expect N those of the indexes 0 to N-1 form
-a cluster at their first start, and --peers may give their addresses in that
-order without ids. The cluster secret follows from the seed as well, unless
-CLUSTER_SECRET has one. The seed gives the keys of every peer.
+When peers must know each other's ids in advance, for example in containers,
+derive their identities from a shared seed and a per-peer index. With
+--bootstrap-expect N, the peers with indexes 0 to N-1 form a cluster on their
+first start, and --peers may list their addresses in that order without ids.
+The cluster secret is also derived from the seed unless CLUSTER_SECRET is set.
+Keep the seed secret: it yields the private key of every peer.
 
 --force overwrites an existing configuration with default values. The identity
-is kept: for a new one remove identity.json first, and clean the raft state.`
+is kept: to get a new one, first remove identity.json and run "state cleanup".`
 
   static override args = {
     source: Args.string({
       name: 'http-source-url',
-      description: 'URL of a configuration to follow',
+      description: 'URL of a remote configuration',
     }),
   }
 
   static override flags = {
     consensus: Flags.string({ default: 'raft', description: "select consensus: 'raft'" }),
-    datastore: Flags.string({ default: 'pebble', hidden: true, description: 'accepted for Go scripts; raft has none' }),
+    datastore: Flags.string({
+      default: 'pebble',
+      hidden: true,
+      description: 'no effect with raft; accepted for compatibility',
+    }),
     ipfs: Flags.string({
       default: 'kubo',
-      description: "IPFS node of this peer: 'kubo' (a daemon beside it) or 'embedded' (inside of it)",
+      description: "IPFS node of this peer: 'kubo' (a separate daemon) or 'embedded' (in-process)",
     }),
     'custom-secret': Flags.boolean({
       char: 's',
@@ -48,15 +52,16 @@ is kept: for a new one remove identity.json first, and clean the raft state.`
     peers: Flags.string({ description: 'comma-separated list of multiaddresses to init with' }),
     'identity-seed': Flags.string({
       env: 'CLUSTER_IDENTITYSEED',
-      description: 'text of 32 characters or more to derive the identity from; others see it in a list of processes',
+      description:
+        'seed of at least 32 characters to derive the identity from; as a flag, it shows in the process list',
     }),
     'identity-index': Flags.string({
       env: 'CLUSTER_IDENTITYINDEX',
-      description: 'number of this peer among those of the seed, from 0 on',
+      description: 'index of this peer among the peers that share the seed, starting at 0',
     }),
     'bootstrap-expect': Flags.string({
       env: 'CLUSTER_BOOTSTRAPEXPECT',
-      description: 'number of peers of the seed that form the cluster at their first start',
+      description: 'number of peers sharing the seed that form the initial cluster',
     }),
     randomports: Flags.boolean({ description: 'configure random ports to listen on instead of defaults' }),
     force: Flags.boolean({ char: 'f', description: 'overwrite configuration without prompting' }),

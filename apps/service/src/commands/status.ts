@@ -3,13 +3,13 @@ import type { ExitCode } from '../exit-codes.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Status extends BaseCommand {
-  static override summary = 'Says in one line where the running peer stands'
+  static override summary = 'Prints a one-line status of the running peer'
   static override description = `
-Asks the peer that runs on the configuration folder, over its REST API. The exit
-code is 0 when it is ready: a member, and up to date.`
+Queries the REST API of the peer that uses this configuration directory. The exit
+code is 0 if the peer is ready, meaning that it is a member and up to date.`
 
   static override flags = {
-    wait: Flags.string({ default: '0s', description: 'wait so long until it is ready, as 30s or 5m' }),
+    wait: Flags.string({ default: '0s', description: 'how long to wait for the peer to be ready, such as 30s or 5m' }),
   }
 
   async run(): Promise<ExitCode> {

@@ -2,23 +2,23 @@ import type { ExitCode } from '../exit-codes.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class UpgradeCheck extends BaseCommand {
-  static override summary = 'Says whether this version can take over the folder of an earlier one'
+  static override summary = 'Checks whether this peer can be upgraded to this version'
   static override description = `
-To be run with the new version, before the old one is stopped. It looks at
-service.json, at the format of the data, and at the other peers, and changes nothing.
+Run this with the new version before stopping the old one. It checks
+service.json, the data format and the other peers without changing anything.
 
-Each line begins with PASS, WARN or FAIL. The exit code is 0 without a FAIL.`
+Each line starts with PASS, WARN or FAIL. The exit code is 0 unless a check fails.`
 
   async run(): Promise<ExitCode> {
     const { flags } = await this.parse(UpgradeCheck)
     const { findingLine } = await import('../doctor/finding.ts')
     const { EXIT } = await import('../exit-codes.ts')
     const { upgradeFindings } = await import('../upgrade/run-check.ts')
-    let isWell = true
+    let hasPassed = true
     for await (const finding of upgradeFindings(this.session(flags))) {
-      isWell &&= finding.level !== 'FAIL'
+      hasPassed &&= finding.level !== 'FAIL'
       process.stdout.write(`${findingLine(finding)}\n`)
     }
-    return isWell ? EXIT.ok : EXIT.config
+    return hasPassed ? EXIT.ok : EXIT.config
   }
 }

@@ -2,7 +2,7 @@ import type { FieldMeta } from '@cluster/interface/settings'
 import * as z from 'zod'
 import { serviceSchema } from './schema.ts'
 
-/** The parts of a JSON Schema that the reference shows, too. */
+/** The subset of JSON Schema that the generated settings reference also uses. */
 export interface EditorSchema {
   description?: string
   /** The value that applies if the key is absent. */
@@ -11,21 +11,30 @@ export interface EditorSchema {
   required?: readonly string[]
 }
 
-/** The JSON Schema is written beside service.json, which refers to it by this name. */
+/** The JSON Schema is written next to service.json, which refers to it by this name. */
 export const SCHEMA_FILE = 'service.schema.json'
 
-/** Other groups have defaults when they are absent, and so have their sections. */
+/** The groups that service.json must contain. Other groups and their sections fall back to defaults. */
 const REQUIRED = ['cluster', 'consensus', 'informer']
 
-const OURS = ['noEffect', 'tiedTo', 'formerInit', 'hidden', 'secret', 'unsetByEmpty'] satisfies (keyof FieldMeta)[]
+const CUSTOM_META = [
+  'noEffect',
+  'tiedTo',
+  'formerInit',
+  'hidden',
+  'secret',
+  'unsetByEmpty',
+] satisfies (keyof FieldMeta)[]
 
-/** service.json as a JSON Schema, by which editors complete and explain keys, and mark what the program would refuse. */
+/**
+ * Returns the JSON Schema of service.json, which editors use to complete and document keys and to flag invalid values.
+ */
 export function editorSchema(): EditorSchema {
   const { properties = {}, ...schema }: EditorSchema = z.toJSONSchema(serviceSchema, {
     io: 'input',
     unrepresentable: 'any',
     override: ({ jsonSchema }) => {
-      for (const name of OURS) delete jsonSchema[name]
+      for (const name of CUSTOM_META) delete jsonSchema[name]
       if (jsonSchema.maximum === Number.MAX_SAFE_INTEGER) delete jsonSchema.maximum
       if (jsonSchema.minimum === Number.MIN_SAFE_INTEGER) delete jsonSchema.minimum
     },
@@ -35,8 +44,10 @@ export function editorSchema(): EditorSchema {
     ...schema,
     required: REQUIRED,
     properties: {
-      $schema: { description: 'Where this schema is, for editors.' },
-      source: { description: 'URL of a configuration that counts instead of this file. It is fetched at every start.' },
+      $schema: { description: 'Location of this schema, for editors.' },
+      source: {
+        description: 'URL of a remote configuration to use instead of this file. It is fetched on every start.',
+      },
       ...properties,
     },
   }

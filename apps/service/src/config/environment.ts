@@ -8,7 +8,7 @@ export type Environment = Readonly<Record<string, string | undefined>>
 export const variableOf = ([_group, ...names]: readonly string[]): string =>
   ['CLUSTER', ...names.map((name) => name.replaceAll('_', '').toUpperCase())].join('_')
 
-/** All environment variables for keys of the file. */
+/** All environment variables that override a key of service.json. */
 export const VARIABLES: ReadonlyMap<
   string,
   { path: readonly string[]; kind: Kind; secret: boolean; unsetByEmpty: boolean }
@@ -19,20 +19,20 @@ export const VARIABLES: ReadonlyMap<
   ]),
 )
 
-/** Spaces around an item are removed: users write `a, b`. */
+/** Splits a comma-separated list and trims the items, because users write `a, b`. */
 const list = (text: string): string[] => (text === '' ? [] : text.split(',').map((item) => item.trim()))
 
-/** Reads a list or a map that is written as JSON, as in the file. Undefined if the text does not start with the bracket. */
-function inFileForm(text: string, bracket: '[' | '{'): Json | undefined {
+/** Parses a list or map written as JSON, as in service.json. Returns undefined unless `text` starts with `bracket`. */
+function parseAsJson(text: string, bracket: '[' | '{'): Json | undefined {
   if (!text.trimStart().startsWith(bracket)) return undefined
   try {
     return JSON.parse(text)
   } catch {
-    throw new Error(`begins with ${bracket} and is no JSON`)
+    throw new Error(`starts with ${bracket} but is not valid JSON`)
   }
 }
 
-/** The file needs a list of values for each header. Users mostly write a single value. */
+/** Wraps single values in lists: service.json needs a list of values per header, but users usually give just one. */
 const withLists = (map: Json): Json =>
   isObject(map)
     ? Object.fromEntries(Object.entries(map).map(([key, value]) => [key, Array.isArray(value) ? value : [value]]))
@@ -43,20 +43,20 @@ function mapOf(text: string): Record<string, string> {
   for (const item of list(text)) {
     const [key, value, ...more] = item.split(':')
     if (key === undefined || value === undefined || more.length > 0)
-      throw new Error(`invalid map item: ${item}: write NAME:VALUE, or all as JSON, {"NAME": "VALUE"}`)
+      throw new Error(`invalid map item: ${item}: use NAME:VALUE, or write the whole map as JSON: {"NAME": "VALUE"}`)
     map[key.trim()] = value.trim()
   }
   return map
 }
 
-/** Converts the text of a variable to the value for the file. Throws if it is not valid. */
+/** Converts the value of an environment variable to its service.json form. Throws if it is invalid. */
 export function fromText(text: string, kind: Kind): Json {
   switch (kind) {
     case 'text':
       return text
     case 'number': {
       const number = text.trim() === '' ? Number.NaN : Number(text)
-      if (Number.isNaN(number)) throw new Error('no number')
+      if (Number.isNaN(number)) throw new Error('not a number')
       return number
     }
     case 'boolean': {
@@ -65,17 +65,17 @@ export function fromText(text: string, kind: Kind): Json {
       return value
     }
     case 'list':
-      return inFileForm(text, '[') ?? list(text)
+      return parseAsJson(text, '[') ?? list(text)
     case 'map':
-      return inFileForm(text, '{') ?? mapOf(text)
+      return parseAsJson(text, '{') ?? mapOf(text)
     case 'map of lists':
-      return withLists(inFileForm(text, '{') ?? mapOf(text))
+      return withLists(parseAsJson(text, '{') ?? mapOf(text))
   }
 }
 
 /**
- * Removes white space and quotation marks around a value. Secrets of Kubernetes mostly end with a line break, and
- * Docker's `--env-file` keeps quotation marks that a shell would remove.
+ * Strips surrounding whitespace and quotes. Kubernetes secrets often end with a newline, and Docker's `--env-file`
+ * keeps quotes that a shell would remove.
  */
 export const plainValue = (given: string): string => {
   const text = given.trim()
@@ -83,26 +83,26 @@ export const plainValue = (given: string): string => {
 }
 
 /**
- * Sets the values of environment variables in `file`. `idle` has the variables whose section is missing in the file,
- * with the name of the section.
+ * Applies environment variables to `file`. `ignored` maps each variable whose section is missing from the file to the
+ * name of that section.
  */
 export function applyEnvironment(
   file: JsonObject,
   env: Environment,
-): { setBy: ReadonlyMap<string, string>; problems: readonly string[]; idle: ReadonlyMap<string, string> } {
+): { setBy: ReadonlyMap<string, string>; problems: readonly string[]; ignored: ReadonlyMap<string, string> } {
   const setBy = new Map<string, string>()
   const problems: string[] = []
-  const idle = new Map<string, string>()
+  const ignored = new Map<string, string>()
   for (const [name, { path, kind, secret, unsetByEmpty }] of VARIABLES) {
     const given = env[name]
     const text = given === undefined ? undefined : plainValue(given)
     const section = path.slice(0, path[0] === 'cluster' ? 1 : 2)
     if (text === undefined) continue
     if (!isObject(valueAt(file, section))) {
-      if (text !== '') idle.set(name, section.join('.'))
+      if (text !== '') ignored.set(name, section.join('.'))
       continue
     }
-    // Compose files set a variable to an empty text if it is not set outside. Then the value of the file is used.
+    // Compose files pass an unset variable on as an empty string. Keep the value from the file in that case.
     if (text === '' && (unsetByEmpty || kind === 'number' || kind === 'boolean')) continue
     try {
       setAt(file, path, fromText(text, kind))
@@ -113,5 +113,5 @@ export function applyEnvironment(
       )
     }
   }
-  return { setBy, problems, idle }
+  return { setBy, problems, ignored }
 }

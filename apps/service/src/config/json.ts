@@ -1,18 +1,18 @@
 import { decodeText, diagnoseJsonError, errorText, escapeAsGo } from '@cluster/interface'
 import { isObject, type Json, type JsonObject } from './walk.ts'
 
-/** The text is not JSON. The message has the line and the column, which start at 1. */
+/** Invalid JSON. The message includes the line and column, both counted from 1. */
 export class JsonError extends Error {
   override readonly name = 'JsonError'
 }
 
-const placeOf = (text: string, offset: number): string => {
+const positionOf = (text: string, offset: number): string => {
   const before = text.slice(0, offset)
   const line = before.split('\n').length
   return `line ${line}, column ${offset - before.lastIndexOf('\n')}`
 }
 
-/** Reads a JSON object from a text or from the bytes of a file. Throws JsonError with line and column. */
+/** Parses a JSON object from a string or from the bytes of a file. Throws JsonError with the line and column. */
 export function parseJsonObject(content: string | Uint8Array): JsonObject {
   const text = typeof content === 'string' ? content : textOf(content)
   let value: Json
@@ -20,12 +20,12 @@ export function parseJsonObject(content: string | Uint8Array): JsonObject {
     value = JSON.parse(text)
   } catch (err) {
     const { offset, mistake } = diagnoseJsonError(text, err)
-    // The message of V8 quotes the text around the error, which may contain a secret.
+    // V8's message quotes the text around the error, which may contain a secret.
     const plain = errorText(err).replace(/,? (?:\.\.\.)?".*$/s, '')
     const why = mistake ?? plain.replace(/ (?:in JSON )?at position .*$/s, '')
-    throw new JsonError(`no JSON: ${why} (${placeOf(text, offset)})`)
+    throw new JsonError(`invalid JSON: ${why} (${positionOf(text, offset)})`)
   }
-  if (!isObject(value)) throw new JsonError('no JSON object: it must begin with {')
+  if (!isObject(value)) throw new JsonError('not a JSON object: it must start with {')
   return value
 }
 
@@ -40,8 +40,8 @@ function textOf(bytes: Uint8Array): string {
 const TOKEN = /("(?:[^"\\]|\\.)*")\s*:|"(?:[^"\\]|\\.)*"|[{}]/g
 
 /**
- * Keys that an object has more than once, with the line of the later occurrence, which wins. The content must be valid
- * JSON.
+ * Finds duplicate keys within an object, each with the line of the later occurrence, which wins. The content must be
+ * valid JSON.
  */
 export function repeatedKeys(content: Uint8Array): readonly { key: string; line: number }[] {
   const text = decodeText(content)
@@ -59,6 +59,6 @@ export function repeatedKeys(content: Uint8Array): readonly { key: string; line:
   return repeated
 }
 
-/** Writes JSON as Go's `json.MarshalIndent` does, with the same escapes. */
+/** Formats JSON like Go's `json.MarshalIndent`, with the same escapes. */
 export const formatJson = (value: unknown, indent: number): string =>
   escapeAsGo(JSON.stringify(value, undefined, indent))

@@ -9,30 +9,32 @@ import { tracingInit } from '../tracing/section.ts'
 import { allocationWarnings } from './allocation-metrics.ts'
 import { applyEnvironment, type Environment } from './environment.ts'
 import { JsonError, parseJsonObject, repeatedKeys } from './json.ts'
-import { controlCharacterProblems, shellWarnings } from './literal-texts.ts'
 import { dropOldKeys } from './old-keys.ts'
 import { problemTexts } from './problems.ts'
 import { type ServiceConfig, serviceSchema } from './schema.ts'
 import { ipfshttpInit } from './sections/ipfs.ts'
 import { fetchSource, publicUrl } from './source.ts'
+import { controlCharacterProblems, shellWarnings } from './string-checks.ts'
 import { variableWarnings } from './variable-names.ts'
 import { isObject, isUnsetByEmpty, type JsonObject, leaves, shapeOf, valueAt } from './walk.ts'
 
 export const CONFIG_FILE = 'service.json'
 
-/** A setting that is valid but probably a mistake, with the way to correct it. */
+/** A setting that is valid but probably a mistake, and how to fix it. */
 export interface ConfigWarning {
   text: string
   fix: string
 }
 
 export interface LoadedConfig {
-  /** Paths in the configuration are absolute; `peerstore_file` is a name below the folder. */
+  /** All paths are absolute except `peerstore_file`, which is relative to the configuration directory. */
   config: ServiceConfig
   warnings: readonly ConfigWarning[]
-  /** Keys of the identity that files before release 0.11 hold. */
+  /** The identity, which service.json contained before Go release 0.11. */
   legacyIdentity: { id: string; private_key: string } | undefined
-  /** Where the value of a key comes from: the name of a file or a variable. Keys with their defaults are missing. */
+  /**
+   * The source of each value by key: a file name or an environment variable. Keys left at their default are omitted.
+   */
   origins: ReadonlyMap<string, string>
 }
 
@@ -56,8 +58,8 @@ export async function loadConfig({ folder, env, logger }: LoadOptions): Promise<
   const local = parse(text, path)
   const source = local.source
   if (typeof source !== 'string' || source === '') {
-    const loaded = await throughLink(readConfig(local, path, folder, env))
-    return { ...loaded, warnings: [...repeatWarnings(text), ...loaded.warnings] }
+    const loaded = await resolveRaftSymlink(readConfig(local, path, folder, env))
+    return { ...loaded, warnings: [...duplicateKeyWarnings(text), ...loaded.warnings] }
   }
   const url = publicUrl(source)
   logger.child('config').info(`loading configuration from ${url}`)
@@ -68,20 +70,20 @@ export async function loadConfig({ folder, env, logger }: LoadOptions): Promise<
       problems: ['a sourced configuration cannot point to another source'],
     })
   }
-  return throughLink(readConfig(remote, url, folder, env))
+  return resolveRaftSymlink(readConfig(remote, url, folder, env))
 }
 
-const repeatWarnings = (text: Uint8Array): readonly ConfigWarning[] =>
+const duplicateKeyWarnings = (text: Uint8Array): readonly ConfigWarning[] =>
   repeatedKeys(text).map(({ key, line }) => ({
-    text: `${key} is there more than once: the one in line ${line} counts`,
-    fix: 'remove the other',
+    text: `${key} appears more than once: the value on line ${line} is used`,
+    fix: 'remove the duplicate',
   }))
 
 /**
- * If the raft folder is a symbolic link to another disk, its target is used. Otherwise, replacing the folder would only
- * rename the link.
+ * Resolves the raft directory if it is a symlink, for example to another disk. Otherwise replacing the directory would
+ * only rename the link.
  */
-async function throughLink(loaded: LoadedConfig): Promise<LoadedConfig> {
+async function resolveRaftSymlink(loaded: LoadedConfig): Promise<LoadedConfig> {
   const { raft } = loaded.config.consensus
   const path = raft.data_folder
   const data_folder = await realpath(path).catch(async () => {
@@ -101,20 +103,20 @@ function parse(text: Uint8Array, file: string): JsonObject {
   }
 }
 
-/** Checks the content of a file, with the environment laid over it. `file` is only for messages. */
+/** Validates the content of service.json with environment overrides applied. `file` is only used in messages. */
 export function readConfig(content: JsonObject, file: string, folder: string, env: Environment): LoadedConfig {
   const json = structuredClone(content)
   delete json.source
   delete json.$schema
-  const refusal = consensusProblem(json)
-  if (refusal !== undefined) throw new ClusterError('CONFIG_INVALID', { file, problems: [refusal] })
+  const consensusError = consensusProblem(json)
+  if (consensusError !== undefined) throw new ClusterError('CONFIG_INVALID', { file, problems: [consensusError] })
   const legacyIdentity = legacyIdentityOf(json)
   const oldKeys = dropOldKeys(json)
   dropUnset(json, serviceSchema)
   const inFile = [...leaves(serviceSchema)].filter(({ path }) => valueAt(json, path) !== undefined)
   addAbsentSections(json)
   addAbsentObjects(json, serviceSchema)
-  const { setBy, problems, idle } = applyEnvironment(json, env)
+  const { setBy, problems, ignored } = applyEnvironment(json, env)
   const result = serviceSchema.safeParse(json, { reportInput: false })
   const all = [
     ...problems,
@@ -128,7 +130,7 @@ export function readConfig(content: JsonObject, file: string, folder: string, en
     ...oldKeys,
     ...secretWarnings(config, env),
     ...variableWarnings(env),
-    ...[...idle].map(([name, section]) => ({
+    ...[...ignored].map(([name, section]) => ({
       text: `the environment variable ${name} has no effect: the configuration has no section ${section}`,
       fix: `add the section, or unset ${name}`,
     })),
@@ -146,19 +148,19 @@ function consensusProblem(json: JsonObject): string | undefined {
   if (has('crdt')) {
     return has('raft')
       ? `consensus has raft and crdt: ${what}. Remove consensus.crdt`
-      : 'consensus.crdt: this program speaks raft only. `init --consensus raft` writes a raft configuration; `state export` of a Go peer and `state import` here carry the pins over'
+      : 'consensus.crdt: only raft is supported. `init --consensus raft` writes a raft configuration; to migrate the pins, run `state export` on a Go peer and `state import` here'
   }
   return has('raft') ? undefined : `consensus.raft is missing: ${what}. Add "consensus": {"raft": {}}`
 }
 
-/** The keys of the identity that files before release 0.11 hold. */
+/** Extracts the identity, which service.json contained before Go release 0.11. */
 export function legacyIdentityOf(json: JsonObject): LoadedConfig['legacyIdentity'] {
   const id = valueAt(json, ['cluster', 'id'])
   const private_key = valueAt(json, ['cluster', 'private_key'])
   return typeof id === 'string' && typeof private_key === 'string' ? { id, private_key } : undefined
 }
 
-/** Removes keys with null, and durations and sizes with an empty text. As in Go, they count as missing. */
+/** Removes null values, and durations and sizes that are empty strings. As in Go, they are treated as unset. */
 function dropUnset(json: JsonObject, schema: z.core.$ZodType): void {
   for (const [key, inner] of Object.entries(shapeOf(schema) ?? {})) {
     const value = json[key]
@@ -167,7 +169,7 @@ function dropUnset(json: JsonObject, schema: z.core.$ZodType): void {
   }
 }
 
-/** Adds sections that are missing, for parts that always run (docs/go/files.md#servicejson). */
+/** Adds the missing sections of components that always run (docs/go/files.md#servicejson). */
 function addAbsentSections(json: JsonObject): void {
   const always: Readonly<Record<string, JsonObject>> = {
     api: {},
@@ -188,21 +190,18 @@ function addAbsentSections(json: JsonObject): void {
   if (isObject(ipfs) && Object.keys(ipfs).length === 0) ipfs.ipfshttp = { ...ipfshttpInit }
 }
 
-/** Adds objects that are missing within sections, because a variable may set one of their keys. */
+/** Adds missing nested objects to sections, because an environment variable may set one of their keys. */
 export function addAbsentObjects(json: JsonObject, schema: z.core.$ZodType): void {
   for (const [key, inner] of Object.entries(shapeOf(schema) ?? {})) {
     const value = json[key]
     if (isObject(value)) addAbsentObjects(value, inner)
     else if (value === undefined && inner instanceof z.ZodPrefault && shapeOf(inner) !== undefined) {
-      json[key] = structuredClone(inner.def.defaultValue) as JsonObject // what a strict object takes is one
+      json[key] = structuredClone(inner.def.defaultValue) as JsonObject // the default of an object schema is an object
     }
   }
 }
 
-/**
- * Makes paths absolute. They are relative to the configuration folder, and not to the working directory.
- * `peerstore_file` stays a name.
- */
+/** Resolves paths against the configuration directory, not the working directory. `peerstore_file` stays relative. */
 function withPaths(config: ServiceConfig, folder: string): ServiceConfig {
   const at = (path: string) => (path === '' ? '' : resolve(folder, path))
   const http = <T extends { ssl_cert_file: string; ssl_key_file: string; http_log_file: string }>(api: T): T => ({
@@ -229,7 +228,7 @@ function withPaths(config: ServiceConfig, folder: string): ServiceConfig {
   }
 }
 
-/** If `init_peerset` has addresses, they are also used to connect to these peers. */
+/** Adds the multiaddresses in `init_peerset` to `peer_addresses`, so that they are also used to dial those peers. */
 function addPeersetAddresses(config: ServiceConfig, json: JsonObject): void {
   const peerset = valueAt(json, ['consensus', 'raft', 'init_peerset'])
   for (const entry of Array.isArray(peerset) ? peerset : []) {
@@ -241,7 +240,7 @@ function addPeersetAddresses(config: ServiceConfig, json: JsonObject): void {
 
 const secretWarnings = (config: ServiceConfig, env: Environment): readonly ConfigWarning[] => {
   if (config.cluster.secret !== undefined) return []
-  const why = env.CLUSTER_SECRET === '' ? ' (the variable CLUSTER_SECRET is set, and empty)' : ''
+  const why = env.CLUSTER_SECRET === '' ? ' (CLUSTER_SECRET is set but empty)' : ''
   return [
     {
       text: `Cluster secret is empty, cluster will start on unprotected network${why}`,

@@ -2,16 +2,16 @@ import { isObject, type Json, type JsonObject, valueAt } from './walk.ts'
 
 /** The replacement of an old key. */
 interface Moved {
-  /** The new key. If the file has it, too, the old key is not needed. */
+  /** The new key. If the file also sets it, the old key is redundant. */
   to: string
   fix: string
   /** The default of the new key. */
   byDefault?: Json
 }
 
-const write = (to: string, byDefault?: Json): Moved => ({
+const movedTo = (to: string, byDefault?: Json): Moved => ({
   to,
-  fix: `write ${to} instead`,
+  fix: `use ${to} instead`,
   ...(byDefault !== undefined && { byDefault }),
 })
 
@@ -23,26 +23,26 @@ const OLD_KEYS: Readonly<Record<string, Readonly<Record<string, Moved | undefine
     private_key: undefined,
     ipfs_sync_interval: undefined,
     replication_factor: {
-      ...write('cluster.replication_factor_min', -1),
-      fix: 'write cluster.replication_factor_min and cluster.replication_factor_max instead',
+      ...movedTo('cluster.replication_factor_min', -1),
+      fix: 'use cluster.replication_factor_min and cluster.replication_factor_max instead',
     },
-    peers: write('consensus.raft.init_peerset'),
+    peers: movedTo('consensus.raft.init_peerset'),
     bootstrap: { to: '', fix: 'to join a cluster, start with `daemon --bootstrap ADDRESS`' },
   },
   'consensus.raft': { shutdown_on_remove: undefined, start_as_leader: undefined },
   'api.restapi': {
-    listen_multiaddress: write('api.restapi.http_listen_multiaddress', '/ip4/127.0.0.1/tcp/9094'),
+    listen_multiaddress: movedTo('api.restapi.http_listen_multiaddress', '/ip4/127.0.0.1/tcp/9094'),
   },
   'api.ipfsproxy': {
-    proxy_listen_multiaddress: write('api.ipfsproxy.listen_multiaddress', '/ip4/127.0.0.1/tcp/9095'),
-    proxy_read_timeout: write('api.ipfsproxy.read_timeout'),
-    proxy_read_header_timeout: write('api.ipfsproxy.read_header_timeout'),
-    proxy_write_timeout: write('api.ipfsproxy.write_timeout'),
-    proxy_idle_timeout: write('api.ipfsproxy.idle_timeout'),
+    proxy_listen_multiaddress: movedTo('api.ipfsproxy.listen_multiaddress', '/ip4/127.0.0.1/tcp/9095'),
+    proxy_read_timeout: movedTo('api.ipfsproxy.read_timeout'),
+    proxy_read_header_timeout: movedTo('api.ipfsproxy.read_header_timeout'),
+    proxy_write_timeout: movedTo('api.ipfsproxy.write_timeout'),
+    proxy_idle_timeout: movedTo('api.ipfsproxy.idle_timeout'),
   },
   'ipfs_connector.ipfshttp': {
-    // The proxy only runs if the file has the new section.
-    proxy_listen_multiaddress: write('api.ipfsproxy.listen_multiaddress'),
+    // The proxy only runs if the file has the new `api.ipfsproxy` section.
+    proxy_listen_multiaddress: movedTo('api.ipfsproxy.listen_multiaddress'),
     proxy_read_timeout: undefined,
     proxy_read_header_timeout: undefined,
     proxy_write_timeout: undefined,
@@ -56,13 +56,15 @@ const OLD_KEYS: Readonly<Record<string, Readonly<Record<string, Moved | undefine
   informer: { numpin: undefined },
 }
 
-/** These keys must stay until they are moved to identity.json. */
+/** These keys are still needed until they have been moved to identity.json, so they get no warning. */
 const IDENTITY = ['cluster.id', 'cluster.private_key']
 
 const isEmpty = (value: Json | undefined): boolean =>
   value === undefined || value === null || value === '' || (Array.isArray(value) && value.length === 0)
 
-/** Removes keys of older releases from `json`. Gives a warning for each key with a replacement, and one for all others. */
+/**
+ * Removes obsolete keys from `json`. Returns a warning for each key that has a replacement, and one for all the rest.
+ */
 export function dropOldKeys(json: JsonObject): readonly { text: string; fix: string }[] {
   const found = Object.entries(OLD_KEYS).flatMap(([path, keys]) => {
     const section = path === '' ? json : valueAt(json, path.split('.'))
@@ -71,21 +73,21 @@ export function dropOldKeys(json: JsonObject): readonly { text: string; fix: str
       .filter(([key]) => key in section)
       .map(([key, moved]) => ({ section, key, moved, name: path === '' ? key : `${path}.${key}` }))
   })
-  const isMissed = ({ section, key, moved }: (typeof found)[number]): boolean =>
+  const needsMigration = ({ section, key, moved }: (typeof found)[number]): boolean =>
     moved !== undefined &&
     !isEmpty(section[key]) &&
     section[key] !== moved.byDefault &&
     isEmpty(valueAt(json, moved.to.split('.')))
-  const missed = found.filter(isMissed)
-  const others = found.filter((each) => !missed.includes(each) && !IDENTITY.includes(each.name))
+  const toMigrate = found.filter(needsMigration)
+  const others = found.filter((each) => !toMigrate.includes(each) && !IDENTITY.includes(each.name))
   for (const { section, key } of found) delete section[key]
   return [
-    ...missed.map(({ name, moved }) => ({ text: `${name} has no effect any more`, fix: moved?.fix ?? '' })),
+    ...toMigrate.map(({ name, moved }) => ({ text: `${name} no longer has any effect`, fix: moved?.fix ?? '' })),
     ...(others.length === 0
       ? []
       : [
           {
-            text: `keys of older releases mean nothing: ${others.map(({ name }) => name).join(', ')}`,
+            text: `obsolete keys are ignored: ${others.map(({ name }) => name).join(', ')}`,
             fix: 'remove them',
           },
         ]),

@@ -5,7 +5,7 @@ import { bare, isObject, type Json, type JsonObject, shapeOf, valueAt } from './
 
 const VALUE_LENGTH_MAX = 60
 
-/** The schema at a path. `secret` is true if the key or a part that contains it is secret. */
+/** Returns the schema at a path. `secret` is true if the key or any of its parents is secret. */
 export function schemaAt(path: readonly PropertyKey[]): { schema: z.core.$ZodType | undefined; secret: boolean } {
   let schema: z.core.$ZodType | undefined = serviceSchema
   let secret = false
@@ -24,14 +24,14 @@ const show = (value: Json | undefined): string => {
 }
 
 const typeOf = (value: Json): string =>
-  value === null ? 'null' : Array.isArray(value) ? 'list' : typeof value === 'string' ? 'text' : typeof value
+  value === null ? 'null' : Array.isArray(value) ? 'list' : typeof value === 'string' ? 'string' : typeof value
 
 const EXPECTED: Readonly<Record<string, string>> = {
-  string: 'a text',
+  string: 'a string',
   array: 'a list',
   record: 'an object',
   object: 'an object',
-  int: 'a whole number',
+  int: 'an integer',
 }
 
 function reasonOf(issue: z.core.$ZodIssue, value: Json | undefined): string {
@@ -42,27 +42,29 @@ function reasonOf(issue: z.core.$ZodIssue, value: Json | undefined): string {
     case 'invalid_value':
       return `expected one of ${issue.values.map((each) => JSON.stringify(each)).join(', ')}`
     case 'too_small':
-      return ownText(issue) ?? (issue.minimum === 0 ? 'must not be negative' : `must be at least ${issue.minimum}`)
+      return (
+        customMessage(issue) ?? (issue.minimum === 0 ? 'must not be negative' : `must be at least ${issue.minimum}`)
+      )
     case 'too_big':
-      return ownText(issue) ?? `must be at most ${issue.maximum}`
+      return customMessage(issue) ?? `must be at most ${issue.maximum}`
     default:
       return issue.message
   }
 }
 
-/** The message, if it comes from the schemas of this program and not from zod. */
-const ownText = (issue: z.core.$ZodIssue): string | undefined => {
+/** Returns the issue's message if it comes from our own schemas rather than from zod. */
+const customMessage = (issue: z.core.$ZodIssue): string | undefined => {
   if (!/^Too (small|big)/.test(issue.message)) return issue.message
   if (issue.code !== 'too_small') return undefined
   if (issue.origin === 'string') return 'must not be empty'
   return issue.inclusive === false ? `must be larger than ${issue.minimum}` : undefined
 }
 
-/** The environment variable that has set a key, or the map or list that contains it. */
+/** Returns the environment variable that set a key, or that set the map or list containing it. */
 export const sourceOf = (path: readonly PropertyKey[], setBy: ReadonlyMap<string, string>): string | undefined =>
   path.map((_, end) => setBy.get(path.slice(0, end + 1).join('.'))).find((name) => name !== undefined)
 
-/** One text for each problem: the path of the key, its value (unless it is secret), what is wrong, and where it was set. */
+/** Formats one message per problem: the key's path, its value (unless secret), what is wrong, and where it was set. */
 export function problemTexts(
   issues: readonly z.core.$ZodIssue[],
   file: JsonObject,
@@ -74,8 +76,8 @@ export function problemTexts(
     if (issue.code === 'unrecognized_keys') {
       const known = Object.keys((schema && shapeOf(schema)) ?? {})
       return issue.keys.map((key) => {
-        const like = closestMatch(key, known)
-        const hint = like === undefined ? `known keys: ${known.join(', ')}` : `did you mean "${like}"?`
+        const suggestion = closestMatch(key, known)
+        const hint = suggestion === undefined ? `known keys: ${known.join(', ')}` : `did you mean "${suggestion}"?`
         return `${[...issue.path, key].join('.')}: unknown key (${hint})`
       })
     }

@@ -17,11 +17,11 @@ import { httpApiInit, ipfsproxy, pinsvcapi, restapi } from './sections/api.ts'
 import { cluster } from './sections/cluster.ts'
 import { embedded, ipfshttp, ipfshttpInit } from './sections/ipfs.ts'
 
-const oneIpfs = { error: 'has both ipfshttp and embedded: a peer has one IPFS node' }
+const oneIpfs = { error: 'has both ipfshttp and embedded: a peer uses only one IPFS node, so remove one of them' }
 
 /**
- * The whole service.json, in the order in which it is written. If an optional section is missing, that part of the
- * program is off. After reading, durations are in milliseconds, and the secret is in bytes.
+ * The schema of service.json, in the order in which keys are written. Omitting an optional section disables that
+ * component. After parsing, durations are in milliseconds and the secret is a byte array.
  */
 export const serviceSchema = z.strictObject({
   cluster,
@@ -46,10 +46,10 @@ export const serviceSchema = z.strictObject({
 })
 
 export type ServiceConfig = z.output<typeof serviceSchema>
-/** The content of the file, before reading. */
+/** The content of service.json before parsing. */
 export type ServiceFile = z.input<typeof serviceSchema>
 
-/** The file that `init` writes. Keys that are not in it have their defaults. */
+/** The configuration that `init` writes. Omitted keys get their defaults. */
 export const initFile = (ipfs: 'kubo' | 'embedded' = 'kubo'): ServiceFile => ({
   cluster: hostInit,
   consensus: { raft: raftInit },

@@ -5,10 +5,10 @@ import { publicUrl } from './source.ts'
 import { type Json, leaves, valueAt } from './walk.ts'
 import { fileOf, HIDDEN_VALUE } from './write.ts'
 
-/** A configuration, with where its values come from. */
+/** A configuration and the source of each of its values. */
 export type Settings = Pick<LoadedConfig, 'config' | 'origins'>
 
-/** Each key that has a value, without secrets. */
+/** Yields every key that has a value, with secrets redacted. */
 export function* shownValues({ config, origins }: Settings): Generator<ConfigValue> {
   const file = fileOf(config)
   for (const { path, meta } of leaves(serviceSchema)) {
@@ -20,6 +20,6 @@ export function* shownValues({ config, origins }: Settings): Generator<ConfigVal
   }
 }
 
-/** An address of a collector may have a password in it. */
+/** Formats a value without URL credentials: the URL of a trace collector may contain a password. */
 const textOf = (value: Json): string =>
   JSON.stringify(value, (_, inner: unknown) => (typeof inner === 'string' ? publicUrl(inner) : inner))

@@ -7,10 +7,10 @@ export type Json = string | number | boolean | null | readonly Json[] | JsonObje
 export interface JsonObject {
   [key: string]: Json
 }
-/** For values of a parsed file, all of whose members are JSON. */
+/** Type guard for values from a parsed file, whose members are known to be JSON. */
 export const isObject = (value: unknown): value is JsonObject => isAnyObject(value)
 
-/** The inner schema without defaults and other wrappers, and all metadata of the wrappers. */
+/** Unwraps defaults and other wrappers. Returns the inner schema and the merged metadata of all layers. */
 export function bare(schema: z.core.$ZodType): { schema: z.core.$ZodType; meta: FieldMeta } {
   let meta: FieldMeta = {}
   for (let current = schema; ; ) {
@@ -26,7 +26,7 @@ export function bare(schema: z.core.$ZodType): { schema: z.core.$ZodType; meta: 
   }
 }
 
-/** The keys of an object schema. Undefined for any other schema. */
+/** Returns the shape of an object schema, or undefined for any other schema. */
 export const shapeOf = (schema: z.core.$ZodType): Readonly<Record<string, z.core.$ZodType>> | undefined => {
   const inner = bare(schema).schema
   return inner instanceof z.ZodObject ? inner.shape : undefined
@@ -46,14 +46,14 @@ export function kindOf(schema: z.core.$ZodType): Kind {
   return 'text'
 }
 
-/** Whether an empty text means that the key is not set. This is so for durations and sizes, and if the schema says so. */
+/** Whether an empty string means "unset". True for durations and sizes, and for schemas marked `unsetByEmpty`. */
 export function isUnsetByEmpty(schema: z.core.$ZodType): boolean {
   const { schema: inner, meta } = bare(schema)
   if (meta.unsetByEmpty) return true
   return inner instanceof z.ZodCodec && kindOf(inner) === 'text' && kindOf(inner.def.out) === 'number'
 }
 
-/** Yields all keys of the file that have a value, and not an object with further keys. */
+/** Yields every leaf key of the schema, that is, every key that is not an object with further keys. */
 export function* leaves(
   schema: z.core.$ZodType,
   path: readonly string[] = [],
@@ -73,7 +73,7 @@ export const valueAt = (root: Json | undefined, path: readonly PropertyKey[]): J
   return value
 }
 
-/** Sets a value in `root`, and creates the objects that are missing. */
+/** Sets a value in `root`, creating missing parent objects. */
 export function setAt(root: JsonObject, path: readonly string[], value: Json): void {
   const [key, ...rest] = path
   if (key === undefined) return

@@ -4,7 +4,7 @@ import { formatJson } from './json.ts'
 import { initFile, type ServiceConfig, serviceSchema } from './schema.ts'
 import { isObject, type Json, type JsonObject, leaves, valueAt } from './walk.ts'
 
-/** Go writes maps in the order of their keys. */
+/** Sorts the keys of maps, as Go does when it writes JSON. */
 function withSortedMaps(value: Json, schemaKeys: ReadonlySet<string>, path: string): Json {
   if (!isObject(value)) return value
   const entries = Object.entries(value).filter(([, inner]) => inner !== undefined)
@@ -19,13 +19,13 @@ const MAPS: ReadonlySet<string> = new Set(
   FIELDS.filter(({ kind }) => kind.startsWith('map')).map(({ path }) => path.join('.')),
 )
 
-/** The content of the file for a configuration whose paths were not made absolute. */
+/** Encodes a configuration as file content. Its paths must not have been made absolute. */
 export function fileOf(config: ServiceConfig): JsonObject {
-  // The encoded form of the schema is JSON, which the type of zod does not say.
+  // The encoded form is JSON, although zod's type does not express that.
   return z.encode(serviceSchema, config) as unknown as JsonObject
 }
 
-/** Writes service.json exactly as Go does. The content of `first` comes before that. */
+/** Formats service.json exactly as Go does. The keys of `first` are written first. */
 export function formatConfig(config: ServiceConfig, first: JsonObject = {}): string {
   const file = fileOf(config)
   const defaults = fileOf(serviceSchema.parse(initFile()))
@@ -43,7 +43,7 @@ export function formatConfig(config: ServiceConfig, first: JsonObject = {}): str
 
 export const HIDDEN_VALUE = 'XXX_hidden_XXX'
 
-/** The configuration in use, as text for people, without secrets. */
+/** Formats the effective configuration for display, with secrets redacted. */
 export function displayConfig(config: ServiceConfig): string {
   const file = fileOf(config)
   for (const { path, meta } of FIELDS) {

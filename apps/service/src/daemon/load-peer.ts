@@ -12,12 +12,12 @@ export interface LoadedPeer {
   identity: Identity
 }
 
-/** The same, with where each value of the configuration comes from. */
+/** A `LoadedPeer` with the source of each configuration value. */
 type PeerWithOrigins = LoadedPeer & Pick<LoadedConfig, 'origins'>
 
 /**
- * Loads the configuration and the identity from a folder, and logs warnings. Errors start with `error loading
- * configurations`.
+ * Loads the configuration and identity from the configuration directory and logs any warnings. Error messages start
+ * with `error loading configurations`.
  */
 export async function loadPeer(
   { folder, env, logger }: Session,
@@ -32,7 +32,7 @@ export async function loadPeer(
   })
 }
 
-/** Like `loadPeer`, but also completes changes in the folder that a crash has interrupted. The folder must be locked. */
+/** Like `loadPeer`, but also completes changes on disk that a crash interrupted. The caller must hold the lock. */
 export async function loadLockedPeer(session: Session, say: (text: string) => void): Promise<PeerWithOrigins> {
   const peer = await loadPeer(session, say)
   await during('loading state', () => new RaftFolder(peer.config.consensus.raft.data_folder).settle())

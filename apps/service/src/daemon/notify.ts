@@ -1,8 +1,8 @@
 import { execFile } from 'node:child_process'
 
 /**
- * Tells systemd that the peer is ready, if its unit has `Type=notify`. Node does not support unix datagram sockets, so
- * that the program `systemd-notify` sends the message. The unit must therefore have `NotifyAccess=all`.
+ * Notifies systemd that the peer is ready, if its unit has `Type=notify`. Node does not support Unix datagram sockets,
+ * so this runs `systemd-notify`. The unit therefore needs `NotifyAccess=all`.
  */
 export async function notifyReady(env: Readonly<Record<string, string | undefined>>): Promise<void> {
   if (!env.NOTIFY_SOCKET) return

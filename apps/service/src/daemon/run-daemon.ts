@@ -16,42 +16,42 @@ import { prepareData } from '../upgrade/prepare-data.ts'
 import { keepTicksFast } from './fast-ticks.ts'
 import { loadLockedPeer } from './load-peer.ts'
 import { notifyReady } from './notify.ts'
-import { startWarnings, surroundingsOf, warningLine } from './start-warnings.ts'
+import { runtimeEnvironmentOf, startWarnings, warningLine } from './start-warnings.ts'
 
 export interface DaemonOptions {
   session: Session
-  /** The value of the flag. Undefined without the flag. */
+  /** The value of `--bootstrap`, or undefined if the flag was not given. */
   bootstrap: string | undefined
   leave: boolean
   stats: boolean
   tracing: boolean
-  /** Fires when the peer must stop, also while it is starting. */
+  /** Aborts when the peer must stop, even during startup. */
   stop: AbortSignal
-  /** Emits `reload` when the peer should read its configuration again. */
+  /** Emits `reload` when the peer should reload its configuration. */
   hangUp?: EventTarget
   say(text: string): void
 }
 
 type RunPeer = (options: RunPeerOptions) => Promise<RunningPeer>
 
-/** Runs the peer of a folder until it stops. The folder is locked during that time. */
+/** Runs a peer until it stops, holding the lock on its configuration directory. */
 export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promise<void> {
   keepTicksFast()
   const { session, say } = options
   const bootstrap = parsePeers(options.bootstrap ?? '', '--bootstrap').map(({ address }) => address)
   const lock = await during('obtaining execution lock', () => lockFolder(session.folder))
-  // This is for the case that the process ends because of an unexpected error.
+  // Release the lock even if the process exits on an unexpected error.
   const release = () => lock.release()
   process.once('exit', release)
   try {
     const { identity, ...loaded } = await loadLockedPeer(session, say)
     const { config } = loaded
-    if (options.bootstrap !== undefined && bootstrap.length === 0) await refuseToFound(config)
+    if (options.bootstrap !== undefined && bootstrap.length === 0) await requireExistingLog(config)
     const settings = withFlags(loaded, options)
     const { config: effective } = settings
-    const outdated = await checkCertificates(config, systemClock.now())
-    const surroundings = await surroundingsOf(session.folder, session.env)
-    for (const warning of [...outdated, ...startWarnings(effective, identity.id, surroundings)]) {
+    const expired = await checkCertificates(config, systemClock.now())
+    const environment = await runtimeEnvironmentOf(session.folder, session.env)
+    for (const warning of [...expired, ...startWarnings(effective, identity.id, environment)]) {
       session.logger.child('cluster').warn(warningLine(warning))
     }
     await during('preparing data', () => prepareData({ config, identity }, session.logger))
@@ -61,7 +61,7 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
       return withFlags(fresh, options)
     })
     followLogLevels(live, session)
-    options.hangUp?.addEventListener('reload', () => void tellReload(live, session.logger.child('config')))
+    options.hangUp?.addEventListener('reload', () => void reloadAndLog(live, session.logger.child('config')))
     const peer: RunPeerOptions = {
       configFolder: session.folder,
       config: effective,
@@ -81,7 +81,7 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
   }
 }
 
-/** Levels that `ipfs-cluster-ctl log level` has set stay until `cluster.log_level` changes in service.json. */
+/** Levels set with `ipfs-cluster-ctl log level` stay in effect until `cluster.log_level` changes in service.json. */
 function followLogLevels(live: LiveConfig, { setLogLevels }: Session): void {
   let levels = live.config.cluster.log_level
   setLogLevels?.(levels)
@@ -92,28 +92,28 @@ function followLogLevels(live: LiveConfig, { setLogLevels }: Session): void {
   })
 }
 
-async function tellReload(live: LiveConfig, logger: Logger): Promise<void> {
+async function reloadAndLog(live: LiveConfig, logger: Logger): Promise<void> {
   try {
     const { changed, restart } = await live.reload()
-    logger.info('service.json was read again', { changed })
+    logger.info('service.json reloaded', { changed })
     if (restart.length > 0) logger.warn('these changes need a restart', { restart })
   } catch (err) {
-    logger.error('service.json was read again, and nothing is changed: it is wrong', { err })
+    logger.error('cannot reload service.json, keeping the current configuration', { err })
   }
 }
 
 /**
- * Throws if `--bootstrap` is empty and the peer has no log yet. The user wants to join, but `--bootstrap "$PEERS"` is
- * empty if the variable is not set. A member does not need an address.
+ * Throws if the peer has no log yet; called when `--bootstrap` is empty. That usually comes from `--bootstrap "$PEERS"`
+ * with an unset variable, and the user meant to join. An existing member needs no address.
  */
-async function refuseToFound({ consensus }: ServiceConfig): Promise<void> {
+async function requireExistingLog({ consensus }: ServiceConfig): Promise<void> {
   if (await new RaftFolder(consensus.raft.data_folder).hasContent()) return
   throw new UsageError(
-    '--bootstrap is empty, and this peer has no cluster yet. Fix: give it the address of a member (is a variable not set?); to begin a new cluster, leave it out',
+    '--bootstrap is empty and this peer is not in a cluster yet. Fix: pass the address of a member (is an environment variable unset?), or omit the flag to start a new cluster',
   )
 }
 
-/** Flags only switch things on. */
+/** Applies the command-line flags. They can enable settings but never disable them. */
 function withFlags({ config, origins }: Settings, { leave, stats, tracing }: DaemonOptions): Settings {
   const flags = [
     { isSet: leave, name: '--leave', key: 'cluster.leave_on_shutdown' },
@@ -127,22 +127,22 @@ function withFlags({ config, origins }: Settings, { leave, stats, tracing }: Dae
   return { config: next, origins: new Map([...origins, ...flags.map(({ key, name }) => [key, name] as const)]) }
 }
 
-/** Runs the peer. If it was asked to stop, errors of the start are ignored. */
+/** Runs the peer. A start that fails only because a stop was requested is not an error. */
 async function runUntilStopped(start: () => Promise<RunningPeer>, options: DaemonOptions): Promise<void> {
   const { stop } = options
   if (stop.aborted) return
   try {
-    while (await isToStartAnew(await during('starting cluster', start), options));
+    while (await runOnce(await during('starting cluster', start), options));
   } catch (err) {
     if (!stop.aborted || !isClusterError(rootCauseOf(err), 'STOPPED')) throw err
   }
 }
 
 /**
- * Runs the peer once. True if it must start again because it has found damaged data: the start repairs the data, or
- * says what is lost.
+ * Runs the peer once. Returns true if it found corrupt data and must restart: startup repairs the data or reports what
+ * was lost.
  */
-async function isToStartAnew(peer: RunningPeer, { session, stop }: DaemonOptions): Promise<boolean> {
+async function runOnce(peer: RunningPeer, { session, stop }: DaemonOptions): Promise<boolean> {
   let isReady = false
   peer.ready.then(
     () => {
@@ -155,7 +155,7 @@ async function isToStartAnew(peer: RunningPeer, { session, stop }: DaemonOptions
     return false
   } catch (err) {
     if (!isReady || stop.aborted || !isClusterError(rootCauseOf(err), 'DATA_DAMAGED')) throw err
-    session.logger.child('cluster').error('data of this peer is damaged: it starts anew', { err: rootCauseOf(err) })
+    session.logger.child('cluster').error('corrupt data found, restarting the peer', { err: rootCauseOf(err) })
     return true
   }
 }
@@ -165,7 +165,7 @@ async function runPeerUntil(stop: AbortSignal, peer: RunningPeer, session: Sessi
     const stopped = whenAborted(stop).then(() => during('shutting down cluster', () => peer.stop()))
     await Promise.race([stopped, during('running cluster', () => peer.stopped), failedStart(peer, session)])
   } finally {
-    // This stops a peer that has failed. Further errors while stopping are not interesting.
+    // Also stops a peer that has failed. Errors while stopping must not mask the original one.
     await peer.stop().catch(() => undefined)
   }
 }
@@ -176,7 +176,7 @@ const whenAborted = (signal: AbortSignal): Promise<void> =>
     else signal.addEventListener('abort', () => resolve(), { once: true })
   })
 
-/** Rejects if the start fails, but not if the peer was stopped. Never resolves. */
+/** Rejects if the start fails, unless the peer was stopped. Never resolves. */
 const failedStart = (peer: RunningPeer, { env }: Session): Promise<never> =>
   new Promise((_, reject) => {
     const ready = peer.ready.then(() => notifyReady(env))

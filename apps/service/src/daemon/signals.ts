@@ -1,4 +1,4 @@
-const STOPPING = ['SIGINT', 'SIGTERM'] as const
+const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
 const BANNER = `
 
@@ -11,20 +11,20 @@ ${'!'.repeat(73)}
 
 `
 
-export interface SignalSteps {
+export interface SignalActions {
   stop(): void
-  /** Ends the process at once. */
+  /** Exits the process immediately. */
   kill(): void
   write(text: string): void
-  /** Called on SIGHUP. Without `reload`, SIGHUP stops the peer, since it then means that the terminal was closed. */
+  /** Called on SIGHUP. If omitted, SIGHUP is taken to mean that the terminal was closed, and stops the peer. */
   reload?(): void
 }
 
 /**
- * The first signal stops the peer properly, the third one at once (docs/go/cli.md#signals). SIGHUP lets the peer read
- * its configuration again. Gives the function that removes the signal handlers.
+ * The first signal shuts the peer down gracefully and the third exits immediately (docs/go/cli.md#signals). SIGHUP
+ * reloads the configuration. Returns a function that removes the signal handlers.
  */
-export function onSignals({ stop, kill, write, reload }: SignalSteps): () => void {
+export function onSignals({ stop, kill, write, reload }: SignalActions): () => void {
   let count = 0
   const handle = () => {
     count++
@@ -36,10 +36,10 @@ export function onSignals({ stop, kill, write, reload }: SignalSteps): () => voi
     }
   }
   const onHangUp = reload ?? handle
-  for (const signal of STOPPING) process.on(signal, handle)
+  for (const signal of STOP_SIGNALS) process.on(signal, handle)
   process.on('SIGHUP', onHangUp)
   return () => {
-    for (const signal of STOPPING) process.off(signal, handle)
+    for (const signal of STOP_SIGNALS) process.off(signal, handle)
     process.off('SIGHUP', onHangUp)
   }
 }

@@ -4,40 +4,44 @@ import type { ServiceConfig } from '../config/schema.ts'
 import { isContainer, isEphemeral } from '../container.ts'
 import { listensEverywhere, ownIps, reachableAddresses } from '../reachable.ts'
 
-export interface Surroundings {
+export interface RuntimeEnvironment {
   container: boolean
-  /** Whether the configuration folder is deleted together with the container. */
+  /** Whether the configuration directory is deleted together with the container. */
   ephemeral: boolean
-  /** The addresses of this machine, without loopback. */
+  /** The IP addresses of this machine, excluding loopback. */
   ips: readonly string[]
 }
 
-export const surroundingsOf = async (
+export const runtimeEnvironmentOf = async (
   folder: string,
   env: Readonly<Record<string, string | undefined>>,
-): Promise<Surroundings> => ({ container: isContainer(env), ephemeral: await isEphemeral(folder), ips: ownIps() })
+): Promise<RuntimeEnvironment> => ({ container: isContainer(env), ephemeral: await isEphemeral(folder), ips: ownIps() })
 
 const isOpen = (address: string): boolean => !isLoopback(address) && !address.startsWith('/unix/')
 
 export const warningLine = ({ text, fix }: ConfigWarning): string => `${text}. Fix: ${fix}`
 
-export function startWarnings(config: ServiceConfig, id: PeerId, around: Surroundings): readonly ConfigWarning[] {
+export function startWarnings(
+  config: ServiceConfig,
+  id: PeerId,
+  environment: RuntimeEnvironment,
+): readonly ConfigWarning[] {
   return [
     ...peersetWarnings(config.consensus.raft.init_peerset, id),
     ...openApiWarnings(config),
-    ...addressWarnings(config, around),
-    ...containerWarnings(config, around),
+    ...addressWarnings(config, environment),
+    ...containerWarnings(config, environment),
   ]
 }
 
-/** Warns about APIs that can be reached from other machines without a password. */
+/** Warns about APIs that other machines can reach without authentication. */
 export function openApiWarnings({ api }: ServiceConfig): readonly ConfigWarning[] {
   const { restapi, pinsvcapi, ipfsproxy } = api
   const warnings: ConfigWarning[] = []
   const check = (name: string, addresses: readonly string[], fix: string) => {
     const open = addresses.filter(isOpen)
     if (open.length === 0) return
-    const text = `api.${name} listens on ${open.join(', ')} without credentials: whoever reaches it can change the pinset`
+    const text = `api.${name} listens on ${open.join(', ')} without credentials: anyone who can reach it can change the pinset`
     warnings.push({ text, fix })
   }
   for (const [name, section] of Object.entries({ restapi, pinsvcapi })) {
@@ -50,45 +54,44 @@ export function openApiWarnings({ api }: ServiceConfig): readonly ConfigWarning[
     )
   }
   const { listen_multiaddress = [] } = ipfsproxy ?? {}
-  check(
-    'ipfsproxy',
-    listen_multiaddress,
-    'listen on 127.0.0.1, or put something in front of it that asks for a password',
-  )
+  check('ipfsproxy', listen_multiaddress, 'listen on 127.0.0.1, or put an authenticating reverse proxy in front of it')
   return warnings
 }
 
-/** Warns about likely mistakes in `init_peerset`. An empty one is fine: the peer is alone, or joins others. */
+/** Warns about likely mistakes in `init_peerset`. An empty list is fine: the peer runs alone or joins a cluster. */
 export function peersetWarnings(peerset: readonly PeerId[], id: PeerId): readonly ConfigWarning[] {
   if (peerset.length === 0) return []
   const warnings: ConfigWarning[] = []
-  const twice = new Set(peerset.filter((peer, index) => peerset.indexOf(peer) !== index))
-  if (twice.size > 0) {
-    warnings.push({ text: `init_peerset names ${[...twice].join(', ')} more than once`, fix: 'name each peer once' })
+  const duplicates = new Set(peerset.filter((peer, index) => peerset.indexOf(peer) !== index))
+  if (duplicates.size > 0) {
+    warnings.push({
+      text: `init_peerset lists ${[...duplicates].join(', ')} more than once`,
+      fix: 'list each peer once',
+    })
   }
   if (!peerset.includes(id)) {
-    const text = `init_peerset does not name this peer (${id}), which is a voter all the same`
-    warnings.push({ text, fix: 'write the same list, with every peer in it, on all peers' })
+    const text = `init_peerset does not list this peer (${id}), which will be a voter anyway`
+    warnings.push({ text, fix: 'use the same complete list on all peers' })
   }
   const voters = new Set([...peerset, id]).size
   if (voters === 2) {
-    const text = '2 voters tolerate 0 failures: when one is down nothing can be pinned'
+    const text = '2 voters tolerate 0 failures: nothing can be pinned while either is down'
     warnings.push({ text, fix: 'use 3 peers' })
   } else if (voters % 2 === 0) {
-    const text = `${voters} voters tolerate ${voters / 2 - 1} failures, as ${voters - 1} would`
+    const text = `${voters} voters tolerate ${voters / 2 - 1} failures, no more than ${voters - 1} voters do`
     warnings.push({ text, fix: 'use an odd number of peers' })
   }
   return warnings
 }
 
-/** Warns if other peers cannot connect to this one. If it listens only on loopback, this is intended. */
-export function addressWarnings({ cluster }: ServiceConfig, { ips }: Surroundings): readonly ConfigWarning[] {
+/** Warns if other peers cannot connect to this one. Listening only on loopback is assumed to be intentional. */
+export function addressWarnings({ cluster }: ServiceConfig, { ips }: RuntimeEnvironment): readonly ConfigWarning[] {
   if (!listensEverywhere(cluster) || reachableAddresses(cluster, ips).length > 0) return []
   const listen = cluster.listen_multiaddress.join(', ')
   return [
     {
-      text: `no other machine reaches this peer: it listens on ${listen}, and this machine has no such address but loopback`,
-      fix: 'set cluster.announce_multiaddress to where others reach it, or connect this machine to their network',
+      text: `other machines cannot reach this peer: it listens on ${listen}, but this machine only has loopback addresses of that type`,
+      fix: 'set cluster.announce_multiaddress to an address that other peers can reach, or connect this machine to their network',
     },
   ]
 }
@@ -96,7 +99,7 @@ export function addressWarnings({ cluster }: ServiceConfig, { ips }: Surrounding
 /** Warns about common mistakes in containers. */
 export function containerWarnings(
   config: ServiceConfig,
-  { container, ephemeral }: Surroundings,
+  { container, ephemeral }: RuntimeEnvironment,
 ): readonly ConfigWarning[] {
   if (!container) return []
   const { restapi } = config.api
@@ -104,12 +107,13 @@ export function containerWarnings(
   const listen = restapi?.http_listen_multiaddress ?? []
   const warnings: ConfigWarning[] = []
   if (ephemeral) {
-    const text = 'the configuration folder is not on a volume: identity and state are lost with this container'
+    const text =
+      'the configuration directory is not on a volume: identity and state will be lost when this container is removed'
     warnings.push({ text, fix: 'mount a volume there' })
   }
   if (listen.length > 0 && listen.every((address) => isLoopback(address))) {
     warnings.push({
-      text: `api.restapi listens on ${listen.join(', ')}, which nothing outside of this container reaches`,
+      text: `api.restapi listens on ${listen.join(', ')}, which is unreachable from outside this container`,
       fix:
         'set CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS=/ip4/0.0.0.0/tcp/9094' +
         (restapi?.basic_auth_credentials === null ? ' and CLUSTER_RESTAPI_BASICAUTHCREDENTIALS=NAME:PASSWORD' : ''),
@@ -118,7 +122,7 @@ export function containerWarnings(
   if (ipfshttp !== undefined && isLoopback(ipfshttp.node_multiaddress)) {
     warnings.push({
       text: `ipfshttp.node_multiaddress is ${ipfshttp.node_multiaddress}, which is this container itself`,
-      fix: 'set CLUSTER_IPFSHTTP_NODEMULTIADDRESS=/dns4/NAME_OF_IPFS/tcp/5001, unless IPFS runs in here',
+      fix: 'set CLUSTER_IPFSHTTP_NODEMULTIADDRESS=/dns4/NAME_OF_IPFS/tcp/5001, unless IPFS runs in this container',
     })
   }
   return warnings

@@ -13,31 +13,37 @@ import { findIdentity, IDENTITY_FILE, type Identity } from '../identity.ts'
 import { LOCK_FILE, lockFileProblem } from '../lock.ts'
 import { type Finding, fail, failed, pass, warn } from './finding.ts'
 
-/** Only the permission bits of others and the group. */
+/** The permission bits for group and others. */
 const OPEN_TO_OTHERS = 0o077
 
 export async function checkFolder({ folder }: Session): Promise<readonly Finding[]> {
   try {
     await stat(folder)
   } catch (err) {
-    return [fail('folder', `${folder}: ${errorText(err)}`, 'run `ipfs-cluster-service init`, or name it with --config')]
+    return [
+      fail(
+        'folder',
+        `${folder}: ${errorText(err)}`,
+        'run `ipfs-cluster-service init`, or pass the right directory with --config',
+      ),
+    ]
   }
   try {
     await access(folder, constants.W_OK)
   } catch (err) {
-    return [fail('folder', `${folder} cannot be written: ${errorText(err)}`, 'correct owner and permissions')]
+    return [fail('folder', `${folder} is not writable: ${errorText(err)}`, 'correct its owner and permissions')]
   }
   return [pass('folder', folder)]
 }
 
-/** This does not lock the folder, because a peer may just be starting. */
+/** Does not take the lock, because a peer may be starting at the same moment. */
 export function checkLock(folder: string, holder: number | undefined): Finding {
-  if (holder !== undefined) return pass('lock', `process ${holder} runs on the folder`)
+  if (holder !== undefined) return pass('lock', `held by process ${holder}`)
   const path = join(folder, LOCK_FILE)
   const problem = lockFileProblem(path)
   return problem === undefined
-    ? pass('lock', 'no other process uses the folder')
-    : fail('lock', `${path}: ${problem}`, 'remove it, if no other ipfs-cluster-service runs on the folder')
+    ? pass('lock', 'no other process uses the directory')
+    : fail('lock', `${path}: ${problem}`, 'remove it if no other ipfs-cluster-service uses the directory')
 }
 
 export interface Checked<T> {
@@ -50,7 +56,10 @@ export async function checkConfig(session: Session): Promise<Checked<LoadedConfi
   try {
     const value = await loadConfig(session)
     const { config, warnings } = value
-    const findings = [pass(CONFIG_FILE, `${path} (raft, ${config.cluster.peername})`), ...(await openFile(path))]
+    const findings = [
+      pass(CONFIG_FILE, `${path} (raft, ${config.cluster.peername})`),
+      ...(await checkPermissions(path)),
+    ]
     for (const { text, fix } of [...warnings, ...withoutEffectWarnings(config, session.env)])
       findings.push(warn(CONFIG_FILE, text, fix))
     return { value, findings }
@@ -59,7 +68,7 @@ export async function checkConfig(session: Session): Promise<Checked<LoadedConfi
   }
 }
 
-/** The TLS files of the APIs. */
+/** Checks the TLS certificates and keys of the APIs. */
 export async function checkTls({ config }: LoadedConfig, now: number): Promise<readonly Finding[]> {
   try {
     return (await checkCertificates(config, now)).map(({ text, fix }) => warn('certificate', text, fix))
@@ -68,24 +77,27 @@ export async function checkTls({ config }: LoadedConfig, now: number): Promise<r
   }
 }
 
-async function openFile(path: string): Promise<readonly Finding[]> {
+async function checkPermissions(path: string): Promise<readonly Finding[]> {
   const mode = await stat(path).then(
     (file) => file.mode,
     () => 0,
   )
   if ((mode & OPEN_TO_OTHERS) === 0) return []
-  return [warn('permissions', `${path} can be read by other users, and holds a secret`, `chmod 600 ${path}`)]
+  return [warn('permissions', `${path} contains a secret but is readable by other users`, `chmod 600 ${path}`)]
 }
 
-/** Changes no files. An identity from an old service.json is only reported. */
+/** Read-only: an identity in an old service.json is reported but not migrated. */
 export async function checkIdentity(
   { folder, env }: Session,
   legacy: LoadedConfig['legacyIdentity'],
 ): Promise<Checked<Identity>> {
   try {
     const { identity: value, toMove } = await findIdentity({ folder, env, legacy })
-    const text = toMove === undefined ? value.id : `${toMove.id}, still in ${CONFIG_FILE}: the next start moves it`
-    return { value, findings: [pass('identity', text), ...(await openFile(join(folder, IDENTITY_FILE)))] }
+    const text =
+      toMove === undefined
+        ? value.id
+        : `${toMove.id}, still in ${CONFIG_FILE}: the next start will move it to identity.json`
+    return { value, findings: [pass('identity', text), ...(await checkPermissions(join(folder, IDENTITY_FILE)))] }
   } catch (err) {
     return { value: undefined, findings: [failed('identity', err)] }
   }
@@ -97,14 +109,15 @@ export function checkSecret({ config }: LoadedConfig): readonly Finding[] {
   return [pass('secret', `set, fingerprint ${secretFingerprint(secret)} (must be the same on all peers)`)]
 }
 
-const CUT_SHORT = 'a state import was cut short'
+const INTERRUPTED = 'a state import was interrupted'
 const PENDING = {
-  complete: warn('state', CUT_SHORT, 'nothing is to be done: the next start completes it'),
-  discard: warn('state', `${CUT_SHORT}, and this peer still has its old state`, 'import again'),
+  complete: warn('state', INTERRUPTED, 'none needed, the next start will complete it'),
+  discard: warn('state', `${INTERRUPTED}, and this peer still has its old state`, 'run the import again'),
 } as const
 
 /**
- * Reports the content of the raft folder: nothing, a state, an unfinished join, or the note that the peer was removed.
+ * Reports what the raft directory contains: nothing, a state, an unfinished join, or a record that the peer was
+ * removed.
  */
 export async function checkState({ config }: LoadedConfig): Promise<Checked<boolean>> {
   const folder = new RaftFolder(config.consensus.raft.data_folder)
@@ -122,7 +135,7 @@ export async function checkState({ config }: LoadedConfig): Promise<Checked<bool
     folder.refuseGoData()
     const divergence = await quarantineFiles(folder.path).read()
     if (divergence !== undefined) throw divergedError(divergence)
-    const text = cluster === undefined ? `in ${folder.path}` : `${folder.path} is of cluster ${cluster}`
+    const text = cluster === undefined ? `in ${folder.path}` : `${folder.path} belongs to cluster ${cluster}`
     return { value: hasState, findings: [pass('state', hasState ? text : 'none yet')] }
   } catch (err) {
     return { value: undefined, findings: [failed('state', err)] }
@@ -150,7 +163,7 @@ export async function checkPeerstore(
   const findings = problems.map(({ line, text: bad, why }) =>
     warn(
       'peerstore',
-      `${path}:${line} is left out: ${bad}: ${why}`,
+      `${path}:${line} is skipped: ${bad}: ${why}`,
       'write it as /ip4/192.168.1.2/tcp/9096/p2p/PEER_ID',
     ),
   )
@@ -163,8 +176,8 @@ export async function checkPeerstore(
     findings.push(
       warn(
         'peerstore',
-        `no address is known of ${missing.join(', ')}`,
-        `add a line /ip4/…/tcp/9096/p2p/ID to ${path}; else mDNS or the DHT has to find them`,
+        `no known address for ${missing.join(', ')}`,
+        `add a line /ip4/…/tcp/9096/p2p/ID to ${path}; otherwise mDNS or the DHT has to find them`,
       ),
     )
   }

@@ -6,7 +6,7 @@ export interface Finding {
   level: 'PASS' | 'WARN' | 'FAIL'
   subject: string
   text: string
-  /** What to do about it. */
+  /** How to fix the problem. */
   fix?: string
 }
 
@@ -16,7 +16,7 @@ export const fail = (subject: string, text: string, fix: string): Finding => ({ 
 
 export function failed(subject: string, thrown: unknown): Finding {
   const err = rootCauseOf(thrown)
-  return fail(subject, errorText(err), isClusterError(err) ? err.fix : 'see the text')
+  return fail(subject, errorText(err), isClusterError(err) ? err.fix : 'see the error message')
 }
 
 export const findingLine = ({ level, subject, text, fix }: Finding): string =>

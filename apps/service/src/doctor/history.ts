@@ -5,24 +5,24 @@ import { clientOf } from '../status/own-client.ts'
 import { type Finding, failed, pass, warn } from './finding.ts'
 import { replicaFindings } from './replicas.ts'
 
-/** The status of the running peer of this folder. Undefined if it does not say. */
+/** Returns the status of the running peer, or undefined if the request fails. */
 export async function runningStatusOf(config: ServiceConfig): Promise<PeerStatus | undefined> {
   try {
     return await clientOf(config).client.ready()
   } catch {
-    // Another check reports that the peer does not answer.
+    // `checkRunningPeer` reports that the peer is unreachable.
     return undefined
   }
 }
 
-/** Asks the running peer of this folder about the pinsets of other peers, and about replicas. */
+/** Queries the running peer for diverged pinsets and replica health. */
 export async function checkRunningPeer(config: ServiceConfig, self = 'this peer'): Promise<readonly Finding[]> {
   if (config.api.restapi === undefined) return []
   let status: PeerStatus
   try {
     status = await clientOf(config).client.ready()
   } catch (err) {
-    return [warn('history', `the peer that runs here does not say: ${errorText(err)}`, 'see its log')]
+    return [warn('history', `cannot query the running peer: ${errorText(err)}`, 'check its log')]
   }
   if (status.diverged !== undefined) return [failed('history', divergedError(status.diverged))]
   return [...historyFindings(status, self), ...replicaFindings(status)]
@@ -30,7 +30,7 @@ export async function checkRunningPeer(config: ServiceConfig, self = 'this peer'
 
 function historyFindings({ differsFrom = [] }: PeerStatus, self: string): readonly Finding[] {
   if (differsFrom.length === 0)
-    return [pass('history', 'no peer is known that has other pins behind the same log entry')]
+    return [pass('history', 'no peer is known to have a different pinset at the same log index')]
   return differsFrom.map(({ peer, index }) =>
     failed('history', new ClusterError('PINSETS_DIFFER', { peer: self, other: peer, index })),
   )

@@ -33,51 +33,55 @@ export function listenersOf({ cluster, api, ipfs_connector: { embedded } }: Serv
   )
 }
 
-/** Checks whether each port is free. If the peer of this folder runs, it uses them itself. */
+/** Checks that each port is free. Skipped while the peer is running, since it holds the ports itself. */
 export async function checkPorts(config: ServiceConfig, running: boolean): Promise<readonly Finding[]> {
-  if (running) return [pass('ports', 'held by the peer that runs on this folder')]
+  if (running) return [pass('ports', 'held by the running peer')]
   return Promise.all(listenersOf(config).map(checkPort))
 }
 
-/** With these errors, this machine has no IPv6, and a peer listens only on IPv4. */
+/** These errors mean that the machine has no IPv6, in which case a peer listens on IPv4 only. */
 const NO_IPV6 = new Set<string | undefined>(['EADDRNOTAVAIL', 'EAFNOSUPPORT'])
 
 async function checkPort({ key, address }: Listener): Promise<Finding> {
-  const parts = multiaddr(address).getComponents()
-  const host = parts[0]?.value ?? ''
-  const port = Number(parts.find(({ name }) => name === 'tcp')?.value)
+  const components = multiaddr(address).getComponents()
+  const host = components[0]?.value ?? ''
+  const port = Number(components.find(({ name }) => name === 'tcp')?.value)
   const problem = await new Promise<NodeJS.ErrnoException | undefined>((resolve) => {
     const server = createServer()
     server.once('error', resolve)
     server.listen({ host, port, ipv6Only: host.includes(':') }, () => server.close(() => resolve(undefined)))
   })
   if (problem === undefined) return pass('port', `${address} is free (${key})`)
-  if (host === '::' && NO_IPV6.has(problem.code)) return pass('port', `${address} is not used: no IPv6 here (${key})`)
+  if (host === '::' && NO_IPV6.has(problem.code))
+    return pass('port', `${address} is not used: IPv6 is unavailable (${key})`)
   if (problem.code === 'EADDRINUSE') {
     return fail(
       'port',
-      `${address} is taken by another program (${key})`,
+      `${address} is in use by another program (${key})`,
       `stop that program (ss -ltnp 'sport = :${port}'), or change ${key}`,
     )
   }
-  return fail('port', `${address} cannot be listened on: ${errorText(problem)} (${key})`, `change ${key}`)
+  return fail('port', `cannot listen on ${address}: ${errorText(problem)} (${key})`, `change ${key}`)
 }
 
-/** The result of connecting to the other peers. */
-export interface Reached {
+/** The result of dialing one address of another peer. */
+export interface DialResult {
   address: string
   peer: string
   error: string | undefined
-  /** What to do about the error. */
+  /** How to fix the error. */
   fix: string
 }
 
-/** Connects to the other peers with the secret, but with a new identity, so that they do not take it for this peer. */
+/**
+ * Dials the other peers with the cluster secret but a throwaway identity, so that they do not mistake the connection
+ * for this peer.
+ */
 export async function dialPeers(
   addresses: readonly string[],
   { cluster }: ServiceConfig,
   logger: Logger,
-): Promise<readonly Reached[]> {
+): Promise<readonly DialResult[]> {
   const { privateKey, id } = await generateIdentity()
   const dialTimeoutMs = cluster.dial_peer_timeout
   const host = await createHost(
@@ -115,58 +119,60 @@ export async function dialPeers(
   }
 }
 
-export const addressFindings = (reached: readonly Reached[]): readonly Finding[] =>
-  reached.map(({ address, error, fix }) =>
+export const addressFindings = (dials: readonly DialResult[]): readonly Finding[] =>
+  dials.map(({ address, error, fix }) =>
     error === undefined
-      ? pass('peer', `${address} answers, with the same secret`)
+      ? pass('peer', `${address} is reachable and has the same secret`)
       : warn('peer', `${address}: ${error}`, fix),
   )
 
-/** After so many milliseconds without a majority it may be lost for good. A restart of all peers takes less. */
-const LONG_MS = 10 * 60_000
+/** After this long without a leader, the quorum may be permanently lost. Restarting all peers takes less time. */
+const LONG_OUTAGE_MS = 10 * 60_000
 
 const OUTSIDER_FIX =
-  'if it is joining, wait. If it is being removed, start all other members: the removal needs their majority'
+  'if it is joining, wait. If it is being removed, start all other members: the removal needs a quorum of them'
 
-export interface OwnPlace {
+export interface LocalPeerInfo {
   readonly id: PeerId
   readonly isMember: boolean
-  /** Of the peer that runs here, if there is one and it answers. */
+  /** The status of the local peer, if it is running and responds. */
   readonly status?: PeerStatus | undefined
 }
 
 /**
- * Checks whether a majority can be reached. Before the first start this is about `init_peerset`, and later about the
- * peers in the peerstore file.
+ * Checks whether a quorum is reachable: of `init_peerset` before the first start, and of the peers in the peerstore
+ * file afterwards.
  */
-export function checkMajority(
+export function checkQuorum(
   { consensus }: ServiceConfig,
-  { id: self, isMember, status }: OwnPlace,
-  reached: readonly Reached[],
+  { id: self, isMember, status }: LocalPeerInfo,
+  dials: readonly DialResult[],
 ): readonly Finding[] {
   if (status?.role === 'outsider') return [warn('majority', 'this peer is not in the peerset', OUTSIDER_FIX)]
-  const others = isMember ? reached.map(({ peer }) => peer) : consensus.raft.init_peerset
+  const others = isMember ? dials.map(({ peer }) => peer) : consensus.raft.init_peerset
   const voters = [...new Set([...others, self])]
   if (voters.length === 1) return []
   const up = voters.filter(
-    (voter) => voter === self || reached.some(({ peer, error }) => peer === voter && error === undefined),
+    (voter) => voter === self || dials.some(({ peer, error }) => peer === voter && error === undefined),
   )
   const needed = Math.floor(voters.length / 2) + 1
   const list = isMember ? 'the peerstore' : 'init_peerset'
-  const text = `${up.length} of ${voters.length} peers of ${list} are up, counting this one; ${needed} are needed`
-  // The peerstore is only an estimate of the peerset. A leader proves the majority.
+  const text = `${up.length} of ${voters.length} peers in ${list} are up, including this one; a quorum needs ${needed}`
+  // The peerstore only approximates the peerset. Only a leader proves that there is a quorum.
   if (up.length >= needed && status !== undefined && status.leader === undefined)
-    return [warn('majority', `${text}, but this peer knows no leader`, 'see whom the log of this peer waits for')]
+    return [
+      warn('majority', `${text}, but this peer knows no leader`, 'check the log to see which peers it is waiting for'),
+    ]
   if (up.length >= needed) return [pass('majority', text)]
   const leaderlessMs = status?.leaderContactMs
-  const missing = `; not reached: ${voters.filter((voter) => !up.includes(voter)).join(', ')}`
+  const missing = `; unreachable: ${voters.filter((voter) => !up.includes(voter)).join(', ')}`
   if (!isMember) return [warn('majority', `${text}${missing}`, 'start these peers within wait_for_leader_timeout')]
-  const isLong = leaderlessMs === undefined || leaderlessMs >= LONG_MS
+  const isLong = leaderlessMs === undefined || leaderlessMs >= LONG_OUTAGE_MS
   const since =
     leaderlessMs === undefined ? '' : `; no leader for ${formatGoDuration(Math.round(leaderlessMs / 1_000) * 1_000)}`
   const start = 'start these peers: nothing can be pinned without them'
   const recover =
-    `. If their disks are lost for good, stop all peers that are left, run \`ipfs-cluster-service state recover ` +
+    `. If their disks are permanently lost, stop all surviving peers, run \`ipfs-cluster-service state recover ` +
     `--peers ${up.join(',')}\` on each, and start them (docs/operations/majority-lost.md)`
   return [warn('majority', `${text}${missing}${since}`, isLong ? `${start}${recover}` : start)]
 }

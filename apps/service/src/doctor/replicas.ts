@@ -3,11 +3,12 @@ import { replicaProblems } from '../status/replica-problems.ts'
 import { type Finding, pass, warn } from './finding.ts'
 
 const FIXES = {
-  'under-replicated': 'start the peers that are down, or add one. While a replica is left, the cluster repairs them',
+  'under-replicated':
+    'start the peers that are down, or add one. The cluster repairs these pins as long as one replica remains',
   unavailable: 'start a peer that holds them, or add the content again',
 }
 
-/** These are warnings: a failure of `doctor` means that this peer cannot run. */
+/** Replica problems are only warnings, because a FAIL from `doctor` means that this peer cannot run. */
 export function replicaFindings(status: PeerStatus): readonly Finding[] {
   const problems = replicaProblems(status)
   if (problems.length > 0)
@@ -15,6 +16,8 @@ export function replicaFindings(status: PeerStatus): readonly Finding[] {
       warn('replicas', `${text}, see \`ipfs-cluster-ctl status --${state}\``, FIXES[state]),
     )
   if (status.replicas === undefined)
-    return [warn('replicas', 'the running peer has not counted them yet', 'run doctor again when the peer is ready')]
+    return [
+      warn('replicas', 'the running peer has not counted replicas yet', 'run doctor again when the peer is ready'),
+    ]
   return [pass('replicas', 'every pin has the required number of confirmed replicas')]
 }

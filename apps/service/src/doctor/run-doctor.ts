@@ -1,9 +1,10 @@
 import { systemClock } from '@cluster/runtime'
 import type { Session } from '../commands/base-command.ts'
-import { addressWarnings, containerWarnings, openApiWarnings, surroundingsOf } from '../daemon/start-warnings.ts'
+import { addressWarnings, containerWarnings, openApiWarnings, runtimeEnvironmentOf } from '../daemon/start-warnings.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts'
 import { holderOfFolder } from '../lock.ts'
 import { Levels, LineLogger } from '../logging.ts'
+import { checkClock, checkIpfs } from './clock-and-ipfs.ts'
 import {
   checkConfig,
   checkFolder,
@@ -17,10 +18,9 @@ import {
 } from './files.ts'
 import { type Finding, findingLine, warn } from './finding.ts'
 import { checkRunningPeer, runningStatusOf } from './history.ts'
-import { addressFindings, checkMajority, checkPorts, dialPeers } from './network.ts'
-import { checkClock, checkIpfs } from './surroundings.ts'
+import { addressFindings, checkPorts, checkQuorum, dialPeers } from './network.ts'
 
-/** Nothing is logged, since the findings already report each problem. */
+/** Discards all log output, since the findings already report each problem. */
 const silent = new LineLogger({
   levels: new Levels({ overall: 'fatal', facilities: new Map() }),
   format: 'plain',
@@ -28,7 +28,7 @@ const silent = new LineLogger({
   write: () => undefined,
 })
 
-/** Checks everything that a start needs. Gives the exit code. */
+/** Runs all checks and returns the exit code. */
 export async function runDoctor(session: Session, print: (line: string) => void): Promise<ExitCode> {
   const counts = { PASS: 0, WARN: 0, FAIL: 0 }
   for await (const finding of checklist(session)) {
@@ -41,7 +41,7 @@ export async function runDoctor(session: Session, print: (line: string) => void)
 
 async function* checklist(session: Session): AsyncGenerator<Finding> {
   const { folder, env } = session
-  const surroundings = await surroundingsOf(folder, env)
+  const environment = await runtimeEnvironmentOf(folder, env)
   const folderFindings = await checkFolder(session)
   yield* folderFindings
   if (folderFindings.some(({ level }) => level === 'FAIL')) return
@@ -61,19 +61,19 @@ async function* checklist(session: Session): AsyncGenerator<Finding> {
   yield* state.findings
   if (pid !== undefined && state.value !== undefined) yield* await checkRunningPeer(config, identity.value?.id)
   // `init_peerset` is only used at the very first start.
-  const founder = state.value === false ? identity.value : undefined
-  if (founder !== undefined) yield* checkPeerset(loaded.value, founder)
+  const newPeer = state.value === false ? identity.value : undefined
+  if (newPeer !== undefined) yield* checkPeerset(loaded.value, newPeer)
   const known = await checkPeerstore(folder, loaded.value, identity.value?.id)
   yield* known.findings
   yield* await checkPorts(config, pid !== undefined)
-  for (const { text, fix } of addressWarnings(config, surroundings)) yield warn('address', text, fix)
-  const reached = await dialPeers(known.value ?? [], config, silent)
-  yield* addressFindings(reached)
-  // A peer whose state has failed the check, as after its removal, is part of no majority.
+  for (const { text, fix } of addressWarnings(config, environment)) yield warn('address', text, fix)
+  const dials = await dialPeers(known.value ?? [], config, silent)
+  yield* addressFindings(dials)
+  // Skip the quorum check if the state check failed, for example because the peer was removed.
   if (identity.value !== undefined && state.value !== undefined) {
     const status = pid === undefined ? undefined : await runningStatusOf(config)
-    yield* checkMajority(config, { id: identity.value.id, isMember: founder === undefined, status }, reached)
+    yield* checkQuorum(config, { id: identity.value.id, isMember: newPeer === undefined, status }, dials)
   }
   yield* await checkIpfs(config, silent)
-  for (const { text, fix } of containerWarnings(config, surroundings)) yield warn('container', text, fix)
+  for (const { text, fix } of containerWarnings(config, environment)) yield warn('container', text, fix)
 }

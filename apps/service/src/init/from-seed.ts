@@ -7,7 +7,7 @@ import type { Identity } from '../identity.ts'
 
 const SEED_MIN = 32
 const KEY_BYTES = 32
-/** The limit protects against typing errors: a key is made for each peer. */
+/** Guards against typos: a key is generated for each peer. */
 const PEERS_MAX = 1_000
 
 /** The values of flags or environment variables. */
@@ -17,39 +17,39 @@ export interface SeedOptions {
   expect: string | undefined
 }
 
-/** What each peer can compute from the seed, before the other peers exist. */
+/** The values that every peer can derive from the seed before the other peers exist. */
 export interface Seeded {
   identity: Identity
-  /** The secret of the cluster, if none is given: 64 hexadecimal digits. */
+  /** The cluster secret to use if none is given, as 64 hexadecimal digits. */
   secret: string
-  /** The ids of the first peers, in the order of their indexes. Empty if their number is not given. */
-  firstPeers: readonly PeerId[]
+  /** The ids of the initial peers in index order. Empty without `--bootstrap-expect`. */
+  initialPeers: readonly PeerId[]
 }
 
-/** Computes identity, secret and first peers from a seed. Undefined without a seed. Throws UsageError. */
+/** Derives the identity, secret and initial peers from a seed. Returns undefined without a seed. Throws UsageError. */
 export async function fromSeed({ seed, index, expect }: SeedOptions): Promise<Seeded | undefined> {
   if (seed === undefined) {
     if (index === undefined && expect === undefined) return undefined
     const flag = index === undefined ? '--bootstrap-expect' : '--identity-index'
-    throw new UsageError(`${flag} says nothing without a seed. Fix: set CLUSTER_IDENTITYSEED, the same on all peers`)
+    throw new UsageError(`${flag} requires a seed. Fix: set CLUSTER_IDENTITYSEED to the same value on all peers`)
   }
-  // If the variable was read from a file, it often ends with a line break.
+  // A value read from a file often ends with a newline.
   const text = seed.trim()
   if (text.length < SEED_MIN)
     throw new UsageError(
-      `the identity seed has ${text.length} characters: whoever guesses it has every key. Fix: take ${SEED_MIN} random ones or more`,
+      `the identity seed has ${text.length} characters, which is too short: anyone who guesses it gets the keys of all peers. Fix: use at least ${SEED_MIN} random characters`,
     )
   const own = numberIn(index, { name: '--identity-index', min: 0, max: PEERS_MAX - 1 })
   const count = expect === undefined ? 0 : numberIn(expect, { name: '--bootstrap-expect', min: 1, max: PEERS_MAX })
   if (expect !== undefined && own >= count)
     throw new UsageError(
-      `index ${own} is none of the first ${count} peers, 0 to ${count - 1}. Fix: leave --bootstrap-expect out, and join with \`daemon --bootstrap\``,
+      `index ${own} is outside the ${count} initial peers (0 to ${count - 1}). Fix: omit --bootstrap-expect and join with \`daemon --bootstrap\``,
     )
   const first = await Promise.all(Array.from({ length: count }, (_, each) => identityOf(text, each)))
   return {
     identity: first[own] ?? (await identityOf(text, own)),
     secret: derived(text, 'secret').toString('hex'),
-    firstPeers: first.map(({ id }) => id),
+    initialPeers: first.map(({ id }) => id),
   }
 }
 
@@ -57,7 +57,7 @@ function numberIn(text: string | undefined, { name, min, max }: { name: string; 
   const number = /^\d{1,9}$/.test(text ?? '') ? Number(text) : Number.NaN
   if (number >= min && number <= max) return number
   const given = text === undefined ? 'is missing' : `is "${text}"`
-  throw new UsageError(`${name} ${given}. Fix: write a number from ${min} to ${max}`)
+  throw new UsageError(`${name} ${given}. Fix: use a number from ${min} to ${max}`)
 }
 
 async function identityOf(seed: string, index: number): Promise<Identity> {
@@ -65,6 +65,6 @@ async function identityOf(seed: string, index: number): Promise<Identity> {
   return { id: peerIdFromPrivateKey(privateKey).toString(), privateKey }
 }
 
-/** The labels must never change, or peers of different releases would compute different ids. */
-const derived = (seed: string, what: string): Buffer =>
-  Buffer.from(hkdfSync('sha256', seed, '', `ipfs-cluster ${what}`, KEY_BYTES))
+/** The HKDF labels must never change, or different releases would derive different ids. */
+const derived = (seed: string, label: string): Buffer =>
+  Buffer.from(hkdfSync('sha256', seed, '', `ipfs-cluster ${label}`, KEY_BYTES))

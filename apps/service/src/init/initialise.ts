@@ -54,29 +54,29 @@ export interface InitOptions {
   output: Pick<Writable, 'write'>
 }
 
-/** Writes the files of a new peer. Everything is checked before that. */
+/** Writes the files of a new peer. All input is validated before anything is written. */
 export async function initialise(options: InitOptions): Promise<void> {
   const { session } = options
   const ipfs = checkChoices(options)
   const seeded = await fromSeed(options.seed)
   if (seeded !== undefined) await checkSeeded(options, seeded)
-  const peers = parsePeers(options.peers ?? '', '--peers', seeded?.firstPeers)
+  const peers = parsePeers(options.peers ?? '', '--peers', seeded?.initialPeers)
   const has = (name: string) => existsSync(join(session.folder, name))
-  const isKnown = has(CONFIG_FILE) || has(IDENTITY_FILE)
+  const isInitialized = has(CONFIG_FILE) || has(IDENTITY_FILE)
   const takeLock = () => during('obtaining execution lock', () => lockFolder(session.folder))
-  let lock = isKnown ? await takeLock() : undefined
+  let lock = isInitialized ? await takeLock() : undefined
   const prompt = new Prompt(options.input, options.output)
   try {
     if (has(CONFIG_FILE) && !session.force) {
       if (!(await prompt.confirm('The configuration file will be overwritten. Continue? [y/n]:'))) return
     }
     const old = await identityInConfig(session.folder)
-    if (seeded === undefined && old === undefined) await refuseLostIdentity(session)
+    if (seeded === undefined && old === undefined) await rejectLostIdentity(session)
     const content = await contentOf(options, { ipfs, peers, seeded }, prompt)
     const identity = await newIdentity(session, seeded?.identity ?? old)
     if (lock === undefined) {
-      // Taking the lock creates the folder, so it is taken only after the checks. Meanwhile another `init` may have
-      // finished.
+      // Taking the lock creates the directory, so it is deferred until after validation. Another `init` may have
+      // finished in the meantime.
       lock = await takeLock()
       if (has(CONFIG_FILE) || has(IDENTITY_FILE))
         throw new Failure('saving configuration', new ClusterError('LOCKED', { folder: session.folder }))
@@ -91,7 +91,7 @@ export async function initialise(options: InitOptions): Promise<void> {
 function checkChoices({ consensus, datastore, ipfs, source }: InitOptions): 'kubo' | 'embedded' {
   if (consensus === 'crdt') {
     throw new UsageError(
-      'error choosing consensus: this program has no crdt, only raft. Fix: leave --consensus out, or write --consensus raft',
+      'error choosing consensus: crdt is not supported, only raft. Fix: omit --consensus, or use --consensus raft',
     )
   }
   if (consensus !== 'raft')
@@ -105,26 +105,28 @@ function checkChoices({ consensus, datastore, ipfs, source }: InitOptions): 'kub
     throw new UsageError(`error choosing IPFS: "${ipfs}": flag value must be set to 'kubo' or 'embedded'`)
   }
   if (source !== undefined && !/^https?:\/\//.test(source)) {
-    throw new UsageError(`error in the source URL "${source}": it must begin with http:// or https://`)
+    throw new UsageError(`error in the source URL "${source}": it must start with http:// or https://`)
   }
   return ipfs
 }
 
-async function checkSeeded({ session, source }: InitOptions, { identity, firstPeers }: Seeded): Promise<void> {
-  if (source !== undefined && firstPeers.length > 0)
+async function checkSeeded({ session, source }: InitOptions, { identity, initialPeers }: Seeded): Promise<void> {
+  if (source !== undefined && initialPeers.length > 0)
     throw new UsageError(
-      '--bootstrap-expect writes init_peerset, which a configuration behind a URL has by itself. Fix: leave one of them out',
+      '--bootstrap-expect cannot be combined with a source URL, because the remote configuration defines init_peerset. Fix: omit one of them',
     )
   const { id } = withEnvironment((await readIdentityFile(session.folder)) ?? {}, session.env)
   if (id === undefined || id === identity.id) return
-  const problems = [`this peer is ${id} already, and by its seed and index it is ${identity.id}: leave one of them out`]
+  const problems = [
+    `this peer already has the id ${id}, but the seed and index yield ${identity.id}: use either the existing identity or the seed`,
+  ]
   const file = session.env.CLUSTER_ID === undefined ? join(session.folder, IDENTITY_FILE) : 'CLUSTER_ID'
   throw new Failure('creating identity', new ClusterError('CONFIG_INVALID', { file, problems }))
 }
 
 /**
- * The identity in a service.json from before release 0.11, which is about to be overwritten. Undefined if there is no
- * valid one.
+ * Rescues the identity from a service.json older than Go release 0.11 before the file is overwritten. Returns undefined
+ * if it has no valid identity.
  */
 async function identityInConfig(folder: string): Promise<Identity | undefined> {
   try {
@@ -135,18 +137,18 @@ async function identityInConfig(folder: string): Promise<Identity | undefined> {
   }
 }
 
-/** Throws if there is a raft state but no identity. With a new identity, the cluster would not know the peer. */
-async function refuseLostIdentity({ folder, force, env }: Session): Promise<void> {
-  const isMade = existsSync(join(folder, IDENTITY_FILE)) || env.CLUSTER_ID !== undefined
-  if (isMade || force || !existsSync(join(folder, 'raft'))) return
-  // The folder also exists if it is the mount point of an empty volume.
+/** Throws if there is raft state but no identity: the cluster would not recognize the peer under a new one. */
+async function rejectLostIdentity({ folder, force, env }: Session): Promise<void> {
+  const hasIdentity = existsSync(join(folder, IDENTITY_FILE)) || env.CLUSTER_ID !== undefined
+  if (hasIdentity || force || !existsSync(join(folder, 'raft'))) return
+  // The directory also exists if it is the mount point of an empty volume.
   if (!(await new RaftFolder(join(folder, 'raft')).hasContent())) return
   throw new Failure(
     'creating identity',
     new ClusterError('CONFIG_INVALID', {
       file: join(folder, IDENTITY_FILE),
       problems: [
-        'it is gone, but raft/ holds the state of that peer: bring the file back (is the volume mounted?), or run `state cleanup` first, or add --force',
+        'the file is missing, but raft/ holds the state of that peer: restore the file (is the volume mounted?), run `state cleanup` first, or add --force',
       ],
     }),
   )
@@ -168,14 +170,14 @@ async function contentOf(
   { ipfs, peers, seeded }: Choices,
   prompt: Prompt,
 ): Promise<Content> {
-  // The file form of the schema is JSON; its interface has no index signature to say so.
+  // The file form of the schema is JSON, but its type lacks the index signature to express that.
   const file = structuredClone(initFile(ipfs)) as unknown as JsonObject
   addAbsentObjects(file, serviceSchema)
   setAt(file, ['cluster', 'secret'], seeded?.secret ?? randomBytes(32).toString('hex'))
   if (randomPorts) await withRandomPorts(file)
   const { setBy, problems } = applyEnvironment(file, session.env)
-  if (customSecret && source === undefined) setAt(file, ['cluster', 'secret'], await askSecret(prompt))
-  const first = seeded?.firstPeers.length ? seeded.firstPeers : peers.map(({ id }) => id)
+  if (customSecret && source === undefined) setAt(file, ['cluster', 'secret'], await promptForSecret(prompt))
+  const first = seeded?.initialPeers.length ? seeded.initialPeers : peers.map(({ id }) => id)
   if (first.length > 0) setAt(file, ['consensus', 'raft', 'init_peerset'], [...new Set(first)])
   const result = serviceSchema.safeParse(file)
   const all = [...problems, ...(result.success ? [] : problemTexts(result.error.issues, file, setBy))]
@@ -190,10 +192,10 @@ async function contentOf(
   return { config: result.data, text }
 }
 
-async function askSecret(prompt: Prompt): Promise<string> {
+async function promptForSecret(prompt: Prompt): Promise<string> {
   const text = (await prompt.ask('Enter cluster secret (32-byte hex string): '))?.trim() ?? ''
   try {
-    if (text === '') throw new Error('there is none')
+    if (text === '') throw new Error('the secret is empty')
     parseSecret(text)
     return text
   } catch (err) {
@@ -237,11 +239,11 @@ async function write(
   )
   const { id } =
     identity ?? (await loadIdentity({ folder: session.folder, env: session.env, legacy: undefined, notice: say }))
-  const place = { ips: ownIps(), isContainer: isContainer(session.env) }
-  if (source === undefined) say(joinLine(id, config.cluster, at(CONFIG_FILE), place))
+  const machine = { ips: ownIps(), isContainer: isContainer(session.env) }
+  if (source === undefined) say(joinLine(id, config.cluster, at(CONFIG_FILE), machine))
 }
 
-/** The content for a new identity.json. Undefined if there is one already, which is never overwritten. */
+/** Returns the identity to write to identity.json, or undefined if that file exists: it is never overwritten. */
 async function newIdentity({ folder, env }: Session, known: Identity | undefined): Promise<Identity | undefined> {
   if (existsSync(join(folder, IDENTITY_FILE))) return undefined
   if (known !== undefined) return known

@@ -2,24 +2,24 @@ import type { PeerId } from '@cluster/interface'
 import type { ServiceConfig } from '../config/schema.ts'
 import { reachableAddresses } from '../reachable.ts'
 
-export interface Place {
+export interface MachineInfo {
   readonly ips: readonly string[]
-  /** In a container, the addresses of the machine are not known. */
+  /** Inside a container, the addresses of the host are unknown. */
   readonly isContainer: boolean
 }
 
-/** The command with which other peers join this one. */
+/** Returns the hint that tells the user how other peers can join this one. */
 export function joinLine(
   id: PeerId,
   cluster: ServiceConfig['cluster'],
   configFile: string,
-  { ips, isContainer }: Place,
+  { ips, isContainer }: MachineInfo,
 ): string {
   const local = cluster.listen_multiaddress.find((each) => each.includes('/tcp/')) ?? '/ip4/127.0.0.1/tcp/9096'
   const [address = local] = reachableAddresses(cluster, ips)
   const mapped =
     isContainer && cluster.announce_multiaddress.length === 0
-      ? ' (from other machines with the address of this one, if the port is published)'
+      ? " (from other machines, use the address of the container's host, if the port is published)"
       : ''
   return (
     `to let another peer join this one, copy cluster.secret from ${configFile} to it and start it with${mapped}: ` +

@@ -10,12 +10,12 @@ export interface InitialPeer {
 }
 
 /**
- * Reads a comma-separated list of multiaddresses with peer ids. An address may have no id if `ids` has one at the same
- * position. Throws UsageError with the flag and the item.
+ * Parses a comma-separated list of multiaddresses with peer ids. An address may omit its id if `ids` has one at the
+ * same position. Throws a UsageError that names the flag and the item.
  */
 export function parsePeers(text: string, flag: string, ids: readonly PeerId[] = []): readonly InitialPeer[] {
   const items = text.split(',').map((item) => item.trim())
-  return items.filter((item) => item !== '').map((item, place) => parsePeer(item, flag, ids[place]))
+  return items.filter((item) => item !== '').map((item, index) => parsePeer(item, flag, ids[index]))
 }
 
 function parsePeer(item: string, flag: string, id: PeerId | undefined): InitialPeer {

@@ -35,7 +35,7 @@ const DEFAULT_PORTS: Readonly<Record<string, string>> = {
   embedded: '/ip4/0.0.0.0/tcp/4001',
 }
 
-/** Sets a free port for each listener in `file`. */
+/** Assigns a free port to each listener in `file`. */
 export async function withRandomPorts(file: JsonObject): Promise<void> {
   const probes: Probe[] = []
   const change = async (address: string): Promise<string> => {
@@ -54,7 +54,7 @@ export async function withRandomPorts(file: JsonObject): Promise<void> {
       setAt(file, [group, section, key], await change(DEFAULT_PORTS[section] ?? ''))
     }
   } finally {
-    // All ports stay open until here, so that none is used twice.
+    // The probes stay open until now, so that no port is assigned twice.
     for (const probe of probes) probe.close()
   }
 }

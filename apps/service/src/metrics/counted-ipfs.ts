@@ -1,11 +1,11 @@
 import { withMethods } from '@cluster/core'
 import type { Block, IpfsConnector } from '@cluster/interface'
 
-/** Counts of the calls to IPFS since the start. */
+/** Counters for the calls to IPFS since startup. */
 export interface IpfsCounts {
   pins: number
   failedPins: number
-  /** How many items are pinned. Undefined until IPFS has listed them. */
+  /** Number of pins in IPFS. Undefined until they have been listed once. */
   pinned: number | undefined
   puts: number
   failedPuts: number
@@ -13,7 +13,7 @@ export interface IpfsCounts {
   bytes: number
 }
 
-/** Wraps a connector, and counts its calls. */
+/** Wraps a connector to count its calls. */
 export function countedIpfs(ipfs: IpfsConnector): { readonly ipfs: IpfsConnector; readonly counts: IpfsCounts } {
   const counts: IpfsCounts = { pins: 0, failedPins: 0, pinned: undefined, puts: 0, failedPuts: 0, blocks: 0, bytes: 0 }
   const change = (by: number) => {
@@ -29,7 +29,7 @@ export function countedIpfs(ipfs: IpfsConnector): { readonly ipfs: IpfsConnector
       throw err
     }
   }
-  async function* passing(blocks: AsyncIterable<Block>): AsyncIterable<Block> {
+  async function* countBlocks(blocks: AsyncIterable<Block>): AsyncIterable<Block> {
     for await (const block of blocks) {
       counts.blocks++
       counts.bytes += block.data.length
@@ -55,7 +55,7 @@ export function countedIpfs(ipfs: IpfsConnector): { readonly ipfs: IpfsConnector
     blockPut: async (blocks, options) => {
       counts.puts++
       try {
-        await ipfs.blockPut(passing(blocks), options)
+        await ipfs.blockPut(countBlocks(blocks), options)
       } catch (err) {
         counts.failedPuts++
         throw err

@@ -4,21 +4,21 @@ import { ClusterError, errorText, type Logger } from '@cluster/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { PeerMetrics } from './peer-metrics.ts'
 
-/** Milliseconds. A later answer is useless to Prometheus. */
-const LIMIT_MS = 10_000
+/** Request timeout. Prometheus has given up on the scrape by then. */
+const TIMEOUT_MS = 10_000
 
-/** Serves `GET /metrics`, as Go does. Gives the function that stops the server. Throws PORT_IN_USE and CONFIG_INVALID. */
+/** Serves `GET /metrics`, as Go does. Returns a function that stops the server. Throws PORT_IN_USE, CONFIG_INVALID. */
 export async function serveMetrics(
   metrics: PeerMetrics,
   address: string,
   logger: Logger,
 ): Promise<() => Promise<void>> {
-  const server = createServer({ requestTimeout: LIMIT_MS }, (request, response) => {
+  const server = createServer({ requestTimeout: TIMEOUT_MS }, (request, response) => {
     if (request.url?.split('?', 1)[0] !== '/metrics') return void response.writeHead(404).end('GET /metrics\n')
     metrics.text().then(
       (text) => response.writeHead(200, { 'Content-Type': metrics.contentType }).end(text),
       (err: unknown) => {
-        logger.error('cannot tell the metrics', { err })
+        logger.error('cannot collect metrics', { err })
         response.writeHead(500).end(`${errorText(err)}\n`)
       },
     )
@@ -31,7 +31,7 @@ export async function serveMetrics(
       { cause },
     )
   if (host?.value === undefined || transport?.name !== 'tcp')
-    throw problem('it is no address such as /ip4/127.0.0.1/tcp/8888')
+    throw problem('expected a TCP address such as /ip4/127.0.0.1/tcp/8888')
   try {
     server.listen({ host: host.value, port: Number(transport.value) })
     await once(server, 'listening')

@@ -6,14 +6,14 @@ import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom
 import { countedIpfs, type IpfsCounts } from './counted-ipfs.ts'
 import { registerPinGauges } from './pin-gauges.ts'
 
-/** The metrics of a peer for Prometheus: those of Go, with the same names, and some more. */
+/** A peer's Prometheus metrics: Go's metrics under the same names, plus some of our own. */
 export class PeerMetrics {
   readonly #registry = new Registry()
   #counts: IpfsCounts | undefined
   #elections = 0
-  readonly #answers = new Histogram({
+  readonly #requests = new Histogram({
     name: 'ipfscluster_http_request_duration_seconds',
-    help: 'Time until HTTP requests were answered, by route and status',
+    help: 'HTTP request latency, by route and status',
     labelNames: ['api', 'method', 'route', 'status'],
     buckets: [0.001, 0.005, 0.02, 0.1, 0.5, 2, 10, 60],
     registers: [this.#registry],
@@ -21,12 +21,12 @@ export class PeerMetrics {
 
   readonly #commits = new Histogram({
     name: 'ipfscluster_raft_commit_duration_seconds',
-    help: 'Time until a write was in the logs of a majority, as measured by the leader',
+    help: 'Time to replicate a write to a quorum, as measured by the leader',
     buckets: [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.5, 2, 10],
     registers: [this.#registry],
   })
 
-  /** Everything in the text format of Prometheus. */
+  /** Returns all metrics in the Prometheus text format. */
   text(): Promise<string> {
     return this.#registry.metrics()
   }
@@ -35,19 +35,19 @@ export class PeerMetrics {
     return this.#registry.contentType
   }
 
-  readonly answered = (api: string, { method, route, status, seconds }: RequestRecord): void =>
-    this.#answers.observe({ api, method, route, status: String(status) }, seconds)
+  readonly observeRequest = (api: string, { method, route, status, seconds }: RequestRecord): void =>
+    this.#requests.observe({ api, method, route, status: String(status) }, seconds)
 
-  readonly committed = (ms: number): void => this.#commits.observe(ms / 1_000)
+  readonly observeCommit = (ms: number): void => this.#commits.observe(ms / 1_000)
 
-  /** Wraps the connector, so that its calls are counted. */
+  /** Wraps the connector to count its calls. */
   count(connector: IpfsConnector): IpfsConnector {
     const { ipfs, counts } = countedIpfs(connector)
     this.#counts = counts
     return ipfs
   }
 
-  /** Call this once, when the peer exists. */
+  /** Registers the metrics of the peer. Call this once, after the peer has been created. */
   follow(peer: ComposedPeer, host: Pick<Host, 'getConnections'>): void {
     collectDefaultMetrics({ register: this.#registry })
     let { term } = peer.raft.status()
@@ -59,7 +59,7 @@ export class PeerMetrics {
     this.#ipfs(peer)
     this.#raft(peer)
     this.#gauge('network_connections', 'Connections to other peers', () => host.getConnections().length)
-    this.#gauge('network_streams', 'Open streams of these connections', () =>
+    this.#gauge('network_streams', 'Open streams on connections to other peers', () =>
       host.getConnections().reduce((sum, { streams }) => sum + streams.length, 0),
     )
   }
@@ -83,22 +83,22 @@ export class PeerMetrics {
   }
 
   #raft({ raft, cluster }: ComposedPeer): void {
-    this.#gauge('raft_term', 'The current term of raft', () => raft.status().term)
-    this.#gauge('raft_commit_index', 'The newest log entry that is committed', () => raft.status().commit)
-    this.#gauge('raft_applied_index', 'The newest log entry that is in the pinset', () => raft.status().applied)
+    this.#gauge('raft_term', 'Current raft term', () => raft.status().term)
+    this.#gauge('raft_commit_index', 'Index of the last committed log entry', () => raft.status().commit)
+    this.#gauge('raft_applied_index', 'Index of the last log entry applied to the pinset', () => raft.status().applied)
     this.#gauge('raft_log_entries', 'Log entries after the last snapshot', () => {
       const { lastIndex, snapshotIndex } = raft.status()
       return lastIndex - snapshotIndex
     })
-    this.#gauge('raft_peers', 'Peers of the cluster', () => raft.status().configuration.servers.length)
-    this.#gauge('raft_leader_contact_seconds', 'Since when this peer has heard nothing from a leader', () => {
+    this.#gauge('raft_peers', 'Number of peers in the peerset', () => raft.status().configuration.servers.length)
+    this.#gauge('raft_leader_contact_seconds', 'Time since this peer last heard from a leader', () => {
       const { role, leaderContactMs } = raft.status()
       return role === 'leader' ? 0 : leaderContactMs / 1000
     })
-    this.#counter('raft_elections', 'Elections that this peer has heard of', () => this.#elections)
+    this.#counter('raft_elections', 'Leader elections observed by this peer', () => this.#elections)
     new Gauge({
       name: 'ipfscluster_raft_role',
-      help: 'The role of this peer: 1 for the current one',
+      help: 'Raft role of this peer: 1 for the current role, 0 for the others',
       labelNames: ['role'],
       registers: [this.#registry],
       collect() {

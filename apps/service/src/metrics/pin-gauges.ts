@@ -7,12 +7,12 @@ export interface PinGaugeDeps {
 }
 
 /** Only these statuses are counted, so that a scrape does not read the whole pinset. */
-const OPEN = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerStatus.pinError
+const PENDING = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerStatus.pinError
 
-async function countOpen(cluster: PinGaugeDeps['cluster']) {
+async function countPending(cluster: PinGaugeDeps['cluster']) {
   const byStatus = new Map<TrackerStatus, number>()
   let oldest = Number.POSITIVE_INFINITY
-  for await (const infos of cluster.statusAll(OPEN, { local: true })) {
+  for await (const infos of cluster.statusAll(PENDING, { local: true })) {
     for (const { created, peerMap } of infos) {
       for (const { status } of peerMap.values()) byStatus.set(status, (byStatus.get(status) ?? 0) + 1)
       if (created !== undefined) oldest = Math.min(oldest, millisOf(created))
@@ -21,7 +21,7 @@ async function countOpen(cluster: PinGaugeDeps['cluster']) {
   return { byStatus, oldest }
 }
 
-/** Registers the gauges about pins. Each has its value as of the scrape. */
+/** Registers the pin gauges. Their values are computed at scrape time. */
 export function registerPinGauges(registry: Registry, { state, cluster }: PinGaugeDeps): void {
   const gauge = (name: string, help: string, read: () => number | undefined | Promise<number>) =>
     new Gauge({
@@ -30,7 +30,7 @@ export function registerPinGauges(registry: Registry, { state, cluster }: PinGau
       registers: [registry],
       async collect() {
         const value = await read()
-        // An unknown count has no sample: 0 would claim that all is well.
+        // Omit the sample while a count is unknown: 0 would suggest that all is well.
         if (value === undefined) this.remove()
         else this.set(value)
       },
@@ -43,20 +43,20 @@ export function registerPinGauges(registry: Registry, { state, cluster }: PinGau
   gauge('pins_unavailable', 'Pins without any confirmed replica', () => replicas()?.unavailable)
   gauge('pins_scarce', 'Deprecated: use ipfscluster_pins_under_replicated', underReplicated)
 
-  // A scrape collects all gauges at once, so these four share one pass.
-  let counting: ReturnType<typeof countOpen> | undefined
-  const open = () => {
-    counting ??= countOpen(cluster).finally(() => {
+  // A scrape collects all gauges concurrently, so these four share one pass over the statuses.
+  let counting: ReturnType<typeof countPending> | undefined
+  const pending = () => {
+    counting ??= countPending(cluster).finally(() => {
       counting = undefined
     })
     return counting
   }
-  const having = (status: TrackerStatus) => async () => (await open()).byStatus.get(status) ?? 0
+  const having = (status: TrackerStatus) => async () => (await pending()).byStatus.get(status) ?? 0
   gauge('pins_pin_queued', 'Current number of pins queued for pinning', having(TrackerStatus.pinQueued))
   gauge('pins_pinning', 'Current number of pins currently pinning', having(TrackerStatus.pinning))
   gauge('pins_pin_error', 'Current number of pins in pin_error state', having(TrackerStatus.pinError))
-  gauge('pins_oldest_wait_seconds', 'For how long the oldest pin waits that IPFS has not made yet', async () => {
-    const { oldest } = await open()
+  gauge('pins_oldest_wait_seconds', 'Age of the oldest pin that IPFS has not pinned yet', async () => {
+    const { oldest } = await pending()
     return Math.max(0, (Date.now() - oldest) / 1000)
   })
 }

@@ -7,18 +7,15 @@ export const metricsSection = about(
   z.strictObject({
     enable_stats: about(
       z.boolean().prefault(false),
-      'Whether figures for Prometheus are served. `daemon --stats` does the same.',
+      'Whether to serve Prometheus metrics. `daemon --stats` also enables this.',
     ),
-    prometheus_endpoint: about(
-      multiaddress,
-      'Where the figures are served: `GET /metrics`. Everybody who reaches it can read them, without a password.',
-    ),
+    prometheus_endpoint: about(multiaddress, 'Address that serves `GET /metrics`. The endpoint has no authentication.'),
     reporting_interval: withoutEffect(
       goDuration.meta({ formerInit: '2s' }).prefault('30s'),
-      'the figures are read at each request',
+      'metrics are collected on each scrape',
     ),
   }),
-  'Figures for Prometheus.',
+  'Prometheus metrics.',
 )
 
 export const metricsInit = { prometheus_endpoint: '/ip4/127.0.0.1/tcp/8888' } satisfies z.input<typeof metricsSection>

@@ -46,92 +46,92 @@ export class Apis {
     this.#deps = deps
   }
 
-  /** The URLs of the dashboard. Empty if the dashboard is switched off. */
+  /** The URLs of the dashboard. Empty if it is disabled. */
   get dashboards(): readonly string[] {
     return this.#dashboards
   }
 
   /**
-   * Offers the REST API on the libp2p host of the peer, unless it has its own host. Call this before the host starts.
+   * Serves the REST API on the peer's libp2p host, unless the API has its own host. Call this before the host starts.
    */
   async offerOn(host: Host): Promise<void> {
     const { config, clock } = this.#deps
     const { restapi } = config.api
     if (restapi === undefined || restapi.libp2p_listen_multiaddress.length > 0) return
-    const answer = (connection: Duplex) => {
+    const accept = (connection: Duplex) => {
       if (this.#attach === undefined) connection.destroy()
       else this.#attach(connection)
     }
-    await serveLibp2p(host, answer, clock)
+    await serveLibp2p(host, accept, clock)
   }
 
   /**
-   * `own` are the addresses of the peer's host. Throws PORT_IN_USE and CONFIG_INVALID. Call `stop` also in this case,
-   * since some APIs may have started.
+   * Starts the APIs. `own` holds the addresses of the peer's host. Throws PORT_IN_USE, CONFIG_INVALID; call `stop` even
+   * then, since some APIs may have started.
    */
   async start(api: ClusterApi, own: readonly MultiaddrText[]): Promise<void> {
     const { config, configFolder, clock, logger, metrics, tracing } = this.#deps
     const onStop = this.#stops.add
     const { restapi, ipfsproxy, pinsvcapi } = config.api
     const options = { folder: configFolder }
-    const parts = (facility: string) => ({
+    const depsFor = (facility: string) => ({
       api,
       clock,
       logger: logger.child(facility),
       tracing,
-      onAnswer: metrics && ((answer: RequestRecord) => metrics.answered(facility, answer)),
+      onAnswer: metrics && ((request: RequestRecord) => metrics.observeRequest(facility, request)),
     })
     if (ipfsproxy !== undefined) {
       const daemon = config.ipfs_connector.embedded === undefined
-      const proxy = createIpfsProxy(parts('ipfsproxy'), ipfsproxy, { ...options, daemon })
-      await started(proxy, onStop)
-      const behind = daemon ? ipfsproxy.node_multiaddress : 'no daemon, since IPFS is embedded'
-      for (const address of proxy.addresses) logger.child('ipfsproxy').info(`IPFS Proxy: ${address} -> ${behind}`)
+      const proxy = createIpfsProxy(depsFor('ipfsproxy'), ipfsproxy, { ...options, daemon })
+      await startService(proxy, onStop)
+      const upstream = daemon ? ipfsproxy.node_multiaddress : 'no daemon, since IPFS is embedded'
+      for (const address of proxy.addresses) logger.child('ipfsproxy').info(`IPFS Proxy: ${address} -> ${upstream}`)
     }
     if (restapi !== undefined) {
       const { dashboard: hasPages, show_log: _, ...section } = restapi
       const pages = hasPages ? dashboard : undefined
-      const rest = createRestServer(parts('restapi'), httpSection(section), { ...options, pages })
-      await started(rest, onStop)
+      const rest = createRestServer(depsFor('restapi'), httpSection(section), { ...options, pages })
+      await startService(rest, onStop)
       this.#attach = rest.attach
       this.#servers.set('restapi', rest)
       onStop(async () => {
         this.#attach = undefined
       })
       await this.#listening('restapi', restapi, rest, own, onStop)
-      const place = { hasTls: restapi.ssl_cert_file !== '', ips: ownIps() }
-      if (hasPages) this.#dashboards = dashboardUrls(rest.addresses, place)
+      const machine = { hasTls: restapi.ssl_cert_file !== '', ips: ownIps() }
+      if (hasPages) this.#dashboards = dashboardUrls(rest.addresses, machine)
       const [page] = this.#dashboards
       if (page !== undefined) logger.child('restapi').info(`Dashboard: ${page}`)
     }
     if (pinsvcapi !== undefined) {
-      const service = createPinningService(parts('pinsvcapi'), httpSection(pinsvcapi), options)
-      await started(service, onStop)
+      const service = createPinningService(depsFor('pinsvcapi'), httpSection(pinsvcapi), options)
+      await startService(service, onStop)
       this.#servers.set('pinsvcapi', service)
       await this.#listening('pinsvcapi', pinsvcapi, service, [], onStop)
     }
   }
 
   /**
-   * Applies new users, headers, CORS settings and certificates to the running APIs. Gives the certificates that have
-   * changed.
+   * Applies new credentials, headers, CORS settings and certificates to the running APIs. Returns a change for each
+   * certificate that was replaced.
    */
   async configure({ api }: ServiceConfig): Promise<readonly ConfigChange[]> {
     const changes: ConfigChange[] = []
     for (const [name, server] of this.#servers) {
       const section = api[name]
       if (section !== undefined && (await server.configure(httpSection(section))))
-        changes.push({ key: `api.${name}.ssl_cert_file`, what: 'has another certificate' })
+        changes.push({ key: `api.${name}.ssl_cert_file`, what: 'has a new certificate' })
     }
     return changes
   }
 
-  /** May be called several times. */
+  /** Idempotent. */
   stop(): Promise<void> {
     return this.#stops.run()
   }
 
-  /** Logs where an API listens. If its section asks for a libp2p host, this is started first. */
+  /** Logs the addresses of an API. If its section configures a separate libp2p host, starts that host. */
   async #listening(
     name: 'restapi' | 'pinsvcapi',
     section: HttpSection,
@@ -150,12 +150,12 @@ export class Apis {
   }
 }
 
-async function started(service: HttpService, onStop: OnStop): Promise<void> {
+async function startService(service: HttpService, onStop: OnStop): Promise<void> {
   await service.start()
   onStop(() => service.stop())
 }
 
-/** Starts a libp2p host for one API, without the secret of the cluster. Gives its addresses. */
+/** Starts a separate libp2p host for one API, without the cluster secret. Returns its addresses. */
 async function startHost(
   name: string,
   section: HttpSection,
@@ -179,7 +179,7 @@ async function startHost(
   }
 }
 
-/** Converts a section of service.json to the settings of the API's package. */
+/** Converts a section of service.json to the settings that @cluster/rest-api expects. */
 function httpSection(section: HttpSection) {
   const { libp2p_listen_multiaddress: _listen, id: _id, private_key: _key, ...rest } = section
   return rest

@@ -1,6 +1,6 @@
 import type { ComposedPeer } from '@cluster/core'
 import { ClusterError, errorText } from '@cluster/interface'
-import type { Entrance } from './entrance.ts'
+import type { Admission } from './entrance.ts'
 import { expectMembership } from './join.ts'
 import { missedRemoval, ownViewOf } from './missed-removal.ts'
 import type { OpenedPeer } from './open-peer.ts'
@@ -11,17 +11,17 @@ import { WaitingReport } from './waiting.ts'
 
 export interface Readiness {
   readonly signal: AbortSignal
-  /** Called with the error to end with, if the peer was removed while it was off. */
-  readonly onMissedRemoval: (end: ClusterError) => void
+  /** Called with the error to exit with if the peer was removed while it was offline. */
+  readonly onMissedRemoval: (error: ClusterError) => void
 }
 
 /**
- * Resolves when the peer is a member, follows a leader, and has everything that was committed before it started. Throws
- * if the start has failed.
+ * Resolves when the peer is a member, follows a leader, and has applied everything committed before it started. Throws
+ * if the start fails.
  */
 export async function becomeReady(base: Base, opened: OpenedPeer, readiness: Readiness): Promise<void> {
   const { options, network } = base
-  const { peer, entrance } = opened
+  const { peer, admission } = opened
   const { membership } = peer
   const { signal } = readiness
   const report = new WaitingReport({
@@ -33,19 +33,19 @@ export async function becomeReady(base: Base, opened: OpenedPeer, readiness: Rea
   })
   try {
     const ready = () => membership.whenReady({ signal, onWaiting: report.onWaiting })
-    if (entrance === undefined) await meetMembers(base, opened, { ready: ready(), report, ...readiness })
+    if (admission === undefined) await startAsMember(base, opened, { ready: ready(), report, ...readiness })
     else {
       report.onWaiting({ for: 'membership' })
-      await entrance.ask(signal)
-      await enter(base, peer, entrance, { ready: ready(), signal })
+      await admission.ask(signal)
+      await startAsJoiner(base, peer, admission, { ready: ready(), signal })
     }
   } finally {
     report.end()
   }
 }
 
-/** For a peer that is a member by its own log. This compares its peerset with those of the others. */
-async function meetMembers(
+/** Startup of a peer whose own log lists it as a member. Compares its peerset with those of the other members. */
+async function startAsMember(
   base: Base,
   { peer, isFirstStart }: OpenedPeer,
   { ready, report, ...readiness }: Readiness & { readonly ready: Promise<void>; readonly report: WaitingReport },
@@ -58,7 +58,7 @@ async function meetMembers(
       await firstStart(base, peer, { ready: settled, mismatch: mismatch.promise, report })
     } else {
       mismatch.promise
-        .then((found) => missed(base, peer, found, readiness))
+        .then((found) => handleMismatch(base, peer, found, readiness))
         .catch((err: unknown) => {
           if (!readiness.signal.aborted) base.options.logger.child('cluster').warn(errorText(err))
         })
@@ -77,40 +77,40 @@ export const joinDeps = ({ options, network, rpc }: Base) => ({
   logger: options.logger.child('cluster'),
 })
 
-async function enter(
+async function startAsJoiner(
   base: Base,
   { membership }: ComposedPeer,
-  entrance: Entrance,
+  admission: Admission,
   { ready, signal }: { ready: Promise<void>; signal: AbortSignal },
 ): Promise<void> {
   const deps = joinDeps(base)
   const ended = new AbortController()
   const either = AbortSignal.any([signal, ended.signal])
-  // Both continue to wait for `ready` when they are done. If one of them fails, the start fails.
-  const again = entrance.askAgainIfNeeded(either)
-  const listed = expectMembership(deps, entrance.target, {
+  // Each of these two goes on to wait for `ready` once it resolves. If either rejects, the start fails.
+  const rejoined = admission.rejoinIfNeeded(either)
+  const listed = expectMembership(deps, admission.target, {
     isMember: () => membership.isMember(deps.self),
-    isAsking: () => entrance.isAsking,
+    isJoining: () => admission.isJoining,
     signal: either,
   })
-  // If the peer is just joining again, `ready` may be about its earlier membership, so that it must wait for the new one.
-  const isIn = ready.then(() => (entrance.isAsking ? again : undefined))
+  // While the peer is rejoining, `ready` may refer to its earlier membership, so also wait for the rejoin.
+  const joined = ready.then(() => (admission.isJoining ? rejoined : undefined))
   try {
-    await Promise.race([isIn, again.then(() => ready), listed.then(() => ready)])
+    await Promise.race([joined, rejoined.then(() => ready), listed.then(() => ready)])
   } finally {
     ended.abort()
   }
 }
 
-async function missed(
+async function handleMismatch(
   base: Base,
   peer: ComposedPeer,
   found: Mismatch,
   { signal, onMissedRemoval }: Readiness,
 ): Promise<void> {
-  const isToJoin = base.options.bootstrap.length > 0
-  const end = await missedRemoval(joinDeps(base), found, { ...ownViewOf(peer, signal), isToJoin })
-  if (end !== undefined) onMissedRemoval(end)
+  const hasBootstrapFlag = base.options.bootstrap.length > 0
+  const error = await missedRemoval(joinDeps(base), found, { ...ownViewOf(peer, signal), hasBootstrapFlag })
+  if (error !== undefined) onMissedRemoval(error)
 }
 
 export function checkPeerset(
@@ -136,27 +136,27 @@ interface FirstStart {
   readonly report: WaitingReport
 }
 
-/** A first start fails after wait_for_leader_timeout, or at once if another peer has a different peerset. */
+/** A first start fails after wait_for_leader_timeout, or immediately if another peer has a different peerset. */
 async function firstStart(
   { options, settings }: Base,
   { membership }: ComposedPeer,
   { ready, mismatch, report }: FirstStart,
 ): Promise<void> {
   const { clock, logger } = options
-  const late = Promise.withResolvers<never>()
+  const timeout = Promise.withResolvers<never>()
   const { waitForLeaderMs } = settings
-  const onLate = () => {
+  const onTimeout = () => {
     if (membership.leader() !== undefined) return
     logger.child('cluster').error(startTips(waitForLeaderMs, report.missingText()))
-    late.reject(new ClusterError('NO_LEADER', { waitedMs: waitForLeaderMs, missing: [...membership.missing()] }))
+    timeout.reject(new ClusterError('NO_LEADER', { waitedMs: waitForLeaderMs, missing: [...membership.missing()] }))
   }
-  // The time starts now. Before this, the peer has waited for the others, and now they are there.
-  const timer = waitForLeaderMs > 0 ? clock.schedule(waitForLeaderMs, onLate) : undefined
+  // The timeout only starts now: until this point the peer was waiting for the other peers to come up.
+  const timer = waitForLeaderMs > 0 ? clock.schedule(waitForLeaderMs, onTimeout) : undefined
   const differs = mismatch.then((found): never => {
     throw new ClusterError('PEERSET_MISMATCH', found)
   })
   try {
-    await Promise.race([ready, differs, late.promise])
+    await Promise.race([ready, differs, timeout.promise])
   } finally {
     timer?.cancel()
   }

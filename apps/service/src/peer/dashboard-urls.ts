@@ -1,6 +1,6 @@
 import type { MultiaddrText } from '@cluster/interface'
 
-/** Where browsers find the dashboard of an API that listens on these addresses. `ips` are those of this machine. */
+/** Returns the dashboard URLs of an API that listens on these addresses. `ips` are the IP addresses of this machine. */
 export function dashboardUrls(
   listening: readonly MultiaddrText[],
   { hasTls, ips }: { hasTls: boolean; ips: readonly string[] },

@@ -10,28 +10,26 @@ import {
 } from '@cluster/interface'
 import { KuboConnector } from '@cluster/ipfs-connector'
 import type { ServiceConfig } from '../config/schema.ts'
+import { IPFS_UNREACHABLE_FIX } from '../ipfs-fix.ts'
 
 export interface Ipfs {
   connector: IpfsConnector
   /** The address of the IPFS node, for messages. */
   address: string
-  /** The free bytes on the disk of its repository. Undefined if that is not known. */
+  /** Returns the free space on the repository's disk, or undefined if unknown. */
   freeBytes: (options?: AbortOptions) => Promise<bigint | undefined>
   /**
-   * Resolves when other nodes do not need blocks from here any more. At once for a Kubo daemon, since it continues to
-   * run.
+   * Resolves when no other node needs blocks from this one any more. Resolves immediately for Kubo, which keeps running
+   * after the peer exits.
    */
   whenUnneeded(options: { readonly signal: AbortSignal }): Promise<void>
-  /** Calls the listener after every `informer_trigger_interval` pins and adds, because the metrics have changed. */
+  /** Calls the listener after every `informer_trigger_interval` pins and adds, so that metrics can be refreshed. */
   onManyChanges(listener: () => void): void
-  /** Calls the listener when IPFS has found damage. Its list of pins must then be read again. */
+  /** Calls the listener when IPFS detects corruption. Its pin list must then be reloaded. */
   onDoubt(listener: () => void): void
 }
 
-/**
- * Creates the connection to a Kubo daemon, or an IPFS node in this process. The code for the latter is only loaded if
- * needed.
- */
+/** Creates the connector for a Kubo daemon or for an embedded IPFS node. The embedded node's code is loaded lazily. */
 export async function createIpfs(
   config: ServiceConfig,
   configFolder: string,
@@ -41,7 +39,7 @@ export async function createIpfs(
   const manyChanges = new Listeners()
   const doubt = new Listeners()
   const events = { onManyChanges: manyChanges.add, onDoubt: doubt.add }
-  const adapters = { clock, log: logger, onManyChanges: manyChanges.tell, onDoubt: doubt.tell }
+  const adapters = { clock, log: logger, onManyChanges: manyChanges.emit, onDoubt: doubt.emit }
   if (ipfshttp !== undefined) {
     const connector = new KuboConnector({ config: ipfshttp, ...adapters })
     const freeBytes = (options?: AbortOptions) => connector.freeBytes(options)
@@ -77,7 +75,7 @@ export async function createIpfs(
 class Listeners {
   readonly #all = new Set<() => void>()
   readonly add = (listener: () => void): void => void this.#all.add(listener)
-  readonly tell = (): void => {
+  readonly emit = (): void => {
     for (const listener of this.#all) listener()
   }
 }
@@ -88,8 +86,8 @@ async function freeBytesOf(folder: string): Promise<bigint> {
 }
 
 /**
- * Logs whether IPFS answers. A peer is useful without it: it has the pinset and votes, and starts pinning as soon as
- * IPFS answers.
+ * Logs whether IPFS is reachable. A peer is useful without it: it replicates the pinset and votes, and starts pinning
+ * once IPFS is up.
  */
 export async function reportIpfs({ connector, address }: Ipfs, logger: Logger): Promise<void> {
   logger.info('Waiting for IPFS to be ready...')
@@ -100,8 +98,8 @@ export async function reportIpfs({ connector, address }: Ipfs, logger: Logger): 
   } catch (err) {
     const why = errorText(err)
     logger.warn(
-      `${why.includes(address) ? why : `IPFS does not answer at ${address}: ${why}`}. The peer runs degraded, and pins as soon as IPFS answers. ` +
-        'Start the IPFS daemon, or correct ipfs_connector.ipfshttp.node_multiaddress; in a container 127.0.0.1 is the container itself',
+      `${why.includes(address) ? why : `IPFS is not reachable at ${address}: ${why}`}. The peer runs degraded and will start pinning once IPFS is reachable. ` +
+        `Fix: ${IPFS_UNREACHABLE_FIX}. Note that in a container, 127.0.0.1 is the container itself`,
     )
   }
 }

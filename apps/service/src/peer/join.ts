@@ -15,12 +15,12 @@ import { pause } from '@cluster/runtime'
 import type { Network } from './network.ts'
 
 export const RETRY_MS = 500
-/** Milliseconds between two checks whether the cluster still lists a peer that has joined. */
-const LISTED_MS = 2_000
-/** Milliseconds for one answer. `PeerAdd` can take long if a follower passes it on while the peerset is changing. */
-const ANSWER_MS = 30_000
+/** How often a peer that has joined checks that the cluster still lists it. */
+const MEMBERSHIP_POLL_MS = 2_000
+/** Timeout per call. `PeerAdd` can be slow if a follower forwards it during a membership change. */
+const RPC_TIMEOUT_MS = 30_000
 
-/** The calls that are needed to join. */
+/** The RPCs needed to join. */
 export type JoinRemote = Pick<RemotePeers, 'id' | 'clusterId' | 'peerAdd' | 'rmPeer'>
 
 export interface AskDeps {
@@ -35,24 +35,24 @@ export interface JoinDeps extends AskDeps {
   network: Network
 }
 
-/** A member of the cluster to join, which has answered. */
+/** A member of the cluster to join that has responded. */
 export interface Target {
   readonly peer: PeerId
   readonly address: MultiaddrText
   readonly info: Pick<PeerInfo, 'clusterPeers'>
-  /** The id of its cluster. Go peers have none. */
+  /** The id of its cluster. Undefined for Go peers. */
   readonly clusterId: string | undefined
-  /** All peers that were ever listed as members of its cluster. */
+  /** Every peer that has been seen in the peerset of its cluster. */
   readonly cluster: Set<PeerId>
 }
 
-/** Removes the address of this peer, since all peers may be started with the same list. */
+/** Filters out this peer's own address, since all peers may be started with the same list. */
 export const othersAmong = (addresses: readonly MultiaddrText[], self: PeerId): readonly MultiaddrText[] =>
   addresses.filter((address) => parsePeerAddress(address).peer !== self)
 
 /**
- * Asks the peers at these addresses one after the other until one answers. This changes nothing on any peer. Throws
- * PEER_UNREACHABLE with the last error of each address if none has answered within `timeoutMs`. 0 means no limit.
+ * Contacts the peers at these addresses in turn until one responds. Has no side effects on them. Throws
+ * PEER_UNREACHABLE with the last error per address if none responds within `timeoutMs` (0 means no timeout).
  */
 export async function contactTarget(
   deps: JoinDeps,
@@ -70,7 +70,7 @@ export async function contactTarget(
     for (const address of addresses) {
       const { peer } = parsePeerAddress(address)
       try {
-        const info = await remote.id(peer, { signal: AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)]) })
+        const info = await remote.id(peer, { signal: AbortSignal.any([signal, AbortSignal.timeout(RPC_TIMEOUT_MS)]) })
         await expectRaft(network, peer, signal)
         const clusterId = await clusterIdOf(remote, peer, signal)
         const { remoteAddr } = await network.connections.connect(peer, { signal })
@@ -82,28 +82,28 @@ export async function contactTarget(
       }
     }
     if (timeoutMs > 0 && clock.monotonic() - started >= timeoutMs) throw unreachable(failures)
-    if (round === 0) logger.warn(`bootstrap: ${failureText(failures)}; trying again`)
+    if (round === 0) logger.warn(`bootstrap: ${failureText(failures)}; retrying`)
     await pause(clock, RETRY_MS, signal)
   }
 }
 
 /** Throws if the peer does not support raft. A crdt peer would accept this one, but never send it a log. */
 async function expectRaft({ connections }: Network, peer: PeerId, signal: AbortSignal): Promise<void> {
-  const opening = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)])
-  const stream = await connections.openStream(peer, RAFT_PROTOCOL, { signal: opening })
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(RPC_TIMEOUT_MS)])
+  const stream = await connections.openStream(peer, RAFT_PROTOCOL, { signal: deadline })
   await stream.close()
 }
 
-/** Asks a peer for the id of its cluster. Go peers have no such id. */
+/** Requests the cluster id from a peer. Returns undefined for Go peers, which have none. */
 export async function clusterIdOf(
   remote: Pick<JoinRemote, 'clusterId'>,
   peer: PeerId,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   try {
-    return await remote.clusterId(peer, { signal: AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)]) })
+    return await remote.clusterId(peer, { signal: AbortSignal.any([signal, AbortSignal.timeout(RPC_TIMEOUT_MS)]) })
   } catch (err) {
-    // These errors mean that the peer does not have this method.
+    // These errors mean that the peer does not implement the method.
     if (isClusterError(err, 'RPC_NOT_AUTHORIZED') || isClusterError(err, 'RPC_FAILED')) return undefined
     throw err
   }
@@ -115,7 +115,7 @@ const failureText = (failures: readonly { address: string; error: string }[]): s
 const unreachable = (attempts: { address: string; error: string }[]): ClusterError =>
   new ClusterError('PEER_UNREACHABLE', { peer: 'a member of the cluster to join', attempts })
 
-/** The error for this address. */
+/** Extracts the error message for one address. */
 function causeOf(err: unknown, address: MultiaddrText): string {
   if (!isClusterError(err, 'PEER_UNREACHABLE')) return errorText(err)
   const own = err.data.attempts.find((attempt) => attempt.address === address) ?? err.data.attempts[0]
@@ -123,9 +123,9 @@ function causeOf(err: unknown, address: MultiaddrText): string {
 }
 
 /**
- * Asks the members of the cluster one after the other to add this peer, until one has done so. A member may refuse at
- * first, because there is no majority yet, or because the peerset is just changing. If the log says meanwhile that this
- * peer is a member, this is not enough: it may be about an earlier membership. Throws JOIN_REFUSED.
+ * Asks the members of the cluster in turn to add this peer, until one succeeds. A call may fail at first because there
+ * is no quorum yet or a membership change is in progress. Seeing this peer listed in the log is not enough to stop: the
+ * entry may refer to an earlier membership. Throws JOIN_REFUSED.
  */
 export async function askToJoin(
   { self, network, remote, clock, logger }: AskDeps,
@@ -133,17 +133,17 @@ export async function askToJoin(
   signal: AbortSignal,
 ): Promise<void> {
   const others = target.info.clusterPeers.filter((peer) => peer !== self && peer !== target.peer)
-  const askable = [
+  const candidates = [
     { peer: target.peer, address: target.address },
     ...others.map((peer) => ({ peer, address: network.book.addressesOf(peer)[0] ?? `/p2p/${peer}` })),
   ]
-  const said = new Set<string>()
-  for (let turn = 0; ; turn++) {
-    const { peer, address } = askable[turn % askable.length] ?? target
+  const logged = new Set<string>()
+  for (let attempt = 0; ; attempt++) {
+    const { peer, address } = candidates[attempt % candidates.length] ?? target
     try {
       logger.info(`Bootstrapping to ${address}`)
-      const asking = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)])
-      await remote.peerAdd(peer, self, { signal: asking })
+      const deadline = AbortSignal.any([signal, AbortSignal.timeout(RPC_TIMEOUT_MS)])
+      await remote.peerAdd(peer, self, { signal: deadline })
       logger.info(`${self}: joined ${peer}'s cluster`)
       return
     } catch (err) {
@@ -151,16 +151,16 @@ export async function askToJoin(
       if (isClusterError(err, 'RPC_NOT_AUTHORIZED') || isClusterError(err, 'WRONG_CLUSTER'))
         throw new ClusterError('JOIN_REFUSED', { address, why: errorText(err) }, { cause: err })
       const failure = `bootstrap to ${address} failed: ${errorText(err)}`
-      if (!said.has(failure)) logger.warn(`${failure}; trying again`)
-      said.add(failure)
+      if (!logged.has(failure)) logger.warn(`${failure}; retrying`)
+      logged.add(failure)
       await pause(clock, RETRY_MS, signal)
     }
   }
 }
 
 /**
- * Whether this peer was removed from its cluster while it was off. One member does not list it, but its log may just be
- * old. So a majority must agree: what a majority has in its logs is committed.
+ * Whether this peer was removed from its cluster while it was offline. A single member that does not list it may just
+ * have a stale log, so a majority must agree: an entry in the logs of a majority is committed.
  */
 export async function wasRemoved(
   { self, remote, clock, logger }: JoinDeps,
@@ -168,51 +168,51 @@ export async function wasRemoved(
   signal: AbortSignal,
 ): Promise<boolean> {
   for (let round = 0; ; round++) {
-    const asking = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)])
-    const answers = await Promise.allSettled([...cluster].map((peer) => remote.id(peer, { signal: asking })))
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(RPC_TIMEOUT_MS)])
+    const replies = await Promise.allSettled([...cluster].map((peer) => remote.id(peer, { signal: deadline })))
     signal.throwIfAborted()
-    const lists = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value.clusterPeers] : []))
+    const lists = replies.flatMap((reply) => (reply.status === 'fulfilled' ? [reply.value.clusterPeers] : []))
     const without = lists.filter((peers) => peers.length > 0 && !peers.includes(self))
     if (without.length > cluster.size / 2) return true
     if (lists.some((peers) => peers.includes(self))) return false
-    if (round === 0) logger.warn('waiting for a majority of the cluster to say whether this peer was removed from it')
+    if (round === 0) logger.warn('waiting for a majority of the cluster to confirm whether this peer was removed')
     await pause(clock, RETRY_MS, signal)
   }
 }
 
 /**
- * Waits until the log of this peer says that it is a member. Throws JOIN_REFUSED if the target does not list it any
- * more. Then the peer was removed again before it got the log, and no leader would ever tell it. This is not checked
- * while `isAsking`.
+ * Waits until this peer's own log lists it as a member. Throws JOIN_REFUSED if the target stops listing it: the peer
+ * was then removed again before it received the log, and no leader would ever notify it. That check is suspended while
+ * `isJoining` returns true.
  */
 export async function expectMembership(
   { self, remote, clock }: JoinDeps,
   { peer, address, cluster }: Target,
   {
     isMember,
-    isAsking = () => false,
+    isJoining = () => false,
     signal,
-  }: { isMember: () => boolean; isAsking?: () => boolean; signal: AbortSignal },
+  }: { isMember: () => boolean; isJoining?: () => boolean; signal: AbortSignal },
 ): Promise<void> {
   for (let absences = 0; !isMember(); ) {
-    await pause(clock, LISTED_MS, signal)
-    const asking = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)])
-    // Without an answer, nothing is known. The next round asks again.
-    const info = await remote.id(peer, { signal: asking }).catch(() => undefined)
+    await pause(clock, MEMBERSHIP_POLL_MS, signal)
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(RPC_TIMEOUT_MS)])
+    // A failed call proves nothing; the next iteration retries.
+    const info = await remote.id(peer, { signal: deadline }).catch(() => undefined)
     for (const id of info?.clusterPeers ?? []) cluster.add(id)
     const isAbsent = info !== undefined && info.clusterPeers.length > 0 && !info.clusterPeers.includes(self)
-    absences = isAbsent && !isAsking() ? absences + 1 : 0
-    // A single answer may come from a follower whose log is old.
+    absences = isAbsent && !isJoining() ? absences + 1 : 0
+    // A single reply may come from a follower with a stale log.
     if (absences > 1 && !isMember())
-      throw new ClusterError('JOIN_REFUSED', { address, why: 'it does not list this peer any more' })
+      throw new ClusterError('JOIN_REFUSED', { address, why: 'it no longer lists this peer' })
   }
 }
 
 /**
- * Whether two clusters are the same by their ids, as far as these are known. The same peers may have another cluster
- * now, because they have founded a new one, or because some of them were recovered.
+ * Whether two cluster ids match; an unknown id matches any. The same peers can have a different cluster id after they
+ * have bootstrapped a new cluster or some of them were recovered.
  */
-export const isNamesake = (known: string | undefined, told: string | undefined): boolean =>
-  known === undefined || told === undefined || known === told
+export const isSameClusterId = (known: string | undefined, reported: string | undefined): boolean =>
+  known === undefined || reported === undefined || known === reported
 
 const hasPeer = (address: MultiaddrText): boolean => address.includes('/p2p/')

@@ -1,20 +1,23 @@
 import type { PeerId } from '@cluster/interface'
 import type { RaftTransport } from '@cluster/raft'
 
-/** Raft itself counts its requests from 1. With these ids, a late answer is not taken for one to raft. */
+/**
+ * Raft numbers its requests from 1. Starting far above that keeps a late response from being mistaken for a response to
+ * raft.
+ */
 const FIRST_ID = 2 ** 40
 
 /**
- * Finds the last index in the log of a peer that does not support `Consensus.Standing`. It sends a raft append with
- * term 0. Any peer with a peerset has a later term, so that it refuses the message without a change, and its answer has
- * the last index. This uses the transport before raft does.
+ * Probes the last log index of a peer that does not support `Consensus.Standing`, by sending it a raft append with term
+ * 0. Any peer with a peerset has a higher term, so it rejects the append without side effects, and its response
+ * contains the last index. The probe borrows the transport before raft starts using it.
  */
 export class LastIndexes {
   readonly #self: PeerId
   readonly #transport: RaftTransport
   readonly #waiting = new Map<number, (index: number | undefined) => void>()
   #lastId = FIRST_ID
-  #isOver = false
+  #isClosed = false
 
   constructor(self: PeerId, transport: RaftTransport) {
     this.#self = self
@@ -25,19 +28,21 @@ export class LastIndexes {
     transport.onUnreachable((_, id) => this.#settle(id, undefined))
   }
 
-  /** Ask only peers with a peerset. Undefined if there is no answer, or if raft uses the transport already. */
+  /**
+   * Only for peers that have a peerset. Returns undefined if there is no response or raft already uses the transport.
+   */
   async ask(peer: PeerId): Promise<number | undefined> {
-    if (this.#isOver) return undefined
+    if (this.#isClosed) return undefined
     const id = ++this.#lastId
-    const answer = new Promise<number | undefined>((resolve) => this.#waiting.set(id, resolve))
-    const nothing = { term: 0, prevIndex: 0, prevTerm: 0, entries: [], commit: 0 }
-    this.#transport.send({ type: 'append', id, from: this.#self, to: peer, ...nothing })
-    return answer
+    const result = new Promise<number | undefined>((resolve) => this.#waiting.set(id, resolve))
+    const emptyAppend = { term: 0, prevIndex: 0, prevTerm: 0, entries: [], commit: 0 }
+    this.#transport.send({ type: 'append', id, from: this.#self, to: peer, ...emptyAppend })
+    return result
   }
 
-  /** Call this before raft uses the transport. */
+  /** Call this before raft starts using the transport. */
   end(): void {
-    this.#isOver = true
+    this.#isClosed = true
     for (const id of this.#waiting.keys()) this.#settle(id, undefined)
   }
 

@@ -2,21 +2,21 @@ import { type ClusterApi, ClusterError } from '@cluster/interface'
 
 export interface LateApi {
   readonly api: ClusterApi
-  /** Passes all further calls to this API. */
+  /** Forwards all further calls to `cluster`. */
   open(cluster: ClusterApi): void
 }
 
 /**
- * The API for the HTTP servers while the cluster peer does not exist yet. The servers must run early, because a start
- * may wait for other peers for days, and health checks need an answer meanwhile. Before `open`, each call throws
- * STARTING, but for those of `own`.
+ * A placeholder API for the HTTP servers until the cluster peer exists. The servers must start early, because startup
+ * can wait days for other peers and health checks need a response in the meantime. Before `open`, every call throws
+ * STARTING, except for the methods in `own`.
  */
 export function lateApi(own: Pick<ClusterApi, 'reloadConfig'> = {}): LateApi {
   const api: ClusterApi = Object.assign(Object.create(STARTING), own)
   return {
     api,
     open(cluster) {
-      // Each method is looked up only once: then `api` has it.
+      // Each method is resolved only once and then cached on `api`.
       const get = (_: object, name: string | symbol): unknown => {
         const member: unknown = Reflect.get(cluster, name, cluster)
         if (typeof member !== 'function') return member

@@ -2,27 +2,27 @@ import type { LogStatusHandler, RemotePeers, RequestLogStatus } from '@cluster/c
 import { ClusterError, isClusterError, type PeerId } from '@cluster/interface'
 import { type Configuration, type LogStatus, newerLogStatus, type RaftStatus } from '@cluster/raft'
 
-/** The most peers whose answers are kept. Anybody with the secret can send one, and no cluster has so many peers. */
-const WORDS_MAX = 1_000
-const ANSWER_MS = 5_000
+/** Maximum peers whose status is stored. Anyone with the secret can send one, and no real cluster is this large. */
+const STATUSES_MAX = 1_000
+const RPC_TIMEOUT_MS = 5_000
 
 export interface LogStatusesDeps {
   readonly requestLogStatus: RequestLogStatus
   readonly remote: Pick<RemotePeers, 'id'>
-  /** The last index in the log of a peer that does not support this call. Undefined if it is not known. */
+  /** Returns the last log index of a peer that does not support the log status call, or undefined if unknown. */
   readonly lastIndexOf?: (peer: PeerId) => Promise<number | undefined>
 }
 
-export interface Answer {
-  readonly word: LogStatus
-  /** Whether the peer supports this call. Then its raft messages also have a group. */
-  readonly isOurs: boolean
+export interface LogStatusReply {
+  readonly status: LogStatus
+  /** Whether the peer supports the log status call. If so, its raft messages also carry a group. */
+  readonly supportsLogStatus: boolean
 }
 
-/** Finds out which peers have a log. In each call, both sides tell each other about their own log. */
+/** Discovers which peers have a log. Each call exchanges the log status of both sides. */
 export class LogStatuses {
-  /** The answers of other peers, for the decision how this peer starts. */
-  readonly heard = new Map<PeerId, LogStatus>()
+  /** The statuses received from other peers, used to decide how this peer starts. */
+  readonly received = new Map<PeerId, LogStatus>()
   readonly #deps: LogStatusesDeps
   readonly #listeners = new Set<() => void>()
   #isDecided = false
@@ -34,75 +34,78 @@ export class LogStatuses {
     this.#deps = deps
   }
 
-  /** Sets what this peer tells others. */
-  say(own: () => LogStatus): void {
+  /** Sets the source of the status that this peer reports to others. */
+  setOwn(own: () => LogStatus): void {
     this.#own = own
   }
 
-  /** Call this when it is decided how this peer starts. It still answers others, but does not keep their answers. */
+  /**
+   * Call this once it is decided how this peer starts. It keeps replying to other peers but stops storing their
+   * statuses.
+   */
   decided(): void {
     this.#isDecided = true
-    this.heard.clear()
+    this.received.clear()
   }
 
-  /** Calls the listener after each answer of another peer. Gives the function that removes it. */
-  onHeard(listener: () => void): () => void {
+  /** Calls the listener whenever another peer's status arrives. Returns a function that removes the listener. */
+  onStatus(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
   }
 
-  readonly tell: LogStatusHandler = (from, theirs) => {
+  readonly handleRequest: LogStatusHandler = (from, theirs) => {
     const own = this.#own()
-    this.#hear(from, theirs)
+    this.#record(from, theirs)
     return own
   }
 
   /**
-   * Go peers and those of the first release do not support this call. Then the answer is made from their peerset and
-   * the last index in their log. If the index is not known, the peer counts as a member with a log. Throws
-   * PEER_UNREACHABLE, STARTING.
+   * Requests a peer's log status. Go peers and peers of the first release do not support the call, so their status is
+   * inferred from their peerset and last log index. If the index is unknown, the peer is assumed to be a member with a
+   * log. Throws PEER_UNREACHABLE, STARTING.
    */
-  async ask(peer: PeerId, ended: AbortSignal): Promise<Answer> {
-    const signal = AbortSignal.any([ended, AbortSignal.timeout(ANSWER_MS)])
-    const answer = (await this.#askOurs(peer, signal)) ?? (await this.#askOther(peer, signal))
-    this.#hear(peer, answer.word)
-    return answer
+  async ask(peer: PeerId, abort: AbortSignal): Promise<LogStatusReply> {
+    const signal = AbortSignal.any([abort, AbortSignal.timeout(RPC_TIMEOUT_MS)])
+    const reply = (await this.#requestStatus(peer, signal)) ?? (await this.#inferStatus(peer, signal))
+    this.#record(peer, reply.status)
+    return reply
   }
 
-  async #askOurs(peer: PeerId, signal: AbortSignal): Promise<Answer | undefined> {
+  async #requestStatus(peer: PeerId, signal: AbortSignal): Promise<LogStatusReply | undefined> {
     try {
-      return { word: await this.#deps.requestLogStatus(peer, this.#own(), { signal }), isOurs: true }
+      return { status: await this.#deps.requestLogStatus(peer, this.#own(), { signal }), supportsLogStatus: true }
     } catch (err) {
       if (isClusterError(err, 'RPC_NOT_AUTHORIZED') || isClusterError(err, 'RPC_FAILED')) return undefined
       throw err
     }
   }
 
-  async #askOther(peer: PeerId, signal: AbortSignal): Promise<Answer> {
+  async #inferStatus(peer: PeerId, signal: AbortSignal): Promise<LogStatusReply> {
     const { remote, lastIndexOf } = this.#deps
     const { clusterPeers } = await remote.id(peer, { signal })
     if (clusterPeers.length === 0) throw new ClusterError('STARTING', {})
     const members = clusterPeers.map((id) => ({ id, suffrage: 'voter' }) as const)
     const log = (await lastIndexOf?.(peer)) === 1 ? 'founding' : 'member'
-    return { word: { log, group: undefined, members, isNew: false }, isOurs: false }
+    return { status: { log, group: undefined, members, isNew: false }, supportsLogStatus: false }
   }
 
-  #hear(from: PeerId, word: LogStatus): void {
-    if (this.#isDecided || (!this.heard.has(from) && this.heard.size >= WORDS_MAX)) return
-    this.heard.set(from, newerLogStatus(this.heard.get(from), word))
+  #record(from: PeerId, status: LogStatus): void {
+    if (this.#isDecided || (!this.received.has(from) && this.received.size >= STATUSES_MAX)) return
+    this.received.set(from, newerLogStatus(this.received.get(from), status))
     for (const listener of this.#listeners) listener()
   }
 }
 
 /**
- * The standing of a peer whose log is open. `waits` is the peerset of the cluster that it joins, if that cluster lists
- * the peer already.
+ * Returns the log status of a peer whose log is open. `listedIn` is the peerset of the cluster that it is joining, if
+ * that cluster already lists it.
  */
 export function logStatusOf(
   { memory, group, configuration, lastIndex, snapshotIndex }: RaftStatus,
-  { isNew, waits }: { isNew: boolean; waits: Configuration | undefined },
+  { isNew, listedIn }: { isNew: boolean; listedIn: Configuration | undefined },
 ): LogStatus {
-  const { servers } = configuration.servers.length > 0 || waits === undefined ? configuration : waits
+  const { servers } = configuration.servers.length > 0 || listedIn === undefined ? configuration : listedIn
   if (memory !== 'whole') return { log: servers.length > 0 ? 'lost' : 'none', group, members: servers, isNew: false }
   const log = lastIndex <= 1 && snapshotIndex === 0 ? 'founding' : 'member'
   return { log, group, members: servers, isNew }

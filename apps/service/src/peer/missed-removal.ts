@@ -1,15 +1,14 @@
 import type { ComposedPeer, PinsetPoint, RemotePeers } from '@cluster/core'
 import { ClusterError, isClusterError, type PeerId } from '@cluster/interface'
-import { clusterIdOf, isNamesake, type JoinDeps, wasRemoved } from './join.ts'
+import { clusterIdOf, isSameClusterId, type JoinDeps, wasRemoved } from './join.ts'
 import type { Mismatch } from './peerset-check.ts'
 
-/** What the log of this peer says. */
+/** The cluster according to this peer's log. */
 export interface OwnView {
-  /** The members. */
   members: readonly PeerId[]
   /** The id of the cluster, if it has one. */
   group: string | undefined
-  /** The digest of the pinset after the last entry; undefined if it is not known. */
+  /** The digest of the pinset at the last applied entry, or undefined if unknown. */
   pinset: PinsetPoint | undefined
   signal: AbortSignal
 }
@@ -27,40 +26,40 @@ export interface RemovalDeps extends JoinDeps {
 
 export interface MissedRemoval extends OwnView {
   /** Whether this peer was started with `--bootstrap`. */
-  isToJoin: boolean
+  hasBootstrapFlag: boolean
 }
 
 /**
- * Handles a peer that was removed while it was off. No leader tells such a peer, so it would wait for ever. Here the
- * peer learns from a member that the peerset does not list it any more, and a warning says how to join again. When a
- * majority has confirmed the removal, the function gives the error to end with. If the peer was started with
- * `--bootstrap`, but reached no member at first, it has started as a member: then the next start joins the cluster.
+ * Handles a peer that was removed while it was offline. No leader notifies such a peer, so it would wait forever. When
+ * a member's peerset no longer lists it, this logs a warning that explains how to rejoin. Once a majority has confirmed
+ * the removal, returns the error to exit with. A peer that was given `--bootstrap` but initially reached no member has
+ * started as a member; its next start rejoins the cluster.
  */
 export async function missedRemoval(
   deps: RemovalDeps,
   mismatch: Mismatch,
-  { isToJoin, ...own }: MissedRemoval,
+  { hasBootstrapFlag, ...own }: MissedRemoval,
 ): Promise<ClusterError | undefined> {
   const { peer, isListed, address } = mismatch
   if (isListed) return undefined
   deps.logger.warn(
-    `${peer} says that this peer was removed from the cluster. To join again: daemon --bootstrap ${address}; ` +
-      'the old state is kept, renamed',
+    `${peer} reports that this peer was removed from the cluster. To rejoin: daemon --bootstrap ${address}; ` +
+      'the old state is kept as a backup',
   )
-  if (!isToJoin) return (await isRemoved(deps, mismatch, own)) ? new ClusterError('REMOVED', {}) : undefined
+  if (!hasBootstrapFlag) return (await isRemoved(deps, mismatch, own)) ? new ClusterError('REMOVED', {}) : undefined
   if (!(await wasRemoved(deps, othersOf(mismatch, own), own.signal))) return undefined
-  const why = 'it was removed from the cluster before this start; the next one joins it again'
+  const why = 'it was removed from the cluster before this start; the next start will rejoin it'
   return new ClusterError('JOIN_REFUSED', { address, why })
 }
 
 /**
- * Whether a majority confirms what one member says. Members that were recovered have another cluster now: the cluster
- * of this peer may still get its majority back. A member that is back at an old copy of its folder does not know which
- * peers have joined since.
+ * Whether a majority confirms a removal that one member reports. Two kinds of report are ignored. Recovered members
+ * belong to a different cluster, and this peer's cluster may still regain its quorum. A member rolled back to an old
+ * copy of its data does not know about peers that joined since.
  */
 export async function isRemoved(deps: RemovalDeps, mismatch: Mismatch, own: OwnView): Promise<boolean> {
   const { signal, group } = own
-  if (!isNamesake(group, await clusterIdOf(deps.remote, mismatch.peer, signal))) return false
+  if (!isSameClusterId(group, await clusterIdOf(deps.remote, mismatch.peer, signal))) return false
   if ((await differenceFrom(deps, mismatch.peer, own)) !== undefined) return false
   return wasRemoved(deps, othersOf(mismatch, own), signal)
 }
@@ -69,8 +68,8 @@ const othersOf = ({ onlyHere, onlyThere }: Mismatch, { members }: OwnView): Read
   new Set([...members.filter((id) => !onlyHere.includes(id)), ...onlyThere])
 
 /**
- * The log entry after which a member has other pins than this peer. A member that has removed this peer has all entries
- * of this peer, so the two can compare their digests. Go peers have no digests.
+ * Returns the log index at which a member's pinset differs from this peer's, if it does. A member that has removed this
+ * peer has all of this peer's entries, so the two can compare digests. Go peers have no digests.
  */
 export async function differenceFrom(
   { remote }: Pick<RemovalDeps, 'remote'>,

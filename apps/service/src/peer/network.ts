@@ -16,7 +16,7 @@ export interface NetworkOptions {
   config: HostConfig
   /** The peerstore file. */
   peerstore: string
-  /** Addresses that are always known. */
+  /** Static addresses that are never forgotten. */
   permanent: readonly MultiaddrText[]
   agentVersion: string
   clock: Clock
@@ -56,7 +56,7 @@ export class Network {
       })
   }
 
-  /** The host does not listen yet, so that protocol handlers can be registered first. */
+  /** Creates the network without listening yet, so that protocol handlers can be registered first. */
   static async create(options: NetworkOptions): Promise<Network> {
     const { identity, logger, agentVersion, config } = options
     const book = new AddressBook({ file: options.peerstore, self: identity.id, logger: logger.child('pstoremgr') })
@@ -83,11 +83,11 @@ export class Network {
     await this.#mdns?.stop()
     await this.connections.stop()
     await this.host.stop()
-    // The last changes may not be in the file yet.
+    // The latest changes may not have been written yet.
     await this.book.save().catch((err: unknown) => this.#options.logger.error(errorText(err)))
   }
 
-  /** The addresses of this peer, each with /p2p/ID at its end. */
+  /** The addresses of this peer, each ending in /p2p/ID. */
   addresses(): readonly MultiaddrText[] {
     const self = this.#options.identity.id
     return this.host.getMultiaddrs().map((address) => withPeerId(address.toString(), self))

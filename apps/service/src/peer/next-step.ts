@@ -1,62 +1,64 @@
 import { initialVoters } from '@cluster/core'
 import { ClusterError, isClusterError, type MultiaddrText, type PeerId } from '@cluster/interface'
 import { parsePeerAddress } from '@cluster/peerstore'
-import { isNamesake, type Target } from './join.ts'
+import { isSameClusterId, type Target } from './join.ts'
 import type { LogContent } from './own-log.ts'
 
-/** The input of `nextStep`. Facts that only other peers know are added when these peers have answered. */
+/** The input of `nextStep`. Facts that only other peers know are added as those peers reply. */
 export interface StartInput {
   readonly self: PeerId
   readonly disk: DiskFacts
   /** Set if the peer was told to join a cluster. */
   readonly order: JoinOrder | undefined
-  /** `init_peerset`, as it is configured. */
+  /** `init_peerset` as configured. */
   readonly initPeerset: readonly string[]
-  /** The answer of the cluster to join, if it comes at once. Only a peer that may be a member already asks for it. */
+  /**
+   * The reply of the cluster to join, requested with a short timeout. Only used by a peer that may already be a member.
+   */
   readonly briefReply?: Reply
-  /** The answer of the cluster to join. */
+  /** The reply of the cluster to join. */
   readonly reply?: Reply
-  /** Whether a majority of that cluster says that this peer was removed from it. */
+  /** Whether a majority of that cluster confirms that this peer was removed. */
   readonly wasRemoved?: boolean
   /**
-   * The log entry after which this peer has other pins than that cluster. One of its members is back at an old copy of its
-   * folder, and has gone on without this peer.
+   * The log index at which this peer's pinset differs from that cluster's. This happens when a member was rolled back
+   * to an old copy of its data and continued without this peer.
    */
   readonly differsSince?: number | undefined
-  /** For a peer without a log: the result of asking other peers about their logs. */
+  /** For a peer without a log: the outcome of polling other peers for their log status. */
   readonly withoutLog?: WithoutLog
 }
 
 export interface DiskFacts extends LogContent {
   readonly folder: string
-  /** The folder has the log of a Go peer, which cannot be read. */
+  /** The directory contains the log of a Go peer, which cannot be read. */
   readonly isGo: boolean
-  /** The id of the cluster. Only a peer that was told to join looks at it here. */
+  /** The id of the cluster. Only read for a peer that was told to join. */
   readonly group: string | undefined
 }
 
 export interface JoinOrder {
   /** Empty for a peer that has left its cluster or was removed. */
   readonly addresses: readonly MultiaddrText[]
-  /** The request to join comes from the note of an earlier start, not from `--bootstrap`. */
+  /** The join request was recorded by an earlier start, rather than given with `--bootstrap`. */
   readonly isResumed: boolean
-  /** An earlier start has tried this join already. */
+  /** An earlier start has already attempted this join. */
   readonly isRepeated: boolean
-  /** The addresses through which this peer has joined the cluster of its log. */
+  /** The addresses through which this peer joined its current cluster. */
   readonly joinedThrough: readonly MultiaddrText[]
 }
 
-/** The error PEER_UNREACHABLE if no peer has answered. */
+/** The member that responded, or PEER_UNREACHABLE if none did. */
 export type Reply = Target | ClusterError
 
 export type WithoutLog =
-  /** No peer has a log: this peer founds a cluster with `voters`. */
-  | { readonly type: 'found'; readonly voters: readonly PeerId[] }
-  /** A cluster lists this peer, which has lost its log. The leader lets it in again. */
-  | { readonly type: 'come-back'; readonly target: Target }
+  /** No peer has a log: this peer bootstraps a cluster with `voters`. */
+  | { readonly type: 'bootstrap'; readonly voters: readonly PeerId[] }
+  /** A cluster lists this peer, which has lost its log. The leader readmits it. */
+  | { readonly type: 'rejoin'; readonly target: Target }
 
-/** A question that other peers must answer before the decision. */
-export type Question =
+/** A query that other peers must answer before a decision is possible. */
+export type StartQuery =
   | { readonly type: 'ask-target-briefly' | 'ask-target'; readonly addresses: readonly MultiaddrText[] }
   | { readonly type: 'ask-whether-removed'; readonly target: Target }
   | { readonly type: 'ask-who-has-a-log' }
@@ -65,15 +67,15 @@ export type Question =
 export type Decision =
   /** The peer does not start. */
   | { readonly type: 'refuse'; readonly error: ClusterError }
-  /** The peer goes on with its log. */
-  | { readonly type: 'go-on' }
+  /** The peer resumes with its existing log. */
+  | { readonly type: 'resume' }
   /**
-   * The peer was told to join a cluster, but goes on with its log: it is a member already, or no peer has answered at
-   * the addresses in `silent`.
+   * The peer was told to join a cluster but resumes with its existing log: it is already a member, or no peer responded
+   * at the addresses in `unreachable`.
    */
-  | { readonly type: 'stay'; readonly silent: readonly MultiaddrText[] }
-  /** A first start that never had a leader goes on with the same peers. */
-  | { readonly type: 'found-again' }
+  | { readonly type: 'stay'; readonly unreachable: readonly MultiaddrText[] }
+  /** Retries a bootstrap that never elected a leader, with the same peers. */
+  | { readonly type: 'bootstrap-again' }
   | WithoutLog
   | Join
 
@@ -82,43 +84,45 @@ export interface Join {
   readonly target: Target
   /** The addresses that the peer was told to join through. */
   readonly addresses: readonly MultiaddrText[]
-  /** Whether the log here is of that cluster, from an earlier attempt to join it. */
+  /** Whether the local log belongs to that cluster, left by an earlier attempt to join it. */
   readonly keepsLog: boolean
-  /** The cluster lists this peer, whose log is gone. The loss is logged once, and not at each attempt. */
-  readonly isLossNews: boolean
+  /**
+   * The cluster lists this peer, but its log is gone. Only true on the first attempt, so that the loss is logged once.
+   */
+  readonly shouldReportLoss: boolean
 }
 
-/** Decides how a peer starts, or what it has to ask first. It changes nothing itself. */
-export const nextStep = (facts: StartInput): Question | Decision =>
-  facts.order === undefined ? byItself(facts) : toldToJoin(facts, facts.order)
+/** Decides how a peer starts, or what it must ask other peers first. A pure function. */
+export const nextStep = (facts: StartInput): StartQuery | Decision =>
+  facts.order === undefined ? withoutJoin(facts) : withJoin(facts, facts.order)
 
-function byItself({ self, disk, initPeerset, withoutLog }: StartInput): Question | Decision {
+function withoutJoin({ self, disk, initPeerset, withoutLog }: StartInput): StartQuery | Decision {
   if (disk.isGo) return goData(disk)
-  if (disk.log === 'member') return { type: 'go-on' }
-  if (disk.log === 'founding' && isMeant(disk.members, initPeerset, self)) return { type: 'found-again' }
+  if (disk.log === 'member') return { type: 'resume' }
+  if (disk.log === 'founding' && matchesInitPeerset(disk.members, initPeerset, self)) return { type: 'bootstrap-again' }
   return withoutLog ?? { type: 'ask-who-has-a-log' }
 }
 
 /**
- * Whether a first start that never had a leader used the `init_peerset` that is configured now. A different list
- * replaces the old one. An empty list does not: the old list may have come from a variable that only the first start
- * had, and the peer must not found a cluster of its own because of that.
+ * Whether a bootstrap that never elected a leader used the currently configured `init_peerset`. A different list
+ * replaces the old one. An empty list does not: the old list may have come from an environment variable that was only
+ * set for the first start, and that must not make the peer bootstrap a cluster of its own.
  */
-function isMeant(members: readonly PeerId[], initPeerset: readonly string[], self: PeerId): boolean {
+function matchesInitPeerset(members: readonly PeerId[], initPeerset: readonly string[], self: PeerId): boolean {
   if (initPeerset.length === 0) return members.includes(self)
   const listed = initialVoters(initPeerset, self)
   return members.length === listed.length && listed.every((id) => members.includes(id))
 }
 
-function toldToJoin(
+function withJoin(
   facts: StartInput,
   { addresses, isResumed, isRepeated, joinedThrough }: JoinOrder,
-): Question | Decision {
+): StartQuery | Decision {
   const { self, disk, briefReply, reply, wasRemoved, differsSince } = facts
   const { members, group } = disk
   if (addresses.length === 0) return refuse(new ClusterError('REMOVED', {}))
 
-  // The flag may be in a systemd unit for ever. Then it must have no effect once the peer is a member.
+  // `--bootstrap` may stay in a systemd unit forever, so it must have no effect once the peer is a member.
   const isListedHere = members.includes(self)
   const known = new Set([...members, ...joinedThrough.map(peerOf)])
   if (isListedHere && addresses.some((address) => known.has(peerOf(address)))) {
@@ -129,44 +133,45 @@ function toldToJoin(
   if (reply === undefined) return { type: 'ask-target', addresses }
   if (isClusterError(reply)) {
     if (!isResumed) return refuse(reply)
-    // A member of a cluster with others continues there. It was started without the flag, and this founds nothing new.
-    if (isListedHere && members.length > 1) return { type: 'stay', silent: addresses }
+    // A member of a multi-peer cluster stays in it: this start has no `--bootstrap`, and resuming creates no new
+    // cluster.
+    if (isListedHere && members.length > 1) return { type: 'stay', unreachable: addresses }
     return refuse(new ClusterError('JOIN_INTENT', { addresses: [...addresses] }, { cause: reply }))
   }
 
-  const hasName = isNamesake(group, reply.clusterId)
+  const hasSameId = isSameClusterId(group, reply.clusterId)
   if (listEachOther(members, reply, self))
-    return hasName ? STAY : refuse(new ClusterError('JOIN_REFUSED', { address: reply.address, why: RECOVERED }))
-  if (hasName && isListedHere && members.some((id) => id !== self && reply.cluster.has(id))) {
+    return hasSameId ? STAY : refuse(new ClusterError('JOIN_REFUSED', { address: reply.address, why: RECOVERED }))
+  if (hasSameId && isListedHere && members.some((id) => id !== self && reply.cluster.has(id))) {
     if (wasRemoved === undefined) return { type: 'ask-whether-removed', target: reply }
     if (!wasRemoved) return STAY
     if (differsSince !== undefined)
       return refuse(new ClusterError('TWO_HISTORIES', { index: differsSince, leader: reply.peer }))
   }
-  // The cluster still counts on the votes in this log. The error says to remove the peer first: then it can join
-  // without a log.
+  // The cluster still relies on the votes in this log. The error tells the operator to remove the peer first, after
+  // which it can join without a log.
   const isListedThere = reply.info.clusterPeers.includes(self)
   if (disk.isGo && isListedThere) return goData(disk)
   return {
     type: 'join',
     target: reply,
     addresses,
-    keepsLog: hasName && isFromEarlierJoin(members, reply, self),
-    isLossNews: isListedThere && members.length === 0 && !isRepeated,
+    keepsLog: hasSameId && isFromEarlierJoin(members, reply, self),
+    shouldReportLoss: isListedThere && members.length === 0 && !isRepeated,
   }
 }
 
-/** Whether the cluster that has answered at once is the one in the log. */
+/** Whether the reply to the quick check comes from the cluster in the local log. */
 function isSameCluster(reply: Reply, { members, group }: DiskFacts, self: PeerId): boolean {
-  // The other peer may be off, too, or wait for this one. By the log here, both are in the same cluster.
+  // The other peer may be down too, or waiting for this one. According to the local log, both are in the same cluster.
   if (isClusterError(reply)) return true
-  if (!isNamesake(group, reply.clusterId)) return false
+  if (!isSameClusterId(group, reply.clusterId)) return false
   return reply.info.clusterPeers.length === 0 || listEachOther(members, reply, self)
 }
 
 /**
- * Whether this peer and the peer that has answered are members of the same cluster, by their peersets. Then the log
- * must not be replaced: a voter must never lose its log.
+ * Whether the peersets show that this peer and the responding peer are members of the same cluster. If so, the log must
+ * not be replaced: a voter must never lose its log.
  */
 const listEachOther = (ours: readonly PeerId[], { info }: Target, self: PeerId): boolean =>
   ours.includes(self) &&
@@ -174,21 +179,21 @@ const listEachOther = (ours: readonly PeerId[], { info }: Target, self: PeerId):
   ours.some((id) => id !== self && info.clusterPeers.includes(id))
 
 /**
- * Whether the log here comes from an earlier attempt to join the same cluster. Only such a log can be used. The log of
- * a former member must be kept as a backup: it may have pins that the cluster has lost.
+ * Whether the local log was left by an earlier attempt to join the same cluster. Only such a log can be reused. The log
+ * of a former member must be kept as a backup, because it may have pins that the cluster has lost.
  */
 const isFromEarlierJoin = (ours: readonly PeerId[], { peer, info }: Target, self: PeerId): boolean =>
   !ours.includes(self) && ours.includes(peer) && ours.every((id) => info.clusterPeers.includes(id))
 
 /**
- * The cluster was recovered without the log of this peer. But the log is still here, and may have pins that were lost
- * there.
+ * The cluster was recovered on the assumption that this peer's log was lost. But the log still exists and may have pins
+ * that the cluster lacks.
  */
 const RECOVERED =
-  'its cluster was recovered, and expects this peer without its log, which is here. Keep its pins with `state export`, then run ' +
-  '`state cleanup`: docs/operations/split-brain.md says how to bring them over'
+  'its cluster was recovered and expects this peer to have no log, but the log still exists. Save its pins with `state export`, then run ' +
+  '`state cleanup`: docs/operations/split-brain.md explains how to merge them back'
 
-const STAY: Decision = { type: 'stay', silent: [] }
+const STAY: Decision = { type: 'stay', unreachable: [] }
 const refuse = (error: ClusterError): Decision => ({ type: 'refuse', error })
 const goData = ({ folder }: DiskFacts): Decision => refuse(new ClusterError('GO_DATA', { folder }))
 const peerOf = (address: MultiaddrText): PeerId => parsePeerAddress(address).peer

@@ -1,45 +1,44 @@
 import { type ComposedPeer, initialVoters, type PeerSettings, type RaftFolder } from '@cluster/core'
 import { isClusterError, type MultiaddrText, type PeerId } from '@cluster/interface'
 import type { Configuration } from '@cluster/raft'
-import { Entrance } from './entrance.ts'
+import { Admission } from './entrance.ts'
 import { contactTarget, othersAmong, type Target, wasRemoved } from './join.ts'
 import type { LogStatuses } from './log-statuses.ts'
 import { differenceFrom, type RemovalDeps } from './missed-removal.ts'
 import { type Decision, nextStep, type Reply, type StartInput } from './next-step.ts'
 import { contentOf, type LogContent, OwnLog } from './own-log.ts'
 import { pinsetOnDisk } from './own-pinset.ts'
-import { askWhoHasLog, configurationOf, GOING_ON } from './without-log.ts'
+import { askWhoHasLog, configurationOf, REUSING_PEERSET } from './without-log.ts'
 
 /**
- * Milliseconds that a member waits for the answer of another one before it just goes on. Both may be starting at the
- * same time.
+ * How long a member waits for another member's reply before it starts anyway. Both may be starting at the same time.
  */
-const MEMBER_ANSWER_MS = 1_000
+const MEMBER_TIMEOUT_MS = 1_000
 
-/** For a member with its log. */
-const MEMBER = { isFirstStart: false, isFounder: false, entrance: undefined } as const
+/** Defaults for a member that has its log. */
+const MEMBER = { isFirstStart: false, isBootstrapper: false, admission: undefined } as const
 const EMPTY: LogContent = { log: 'none', members: [], hasTermOnly: false }
 
 /** Options for wiring the peer. */
 export interface Opening {
   readonly log: OwnLog
-  /** For an empty log: the peerset of the new cluster that this peer founds. */
+  /** For an empty log: the initial peerset of the cluster that this peer bootstraps. */
   readonly bootstrap?: Configuration
-  /** For an empty log: the cluster that this peer joins. Raft messages of other clusters are ignored. */
-  readonly entrance?: Entrance
+  /** For an empty log: the cluster that this peer joins. Raft messages from other clusters are ignored. */
+  readonly admission?: Admission
 }
 
 export interface OpenDeps extends RemovalDeps {
   folder: RaftFolder
   settings: PeerSettings
   backupsRotate: number
-  standings: LogStatuses
+  logStatuses: LogStatuses
   initPeerset: readonly string[]
   /** The peers in the peerstore file. */
-  companions: readonly PeerId[]
+  knownPeers: readonly PeerId[]
   /** Addresses given with `--bootstrap`. */
   bootstrap: readonly MultiaddrText[]
-  /** Opens the log and the state in the raft folder, and creates the cluster peer. */
+  /** Opens the log and the state in the raft directory and creates the cluster peer. */
   wire: (opening: Opening) => Promise<ComposedPeer>
   signal: AbortSignal
 }
@@ -48,94 +47,93 @@ export interface OpenDeps extends RemovalDeps {
 export interface OpenedPeer {
   readonly peer: ComposedPeer
   /**
-   * True if this peer founds a cluster together with others. If no leader is found within wait_for_leader_timeout, the
-   * start fails. This can lose nothing, because nothing was ever committed, and most likely the configuration is wrong.
+   * True if this peer bootstraps a cluster together with other peers. The start then fails if no leader is elected
+   * within wait_for_leader_timeout. That loses nothing, because nothing was ever committed, and the likely cause is a
+   * configuration error.
    */
   readonly isFirstStart: boolean
-  /** Whether this process has founded the cluster. */
-  readonly isFounder: boolean
-  /** Set if the peer must still be accepted by the cluster. */
-  readonly entrance: Entrance | undefined
+  /** Whether this process bootstrapped the cluster. */
+  readonly isBootstrapper: boolean
+  /** Set if the cluster has yet to admit the peer. */
+  readonly admission: Admission | undefined
 }
 
 /**
- * Finds out how this peer gets into a cluster, and opens its log there. `nextStep` decides.
+ * Works out how this peer enters a cluster (see `nextStep`) and opens its log.
  *
- * - Joining never deletes data: the old state is renamed, and only after a member of the cluster has answered.
- * - A peer that was told to join remembers this. If it is restarted before it has joined, it tries again, and does not
- *   found its own cluster.
- * - A peer that was removed or has left does not found its own cluster either. It throws REMOVED each time when
- *   something like systemd starts it again.
+ * - Joining never deletes data: the old state is renamed, and only after a member of the cluster has responded.
+ * - A join request is persisted. A peer that restarts before it has joined retries instead of bootstrapping a cluster.
+ * - A peer that was removed or has left does not bootstrap a cluster either. It throws REMOVED on every restart.
  */
 export async function openPeer(deps: OpenDeps): Promise<OpenedPeer> {
   const log = new OwnLog({ folder: deps.folder.path, nodeId: deps.self, logger: deps.logger.child('raft') })
   try {
-    const facts = await factsHere(deps, log)
-    return await carryOut(await decide(deps, log, facts), deps, log, facts)
+    const facts = await localFacts(deps, log)
+    return await applyDecision(await decide(deps, log, facts), deps, log, facts)
   } catch (err) {
     await log.close()
     throw err
   }
 }
 
-/** Collects the facts from the disk and from the flags. */
-async function factsHere(deps: OpenDeps, log: OwnLog): Promise<StartInput> {
-  const { self, folder, standings, logger, initPeerset } = deps
-  const asked = othersAmong(deps.bootstrap, self)
-  const isResumed = asked.length === 0
-  const note = await folder.joinIntent().catch((err: unknown): undefined => {
-    // With the flag, a damaged note does not matter: it is written again.
+/** Collects the facts available locally, from disk and from the flags. */
+async function localFacts(deps: OpenDeps, log: OwnLog): Promise<StartInput> {
+  const { self, folder, logStatuses, logger, initPeerset } = deps
+  const requested = othersAmong(deps.bootstrap, self)
+  const isResumed = requested.length === 0
+  const intent = await folder.joinIntent().catch((err: unknown): undefined => {
+    // With `--bootstrap`, a corrupt join record does not matter: it is rewritten.
     if (isResumed) throw err
   })
   const isGo = folder.hasGoData()
-  const content = isGo || !(await folder.hasContent()) ? EMPTY : contentOf(await log.look())
+  const content = isGo || !(await folder.hasContent()) ? EMPTY : contentOf(await log.peek())
   const disk = { ...content, folder: folder.path, isGo, group: undefined }
-  if (isResumed && note === undefined) return { self, disk, order: undefined, initPeerset }
+  if (isResumed && intent === undefined) return { self, disk, order: undefined, initPeerset }
 
-  // The peer may wait for others for days, and must not hold all entries in memory meanwhile.
+  // The peer may wait days for other peers and must not keep all log entries in memory during that time.
   await log.close()
-  // Without the id, other peers are not told any. The warning comes later, when the log is opened.
+  // If the id is unreadable, report none to other peers. A warning is logged later, when the log is opened.
   const group = await folder.clusterId().catch((err: unknown): undefined => {
-    logger.debug('cannot read the identity of the cluster', { err })
+    logger.debug('cannot read the cluster id', { err })
   })
   const { servers: members } = configurationOf(content.members)
-  // Other peers may wait for this answer before they found the cluster that this peer will join.
-  standings.say(() => ({ log: content.log, group, members, isNew: false }))
+  // Other peers may be waiting for this status before they bootstrap the cluster that this peer will join.
+  logStatuses.setOwn(() => ({ log: content.log, group, members, isNew: false }))
   const order = {
-    addresses: isResumed ? (note?.addresses ?? []) : asked,
+    addresses: isResumed ? (intent?.addresses ?? []) : requested,
     isResumed,
-    isRepeated: note !== undefined,
+    isRepeated: intent !== undefined,
     joinedThrough: (content.members.includes(self) && (await folder.joinedThrough())) || [],
   }
   return { self, disk: { ...disk, group }, order, initPeerset }
 }
 
-/** Asks others until it is clear how this peer starts. */
+/** Queries other peers until `nextStep` reaches a decision. */
 async function decide(deps: OpenDeps, log: OwnLog, known: StartInput): Promise<Decision> {
   const { folder, settings, signal } = deps
   for (let facts = known; ; ) {
     const step = nextStep(facts)
     switch (step.type) {
       case 'ask-target-briefly':
-        facts = { ...facts, briefReply: await replyOf(deps, step.addresses, MEMBER_ANSWER_MS) }
+        facts = { ...facts, briefReply: await replyOf(deps, step.addresses, MEMBER_TIMEOUT_MS) }
         break
       case 'ask-target': {
-        // Asking changes nothing on any peer, so that it can begin before the disk has written the note.
-        const asking = replyOf(deps, step.addresses, settings.waitForLeaderMs)
-        const [reply] = await Promise.all([asking, folder.rememberJoin(step.addresses)])
+        // The query has no side effects, so it can start before the join record is on disk.
+        const pendingReply = replyOf(deps, step.addresses, settings.waitForLeaderMs)
+        const [reply] = await Promise.all([pendingReply, folder.rememberJoin(step.addresses)])
         facts = { ...facts, reply }
         break
       }
       case 'ask-whether-removed': {
         const { peer, cluster } = step.target
-        const isOut = await wasRemoved(deps, cluster, signal)
-        const pinset = isOut ? await pinsetOnDisk(deps) : undefined
+        const isRemoved = await wasRemoved(deps, cluster, signal)
+        const pinset = isRemoved ? await pinsetOnDisk(deps) : undefined
         const differsSince = await differenceFrom(deps, peer, { pinset, signal })
-        facts = { ...facts, wasRemoved: isOut, differsSince }
+        facts = { ...facts, wasRemoved: isRemoved, differsSince }
         break
       }
       case 'ask-who-has-a-log':
-        await putEmptyLogAway(deps, log, facts.disk)
+        await discardEmptyLog(deps, log, facts.disk)
         facts = { ...facts, withoutLog: await askWhoHasLog(deps, facts.disk.members) }
         break
       default:
@@ -144,59 +142,62 @@ async function decide(deps: OpenDeps, log: OwnLog, known: StartInput): Promise<D
   }
 }
 
-/** Prepares the folder for the decision, and opens the log. */
-async function carryOut(decision: Decision, deps: OpenDeps, log: OwnLog, { disk }: StartInput): Promise<OpenedPeer> {
+/** Prepares the raft directory according to the decision and opens the log. */
+async function applyDecision(
+  decision: Decision,
+  deps: OpenDeps,
+  log: OwnLog,
+  { disk }: StartInput,
+): Promise<OpenedPeer> {
   const { folder, logger, wire } = deps
   const raftLogger = logger.child('raft')
   switch (decision.type) {
     case 'refuse':
       throw decision.error
 
-    case 'go-on': {
+    case 'resume': {
       const peer = await wire({ log })
       raftLogger.info('existing Raft state found! raft.InitPeerset will be ignored')
-      warnOfStrangers(peer, deps)
+      warnAboutNonMembers(peer, deps)
       return { peer, ...MEMBER }
     }
 
     case 'stay':
-      if (decision.silent.length > 0)
-        logger.warn(
-          `nobody answers at ${decision.silent.join(', ')}: this peer stays in the cluster that it is a member of`,
-        )
-      logger.info('this peer is a member already: nothing is replaced, --bootstrap is not needed')
+      if (decision.unreachable.length > 0)
+        logger.warn(`no response from ${decision.unreachable.join(', ')}: this peer stays in its current cluster`)
+      logger.info('this peer is already a member: keeping its state, --bootstrap is not needed')
       await folder.forgetJoin()
       return { peer: await wire({ log }), ...MEMBER }
 
-    case 'found-again': {
+    case 'bootstrap-again': {
       const voters = disk.members
-      if (deps.initPeerset.length === 0 && voters.length > 1) raftLogger.warn(GOING_ON)
-      // In earlier releases, the id of the cluster was made from the list. Now the first leader makes it.
+      if (deps.initPeerset.length === 0 && voters.length > 1) raftLogger.warn(REUSING_PEERSET)
+      // Earlier releases derived the cluster id from the peer list. Now the first leader generates it.
       await folder.disown()
       const peer = await wire({ log })
-      raftLogger.info(foundingText(voters))
+      raftLogger.info(bootstrapText(voters))
       return { peer, ...MEMBER, isFirstStart: voters.length > 1 }
     }
 
-    case 'found': {
+    case 'bootstrap': {
       const { voters } = decision
       await folder.disown()
       const peer = await wire({ log, bootstrap: configurationOf(voters) })
-      raftLogger.info(foundingText(voters))
-      return { peer, ...MEMBER, isFirstStart: voters.length > 1, isFounder: true }
+      raftLogger.info(bootstrapText(voters))
+      return { peer, ...MEMBER, isFirstStart: voters.length > 1, isBootstrapper: true }
     }
 
-    case 'come-back': {
+    case 'rejoin': {
       await folder.disown()
-      const entrance = new Entrance(deps, decision.target, { isToldToJoin: false })
-      return { peer: await wire({ log, entrance }), ...MEMBER, entrance }
+      const admission = new Admission(deps, decision.target, { isToldToJoin: false })
+      return { peer: await wire({ log, admission }), ...MEMBER, admission }
     }
 
     case 'join': {
-      const { target, addresses, keepsLog, isLossNews } = decision
+      const { target, addresses, keepsLog, shouldReportLoss } = decision
       const isEmpty = disk.members.length === 0
-      if (isLossNews) logger.warn(lossText(target))
-      // An empty log is not backed up: it is useless, and could replace an older backup.
+      if (shouldReportLoss) logger.warn(lossText(target))
+      // Do not back up an empty log: it is useless and could rotate out an older backup.
       if (!keepsLog && (!isEmpty || disk.isGo)) {
         const replaced = await folder.replace(deps.backupsRotate)
         if (replaced !== undefined)
@@ -204,50 +205,52 @@ async function carryOut(decision: Decision, deps: OpenDeps, log: OwnLog, { disk 
       }
       if (isEmpty) await folder.disown()
       await folder.markJoined(addresses)
-      const entrance = new Entrance(deps, target, { isToldToJoin: true })
-      const peer = await wire({ log, entrance })
+      const admission = new Admission(deps, target, { isToldToJoin: true })
+      const peer = await wire({ log, admission })
       logger.info('peer is ready to join a cluster')
-      return { peer, ...MEMBER, entrance }
+      return { peer, ...MEMBER, admission }
     }
   }
 }
 
-/** Asks the peers at these addresses until one answers. Gives the error if none does. */
+/** Contacts the peers at these addresses until one responds. Returns the error if none does. */
 const replyOf = (deps: OpenDeps, addresses: readonly MultiaddrText[], timeoutMs: number): Promise<Reply> =>
   contactTarget(deps, addresses, { timeoutMs, signal: deps.signal }).catch((err: unknown) => {
     if (isClusterError(err, 'PEER_UNREACHABLE')) return err
     throw err
   })
 
-/** Nothing was ever written on such a log, but raft would not found a cluster on it either. */
-async function putEmptyLogAway(
+/** Moves aside a log that never held any data, because raft refuses to bootstrap a cluster on a used log. */
+async function discardEmptyLog(
   { folder, logger, backupsRotate }: OpenDeps,
   log: OwnLog,
   { log: kind, hasTermOnly }: LogContent,
 ): Promise<void> {
   if (kind === 'founding')
-    logger.child('raft').info('init_peerset has changed since a first start that never had a leader: starting anew')
+    logger
+      .child('raft')
+      .info('init_peerset has changed since a first start that never elected a leader: starting from scratch')
   await log.close()
   if (kind === 'founding' || hasTermOnly) await folder.replace(backupsRotate)
 }
 
-const foundingText = (voters: readonly PeerId[]): string =>
+const bootstrapText = (voters: readonly PeerId[]): string =>
   `initializing raft cluster with the following voters: ${voters.join(' ')}`
 
 const lossText = ({ address }: Target): string =>
-  `${address} lists this peer as a member, but its log is not here: it comes back as soon as a majority of the cluster ` +
-  'that has the log is up. It counts for none before that'
+  `${address} lists this peer as a member, but its log is missing: it will rejoin as soon as a quorum of peers ` +
+  'with the log is up. Until then it does not count towards the quorum'
 
 /**
- * Warns of peers in `init_peerset` that are not members. The log decides the peerset, but the operator expected these
- * peers.
+ * Warns about peers in `init_peerset` that are not members. The log determines the peerset, but the operator expected
+ * these peers.
  */
-function warnOfStrangers({ raft }: ComposedPeer, { self, initPeerset, folder, logger }: OpenDeps): void {
+function warnAboutNonMembers({ raft }: ComposedPeer, { self, initPeerset, folder, logger }: OpenDeps): void {
   const members = raft.status().configuration.servers.map(({ id }) => id)
-  const strangers = initialVoters(initPeerset, self).filter((id) => !members.includes(id))
-  if (strangers.length === 0) return
+  const nonMembers = initialVoters(initPeerset, self).filter((id) => !members.includes(id))
+  if (nonMembers.length === 0) return
   logger.warn(
-    `the data in ${folder.path} belongs to a cluster without ${strangers.join(', ')}, which init_peerset lists. ` +
+    `the data in ${folder.path} belongs to a cluster without ${nonMembers.join(', ')}, which init_peerset lists. ` +
       'To join their cluster start this peer with --bootstrap and the address of one of them. If this peer was ' +
       'restored from a backup, start them with --bootstrap and the address of this peer instead',
   )

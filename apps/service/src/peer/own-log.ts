@@ -1,30 +1,30 @@
 import type { PeerId } from '@cluster/interface'
 import { FileStorage, type RaftInitialState } from '@cluster/raft'
 
-type Found = Omit<RaftInitialState, 'applied'>
+type StoredLog = Omit<RaftInitialState, 'applied'>
 
 /**
- * The log of this peer. `look` reads it before raft starts, and raft then gets the same content without reading it
- * again.
+ * This peer's raft log. `peek` reads it before raft starts, and `open` then hands raft the same content without a
+ * second read.
  */
 export class OwnLog extends FileStorage {
-  #found: Promise<Found> | undefined
+  #stored: Promise<StoredLog> | undefined
 
-  look(): Promise<Found> {
-    this.#found ??= super.open()
-    return this.#found
+  peek(): Promise<StoredLog> {
+    this.#stored ??= super.open()
+    return this.#stored
   }
 
-  override open(): Promise<Found> {
-    const found = this.look()
-    // Free the memory: from now on raft has the entries.
-    this.#found = undefined
-    return found
+  override open(): Promise<StoredLog> {
+    const stored = this.peek()
+    // Drop the reference to free memory: raft owns the entries from now on.
+    this.#stored = undefined
+    return stored
   }
 
-  /** The log can be opened again, and is read anew then. */
+  /** The log can be reopened after this, and is then read from disk again. */
   override close(): Promise<void> {
-    this.#found = undefined
+    this.#stored = undefined
     return super.close()
   }
 }
@@ -33,15 +33,16 @@ export interface LogContent {
   readonly log: 'none' | 'founding' | 'member'
   /** The latest peerset in the log. */
   readonly members: readonly PeerId[]
-  /** The log has no entries, but a term. Raft does not found a cluster then. */
+  /** The log has a term but no entries. Raft refuses to bootstrap a cluster in that state. */
   readonly hasTermOnly: boolean
 }
 
-export function contentOf({ entries, snapshot, hardState }: Found): LogContent {
+export function contentOf({ entries, snapshot, hardState }: StoredLog): LogContent {
   const latest = entries.findLast((entry) => entry.configuration)?.configuration ?? snapshot?.configuration
   const members = latest?.servers.map(({ id }) => id) ?? []
   const lastIndex = entries.at(-1)?.index ?? snapshot?.index ?? 0
   const log = lastIndex > 1 || snapshot !== undefined ? 'member' : lastIndex === 1 ? 'founding' : 'none'
-  // `since` is set if a cluster has accepted this peer without a log. Then it has a term, too, and must keep it.
+  // `since` is set if a cluster has admitted this peer without a log. The peer then also has a term, which it must
+  // keep.
   return { log, members, hasTermOnly: log === 'none' && hardState.term > 0 && hardState.since === undefined }
 }

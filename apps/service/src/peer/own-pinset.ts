@@ -9,7 +9,7 @@ interface Deps {
   readonly signal: AbortSignal
 }
 
-/** The digest of the pinset as it is on disk, while no peer runs on it. Undefined if it cannot be told. */
+/** Returns the digest of the pinset on disk, or undefined if it is unknown. No peer may have the pinset open. */
 export async function pinsetOnDisk({ folder, clock, logger, signal }: Deps): Promise<PinsetPoint | undefined> {
   const state = await PinState.open({ stores: levelStores(folder.statePath), clock, logger })
   try {

@@ -2,7 +2,7 @@ import type { RemotePeers } from '@cluster/core'
 import type { Clock, ErrorData, Logger, MultiaddrText, PeerId, Timer } from '@cluster/interface'
 
 const INTERVAL_MS = 500
-const ANSWER_MS = 5_000
+const RPC_TIMEOUT_MS = 5_000
 
 export interface PeersetCheckDeps {
   self: PeerId
@@ -19,29 +19,28 @@ export interface PeersetCheckDeps {
 export type Mismatch = ErrorData<'PEERSET_MISMATCH'>
 
 /**
- * Compares the peerset of this peer with that of each other member while it starts. A difference has one of these
- * reasons:
+ * Compares this peer's peerset with that of each other member during startup. A mismatch has one of these causes:
  *
- * - At a first start, the peers were configured with different lists. They will never become one cluster.
- * - The other peer belongs to another cluster, and will never vote for this one.
- * - This peer was removed while it was off. Nobody else tells it.
+ * - On a first start, the peers were configured with different lists. They will never form one cluster.
+ * - The other peer belongs to a different cluster and will never vote for this peer.
+ * - This peer was removed while it was offline. It has no other way to find out.
  */
 export class PeersetCheck {
   readonly #deps: PeersetCheckDeps
-  /** The peers that were asked. Those without an answer are removed, so that they are asked again. */
-  readonly #asked = new Map<PeerId, Promise<void>>()
+  /** The request made to each peer. Failed requests are removed, so that they are retried. */
+  readonly #requests = new Map<PeerId, Promise<void>>()
   readonly #stop = new AbortController()
   #timer: Timer | undefined
 
   constructor(deps: PeersetCheckDeps) {
     this.#deps = deps
-    this.#look()
+    this.#poll()
   }
 
-  /** Resolves when all members that are connected now have answered or failed. A leader may be elected before that. */
+  /** Resolves when all currently connected members have replied or failed. A leader may be elected before that. */
   async settled(): Promise<void> {
-    this.#askAll()
-    await Promise.all(this.#asked.values())
+    this.#requestAll()
+    await Promise.all(this.#requests.values())
   }
 
   end(): void {
@@ -49,34 +48,34 @@ export class PeersetCheck {
     this.#timer?.cancel()
   }
 
-  #look(): void {
-    this.#askAll()
-    this.#timer = this.#deps.clock.schedule(INTERVAL_MS, () => this.#look())
+  #poll(): void {
+    this.#requestAll()
+    this.#timer = this.#deps.clock.schedule(INTERVAL_MS, () => this.#poll())
   }
 
-  #askAll(): void {
+  #requestAll(): void {
     const { self, members, isConnected } = this.#deps
     for (const peer of members())
-      if (peer !== self && !this.#asked.has(peer) && isConnected(peer)) this.#asked.set(peer, this.#ask(peer))
+      if (peer !== self && !this.#requests.has(peer) && isConnected(peer)) this.#requests.set(peer, this.#request(peer))
   }
 
-  async #ask(peer: PeerId): Promise<void> {
+  async #request(peer: PeerId): Promise<void> {
     const { remote, logger } = this.#deps
     try {
-      const signal = AbortSignal.any([this.#stop.signal, AbortSignal.timeout(ANSWER_MS)])
+      const signal = AbortSignal.any([this.#stop.signal, AbortSignal.timeout(RPC_TIMEOUT_MS)])
       const { clusterPeers } = await remote.id(peer, { signal })
       if (clusterPeers.length > 0) this.#compare(peer, clusterPeers)
-      else this.#asked.delete(peer)
+      else this.#requests.delete(peer)
     } catch (err) {
-      this.#asked.delete(peer)
-      if (!this.#stop.signal.aborted) logger.debug(`cannot ask ${peer} for its peerset`, { err })
+      this.#requests.delete(peer)
+      if (!this.#stop.signal.aborted) logger.debug(`cannot get the peerset of ${peer}`, { err })
     }
   }
 
   #compare(peer: PeerId, theirs: readonly PeerId[]): void {
     const { self, members, addressesOf, onMismatch } = this.#deps
     const ours = members()
-    // Equal peersets are fine only if they have this peer. Its log may have the entry of its own removal.
+    // Equal peersets are only fine if they include this peer: its log may contain its own removal.
     const isListed = theirs.includes(self)
     if (isListed && theirs.length === ours.length && ours.every((id) => theirs.includes(id))) return
     onMismatch({

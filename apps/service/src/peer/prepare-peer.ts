@@ -21,33 +21,33 @@ import { peerSettings, peerstorePath, raftFolderPath } from './settings.ts'
 
 export type OnStop = (stop: () => Promise<unknown>) => void
 
-/** Everything that runs before the log is opened. It can be stopped at any time. */
+/** The components that run before the log is opened. They can be stopped at any time. */
 export interface Base {
   options: RunPeerOptions
   settings: PeerSettings
   folder: RaftFolder
   network: Network
   rpc: Rpc
-  standings: LogStatuses
+  logStatuses: LogStatuses
   lastIndexes: LastIndexes
   /** The peers in the peerstore file. */
-  companions: readonly PeerId[]
+  knownPeers: readonly PeerId[]
   transport: Libp2pTransport
   ipfs: Ipfs
   apis: Apis
-  /** Undefined if metrics are switched off. */
+  /** Undefined if metrics are disabled. */
   metrics: PeerMetrics | undefined
   tracing: Tracing | undefined
   /** The id of the cluster, if it is known. */
   clusterId: string | undefined
-  /** Resolves if another process with the same identity is found. The value says where it runs. */
-  twin: Promise<string>
+  /** Resolves with the location of another process that has the same identity, if one is detected. */
+  duplicateIdentity: Promise<string>
   /** The members according to the log. Empty until the log is open. */
   known: { members: readonly PeerId[] }
   signal: AbortSignal
 }
 
-/** Starts the network and IPFS, and makes the other parts that need no log. */
+/** Starts the network and IPFS, and creates the other components that do not need the log. */
 export async function prepare(options: RunPeerOptions, signal: AbortSignal, onStop: OnStop): Promise<Base> {
   const { config, configFolder, identity, clock, logger } = options
   const network = await Network.create({
@@ -61,11 +61,15 @@ export async function prepare(options: RunPeerOptions, signal: AbortSignal, onSt
     logger,
   })
   onStop(() => network.stop())
-  // This must be read before peers from the local network are added.
-  const companions = await companionsIn(peerstorePath(configFolder, config), identity.id)
-  // Peers from the local network must not get into the file: the next start would take them for members.
-  await network.book.setMembers(companions).catch((err: unknown) => logger.error(errorText(err)))
-  const rpc = createRpc(network, { clock, logger, handleLogStatus: (from, theirs) => standings.tell(from, theirs) })
+  // Read this before mDNS adds peers from the local network.
+  const knownPeers = await peersIn(peerstorePath(configFolder, config), identity.id)
+  // Keep peers from the local network out of the file, or the next start would mistake them for members.
+  await network.book.setMembers(knownPeers).catch((err: unknown) => logger.error(errorText(err)))
+  const rpc = createRpc(network, {
+    clock,
+    logger,
+    handleLogStatus: (from, theirs) => logStatuses.handleRequest(from, theirs),
+  })
   onStop(() => rpc.stop())
   const transport = new Libp2pTransport({
     libp2p: network.host,
@@ -75,23 +79,23 @@ export async function prepare(options: RunPeerOptions, signal: AbortSignal, onSt
   })
   onStop(() => transport.stop())
   const lastIndexes = new LastIndexes(identity.id, transport)
-  const standings = new LogStatuses({ ...rpc, lastIndexOf: (peer) => lastIndexes.ask(peer) })
+  const logStatuses = new LogStatuses({ ...rpc, lastIndexOf: (peer) => lastIndexes.ask(peer) })
   const metrics = await metricsOf(options, onStop)
   const tracing = await tracingOf(options, onStop)
   const apis = new Apis({ config, configFolder, clock, logger, metrics, tracing })
-  const twin = Promise.withResolvers<string>()
+  const duplicateIdentity = Promise.withResolvers<string>()
   const known: Base['known'] = { members: [] }
-  const hearOfTwin = (place: string, from: string) => {
-    // Only a member may tell this peer to end. A peer without a log knows no members, and accepts the report from any
+  const onDuplicateReport = (location: string, from: string) => {
+    // Only a member may make this peer exit. A peer without a log knows no members, so it accepts the report from any
     // peer.
-    if (known.members.length === 0 || known.members.includes(from)) twin.resolve(place)
+    if (known.members.length === 0 || known.members.includes(from)) duplicateIdentity.resolve(location)
   }
-  // Register all protocols before the first connection: Go remembers what the first identify says.
+  // Register all protocols before the first connection: Go peers cache the first identify response.
   await Promise.all([
     rpc.offer(),
     transport.offer(),
     apis.offerOn(network.host),
-    onDuplicateIdentity(network.host, hearOfTwin),
+    onDuplicateIdentity(network.host, onDuplicateReport),
   ])
   signal.throwIfAborted()
   await network.start()
@@ -108,16 +112,16 @@ export async function prepare(options: RunPeerOptions, signal: AbortSignal, onSt
     folder,
     network,
     rpc,
-    standings,
+    logStatuses,
     lastIndexes,
-    companions,
+    knownPeers,
     transport,
     ipfs,
     apis,
     metrics,
     tracing,
     clusterId: undefined,
-    twin: twin.promise,
+    duplicateIdentity: duplicateIdentity.promise,
     known,
     signal,
   }
@@ -126,31 +130,31 @@ export async function prepare(options: RunPeerOptions, signal: AbortSignal, onSt
 async function tracingOf({ config, identity, logger }: RunPeerOptions, onStop: OnStop): Promise<Tracing | undefined> {
   const { tracing } = config.observations
   if (!tracing.enable_tracing) return undefined
-  // The libraries of OpenTelemetry are only loaded if tracing is on.
+  // Load the OpenTelemetry libraries only if tracing is enabled.
   const { OtlpTracing } = await import('../tracing/otlp-tracing.ts')
-  const sent = new OtlpTracing(tracing, {
+  const otlp = new OtlpTracing(tracing, {
     peer: identity.id,
     peername: config.cluster.peername,
     version: pjson.version,
     logger: logger.child('cluster'),
   })
-  onStop(() => sent.stop())
-  return sent
+  onStop(() => otlp.stop())
+  return otlp
 }
 
 async function metricsOf({ config, logger }: RunPeerOptions, onStop: OnStop): Promise<PeerMetrics | undefined> {
-  const { enable_stats: isOn, prometheus_endpoint: address } = config.observations.metrics
-  if (!isOn) return undefined
-  // The library is only loaded if metrics are switched on.
+  const { enable_stats: isEnabled, prometheus_endpoint: address } = config.observations.metrics
+  if (!isEnabled) return undefined
+  // Load the Prometheus client only if metrics are enabled.
   const { PeerMetrics } = await import('../metrics/peer-metrics.ts')
   const metrics = new PeerMetrics()
   onStop(await serveMetrics(metrics, address, logger.child('cluster')))
   return metrics
 }
 
-async function companionsIn(peerstore: string, self: PeerId): Promise<readonly PeerId[]> {
-  // Errors other than a missing file are thrown. With an empty list, the peer would think that it is alone, and might
-  // found a cluster.
+async function peersIn(peerstore: string, self: PeerId): Promise<readonly PeerId[]> {
+  // Only a missing file counts as empty; other errors are thrown. With an empty list, the peer would assume that it is
+  // alone and might bootstrap a new cluster.
   const text = existsSync(peerstore) ? await readFile(peerstore) : ''
   const peers = new Set(parsePeerstore(text).addresses.map(({ peer }) => peer))
   peers.delete(self)

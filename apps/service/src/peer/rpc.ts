@@ -17,9 +17,9 @@ export interface Rpc {
   readonly remote: RemotePeers
   readonly requestLogStatus: RequestLogStatus
   readonly metricCodec: MetricCodec
-  /** Starts to answer other peers. All calls get the error STARTING. */
+  /** Starts accepting calls from other peers. They fail with STARTING until `serve` is called. */
   offer(): Promise<void>
-  /** Serves the calls of other peers. Trusted methods are only for peers for which `isMember` is true. */
+  /** Serves calls from other peers. Trusted methods are restricted to peers for which `isMember` returns true. */
   serve(local: LocalPeer, isMember: (peer: PeerId) => boolean): void
   stop(): Promise<void>
 }

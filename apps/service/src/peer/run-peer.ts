@@ -7,52 +7,57 @@ import type { ServiceConfig } from '../config/schema.ts'
 import type { Identity } from '../identity.ts'
 import type { LiveConfig } from '../reload/live-config.ts'
 import { becomeReady } from './become-ready.ts'
-import { followName } from './follow-name.ts'
-import { ImpasseWatch } from './impasse.ts'
 import { reportIpfs } from './ipfs.ts'
 import { lateApi } from './late-api.ts'
 import { logStatusOf } from './log-statuses.ts'
+import { LostQuorumWatch } from './lost-quorum.ts'
 import { type OpenedPeer, openPeer } from './open-peer.ts'
+import { persistClusterId } from './persist-cluster-id.ts'
 import { type Base, type OnStop, prepare } from './prepare-peer.ts'
 import { peerSettings } from './settings.ts'
 import { Stops } from './stops.ts'
-import { unheardRemoval } from './unheard-removal.ts'
+import { unnotifiedRemoval } from './unnotified-removal.ts'
 import { wirePeer } from './wire-peer.ts'
 
 export interface RunPeerOptions {
   configFolder: string
   config: ServiceConfig
-  /** Tells of changes of `config`. */
+  /** Notifies about changes to `config`. */
   live?: LiveConfig
   identity: Identity
   /** Multiaddresses of peers to join, each with a peer id. */
   bootstrap: readonly string[]
   leaveOnShutdown: boolean
-  /** Aborts the start at any point. Parts that have started by then still have to be stopped by the method `stop`. */
+  /**
+   * Aborts the start at any point. Components that have already started must still be stopped with `RunningPeer.stop`.
+   */
   stop: AbortSignal
   logger: Logger
-  /** The latest lines of the log. */
+  /** Returns the most recent log lines. */
   logTail?: () => readonly string[]
   clock: Clock
 }
 
 export interface RunningPeer {
   /**
-   * Resolves when the peer is a reachable member, and has applied everything that was committed when this start began.
-   * Rejects when the start failed.
+   * Resolves when the peer is a reachable member and has applied everything committed before this start. Rejects if the
+   * start fails.
    */
   ready: Promise<void>
-  /** Settles when the peer has stopped, for whatever reason; rejects with the error that has stopped it. */
+  /** Settles when the peer has stopped for any reason. Rejects with the error that stopped it, if any. */
   stopped: Promise<void>
   stop(): Promise<void>
 }
 
-/** The time limit for leaving the cluster, however long other writes may wait for a leader: the shutdown waits for it. */
-const LEAVE_MS = 10_000
+/**
+ * Timeout for leaving the cluster. It is independent of how long other writes wait for a leader, because it blocks
+ * shutdown.
+ */
+const LEAVE_TIMEOUT_MS = 10_000
 
 /**
- * Runs a cluster peer on the files of its configuration folder, which the caller has locked. Throws when it cannot
- * start at all (a port, a file, a join that is refused), and STOPPED; `ready` waits for the slow steps of the start.
+ * Runs a cluster peer on its configuration directory, which the caller must have locked. Throws STOPPED, or if the peer
+ * cannot start at all (a port in use, a bad file, a rejected join). `ready` covers the slow startup steps.
  */
 export async function runPeer(options: RunPeerOptions): Promise<RunningPeer> {
   const stopping = new AbortController()
@@ -66,7 +71,7 @@ export async function runPeer(options: RunPeerOptions): Promise<RunningPeer> {
     return running
   } catch (err) {
     stopping.abort(err)
-    await stops.run().catch((again: unknown) => options.logger.error(errorText(again)))
+    await stops.run().catch((stopErr: unknown) => options.logger.error(errorText(stopErr)))
     throw err
   } finally {
     options.stop.removeEventListener('abort', onStop)
@@ -83,11 +88,11 @@ class Running implements RunningPeer {
   readonly #stopped = Promise.withResolvers<void>()
   #opened: OpenedPeer | undefined
   #backups: ScheduledBackups | undefined
-  /** `open` is over: from now on, this object ends the peer. */
+  /** Set once `open` has finished. From then on, this object is responsible for shutting the peer down. */
   #isRunning = false
   #isReady = false
   #wasRemoved = false
-  /** Whether the latest peerset in the log lists this peer. Known also after raft has stopped. */
+  /** Whether the latest peerset in the log lists this peer. Still valid after raft has stopped. */
   #isMember = false
   #ending: Promise<void> | undefined
 
@@ -102,12 +107,12 @@ class Running implements RunningPeer {
   }
 
   /**
-   * Steps 2 to 4 of a start (docs/architecture.md#the-way-of-a-start). Throws if the peer cannot start at all. The rest
-   * goes on in the background.
+   * Startup steps 2 to 4 (docs/architecture.md#the-way-of-a-start). Throws if the peer cannot start at all. The
+   * remaining steps run in the background.
    */
   async open(onStop: OnStop): Promise<void> {
-    void this.#base.twin.then((place) => this.#giveWay(place))
-    const { options, settings, folder, network, rpc, standings, companions, apis, ipfs } = this.#base
+    void this.#base.duplicateIdentity.then((location) => this.#stopAsDuplicate(location))
+    const { options, settings, folder, network, rpc, logStatuses, knownPeers, apis, ipfs } = this.#base
     const { config, identity, clock, logger, bootstrap, live } = options
     const late = lateApi(live && { reloadConfig: () => live.reload() })
     onStop(() => apis.stop())
@@ -121,8 +126,8 @@ class Running implements RunningPeer {
       logger: logger.child('cluster'),
       folder,
       settings,
-      standings,
-      companions,
+      logStatuses,
+      knownPeers,
       bootstrap,
       signal: this.#stopping.signal,
       backupsRotate: config.consensus.raft.backups_rotate,
@@ -149,21 +154,21 @@ class Running implements RunningPeer {
       await configure(live.config)
     }
     rpc.serve(peer.local, (id) => peer.membership.isMember(id))
-    // Parts stop in reverse order, so RPC and the APIs stop before the peer that answers their calls.
+    // Components stop in reverse order, so RPC and the APIs stop before the peer that handles their calls.
     onStop(() => rpc.stop())
     onStop(() => apis.stop())
     late.open(peer.cluster)
     ipfs.onManyChanges(() => peer.cluster.publishMetrics())
     this.#stopping.signal.throwIfAborted()
     this.#isRunning = true
-    // Both listeners are also called for an earlier failure. They are added only now, because an earlier shutdown would
-    // miss the parts that start after it.
+    // Both listeners also fire for a failure that has already happened. They are only added now, because an earlier
+    // shutdown would miss the components that start after it.
     peer.raft.onFatal((err) => this.#end(err))
     peer.state.onDamage((err) => this.#end(err))
     const { membership } = peer
     membership.onRemoved(() => this.#removed(() => !membership.isMember(this.#base.options.identity.id)))
-    this.#beginWork(opened).then(this.#ready.resolve, (err: unknown) => {
-      // Such a peer keeps running, so that its API can say what to do. A restart would not help.
+    this.#finishStartup(opened).then(this.#ready.resolve, (err: unknown) => {
+      // A diverged peer keeps running, so that its API can report what to do. A restart would not help.
       if (isClusterError(err, 'PINSET_DIVERGED')) return
       this.#ready.reject(err)
       this.#end(err)
@@ -175,31 +180,31 @@ class Running implements RunningPeer {
     return this.stopped
   }
 
-  /** Two processes with one identity have one vote, and could give it twice. */
-  #giveWay(place: string): void {
-    const error = new ClusterError('IDENTITY_IN_USE', { peer: this.#base.options.identity.id, place })
+  /** Shuts down, because two processes with the same identity could cast their single vote twice. */
+  #stopAsDuplicate(location: string): void {
+    const error = new ClusterError('IDENTITY_IN_USE', { peer: this.#base.options.identity.id, place: location })
     if (this.#isRunning) this.#end(error)
     else this.#stopping.abort(error)
   }
 
-  #follow({ peer, isFounder, entrance }: OpenedPeer, onStop: OnStop): void {
-    const { options, network, standings } = this.#base
+  #follow({ peer, isBootstrapper, admission }: OpenedPeer, onStop: OnStop): void {
+    const { options, network, logStatuses } = this.#base
     const { identity, clock, logger } = options
-    const look = ({ servers }: Configuration) => {
+    const trackMembers = ({ servers }: Configuration) => {
       const members = servers.map(({ id }) => id)
       this.#base.known.members = members
       this.#isMember = members.includes(identity.id)
     }
-    peer.raft.onChange(({ configuration }) => look(configuration))
-    look(peer.raft.status().configuration)
-    onStop(followName(this.#base, peer, entrance?.target.clusterId))
-    const waits = entrance?.lists
-    const own = () => logStatusOf(peer.raft.status(), { isNew: isFounder, waits })
-    standings.say(own)
-    standings.decided()
-    const watch = new ImpasseWatch({
+    peer.raft.onChange(({ configuration }) => trackMembers(configuration))
+    trackMembers(peer.raft.status().configuration)
+    onStop(persistClusterId(this.#base, peer, admission?.target.clusterId))
+    const listedIn = admission?.lists
+    const own = () => logStatusOf(peer.raft.status(), { isNew: isBootstrapper, listedIn })
+    logStatuses.setOwn(own)
+    logStatuses.decided()
+    const watch = new LostQuorumWatch({
       self: identity.id,
-      standings,
+      logStatuses,
       own,
       clock,
       logger: logger.child('cluster'),
@@ -209,8 +214,8 @@ class Running implements RunningPeer {
     onStop(async () => watch.end())
   }
 
-  /** Steps 5 to 8. */
-  async #beginWork(opened: OpenedPeer): Promise<void> {
+  /** Startup steps 5 to 8. */
+  async #finishStartup(opened: OpenedPeer): Promise<void> {
     const { options, folder, ipfs } = this.#base
     const { identity } = options
     const logger = options.logger.child('cluster')
@@ -219,42 +224,42 @@ class Running implements RunningPeer {
       signal: this.#stopping.signal,
       onMissedRemoval: (end) => !this.#isReady && this.#end(end),
     })
-    // From now on the peer tells others that it is ready, and may be told to leave.
+    // From now on the peer reports itself as ready, and may be asked to leave.
     this.#isReady = true
     await folder.forgetJoin()
     await folder.rememberLog()
     await peer.startTasks()
-    ipfs.onDoubt(() => void recoverHere(peer).catch((err: unknown) => logger.warn(errorText(err))))
+    ipfs.onDoubt(() => void recoverLocalPins(peer).catch((err: unknown) => logger.warn(errorText(err))))
     options.logger.child('raft').info(`Current Raft Leader: ${peer.membership.leader()}`)
     logger.info(peersText(peer.membership.peers().filter((id) => id !== identity.id)))
     logger.info('** IPFS Cluster is READY **')
     const backupDeps = { cluster: peer.cluster, clock: options.clock, logger }
     this.#backups = new ScheduledBackups(backupDeps, this.#stopping.signal)
     this.#backups.configure(backupSettingsOf((options.live?.config ?? options.config).cluster))
-    unheardRemoval(this.#base, peer, this.#stopping.signal).then(
+    unnotifiedRemoval(this.#base, peer, this.#stopping.signal).then(
       () => this.#removed(() => peer.membership.leader() === undefined),
       // The peer has stopped.
       () => undefined,
     )
-    // The start does not wait for IPFS: the peer is useful without it, too.
+    // Startup does not wait for IPFS: the peer is useful without it.
     void reportIpfs(ipfs, logger)
   }
 
   #removed(isOut: () => boolean): void {
-    if (this.#opened?.entrance?.isAsking) return
+    if (this.#opened?.admission?.isJoining) return
     this.#wasRemoved = true
     const { ipfs, options } = this.#base
     const logger = options.logger.child('cluster')
     logger.info('peer no longer in peerset. Initiating shutdown')
     const end = () => {
       if (isOut()) {
-        // A peer that is removed before it was ever ready ends with an error. So its supervisor knows that a restart
-        // does not help.
+        // A peer that is removed before it was ever ready exits with an error, so that its supervisor knows that a
+        // restart will not help.
         this.#end(this.#isReady ? undefined : new ClusterError('REMOVED', {}))
         return
       }
       this.#wasRemoved = false
-      logger.info('this peer was added again meanwhile, and goes on')
+      logger.info('this peer was added back in the meantime and keeps running')
     }
     ipfs.whenUnneeded({ signal: this.#stopping.signal }).then(end, end)
   }
@@ -274,7 +279,7 @@ class Running implements RunningPeer {
       () => undefined,
       (err: unknown) => err,
     )
-    // A log that others count on again is never put away: this peer may have acknowledged the latest writes.
+    // Never move the log aside if the peer is a member again: it may have acknowledged the latest writes.
     if (left || (this.#wasRemoved && !this.#isMember)) {
       await folder.rememberRemoval()
       const kept = await folder.replace(options.config.consensus.raft.backups_rotate)
@@ -284,13 +289,13 @@ class Running implements RunningPeer {
     if (stopped !== undefined) throw stopped
   }
 
-  /** The last peer never leaves: its state is all there is. */
+  /** Leaves the cluster if configured to. The last peer never leaves, because it holds the only copy of the state. */
   async #leave(): Promise<boolean> {
     const { options, settings } = this.#base
     if (!settings.cluster.leaveOnShutdown || !this.#isReady || !this.#isMember) return false
     const logger = options.logger.child('cluster')
     logger.info('attempting to leave the cluster. This may take some seconds')
-    const signal = AbortSignal.timeout(LEAVE_MS)
+    const signal = AbortSignal.timeout(LEAVE_TIMEOUT_MS)
     try {
       await this.#opened?.peer.cluster.leave({ signal })
       return true
@@ -298,7 +303,7 @@ class Running implements RunningPeer {
       const why = isClusterError(err, 'LAST_PEER')
         ? 'it is the last peer, and keeps its state'
         : signal.aborted && !isClusterError(err, 'BAD_REQUEST')
-          ? `no majority has agreed within ${LEAVE_MS / 1000} s; it may still do so when there is one again`
+          ? `no quorum within ${LEAVE_TIMEOUT_MS / 1000} s; the removal may still be committed once the quorum is restored`
           : errorText(err)
       logger.error(`this peer has not left the cluster: ${why}`)
       if (isClusterError(err, 'QUORUM_NEEDED'))
@@ -308,7 +313,7 @@ class Running implements RunningPeer {
   }
 }
 
-async function recoverHere({ cluster }: ComposedPeer): Promise<void> {
+async function recoverLocalPins({ cluster }: ComposedPeer): Promise<void> {
   for await (const _ of cluster.recoverAll({ local: true }));
 }
 

@@ -2,7 +2,7 @@ import { join, resolve } from 'node:path'
 import { clusterSettingsOf, consensusSettingsOf, type PeerSettings, trackerConfigOf } from '@cluster/core'
 import type { ServiceConfig } from '../config/schema.ts'
 
-/** Converts the sections of service.json to the settings of the parts of a peer. */
+/** Converts the sections of service.json to the settings of a peer's components. */
 export function peerSettings(config: ServiceConfig, leaveOnShutdown: boolean): PeerSettings {
   const { cluster, consensus, pin_tracker, monitor, allocator, informer } = config
   const { ipfshttp, embedded } = config.ipfs_connector
@@ -19,7 +19,7 @@ export function peerSettings(config: ServiceConfig, leaveOnShutdown: boolean): P
   }
 }
 
-/** A relative folder is below the configuration folder, wherever the program was started. */
+/** A relative path is resolved against the configuration directory, not the working directory. */
 export const raftFolderPath = (configFolder: string, { consensus }: ServiceConfig): string =>
   resolve(configFolder, consensus.raft.data_folder || 'raft')
 

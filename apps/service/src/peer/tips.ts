@@ -1,4 +1,4 @@
-/** The advice when no leader is found in time (docs/go/cli.md#a-start-that-fails). It names the peers that are missing. */
+/** The advice logged when no leader is elected in time (docs/go/cli.md#a-start-that-fails). Names the missing peers. */
 export const startTips = (
   waitedMs: number,
   missing: string,
@@ -10,11 +10,11 @@ ${missing === '' ? 'All listed peers are reachable, but no leader was elected.' 
 
 There might be several reasons for this:
 
-  - The other peers do not run yet: start a majority of them within wait_for_leader_timeout.
-  - Their addresses are wrong or missing: see the peerstore file.
+  - The other peers are not running yet: start a majority of them within wait_for_leader_timeout.
+  - Their addresses are wrong or missing: check the peerstore file.
   - The secret differs: all peers need the same cluster.secret.
   - init_peerset differs: all peers need the same list of ids.
 
-Nothing is lost: start the peer again when the cause is gone. \`ipfs-cluster-service doctor\` checks all of it.
+No data was lost: fix the cause and restart the peer. \`ipfs-cluster-service doctor\` checks all of the above.
 **************************************************
 `

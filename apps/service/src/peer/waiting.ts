@@ -2,23 +2,23 @@ import type { Waiting } from '@cluster/core'
 import type { Clock, Logger, PeerId, Timer } from '@cluster/interface'
 import type { DialAttempt } from '@cluster/peerstore'
 
-/** Milliseconds until the same is said again: each time twice as long, since a start may wait for days. */
+/** Initial interval for repeating the same log line. It doubles each time, since startup can wait for days. */
 const REPEAT_MS = 5_000
-const LAST_REPEAT_MS = 10 * 60_000
+const REPEAT_MAX_MS = 10 * 60_000
 
-/** The reason why a start waits. A peer without a log waits for other peers to say whether they have a log. */
-export type StartWaiting = Waiting | WordWaiting
+/** What startup is waiting for. A peer without a log waits for the log status of other peers. */
+export type StartWaiting = Waiting | LogStatusWaiting
 
-interface WordWaiting {
-  readonly for: 'word'
+interface LogStatusWaiting {
+  readonly for: 'log-status'
   readonly from: readonly PeerId[]
-  /** This peer had a log. */
+  /** This peer used to have a log. */
   readonly isLost: boolean
   /**
-   * True if the awaited peers are founders of the new cluster. Other peers may be gone for good, which only an operator
-   * knows.
+   * True if all awaited peers are initial peers of the new cluster. Any other peer may be permanently gone, which only
+   * an operator can know.
    */
-  readonly isSure: boolean
+  readonly areInitialPeers: boolean
 }
 
 export interface WaitingReportDeps {
@@ -29,7 +29,10 @@ export interface WaitingReportDeps {
   lastFailure: (peer: PeerId) => readonly DialAttempt[] | undefined
 }
 
-/** Logs which peers a start waits for, with the last dial error of each address: at each new cause, and at intervals. */
+/**
+ * Logs which peers startup is waiting for, with the last dial error per address: whenever that changes, and
+ * periodically.
+ */
 export class WaitingReport {
   readonly #deps: WaitingReportDeps
   #waiting: StartWaiting | undefined
@@ -46,7 +49,7 @@ export class WaitingReport {
 
   readonly onWaiting = (waiting: StartWaiting): void => {
     this.#waiting = waiting
-    this.#say()
+    this.#log()
   }
 
   end(): void {
@@ -55,19 +58,19 @@ export class WaitingReport {
 
   #schedule(): void {
     this.#timer = this.#deps.clock.schedule(REPEAT_MS, () => {
-      this.#say()
+      this.#log()
       this.#schedule()
     })
   }
 
-  #say(): void {
+  #log(): void {
     if (this.#waiting === undefined) return
     const text = this.#text(this.#waiting)
     const { clock, logger } = this.#deps
     const now = clock.monotonic()
-    const isNews = text !== this.#last
-    if (!isNews && (this.#waiting.for === 'log' || now < this.#repeatAt)) return
-    this.#repeatMs = isNews ? REPEAT_MS : Math.min(2 * this.#repeatMs, LAST_REPEAT_MS)
+    const hasChanged = text !== this.#last
+    if (!hasChanged && (this.#waiting.for === 'log' || now < this.#repeatAt)) return
+    this.#repeatMs = hasChanged ? REPEAT_MS : Math.min(2 * this.#repeatMs, REPEAT_MAX_MS)
     this.#repeatAt = now + this.#repeatMs
     this.#last = text
     logger.info(text)
@@ -75,14 +78,14 @@ export class WaitingReport {
 
   #text(waiting: StartWaiting): string {
     switch (waiting.for) {
-      case 'word':
-        return this.#wordText(waiting)
+      case 'log-status':
+        return this.#logStatusText(waiting)
       case 'membership':
-        return 'waiting for a member to let this peer in'
+        return 'waiting for a member to admit this peer'
       case 'leader':
         return this.#leaderText()
       case 'commit-index':
-        return `waiting to hear from the leader ${waiting.leader} what is committed`
+        return `waiting for the commit index from the leader ${waiting.leader}`
       case 'log':
         return `catching up: ${waiting.applied} of ${waiting.target} log entries applied`
       case 'vote':
@@ -90,19 +93,21 @@ export class WaitingReport {
     }
   }
 
-  #wordText({ from, isLost, isSure }: WordWaiting): string {
+  #logStatusText({ from, isLost, areInitialPeers }: LogStatusWaiting): string {
     const what = isLost
-      ? 'the log of this peer is lost: waiting for a member of its cluster that has one'
-      : `waiting to hear from ${from.join(', ')} whether there is a log already`
+      ? 'this peer has lost its raft log: waiting for a member of its cluster that still has the log'
+      : `waiting to hear from ${from.join(', ')} whether a raft log already exists`
     const parts = [`${what}: ${this.#upText()}`, this.missingText()]
-    if (!isSure)
-      parts.push('If they are gone, or have none either, stop this peer and run `state cleanup` to begin anew')
+    if (!areInitialPeers)
+      parts.push(
+        'If they are gone, or have no log either, stop this peer and run `state cleanup` to start from scratch',
+      )
     return parts.filter((text) => text !== '').join('. ')
   }
 
   #leaderText(): string {
     const up = `waiting for a leader: ${this.#upText()}`
-    return this.#deps.missing().length === 0 ? `${up}, an election is under way` : `${up}. ${this.missingText()}`
+    return this.#deps.missing().length === 0 ? `${up}, an election is in progress` : `${up}. ${this.missingText()}`
   }
 
   #upText(): string {
@@ -110,7 +115,7 @@ export class WaitingReport {
     return `${all - this.#deps.missing().length} of ${all} peers are up`
   }
 
-  /** Names each missing peer, with the reason why it cannot be reached. */
+  /** Lists each missing peer and why it is unreachable. */
   missingText(): string {
     return this.#deps
       .missing()

@@ -20,15 +20,15 @@ import { followMembers } from './follow-members.ts'
 import type { Opening } from './open-peer.ts'
 import type { Base } from './prepare-peer.ts'
 
-/** Opens the log and the pinset, and connects all parts of the peer. */
-export async function wirePeer(base: Base, { log, bootstrap, entrance }: Opening): Promise<ComposedPeer> {
+/** Opens the log and the pinset, and wires up all components of the peer. */
+export async function wirePeer(base: Base, { log, bootstrap, admission }: Opening): Promise<ComposedPeer> {
   const { options, settings, folder, network, rpc, transport, ipfs } = base
   const { identity, clock, logger } = options
   base.lastIndexes.end()
   let peer: ComposedPeer | undefined
   const hasPeerset = () => peer !== undefined && peer.membership.peers().length > 0
   await folder.create()
-  // The raft log knows the id itself, unless an earlier release has written it.
+  // The raft log contains the cluster id itself, unless it was written by an earlier release.
   base.clusterId = await folder.clusterId().catch((err: unknown): undefined => {
     logger.child('cluster').warn(errorText(err))
   })
@@ -40,9 +40,9 @@ export async function wirePeer(base: Base, { log, bootstrap, entrance }: Opening
     logger,
     raftStorage: log,
     raftTransport: transport,
-    // A peer without a peerset follows the first leader that sends something. That may be the leader of its former
-    // cluster, which still lists it, although the peer has removed its log to join another one.
-    admits: (request: Request) => entrance === undefined || hasPeerset() || entrance.admits(request),
+    // A peer without a peerset would follow the first leader that contacts it. That could be the leader of its former
+    // cluster, which still lists it even though the peer has discarded its log to join another cluster.
+    admits: (request: Request) => admission === undefined || hasPeerset() || admission.admits(request),
     stateStores: levelStores(folder.statePath),
     ledger: new LevelLedger(folder.ledgerPath, { clock, logger: logger.child('pintracker') }),
     ipfs: base.metrics?.count(ipfs.connector) ?? ipfs.connector,
@@ -67,7 +67,7 @@ export async function wirePeer(base: Base, { log, bootstrap, entrance }: Opening
     adminStates: adminStateFile(folder.path),
     quarantine: quarantineFiles(folder.path),
     tracing: base.tracing,
-    onCommit: base.metrics?.committed,
+    onCommit: base.metrics?.observeCommit,
   }
   const raft = { ...settings.raft, ...(base.clusterId !== undefined && { group: base.clusterId }) }
   peer = await composePeer(adapters, { ...settings, raft }, bootstrap)

@@ -1,84 +1,85 @@
 import { initialVoters, type StartRecord } from '@cluster/core'
 import { ClusterError, errorText, type PeerId } from '@cluster/interface'
 import { type Configuration, decideStart, type LogStatus, type StartStep } from '@cluster/raft'
-import { askUntilDecided, type Decided } from './asking.ts'
 import type { Target } from './join.ts'
 import type { WithoutLog } from './next-step.ts'
 import type { OpenDeps } from './open-peer.ts'
+import { type Decided, pollUntilDecided } from './poll-log-statuses.ts'
 import { startTips } from './tips.ts'
 import { WaitingReport } from './waiting.ts'
 
 /**
- * For this part of `wait_for_leader_timeout`, the peer waits for the answers of all peers that may have a log. After
- * that, the answers of a majority are enough.
+ * The fraction of `wait_for_leader_timeout` during which the peer waits for replies from all peers that may have a log.
+ * After that, replies from a majority are enough.
  */
-const PATIENCE = 1 / 3
-/** Milliseconds. A shorter wait is not logged. */
-const SILENT_MS = 1_000
+const WAIT_FOR_ALL_FRACTION = 1 / 3
+/** Waits shorter than this are not logged. */
+const LOG_DELAY_MS = 1_000
 
-const NO_NOTE: StartRecord = { peerset: [], members: [], isAnew: false }
+const NO_RECORD: StartRecord = { peerset: [], members: [], isAnew: false }
 
 /**
- * Asks other peers whether they have a log. If none has, this peer founds a cluster. If a cluster lists this peer, it
- * has lost its log, and comes back to that cluster. `former` are the members of an earlier first start that has failed.
- * Throws PEERSET_MISMATCH, LOG_MISSING, NO_LEADER.
+ * Asks other peers whether they have a log. If none does, this peer bootstraps a cluster. If a cluster lists this peer,
+ * it has lost its log and rejoins that cluster. `former` holds the members of an earlier failed bootstrap. Throws
+ * PEERSET_MISMATCH, LOG_MISSING, NO_LEADER.
  */
 export async function askWhoHasLog(deps: OpenDeps, former: readonly PeerId[]): Promise<WithoutLog> {
   const plan = await planOf(deps, former)
   const isAlone = plan.list.length + plan.known.length === 1
-  if (isAlone && plan.note.hadLog) deps.logger.error(emptyStartText(deps.folder.path))
+  if (isAlone && plan.record.hadLog) deps.logger.error(emptyStartText(deps.folder.path))
   const decided = isAlone ? ({ type: 'found', list: plan.list } as const) : await decideWithOthers(deps, plan)
   switch (decided.type) {
     case 'found':
-      return { type: 'found', voters: decided.list }
+      return { type: 'bootstrap', voters: decided.list }
     case 'return':
-      return { type: 'come-back', target: await rememberLoss(deps, plan, decided.through) }
+      return { type: 'rejoin', target: await rememberLoss(deps, plan, decided.through) }
     case 'refuse':
-      // That peer must hear of the other list, too, before this one ends.
-      await deps.standings.ask(decided.by, deps.signal).catch((err: unknown) => {
-        deps.logger.debug(`cannot tell ${decided.by} what this peer would found`, { err })
+      // Send that peer our list before exiting, so that it detects the mismatch too.
+      await deps.logStatuses.ask(decided.by, deps.signal).catch((err: unknown) => {
+        deps.logger.debug(`cannot send the initial peerset to ${decided.by}`, { err })
       })
-      throw refusalBy(decided.by, deps, plan)
+      throw mismatchError(decided.by, deps, plan)
   }
 }
 
-/** What a peer without a log knows before it asks others. */
+/** What a peer without a log knows before it queries other peers. */
 interface Plan {
   readonly startedMs: number
-  readonly note: StartRecord
-  /** The peers with which this peer would found a cluster. */
+  readonly record: StartRecord
+  /** The initial peerset with which this peer would bootstrap a cluster. */
   readonly list: readonly PeerId[]
   /** Other peers that may have been in a cluster with this peer. */
   readonly known: readonly PeerId[]
 }
 
 async function planOf(deps: OpenDeps, former: readonly PeerId[]): Promise<Plan> {
-  const { self, clock, folder, logger, initPeerset, companions } = deps
-  const note = (await folder.startNote()) ?? NO_NOTE
-  if (initPeerset.length === 0 && note.peerset.length > 0) logger.child('raft').warn(GOING_ON)
-  const list = initialVoters(initPeerset.length > 0 ? initPeerset : note.peerset, self)
-  // Write the list down: it may come from an environment variable that the next start does not have.
-  if (list.length > 1 && list.join() !== note.peerset.join()) await folder.writeStartNote({ ...note, peerset: list })
-  const known = new Set([...(note.isAnew ? [] : companions), ...note.members, ...former])
+  const { self, clock, folder, logger, initPeerset, knownPeers } = deps
+  const record = (await folder.startNote()) ?? NO_RECORD
+  if (initPeerset.length === 0 && record.peerset.length > 0) logger.child('raft').warn(REUSING_PEERSET)
+  const list = initialVoters(initPeerset.length > 0 ? initPeerset : record.peerset, self)
+  // Persist the list: it may come from an environment variable that is not set on the next start.
+  if (list.length > 1 && list.join() !== record.peerset.join())
+    await folder.writeStartNote({ ...record, peerset: list })
+  const known = new Set([...(record.isAnew ? [] : knownPeers), ...record.members, ...former])
   for (const peer of list) known.delete(peer)
-  return { startedMs: clock.monotonic(), note, list, known: [...known] }
+  return { startedMs: clock.monotonic(), record, list, known: [...known] }
 }
 
 /**
- * Asks other peers about their logs until it is clear how this peer must start. Throws NO_LEADER or LOG_MISSING if too
- * few of them have answered within wait_for_leader_timeout.
+ * Polls other peers for their log status until it is clear how this peer must start. Throws NO_LEADER or LOG_MISSING if
+ * too few of them reply within wait_for_leader_timeout.
  */
 async function decideWithOthers(deps: OpenDeps, plan: Plan): Promise<Decided> {
-  const { self, clock, logger, network, settings, standings } = deps
-  const { startedMs, note, list, known } = plan
-  const disk = note.members.length > 0 ? 'lost' : 'none'
-  const { hadLog = false } = note
-  const { servers: members } = configurationOf(disk === 'lost' ? note.members : list)
-  standings.say((): LogStatus => ({ log: disk, group: undefined, members, isNew: false }))
+  const { self, clock, logger, network, settings, logStatuses } = deps
+  const { startedMs, record, list, known } = plan
+  const disk = record.members.length > 0 ? 'lost' : 'none'
+  const { hadLog = false } = record
+  const { servers: members } = configurationOf(disk === 'lost' ? record.members : list)
+  logStatuses.setOwn((): LogStatus => ({ log: disk, group: undefined, members, isNew: false }))
   const all = [...list, ...known]
   network.connections.keep(all)
-  // Keep only these peers in the peerstore file. Others from the local network would look like former members at the
-  // next start.
+  // Keep only these peers in the peerstore file. Other peers from the local network would look like former members on
+  // the next start.
   await network.book.setMembers(all).catch((err: unknown) => logger.error(errorText(err)))
   const report = new WaitingReport({
     clock,
@@ -89,59 +90,59 @@ async function decideWithOthers(deps: OpenDeps, plan: Plan): Promise<Decided> {
   })
   const { waitForLeaderMs } = settings
   const waitedMs = () => clock.monotonic() - startedMs
-  let asked = ''
-  const look = (): StartStep => {
-    const isPatienceOver = waitForLeaderMs > 0 && waitedMs() >= waitForLeaderMs * PATIENCE
-    const step = decideStart({ self, disk, hadLog, list, known, heard: standings.heard, isPatienceOver })
-    if (step.type !== 'ask' || step.whom.join() === asked || waitedMs() < SILENT_MS) return step
-    asked = step.whom.join()
-    const isSure = disk === 'none' && step.whom.every((peer) => list.includes(peer))
-    report.onWaiting({ for: 'word', from: step.whom, isLost: disk === 'lost', isSure })
+  let reported = ''
+  const check = (): StartStep => {
+    const isPatienceOver = waitForLeaderMs > 0 && waitedMs() >= waitForLeaderMs * WAIT_FOR_ALL_FRACTION
+    const step = decideStart({ self, disk, hadLog, list, known, heard: logStatuses.received, isPatienceOver })
+    if (step.type !== 'ask' || step.whom.join() === reported || waitedMs() < LOG_DELAY_MS) return step
+    reported = step.whom.join()
+    const areInitialPeers = disk === 'none' && step.whom.every((peer) => list.includes(peer))
+    report.onWaiting({ for: 'log-status', from: step.whom, isLost: disk === 'lost', areInitialPeers })
     return step
   }
-  const late = new AbortController()
-  const onLate = () => {
-    const step = look()
-    const silent = step.type === 'ask' ? step.whom : []
-    const isListed = silent.every((peer) => list.includes(peer))
+  const timeout = new AbortController()
+  const onTimeout = () => {
+    const step = check()
+    const unreachable = step.type === 'ask' ? step.whom : []
+    const isListed = unreachable.every((peer) => list.includes(peer))
     if (isListed) logger.error(startTips(waitForLeaderMs, report.missingText()))
-    late.abort(
+    timeout.abort(
       isListed
-        ? new ClusterError('NO_LEADER', { waitedMs: waitForLeaderMs, missing: [...silent] })
-        : new ClusterError('LOG_MISSING', { peers: [...silent], address: '', doAnswer: false }),
+        ? new ClusterError('NO_LEADER', { waitedMs: waitForLeaderMs, missing: [...unreachable] })
+        : new ClusterError('LOG_MISSING', { peers: [...unreachable], address: '', doAnswer: false }),
     )
   }
-  // A former member that has lost its log waits without a limit.
+  // A former member that has lost its log waits indefinitely.
   const isBounded = waitForLeaderMs > 0 && disk === 'none'
-  const timer = isBounded ? clock.schedule(waitForLeaderMs, onLate) : undefined
+  const timer = isBounded ? clock.schedule(waitForLeaderMs, onTimeout) : undefined
   try {
-    const signal = AbortSignal.any([deps.signal, late.signal])
-    return await askUntilDecided({ standings, network, clock, signal }, look)
+    const signal = AbortSignal.any([deps.signal, timeout.signal])
+    return await pollUntilDecided({ logStatuses, network, clock, signal }, check)
   } finally {
     timer?.cancel()
     report.end()
   }
 }
 
-/** Writes down that a cluster lists this peer. Gives the member to come back through. */
-async function rememberLoss(deps: OpenDeps, { note }: Plan, through: readonly PeerId[]): Promise<Target> {
-  const { self, network, folder, logger, standings } = deps
-  const words = through.flatMap((peer) => standings.heard.get(peer) ?? [])
-  const [{ members, group } = { members: [], group: undefined }] = words
+/** Records on disk that a cluster lists this peer. Returns the member through which to rejoin. */
+async function rememberLoss(deps: OpenDeps, { record }: Plan, through: readonly PeerId[]): Promise<Target> {
+  const { self, network, folder, logger, logStatuses } = deps
+  const statuses = through.flatMap((peer) => logStatuses.received.get(peer) ?? [])
+  const [{ members, group } = { members: [], group: undefined }] = statuses
   const [peer = self] = through
-  const ids = [...new Set(words.flatMap((word) => word.members.map(({ id }) => id)))]
-  // From now on this peer never founds a cluster, even if no peer with the log answers.
-  await folder.writeStartNote({ ...note, members: ids, isAnew: false })
-  standings.say(() => ({ log: 'lost', group, members, isNew: false }))
-  logger.warn(`${peer} lists this peer as a member, but its log is not here: it waits to get it back from the leader`)
+  const ids = [...new Set(statuses.flatMap((status) => status.members.map(({ id }) => id)))]
+  // From now on this peer never bootstraps a cluster, even if no peer with the log is reachable.
+  await folder.writeStartNote({ ...record, members: ids, isAnew: false })
+  logStatuses.setOwn(() => ({ log: 'lost', group, members, isNew: false }))
+  logger.warn(`${peer} lists this peer as a member, but its log is missing: waiting for the leader to send it again`)
   const address = network.book.addressesOf(peer)[0] ?? `/p2p/${peer}`
   return { peer, address, info: { clusterPeers: ids }, clusterId: group, cluster: new Set(ids) }
 }
 
-/** The error if `peer` already has a cluster, or would found one with another peerset. */
-function refusalBy(peer: PeerId, { self, network, standings }: OpenDeps, { list }: Plan): ClusterError {
+/** Builds the error for when `peer` already has a cluster, or would bootstrap one with a different peerset. */
+function mismatchError(peer: PeerId, { self, network, logStatuses }: OpenDeps, { list }: Plan): ClusterError {
   const address = network.book.addressesOf(peer)[0] ?? `/p2p/${peer}`
-  const { log, members = [] } = standings.heard.get(peer) ?? {}
+  const { log, members = [] } = logStatuses.received.get(peer) ?? {}
   if (log === 'member' && list.length === 1)
     return new ClusterError('LOG_MISSING', { peers: [peer], address, doAnswer: true })
   const theirs = members.map(({ id }) => id)
@@ -155,13 +156,13 @@ function refusalBy(peer: PeerId, { self, network, standings }: OpenDeps, { list 
 }
 
 const emptyStartText = (folder: string): string =>
-  `this peer had a pinset, but ${folder} has no log, and no other peer is known: it starts a new cluster without pins. ` +
-  'The content in IPFS stays. If a volume is not mounted, stop the peer and mount it; otherwise restore a backup with ' +
+  `this peer had a pinset, but ${folder} has no log and no other peer is known: starting a new cluster without pins. ` +
+  'The content in IPFS is kept. If a volume is not mounted, stop the peer and mount it; otherwise restore a backup with ' +
   '`ipfs-cluster-ctl restore` (docs/operations/backup.md)'
 
-export const GOING_ON =
-  'init_peerset is empty: going on with the peerset of a first start that never had a leader. ' +
-  'To start alone, or to join others, run `state cleanup` first'
+export const REUSING_PEERSET =
+  'init_peerset is empty: reusing the peerset of an earlier first start that never elected a leader. ' +
+  'To start alone, or to join another cluster, run `state cleanup` first'
 
 export const configurationOf = (voters: readonly PeerId[]): Configuration => ({
   servers: voters.map((id) => ({ id, suffrage: 'voter' })),

@@ -6,44 +6,46 @@ import { type Json, type JsonObject, leaves, setAt, valueAt } from '../config/wa
 import { fileOf } from '../config/write.ts'
 import { isLive } from './live-keys.ts'
 
-/** Goes on with another configuration, of which only live keys have changed. Gives further changes. */
+/**
+ * Applies a new configuration in which only reloadable keys have changed. Returns any additional changes it detected.
+ */
 type Apply = (config: ServiceConfig) => Promise<readonly ConfigChange[]>
 
 const FIELDS = [...leaves(serviceSchema)]
 
-/** The configuration of a running peer, which can be read again. */
+/** The reloadable configuration of a running peer. */
 export class LiveConfig {
   #settings: Settings
   readonly #load: () => Promise<Settings>
-  readonly #users = new Set<Apply>()
+  readonly #listeners = new Set<Apply>()
   #latest: Promise<unknown> = Promise.resolve()
 
-  /** `load` reads the files, and throws if anything in them is wrong. */
+  /** `load` reads the files and throws if they are invalid. */
   constructor(settings: Settings, load: () => Promise<Settings>) {
     this.#settings = settings
     this.#load = load
   }
 
-  /** The configuration that is in effect. */
+  /** The effective configuration. */
   get config(): ServiceConfig {
     return this.#settings.config
   }
 
-  /** The same, with where each value comes from. */
+  /** The effective configuration with the source of each value. */
   get settings(): Settings {
     return this.#settings
   }
 
-  /** Adds a listener that applies a reloaded configuration. Gives the function that removes the listener. */
+  /** Adds a listener that applies a reloaded configuration. Returns a function that removes the listener. */
   onChange(apply: Apply): () => Promise<void> {
-    this.#users.add(apply)
-    return async () => void this.#users.delete(apply)
+    this.#listeners.add(apply)
+    return async () => void this.#listeners.delete(apply)
   }
 
-  /** Reads the files again. Throws CONFIG_INVALID, CONFIG_MISSING, CONFIG_UNREACHABLE, and changes nothing then. */
+  /** Reloads the files. Throws CONFIG_INVALID, CONFIG_MISSING or CONFIG_UNREACHABLE, in which case nothing changes. */
   reload(): Promise<ConfigReload> {
     const reloading = this.#latest.then(() => this.#reload())
-    // The caller gets an error from `reloading`. `#latest` only makes the next reload wait until this one has ended.
+    // Errors reach the caller through `reloading`. `#latest` only serializes reloads.
     this.#latest = reloading.catch(() => undefined)
     return reloading
   }
@@ -58,7 +60,7 @@ export class LiveConfig {
       const [old, now] = [valueAt(before, path), valueAt(after, path)]
       if (isDeepStrictEqual(old, now)) continue
       const key = path.join('.')
-      const what = meta.secret ? 'is another one' : `${shown(now)}, was ${shown(old)}`
+      const what = meta.secret ? 'has changed' : `${shown(now)}, was ${shown(old)}`
       if (isLive(key, old, now)) {
         reload.changed.push({ key, what })
         // The cast is safe: a configuration has the same keys as its file, and only the types of the values differ.
@@ -66,7 +68,7 @@ export class LiveConfig {
         origins.set(key, freshOrigins.get(key) ?? 'default')
       } else reload.restart.push({ key, what })
     }
-    for (const apply of this.#users) reload.changed.push(...(await apply(next)))
+    for (const apply of this.#listeners) reload.changed.push(...(await apply(next)))
     this.#settings = { config: next, origins }
     return reload
   }

@@ -1,4 +1,4 @@
-/** The keys of service.json that a running peer takes over. The others need a restart. */
+/** The keys of service.json that can be reloaded at runtime. All others need a restart. */
 export const LIVE_KEYS: ReadonlySet<string> = new Set([
   ...['replication_factor_min', 'replication_factor_max', 'disable_repinning', 'repin_grace_period'].map(inCluster),
   ...['state_sync_interval', 'pin_recover_interval', 'log_level'].map(inCluster),
@@ -17,12 +17,12 @@ function inCluster(key: string): string {
   return `cluster.${key}`
 }
 
-/** TLS cannot be switched on or off while a server listens. */
-const NOT_FROM_NOTHING = /\.ssl_(cert|key)_file$/
+/** TLS cannot be enabled or disabled while a server is listening. */
+const TLS_KEYS = /\.ssl_(cert|key)_file$/
 
 export const isLive = (key: string, before: unknown, after: unknown): boolean =>
   LIVE_KEYS.has(key) &&
-  // Without its section, a part of the peer does not run.
+  // Adding or removing a section starts or stops a component, which needs a restart.
   before !== undefined &&
   after !== undefined &&
-  !(NOT_FROM_NOTHING.test(key) && (before === '' || after === ''))
+  !(TLS_KEYS.test(key) && (before === '' || after === ''))

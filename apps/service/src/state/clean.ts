@@ -1,11 +1,11 @@
 import { RaftFolder } from '@cluster/core'
 import type { Logger } from '@cluster/interface'
 import type { ServiceConfig } from '../config/schema.ts'
-import { markData } from '../upgrade/format-note.ts'
+import { markData } from '../upgrade/format-marker.ts'
 
 /**
- * Renames the state of a peer to a backup. If there is a `successor`, it replaces the old state. The peer also forgets
- * its former cluster, and which one it was told to join. Without a successor it may then found a new one.
+ * Moves a peer's state to a backup and, if `successor` is given, puts that in its place. The peer also forgets its
+ * former cluster and any pending join. Without a successor, it is then free to bootstrap a new cluster.
  */
 export async function cleanRaftFolder(
   { consensus: { raft } }: ServiceConfig,

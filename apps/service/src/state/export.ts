@@ -3,15 +3,15 @@ import { isClusterError, type Logger, type PeerId } from '@cluster/interface'
 import { type Entry, EntryType, FileStorage, type Index, type RaftStorage, type SnapshotMeta } from '@cluster/raft'
 import { systemClock } from '@cluster/runtime'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
-import { refuseNewerData } from '../upgrade/format-note.ts'
+import { rejectNewerData } from '../upgrade/format-marker.ts'
 
-/** How many log entries are applied at once. */
-const APPLIED_AT_ONCE = 500
+/** Batch size for applying log entries. */
+const APPLY_BATCH_SIZE = 500
 const NO_LOG: { entries: readonly Entry[]; snapshot: SnapshotMeta | undefined } = { entries: [], snapshot: undefined }
 
 /**
- * The pinset of a stopped peer as JSON lines, with pins that are only in its log. Empty if the peer has no state. With
- * `withoutLog` a damaged log, or snapshot, is passed over.
+ * Yields the pinset of a stopped peer as JSON lines, including pins that are only in its log. Yields nothing if the
+ * peer has no state. With `withoutLog`, a corrupt log or snapshot is skipped.
  */
 export async function* exportedLines(
   { config, identity }: LoadedPeer,
@@ -21,11 +21,11 @@ export async function* exportedLines(
   const folder = new RaftFolder(config.consensus.raft.data_folder)
   if (!(await folder.hasContent())) return
   folder.refuseGoData()
-  await refuseNewerData(folder)
+  await rejectNewerData(folder)
   const storage = new FileStorage({ folder: folder.path, nodeId: identity.id, logger })
   const { entries, snapshot } = await storage.open().catch((err: unknown) => {
     if (!withoutLog || !isClusterError(err, 'DATA_DAMAGED')) throw err
-    logger.warn('the log is damaged: pins of the last moments before the stop may be missing', { err })
+    logger.warn('the log is corrupt: pins added shortly before the peer stopped may be missing', { err })
     return NO_LOG
   })
   try {
@@ -46,7 +46,7 @@ export async function* exportedLines(
   }
 }
 
-/** Restores the state from a snapshot that is newer. */
+/** Restores the state from a snapshot that is ahead of it. */
 async function restore(state: PinState, storage: RaftStorage, meta: SnapshotMeta): Promise<void> {
   const source = await storage.newestSnapshot()
   if (source === undefined) return
@@ -67,6 +67,6 @@ async function applyUntil(committed: Index, state: PinState, entries: readonly E
   const missing = entries.filter(
     ({ index, type }) => index > state.appliedIndex() && index <= committed && type === EntryType.command,
   )
-  for (let at = 0; at < missing.length; at += APPLIED_AT_ONCE)
-    await state.apply(missing.slice(at, at + APPLIED_AT_ONCE))
+  for (let at = 0; at < missing.length; at += APPLY_BATCH_SIZE)
+    await state.apply(missing.slice(at, at + APPLY_BATCH_SIZE))
 }

@@ -16,7 +16,7 @@ import { systemClock } from '@cluster/runtime'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import { cleanRaftFolder } from './clean.ts'
 
-/** Options that replace those of all imported pins, if they are given. */
+/** Options that, if set, override those of every imported pin. */
 export interface Overrides {
   replicationFactorMin: number
   replicationFactorMax: number
@@ -26,17 +26,18 @@ export interface Overrides {
 export interface ImportRequest {
   peer: LoadedPeer
   input: AsyncIterable<Uint8Array>
-  /** The name of the input in errors. */
+  /** The name of the input, for error messages. */
   name: string
   overrides: Overrides
-  /** Accepts an input without pins. By default this is an error, since mostly an export has failed. */
+  /** Accept an input without pins. By default that is an error, since it usually means that the export failed. */
   allowEmpty: boolean
   logger: Logger
 }
 
 /**
- * Replaces the state of a stopped peer by the pins of the input. Gives the number of pins. With an `init_peerset`, all
- * peers in it must import the same pins before they start. Without one, this peer is alone, and others can join it.
+ * Replaces the state of a stopped peer with the pins from the input and returns their number. With an `init_peerset`,
+ * all listed peers must import the same pins before they start. Without one, this peer forms a single-peer cluster that
+ * others can join.
  */
 export async function importState(request: ImportRequest): Promise<number> {
   const { peer, input, name, overrides, allowEmpty, logger } = request
@@ -49,7 +50,7 @@ export async function importState(request: ImportRequest): Promise<number> {
     }
     if (isEmpty && !allowEmpty)
       throw new ClusterError('BAD_REQUEST', {
-        why: `${name}: there are no pins in it. If that is meant, add --allow-empty`,
+        why: `${name}: it contains no pins. If that is intended, add --allow-empty`,
       })
   }
   try {
@@ -64,7 +65,8 @@ export async function importState(request: ImportRequest): Promise<number> {
 
 /**
  * Makes a stopped peer one of `voters` in a new cluster with these pin records, and returns their number. The new state
- * is built in another folder. It replaces the old one only when it is complete, and the old one is kept as a backup.
+ * is built in a separate directory and only replaces the old one when it is complete. The old state is kept as a
+ * backup.
  */
 export async function replaceState(
   peer: LoadedPeer,
@@ -94,7 +96,7 @@ export async function replaceState(
   }
 }
 
-/** Converts DATA_DAMAGED to an error about the input: the file of the operator is damaged, and not the data of this peer. */
+/** Converts DATA_DAMAGED to an input error: it is the operator's file that is corrupt, not this peer's data. */
 const badInput = ({ file, offset, why }: ErrorData<'DATA_DAMAGED'>): ClusterError =>
   new ClusterError('BAD_REQUEST', { why: `${file}, byte ${offset}: ${why}` })
 
@@ -108,8 +110,8 @@ const given = ({ replicationFactorMin: min, replicationFactorMax: max, allocatio
 const FIRST_INDEX = 2
 
 /**
- * If the peer is alone, its new log continues with the numbers of the old one. So a client of `GET /events` that
- * continues from an old index is told to read the whole pinset again.
+ * For a single peer, the new log continues the indexes of the old one. That way, a `GET /events` client that resumes
+ * from an old index is told to reread the whole pinset.
  */
 const snapshotOf = (voters: readonly PeerId[], replaced: Index): SnapshotMeta => ({
   index: voters.length === 1 ? Math.max(FIRST_INDEX, replaced + 1) : FIRST_INDEX,
@@ -118,7 +120,7 @@ const snapshotOf = (voters: readonly PeerId[], replaced: Index): SnapshotMeta =>
   configurationIndex: 1,
 })
 
-/** Builds the state and the snapshot for the start of the log. The pins are read only once. */
+/** Builds the state and the initial snapshot in a single pass over the pins. */
 async function buildState(
   folder: RaftFolder,
   { self, meta }: { readonly self: PeerId; readonly meta: SnapshotMeta },
@@ -142,8 +144,8 @@ async function buildState(
       await state.close()
     }
     await sink.commit()
-    // Several voters get the id from their first leader. A sole one needs it from its start: without an id it would
-    // follow a leader of its former cluster, or vote for one.
+    // Multiple voters get the cluster id from their first leader. A sole voter needs one from the start: without it, it
+    // would follow or vote for a peer of its former cluster.
     const group = meta.configuration.servers.length === 1 ? randomBytes(16).toString('hex') : ''
     await storage.resetTo(meta, { term: meta.term, vote: undefined, group })
   } finally {

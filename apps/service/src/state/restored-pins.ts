@@ -1,13 +1,13 @@
 import { UsageError } from '@cluster/cli'
 import { nanosOf, type Pin, PinType } from '@cluster/interface'
 
-/** Replication factors that replace those of a backup. */
+/** Replication factors that override those in a backup. */
 export interface Factors {
   readonly min: number | undefined
   readonly max: number | undefined
 }
 
-/** Undefined if neither flag is given. Throws UsageError. */
+/** Returns undefined if neither flag is given. Throws UsageError. */
 export function parseFactors(min: number | undefined, max: number | undefined): Factors | undefined {
   for (const [flag, value] of Object.entries({ 'replication-min': min, 'replication-max': max }))
     if (value !== undefined && value < 1) throw new UsageError(`--${flag} is ${value}. Fix: use 1 or more`)
@@ -16,7 +16,10 @@ export function parseFactors(min: number | undefined, max: number | undefined): 
   return min === undefined && max === undefined ? undefined : { min, max }
 }
 
-/** A factor that is not given follows the other one as far as it must. A pin for every peer fits any cluster, and stays. */
+/**
+ * Overrides a pin's factors. A factor that is not given is adjusted only to keep min <= max. Pins replicated to all
+ * peers fit any cluster and are left unchanged.
+ */
 export function withFactors(pin: Pin, { min, max }: Factors): Pin {
   if (pin.replicationFactorMin <= 0) return pin
   const replicationFactorMin = min ?? Math.min(pin.replicationFactorMin, max ?? Number.POSITIVE_INFINITY)
@@ -24,7 +27,7 @@ export function withFactors(pin: Pin, { min, max }: Factors): Pin {
   return { ...pin, replicationFactorMin, replicationFactorMax }
 }
 
-/** Counts the pins of a backup that the restored peer alone will not keep as they are. */
+/** Counts the pins in a backup that have expired or need more peers than the single restored one. */
 export class RestoreNotes {
   readonly #nowMs: number
   #expired = 0
@@ -48,10 +51,10 @@ export class RestoreNotes {
   }
 
   lines(): readonly string[] {
-    const expired = `expired pins: ${this.#expired}. They are restored, and unpinned once the cluster runs`
+    const expired = `expired pins: ${this.#expired}. They are restored, then unpinned once the cluster is running`
     const needing =
       `pins that need more than one peer: ${this.#needingOthers}. They are under-replicated until enough peers have ` +
-      `joined, ${this.#peersNeeded} for all of them. For a smaller cluster, add --replication-max`
+      `joined (${this.#peersNeeded} in total). For a smaller cluster, add --replication-max`
     return [...(this.#expired > 0 ? [expired] : []), ...(this.#needingOthers > 0 ? [needing] : [])]
   }
 }

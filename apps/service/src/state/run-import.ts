@@ -13,7 +13,7 @@ const READ_BYTES = 512 * 1024
 
 export interface ImportCommand {
   session: Session
-  /** Undefined for the standard input. */
+  /** Undefined to read from standard input. */
   file: string | undefined
   replicationFactorMin: number
   replicationFactorMax: number
@@ -52,7 +52,7 @@ export async function runImport(command: ImportCommand): Promise<void> {
   }
 }
 
-/** Opens the file before anything is changed. It is opened only once, because it may be a pipe. */
+/** Opens the file before anything is changed, and only once, because it may be a pipe. */
 async function openFile(file: string): Promise<Readable> {
   try {
     const opened = await open(file)
@@ -61,7 +61,7 @@ async function openFile(file: string): Promise<Readable> {
   } catch (err) {
     throw new ClusterError('BAD_REQUEST', { why: errorText(err) }, { cause: err })
   }
-  throw new ClusterError('BAD_REQUEST', { why: `${file} is a folder` })
+  throw new ClusterError('BAD_REQUEST', { why: `${file} is a directory` })
 }
 
 function peersOf(text: string): readonly PeerId[] {
@@ -72,7 +72,7 @@ function peersOf(text: string): readonly PeerId[] {
       try {
         return typedPeerId(item)
       } catch {
-        throw new UsageError(`Incorrect Usage: --allocations: "${item}" is no peer id`)
+        throw new UsageError(`Incorrect Usage: --allocations: "${item}" is not a peer id`)
       }
     })
 }

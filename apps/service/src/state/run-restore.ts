@@ -25,13 +25,16 @@ export interface RestoreCommand {
   output: Pick<Writable, 'write'>
 }
 
-/** Verifies a backup, tells what it changes, and then makes a stopped peer the only voter of a cluster with its pins. */
+/**
+ * Verifies a backup, reports what it would change, and makes the stopped peer the only voter of a cluster with its
+ * pins.
+ */
 export async function runRestore(command: RestoreCommand): Promise<void> {
   const { session, file, isDryRun, factors, say, input, output } = command
   const { logger } = session
   await using backup = await during('reading the backup', () => openRereadable(file, () => input))
   if (backup.isStdin && !isDryRun && !session.force)
-    throw new UsageError('the backup comes from stdin, so nothing can be confirmed there. Fix: add --force')
+    throw new UsageError('cannot prompt for confirmation while reading the backup from stdin. Fix: add --force')
   const { pins, time } = await during('reading the backup', () => checkBackup(backup.read(), backup.name))
   await withStoppedPeer(session, say, async (peer) => {
     const summary = await during('reading the backup', () => preview(command, peer, backup))
@@ -44,19 +47,19 @@ export async function runRestore(command: RestoreCommand): Promise<void> {
     )
     logger.info(
       `state restored: ${count} pins. This peer is the only member of a new cluster. Start it first; then run ` +
-        '`state cleanup` on each of the others, and start it with --bootstrap and the address of this peer',
+        '`state cleanup` on each other peer and start it with --bootstrap and the address of this peer',
     )
   })
 }
 
 async function confirm({ input, output }: RestoreCommand): Promise<boolean> {
   const prompt = new Prompt(input, output)
-  const goOn = await prompt.confirm('The pinset (state) of this peer will be replaced. Continue? [y/n]:')
+  const isConfirmed = await prompt.confirm('The pinset (state) of this peer will be replaced. Continue? [y/n]:')
   await prompt.close()
-  return goOn
+  return isConfirmed
 }
 
-/** Lists the changes of a dry run, and returns the lines of the summary. */
+/** Returns the lines of the summary. In a dry run, also prints each change. */
 async function preview(command: RestoreCommand, peer: LoadedPeer, backup: Rereadable): Promise<readonly string[]> {
   const { session, isDryRun, factors, output } = command
   const wanted = async function* (notes: RestoreNotes) {
@@ -69,21 +72,21 @@ async function preview(command: RestoreCommand, peer: LoadedPeer, backup: Reread
   try {
     const notes = new RestoreNotes(systemClock.now())
     const counts = { added: 0, changed: 0, removed: 0 }
-    for await (const { what, line } of planOf(pinsNow(peer, session.logger), wanted(notes))) {
+    for await (const { what, line } of planOf(currentPins(peer, session.logger), wanted(notes))) {
       counts[what]++
       if (isDryRun) output.write(`${line}\n`)
     }
     return [`: ${counts.added} added, ${counts.changed} changed, ${counts.removed} removed`, ...notes.lines()]
   } catch (err) {
-    // A state that cannot be read is no obstacle: it may be the reason for the restore. A bad backup throws again.
+    // An unreadable state does not block the restore, and may be the reason for it. A bad backup throws again below.
     if (!isClusterError(err)) throw err
     const notes = new RestoreNotes(systemClock.now())
     for await (const _ of wanted(notes));
-    return [`. The present state cannot be read: ${errorText(err)}`, ...notes.lines()]
+    return [`. The current state cannot be read: ${errorText(err)}`, ...notes.lines()]
   }
 }
 
-/** Verifies the backup again, since its file may have been written to meanwhile. */
+/** Verifies the backup again, since the file may have been modified in the meantime. */
 async function* recordsOf(backup: Rereadable, factors: Factors | undefined): AsyncGenerator<readonly Uint8Array[]> {
   for await (const records of importPins(checked(backup.read(), backup.name), { file: backup.name }))
     yield factors === undefined
@@ -106,8 +109,8 @@ async function* planOf(now: AsyncIterable<readonly Pin[]>, backup: AsyncIterable
   }
 }
 
-async function* pinsNow(peer: LoadedPeer, logger: Logger): AsyncGenerator<readonly Pin[]> {
-  const reader = new PinTextReader({ file: 'the present state' })
+async function* currentPins(peer: LoadedPeer, logger: Logger): AsyncGenerator<readonly Pin[]> {
+  const reader = new PinTextReader({ file: 'the current state' })
   for await (const text of exportedLines(peer, logger))
     yield reader.read(Buffer.from(text)).map((record) => decodePinRecord(record))
 }

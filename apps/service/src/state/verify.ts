@@ -14,28 +14,28 @@ import { systemClock } from '@cluster/runtime'
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import { type Finding, fail, failed, pass, warn } from '../doctor/finding.ts'
 import { createIpfs } from '../peer/ipfs.ts'
-import { refuseNewerData } from '../upgrade/format-note.ts'
+import { rejectNewerData } from '../upgrade/format-marker.ts'
 
-/** So many log entries are applied at once. */
-const AT_ONCE = 500
-/** So many pins are named in a finding. */
-const NAMED = 5
+/** Batch size for applying log entries. */
+const APPLY_BATCH_SIZE = 500
+/** Maximum CIDs listed in a finding. */
+const LISTED_MAX = 5
 
-const BUILT_ANEW = 'nothing: the next start builds it anew from the log'
+const REBUILT_ON_START = 'none needed, the next start rebuilds it from the log'
 
-/** Reads all data of a stopped peer, and compares its pinset with its log, and with the pins of its IPFS. */
+/** Reads all data of a stopped peer, and compares its pinset with its log and with the pins in IPFS. */
 export async function* verifyState(peer: LoadedPeer, configFolder: string, logger: Logger): AsyncGenerator<Finding> {
   const folder = new RaftFolder(peer.config.consensus.raft.data_folder)
   if (!(await folder.hasContent())) return yield pass('log', `${folder.path} has no data`)
   folder.refuseGoData()
-  await refuseNewerData(folder)
+  await rejectNewerData(folder)
   const storage = new FileStorage({ folder: folder.path, nodeId: peer.identity.id, logger })
   let state: PinState | undefined
   try {
     const { entries, snapshot } = await storage.open()
     yield pass(
       'log',
-      `${entries.length} entries and ${snapshot ? 'a snapshot' : 'no snapshot'} are as they were written`,
+      `${entries.length} entries and ${snapshot ? 'a snapshot' : 'no snapshot'} verified, no corruption`,
     )
     const losses: string[] = []
     const stores = levelStores(folder.statePath)
@@ -45,8 +45,8 @@ export async function* verifyState(peer: LoadedPeer, configFolder: string, logge
         onLoss(why)
       })
     state = await PinState.open({ stores: { ...stores, open }, clock: systemClock, logger })
-    if (losses.length > 0) yield warn('pinset', `it was damaged: ${losses.join('; ')}`, BUILT_ANEW)
-    else yield await compared(folder, { storage, entries, snapshot, state, logger })
+    if (losses.length > 0) yield warn('pinset', `it was corrupt: ${losses.join('; ')}`, REBUILT_ON_START)
+    else yield await compareWithLog(folder, { storage, entries, snapshot, state, logger })
     const divergence = await quarantineFiles(folder.path).read()
     if (divergence !== undefined) yield failed('pinset', divergedError(divergence))
     yield await ipfsFinding(peer, state, configFolder, logger)
@@ -66,13 +66,16 @@ interface Data {
   logger: Logger
 }
 
-/** Builds the pinset again from snapshot and log, in a folder of its own, and compares it with the stored one. */
-async function compared(folder: RaftFolder, { storage, entries, snapshot, state, logger }: Data): Promise<Finding> {
+/** Rebuilds the pinset from the snapshot and log in a temporary directory and compares it with the stored one. */
+async function compareWithLog(
+  folder: RaftFolder,
+  { storage, entries, snapshot, state, logger }: Data,
+): Promise<Finding> {
   const applied = state.appliedIndex()
   if (snapshot !== undefined && snapshot.index > applied)
     return pass(
       'pinset',
-      `it has log entry ${applied}, and the next start brings it to the snapshot of ${snapshot.index}`,
+      `it is at log index ${applied}; the next start will restore the snapshot at index ${snapshot.index}`,
     )
   const path = `${folder.path}.verify`
   await rm(path, { recursive: true, force: true })
@@ -83,13 +86,14 @@ async function compared(folder: RaftFolder, { storage, entries, snapshot, state,
     const missing = entries.filter(
       ({ index, type }) => index > rebuilt.appliedIndex() && index <= applied && type === EntryType.command,
     )
-    for (let at = 0; at < missing.length; at += AT_ONCE) await rebuilt.apply(missing.slice(at, at + AT_ONCE))
+    for (let at = 0; at < missing.length; at += APPLY_BATCH_SIZE)
+      await rebuilt.apply(missing.slice(at, at + APPLY_BATCH_SIZE))
     const different: CidText[] = []
-    for await (const some of differencesOf(state.list(), rebuilt.list()))
-      different.push(...some.flatMap(({ stored, wanted }) => (stored ?? wanted)?.cid ?? []))
-    if (different.length === 0) return pass('pinset', `${state.count} pins are those of the log`)
-    const fix = `remove ${folder.statePath}, and start the peer: it builds the pinset anew from the log`
-    return fail('pinset', `${different.length} pins are not those of the log: ${named(different)}`, fix)
+    for await (const batch of differencesOf(state.list(), rebuilt.list()))
+      different.push(...batch.flatMap(({ stored, wanted }) => (stored ?? wanted)?.cid ?? []))
+    if (different.length === 0) return pass('pinset', `${state.count} pins match the log`)
+    const fix = `remove ${folder.statePath} and start the peer: it rebuilds the pinset from the log`
+    return fail('pinset', `${different.length} pins do not match the log: ${listCids(different)}`, fix)
   } finally {
     await rebuilt.close()
     await rm(path, { recursive: true, force: true })
@@ -104,7 +108,7 @@ async function ipfsFinding(
   logger: Logger,
 ): Promise<Finding> {
   const { connector } = await createIpfs(config, configFolder, { clock: systemClock, logger: logger.child('ipfshttp') })
-  const isOurs = (pin: Pin) => pin.type !== PinType.meta && isAllocatedTo(pin, identity.id)
+  const isAllocatedHere = (pin: Pin) => pin.type !== PinType.meta && isAllocatedTo(pin, identity.id)
   try {
     await connector.start()
     const held = new Set<CidText>()
@@ -112,23 +116,27 @@ async function ipfsFinding(
     const missing: CidText[] = []
     let count = 0
     for await (const pins of state.list()) {
-      for (const pin of pins.filter(isOurs)) {
+      for (const pin of pins.filter(isAllocatedHere)) {
         count++
         if (held.has(pin.cid)) continue
-        // The content may be pinned by another form of its CID, or below another pin.
+        // The content may be pinned under another form of its CID, or indirectly through another pin.
         const status = await connector.pinLsCid(pin)
         if (status === IpfsPinStatus.unpinned) missing.push(pin.cid)
       }
     }
-    if (missing.length === 0) return pass('IPFS', `it has all ${count} pins of this peer`)
-    const text = `it lacks ${missing.length} of the ${count} pins of this peer: ${named(missing)}`
-    return warn('IPFS', text, 'start the peer, which pins them again; `ipfs-cluster-ctl status` shows how far that is')
+    if (missing.length === 0) return pass('IPFS', `has all ${count} pins allocated to this peer`)
+    const text = `lacks ${missing.length} of the ${count} pins allocated to this peer: ${listCids(missing)}`
+    return warn('IPFS', text, 'start the peer, which pins them again; `ipfs-cluster-ctl status` shows the progress')
   } catch (err) {
-    return warn('IPFS', `its pins were not compared: ${errorText(err)}`, 'start the IPFS daemon, and run this again')
+    return warn(
+      'IPFS',
+      `cannot compare its pins: ${errorText(err)}`,
+      'start the IPFS daemon and run this command again',
+    )
   } finally {
     await connector.stop()
   }
 }
 
-const named = (cids: readonly CidText[]): string =>
-  `${cids.slice(0, NAMED).join(', ')}${cids.length > NAMED ? ' and more' : ''}`
+const listCids = (cids: readonly CidText[]): string =>
+  `${cids.slice(0, LISTED_MAX).join(', ')}${cids.length > LISTED_MAX ? ' and more' : ''}`

@@ -1,12 +1,12 @@
 import type { PeerStatus } from '@cluster/interface'
 
 export interface ReplicaProblem {
-  /** Also the flag of `ipfs-cluster-ctl status` that lists these pins. */
+  /** Also the name of the `ipfs-cluster-ctl status` flag that lists these pins. */
   readonly state: 'under-replicated' | 'unavailable'
   readonly text: string
 }
 
-/** The counts of a peer that are not 0. A running peer of an older release has only `scarcePins`. */
+/** Returns the non-zero counts in a peer's status. A peer running an older release only reports `scarcePins`. */
 export function replicaProblems({ replicas, scarcePins = 0 }: PeerStatus): readonly ReplicaProblem[] {
   const counts = [
     ['under-replicated', replicas?.underReplicated ?? scarcePins],

@@ -20,11 +20,11 @@ import { replicaProblems } from './replica-problems.ts'
 
 const POLL_MS = 200
 
-/** Prints one line about the peer. The exit code says whether it is ready. */
+/** Prints a one-line status of the peer. The exit code indicates whether it is ready. */
 export async function runStatus(session: Session, wait: string, print: (line: string) => void): Promise<ExitCode> {
   const waitMs = parseGoDuration(wait)
   if (waitMs === undefined || waitMs < 0)
-    throw new UsageError(`Incorrect Usage: --wait "${wait}": write it as 30s or 5m`)
+    throw new UsageError(`Incorrect Usage: --wait "${wait}": expected a duration such as 30s or 5m`)
   const { config } = await during('loading configurations', () => loadConfig(session))
   const { client, host } = clientOf(config)
   const end = systemClock.monotonic() + waitMs
@@ -32,7 +32,7 @@ export async function runStatus(session: Session, wait: string, print: (line: st
     const status = await client.ready().catch(asError)
     const isLast = systemClock.monotonic() >= end
     if (status instanceof Error) {
-      if (isLast) throw noAnswer(host, status)
+      if (isLast) throw unreachableError(host, status)
     } else if (status.ready || isLast) {
       print(await lineOf(client, status))
       return status.ready ? EXIT.ok : EXIT.refused
@@ -41,20 +41,20 @@ export async function runStatus(session: Session, wait: string, print: (line: st
   }
 }
 
-const noAnswer = (host: string, err: Error): ClusterError =>
+const unreachableError = (host: string, err: Error): ClusterError =>
   new ClusterError('PEER_UNREACHABLE', {
     peer: 'the peer',
     attempts: [{ address: host, error: errorText(err.cause ?? err) }],
   })
 
-/** If `id` or `peers` fails, only their part of the line is missing. */
+/** If the `id` or `peers` request fails, only its part of the line is omitted. */
 async function lineOf(client: RestClient, status: PeerStatus): Promise<string> {
   const self = await client.id().catch(() => undefined)
   const peers: PeerInfo[] = []
   try {
     for await (const peer of client.peers()) peers.push(peer)
   } catch {
-    // This can happen without a majority.
+    // Expected when there is no quorum.
   }
   return statusLine({ status, self, peers })
 }
@@ -75,7 +75,7 @@ export function statusLine({ status, self, peers }: StatusFacts): string {
     ...(status.diverged === undefined ? [] : [`DIVERGED: ${divergedError(status.diverged).message}`]),
     ...(differsFrom.length === 0 ? [] : [differenceText(differsFrom)]),
     ...replicaProblems(status).map(({ text }) => text),
-    // A cluster that Go peers have founded has no id.
+    // A cluster bootstrapped by Go peers has no id.
     ...(cluster === undefined ? [] : [`cluster ${cluster}`]),
     leader === undefined ? `${role}, no leader` : role === 'leader' ? role : `${role} of ${leader}`,
     `${up} of ${peers.length} peers up${missing.length === 0 ? '' : ` (not ${missing.join(', ')})`}`,
@@ -85,7 +85,7 @@ export function statusLine({ status, self, peers }: StatusFacts): string {
 }
 
 const differenceText = (others: readonly PinsetDifference[]): string =>
-  `TWO HISTORIES: other pins than ${others.map(({ peer }) => peer).join(', ')}, see docs/operations/split-brain.md`
+  `TWO HISTORIES: pinset differs from that of ${others.map(({ peer }) => peer).join(', ')}, see docs/operations/split-brain.md`
 
 function ipfsText(self: PeerInfo | undefined): string {
   if (self === undefined) return 'IPFS unknown'

@@ -23,8 +23,8 @@ import {
 } from '@opentelemetry/sdk-trace'
 import type { ServiceConfig } from '../config/schema.ts'
 
-/** Milliseconds between two messages to the collector, and the time limit of a message. */
-const SEND_MS = 5_000
+/** Interval between exports to the collector, and the timeout for each export. */
+const EXPORT_MS = 5_000
 
 export interface TracedPeer {
   readonly peer: string
@@ -33,7 +33,7 @@ export interface TracedPeer {
   readonly logger: Logger
 }
 
-/** Sends the steps of requests to a collector, as OTLP over HTTP. */
+/** Exports request spans to a collector using OTLP over HTTP. */
 export class OtlpTracing implements Tracing {
   readonly #provider: TracerProvider
   readonly #tracer: Tracer
@@ -41,7 +41,7 @@ export class OtlpTracing implements Tracing {
 
   constructor(config: ServiceConfig['observations']['tracing'], { peer, peername, version, logger }: TracedPeer) {
     const url = `${config.otlp_endpoint.replace(/\/$/, '')}/v1/traces`
-    const exporter = new OTLPTraceExporter({ url, timeoutMillis: SEND_MS })
+    const exporter = new OTLPTraceExporter({ url, timeoutMillis: EXPORT_MS })
     this.#provider = new TracerProvider({
       resource: resourceFromAttributes({
         'service.name': config.service_name || 'cluster-daemon',
@@ -52,9 +52,9 @@ export class OtlpTracing implements Tracing {
       sampler: new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(Math.min(1, config.sampling_prob)) }),
       spanProcessors: [
         new BatchSpanProcessor({
-          exporter: tellingFailures(exporter, url, logger),
-          scheduledDelayMillis: SEND_MS,
-          exportTimeoutMillis: SEND_MS,
+          exporter: withFailureLogging(exporter, url, logger),
+          scheduledDelayMillis: EXPORT_MS,
+          exportTimeoutMillis: EXPORT_MS,
         }),
       ],
     })
@@ -76,11 +76,11 @@ export class OtlpTracing implements Tracing {
     run: () => Promise<T>,
     { parent, fields = {} }: { readonly parent?: string | undefined; readonly fields?: LogFields } = {},
   ): Promise<T> {
-    const around = contextOf(parent) ?? this.#running.getStore()
-    if (around === undefined) return run()
-    const span = this.#tracer.startSpan(name, { attributes: attributesOf(fields) }, around)
+    const active = contextOf(parent) ?? this.#running.getStore()
+    if (active === undefined) return run()
+    const span = this.#tracer.startSpan(name, { attributes: attributesOf(fields) }, active)
     try {
-      return await this.#running.run(trace.setSpan(around, span), run)
+      return await this.#running.run(trace.setSpan(active, span), run)
     } catch (err) {
       span.setStatus({ code: SpanStatusCode.ERROR, message: errorText(err) })
       throw err
@@ -90,11 +90,11 @@ export class OtlpTracing implements Tracing {
   }
 
   current(): string | undefined {
-    const around = this.#running.getStore()
-    return around && traceparentOf(trace.getSpan(around))
+    const active = this.#running.getStore()
+    return active && traceparentOf(trace.getSpan(active))
   }
 
-  /** Sends the remaining spans. */
+  /** Flushes the remaining spans. */
   async stop(): Promise<void> {
     await this.#provider.shutdown()
   }
@@ -116,15 +116,15 @@ const attributesOf = (fields: LogFields): Attributes =>
     Object.entries(fields).map(([key, value]) => [key, typeof value === 'number' ? value : String(value)]),
   )
 
-/** The library says nothing when the collector is away. This wrapper logs the outage once, and its end. */
-function tellingFailures(exporter: SpanExporter, url: string, logger: Logger): SpanExporter {
+/** The exporter fails silently when the collector is down. This wrapper logs the start and the end of each outage. */
+function withFailureLogging(exporter: SpanExporter, url: string, logger: Logger): SpanExporter {
   let isFailing = false
   return {
     export: (spans, done) =>
       exporter.export(spans, (result) => {
         const isFailure = result.code !== ExportResultCode.SUCCESS
-        if (isFailure && !isFailing) logger.warn('cannot send traces, which are lost', { to: url, err: result.error })
-        if (!isFailure && isFailing) logger.info('traces are sent again', { to: url })
+        if (isFailure && !isFailing) logger.warn('cannot export traces, dropping them', { to: url, err: result.error })
+        if (!isFailure && isFailing) logger.info('trace export has recovered', { to: url })
         isFailing = isFailure
         done(result)
       }),

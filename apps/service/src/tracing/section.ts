@@ -6,23 +6,23 @@ export const tracingSection = about(
   z.strictObject({
     enable_tracing: about(
       z.boolean().prefault(false),
-      'Whether a collector is told how long the steps of requests take, on all peers. `daemon --tracing` does the same.',
+      'Whether to export request traces, which span all peers involved, to a collector. `daemon --tracing` also enables this.',
     ),
     otlp_endpoint: about(
       z
-        .url({ protocol: /^https?$/, error: 'is no URL, such as http://127.0.0.1:4318' })
+        .url({ protocol: /^https?$/, error: 'expected a URL such as http://127.0.0.1:4318' })
         .meta({ hidden: true })
         .prefault('http://127.0.0.1:4318'),
-      'URL of the collector, which speaks OTLP over HTTP, as OpenTelemetry Collector, Jaeger and Tempo do.',
+      'URL of a collector that accepts OTLP over HTTP, such as OpenTelemetry Collector, Jaeger or Tempo.',
     ),
     jaeger_agent_endpoint: withoutEffect(multiaddress, 'traces go to `otlp_endpoint`'),
     sampling_prob: about(
       z.number().nonnegative().prefault(0),
-      'Which part of the requests is traced: 0.3 for three of ten, 1 for all. For a request with a `traceparent`, that header decides.',
+      'Fraction of requests to trace: 0.3 for 30%, 1 for all. A `traceparent` header on a request overrides this.',
     ),
-    service_name: about(z.string().prefault(''), 'The name of the service in traces.'),
+    service_name: about(z.string().prefault(''), 'Service name shown in traces.'),
   }),
-  'Traces for OpenTelemetry.',
+  'OpenTelemetry tracing.',
 )
 
 export const tracingInit = {

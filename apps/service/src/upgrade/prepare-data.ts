@@ -6,27 +6,27 @@ import { writeStream } from '@cluster/runtime/files'
 import pjson from '../../package.json' with { type: 'json' }
 import type { LoadedPeer } from '../daemon/load-peer.ts'
 import { exportedLines } from '../state/export.ts'
-import { DATA_FORMAT, markData, refuseNewerData } from './format-note.ts'
+import { DATA_FORMAT, markData, rejectNewerData } from './format-marker.ts'
 
 /**
- * Call this before a peer starts, since the start converts older data to the present format. Saves the pinset of such
- * data, and gives the path of the backup. Throws NEWER_DATA.
+ * Call this before a peer starts, since startup migrates older data to the current format. Backs up the pinset of such
+ * data and returns the path of the backup. Throws NEWER_DATA.
  */
 export async function prepareData(peer: LoadedPeer, logger: Logger): Promise<string | undefined> {
   const folder = new RaftFolder(peer.config.consensus.raft.data_folder)
-  const note = await refuseNewerData(folder)
-  if (note?.format === DATA_FORMAT && note.version === pjson.version) return undefined
-  const isOlder = note !== undefined && note.format < DATA_FORMAT && !folder.hasGoData()
-  const backup = isOlder ? await saveBefore(peer, folder, logger) : undefined
+  const marker = await rejectNewerData(folder)
+  if (marker?.format === DATA_FORMAT && marker.version === pjson.version) return undefined
+  const isOlder = marker !== undefined && marker.format < DATA_FORMAT && !folder.hasGoData()
+  const backup = isOlder ? await backUpBeforeUpgrade(peer, folder, logger) : undefined
   await markData(folder)
   return backup
 }
 
-async function saveBefore(peer: LoadedPeer, folder: RaftFolder, logger: Logger): Promise<string> {
+async function backUpBeforeUpgrade(peer: LoadedPeer, folder: RaftFolder, logger: Logger): Promise<string> {
   const file = `${folder.path}.before-${DATA_FORMAT}.backup`
   const time = new Date(systemClock.now()).toISOString()
   const facts = { cluster: (await folder.clusterId()) ?? null, index: await lastApplied(folder.statePath), time }
   await writeStream(sealed(exportedLines(peer, logger), facts), file)
-  logger.child('raft').info('the data is of an earlier version, and is upgraded', { backup: file })
+  logger.child('raft').info('upgrading data written by an earlier version', { backup: file })
   return file
 }

@@ -8,9 +8,12 @@ import { checkConfig, checkTls } from '../doctor/files.ts'
 import { type Finding, failed, pass, warn } from '../doctor/finding.ts'
 import { holderOfFolder } from '../lock.ts'
 import { clientOf } from '../status/own-client.ts'
-import { DATA_FORMAT, refuseNewerData } from './format-note.ts'
+import { DATA_FORMAT, rejectNewerData } from './format-marker.ts'
 
-/** Whether this version can take over a folder, and whether its peer may be restarted now. Changes nothing. */
+/**
+ * Checks whether this version can use the configuration and data, and whether the peer can safely restart now.
+ * Read-only.
+ */
 export async function* upgradeFindings(session: Session): AsyncGenerator<Finding> {
   const { value, findings } = await checkConfig(session)
   yield* findings
@@ -24,36 +27,36 @@ async function dataFinding({ consensus }: ServiceConfig): Promise<Finding> {
   const folder = new RaftFolder(consensus.raft.data_folder)
   try {
     folder.refuseGoData()
-    const note = await refuseNewerData(folder)
-    if (note === undefined) return pass('data', `there is none in ${folder.path}`)
-    const what = `${folder.path} has format ${note.format}, written by version ${note.version}`
+    const marker = await rejectNewerData(folder)
+    if (marker === undefined) return pass('data', `no data in ${folder.path}`)
+    const what = `${folder.path} has format ${marker.format}, written by version ${marker.version}`
     return pass(
       'data',
-      note.format === DATA_FORMAT
-        ? `${what}: version ${pjson.version} goes on with it`
-        : `${what}: the first start of version ${pjson.version} saves the pinset, and brings it to format ${DATA_FORMAT}`,
+      marker.format === DATA_FORMAT
+        ? `${what}: version ${pjson.version} can use it as is`
+        : `${what}: the first start of version ${pjson.version} will back up the pinset and migrate the data to format ${DATA_FORMAT}`,
     )
   } catch (err) {
     return failed('data', err)
   }
 }
 
-/** A restart takes one peer away: the others must be a majority without it. */
+/** A restart takes one peer down, so the remaining peers must still form a quorum. */
 async function peersFinding(config: ServiceConfig): Promise<Finding> {
-  const fix = 'wait until `ipfs-cluster-ctl peers ls` shows all peers, then restart one after the other'
+  const fix = 'wait until `ipfs-cluster-ctl peers ls` shows all peers, then restart them one at a time'
   const peers: PeerInfo[] = []
   try {
     const { client } = clientOf(config)
     for await (const peer of client.peers()) peers.push(peer)
   } catch (err) {
-    return warn('peers', `the running peer does not say who is up: ${errorText(err)}`, fix)
+    return warn('peers', `cannot get the peer list from the running peer: ${errorText(err)}`, fix)
   }
   const up = peers.filter(({ error }) => error === '').length
   const versions = [...new Set(peers.map(({ version }) => version).filter((version) => version !== ''))].sort()
-  const text = `${up} of ${peers.length} are up, with version ${versions.join(' and ')}`
+  const text = `${up} of ${peers.length} are up, running version ${versions.join(' and ')}`
   if (peers.length < 3) return warn('peers', `${text}: nothing can be pinned during a restart`, 'use 3 peers')
   const needed = Math.floor(peers.length / 2) + 1
   return up - 1 >= needed
-    ? pass('peers', `${text}: one at a time can be restarted`)
-    : warn('peers', `${text}: without one more there is no majority`, fix)
+    ? pass('peers', `${text}: they can be restarted one at a time`)
+    : warn('peers', `${text}: restarting a peer now would leave no quorum`, fix)
 }

@@ -7,7 +7,7 @@ import { loadConfig } from '../../src/config/load.ts'
 import type { Json } from '../../src/config/walk.ts'
 import { changed, goldenFile, problemsOf, read } from './golden-file.ts'
 
-/** Key, value (undefined: taken out), and what the one problem says. */
+/** Key, value (undefined removes the key), and the single expected problem. */
 const ROWS: ReadonlyArray<readonly [string, Json | undefined, string]> = [
   ['cluster', undefined, 'cluster: is missing'],
   ['cluster.listen_multiaddress', undefined, 'cluster.listen_multiaddress: is missing'],
@@ -23,12 +23,16 @@ const ROWS: ReadonlyArray<readonly [string, Json | undefined, string]> = [
     'cluster.announce_multiaddress[0] "/ip4/bad/tcp/1": no multiaddress',
   ],
   ['cluster.secret', '1122', 'cluster.secret: input secret is 2 bytes, cluster secret should be 32'],
-  ['cluster.secret', 'zz', 'cluster.secret: input secret has a character that is not hexadecimal, at 1'],
-  ['cluster.peername', '\u001b[32mme\u001b[0m', 'cluster.peername "\\u001b[32mme\\u001b[0m": has a control character'],
+  ['cluster.secret', 'zz', 'cluster.secret: input secret has a non-hexadecimal character at position 1'],
+  [
+    'cluster.peername',
+    '\u001b[32mme\u001b[0m',
+    'cluster.peername "\\u001b[32mme\\u001b[0m": contains a control character',
+  ],
   [
     'api.restapi.http_log_file',
     'C:\temp\new.log',
-    'api.restapi.http_log_file "C:\\temp\\new.log": has a control character. If a backslash is meant, write it twice',
+    'api.restapi.http_log_file "C:\\temp\\new.log": contains a control character. If you meant a backslash, double it',
   ],
   ['api.restapi.http_listen_multiaddress', '0.0.0.0:9094', 'begins with /: write it as /ip4/0.0.0.0/tcp/9094'],
   ['api.restapi.http_listen_multiaddress', 'http://[::1]:9094/', 'begins with /: write it as /ip6/::1/tcp/9094'],
@@ -41,13 +45,13 @@ const ROWS: ReadonlyArray<readonly [string, Json | undefined, string]> = [
   [
     'cluster.listen_multiaddress',
     ['/ip4/0.0.0.0/udp/9096/quic', '/ip4/0.0.0.0'],
-    'has no address that others can reach: write one as /ip4/0.0.0.0/tcp/9096',
+    'has no TCP address that other peers can reach: add one such as /ip4/0.0.0.0/tcp/9096',
   ],
-  ['cluster.secret', 5, 'cluster.secret: expected a text, not a number'],
+  ['cluster.secret', 5, 'cluster.secret: expected a string, not a number'],
   ['cluster.monitor_ping_interval', 'abc', 'cluster.monitor_ping_interval "abc": invalid duration'],
   ['cluster.monitor_ping_interval', '-1s', 'cluster.monitor_ping_interval "-1s": must not be negative'],
   ['cluster.monitor_ping_interval', '0s', 'cluster.monitor_ping_interval "0s": must be longer than 0s'],
-  ['cluster.monitor_ping_interval', 15, 'cluster.monitor_ping_interval 15: expected a text, not a number'],
+  ['cluster.monitor_ping_interval', 15, 'cluster.monitor_ping_interval 15: expected a string, not a number'],
   ['cluster.replication_factor_min', 3, 'cluster.replication_factor_min 3: and replication_factor_max must be -1'],
   ['cluster.replication_factor_max', -2, 'cluster.replication_factor_max -2: is invalid'],
   [
@@ -56,7 +60,7 @@ const ROWS: ReadonlyArray<readonly [string, Json | undefined, string]> = [
     'cluster.connection_manager.low_water: is missing',
   ],
   ['cluster.peer_addresses', ['foo'], 'cluster.peer_addresses[0] "foo": no multiaddress'],
-  ['cluster.leave_on_shutdown', 'yes', 'cluster.leave_on_shutdown "yes": expected a boolean, not a text'],
+  ['cluster.leave_on_shutdown', 'yes', 'cluster.leave_on_shutdown "yes": expected a boolean, not a string'],
   [
     'cluster.replication_factr_min',
     2,
@@ -66,7 +70,7 @@ const ROWS: ReadonlyArray<readonly [string, Json | undefined, string]> = [
   ['claster', {}, 'claster: unknown key (did you mean "cluster"?)'],
   ['consensus', undefined, 'consensus.raft is missing: could not determine the consensus component'],
   ['consensus.crdt', {}, 'consensus has raft and crdt: could not determine the consensus component'],
-  ['consensus', { crdt: {} }, 'consensus.crdt: this program speaks raft only'],
+  ['consensus', { crdt: {} }, 'consensus.crdt: only raft is supported'],
   ['consensus.raft.init_peerset', ['bogus'], 'consensus.raft.init_peerset[0] "bogus": is neither a peer id'],
   ['consensus.raft.heartbeat_timeout', 'abc', 'consensus.raft.heartbeat_timeout "abc": invalid duration'],
   ['consensus.raft.snapshot_interval', '1us', 'consensus.raft.snapshot_interval "1us": is too low'],
@@ -79,12 +83,12 @@ const ROWS: ReadonlyArray<readonly [string, Json | undefined, string]> = [
   ['consensus.raft.commit_retries', -1, 'consensus.raft.commit_retries -1: must not be negative'],
   ['consensus.raft.leader_lease_timeout', '2s', 'consensus.raft.leader_lease_timeout "2s": must not be longer'],
   ['consensus.raft.max_append_entries', 2000, 'consensus.raft.max_append_entries 2000: must be at most 1024'],
-  ['consensus.raft.max_append_entries', 1.5, 'consensus.raft.max_append_entries 1.5: expected a whole number'],
+  ['consensus.raft.max_append_entries', 1.5, 'consensus.raft.max_append_entries 1.5: expected an integer'],
   ['api.restapi.read_timeout', 'abc', 'api.restapi.read_timeout "abc": invalid duration'],
   ['api.restapi.max_header_bytes', 100, 'api.restapi.max_header_bytes 100: must be not less than 4096'],
   ['api.restapi.basic_auth_credentials', {}, 'api.restapi.basic_auth_credentials: should be null or have at least one'],
   ['api.restapi.ssl_cert_file', 'c.pem', 'api.restapi.ssl_key_file: is missing'],
-  ['api.restapi.headers', { a: 'b' }, 'api.restapi.headers.a "b": expected a list, not a text'],
+  ['api.restapi.headers', { a: 'b' }, 'api.restapi.headers.a "b": expected a list, not a string'],
   ['api.restapi.headers', { 'X One': ['a'] }, 'api.restapi.headers: must have names such as X-Name'],
   ['api.pinsvcapi.headers', { 'X-One': ['5 €'] }, 'api.pinsvcapi.headers: must have names such as X-Name'],
   ['api.restapi', [], 'api.restapi []: expected an object, not a list'],
@@ -95,18 +99,18 @@ const ROWS: ReadonlyArray<readonly [string, Json | undefined, string]> = [
   ['informer', undefined, 'informer: has no section: no informers are passed'],
   ['informer.disk.metric_ttl', undefined, 'informer.disk.metric_ttl: is missing'],
   ['informer.disk.metric_type', 'x', 'informer.disk.metric_type "x": expected one of'],
-  ['informer.tags.tags', { a: 5 }, 'informer.tags.tags.a 5: expected a text, not a number'],
+  ['informer.tags.tags', { a: 5 }, 'informer.tags.tags.a 5: expected a string, not a number'],
   ['observations.metrics.prometheus_endpoint', 'x', 'observations.metrics.prometheus_endpoint "x": no multiaddress'],
 ]
 
-describe('a bad service.json', () => {
-  it.each(ROWS)('with %s = %j is refused with path, value and cause', (path, value, text) => {
+describe('an invalid service.json', () => {
+  it.each(ROWS)('with %s = %j is rejected with the path, value and cause', (path, value, text) => {
     const problems = problemsOf(changed({ [path]: value }))
     expect(problems.join('\n')).toContain(text)
     expect(problems).toHaveLength(1)
   })
 
-  it('is told all its faults at once', () => {
+  it('has all its problems reported together', () => {
     const file = changed({ 'cluster.secret': 'x', 'consensus.raft.init_peerset': ['a', 'b'], 'api.restapy': {} })
     expect(problemsOf(file, { CLUSTER_PUBSUB_DFACTOR: 'x' })).toHaveLength(5)
   })
@@ -122,7 +126,7 @@ describe('a bad service.json', () => {
   })
 })
 
-describe('a file that is no JSON', () => {
+describe('a file that is not valid JSON', () => {
   const refusal = async (text: string | Uint8Array): Promise<string> => {
     const folder = mkdtempSync(join(tmpdir(), 'config-'))
     onTestFinished(() => rmSync(folder, { recursive: true }))
@@ -138,10 +142,10 @@ describe('a file that is no JSON', () => {
     ['', 'line 1, column 1'],
     ['{\n  "leave": True,\n  "secret": "abc"\n}\n', 'line 2, column 12'],
     ['{\n  "leave": tru,\n  "secret": "abc"\n}\n', 'line 2, column 15'],
-  ])('%j is refused with line and column', async (text, place) => {
+  ])('%j is rejected with the line and column', async (text, place) => {
     const message = await refusal(text)
     expect(message).toContain(`(${place})`)
-    expect(message).toContain('/service.json: no JSON')
+    expect(message).toContain('/service.json: invalid JSON')
     expect(message).not.toContain('abc')
   })
 
@@ -158,20 +162,20 @@ describe('a file that is no JSON', () => {
     ['```json\n{ "secret": "abc" }\n```\n', 'the marks of code in a chat or a README (line 1, column 1)'],
     ['{\n  "leave": True\n}\n', 'True, which JSON has not (line 2, column 12)'],
     ['{\n\u00a0 "secret": "abc"\n}\n', 'the character U+00A0, which means nothing here (line 2, column 1)'],
-  ])('%j is refused with what JSON has not', async (text, why) => {
-    expect(await refusal(text)).toBe(`ClusterError: /service.json: no JSON: ${why}`)
+  ])('%j is rejected with an explanation of the syntax error', async (text, why) => {
+    expect(await refusal(text)).toBe(`ClusterError: /service.json: invalid JSON: ${why}`)
   })
 
-  it('is refused when it is in an older encoding', async () => {
+  it('is rejected if it uses a legacy encoding', async () => {
     const text = JSON.stringify(changed({ 'cluster.peername': 'Zürich' }), undefined, 2)
     expect(await refusal(Buffer.from(text, 'latin1'))).toContain('line 3: the text is not UTF-8')
   })
 
-  it('is refused when it is JSON but no object', async () => {
-    expect(await refusal('[]')).toContain('no JSON object')
+  it('is rejected if it is JSON but not an object', async () => {
+    expect(await refusal('[]')).toContain('not a JSON object')
   })
 
-  it('is missing: says what to do', async () => {
+  it('suggests a fix if it is missing', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'config-'))
     onTestFinished(() => rmSync(folder, { recursive: true }))
     await expect(loadConfig({ folder, env: {}, logger: new MemoryLogger() })).rejects.toMatchObject({
@@ -181,7 +185,7 @@ describe('a file that is no JSON', () => {
   })
 })
 
-it('a key that is there twice is told, with the line that counts', async () => {
+it('warns about a duplicate key and names the line that is used', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'config-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const text = JSON.stringify(goldenFile(), undefined, 2)
@@ -191,7 +195,7 @@ it('a key that is there twice is told, with the line that counts', async () => {
   }
   expect(await warningsOf(text)).toEqual([])
   expect(await warningsOf(text.replace('"cluster": {', '"cluster": {\n"secret": "\\"}",'))).toEqual([
-    '"secret" is there more than once: the one in line 5 counts',
+    '"secret" appears more than once: the value on line 5 is used',
   ])
 })
 
@@ -204,17 +208,17 @@ it.each(['utf8', 'utf16le'] as const)('a file is read with a byte-order mark: %s
   expect(config.cluster.peername).toBe('Zürich')
 })
 
-it('tags are what they look like', () => {
+it('tags are normalized', () => {
   const tags = (group: string) => read(changed({ 'informer.tags.tags': { group } })).informer.tags?.tags
   expect(tags('Ko\u0308ln')).toEqual(tags('K\u00f6ln'))
 })
 
-it('the name of a peer is what it looks like', () => {
+it('the peer name is normalized', () => {
   const config = read(changed({ 'cluster.peername': ' Zu\u0308rich\u00a01 ' }))
   expect(config.cluster.peername).toBe('Zürich 1')
 })
 
-it('a key in the file of a typo in every section is found', () => {
+it('detects a misspelled key in every section', () => {
   for (const [group, sections] of Object.entries(goldenFile())) {
     for (const section of group === 'cluster' ? [''] : Object.keys(sections as object)) {
       const path = [group, section, 'no_such_key'].filter((part) => part !== '').join('.')

@@ -15,23 +15,23 @@ const check = (cert: string, key: string, now = end - 1) =>
   checkCertificates(read(changed({ 'api.pinsvcapi.ssl_cert_file': cert, 'api.pinsvcapi.ssl_key_file': key })), now)
 
 describe('the certificate of an API', () => {
-  it('is one, with its key', async () => {
+  it('is accepted with its matching key', async () => {
     expect(await check(CERT, KEY)).toEqual([])
     expect(await check('', '')).toEqual([])
   })
 
-  it('is warned of when it has expired', async () => {
-    expect(await check(CERT, KEY, end + 1)).toMatchObject([{ text: expect.stringContaining('has expired on') }])
+  it('causes a warning once it has expired', async () => {
+    expect(await check(CERT, KEY, end + 1)).toMatchObject([{ text: expect.stringContaining('expired on') }])
   })
 
-  it('is refused when a file is missing, is something else, or has the key of another one', async () => {
+  it('is rejected if a file is missing, has the wrong content, or the key does not match', async () => {
     const other = join(temporaryFolder(), 'other.pem')
     const { privateKey } = generateKeyPairSync('ed25519')
     writeFileSync(other, privateKey.export({ type: 'pkcs8', format: 'pem' }))
     await expect(check('/none.pem', KEY)).rejects.toThrow('api.pinsvcapi.ssl_cert_file: ENOENT')
     await expect(check(CERT, '/none.pem')).rejects.toThrow('api.pinsvcapi.ssl_key_file: ENOENT')
-    await expect(check(KEY, KEY)).rejects.toThrow('ssl_cert_file: there is no certificate in it')
-    await expect(check(CERT, CERT)).rejects.toThrow('ssl_key_file: there is no private key without a password in it')
-    await expect(check(CERT, other)).rejects.toThrow('ssl_key_file: it is the key of another certificate')
+    await expect(check(KEY, KEY)).rejects.toThrow('ssl_cert_file: no certificate found')
+    await expect(check(CERT, CERT)).rejects.toThrow('ssl_key_file: no unencrypted private key found')
+    await expect(check(CERT, other)).rejects.toThrow('ssl_key_file: the key does not match the certificate')
   })
 })

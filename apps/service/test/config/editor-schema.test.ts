@@ -5,12 +5,12 @@ import { initFile } from '../../src/config/schema.ts'
 import type { Json } from '../../src/config/walk.ts'
 import { changed, goldenFile } from './golden-file.ts'
 
-// An editor has the text of the schema alone.
+// An editor only sees the serialized schema.
 const inEditor = z.fromJSONSchema(JSON.parse(JSON.stringify(editorSchema())))
 const pathsOf = (file: unknown) => inEditor.safeParse(file).error?.issues.map(({ path }) => path.join('.')) ?? []
 
 describe('the schema for editors', () => {
-  it('takes what init writes, what Go wrote, and what leaves out the parts that have defaults', () => {
+  it('accepts the output of init, the output of Go, and files that omit sections with defaults', () => {
     expect(pathsOf(initFile())).toEqual([])
     expect(pathsOf(initFile('embedded'))).toEqual([])
     expect(pathsOf(goldenFile())).toEqual([])
@@ -24,7 +24,7 @@ describe('the schema for editors', () => {
     ['consensus.raft.heartbeat_timeout', '5 minutes', 'consensus.raft.heartbeat_timeout'],
     ['informer.disk.metric_type', 'free', 'informer.disk.metric_type'],
   ]
-  it.each(wrong)('marks %s = %j', (path, value, place) => {
+  it.each(wrong)('flags %s = %j', (path, value, place) => {
     expect(pathsOf(changed({ [path]: value }))).toEqual([place])
   })
 })

@@ -11,7 +11,7 @@ import type { Json } from '../../src/config/walk.ts'
 import { changed, goldenFile, problemsOf, read } from './golden-file.ts'
 
 describe('environment variables', () => {
-  it('with a secret can name a file that has it', async () => {
+  it('can read a secret from a file', async () => {
     const file = join(await mkdtemp(join(tmpdir(), 'variables-')), 'secret')
     await writeFile(file, 'abc')
     const secrets = [...VARIABLES].filter(([, { secret }]) => secret).map(([name]) => name)
@@ -22,7 +22,7 @@ describe('environment variables', () => {
     expect(variableWarnings(env)).toEqual([])
   })
 
-  /** One of each section, and one of each kind. */
+  /** One variable per section and per kind of value. */
   const rows: ReadonlyArray<readonly [string, string, (config: ServiceConfig) => unknown, unknown]> = [
     ['CLUSTER_PEERNAME', 'me', (c) => c.cluster.peername, 'me'],
     ['CLUSTER_CONNECTIONMANAGER_HIGHWATER', '500', (c) => c.cluster.connection_manager.high_water, 500],
@@ -67,7 +67,7 @@ describe('environment variables', () => {
     ['CLUSTER_METRICS_ENABLESTATS', '1', (c) => c.observations.metrics.enable_stats, true],
     ['CLUSTER_TRACING_SAMPLINGPROB', '0.5', (c) => c.observations.tracing.sampling_prob, 0.5],
   ]
-  it.each(rows)('%s=%s counts more than the file', (name, text, get, expected) => {
+  it.each(rows)('%s=%s overrides the file', (name, text, get, expected) => {
     expect(get(read(goldenFile(), { [name]: text }))).toEqual(expected)
   })
 
@@ -104,11 +104,11 @@ describe('environment variables', () => {
       (c) => c.cluster.listen_multiaddress.length,
       2,
     ],
-  ])('%s=%s is taken in the form of the file', (name, text, get, expected) => {
+  ])('%s=%s is accepted as JSON', (name, text, get, expected) => {
     expect(get(read(goldenFile(), { [name]: text }))).toEqual(expected)
   })
 
-  it('may end in a new line, and have the quotation marks that an --env-file keeps', () => {
+  it('may have a trailing newline, and the quotes that an --env-file keeps', () => {
     const config = read(goldenFile(), {
       CLUSTER_SECRET: `${'ab'.repeat(32)}\n`,
       CLUSTER_LEAVEONSHUTDOWN: ' true ',
@@ -124,29 +124,29 @@ describe('environment variables', () => {
     expect(config.api.restapi?.http_listen_multiaddress).toEqual(['/ip4/127.0.0.1/tcp/9094'])
   })
 
-  it('of numbers and switches count as not set when they are empty, as compose files leave them', () => {
+  it('count as unset if they are empty numbers or booleans, as Compose files produce', () => {
     const empty = { CLUSTER_LEAVEONSHUTDOWN: '', CLUSTER_REPLICATIONFACTORMIN: '', CLUSTER_PEERNAME: '' }
     expect(read(goldenFile(), empty)).toEqual(read(goldenFile()))
   })
 
-  it('reach the embedded IPFS', () => {
+  it('apply to the embedded IPFS node', () => {
     const file = changed({ ipfs_connector: { embedded: {} } })
     expect(read(file, { CLUSTER_EMBEDDED_STORAGEMAX: '5GB' }).ipfs_connector.embedded?.storage_max).toBe(5e9)
   })
 
-  it('do not switch on a section that is not in the file', () => {
+  it('do not enable a section that is missing from the file', () => {
     const file = changed({ 'api.restapi': undefined })
     expect(read(file, { CLUSTER_RESTAPI_READTIMEOUT: '5s' }).api.restapi).toBeUndefined()
   })
 
-  it('reach sections that run in any case, with the defaults of their other keys', () => {
+  it('apply to sections that always run, keeping the defaults of their other keys', () => {
     const file = changed({ observations: undefined, allocator: undefined })
     const config = read(file, { CLUSTER_METRICS_ENABLESTATS: 'true', CLUSTER_BALANCED_ALLOCATEBY: 'x' })
     expect(config.observations.metrics).toMatchObject({ enable_stats: true, reporting_interval: 30_000 })
     expect(config.allocator.balanced.allocate_by).toEqual(['x'])
   })
 
-  it('reach objects that are not in the file, with the defaults of their other keys', () => {
+  it('apply to objects missing from the file, keeping the defaults of their other keys', () => {
     const file = changed({ 'cluster.connection_manager': undefined })
     const { connection_manager } = read(file, { CLUSTER_CONNECTIONMANAGER_HIGHWATER: '500' }).cluster
     expect(connection_manager).toEqual({ high_water: 500, low_water: 100, grace_period: 120_000 })
@@ -170,20 +170,20 @@ describe('environment variables', () => {
       ['/ip4/0.0.0.0/tcp/9095'],
     ],
   ])(
-    'leave what the file says when they are empty, where that stands for the default: %s',
+    'keep the value from the file if they are empty and empty means the default: %s',
     (name, key, value, get, expected) => {
       expect(get(read(changed({ [key]: value }), { [name]: '' }))).toEqual(expected)
     },
   )
 
-  it('can mend a file that is wrong by itself', () => {
+  it('can override an invalid value in the file', () => {
     expect(read(changed({ 'cluster.secret': 'x' }), { CLUSTER_SECRET: '' }).cluster.secret).toBeUndefined()
   })
 
   it.each([
-    ['CLUSTER_RAFT_COMMITRETRIES', 'x', 'CLUSTER_RAFT_COMMITRETRIES="x": no number'],
+    ['CLUSTER_RAFT_COMMITRETRIES', 'x', 'CLUSTER_RAFT_COMMITRETRIES="x": not a number'],
     ['CLUSTER_LEAVEONSHUTDOWN', 'yes', 'CLUSTER_LEAVEONSHUTDOWN="yes": neither true nor false'],
-    ['CLUSTER_TAGS_TAGS', 'a:b:c', 'CLUSTER_TAGS_TAGS="a:b:c": invalid map item: a:b:c: write NAME:VALUE'],
+    ['CLUSTER_TAGS_TAGS', 'a:b:c', 'CLUSTER_TAGS_TAGS="a:b:c": invalid map item: a:b:c: use NAME:VALUE'],
     [
       'CLUSTER_RAFT_NETWORKTIMEOUT',
       'soon',
@@ -197,20 +197,24 @@ describe('environment variables', () => {
     [
       'CLUSTER_RESTAPI_BASICAUTHCREDENTIALS',
       '{"admin": 5}',
-      'api.restapi.basic_auth_credentials.admin (from CLUSTER_RESTAPI_BASICAUTHCREDENTIALS): expected a text',
+      'api.restapi.basic_auth_credentials.admin (from CLUSTER_RESTAPI_BASICAUTHCREDENTIALS): expected a string',
     ],
-    ['CLUSTER_BALANCED_ALLOCATEBY', '[a,b]', 'CLUSTER_BALANCED_ALLOCATEBY="[a,b]": begins with [ and is no JSON'],
+    [
+      'CLUSTER_BALANCED_ALLOCATEBY',
+      '[a,b]',
+      'CLUSTER_BALANCED_ALLOCATEBY="[a,b]": starts with [ but is not valid JSON',
+    ],
     [
       'CLUSTER_BALANCED_ALLOCATEBY',
       '[5]',
-      'allocator.balanced.allocate_by[0] 5 (from CLUSTER_BALANCED_ALLOCATEBY): expected a text, not a number',
+      'allocator.balanced.allocate_by[0] 5 (from CLUSTER_BALANCED_ALLOCATEBY): expected a string, not a number',
     ],
-  ])('%s=%s is refused by name', (name, text, problem) => {
+  ])('%s=%s is rejected with the name of the variable', (name, text, problem) => {
     expect(problemsOf(goldenFile(), { [name]: text })).toEqual([expect.stringContaining(problem)])
   })
 
-  it('mean the same in the form of Go and in that of the file', () => {
-    // JavaScript gives this one name a meaning of its own.
+  it("mean the same in Go's syntax and as JSON", () => {
+    // `__proto__` has a special meaning in JavaScript.
     const word = fc.stringMatching(/^[a-zA-Z0-9/._-]{1,9}$/).filter((text) => text !== '__proto__')
     fc.assert(
       fc.property(fc.dictionary(word, word), fc.array(word), (map, list) => {
@@ -222,12 +226,12 @@ describe('environment variables', () => {
     )
   })
 
-  it('have names that no two keys share', () => {
+  it('have unique names', () => {
     expect(VARIABLES.size).toBeGreaterThan(120)
     expect(VARIABLES.get('CLUSTER_RAFT_INITPEERSET')?.path).toEqual(['consensus', 'raft', 'init_peerset'])
   })
 
-  it('are read as Go reads them', () => {
+  it('are parsed as in Go', () => {
     expect(fromText('a,b', 'list')).toEqual(['a', 'b'])
     expect(fromText('', 'map')).toEqual({})
     expect(fromText('0b101', 'number')).toBe(5)

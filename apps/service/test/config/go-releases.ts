@@ -1,6 +1,6 @@
 import { type Json, type JsonObject, setAt } from '../../src/config/walk.ts'
 
-/** What `init` of a release of Go wrote otherwise than the one before: values, and `undefined` for what was left out. */
+/** How the output of `init` changed from the previous Go release: new values, and `undefined` for removed keys. */
 type Change = Readonly<Record<string, Json | undefined>>
 
 const CORS = {
@@ -15,8 +15,8 @@ const under = (section: string, values: Readonly<Record<string, Json | undefined
   Object.fromEntries(Object.entries(values).map(([key, value]) => [`${section}.${key}`, value]))
 
 /**
- * The files that `init` wrote with raft, by reading `Default` and `ToJSON` of each config.go at the tags of
- * github.com/ipfs-cluster/ipfs-cluster. Releases that are not named wrote what the one before them did.
+ * The files that `init` wrote for raft, derived from `Default` and `ToJSON` in each config.go at the tags of
+ * github.com/ipfs-cluster/ipfs-cluster. Releases that are not listed wrote the same file as their predecessor.
  */
 const CHANGES: Readonly<Record<string, Change>> = {
   '0.3.0': {
@@ -228,12 +228,12 @@ const CHANGES: Readonly<Record<string, Change>> = {
   },
 }
 
-/** Each file by the release that wrote it first. */
+/** Returns each file with the release that first wrote it. */
 export function goReleases(): ReadonlyArray<readonly [string, JsonObject]> {
   const file: JsonObject = {}
   return Object.entries(CHANGES).map(([release, change]) => {
     for (const [path, value] of Object.entries(change)) {
-      // A copy, since later releases change it. A key that is undefined is none once it was written.
+      // Clone the value, since later releases modify it. Keys set to undefined disappear on serialization.
       setAt(file, path.split('.'), structuredClone(value) as Json)
     }
     return [release, JSON.parse(JSON.stringify(file))]

@@ -24,10 +24,10 @@ export interface GoldenRun {
 export const goldenRun = (name: string): GoldenRun =>
   JSON.parse(readFileSync(join(GOLDEN, 'cli', `${name}.json`), 'utf8'))
 
-/** What Go's `init --consensus raft` wrote. */
+/** The output of Go's `init --consensus raft`. */
 export const goldenFile = (): JsonObject => JSON.parse(goldenText('service.json'))
 
-/** The golden file with some keys set, or taken out by `undefined`. */
+/** Returns the golden file with some keys changed. `undefined` removes a key. */
 export function changed(changes: Readonly<Record<string, Json | undefined>>): JsonObject {
   const file = goldenFile()
   for (const [path, value] of Object.entries(changes)) {
@@ -43,7 +43,7 @@ export function changed(changes: Readonly<Record<string, Json | undefined>>): Js
 
 export const read = (file: JsonObject, env: Environment = {}) => readConfig(file, 'service.json', '/conf', env).config
 
-/** The problems that a file is refused for. */
+/** Returns the problems for which a file is rejected. */
 export function problemsOf(file: JsonObject, env: Environment = {}): readonly string[] {
   try {
     read(file, env)

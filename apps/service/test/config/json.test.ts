@@ -12,7 +12,7 @@ function refusalOf(text: string): string {
   return ''
 }
 
-it('a text is read as JSON is, or refused with its place and nothing of what is in its texts', () => {
+it('parses like JSON.parse, or reports the position of the error without quoting any strings', () => {
   const SECRET = 'hunter2'
   const object = fc.dictionary(fc.string(), fc.oneof(fc.jsonValue(), fc.constant(SECRET)))
   const slip = fc.constantFrom('', ',', '//', '"', '{', ']', "'", '\u201c', '\u00a0', '#', 'True')
@@ -26,7 +26,7 @@ it('a text is read as JSON is, or refused with its place and nothing of what is 
         expected = JSON.parse(written)
       } catch {
         const message = refusalOf(written)
-        expect(message).toMatch(/^no JSON: .+ \(line \d+, column \d+\)$/)
+        expect(message).toMatch(/^invalid JSON: .+ \(line \d+, column \d+\)$/)
         expect(message).not.toContain(SECRET)
         return
       }

@@ -7,22 +7,22 @@ import { changed, goldenFile, problemsOf } from './golden-file.ts'
 const readWhole = (file: JsonObject) => readConfig(file, 'service.json', '/conf', {})
 
 describe('the service.json that each release of Go wrote', () => {
-  it.each(goReleases())('%s is taken, with at most one line about what means nothing any more', (release, file) => {
+  it.each(goReleases())('%s is accepted, with at most one warning about obsolete keys', (release, file) => {
     const { config, warnings } = readWhole(file)
     expect(config.cluster).toMatchObject({ replication_factor_min: -1, monitor_ping_interval: 15_000 })
     expect(config.api.restapi?.http_listen_multiaddress).toEqual(['/ip4/127.0.0.1/tcp/9094'])
     expect(config.pin_tracker.stateless.concurrent_pins).toBe(10)
     const texts = warnings.map(({ text }) => text)
-    // Until 0.7 the proxy belonged to the connector, and there is none without the new section.
+    // Before 0.7 the proxy was part of the connector. It does not run without the new section.
     const [major = 0, minor = 0] = release.split('.').map(Number)
     const hadProxyElsewhere = major === 0 && minor < 8
-    expect(texts.filter((text) => text.startsWith('keys of older releases')).length).toBeLessThanOrEqual(1)
-    expect(texts.filter((text) => text.endsWith('has no effect any more'))).toEqual(
-      hadProxyElsewhere ? ['ipfs_connector.ipfshttp.proxy_listen_multiaddress has no effect any more'] : [],
+    expect(texts.filter((text) => text.startsWith('obsolete keys')).length).toBeLessThanOrEqual(1)
+    expect(texts.filter((text) => text.endsWith('no longer has any effect'))).toEqual(
+      hadProxyElsewhere ? ['ipfs_connector.ipfshttp.proxy_listen_multiaddress no longer has any effect'] : [],
     )
   })
 
-  it('ends with that of 1.1.6, which was recorded', () => {
+  it('matches the recording for the last release, 1.1.6', () => {
     const [, last = {}] = goReleases().at(-1) ?? []
     const own = { 'cluster.peername': '', 'cluster.secret': '' }
     const { config } = readWhole(changed(own))
@@ -39,18 +39,18 @@ describe('a key that was moved', () => {
     ['api.restapi.listen_multiaddress', '/ip4/0.0.0.0/tcp/9094', 'api.restapi.http_listen_multiaddress'],
     ['ipfs_connector.ipfshttp.proxy_listen_multiaddress', '/ip4/0.0.0.0/tcp/9095', 'api.ipfsproxy.listen_multiaddress'],
     ['cluster.replication_factor', 3, 'cluster.replication_factor_min'],
-  ])('%s = %j says what took its place', (key, value, successor) => {
+  ])('%s = %j names its replacement', (key, value, successor) => {
     const absent = ['consensus.raft.init_peerset', 'api.restapi.http_listen_multiaddress', 'api.ipfsproxy']
     const without = Object.fromEntries([...absent, 'cluster.replication_factor_min'].map((path) => [path, undefined]))
     const { warnings } = readWhole(changed({ ...without, 'cluster.replication_factor_max': undefined, [key]: value }))
-    expect(warnings).toEqual([{ text: `${key} has no effect any more`, fix: expect.stringContaining(successor) }])
+    expect(warnings).toEqual([{ text: `${key} no longer has any effect`, fix: expect.stringContaining(successor) }])
   })
 
-  it('is one of several without meaning where its successor is there', () => {
+  it('is listed as merely obsolete if its replacement is set', () => {
     const file = changed({ 'api.restapi.listen_multiaddress': '/ip4/0.0.0.0/tcp/1', 'monitor.monbasic': {} })
     expect(readWhole(file).warnings).toEqual([
       {
-        text: 'keys of older releases mean nothing: api.restapi.listen_multiaddress, monitor.monbasic',
+        text: 'obsolete keys are ignored: api.restapi.listen_multiaddress, monitor.monbasic',
         fix: 'remove them',
       },
     ])

@@ -6,7 +6,7 @@ import { changed, goldenFile, read } from './golden-file.ts'
 
 const PEER = '12D3KooWRN8KRjpyg9rsW2w7StbBRGper65psTZm68cjud9KAkaW'
 
-describe('a service.json of Go', () => {
+describe('a service.json written by Go', () => {
   it('is read with durations in milliseconds, the secret as bytes and absolute paths', () => {
     const config = read(goldenFile())
     expect(config.cluster.secret).toHaveLength(32)
@@ -51,7 +51,7 @@ describe('a service.json of Go', () => {
     ['observations', (c) => c.observations.tracing.service_name, 'cluster-daemon'],
     ['observations.tracing.sampling_prob', (c) => c.observations.tracing.sampling_prob, 0],
   ]
-  it.each(absent)('without %s has what Go makes of it', (path, get, expected) => {
+  it.each(absent)('without %s gets the same default as in Go', (path, get, expected) => {
     expect(get(read(changed({ [path]: undefined })))).toEqual(expected)
   })
 
@@ -81,11 +81,11 @@ describe('a service.json of Go', () => {
     ['consensus.raft.data_folder', 'there', (c) => c.consensus.raft.data_folder, '/conf/there'],
     ['api.restapi.http_log_file', '/var/log/x', (c) => c.api.restapi?.http_log_file, '/var/log/x'],
   ]
-  it.each(explicit)('with %s = %j takes it as it is meant', (path, value, get, expected) => {
+  it.each(explicit)('with %s = %j keeps the explicit value', (path, value, get, expected) => {
     expect(get(read(changed({ [path]: value })))).toEqual(expected)
   })
 
-  it('may come from an older release: keys that mean nothing any more are passed over', () => {
+  it('may come from an older release: obsolete keys are ignored', () => {
     const file = changed({
       state: {},
       datastore: { pebble: {} },
@@ -107,14 +107,14 @@ describe('a service.json of Go', () => {
     expect(read({ $schema: './service.schema.json', ...goldenFile() })).toEqual(read(goldenFile()))
   })
 
-  it('gives the identity that it held before release 0.11', () => {
+  it('yields the identity that it contained before release 0.11', () => {
     const file = changed({ 'cluster.id': PEER, 'cluster.private_key': 'CAES' })
     expect(readConfig(file, 'service.json', '/conf', {}).legacyIdentity).toEqual({ id: PEER, private_key: 'CAES' })
   })
 })
 
 describe('init_peerset', () => {
-  it('takes peer ids and multiaddresses, whose addresses are remembered', () => {
+  it('accepts peer ids and multiaddresses, and remembers the addresses', () => {
     const address = `/ip4/10.0.0.1/tcp/9096/p2p/${PEER}`
     const config = read(changed({ 'consensus.raft.init_peerset': [address] }))
     expect(config.consensus.raft.init_peerset).toEqual([PEER])
@@ -132,16 +132,16 @@ describe('ipfs_connector.embedded', () => {
     ['.5GB', 5e8],
     ['1.5 TiB', 1.5 * 2 ** 40],
     ['2000', 2000],
-  ])('takes the size %s', (storage_max, bytes) => {
+  ])('accepts the size %s', (storage_max, bytes) => {
     const { embedded } = read(changed({ ipfs_connector: { embedded: { storage_max } } })).ipfs_connector
     expect(embedded?.storage_max).toBe(bytes)
   })
 
-  it.each(['0GB', '10 XB', '1.2.3GB', '9999999999TB'])('refuses the size %s', (storage_max) => {
-    expect(() => read(changed({ ipfs_connector: { embedded: { storage_max } } }))).toThrow(/no size/)
+  it.each(['0GB', '10 XB', '1.2.3GB', '9999999999TB'])('rejects the size %s', (storage_max) => {
+    expect(() => read(changed({ ipfs_connector: { embedded: { storage_max } } }))).toThrow(/invalid size/)
   })
 
-  it('takes the place of ipfshttp', () => {
+  it('replaces ipfshttp', () => {
     const { ipfs_connector } = read(changed({ ipfs_connector: { embedded: { storage_max: '1TiB' } } }))
     expect(ipfs_connector).toEqual({
       embedded: {
@@ -158,7 +158,7 @@ describe('ipfs_connector.embedded', () => {
     })
   })
 
-  it('has limits of its own, and 0 is none', () => {
+  it('has its own limits, where 0 means no limit', () => {
     const { ipfs_connector } = read(
       changed({ ipfs_connector: { embedded: { pin_timeout: '0s', ipfs_request_timeout: '7s' } } }),
     )
@@ -170,26 +170,26 @@ describe('warnings', () => {
   const warningsOf = (file: ReturnType<typeof goldenFile>, env = {}) =>
     readConfig(file, 'service.json', '/conf', env).warnings.map(({ text }) => text)
 
-  it('are there for an empty secret', () => {
+  it('report an empty secret', () => {
     expect(warningsOf(changed({ 'cluster.secret': '' }))).toEqual([
       'Cluster secret is empty, cluster will start on unprotected network',
     ])
-    expect(warningsOf(goldenFile(), { CLUSTER_SECRET: '' })[0]).toContain('CLUSTER_SECRET is set, and empty')
+    expect(warningsOf(goldenFile(), { CLUSTER_SECRET: '' })[0]).toContain('CLUSTER_SECRET is set but empty')
   })
 
-  it('point out a variable that is nearly known, and no foreign one', () => {
+  it('report a misspelled variable, but not one of another program', () => {
     const env = { CLUSTER_RAFT_INITPEERSETS: 'x', CLUSTER_SERVICE_HOST: '10.0.0.1', CLUSTER_PORT: 'tcp://10.0.0.1:80' }
     expect(warningsOf(goldenFile(), env)).toEqual(['the environment variable CLUSTER_RAFT_INITPEERSETS is unknown'])
   })
 
-  it('name a variable whose section is not there', () => {
+  it('report a variable whose section is missing', () => {
     const file = changed({ ipfs_connector: { embedded: {} } })
     expect(warningsOf(file, { CLUSTER_IPFSHTTP_NODEMULTIADDRESS: '/dns4/ipfs/tcp/5001' })).toEqual([
       'the environment variable CLUSTER_IPFSHTTP_NODEMULTIADDRESS has no effect: the configuration has no section ipfs_connector.ipfshttp',
     ])
   })
 
-  it('name metrics that decide, and that this peer does not publish', () => {
+  it('report allocation metrics that this peer does not publish', () => {
     const rows: ReadonlyArray<readonly [string[], string | undefined]> = [
       [['tag:group', 'freespace'], undefined],
       [['tag:region', 'freespace'], '"tag:region"'],
@@ -198,14 +198,14 @@ describe('warnings', () => {
     ]
     for (const [names, missing] of rows) {
       const warnings = warningsOf(changed({ 'allocator.balanced.allocate_by': names }))
-      expect(warnings).toEqual(missing === undefined ? [] : [expect.stringContaining(`allocate_by has ${missing}`)])
+      expect(warnings).toEqual(missing === undefined ? [] : [expect.stringContaining(`allocate_by lists ${missing}`)])
     }
   })
 
-  it('name what only a shell replaces', () => {
+  it('report values that only a shell would expand', () => {
     for (const folder of ['~/raft', '$HOME/raft', '$(pwd)/raft'])
       expect(warningsOf(changed({ 'consensus.raft.data_folder': folder }))).toEqual([
-        `consensus.raft.data_folder is "${folder}" as it stands: nothing is replaced in it`,
+        `consensus.raft.data_folder is "${folder}", which is used literally, without shell expansion`,
       ])
   })
 })

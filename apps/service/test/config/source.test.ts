@@ -12,7 +12,7 @@ import { EXIT, exitCodeOf } from '../../src/exit-codes.ts'
 import { temporaryFolder } from '../folder.ts'
 import { goldenText } from './golden-file.ts'
 
-/** A server with one answer for each path, and a redirect to it. */
+/** Starts a server with a fixed response per path, and a redirect to it. */
 async function serve(answers: Readonly<Record<string, readonly [number, string]>>): Promise<string> {
   const server = createServer((request, response) => {
     const [status, body] = answers[request.url ?? ''] ?? [404, 'not here']
@@ -21,7 +21,7 @@ async function serve(answers: Readonly<Record<string, readonly [number, string]>
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void server.close())
-  // What a listening server has is an address with a port.
+  // A listening TCP server always has an AddressInfo.
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
@@ -32,7 +32,7 @@ function load(source: string, logger = new MemoryLogger()) {
 }
 
 describe('a service.json with a source', () => {
-  it('is what the source says, with the variables of this machine', async () => {
+  it('uses the remote configuration with local environment overrides', async () => {
     const url = await serve({ '/there': [200, goldenText('service.json')], '/moved': [302, '/there'] })
     const logger = new MemoryLogger()
     const { config } = await load(`${url}/moved`, logger)
@@ -43,12 +43,12 @@ describe('a service.json with a source', () => {
     ])
   })
 
-  it('is refused with the status and the answer', async () => {
+  it('is rejected with the HTTP status and body', async () => {
     const url = await serve({})
     await expect(load(`${url}/x`)).rejects.toThrow(`${url}/x: unsuccessful request (404): not here`)
   })
 
-  it('is fetched with the user and password of its URL, which are never shown', async () => {
+  it('is fetched with the credentials in its URL, which are never shown', async () => {
     const server = createServer(({ headers: { authorization } }, response) => {
       const isKnown = authorization === `Basic ${btoa('me:p@ss')}`
       response.writeHead(isKnown ? 200 : 401).end(isKnown ? goldenText('service.json') : '')
@@ -64,7 +64,7 @@ describe('a service.json with a source', () => {
     )
   })
 
-  it('may be there later when its source is away: a supervisor shall try again', async () => {
+  it('fails with a retryable error if the source is unreachable', async () => {
     const url = await serve({ '/busy': [503, 'later'] })
     for (const source of ['http://127.0.0.1:1/x', `${url}/busy`]) {
       const err = await load(source).catch((thrown: unknown) => thrown)
@@ -73,12 +73,12 @@ describe('a service.json with a source', () => {
     }
   })
 
-  it('is refused when the source has a source', async () => {
+  it('is rejected if the remote configuration has a source itself', async () => {
     const url = await serve({ '/a': [200, '{"source": "http://127.0.0.1/b"}'] })
     await expect(load(`${url}/a`)).rejects.toThrow('a sourced configuration cannot point to another source')
   })
 
-  it('is refused when the source does not answer, or stops in the middle', async () => {
+  it('is rejected if the source does not respond or stalls mid-response', async () => {
     const server = createServer((request, response) => {
       if (request.url === '/half') response.writeHead(200).write('{')
     })
@@ -90,13 +90,13 @@ describe('a service.json with a source', () => {
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
     for (const path of ['/never', '/half']) {
       await expect(fetchSource(`${url}${path}`, 50)).rejects.toThrow(
-        `could not fetch configuration from source: ${url}${path}: no whole answer within 50ms`,
+        `could not fetch configuration from source: ${url}${path}: no complete response within 50ms`,
       )
     }
   })
 
-  it('is refused when the source is no JSON', async () => {
+  it('is rejected if the source is not JSON', async () => {
     const url = await serve({ '/a': [200, 'nope'] })
-    await expect(load(`${url}/a`)).rejects.toThrow('no JSON')
+    await expect(load(`${url}/a`)).rejects.toThrow('invalid JSON')
   })
 })

@@ -4,20 +4,20 @@ import { variableWarnings } from '../../src/config/variable-names.ts'
 
 const meant = (name: string, value = 'x') => variableWarnings({ [name]: value }).map(({ fix }) => fix)
 
-describe('a CLUSTER_ variable that sets nothing', () => {
+describe('an unknown CLUSTER_ variable', () => {
   it.each([
-    // The section of another level, or both.
+    // The group instead of the section, or both.
     ['CLUSTER_ALLOCATOR_ALLOCATEBY', 'CLUSTER_BALANCED_ALLOCATEBY'],
     ['CLUSTER_API_RESTAPI_HTTPLISTENMULTIADDRESS', 'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS'],
     ['CLUSTER_INFORMER_TAGS_TAGS', 'CLUSTER_TAGS_TAGS'],
     ['CLUSTER_CONSENSUS_RAFT_INITPEERSET', 'CLUSTER_RAFT_INITPEERSET'],
     ['CLUSTER_CLUSTER_SECRET', 'CLUSTER_SECRET'],
-    // Underscores as in the file.
+    // Underscores as in service.json.
     ['CLUSTER_REPLICATION_FACTOR_MIN', 'CLUSTER_REPLICATIONFACTORMIN'],
     ['CLUSTER_PEER_NAME', 'CLUSTER_PEERNAME'],
     ['CLUSTER_RESTAPI_HTTP_LISTEN_MULTIADDRESS', 'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS'],
     ['CLUSTER_REST_API_BASIC_AUTH_CREDENTIALS', 'CLUSTER_RESTAPI_BASICAUTHCREDENTIALS'],
-    // A wrong word, or that of an old release.
+    // A wrong word, or one from an old release.
     ['CLUSTER_REST_HTTPLISTENMULTIADDRESS', 'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS'],
     ['CLUSTER_RESTAPI_LISTENMULTIADDRESS', 'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS'],
     ['CLUSTER_IPFSHTTP_NODEMULTIADDR', 'CLUSTER_IPFSHTTP_NODEMULTIADDRESS'],
@@ -28,13 +28,13 @@ describe('a CLUSTER_ variable that sets nothing', () => {
     ['CLUSTER_MONITORINGINTERVAL', 'CLUSTER_MONITORPINGINTERVAL'],
     ['CLUSTER_REPLICATIONFACTOR', 'CLUSTER_REPLICATIONFACTORMIN'],
     ['CLUSTER_SECRETS', 'CLUSTER_SECRET'],
-  ])('%s is warned of, with %s', (name, known) => {
-    expect(meant(name)).toEqual([`write ${known}`])
+  ])('%s causes a warning that suggests %s', (name, known) => {
+    expect(meant(name)).toEqual([`use ${known}`])
   })
 
-  it('is warned of with all keys of its section where it is like none', () => {
+  it('causes a warning that lists all keys of its section if none is similar', () => {
     expect(meant('CLUSTER_METRICS_LISTENMULTIADDRESS')).toEqual([
-      'behind CLUSTER_METRICS_ comes one of ENABLESTATS, PROMETHEUSENDPOINT, REPORTINGINTERVAL',
+      'CLUSTER_METRICS_ must be followed by one of ENABLESTATS, PROMETHEUSENDPOINT, REPORTINGINTERVAL',
     ])
   })
 
@@ -48,18 +48,18 @@ describe('a CLUSTER_ variable that sets nothing', () => {
       'CLUSTER_USERNAME',
     ],
     ...['CLUSTER_ID', 'CLUSTER_CREDENTIALS', 'CLUSTER_CRDT_TRUSTEDPEERS', 'CLUSTERS'],
-  ])('%s belongs to somebody else', (name) => {
+  ])('%s is assumed to belong to another program', (name) => {
     expect(meant(name)).toEqual([])
   })
 
-  it('is left alone when it is empty', () => {
+  it('is ignored if it is empty', () => {
     expect(meant('CLUSTER_PEER_NAME', '')).toEqual([])
   })
 })
 
-it('every variable is found by the path of its key, however that is written', () => {
+it('every variable is suggested for any spelling of the path of its key', () => {
   for (const [name, { path }] of VARIABLES) {
     const written = `CLUSTER_${path.join('_').toUpperCase()}`
-    expect(meant(written), written).toEqual(written === name ? [] : [`write ${name}`])
+    expect(meant(written), written).toEqual(written === name ? [] : [`use ${name}`])
   }
 })

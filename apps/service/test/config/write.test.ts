@@ -6,11 +6,11 @@ import { changed, goldenFile, goldenRun, goldenText } from './golden-file.ts'
 const parse = (file: ReturnType<typeof goldenFile>) => serviceSchema.parse(file)
 
 describe('a written service.json', () => {
-  it('is that of Go, byte for byte', () => {
+  it('matches that of Go byte for byte', () => {
     expect(formatConfig(parse(goldenFile()))).toBe(goldenText('service.json'))
   })
 
-  it('shows hidden keys once they differ, lists of one as text, maps in order', () => {
+  it('includes hidden keys with non-default values, writes single-item lists as strings, and sorts maps', () => {
     const text = goldenRun('svc-init-env').files_after?.['/mnt/conf/service.json'] ?? ''
     expect(formatConfig(parse(JSON.parse(text)))).toBe(text)
   })
@@ -20,14 +20,14 @@ describe('a written service.json', () => {
     expect(text).toContain('"peername": "\\u003ca\\u0026b\\u003e\\u2028"')
   })
 
-  it('leaves out sections that are not there', () => {
+  it('omits absent sections', () => {
     const text = formatConfig(parse(changed({ api: {}, 'informer.tags': undefined })))
     expect(JSON.parse(text)).not.toHaveProperty('api')
     expect(Object.keys(JSON.parse(text).informer)).toEqual(['disk', 'pinqueue'])
   })
 })
 
-it('the display form has no secret', () => {
+it('the display form contains no secrets', () => {
   const file = changed({ 'api.restapi.basic_auth_credentials': { alice: 'hunter2' } })
   const text = displayConfig(parse(file))
   expect(text).not.toContain('hunter2')

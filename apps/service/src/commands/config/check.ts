@@ -2,12 +2,12 @@ import type { ExitCode } from '../../exit-codes.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class ConfigCheck extends BaseCommand {
-  static override summary = 'Says whether a start, or a reload, would take service.json'
+  static override summary = 'Validates service.json before a start or a reload'
   static override description = `
-Reads the file with the CLUSTER_* variables and the certificates that it names,
-and changes nothing. "doctor" also looks at ports, peers and IPFS.
+Checks the file, the CLUSTER_* environment variables and the TLS certificates
+without changing anything. "doctor" also checks ports, peers and IPFS.
 
-Each line begins with PASS, WARN or FAIL. The exit code is 0 without a FAIL.`
+Each line starts with PASS, WARN or FAIL. The exit code is 0 unless a check fails.`
 
   async run(): Promise<ExitCode> {
     const { flags } = await this.parse(ConfigCheck)

@@ -1,10 +1,10 @@
 import { BaseCommand } from '../base-command.ts'
 
 export class ConfigShow extends BaseCommand {
-  static override summary = 'Shows each value that counts, and where it comes from'
+  static override summary = 'Shows the effective configuration and the source of each value'
   static override description = `
-Lists the keys of service.json with their values, and behind each the file or the
-variable that has it, or "default". Secrets are hidden.`
+Lists every setting with its value and its source: the file, an environment
+variable, or "default". Secrets are hidden.`
 
   async run(): Promise<void> {
     const { flags } = await this.parse(ConfigShow)

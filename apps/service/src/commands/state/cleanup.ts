@@ -4,8 +4,8 @@ import { BaseCommand } from '../base-command.ts'
 export class StateCleanup extends BaseCommand {
   static override summary = 'remove persistent data'
   static override description = `
-Takes the consensus data of this peer away, including the pinset. The next
-start is like a first one. The old data is kept beside it as raft.old.N.`
+Removes the consensus data of this peer, including the pinset. The next start
+behaves like a first start. The old data is kept as raft.old.N.`
 
   static override flags = { force: Flags.boolean({ char: 'f', description: 'skip confirmation prompt' }) }
 
@@ -19,9 +19,9 @@ start is like a first one. The old data is kept beside it as raft.old.N.`
     await withStoppedPeer(session, this.say, async ({ config }) => {
       const prompt = new Prompt(process.stdin, process.stdout)
       const question = 'The peer state will be removed.  Existing pins may be lost. Continue? [y/n]:'
-      const goOn = session.force || (await prompt.confirm(question))
+      const isConfirmed = session.force || (await prompt.confirm(question))
       await prompt.close()
-      if (!goOn) return
+      if (!isConfirmed) return
       await during('cleaning state', () => cleanRaftFolder(config, session.logger))
       session.logger.info('data correctly cleaned up')
     })

@@ -4,22 +4,22 @@ import { BaseCommand } from '../base-command.ts'
 export class StateExport extends BaseCommand {
   static override summary = 'save the state to a JSON file'
   static override description = `
-Writes the pinset of this stopped peer, one JSON object a line, to a file or to
-the standard output.
+Writes the pinset of this stopped peer to a file or to standard output, one
+JSON object per line.
 
-If the peer does not start because its log or a snapshot is damaged, and there
-are no other peers to get the pins from, --damaged saves the pins that its
-pinset still has. "state cleanup" and "state import" then make a new cluster.`
+If the peer cannot start because its log or a snapshot is corrupt, and no other
+peer has the pins, --damaged exports the pins that are still in its pinset.
+Then run "state cleanup" and "state import" to create a new cluster from them.`
 
   static override flags = {
     file: Flags.string({ char: 'f', default: '', description: 'writes to an output file' }),
-    damaged: Flags.boolean({ description: 'do without a log that is damaged' }),
+    damaged: Flags.boolean({ description: 'skip a corrupt log or snapshot' }),
   }
 
-  /** In this command, `-f` is the file. */
+  /** In this command `-f` means `--file`, so `--force` loses its short name. */
   static override baseFlags = {
     ...BaseCommand.baseFlags,
-    force: Flags.boolean({ hidden: true, description: 'accepted, does nothing' }),
+    force: Flags.boolean({ hidden: true, description: 'no effect; accepted for compatibility' }),
   }
 
   async run(): Promise<void> {

@@ -4,12 +4,12 @@ import { BaseCommand } from '../base-command.ts'
 export class StateImport extends BaseCommand {
   static override summary = "load the state from a file produced by 'export'"
   static override description = `
-Replaces the pinset of this stopped peer by the pins of a file, or of the
-standard input. Nothing is changed before all of it was read; the old state is
-kept beside the new one as raft.old.N.
+Replaces the pinset of this stopped peer with the pins from a file or from
+standard input. Nothing changes until all input has been read. The old state
+is kept as raft.old.N.
 
-Afterwards this peer is a cluster of its own: clean up the other peers and let
-them join it. With an init_peerset, import the same file on each of its peers
+Afterwards this peer is a single-peer cluster: clean up the other peers and let
+them join it. If init_peerset is set, import the same file on each listed peer
 instead.`
 
   static override args = {
@@ -33,7 +33,7 @@ instead.`
       default: '',
       description: 'Overwrite allocations for all pins on import. Comma-separated list of peer IDs',
     }),
-    'allow-empty': Flags.boolean({ description: 'take a file without pins, which empties the pinset' }),
+    'allow-empty': Flags.boolean({ description: 'accept a file without pins, which empties the pinset' }),
   }
 
   async run(): Promise<void> {

@@ -2,23 +2,25 @@ import { Args, Flags, UsageError } from '@cluster/cli'
 import { BaseCommand } from '../base-command.ts'
 
 export class StateRestore extends BaseCommand {
-  static override summary = 'make the state of this stopped peer what a backup says'
+  static override summary = 'restore the state of this stopped peer from a backup'
   static override description = `
-Reads a file of "ipfs-cluster-ctl backup", also from a pipe, or from the standard
-input as "-". It verifies the whole backup, and tells how many pins that adds,
-changes and removes; --dry-run lists them, and ends with that.
+Reads a backup made by "ipfs-cluster-ctl backup" from a file, a pipe or standard
+input ("-"). It verifies the whole backup and reports how many pins it adds,
+changes and removes. --dry-run lists those pins without changing anything.
 
-Afterwards this peer is the only member of a new cluster, whatever init_peerset
-says. Start it, run "state cleanup" on the others, and start them with
---bootstrap. Their pins wait for them for repin_grace_period.
+Afterwards this peer is the only member of a new cluster, regardless of
+init_peerset. Start it, run "state cleanup" on the other peers, and start them
+with --bootstrap. Their pins are not reallocated until repin_grace_period ends.
 
-Where the cluster runs, use "ipfs-cluster-ctl restore" instead: all peers keep
-running.`
+If the cluster is running, use "ipfs-cluster-ctl restore" instead, which needs
+no downtime.`
 
-  static override args = { file: Args.string({ description: 'the backup, or - for the standard input' }) }
+  static override args = { file: Args.string({ description: 'the backup file, or - for standard input' }) }
 
   static override flags = {
-    'dry-run': Flags.boolean({ description: 'list what would be added, changed and removed, and change nothing' }),
+    'dry-run': Flags.boolean({
+      description: 'list what would be added, changed and removed, without changing anything',
+    }),
     force: Flags.boolean({ char: 'f', description: 'skip confirmation prompt' }),
     'replication-min': Flags.integer({
       aliases: ['rmin'],
@@ -32,7 +34,7 @@ running.`
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(StateRestore)
-    if (args.file === undefined) throw new UsageError('state restore needs the file of a backup')
+    if (args.file === undefined) throw new UsageError('state restore needs a backup file')
     const { runRestore } = await import('../../state/run-restore.ts')
     const { parseFactors } = await import('../../state/restored-pins.ts')
     await runRestore({

@@ -2,12 +2,12 @@ import type { ExitCode } from '../../exit-codes.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class StateVerify extends BaseCommand {
-  static override summary = 'check log, pinset and IPFS against each other'
+  static override summary = 'check that the raft log, the pinset and IPFS are consistent'
   static override description = `
-Reads all data of this stopped peer, builds the pinset again from the log, and
-compares it with the stored one, and that with the pins in IPFS.
+Reads all data of this stopped peer, rebuilds the pinset from the log, and
+compares it with the stored pinset. Then compares that with the pins in IPFS.
 
-Each line begins with PASS, WARN or FAIL. The exit code is 0 without a FAIL.
+Each line starts with PASS, WARN or FAIL. The exit code is 0 unless a check fails.
 "ipfs-cluster-ctl verify" checks the content of running peers.`
 
   async run(): Promise<ExitCode> {
@@ -18,12 +18,12 @@ Each line begins with PASS, WARN or FAIL. The exit code is 0 without a FAIL.
     const { verifyState } = await import('../../state/verify.ts')
     const { withStoppedPeer } = await import('../../state/with-peer.ts')
     return withStoppedPeer(session, this.say, async (peer) => {
-      let isWell = true
+      let hasPassed = true
       for await (const finding of verifyState(peer, session.folder, session.logger)) {
-        isWell &&= finding.level !== 'FAIL'
+        hasPassed &&= finding.level !== 'FAIL'
         process.stdout.write(`${findingLine(finding)}\n`)
       }
-      return isWell ? EXIT.ok : EXIT.data
+      return hasPassed ? EXIT.ok : EXIT.data
     })
   }
 }

@@ -3,7 +3,7 @@ import { about, describedAs, httpAddresses, multiaddress, multiaddresses } from 
 import { httpApiSection, initialCors, ipfsProxySection } from '@cluster/rest-api/config'
 import * as z from 'zod'
 
-/** An empty list means the default address, as in Go; an API is switched off by leaving its section out. */
+/** As in Go, an empty list means the default address. To disable an API, omit its section. */
 const listenAt = (fallback: string) =>
   z
     .codec(httpAddresses, z.array(z.string()), {
@@ -33,7 +33,7 @@ const httpApi = (address: string, description: string) =>
         const together = (keys: Readonly<Record<string, string | readonly string[]>>) => {
           const missing = Object.keys(keys).filter((key) => keys[key]?.length === 0)
           if (missing.length === 0 || missing.length === Object.keys(keys).length) return
-          const message = `is missing: ${Object.keys(keys).join(', ')} go together`
+          const message = `is missing: ${Object.keys(keys).join(', ')} must be set together`
           for (const key of missing) ctx.addIssue({ code: 'custom', path: [key], message, input: '' })
         }
         const { ssl_cert_file, ssl_key_file, libp2p_listen_multiaddress, id, private_key } = config
@@ -43,23 +43,23 @@ const httpApi = (address: string, description: string) =>
     description,
   )
 
-const REST_API = 'The REST API. Without this section there is none.'
+const REST_API = 'The REST API. Omit this section to disable it.'
 export const restapi = about(
   httpApi('/ip4/127.0.0.1/tcp/9094', REST_API).safeExtend({
     dashboard: about(
       z.boolean().prefault(true).meta(hidden),
-      'Whether the API has a web page at `/ui/`, which shows the cluster. Its users have the same rights as in the API.',
+      'Whether the API serves the web dashboard at `/ui/`. Users have the same permissions there as in the API.',
     ),
     show_log: about(
       z.boolean().prefault(false).meta(hidden),
-      'Whether the API, and so the web page, gives the latest lines of the log. They name pins, addresses and users.',
+      'Whether the API and the dashboard expose the most recent log lines. These can contain pins, addresses and usernames.',
     ),
   }),
   REST_API,
 )
 export const pinsvcapi = httpApi(
   '/ip4/127.0.0.1/tcp/9097',
-  'The pinning services API. Without this section there is none.',
+  'The pinning services API. Omit this section to disable it.',
 )
 export const httpApiInit = initialCors
 
@@ -74,5 +74,5 @@ export const ipfsproxy = about(
     extract_headers_path: proxy.extract_headers_path.meta(hidden),
     extract_headers_ttl: proxy.extract_headers_ttl.meta(hidden),
   }),
-  'The RPC of an IPFS daemon, where pins go to the cluster. Without this section there is none.',
+  'A proxy for the RPC API of the IPFS daemon that redirects pin operations to the cluster. Omit this section to disable it.',
 )

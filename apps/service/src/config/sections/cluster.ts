@@ -9,7 +9,7 @@ import { parseLevels } from '../../logging.ts'
 const peer = clusterKeys.shape
 const host = hostKeys.shape
 
-/** Several parts share this section. Their keys are in the order in which Go writes them. */
+/** Several components share this section. The keys are in the order in which Go writes them. */
 const keys = z.strictObject({
   peername: peer.peername,
   secret: host.secret,
@@ -49,17 +49,17 @@ const keys = z.strictObject({
       })
       .meta({ hidden: true })
       .prefault(''),
-    'From which level on lines are logged, for all parts and for single ones: `info,pintracker:debug`.',
-    '`--loglevel` and `IPFS_CLUSTER_LOG_LEVEL` win.',
+    'Minimum log level, overall and per component, for example `info,pintracker:debug`.',
+    '`--loglevel` and `IPFS_CLUSTER_LOG_LEVEL` take precedence.',
   ),
   ...backupKeys.shape,
   peerstore_file: about(
     z.string().meta({ hidden: true }).prefault('peerstore'),
-    'Name of the file with the addresses of the other peers, below the configuration folder.',
+    'File that stores the addresses of the other peers, relative to the configuration directory.',
   ),
   peer_addresses: about(
     z.array(multiaddress).prefault([]),
-    'Addresses of other peers that are always known, and tried before those of the peerstore file. Each ends in `/p2p/ID`.',
+    'Static addresses of other peers, tried before those in the peerstore file. Each must end in `/p2p/ID`.',
   ),
 })
 
@@ -67,7 +67,7 @@ export const cluster = about(
   keys.superRefine((section, ctx) => {
     checkHostKeys(ctx)
     checkClusterKeys(ctx)
-    if (section.peerstore_file === '') refuseKey(ctx, 'peerstore_file', 'is empty: name a file')
+    if (section.peerstore_file === '') refuseKey(ctx, 'peerstore_file', 'is empty: set a file name')
   }),
-  'This peer, its network, and the defaults for the options of pins.',
+  'General peer settings, networking and default pin options.',
 )

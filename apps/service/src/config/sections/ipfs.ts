@@ -11,16 +11,16 @@ export const ipfshttp = about(
     unpin_disable: shape.unpin_disable.meta({ hidden: true }),
     authorization: shape.authorization.meta({ hidden: true, secret: true }),
   }),
-  'The Kubo daemon beside this peer.',
+  'The Kubo daemon that this peer uses.',
 )
 export const ipfshttpInit = { node_multiaddress: '/ip4/127.0.0.1/tcp/5001' } satisfies z.input<typeof ipfshttp>
 
-/** A size as a number of bytes. 0 is refused: users may mean "no limit" by it, but the node would store nothing. */
+/** Parses a size into bytes. Rejects 0: users may mean "no limit", but the node would store nothing. */
 const bytes = z.codec(z.string(), z.number(), {
   decode: (text, ctx) => {
     const count = bytesOf(text)
     if (count !== undefined && Number.isSafeInteger(count) && count > 0) return count
-    ctx.issues.push({ code: 'custom', input: text, message: 'no size: write it as 500MB, 10GB or 1TiB' })
+    ctx.issues.push({ code: 'custom', input: text, message: 'invalid size: use a value such as 500MB, 10GB or 1TiB' })
     return z.NEVER
   },
   encode: (count) => (count % 1e9 === 0 ? `${count / 1e9}GB` : `${count}B`),
@@ -30,7 +30,7 @@ const node = embeddedSection.shape
 
 export const embedded = about(
   embeddedSection.extend({
-    // Addresses are checked when the file is read, so that the error names the key.
+    // Validate addresses while loading the file, so that the error names the key.
     listen_multiaddress: describedAs(
       node.listen_multiaddress,
       multiaddresses.prefault(defaultOf(node.listen_multiaddress)),
@@ -40,5 +40,5 @@ export const embedded = about(
     informer_trigger_interval: node.informer_trigger_interval.meta({ hidden: true }),
     unpin_disable: node.unpin_disable.meta({ hidden: true }),
   }),
-  'An IPFS node inside this peer, in place of a Kubo daemon. `init --ipfs embedded` writes this section.',
+  'An IPFS node that runs inside the peer process, instead of a Kubo daemon. `init --ipfs embedded` writes this section.',
 )

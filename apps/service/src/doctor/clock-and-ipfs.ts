@@ -1,20 +1,21 @@
 import { readdir, stat, statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { errorText, type Logger } from '@cluster/interface'
+import { errorText, isClusterError, type Logger } from '@cluster/interface'
 import { KuboConnector } from '@cluster/ipfs-connector'
 import { systemClock } from '@cluster/runtime'
 import type { ServiceConfig } from '../config/schema.ts'
+import { IPFS_UNREACHABLE_FIX } from '../ipfs-fix.ts'
 import { type Finding, fail, failed, pass, warn } from './finding.ts'
 
-/** Milliseconds. The times of files are less exact than the clock, and may come from another machine. */
+/** Tolerance for file timestamps, which are coarser than the clock and may come from another machine. */
 const CLOCK_SLACK_MS = 5_000
-/** This program did not exist before. */
+/** A clock that shows an earlier date is wrong: this program did not exist yet. */
 const EARLIEST_MS = Date.UTC(2025, 0, 1)
 
-/** Checks the clock. It must be right, because metrics and pins expire by it. */
+/** Checks the system clock, on which the expiry of metrics and pins depends. */
 export async function checkClock(folder: string, now: number): Promise<readonly Finding[]> {
   const text = new Date(now).toISOString()
-  if (now < EARLIEST_MS) return [fail('clock', `${text} is in the past`, 'set the clock, run an NTP service')]
+  if (now < EARLIEST_MS) return [fail('clock', `${text} is in the past`, 'set the clock and run an NTP service')]
   const names = await readdir(folder).catch(() => [])
   for (const name of names) {
     const { mtimeMs } = await stat(join(folder, name)).catch(() => ({ mtimeMs: 0 }))
@@ -23,7 +24,7 @@ export async function checkClock(folder: string, now: number): Promise<readonly 
         warn(
           'clock',
           `${text}, but ${name} was written at ${new Date(mtimeMs).toISOString()}`,
-          'set the clock, run an NTP service',
+          'set the clock and run an NTP service',
         ),
       ]
     }
@@ -40,9 +41,10 @@ export async function checkIpfs(config: ServiceConfig, logger: Logger): Promise<
   const connector = new KuboConnector({ config: ipfshttp, clock: systemClock, log: logger })
   try {
     const { id } = await connector.id({ signal: AbortSignal.timeout(IPFS_TIMEOUT_MS) })
-    return [pass('IPFS', `${ipfshttp.node_multiaddress} answers, peer id ${id}`)]
+    return [pass('IPFS', `${ipfshttp.node_multiaddress} is reachable, peer id ${id}`)]
   } catch (err) {
-    return [failed('IPFS', err)]
+    if (!isClusterError(err, 'IPFS_UNREACHABLE')) return [failed('IPFS', err)]
+    return [fail('IPFS', err.message, IPFS_UNREACHABLE_FIX)]
   } finally {
     await connector.stop()
   }
@@ -55,7 +57,7 @@ async function checkEmbedded({
   folder: string
   storage_max: number
 }): Promise<readonly Finding[]> {
-  const existing = await nearestFolder(folder)
+  const existing = await nearestExistingFolder(folder)
   try {
     const { bavail, bsize } = await statfs(existing)
     const free = bavail * bsize
@@ -67,12 +69,12 @@ async function checkEmbedded({
   }
 }
 
-async function nearestFolder(folder: string): Promise<string> {
+async function nearestExistingFolder(folder: string): Promise<string> {
   const exists = await stat(folder).then(
     () => true,
     () => false,
   )
-  return exists || dirname(folder) === folder ? folder : nearestFolder(dirname(folder))
+  return exists || dirname(folder) === folder ? folder : nearestExistingFolder(dirname(folder))
 }
 
 const gigabytes = (bytes: number): string => `${(bytes / 1e9).toFixed(1)} GB`

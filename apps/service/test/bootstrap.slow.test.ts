@@ -7,7 +7,7 @@ import { startAll, stopAll, TestPeer } from './running.ts'
 const filesOf = ({ folder }: TestPeer) => readdirSync(folder).sort()
 
 describe('a cluster with a fixed peerset', () => {
-  it('is founded when all have said that they have no log, with a new identity each time', async () => {
+  it('is bootstrapped once all peers report that they have no log, with a new cluster id each time', async () => {
     const peers = await TestPeer.listed(3)
     const names = new Set<string>()
     for (let life = 0; life < 2; life++) {
@@ -24,21 +24,21 @@ describe('a cluster with a fixed peerset', () => {
     expect(names.size).toBe(2)
   }, 60_000)
 
-  it('is not founded by one alone, who fails in time and leaves nothing but its list', async () => {
+  it('is not bootstrapped by a lone peer, which times out and only persists its peer list', async () => {
     const [alone, ...others] = await TestPeer.listed(3, { 'consensus.raft.wait_for_leader_timeout': '1s' })
     if (!alone) throw new Error('three peers')
     await expect(alone.start()).rejects.toMatchObject({ code: 'NO_LEADER' })
-    for (const { id } of others) expect(alone.said).toContain(`Missing ${id}`)
-    expect(alone.said).toContain('connection refused: nothing listens there')
+    for (const { id } of others) expect(alone.logged).toContain(`Missing ${id}`)
+    expect(alone.logged).toContain('connection refused: nothing listens there')
     expect(filesOf(alone)).toEqual(['peerstore', 'raft.start'])
     for (const peer of [alone, ...others]) peer.settings['consensus.raft.wait_for_leader_timeout'] = '15s'
-    // The list stood in the environment of its first start only.
+    // The list was only set in the environment of the first start.
     alone.settings['consensus.raft.init_peerset'] = []
     await startAll([alone, ...others])
     expect(await alone.members()).toHaveLength(3)
   }, 60_000)
 
-  it('is not founded by peers with different lists', async () => {
+  it('is not bootstrapped by peers with different lists', async () => {
     const [a, b] = await TestPeer.listed(2)
     const third = await TestPeer.create()
     if (!a || !b) throw new Error('two peers')
@@ -50,7 +50,7 @@ describe('a cluster with a fixed peerset', () => {
 })
 
 describe('a peer without a log whose peerstore lists others', () => {
-  it('founds a cluster when they say that they have none either', async () => {
+  it('bootstraps a cluster if they report that they have no log either', async () => {
     const [a, b] = await Promise.all([TestPeer.create(), TestPeer.create()])
     a.writePeerstore(b)
     b.writePeerstore(a)
@@ -59,19 +59,20 @@ describe('a peer without a log whose peerstore lists others', () => {
     expect(await b.members()).toEqual([b.id])
   }, 30_000)
 
-  it('founds none while they are silent, until its state is cleaned up', async () => {
+  it('does not bootstrap while they are unreachable, until its state is cleaned up', async () => {
     const [a, gone] = await Promise.all([TestPeer.create(), TestPeer.create()])
-    // The peer says for whom it waits only when it has asked them. On a busy machine that takes longer than a second.
+    // The peer only logs which peers it is waiting for after querying them, which can take over a second on a busy
+    // machine.
     a.settings['consensus.raft.wait_for_leader_timeout'] = '4s'
     a.writePeerstore(gone)
     await expect(a.start()).rejects.toMatchObject({ code: 'LOG_MISSING', data: { peers: [gone.id], doAnswer: false } })
-    expect(a.said).toContain(`Missing ${gone.id}`)
+    expect(a.logged).toContain(`Missing ${gone.id}`)
     await new RaftFolder(join(a.folder, 'raft')).writeStartNote({ peerset: [], members: [], isAnew: true })
     await startAll([a])
     expect(await a.members()).toEqual([a.id])
   }, 30_000)
 
-  it('founds none beside their cluster, which does not list it', async () => {
+  it('does not bootstrap if they have a cluster that does not list it', async () => {
     const [a, b] = await Promise.all([TestPeer.create(), TestPeer.create()])
     await startAll([a])
     b.writePeerstore(a)

@@ -6,19 +6,20 @@ import { isRemoved, ownViewOf } from './missed-removal.ts'
 import type { Mismatch } from './peerset-check.ts'
 import type { Base } from './prepare-peer.ts'
 
-/** After so many milliseconds without a leader the members are asked whether they still list this peer. */
-const SILENCE_MS = 5_000
+/** After this long without a leader, check whether the members still list this peer. */
+const LEADERLESS_MS = 5_000
 
 /**
- * Resolves when this peer was removed and no leader tells it: it did not run for a moment, or a Go leader fell silent
- * before the entry that removes it had arrived. Else it would wait for a leader for ever. Rejects when `signal` fires.
+ * Resolves when this peer was removed without being notified: it was briefly suspended, or a Go leader stopped
+ * replicating to it before the removal entry arrived. Without this check it would wait for a leader forever. Rejects
+ * when `signal` aborts.
  */
-export async function unheardRemoval(base: Base, peer: ComposedPeer, signal: AbortSignal): Promise<void> {
+export async function unnotifiedRemoval(base: Base, peer: ComposedPeer, signal: AbortSignal): Promise<void> {
   const { membership } = peer
   const isLeaderless = () => (membership.leader() === undefined ? true : undefined)
   for (;;) {
     await membership.until(isLeaderless, { signal })
-    await pause(base.options.clock, SILENCE_MS, signal)
+    await pause(base.options.clock, LEADERLESS_MS, signal)
     if (isLeaderless() && (await isUnlisted(base, peer, signal)) && isLeaderless()) return
   }
 }
@@ -34,7 +35,7 @@ async function isUnlisted(base: Base, peer: ComposedPeer, signal: AbortSignal): 
     return await isRemoved(joinDeps(base), unlisted, ownViewOf(peer, signal))
   } catch (err) {
     signal.throwIfAborted()
-    base.options.logger.child('cluster').debug('the members do not say whether this peer was removed', {
+    base.options.logger.child('cluster').debug('cannot confirm with the members whether this peer was removed', {
       err: errorText(err),
     })
     return false

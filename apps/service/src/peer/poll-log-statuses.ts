@@ -1,0 +1,69 @@
+import type { Clock, PeerId, Timer } from '@cluster/interface'
+import type { StartStep } from '@cluster/raft'
+import type { LogStatuses } from './log-statuses.ts'
+import type { Network } from './network.ts'
+
+/** How often to check for peers that can be queried. New connections and replies trigger a check immediately. */
+const POLL_MS = 200
+/** Delay before a peer that has replied is queried again. Its reply only changes if it gets a log. */
+const REQUERY_MS = 2_000
+
+/** The final decisions for a peer without a log. `go-on` only applies to peers with a log, and `ask` is not final. */
+export type Decided = Exclude<StartStep, { type: 'ask' | 'go-on' }>
+
+export interface PollDeps {
+  readonly logStatuses: LogStatuses
+  readonly network: Pick<Network, 'host' | 'connections'>
+  readonly clock: Clock
+  readonly signal: AbortSignal
+}
+
+/** Polls other peers for their log status until `decide` returns a final decision. Rejects if the signal aborts. */
+export async function pollUntilDecided(
+  { logStatuses, network, clock, signal }: PollDeps,
+  decide: () => StartStep,
+): Promise<Decided> {
+  const decided = Promise.withResolvers<Decided>()
+  const stop = new AbortController()
+  const done = AbortSignal.any([signal, stop.signal])
+  /** Peers with a request in flight or in their retry delay. */
+  const throttled = new Set<PeerId>()
+  let timer: Timer | undefined
+  const ask = async (peer: PeerId) => {
+    throttled.add(peer)
+    const delayMs = await logStatuses.ask(peer, done).then(
+      () => REQUERY_MS,
+      () => POLL_MS,
+    )
+    if (!done.aborted) clock.schedule(delayMs, () => throttled.delete(peer))
+  }
+  const check = () => {
+    if (done.aborted) return
+    const step = decide()
+    if (step.type === 'go-on') return
+    if (step.type !== 'ask') {
+      decided.resolve(step)
+      return
+    }
+    for (const peer of step.whom) if (!throttled.has(peer) && network.connections.isConnected(peer)) void ask(peer)
+  }
+  const repeat = () => {
+    check()
+    timer = clock.schedule(POLL_MS, repeat)
+  }
+  const onAbort = () => decided.reject(signal.reason)
+  const unsubscribe = logStatuses.onStatus(check)
+  network.host.addEventListener('peer:connect', check)
+  signal.addEventListener('abort', onAbort, { once: true })
+  try {
+    signal.throwIfAborted()
+    repeat()
+    return await decided.promise
+  } finally {
+    stop.abort()
+    timer?.cancel()
+    unsubscribe()
+    network.host.removeEventListener('peer:connect', check)
+    signal.removeEventListener('abort', onAbort)
+  }
+}

@@ -1,0 +1,112 @@
+import { ClusterError, type PeerId } from '@cluster/interface'
+import type { LogStatus, Request } from '@cluster/raft'
+import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
+import { describe, expect, test } from 'vitest'
+import { Admission } from '../src/peer/entrance.ts'
+import type { JoinRemote } from '../src/peer/join.ts'
+import { LogStatuses } from '../src/peer/log-statuses.ts'
+import { infoOf } from './peer-info.ts'
+
+const signal = new AbortController().signal
+
+interface Cluster {
+  readonly members: readonly PeerId[]
+  /** Whether its peers run this release. */
+  readonly supportsLogStatus: boolean
+  readonly leader: PeerId
+}
+
+/** Sets up peer `x` in front of a fake cluster that records the calls it receives. */
+function setUp({ members, supportsLogStatus, leader }: Cluster, isToldToJoin = true) {
+  const calls: string[] = []
+  let listed = members
+  const remote: JoinRemote = {
+    id: async (peer) => infoOf(peer, listed),
+    clusterId: async () => undefined,
+    rmPeer: async (peer: PeerId, removed: PeerId) => {
+      calls.push(`${peer}: remove ${removed}`)
+      if (peer !== leader) throw new ClusterError('NOT_LEADER', { leader })
+      listed = listed.filter((id) => id !== removed)
+    },
+    peerAdd: async (peer: PeerId, added: PeerId) => {
+      calls.push(`${peer}: add ${added}`)
+      return infoOf(added)
+    },
+  }
+  const status = (): LogStatus => ({
+    ...{ log: 'member', group: 'one', isNew: false },
+    members: listed.map((id) => ({ id, suffrage: 'voter' })),
+  })
+  const requestLogStatus = async () => {
+    if (!supportsLogStatus) throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Consensus.Standing' })
+    return status()
+  }
+  const logStatuses = new LogStatuses({ requestLogStatus, remote })
+  logStatuses.setOwn(() => ({ ...status(), log: 'lost' }))
+  const network = { book: { addressesOf: () => [] } }
+  const clock = new VirtualClock()
+  const target = {
+    peer: 'a',
+    address: '/p2p/a',
+    info: { clusterPeers: members },
+    clusterId: 'one',
+    cluster: new Set(members),
+  }
+  const deps = { self: 'x', network, remote, clock, logger: new MemoryLogger(), logStatuses }
+  return { admission: new Admission(deps, target, { isToldToJoin }), calls, clock }
+}
+
+const heartbeat = (from: PeerId, group?: string): Request => ({
+  ...{ type: 'heartbeat', id: 1, from, to: 'x', term: 3, group },
+})
+
+describe('a peer without a log', () => {
+  test('asks to join if it is new, and then accepts every leader of that cluster', async () => {
+    const { admission, calls } = setUp({ members: ['a', 'b'], supportsLogStatus: false, leader: 'b' })
+    expect(admission.admits(heartbeat('b'))).toBe(false)
+    await admission.ask(signal)
+    expect(calls).toEqual(['a: add x'])
+    expect(admission.admits(heartbeat('b'))).toBe(true)
+    expect(admission.admits(heartbeat('b', 'one'))).toBe(true)
+    // A member that joined later is recognized by the cluster id. A peer of another cluster is not.
+    expect(admission.admits(heartbeat('d', 'one'))).toBe(true)
+    expect(admission.admits(heartbeat('d', 'two'))).toBe(false)
+    expect(admission.admits(heartbeat('d'))).toBe(false)
+  })
+
+  test('waits for the leader to readmit it if it is listed and the leader sends a group', async () => {
+    const { admission, calls } = setUp({ members: ['a', 'b', 'x'], supportsLogStatus: true, leader: 'b' }, false)
+    await admission.ask(signal)
+    expect(calls).toEqual([])
+    expect(admission.isJoining).toBe(false)
+    expect(admission.admits(heartbeat('b', 'one'))).toBe(true)
+  })
+
+  test('has itself removed before rejoining a Go cluster that lists it, and accepts no leader until then', async () => {
+    const { admission, calls, clock } = setUp(
+      { members: ['a', 'b', 'x'], supportsLogStatus: false, leader: 'b' },
+      false,
+    )
+    const asked = admission.ask(signal)
+    await settle()
+    expect(admission.admits(heartbeat('b'))).toBe(false)
+    await clock.advance(1_000)
+    await asked
+    expect(calls).toEqual(['a: remove x', 'b: remove x', 'a: add x'])
+    expect(admission.admits(heartbeat('b'))).toBe(true)
+    // The leader's message arrived during the join, so it must not trigger another one.
+    void admission.rejoinIfNeeded(signal)
+    await settle()
+    expect(calls).toHaveLength(3)
+  })
+
+  test('also has itself removed if the leader turns out to be a Go peer', async () => {
+    const { admission, calls } = setUp({ members: ['a', 'b', 'x'], supportsLogStatus: true, leader: 'b' }, false)
+    await admission.ask(signal)
+    const again = admission.rejoinIfNeeded(signal)
+    expect(admission.admits(heartbeat('b'))).toBe(false)
+    await again
+    expect(calls).toEqual(['b: remove x', 'a: add x'])
+    expect(admission.admits(heartbeat('b'))).toBe(true)
+  })
+})
