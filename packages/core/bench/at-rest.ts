@@ -9,7 +9,10 @@ import { create } from 'multiformats/hashes/digest'
 import { levelStores, PinState } from '../src/index.ts'
 import { encodePinRecord } from '../src/state/pin-record.ts'
 
-/** Memory and start of a process that only holds a pinset. `node --conditions=@cluster/source bench/at-rest.ts [PINS]`. */
+/**
+ * Measures the memory use and startup time of a process that only holds a pinset. Run it with `node
+ * --conditions=@cluster/source bench/at-rest.ts [PINS]`.
+ */
 
 const [, script = '', count = '1000000', folder] = process.argv
 const logger = new MemoryLogger()

@@ -14,7 +14,10 @@ import { create } from 'multiformats/hashes/digest'
 import { encodeLogOp, exportPins, importPins, levelStores, PinState } from '../src/index.ts'
 import { metaPut } from '../src/state/pin-level.ts'
 
-/** Speed and memory of the pin state. `node --conditions=@cluster/source bench/pin-state.ts [--pins N]`. */
+/**
+ * Measures the speed and memory use of the pin state. Run it with `node --conditions=@cluster/source bench/pin-state.ts
+ * [--pins N]`.
+ */
 
 const { values } = parseArgs({ options: { pins: { type: 'string', default: '1000000' } }, strict: false })
 const PINS = Number(values.pins)
@@ -39,7 +42,7 @@ const pinAt = (n: number): Pin => {
 
 const rss = (): string => `${Math.round(process.memoryUsage.rss() / 1e6)} MB RSS`
 const started = (): { ms: number; cpu: NodeJS.CpuUsage } => ({ ms: performance.now(), cpu: process.cpuUsage() })
-/** Wall time, rate, and the CPU time of all threads of this process, which other load does not stretch as much. */
+/** Prints wall time, throughput, and the CPU time of all threads, which is less sensitive to other load. */
 const report = (what: string, count: number, from: ReturnType<typeof started>): void => {
   const seconds = (performance.now() - from.ms) / 1000
   const { user, system } = process.cpuUsage(from.cpu)
@@ -98,7 +101,7 @@ try {
       `${''.padEnd(34)} event loop delay p99 ${(delay.percentile(99) / 1e6).toFixed(1)} ms, max ${(delay.max / 1e6).toFixed(1)} ms`,
     )
   }
-  // The limit that the same run allows: LevelDB alone, with the same records in the same order.
+  // The baseline for this run: LevelDB alone, with the same records in the same order.
   const { encodePinRecord } = await import('../src/state/pin-record.ts')
   const { cidToBytes } = await import('@cluster/rpc')
   const rawStores = levelStores(join(root, 'raw'))
@@ -149,7 +152,7 @@ try {
   state = await PinState.open({ stores, clock: systemClock, logger })
   report('open', state.count, from)
   await state.close()
-  // As a release without digests left it: they are found beside everything else.
+  // Simulate a store from a release without digests, whose digest is computed in the background.
   const level = await stores.open()
   const { key, value } = metaPut({ applied: 9, count: PINS })
   await level.put(key, value)
@@ -164,12 +167,12 @@ try {
       index: first + n,
       term: 1,
       type: EntryType.command,
-      // Spread over the whole state.
+      // Spread the writes over the whole key range.
       data: encodeLogOp({ type, pin: pinAt((n * 7_919) % PINS) }),
     }))
     const again = started()
     for (let at = 0; at < entries.length; at += 256) await state.apply(entries.slice(at, at + 256))
-    report(`${type} what is there`, APPLIED, again)
+    report(`${type} existing pins`, APPLIED, again)
   }
   await state.close()
 } finally {

@@ -9,7 +9,7 @@ import { silentLogger, systemClock } from '@cluster/runtime'
 const dog = 'QmP63DkAFEnDYNjDYBpyNDfttu1fvUw99x1brscPzpqmmq'
 const cat = 'QmP63DkAFEnDYNjDYBpyNDfttu1fvUw99x1brscPzpqmma'
 
-/** What raft hands over: committed commands, in order. */
+/** A committed log entry, as raft passes it to the state machine. */
 const entry = (index: number, type: 'pin' | 'unpin', cid: string, name = '') => ({
   index,
   term: 1,

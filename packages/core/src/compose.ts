@@ -46,32 +46,32 @@ import { PinState } from './state/pin-state.ts'
 import { StatePinTracker } from './tracker/pin-tracker.ts'
 import { TracedPins } from './tracker/traced-pins.ts'
 
-/** On a peer that has just started, reads wait so many milliseconds until it has caught up. Then they are refused. */
+/** How long reads wait for a freshly started peer to catch up before they are rejected. */
 const READ_WAIT_MS = 5_000
 
 export type { PeerAdapters, PeerSettings }
 
-/** A peer that was put together. It takes part in raft already, and answers requests as far as it can. */
+/** An assembled peer. It already takes part in raft, and serves the requests that it can. */
 export interface ComposedPeer extends Startable {
   readonly raft: RaftNode
   readonly state: PinState
   readonly membership: Membership
   readonly consensus: RaftConsensus
   readonly cluster: Cluster
-  /** What this peer answers to other peers. */
+  /** The handlers for RPCs from other peers. */
   readonly local: LocalPeer
   /**
-   * Begins the work that a peer does by itself: it pins, publishes metrics, unpins what has expired, and so on. To be
-   * called when the peer has caught up. With an incomplete pinset it would unpin too much.
+   * Starts the background tasks: pinning, publishing metrics, unpinning expired pins and so on. Call this only when the
+   * peer has caught up, since with an incomplete pinset it would unpin too much.
    */
   startTasks(): Promise<void>
-  /** Goes on with those of these settings that can change while a peer runs. The others have no effect. */
+  /** Applies those of the given settings that can change at runtime, and ignores the rest. */
   configure(settings: { readonly cluster: LiveSettings; readonly tags: TagsConfig | undefined }): void
 }
 
 /**
- * Opens the pinset, and puts a peer together. With `bootstrap`, a peer without a log becomes a founder of a new cluster
- * of these servers. A peer with a log goes on with that. Throws DATA_DAMAGED, DISK_FAILED, WRONG_CLUSTER.
+ * Opens the pinset and assembles a peer. With `bootstrap`, a peer without a log bootstraps a new cluster of these
+ * servers. A peer that has a log resumes from it. Throws DATA_DAMAGED, DISK_FAILED, WRONG_CLUSTER.
  */
 export async function composePeer(
   adapters: PeerAdapters,
@@ -115,7 +115,7 @@ export async function composePeer(
     if (bootstrap !== undefined) await raft.bootstrap(bootstrap)
     await raft.start()
   } catch (err) {
-    // The first error is thrown. Errors of stopping are ignored, since only a part has started.
+    // Rethrow the original error. Errors while stopping are ignored, since not everything has started.
     await raft.stop().catch(() => undefined)
     await adapters.ledger.stop().catch(() => undefined)
     await closeState()
@@ -228,7 +228,7 @@ export async function composePeer(
   const deps: ClusterDeps = {
     self,
     version: adapters.version,
-    // A copy, since `configure` changes it.
+    // A copy, since `configure` mutates it.
     settings: { ...settings.cluster },
     identity,
     state: gatedState,
@@ -306,7 +306,7 @@ export async function composePeer(
     changes.stop()
     await raft.stop()
     unsubscribe()
-    // The caller of `startTasks` gets its error.
+    // The error is reported to the caller of `startTasks`.
     await starting.catch(() => undefined)
     for (const task of tasks.reverse()) await task.stop()
     await capacity.stop()
@@ -319,7 +319,7 @@ export async function composePeer(
   let starting = Promise.resolve()
   const startTasks = async () => {
     for (const task of [steadyClock, ...adoption, tracker, holds, links, cluster]) {
-      // The stop would miss what is started now, and close its storage.
+      // `stop` would miss a task started now, and close the storage underneath it.
       if (stopping !== undefined) throw new ClusterError('STOPPED', {})
       refuseDiverged(quarantine.divergence)
       await task.start()

@@ -13,7 +13,7 @@ import { type ComposedPeer, composePeer, type PeerAdapters, type PeerSettings } 
 import { RaftFolder } from './consensus/raft-folder.ts'
 import { defaultSettings } from './default-settings.ts'
 import { levelHistoryStores } from './history/stores.ts'
-import { libp2pAdapters } from './libp2p-edges.ts'
+import { libp2pAdapters } from './libp2p-adapters.ts'
 import { peerMethods } from './rpc/methods.ts'
 import { createRemotePeers } from './rpc/rpc-remote-peers.ts'
 import { levelStores } from './state/level-stores.ts'
@@ -21,23 +21,24 @@ import { memoryStores } from './state/memory-stores.ts'
 import { LevelLedger } from './tracker/level-ledger.ts'
 import { MemoryLedger } from './tracker/memory-ledger.ts'
 
-/** The id of every peer without a network: they never meet. */
-const ALONE = '12D3KooWFjHyoJwExwWbdcrenpFxmqxurWAvWdKMQ5nwFTnzmg2m'
+/** The peer ID shared by all standalone peers. They have no network, so they cannot conflict. */
+const STANDALONE_ID = '12D3KooWFjHyoJwExwWbdcrenpFxmqxurWAvWdKMQ5nwFTnzmg2m'
 
-/** Everything but `ipfs` has a default. Further edges of the peer, such as `clock` or `logger`, can be given, too. */
+/** Only `ipfs` is required. Other adapters, such as `clock` or `logger`, can be overridden too. */
 export interface PeerOptions extends Partial<Omit<PeerAdapters, 'ipfs'>> {
-  /** Holds the content. It is started and stopped with the peer. */
+  /** Stores the content. It is started and stopped with the peer. */
   readonly ipfs: IpfsConnector
-  /** Keeps the pinset. Without a folder the peer forgets it when it stops. */
+  /** The directory for the pinset. Without it, the pinset is kept in memory and lost when the peer stops. */
   readonly folder?: string
   /**
-   * A started node, through which the members reach each other. It has to find all of them by their ids: connect them, or
-   * give it peer discovery or routing. Without a node the peer is a cluster of its own.
+   * A started node, through which the members reach each other. It must be able to find all of them by peer ID: connect
+   * them, or configure peer discovery or routing. Without a node, the peer is a single-peer cluster.
    */
   readonly libp2p?: Libp2p
   /**
-   * The peers that found the cluster, the same list on each of them. By default it is this peer alone. With an empty list
-   * the peer waits until a member calls `cluster.peerAdd` with its id. A peer that has a log goes on with that.
+   * The peers that bootstrap the cluster. The list must be the same on each of them, and defaults to just this peer.
+   * With an empty list, the peer waits until a member calls `cluster.peerAdd` with its ID. Ignored if the peer already
+   * has a log.
    */
   readonly initPeerset?: readonly PeerId[]
   /** @deprecated Use `initPeerset`. */
@@ -46,18 +47,18 @@ export interface PeerOptions extends Partial<Omit<PeerAdapters, 'ipfs'>> {
 }
 
 /**
- * Starts a whole cluster peer, and resolves when it is ready: a member that follows a leader or leads. It keeps the
- * process running until it is stopped.
+ * Starts a complete cluster peer, and resolves when it is ready: a member that is the leader or follows one. The peer
+ * keeps the process alive until it is stopped.
  */
 export async function createPeer(options: PeerOptions): Promise<ComposedPeer> {
-  const { ipfs, folder, libp2p, founders, initPeerset = founders, settings, ...given } = options
-  const { clock = systemClock, random = systemRandom, logger = silentLogger } = given
+  const { ipfs, folder, libp2p, founders, initPeerset = founders, settings, ...overrides } = options
+  const { clock = systemClock, random = systemRandom, logger = silentLogger } = overrides
   const network = libp2p && libp2pAdapters(libp2p, { clock, logger })
   const adapters = network?.adapters ?? standaloneAdapters(clock)
-  const self = given.self ?? adapters.self
+  const self = overrides.self ?? adapters.self
   const stored = folder === undefined ? inMemory() : await inFolder(folder, { self, clock, logger })
   const voters = (initPeerset ?? [self]).map((id) => ({ id, suffrage: 'voter' as const }))
-  // The timers of the clock do not keep a process running.
+  // The clock's timers do not keep the process alive.
   const alive = setInterval(() => undefined, 2 ** 30)
   const stops = [() => ipfs.stop()]
   const stopAll = async () => {
@@ -82,7 +83,7 @@ export async function createPeer(options: PeerOptions): Promise<ComposedPeer> {
         clusterId: () => undefined,
         ...adapters,
         ...stored,
-        ...given,
+        ...overrides,
         clock,
         random,
         logger,
@@ -99,7 +100,7 @@ export async function createPeer(options: PeerOptions): Promise<ComposedPeer> {
     await peer.startTasks()
     return { ...peer, stop }
   } catch (err) {
-    // The first error is thrown. Errors while the other parts are stopped only follow from it.
+    // Rethrow the original error. Errors while stopping are only a consequence of it.
     await stop().catch(() => undefined)
     throw err
   }
@@ -126,8 +127,8 @@ function standaloneAdapters(clock: PeerAdapters['clock']) {
   const openStream = (peer: PeerId) => Promise.reject(new ClusterError('PEER_UNREACHABLE', { peer, attempts: [] }))
   const client = new RpcClient({ methods: peerMethods, protocol: CLUSTER_RPC_PROTOCOL, openStream, clock })
   return {
-    self: ALONE,
-    raftTransport: new MemoryNetwork().transport(ALONE),
+    self: STANDALONE_ID,
+    raftTransport: new MemoryNetwork().transport(STANDALONE_ID),
     remote: createRemotePeers(client),
     addresses: { addressesOf: () => [], learn: async () => {}, forget: async () => {} },
     host: { addresses: () => [], bandwidth: () => new Map() },

@@ -4,7 +4,7 @@ import { defaultConsensusSettings } from './consensus/section.ts'
 import { DEFAULT_CHECK_INTERVAL_MS } from './monitor/section.ts'
 import { defaultTrackerConfig } from './tracker/config.ts'
 
-/** For a peer without a configuration file. Every peer pins everything. */
+/** The settings of a peer without a configuration file. Every peer pins everything. */
 export const defaultSettings: PeerSettings = {
   cluster: defaultClusterSettings,
   ...defaultConsensusSettings,

@@ -1,6 +1,6 @@
 /**
- * A cluster peer: the pinset, the consensus on it, what is pinned where, and the use cases. `createPeer` starts a whole one;
- * `composePeer` wires one from parts of your own.
+ * A cluster peer: the pinset, consensus, allocation, pin tracking and the cluster operations. `createPeer` starts a
+ * complete peer; `composePeer` assembles one from your own adapters.
  *
  * @example
  * ```ts

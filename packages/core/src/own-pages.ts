@@ -1,8 +1,8 @@
-/** A buffer that can be resized gets its pages from the operating system, and not from the allocator, which would keep them. */
+/** A resizable buffer gets its pages directly from the OS, bypassing the allocator, which would never release them. */
 export const withOwnPages = (bytes: number): ArrayBuffer => new ArrayBuffer(bytes, { maxByteLength: bytes })
 
 /**
- * Returns the pages of such a buffer to the system at once. A buffer that only shrinks keeps its addresses. V8 may give
- * those of all such buffers back in one turn of the event loop, which takes 18 ms after a list of a million CIDs.
+ * Returns the pages of such a buffer to the OS immediately. A buffer that is merely shrunk keeps its address range, and
+ * V8 may later unmap all those ranges in one event-loop stall: 18 ms after listing a million CIDs.
  */
-export const giveBack = (buffer: ArrayBuffer): void => void buffer.transferToFixedLength(0)
+export const releasePages = (buffer: ArrayBuffer): void => void buffer.transferToFixedLength(0)

@@ -1,28 +1,28 @@
 import { randomUUID } from 'node:crypto'
 import { type Pin, PinType } from '@cluster/interface'
 
-/** This key is in the metadata of each part of sharded content. Go peers keep it, but do not understand it. */
+/** The metadata key on each part of sharded content. Go peers preserve it, but do not interpret it. */
 const KEY = 'shard-needed-by'
 const VERSION = 'version='
 const FORMER = 'former='
 const ROOTED = 'roots'
 
-/** The roots and adds that need a part of sharded content, which is a shard or a node of a cluster DAG. */
+/** The roots and adds that need a part of sharded content: a shard or a cluster DAG node. */
 export interface Needs {
-  /** Whether the part belongs to a root in the pinset. The cluster DAG of a root tells which parts it has. */
+  /** Whether the part belongs to a root in the pinset. A root's cluster DAG lists its parts. */
   readonly isRooted: boolean
-  /** The adds that need the part and have not ended. */
+  /** The unfinished adds that need the part. */
   readonly adds: readonly string[]
 }
 
-/** Reads the needs of a part. Without the key, Go or an earlier release has pinned it. Then it belongs to a root. */
+/** Reads the needs of a part. A part without the key was pinned by Go or an earlier release, and belongs to a root. */
 export function needsOf(part: Pin | undefined): Needs {
-  const words = part === undefined ? [] : wordsOf(part)
-  if (words === undefined) return { isRooted: true, adds: [] }
-  return { isRooted: words.includes(ROOTED), adds: words.filter((word) => word !== ROOTED && !word.includes('=')) }
+  const tokens = part === undefined ? [] : tokensOf(part)
+  if (tokens === undefined) return { isRooted: true, adds: [] }
+  return { isRooted: tokens.includes(ROOTED), adds: tokens.filter((token) => token !== ROOTED && !token.includes('=')) }
 }
 
-/** The pin `part` with these needs, to be written instead of `stored`. */
+/** Returns `part` with these needs, to be written in place of `stored`. */
 export const withNeeds = (part: Pin, stored: Pin | undefined, { isRooted, adds }: Needs): Pin => {
   const versions = [`${VERSION}${randomUUID()}`, `${FORMER}${versionOf(stored)}`]
   return {
@@ -32,37 +32,37 @@ export const withNeeds = (part: Pin, stored: Pin | undefined, { isRooted, adds }
 }
 
 /**
- * Keeps the needs of a part whose other fields change. If it was unpinned meanwhile, the write is refused, and it stays
- * unpinned.
+ * Preserves the needs of a part when its other fields change. If the part was unpinned meanwhile, the write is rejected
+ * and the part stays unpinned.
  */
 export const inPlaceOf = (stored: Pin, changed: Pin): Pin =>
   tellsNeeds(stored) ? withNeeds(changed, stored, needsOf(stored)) : changed
 
 /** Changes each time the needs of a part are written. */
 export const versionOf = (part: Pin | undefined): string =>
-  part === undefined ? 'none' : (wordAfter(wordsOf(part), VERSION) ?? 'unknown')
+  part === undefined ? 'none' : (tokenValue(tokensOf(part), VERSION) ?? 'unknown')
 
 /**
- * Whether the needs to be written were derived from the needs that are stored now. A pin without needs may always be
- * written.
+ * The compare-and-swap check: whether the needs being written were derived from those stored now. A pin without needs
+ * can always be written.
  */
 export function isUpToDate(written: Pin, stored: Pin | undefined): boolean {
-  const words = wordsOf(written)
-  if (words === undefined) return true
+  const tokens = tokensOf(written)
+  if (tokens === undefined) return true
   const version = versionOf(stored)
-  // The versions are equal if a Go peer has changed other fields, and copied the needs.
-  return wordAfter(words, VERSION) === version || wordAfter(words, FORMER) === version
+  // The versions are equal if a Go peer has changed other fields and copied the needs.
+  return tokenValue(tokens, VERSION) === version || tokenValue(tokens, FORMER) === version
 }
 
 export const isPart = ({ type }: Pick<Pin, 'type'>): boolean => type === PinType.shard || type === PinType.clusterDag
 
-export const tellsNeeds = (pin: Pin): boolean => wordsOf(pin) !== undefined
+export const tellsNeeds = (pin: Pin): boolean => tokensOf(pin) !== undefined
 
-/** Undefined if a user has written something else there. */
-function wordsOf({ type, metadata }: Pin): readonly string[] | undefined {
+/** Undefined if the key is missing or a user has set it to something else. */
+function tokensOf({ type, metadata }: Pin): readonly string[] | undefined {
   const text = metadata[KEY]
   return isPart({ type }) && text?.startsWith(VERSION) ? text.split(' ') : undefined
 }
 
-const wordAfter = (words: readonly string[] | undefined, name: string): string | undefined =>
-  words?.find((word) => word.startsWith(name))?.slice(name.length)
+const tokenValue = (tokens: readonly string[] | undefined, name: string): string | undefined =>
+  tokens?.find((token) => token.startsWith(name))?.slice(name.length)

@@ -27,7 +27,7 @@ import type { StateStores } from './state/stores.ts'
 import type { TrackerConfig } from './tracker/config.ts'
 import type { PinLedger } from './tracker/ledger.ts'
 
-/** Everything that connects a peer with the world outside. A test gives its own. */
+/** Everything that connects a peer to the outside world. Tests supply their own. */
 export interface PeerAdapters {
   self: PeerId
   version: string
@@ -36,7 +36,7 @@ export interface PeerAdapters {
   logger: Logger
   raftStorage: RaftStorage
   raftTransport: RaftTransport
-  /** Which messages of other peers raft gets; all of them by default. */
+  /** Filters the messages from other peers that reach raft. By default all are admitted. */
   admits?: (request: Request) => boolean
   stateStores: StateStores
   ledger: PinLedger & Startable
@@ -47,26 +47,26 @@ export interface PeerAdapters {
   addresses: PeerAddresses
   host: HostInfo
   isConnected: (peer: PeerId) => boolean
-  /** The identity of the cluster, if this peer knows it. */
+  /** The cluster ID, if this peer knows it. */
   clusterId: () => string | undefined
-  /** Missing: nothing is traced. */
+  /** Without it, nothing is traced. */
   tracing?: Tracing | undefined
-  /** Called on the leader with the milliseconds that it took until a write was in the logs of a majority, and applied. */
+  /** Called on the leader with the latency of each write, in milliseconds until it was committed and applied. */
   onCommit?: ((ms: number) => void) | undefined
-  /** Where it is kept which peers are drained or in maintenance. Without it, a restart forgets that. */
+  /** Persists which peers are drained or in maintenance. Without it, that is lost on restart. */
   adminStates?: AdminStateStore
   /** @deprecated Use `adminStates`. */
   upkeep?: AdminStateStore
-  /** Where the last trusted time is kept. Without it, a restart believes a clock that was set ahead. */
+  /** Persists the last trusted time. Without it, a restarted peer trusts a clock that was set ahead. */
   trustedTime?: TrustedTimeStore
   quarantine?: QuarantineStore
-  /** Where the sizes of pins are cached. Without it, a restart forgets them. */
+  /** Caches the sizes of pins. Without it, they are lost on restart. */
   sizes?: SizeStore
-  /** Where unpins and overwrites are recorded. Without it, a restart forgets them, and ends their grace periods. */
+  /** Records unpins and overwrites. Without it, they are lost on restart, which ends their grace periods. */
   history?: HistoryStores
-  /** Without it, pins that the cluster has made in IPFS before this ledger began stay there. */
+  /** Without it, pins that the cluster created in IPFS before the current ledger existed are never removed. */
   adoption?: AdoptionStore
-  /** Bytes free on the disk of the IPFS repository, where that is known. */
+  /** Free bytes on the disk of the IPFS repository, if known. */
   freeBytes?: DiskInformerDeps['freeBytes']
 }
 
@@ -78,6 +78,6 @@ export interface PeerSettings extends ConsensusSettings {
   tags: TagsConfig | undefined
   pinQueue: PinQueueConfig | undefined
   monitorCheckIntervalMs: number
-  /** Milliseconds between two checks of the connections of the IPFS nodes; 0 means never. */
+  /** Interval between checks of the connections between the IPFS nodes. 0 disables them. */
   connectSwarmsIntervalMs: number
 }

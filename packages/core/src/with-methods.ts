@@ -1,10 +1,10 @@
-/** The same object with some other methods. */
+/** Returns a proxy of the object with some of its methods overridden. */
 export const withMethods = <T extends object>(object: T, own: Partial<T>): T =>
   new Proxy(object, {
     get: (target, name) => {
       const replaced: unknown = Reflect.get(own, name)
       if (replaced !== undefined) return replaced
-      // Some objects have private fields, which their methods only find on the object itself.
+      // Bind methods to the original object, since private fields are not accessible through a proxy.
       const value: unknown = Reflect.get(target, name, target)
       return typeof value === 'function' ? value.bind(target) : value
     },

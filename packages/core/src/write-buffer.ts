@@ -4,28 +4,27 @@ import { yieldToEventLoop } from '@cluster/runtime'
 export interface WriteBufferOptions<V> {
   readonly clock: Clock
   readonly logger: Logger
-  /** A value waits so many milliseconds for others. */
+  /** Maximum time that a value is buffered. */
   readonly waitMs: number
-  /** So many values may wait. */
+  /** Maximum number of buffered values. */
   readonly max: number
-  /** Writes the values with one batch. There may be none. Is not called again before it has ended. */
+  /** Writes the values, possibly none, in one batch. Calls never overlap. */
   readonly write: (values: ReadonlyMap<CidText, V>) => Promise<void>
 }
 
-const AT_ONCE = Promise.resolve()
+const RESOLVED = Promise.resolve()
 
 /**
- * Collects values, by CID, that are to be written to a LevelDB. To pass a batch to the thread that writes it takes
- * longer than the rest of the work for a small pin. So values wait, and are written together. Of several values for a
- * CID the last one counts.
+ * Buffers writes to a LevelDB, keyed by CID. Handing a batch to the writer thread takes longer than all the other work
+ * for a small pin, so values are written in batches. The last value for a CID wins.
  */
 export class WriteBuffer<V> {
   readonly #options: WriteBufferOptions<V>
   #waiting = new Map<CidText, V>()
   #writing = new Map<CidText, V>()
-  /** The write that runs. Never rejects. */
+  /** The write in progress. Never rejects. */
   #current: Promise<unknown> = Promise.resolve()
-  /** The write after it. */
+  /** The next write, once it has been requested. */
   #next: Promise<void> | undefined
   #timer: Timer | undefined
   #hasFailed = false
@@ -38,7 +37,7 @@ export class WriteBuffer<V> {
     return this.#waiting.size + this.#writing.size === 0
   }
 
-  /** Whether there is a value that LevelDB does not have yet. `get` gives it. */
+  /** Whether there is a value that has not reached LevelDB yet. `get` returns it. */
   has(cid: CidText): boolean {
     return this.#waiting.has(cid) || this.#writing.has(cid)
   }
@@ -52,19 +51,20 @@ export class WriteBuffer<V> {
     const { clock, logger, waitMs } = this.#options
     this.#timer ??= clock.schedule(waitMs, () => {
       this.#timer = undefined
-      // The values stay here, and the next call of `room` throws the error. It is logged now, since that may be much later.
-      this.flush().catch((err: unknown) => logger.error('what waited was not written', { err }))
+      // The values stay buffered, and the next call to `room` throws the error. Log it now, since that may be much
+      // later.
+      this.flush().catch((err: unknown) => logger.error('cannot flush buffered writes', { err }))
     })
   }
 
-  /** To be awaited after `put`. Waits only if too many values wait, or the last write has failed. */
+  /** Await this after `put` for backpressure. It waits only if the buffer is full or the last write has failed. */
   room(): Promise<void> {
-    return this.#hasFailed || this.#waiting.size >= this.#options.max ? this.flush() : AT_ONCE
+    return this.#hasFailed || this.#waiting.size >= this.#options.max ? this.flush() : RESOLVED
   }
 
   /**
-   * Resolves when LevelDB has all values that wait now. Values that come in the same turn of the event loop are written
-   * with them.
+   * Resolves when all currently buffered values are in LevelDB. Values added in the same event-loop iteration are
+   * written with them.
    */
   flush(): Promise<void> {
     this.#next ??= this.#current.then(yieldToEventLoop).then(() => this.#writeNow())

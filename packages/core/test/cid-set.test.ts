@@ -4,7 +4,7 @@ import { CidSet } from '../src/cid-set.ts'
 import { cidOf } from './support/cids.ts'
 
 describe('a set of CIDs', () => {
-  it('has what was added and nothing else, whatever its size', () => {
+  it('contains exactly the added CIDs, at any size', () => {
     const set = new CidSet()
     const cids = Array.from({ length: 30_000 }, (_, i) => cidOf(`in ${i}`))
     for (const cid of cids) set.add(cid)
@@ -23,7 +23,7 @@ describe('a set of CIDs', () => {
     expect([set.size, texts.filter((text) => set.has(text))]).toEqual([1, ['bafk7']])
   })
 
-  it('keeps what is added while `clear` still gives memory back', async () => {
+  it('keeps CIDs that are added while `clear` is still freeing memory', async () => {
     const set = new CidSet()
     const texts = Array.from({ length: 200_000 }, (_, i) => `bafk${i}`)
     for (const text of texts) set.add(text)
@@ -33,7 +33,7 @@ describe('a set of CIDs', () => {
     expect(texts.filter((text) => !set.has(text))).toEqual([])
   })
 
-  it('tells texts apart that differ in one character', () => {
+  it('distinguishes strings that differ in one character', () => {
     const set = new CidSet()
     const cid = cidOf('x')
     set.add(cid)

@@ -56,7 +56,7 @@ const codeOf = (answer: Promise<unknown>): Promise<unknown> =>
     (err: unknown) => (isClusterError(err) ? err.code : err),
   )
 
-it('a peer that lacks what was acknowledged before calls no pin unpinned, to users or to other peers', async () => {
+it('a peer that has not caught up reports no pin as unpinned, to users or to other peers', async () => {
   const { cluster, local } = await compose([self, other])
   const cid = cidOf('a')
   const answers = [
@@ -73,7 +73,7 @@ it('a peer that lacks what was acknowledged before calls no pin unpinned, to use
   expect(await Promise.all(answers)).toEqual(answers.map(() => 'CATCHING_UP'))
 })
 
-it('a peer that is stopped begins no work any more: its disk is closed', async () => {
+it('a stopped peer starts no tasks, since its storage is closed', async () => {
   const peer = await compose([self])
   await peer.start()
   const stopped = peer.stop()

@@ -23,7 +23,7 @@ const listen = async () => {
   return libp2p
 }
 
-it('a peer without any option but its IPFS pins what it is told to', async () => {
+it('a peer with only the `ipfs` option pins content', async () => {
   const ipfs = new FakeIpfs()
   const peer = await createPeer({ ipfs })
   onTestFinished(() => peer.stop())
@@ -31,7 +31,7 @@ it('a peer without any option but its IPFS pins what it is told to', async () =>
   await eventually(async () => expect(await ipfs.pinLsCid(pinOf(cidOf('a')))).not.toBe(0))
 })
 
-it('a peer with a folder has its pins again after a restart', async () => {
+it('a peer with a folder keeps its pins across a restart', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'peer-'))
   onTestFinished(() => rm(folder, { recursive: true }))
   const before = await createPeer({ ipfs: new FakeIpfs(), folder })
@@ -42,7 +42,7 @@ it('a peer with a folder has its pins again after a restart', async () => {
   expect(await after.cluster.pinGet(cidOf('a'))).toMatchObject({ cid: cidOf('a') })
 })
 
-it('a start that fails says why, and stops what it has started', async () => {
+it('a failed start throws the original error, and stops what it has started', async () => {
   class Broken extends FakeIpfs {
     override start = () => Promise.reject(new Error('the port is taken'))
     override stop = () => Promise.reject(new Error('it does not run'))
@@ -50,7 +50,7 @@ it('a start that fails says why, and stops what it has started', async () => {
   await expect(createPeer({ ipfs: new Broken() })).rejects.toThrow('the port is taken')
 })
 
-it('two peers found a cluster over libp2p, and a third one joins it', async () => {
+it('two peers bootstrap a cluster over libp2p, and a third joins it', async () => {
   const nodes = await Promise.all([listen(), listen(), listen()])
   const [anna, ben, cleo] = nodes
   const ids = nodes.map(({ peerId }) => peerId.toString())

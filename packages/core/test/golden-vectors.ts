@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 
-/** One recorded value of a Go peer; which of the fields are there depends on the layer. */
+/** One value recorded from a Go peer. Which fields are present depends on the layer. */
 export interface Vector {
   readonly name: string
   readonly hex: string
@@ -16,7 +16,7 @@ export interface Vector {
 }
 
 export const vectors = (layer: string): readonly Vector[] =>
-  // Recorded once and checked in: their shape is known.
+  // The recordings are checked in, so their shape is known.
   JSON.parse(readFileSync(new URL(`golden/wire/${layer}.json`, import.meta.url), 'utf8')) as readonly Vector[]
 
 export const fromHex = (hex: string): Uint8Array => new Uint8Array(Buffer.from(hex, 'hex'))

@@ -7,14 +7,14 @@ import { run as runPinset } from '../examples/pinset.ts'
 
 const read = (file: string): Promise<string> => readFile(new URL(`../${file}`, import.meta.url), 'utf8')
 
-/** The README shows the example, and what it prints. */
+/** Checks that the README contains the example and its output. */
 async function expectShown(example: string, printed: readonly string[]): Promise<void> {
   const readme = await read('README.md')
   expect(readme).toContain((await read(`examples/${example}`)).trim())
   expect(readme).toContain(`\`\`\`text\n${printed.join('\n')}\n\`\`\``)
 }
 
-test('the whole peer of the README runs as printed, and again on the same folder', async () => {
+test("the README's peer example prints the documented output, also on a restart", async () => {
   const folder = await mkdtemp(join(tmpdir(), 'peer-'))
   onTestFinished(() => rm(folder, { recursive: true }))
   for (const _ of ['first start', 'second start']) {
@@ -24,7 +24,7 @@ test('the whole peer of the README runs as printed, and again on the same folder
   }
 })
 
-test('the pinset of the README runs as printed', async () => {
+test("the README's pinset example prints the documented output", async () => {
   const lines: string[] = []
   await runPinset((line) => lines.push(line))
   await expectShown('pinset.ts', lines)

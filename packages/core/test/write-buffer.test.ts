@@ -16,8 +16,8 @@ beforeEach(() => {
   buffer = new WriteBuffer({ clock, logger, waitMs: 100, max: 3, write: (values) => write(values) })
 })
 
-describe('values on their way to the disk', () => {
-  it('are written together after a while, each CID as it was last', async () => {
+describe('buffered values', () => {
+  it('are written in one batch after a delay, with the last value of each CID', async () => {
     buffer.put('a', 1)
     buffer.put('b', 2)
     buffer.put('a', 3)
@@ -29,7 +29,7 @@ describe('values on their way to the disk', () => {
     expect(buffer.isEmpty).toBe(true)
   })
 
-  it('can be read until their write is done, the newer one first', async () => {
+  it('are readable until their write completes, and the newest wins', async () => {
     let end = () => {}
     write = () =>
       new Promise((resolve) => {
@@ -46,7 +46,7 @@ describe('values on their way to the disk', () => {
     expect(buffer.get('a')).toBe(2)
   })
 
-  it('make whoever brings too many wait for the disk', async () => {
+  it('apply backpressure when the buffer is full', async () => {
     for (const cid of ['a', 'b']) buffer.put(cid, 1)
     await buffer.room()
     expect(written).toEqual([])
@@ -55,7 +55,7 @@ describe('values on their way to the disk', () => {
     expect(written).toEqual([{ a: 1, b: 1, c: 1 }])
   })
 
-  it('stay in line when a write fails, which is logged, and whoever comes next is told', async () => {
+  it('stay buffered if a write fails, which is logged and reported to the next caller', async () => {
     const works = write
     write = () => Promise.reject(new Error('the disk is full'))
     buffer.put('a', 1)

@@ -16,58 +16,58 @@ import { CID } from 'multiformats/cid'
 import { isHeldMark, type PinLedger } from '../tracker/ledger.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 
-/** Milliseconds in which the pin of an add follows its blocks. Later the add has failed. */
-const PIN_FOLLOWS_MS = 60_000
-/** Milliseconds until the next try, when IPFS does not answer. */
+/** How long to wait for the pin of an add after its blocks are stored. After that the add counts as failed. */
+const PIN_TIMEOUT_MS = 60_000
+/** Retry delay while IPFS is unreachable. */
 const RETRY_MS = 2_000
-const LOOKS_IN_A_TURN = 200
-/** Requests to IPFS at the same time. */
-const AT_ONCE = 4
+const CHECKS_PER_YIELD = 200
+/** Maximum concurrent requests to IPFS. */
+const CONCURRENCY = 4
 
 export interface AddHoldsDeps {
   readonly self: PeerId
   readonly ipfs: Pick<IpfsConnector, 'unpin' | 'blockGet'>
   readonly ledger: PinLedger
   readonly state: Pick<StateReader, 'get'>
-  /** Whether something is still to be done in IPFS about a CID. */
+  /** Whether the tracker has a pending operation for the CID. */
   readonly isBusy: (cid: CidText) => boolean
   readonly clock: Clock
   readonly logger: Logger
 }
 
 /**
- * While an add runs, IPFS could collect the blocks as garbage, since their pin is made only at the end. So the
- * connector first pins nodes that link to these blocks. This class unpins such a node when the real pins are made, or
- * when the add has failed (docs/content.md).
+ * An add pins its root only at the end, so IPFS could garbage-collect its blocks before that. To prevent this, the
+ * connector pins temporary "hold" nodes that link to the blocks. This class unpins a hold node once the real pins exist
+ * or the add has failed (docs/content.md).
  */
 export class AddHolds implements Startable {
   readonly #deps: AddHoldsDeps
-  /** The work for each node that is held. It does not reject. */
+  /** The task that releases each hold node. These promises never reject. */
   readonly #held = new Map<CidText, Promise<void>>()
-  /** What to call when the tracker is done with a CID. */
+  /** Callbacks to run when the tracker is done with a CID. */
   readonly #waiting = new Map<CidText, Set<() => void>>()
-  /** The last request of each lane. Each waits for the one before it. */
+  /** The latest request of each lane. Requests within a lane run sequentially. */
   readonly #lanes: Promise<unknown>[] = []
   readonly #stopped = new AbortController()
   #requests = 0
-  #looks = 0
+  #checks = 0
 
   constructor(deps: AddHoldsDeps) {
     this.#deps = deps
   }
 
-  /** Call this before IPFS pins the nodes. It notes them in the ledger, so that they are also found after a crash. */
+  /** Call this before IPFS pins the nodes. It records them in the ledger, so that they are found after a crash. */
   readonly begin: NonNullable<BlockPutOptions['onHold']> = async (nodes, requestEnded) => {
     for (const { cid, links } of nodes) this.#held.set(cid, this.#hold(cid, links, requestEnded))
     await Promise.all(nodes.map(({ cid }) => this.#deps.ledger.set(cid, 'adding')))
   }
 
-  /** Call this when nothing is left to do in IPFS about a CID. */
+  /** Call this when the tracker has no more operations pending for a CID. */
   done(cid: CidText): void {
     for (const wake of this.#waiting.get(cid) ?? []) wake()
   }
 
-  /** Continues with the nodes that an earlier run of this peer has pinned. */
+  /** Resumes releasing the hold nodes that were pinned before this peer restarted. */
   async start(): Promise<void> {
     for await (const entries of this.#deps.ledger.list({ signal: this.#stopped.signal }))
       for (const [cid, mark] of entries)
@@ -79,47 +79,47 @@ export class AddHolds implements Startable {
     await Promise.all(this.#held.values())
   }
 
-  /** `links` are unknown after a restart of this peer: then they are read from the node. */
+  /** After a restart `links` is unknown, and is read from the hold node. */
   async #hold(cid: CidText, links?: readonly CidText[], requestEnded = Promise.resolve()): Promise<void> {
     const { ipfs, ledger, clock, logger } = this.#deps
     const { signal } = this.#stopped
-    // A stop only ends the wait. The node stays in the ledger, and the next start goes on with it.
+    // Stopping only cancels the wait. The node stays in the ledger, and is released after the next start.
     const unlessStopped = (err: unknown) => {
-      if (!signal.aborted) logger.error('a wait for an add that is held in IPFS has failed', { cid, err })
+      if (!signal.aborted) logger.error('failed to wait for the release of the temporary pin of an add', { cid, err })
     }
-    // An unpin that overtakes the request would leave the node pinned for ever.
+    // An unpin that overtakes the pin request would leave the node pinned forever.
     await unlessAborted(requestEnded, signal).catch(unlessStopped)
-    using pinFollows = new Deadline(clock, PIN_FOLLOWS_MS, { signal })
+    using pinDeadline = new Deadline(clock, PIN_TIMEOUT_MS, { signal })
     while (!signal.aborted) {
       try {
         for (const link of links ?? (await this.#request(() => this.#linksOf(cid, { signal }))))
-          await this.#untilSettled(link, pinFollows)
+          await this.#untilSettled(link, pinDeadline)
         await this.#request(() => ipfs.unpin(cid, { signal }))
         await ledger.delete(cid)
         break
       } catch (err) {
-        if (!signal.aborted) logger.debug('an add is still held in IPFS', { cid, err })
+        if (!signal.aborted) logger.debug('cannot release the temporary pin of an add yet; retrying', { cid, err })
         await pause(clock, RETRY_MS, signal).catch(unlessStopped)
       }
     }
     this.#held.delete(cid)
   }
 
-  /** Resolves when IPFS has the pin of the CID, or when none will come. */
-  async #untilSettled(cid: CidText, pinFollows: Deadline): Promise<void> {
+  /** Resolves once IPFS has pinned the CID, or no pin is expected any more. */
+  async #untilSettled(cid: CidText, pinDeadline: Deadline): Promise<void> {
     for (;;) {
       this.#stopped.signal.throwIfAborted()
-      // It listens before it looks, so that it misses nothing.
-      using done = this.#listen(cid, pinFollows.hasPassed ? this.#stopped.signal : pinFollows.signal)
-      const isDue = pinFollows.hasPassed || (await this.#isPinned(cid))
+      // Subscribe before checking, so that no notification is missed.
+      using done = this.#listen(cid, pinDeadline.hasPassed ? this.#stopped.signal : pinDeadline.signal)
+      const isDue = pinDeadline.hasPassed || (await this.#isPinned(cid))
       if (isDue && !this.#deps.isBusy(cid)) break
       await done.promise
     }
     // A node can have thousands of links.
-    if (++this.#looks % LOOKS_IN_A_TURN === 0) await yieldToEventLoop()
+    if (++this.#checks % CHECKS_PER_YIELD === 0) await yieldToEventLoop()
   }
 
-  /** False if only other peers are to pin the content: they may still be fetching it from here. */
+  /** False if the content is allocated only to other peers: they may still be fetching it from this one. */
   async #isPinned(cid: CidText): Promise<boolean> {
     const { self, state, ledger } = this.#deps
     const pin = await state.get(cid)
@@ -144,11 +144,11 @@ export class AddHolds implements Startable {
   }
 
   #request<T>(call: () => Promise<T>): Promise<T> {
-    const lane = this.#requests++ % AT_ONCE
-    const answer = Promise.resolve(this.#lanes[lane]).then(call)
-    // The caller gets the error. The next request only waits for the end of this one.
-    this.#lanes[lane] = answer.catch(() => undefined)
-    return answer
+    const lane = this.#requests++ % CONCURRENCY
+    const response = Promise.resolve(this.#lanes[lane]).then(call)
+    // The caller gets the error. The next request only waits for this one to settle.
+    this.#lanes[lane] = response.catch(() => undefined)
+    return response
   }
 
   /** Empty if the node was never stored. */

@@ -21,20 +21,20 @@ import { NodeMaker } from './nodes.ts'
 import { placementOf } from './placement.ts'
 import { Sharder } from './sharding.ts'
 
-/** Outputs that wait for their reader. */
+/** Maximum outputs buffered for the reader. */
 const OUTPUTS_MAX = 16
 
 type Emit = (output: Omit<AddedOutput, 'allocations'>) => Promise<void>
 type Put = (cid: CID, block: Uint8Array) => Promise<void>
 type Root = { cid: string; size?: number }
-/** Reads the upload, and gives the roots to pin. */
+/** Reads the upload and returns the roots to pin. */
 type Import = (put: Put, emit: Emit) => Promise<readonly Root[]>
 
 const refuse = (why: string): never => {
   throw new ClusterError('BAD_REQUEST', { why })
 }
 
-/** Adds files. Their blocks are sent to all allocated peers while the upload goes on, and the root is pinned at the end. */
+/** Adds files. Blocks are streamed to all allocated peers during the upload, and the root is pinned at the end. */
 export async function* add(
   deps: ClusterDeps,
   sources: AsyncIterable<AddSource>,
@@ -65,8 +65,8 @@ export async function* addCar(
   refuseUnsupported(addOptions)
   if (addOptions.wrap) refuse('cannot wrap a CAR file upload')
   yield* run(deps, addOptions, options, async (put, emit) => {
-    // When the last block of a stream is pinned, the other peers know that the pin is written. So the root has to be
-    // the last one. For a shard that is so in any case.
+    // Other peers detect that the pin is committed by watching the last block of the stream, so the root must come
+    // last. Shards always end with their root.
     const output = await importCar(car, put, { isRootLast: !addOptions.shard })
     await emit(output)
     return output.cid === undefined ? [] : [{ cid: output.cid }]
@@ -88,7 +88,7 @@ async function* run(
   const outputs = new Channel<AddedOutput>(OUTPUTS_MAX)
   joined.addEventListener('abort', () => outputs.close(joined.reason), { once: true })
   const job = { deps, addOptions, signal: joined, by, importAll, emit: (output: AddedOutput) => outputs.push(output) }
-  const done = held(job).then(
+  const done = storeWithHold(job).then(
     () => outputs.close(),
     (err: unknown) => outputs.close(err ?? new Error('failed')),
   )
@@ -109,8 +109,8 @@ interface Job {
   emit: (output: AddedOutput) => Promise<void>
 }
 
-/** Keeps garbage collection waiting until the pin is committed, or the add has failed. */
-async function held(job: Job): Promise<void> {
+/** Blocks garbage collection until the pin is committed or the add has failed. */
+async function storeWithHold(job: Job): Promise<void> {
   const release = await job.deps.intake.hold({ signal: job.signal })
   try {
     await (job.addOptions.shard ? storeShards(job) : storeWhole(job))
@@ -127,7 +127,9 @@ async function storeWhole({ deps, addOptions, signal, by, importAll, emit }: Job
       signal.throwIfAborted()
       await spread.put({ cid: cidFromBytes(cid.bytes), data })
     }
-    const roots = await importAll(put, (output) => emit({ ...output, allocations: told(output, allocations) }))
+    const roots = await importAll(put, (output) =>
+      emit({ ...output, allocations: allocationsFor(output, allocations) }),
+    )
     await spread.finish()
     if (addOptions.noPin) return
     for (const { cid, size } of roots) {
@@ -149,10 +151,12 @@ async function storeShards({ deps, addOptions, signal, by, importAll, emit }: Jo
       signal.throwIfAborted()
       await sharder.put(cid, data)
     }
-    const roots = await importAll(put, (output) => emit({ ...output, allocations: told(output, sharder.allocations) }))
+    const roots = await importAll(put, (output) =>
+      emit({ ...output, allocations: allocationsFor(output, sharder.allocations) }),
+    )
     const [root, second] = roots
     if (root === undefined || second !== undefined)
-      refuse('sharded adding takes one entry: wrap several in a directory')
+      refuse('a sharded add accepts only one top-level entry: wrap multiple entries in a directory')
     else {
       const pin = await sharder.finish(root.cid)
       if (root.size !== undefined) deps.capacity.sizes.known.record(pin, root.size)
@@ -169,6 +173,6 @@ const sender =
   (peer, blocks, signal) =>
     peer === self ? intake.put(blocks, { signal }) : remote.blockStream(peer, blocks, { signal })
 
-/** Lines about progress do not name the allocations. */
-const told = ({ cid }: Pick<AddedOutput, 'cid'>, allocations: readonly string[]) =>
+/** Progress outputs omit the allocations. */
+const allocationsFor = ({ cid }: Pick<AddedOutput, 'cid'>, allocations: readonly string[]) =>
   cid === undefined ? undefined : allocations

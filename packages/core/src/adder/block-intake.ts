@@ -9,38 +9,38 @@ import {
 } from '@cluster/interface'
 import { Deadline, pause, within } from '@cluster/runtime'
 
-/** Milliseconds that garbage collection waits for adds. New adds have to wait meanwhile. */
+/** How long garbage collection waits for running adds. New adds are blocked meanwhile. */
 const WAIT_MS = 60_000
 /**
- * When the blocks of an add are stored here, the peer that adds writes the pin. It may have to wait for its other
- * destinations, and for a leader. After so many milliseconds the add has failed.
+ * How long to wait for the pin after the blocks of an add are stored here. The adding peer may still have to wait for
+ * its other destinations and for a leader. After this timeout the add counts as failed.
  */
-const PIN_FOLLOWS_MS = 60_000
+const PIN_TIMEOUT_MS = 60_000
 
 export interface IntakeOptions {
   readonly isRestart?: boolean
-  /** That of the connector, for all blocks of adds. */
+  /** Passed to the connector's `blockPut` for all blocks of adds. */
   readonly onHold?: BlockPutOptions['onHold']
-  /** A peer that is leaving or has left stores no new content, which could be the only copy. */
+  /** A peer that is leaving or has left stores no new content, since it could end up with the only replica. */
   readonly isLeaving?: () => boolean
 }
 
 /**
- * Takes the blocks of adds, and stores them in IPFS. Until they are pinned, garbage collection could delete them. So it
- * waits for adds, and adds wait for it (docs/content.md).
+ * Receives the blocks of adds and stores them in IPFS. Garbage collection could delete them until they are pinned, so
+ * adds and garbage collection exclude each other (docs/content.md).
  */
 export class BlockIntake {
   readonly #ipfs: IpfsConnector
   readonly #clock: Clock
-  /** The number of adds of this peer that run, and of streams of blocks from other peers. */
+  /** The number of running local adds plus open block streams from other peers. */
   #open = 0
   /**
-   * The last block of each stream from another peer, and when the stream ended, the oldest first. When that block is
-   * pinned, all of the stream is.
+   * The last block of each stream from another peer and the time the stream ended, oldest first. Once that block is
+   * pinned, the whole stream is.
    */
   readonly #received = new Map<CidText, number>()
-  /** Blocks may have come before this peer was restarted. Until this time their pin may still follow. */
-  readonly #forgotUntil: number
+  /** Blocks may have arrived before this peer restarted. Their pin may still be committed until this time. */
+  readonly #restartGraceUntil: number
   readonly #onHold: BlockPutOptions['onHold']
   readonly #isLeaving: () => boolean
   #onIdle: (() => void) | undefined
@@ -56,12 +56,12 @@ export class BlockIntake {
     this.#onHold = onHold
     this.#ipfs = ipfs
     this.#clock = clock
-    this.#forgotUntil = isRestart ? clock.monotonic() + PIN_FOLLOWS_MS : Number.NEGATIVE_INFINITY
+    this.#restartGraceUntil = isRestart ? clock.monotonic() + PIN_TIMEOUT_MS : Number.NEGATIVE_INFINITY
   }
 
   /**
-   * Begins an add of this peer, when no garbage collection runs. From then on garbage collection waits, until the
-   * returned function is called. Call it when the pin is committed, or the add has failed.
+   * Starts a local add as soon as no garbage collection is running. Garbage collection is then blocked until the
+   * returned function is called. Call it when the pin is committed or the add has failed.
    */
   async hold(options: AbortOptions): Promise<() => void> {
     while (this.#closed !== undefined) await this.#reopened(this.#closed, options)
@@ -72,22 +72,22 @@ export class BlockIntake {
   /** Stores blocks of an add that has called `hold`. */
   async put(blocks: AsyncIterable<Block>, options: AbortOptions = {}): Promise<void> {
     if (this.#isLeaving())
-      throw new ClusterError('BAD_REQUEST', { why: 'the peer is leaving the cluster, and stores no new content' })
+      throw new ClusterError('BAD_REQUEST', { why: 'the peer is leaving the cluster and accepts no new content' })
     return this.#ipfs.blockPut(blocks, { ...options, ...(this.#onHold && { onHold: this.#onHold }) })
   }
 
-  /** Stores blocks of an add of another peer, when no garbage collection runs. */
+  /** Stores the blocks of another peer's add, after waiting for any running garbage collection. */
   async receive(blocks: AsyncIterable<Block>, options: AbortOptions = {}): Promise<void> {
     const end = await this.hold(options)
     let last: CidText | undefined
-    async function* noted() {
+    async function* trackLast() {
       for await (const block of blocks) {
         last = block.cid
         yield block
       }
     }
     try {
-      await this.put(noted(), options)
+      await this.put(trackLast(), options)
       if (last !== undefined) this.#note(last)
     } finally {
       end()
@@ -95,9 +95,9 @@ export class BlockIntake {
   }
 
   /**
-   * For garbage collection: resolves when no add needs blocks that are not pinned. No add begins until the returned
-   * function is called. Throws GC_MUST_WAIT if an add takes too long. `untilPinned` resolves when the pinset wants a
-   * CID here. `isAlone` means that there is no other peer that could add.
+   * Prepares for garbage collection: resolves once no add depends on unpinned blocks, and blocks new adds until the
+   * returned function is called. Throws GC_MUST_WAIT if an add takes too long. `untilPinned` resolves when the pinset
+   * allocates a CID to this peer. `isAlone` means that there is no other peer that could be adding.
    */
   async close(
     untilPinned: (cid: CidText, options: { signal: AbortSignal }) => Promise<void>,
@@ -112,13 +112,13 @@ export class BlockIntake {
     }
     try {
       await this.#idle(options)
-      const forgottenMs = isAlone ? 0 : this.#forgotUntil - this.#clock.monotonic()
-      if (forgottenMs > 0) await pause(this.#clock, forgottenMs, options.signal)
+      const graceMs = isAlone ? 0 : this.#restartGraceUntil - this.#clock.monotonic()
+      if (graceMs > 0) await pause(this.#clock, graceMs, options.signal)
       for (const [cid, endedAt] of this.#received) {
-        const leftMs = endedAt + PIN_FOLLOWS_MS - this.#clock.monotonic()
+        const leftMs = endedAt + PIN_TIMEOUT_MS - this.#clock.monotonic()
         if (leftMs > 0) {
           using limit = new Deadline(this.#clock, leftMs, options)
-          // If the pin does not come in time, its add has failed.
+          // If the pin does not arrive in time, the add has failed.
           await untilPinned(cid, limit).catch((err: unknown) => {
             if (!limit.hasPassed) throw err
           })
@@ -137,7 +137,7 @@ export class BlockIntake {
     this.#received.delete(cid)
     this.#received.set(cid, now)
     for (const [old, endedAt] of this.#received) {
-      if (endedAt + PIN_FOLLOWS_MS > now) break
+      if (endedAt + PIN_TIMEOUT_MS > now) break
       this.#received.delete(old)
     }
   }
@@ -147,7 +147,7 @@ export class BlockIntake {
     if (this.#open === 0) this.#onIdle?.()
   }
 
-  /** The caller has to check again after this, since another garbage collection may have begun. */
+  /** The caller must check again afterwards, since another garbage collection may have started. */
   async #reopened(closed: Promise<void>, { signal }: AbortOptions): Promise<void> {
     signal?.throwIfAborted()
     const aborted = Promise.withResolvers<never>()

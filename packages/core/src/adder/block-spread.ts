@@ -11,16 +11,16 @@ import { yieldToEventLoop } from '@cluster/runtime'
 import type { Troubles } from '../cluster/troubles.ts'
 import { Channel } from './channel.ts'
 
-/** So many bytes may wait for one destination. After that the upload waits for it. */
+/** Buffer size per destination. A full buffer applies backpressure to the upload. */
 const BUFFER_BYTES = 1024 * 1024
-/** Each block counts so many bytes more than its data, so that the number of small blocks is limited, too. */
+/** Added to the size of each block, so that the buffer also limits the number of small blocks. */
 const BLOCK_OVERHEAD = 1024
-/** A block is not sent again if it is among so many before it. Many files have long runs of zeros. */
-const REMEMBERED = 2
-/** After so many milliseconds other work gets its turn, also while thousands of small files are added. */
-const TURN_MS = 2
-/** If a destination takes nothing for so many milliseconds, and others wait for it, it is left out. */
-const HELD_UP_MS = 30_000
+/** A block is skipped if it equals one of this many preceding blocks. Many files have long runs of zeros. */
+const DEDUP_WINDOW = 2
+/** Yield to the event loop this often, so that adding thousands of small files does not stall it. */
+const YIELD_INTERVAL_MS = 2
+/** A destination that accepts no block for this long while the others wait for it is dropped. */
+const STALL_TIMEOUT_MS = 30_000
 const CHECK_MS = 5_000
 
 const TAKE_BLOCKS = 'take the blocks of adds'
@@ -32,9 +32,9 @@ interface Destination {
   channel: Channel<Block>
   sent: Promise<void>
   failure: unknown
-  /** Ends what is being sent. */
+  /** Aborts the transfer. */
   control: AbortController
-  /** How many blocks it had taken at the last check, and when that number changed last. */
+  /** Blocks consumed as of the last check, and when that count last changed. */
   taken: number
   movedAt: number
 }
@@ -48,24 +48,24 @@ export interface SpreadDeps {
 }
 
 /**
- * Sends each block to all destinations at the same time. A destination that fails, or holds up the others, is left out:
- * its IPFS fetches the content when it pins it. The add fails only if all destinations have failed.
+ * Sends each block to all destinations concurrently. A destination that fails or stalls the others is dropped: its IPFS
+ * node fetches the content when it pins it. The add fails only if all destinations have failed.
  */
 export class BlockSpread {
   readonly #destinations: readonly Destination[]
   readonly #recent: string[] = []
   readonly #clock: Clock
   readonly #consensus: SpreadDeps['consensus']
-  /** The destinations for which the upload waits. */
+  /** The destinations that the upload is currently waiting for. */
   readonly #awaited = new Set<Destination>()
   #timer: Timer
   #count = 0
-  #turnAt: number
+  #yieldedAt: number
 
   constructor(peers: readonly PeerId[], { send, signal, clock, troubles, consensus }: SpreadDeps) {
     this.#consensus = consensus
     this.#clock = clock
-    this.#turnAt = clock.monotonic()
+    this.#yieldedAt = clock.monotonic()
     this.#timer = this.#watch()
     this.#destinations = peers.map((peer) => {
       const channel = new Channel<Block>(BUFFER_BYTES, ({ data }) => data.length + BLOCK_OVERHEAD)
@@ -90,12 +90,12 @@ export class BlockSpread {
   async put(block: Block): Promise<void> {
     if (this.#recent.includes(block.cid)) return
     this.#recent.push(block.cid)
-    if (this.#recent.length > REMEMBERED) this.#recent.shift()
+    if (this.#recent.length > DEDUP_WINDOW) this.#recent.shift()
     this.#checkAlive()
     this.#count++
-    if (this.#clock.monotonic() - this.#turnAt >= TURN_MS) {
+    if (this.#clock.monotonic() - this.#yieldedAt >= YIELD_INTERVAL_MS) {
       await yieldToEventLoop()
-      this.#turnAt = this.#clock.monotonic()
+      this.#yieldedAt = this.#clock.monotonic()
     }
     await this.#all(({ channel }) => channel.push(block))
   }
@@ -108,7 +108,10 @@ export class BlockSpread {
     this.checkMembers()
   }
 
-  /** Throws unless a member has all blocks. Call it again after the pin: a forced removal does not wait for that. */
+  /**
+   * Throws unless a current member has all blocks. Call it again after pinning: a forced peer removal does not wait for
+   * the pin.
+   */
   checkMembers(): void {
     const members = this.#consensus.peers()
     for (const destination of this.#destinations)
@@ -117,7 +120,7 @@ export class BlockSpread {
     if (this.#count > 0) this.#checkAlive()
   }
 
-  /** Ends everything without waiting. */
+  /** Aborts all transfers without waiting. */
   abandon(why: unknown): void {
     this.#timer.cancel()
     for (const { channel } of this.#destinations) channel.close(why)
@@ -144,15 +147,15 @@ export class BlockSpread {
   #endStalled(): void {
     const now = this.#clock.monotonic()
     const alive = this.#destinations.filter(({ failure }) => failure === undefined)
-    // If all destinations take nothing, none is left out. That is so while they collect garbage.
+    // If all destinations are stalled, as they are during garbage collection, none is dropped.
     const holdsUpOthers = this.#awaited.size < alive.length
     for (const destination of alive) {
       const { channel, taken, movedAt, control } = destination
       if (!this.#awaited.has(destination) || channel.taken !== taken) {
         destination.taken = channel.taken
         destination.movedAt = now
-      } else if (holdsUpOthers && now - movedAt >= HELD_UP_MS) {
-        control.abort(new Error(`it took no block for ${HELD_UP_MS / 1000} s`))
+      } else if (holdsUpOthers && now - movedAt >= STALL_TIMEOUT_MS) {
+        control.abort(new Error(`the peer accepted no block for ${STALL_TIMEOUT_MS / 1000} s`))
       }
     }
   }

@@ -1,4 +1,4 @@
-/** The value of each byte in the rolling hash of chunker `buzhash`. Any change of it changes CIDs. */
+/** The value of each byte in the rolling hash of the `buzhash` chunker. Changing this table changes CIDs. */
 // biome-ignore format: a table
 export const BYTE_HASHES = Int32Array.of(
   0x6236e7d5, 0x10279b0b, 0x72818182, 0xdc526514, 0x2fd41e3d, 0x777ef8c8, 0x83ee5285, 0x2c8f3637,

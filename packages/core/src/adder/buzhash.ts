@@ -6,7 +6,7 @@ const MAX = 512 * 1024
 const MASK = (1 << 17) - 1
 const WINDOW = 32
 
-/** Chunks that end where the rolling hash of the last 32 bytes says so, as Kubo's `buzhash`. */
+/** Content-defined chunking with a rolling hash over the last 32 bytes, identical to Kubo's `buzhash`. */
 export async function* buzhash(source: AsyncIterable<Uint8Array>): AsyncIterable<Chunk> {
   const reader = new BytesReader(source)
   let rest = Buffer.alloc(0)

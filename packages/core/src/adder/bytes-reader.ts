@@ -1,7 +1,7 @@
-/** Bytes in the pieces in which they came. So a file is copied only once, into its blocks. */
+/** The bytes of a chunk, kept in the buffers they arrived in, so that a file is copied only once: into its blocks. */
 export type Chunk = readonly Uint8Array[]
 
-/** Reads a stream in chunks of a wanted size. */
+/** Reads a stream in chunks of a requested size. */
 export class BytesReader {
   readonly #source: AsyncIterator<Uint8Array>
   readonly #pending: Uint8Array[] = []
@@ -12,13 +12,13 @@ export class BytesReader {
     this.#source = source[Symbol.asyncIterator]()
   }
 
-  /** The next `size` bytes. At the end of the stream there are fewer, and then none. */
+  /** Returns the next `size` bytes, fewer at the end of the stream, and an empty chunk after that. */
   async read(size: number): Promise<Chunk> {
     while (this.#available < size && !this.#ended) await this.#pull()
     return this.#take(Math.min(size, this.#available))
   }
 
-  /** Ends the source before it has given everything. */
+  /** Closes the source if it has not been read to the end. */
   async close(): Promise<void> {
     if (!this.#ended) await this.#source.return?.()
   }

@@ -9,7 +9,7 @@ const DAG_PB = 0x70
 const RAW = 0x55
 const CODECS: ReadonlySet<number> = new Set([RAW, DAG_PB, 0x71])
 
-/** A larger section is damaged, and would be read into memory. Go has the same limit. */
+/** A larger section is treated as corrupt rather than read into memory. Go has the same limit. */
 const SECTION_MAX = 32 * 1024 * 1024
 
 type Reader = ReturnType<typeof asyncIterableReader>
@@ -21,9 +21,9 @@ const refuse = (why: string, cause?: unknown): never => {
 }
 
 /**
- * Checks each block of a CAR against its CID, and gives it to `put`. The root need not be in the CAR. Gives the line
- * that the answer ends with; the caller adds the name of the upload. With `isRootLast` the root is given after all
- * other blocks.
+ * Verifies each block of a CAR against its CID and passes it to `put`. The root need not be in the CAR. Returns the
+ * final output of the response; the caller fills in the name of the upload. With `isRootLast`, the root block is passed
+ * last.
  */
 export async function importCar(
   upload: AsyncIterable<Uint8Array>,
@@ -63,7 +63,7 @@ async function importBlocks(
 const bounded = (reader: Reader): Reader => ({
   upTo: (length) => reader.upTo(length),
   async exactly(length, seek) {
-    if (length > SECTION_MAX) throw new Error(`a section of ${length} bytes`)
+    if (length > SECTION_MAX) throw new Error(`a section of ${length} bytes is too large`)
     return reader.exactly(length, seek)
   },
   seek: (length) => reader.seek(length),
@@ -85,7 +85,7 @@ async function* checked(decoder: Decoder): AsyncIterable<{ cid: CID; bytes: Uint
   for (;;) {
     const next = await iterator
       .next()
-      .catch((err: unknown) => refuse(`the CAR file is damaged: ${errorText(err)}`, err))
+      .catch((err: unknown) => refuse(`the CAR file is corrupt: ${errorText(err)}`, err))
     if (next.done) return
     const { cid, bytes } = next.value
     verify(cid, bytes)
@@ -94,8 +94,9 @@ async function* checked(decoder: Decoder): AsyncIterable<{ cid: CID; bytes: Uint
 }
 
 function verify(cid: CID, block: Uint8Array): void {
-  if (!CODECS.has(cid.code)) refuse(`block ${cid} has codec 0x${cid.code.toString(16)}: only dag-pb, raw and dag-cbor`)
-  // An identity CID is its own content.
+  if (!CODECS.has(cid.code))
+    refuse(`block ${cid} has codec 0x${cid.code.toString(16)}: only dag-pb, raw and dag-cbor are supported`)
+  // An identity CID inlines its content, so there is no hash to check.
   if (cid.multihash.code === 0) return
   const code = cid.multihash.code
   const found = (hasherOfCode(code) ?? refuse(`block ${cid} has an unknown hash 0x${code.toString(16)}`)).digest(block)
@@ -111,7 +112,7 @@ function fileSizeOf(cid: CID, block: Uint8Array): bigint | undefined {
     const unixFs = Data === undefined ? undefined : UnixFS.unmarshal(Data)
     return unixFs?.type === 'file' || unixFs?.type === 'raw' ? unixFs.fileSize() : undefined
   } catch {
-    // This is no UnixFS node, so it has no file size.
+    // Not a UnixFS node, so it has no file size.
     return undefined
   }
 }

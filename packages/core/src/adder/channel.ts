@@ -1,4 +1,4 @@
-/** Passes values from one task to another. The writer waits while the reader is behind. */
+/** A bounded queue between two tasks. A slow reader applies backpressure to the writer. */
 export class Channel<T> implements AsyncIterable<T> {
   readonly #capacity: number
   readonly #weightOf: (value: T) => number
@@ -10,18 +10,18 @@ export class Channel<T> implements AsyncIterable<T> {
   #readable = () => {}
   #writable = () => {}
 
-  /** `capacity` is in the unit of `weightOf`. One value fits in any case. */
+  /** `capacity` is in the unit of `weightOf`. A single value always fits, whatever its weight. */
   constructor(capacity: number, weightOf: (value: T) => number = () => 1) {
     this.#capacity = capacity
     this.#weightOf = weightOf
   }
 
-  /** How many values the reader has got. */
+  /** The number of values that the reader has consumed. */
   get taken(): number {
     return this.#taken
   }
 
-  /** Resolves when there is room for the next value. There may be one writer. After `close` values are dropped. */
+  /** Resolves when there is room for the next value. Supports a single writer. After `close`, values are dropped. */
   async push(value: T): Promise<void> {
     if (this.#closed) return
     this.#values.push(value)
@@ -34,7 +34,7 @@ export class Channel<T> implements AsyncIterable<T> {
     }
   }
 
-  /** The reader gets the values that are left, and then the end, or `failure`. */
+  /** The reader still gets the buffered values. Then its iteration ends, or throws `failure`. */
   close(failure?: unknown): void {
     if (this.#closed) return
     this.#closed = true

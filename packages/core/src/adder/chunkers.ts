@@ -6,13 +6,13 @@ import { type RabinSizes, rabin } from './rabin.ts'
 export type Chunker = (source: AsyncIterable<Uint8Array>) => AsyncIterable<Chunk>
 
 const DEFAULT_SIZE = 262_144
-/** A bitswap block has at most 2 MiB, with the bytes around the data. */
+/** A Bitswap block is limited to 2 MiB, including the framing around the data. */
 const SIZE_MAX = 2 * 1024 * 1024 - 256
 const TOO_BIG = `chunker parameters may not exceed the maximum chunk size of ${SIZE_MAX}`
 
 /**
- * A file with more chunks than this must have chunks of at least 32 bytes on average. A tiny chunk costs as much time
- * as one of the usual size, so `size-1` would keep a peer busy for minutes.
+ * A file with more chunks than this must average at least 32 bytes per chunk. A tiny chunk costs as much time as a
+ * normal one, so `size-1` would keep a peer busy for minutes.
  */
 const TINY_MAX = 4096
 const TINY = 32
@@ -21,22 +21,25 @@ const refuse = (why: string): never => {
   throw new ClusterError('BAD_REQUEST', { why })
 }
 
-/** Kubo's syntax: `size-N`, `rabin`, `rabin-AVG`, `rabin-MIN-AVG-MAX`, `buzhash`. Throws BAD_REQUEST, in Kubo's words. */
+/**
+ * Parses Kubo's syntax: `size-N`, `rabin`, `rabin-AVG`, `rabin-MIN-AVG-MAX`, `buzhash`. Throws BAD_REQUEST with Kubo's
+ * messages.
+ */
 export function parseChunker(text: string): Chunker {
   if (text === '' || text === 'default') return fixedSize(DEFAULT_SIZE)
   const [name, ...parameters] = text.split('-')
-  if (name === 'size') return withoutDust(text, fixedSize(sizeOf(parameters)))
+  if (name === 'size') return rejectingTinyChunks(text, fixedSize(sizeOf(parameters)))
   if (name === 'buzhash') return buzhash
   if (name !== 'rabin')
     return refuse(
-      `unrecognized chunker option: ${text}: it is size-BYTES, such as size-${DEFAULT_SIZE}, rabin, rabin-MIN-AVG-MAX or buzhash`,
+      `unrecognized chunker option: ${text}: use size-BYTES (e.g. size-${DEFAULT_SIZE}), rabin, rabin-MIN-AVG-MAX or buzhash`,
     )
   const sizes = rabinSizes(parameters)
-  return withoutDust(text, (source) => rabin(source, sizes))
+  return rejectingTinyChunks(text, (source) => rabin(source, sizes))
 }
 
-/** Refuses a file that is cut into too many tiny chunks. */
-const withoutDust = (text: string, chunker: Chunker): Chunker =>
+/** Rejects a file that is split into too many tiny chunks. */
+const rejectingTinyChunks = (text: string, chunker: Chunker): Chunker =>
   async function* (source) {
     let chunks = 0
     let bytes = 0
@@ -45,8 +48,8 @@ const withoutDust = (text: string, chunker: Chunker): Chunker =>
       for (const piece of chunk) bytes += piece.length
       if (chunks > TINY_MAX && bytes < chunks * TINY)
         refuse(
-          `chunker ${text} cuts the file into more than ${TINY_MAX} chunks of ${Math.round(bytes / chunks)} bytes: ` +
-            `take larger ones, such as size-${DEFAULT_SIZE}`,
+          `chunker ${text} splits the file into more than ${TINY_MAX} chunks of ${Math.round(bytes / chunks)} bytes: ` +
+            `use a larger chunk size, such as size-${DEFAULT_SIZE}`,
         )
       yield chunk
     }
@@ -93,4 +96,4 @@ const checked = (sizes: RabinSizes): RabinSizes =>
 const integer = (text = ''): number =>
   /^[+-]?\d+$/.test(text)
     ? Number(text)
-    : refuse(`chunker: ${JSON.stringify(text)} is no number of bytes, such as ${DEFAULT_SIZE}`)
+    : refuse(`chunker: ${JSON.stringify(text)} is not a size in bytes, such as ${DEFAULT_SIZE}`)

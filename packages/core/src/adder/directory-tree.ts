@@ -3,14 +3,14 @@ import { UnixFS } from 'ipfs-unixfs'
 import { hamtDirectory } from './hamt.ts'
 import type { NamedLink, Node, NodeMaker } from './nodes.ts'
 
-/** If the names and CIDs of a directory have more bytes than this, it becomes a hash trie. */
+/** A directory whose names and CIDs total more bytes than this is encoded as a HAMT. */
 const FLAT_MAX = 256 * 1024
 
 class Directory {
   readonly children = new Map<string, Directory | Node>()
 }
 
-/** The directories of an upload. They become nodes when everything in them is known. */
+/** The directories of an upload. They are encoded as nodes once all their entries are known. */
 export class DirectoryTree {
   readonly #root = new Directory()
 
@@ -31,14 +31,14 @@ export class DirectoryTree {
     children.set(name, node)
   }
 
-  /** Makes the nodes of all directories, children first; the last one is the root, with an empty path. */
+  /** Builds the nodes of all directories, children first. The last one is the root, with an empty path. */
   async *close(make: NodeMaker): AsyncIterable<{ path: string; node: Node }> {
-    const open = [waiting('', '', this.#root)]
+    const open = [pendingDirectory('', '', this.#root)]
     for (let at = open.at(-1); at !== undefined; at = open.at(-1)) {
       const next = at.below.next()
       if (!next.done) {
         const { name, child } = next.value
-        open.push(waiting(name, at.path === '' ? name : `${at.path}/${name}`, child))
+        open.push(pendingDirectory(name, at.path === '' ? name : `${at.path}/${name}`, child))
         continue
       }
       open.pop()
@@ -66,15 +66,15 @@ export class DirectoryTree {
   }
 }
 
-/** A directory that waits for those in it. */
-interface Waiting {
+/** A directory whose subdirectories still have to be built. */
+interface PendingDirectory {
   readonly name: string
   readonly path: string
   readonly links: NamedLink[]
   readonly below: Iterator<{ name: string; child: Directory }>
 }
 
-function waiting(name: string, path: string, directory: Directory): Waiting {
+function pendingDirectory(name: string, path: string, directory: Directory): PendingDirectory {
   const links: NamedLink[] = []
   const directories: { name: string; child: Directory }[] = []
   for (const [name, child] of directory.children) {
@@ -86,7 +86,7 @@ function waiting(name: string, path: string, directory: Directory): Waiting {
 
 async function directoryNode(make: NodeMaker, links: readonly NamedLink[]): Promise<Node> {
   const estimate = links.reduce((sum, { name, node }) => sum + Buffer.byteLength(name) + node.cid.byteLength, 0)
-  // A trie has its own order, so its names need not be sorted. With very many names that would take seconds.
+  // A HAMT has its own order, so skip the sort, which would take seconds for a huge directory.
   if (estimate > FLAT_MAX) return hamtDirectory(make, links)
   return make.unixFs(new UnixFS({ type: 'directory' }), sorted(links))
 }

@@ -2,14 +2,14 @@ import { UnixFS } from 'ipfs-unixfs'
 import type { Chunk } from './bytes-reader.ts'
 import type { Node, NodeMaker } from './nodes.ts'
 
-/** Links of a node: as many as fit into 8 KiB at 47 bytes each. */
+/** Maximum links per node: as many as fit into 8 KiB at 47 bytes each. */
 const LINKS_MAX = 174
 /** Subtrees of each depth in a trickle DAG. */
 const DEPTH_REPEAT = 4
 
 export type Layout = (chunks: AsyncIterable<Chunk>, make: NodeMaker, rawLeaves: boolean) => Promise<Node>
 
-/** Gives chunks one by one, and tells whether there is another one. */
+/** Iterates over chunks with one chunk of lookahead. */
 class Chunks implements AsyncDisposable {
   readonly #chunks: AsyncIterator<Chunk>
   #next: Chunk | undefined
@@ -53,7 +53,7 @@ const parentOf = (make: NodeMaker, children: readonly Node[]): Promise<Node> =>
     children.map((node) => ({ name: '', node })),
   )
 
-/** All leaves at the same depth. A file of one chunk is that leaf alone. */
+/** Puts all leaves at the same depth. A single-chunk file is just that leaf. */
 export const balanced: Layout = async (source, make, rawLeaves) => {
   await using chunks = await Chunks.of(source)
   const leaf = async () => leafOf(make, rawLeaves, 'file', await chunks.take())
@@ -67,7 +67,7 @@ export const balanced: Layout = async (source, make, rawLeaves) => {
   return root
 }
 
-/** For files that are read from their beginning: first leaves, then deeper and deeper subtrees. */
+/** Optimized for sequential reads: leaves first, then subtrees of increasing depth. */
 export const trickle: Layout = async (source, make, rawLeaves) => {
   await using chunks = await Chunks.of(source)
   const fill = async (depthMax: number): Promise<Node> => {
@@ -78,6 +78,6 @@ export const trickle: Layout = async (source, make, rawLeaves) => {
       for (let i = 0; i < DEPTH_REPEAT && !chunks.done; i++) children.push(await fill(depth))
     return parentOf(make, children)
   }
-  // Awaited here: the chunks are closed when this function ends.
+  // The `await` is needed because `chunks` is disposed when this function returns.
   return await fill(Number.POSITIVE_INFINITY)
 }

@@ -6,27 +6,26 @@ import type { NamedLink, Node, NodeMaker } from './nodes.ts'
 
 const FANOUT = 256
 const MURMUR3_64 = 0x22n
-/** After so many names, other work gets its turn. To hash a name takes about 20 µs. */
-const NAMES_PER_TURN = 64
+/** Yield to the event loop after this many names. Hashing a name takes about 20 µs. */
+const NAMES_PER_YIELD = 64
 
 interface Hashed extends NamedLink {
   hash: Uint8Array
 }
 
 /**
- * A directory as a hash trie, whose nodes have up to 256 links. It is for directories whose links do not fit into one
- * block.
+ * Builds a HAMT-sharded directory with up to 256 links per node, for directories whose links do not fit into one block.
  */
 export async function hamtDirectory(make: NodeMaker, entries: readonly NamedLink[]): Promise<Node> {
   const hashed: Hashed[] = []
   for (const entry of entries) {
     hashed.push({ ...entry, hash: await hashOf(entry.name) })
-    if (hashed.length % NAMES_PER_TURN === 0) await yieldToEventLoop()
+    if (hashed.length % NAMES_PER_YIELD === 0) await yieldToEventLoop()
   }
   return shard(make, hashed, 0)
 }
 
-/** The first half of murmur3-128, of which each level of the trie takes a byte. */
+/** The first half of murmur3-128. Each level of the trie consumes one byte. */
 async function hashOf(name: string): Promise<Uint8Array> {
   const { digest } = await murmur3128.digest(new TextEncoder().encode(name))
   return digest.subarray(0, 8)
@@ -55,7 +54,7 @@ async function shard(make: NodeMaker, entries: readonly Hashed[], level: number)
   return make.unixFs(node, links)
 }
 
-/** The slots that are taken, as bits: big-endian, without leading zero bytes. */
+/** The occupied slots as a big-endian bitfield without leading zero bytes. */
 function bitfield(taken: readonly number[]): Uint8Array {
   const bytes = new Uint8Array(FANOUT / 8)
   for (const index of taken) {

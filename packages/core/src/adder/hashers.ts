@@ -19,7 +19,7 @@ const pure = (code: number, digest: (data: Uint8Array) => Uint8Array): Hasher =>
   digest: (data) => create(code, digest(data)),
 })
 
-/** Names of the multihash table that content can be added with. */
+/** The hash functions supported for adding content, by their name in the multihash table. */
 const HASHERS: Readonly<Record<string, Hasher>> = {
   sha1: native(0x11, 'sha1'),
   'sha2-256': native(0x12, 'sha256'),
@@ -37,12 +37,12 @@ const HASHERS: Readonly<Record<string, Hasher>> = {
   'blake2s-256': pure(0xb260, (data) => blake2s(data, { dkLen: 32 })),
 }
 
-/** Throws BAD_REQUEST for a name that is not known. */
+/** Throws BAD_REQUEST for an unknown name. */
 export function hasherNamed(name: string): Hasher {
   const lower = name.toLowerCase()
   const hasher = Object.hasOwn(HASHERS, lower) ? HASHERS[lower] : undefined
   if (hasher === undefined) {
-    const why = `hash function name not known: ${JSON.stringify(name)} is none of ${Object.keys(HASHERS).join(', ')}`
+    const why = `hash function name not known: ${JSON.stringify(name)} is not one of ${Object.keys(HASHERS).join(', ')}`
     throw new ClusterError('BAD_REQUEST', { why })
   }
   return hasher

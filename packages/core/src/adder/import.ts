@@ -6,10 +6,10 @@ import { DirectoryTree } from './directory-tree.ts'
 import { balanced, trickle } from './file-layout.ts'
 import type { Node, NodeMaker } from './nodes.ts'
 
-/** The answer has a line about progress after so many bytes of a file. */
+/** Bytes of a file between two progress outputs. */
 const PROGRESS_STEP = 262_144
 
-/** No real upload has more levels of directories. Each level takes a block, and a line of the answer. */
+/** Maximum directory depth, far above any real upload. Each level costs a block and an output line. */
 const LEVELS_MAX = 1_000
 
 export interface ImportDeps {
@@ -21,8 +21,8 @@ export interface ImportDeps {
 }
 
 /**
- * Makes the DAGs of an upload. Emits a line for each file when it is done, and then for the directories, children
- * first. Gives the root of each top-level entry, or of the directory that wraps them.
+ * Builds the DAGs of an upload. Emits an output for each completed file, and then for the directories, children first.
+ * Returns the root of each top-level entry, or of the wrapping directory.
  */
 export async function importSources(deps: ImportDeps, sources: AsyncIterable<AddSource>): Promise<readonly Node[]> {
   let { wrap } = deps.options
@@ -38,7 +38,7 @@ export async function importSources(deps: ImportDeps, sources: AsyncIterable<Add
     const path = componentsOf(source.path)
     const [first = ''] = path
     if (!wrap && first !== top) await finishTop()
-    // A directory without a name has all entries that follow. Kubo's client for Go sends each directory so.
+    // An unnamed directory contains all entries that follow. Kubo's Go client sends every directory this way.
     if (source.type === 'directory' && path.length === 0) wrap = true
     top = wrap ? '' : first
     const inTree = wrap || path.length > 1
@@ -47,7 +47,7 @@ export async function importSources(deps: ImportDeps, sources: AsyncIterable<Add
       continue
     }
     const node = await importEntry(deps, source, wrap ? path : path.slice(1))
-    // An entry without a name, such as a field of a form, gets its CID as name, as in Kubo.
+    // An unnamed entry, such as a form field, is named after its CID, as in Kubo.
     if (inTree) tree.add(path.length === 0 ? [cidFromBytes(node.cid.bytes)] : path, node)
     else roots.push(node)
     await deps.emit({ name: path.join('/'), cid: cidFromBytes(node.cid.bytes), bytes: undefined, size: node.size })
@@ -57,18 +57,18 @@ export async function importSources(deps: ImportDeps, sources: AsyncIterable<Add
   return roots
 }
 
-/** The parts of a path. Throws if one of them leads out of the upload. */
+/** Splits a path into its components. Throws if the path escapes the upload. */
 function componentsOf(path: string): readonly string[] {
   const parts = path.split('/').filter((part) => part !== '' && part !== '.')
-  if (parts.includes('..')) throw new ClusterError('BAD_REQUEST', { why: `the path ${path} leads out of the upload` })
+  if (parts.includes('..')) throw new ClusterError('BAD_REQUEST', { why: `the path ${path} points outside the upload` })
   if (parts.length > LEVELS_MAX)
     throw new ClusterError('BAD_REQUEST', {
-      why: `the upload is ${parts.length} levels deep: at most ${LEVELS_MAX} are taken`,
+      why: `the upload is ${parts.length} levels deep: the maximum is ${LEVELS_MAX}`,
     })
   return parts
 }
 
-/** Emits a line for each directory. Gives the directory with the path `root`. */
+/** Emits an output for each directory. Returns the directory at the path `root`. */
 async function closeTree({ make, emit }: ImportDeps, tree: DirectoryTree, root: string): Promise<Node> {
   for await (const { path, node } of tree.close(make)) {
     const isRoot = path === root
@@ -80,7 +80,7 @@ async function closeTree({ make, emit }: ImportDeps, tree: DirectoryTree, root: 
   throw new ClusterError('INTERNAL', { why: `no directory ${root} in the upload` })
 }
 
-/** `below` is the path of the entry in its top-level entry, for lines about progress. */
+/** `below` is the entry's path relative to its top-level entry, used in progress outputs. */
 function importEntry(
   deps: ImportDeps,
   source: Exclude<AddSource, { type: 'directory' }>,
@@ -94,19 +94,19 @@ function importEntry(
   return layout(chunker(content), make, options.rawLeaves)
 }
 
-/** Emits how much of a file was read, at each step and at its end. */
+/** Emits the bytes read so far, every `PROGRESS_STEP` bytes and at the end of the file. */
 async function* counted(
   { emit }: ImportDeps,
   content: AsyncIterable<Uint8Array>,
   name: string,
 ): AsyncIterable<Uint8Array> {
-  const tell = (bytes: number) => emit({ name, cid: undefined, bytes: BigInt(bytes), size: undefined })
+  const report = (bytes: number) => emit({ name, cid: undefined, bytes: BigInt(bytes), size: undefined })
   let total = 0
-  let told = 0
+  let reported = 0
   for await (const piece of content) {
     total += piece.length
-    for (; told + PROGRESS_STEP <= total; told += PROGRESS_STEP) await tell(told + PROGRESS_STEP)
+    for (; reported + PROGRESS_STEP <= total; reported += PROGRESS_STEP) await report(reported + PROGRESS_STEP)
     yield piece
   }
-  if (total > told || total === 0) await tell(total)
+  if (total > reported || total === 0) await report(total)
 }

@@ -10,15 +10,15 @@ import type { Hasher } from './hashers.ts'
 
 const DAG_PB = 0x70
 const SHA2_256 = 0x12
-/** To encode so many links takes 4 ms. A directory can have 7,000. */
-const LINKS_IN_A_TURN = 1_000
+/** Encoding this many links takes 4 ms. A directory can have 7,000. */
+const LINKS_PER_YIELD = 1_000
 
-/** A node that was made, with what its parent has to know. */
+/** A built node, with the sizes that its parent needs to link to it. */
 export interface Node {
   cid: CID
-  /** Bytes of the block and of everything below it (`Tsize`). */
+  /** Cumulative size of the block and all its descendants (`Tsize`). */
   size: bigint
-  /** Bytes of the file below it. */
+  /** Bytes of file content under this node. */
   fileSize: bigint
 }
 
@@ -27,7 +27,7 @@ export interface NamedLink {
   node: Node
 }
 
-/** Makes the blocks of a DAG, children first, and gives each of them to `put`. */
+/** Builds the blocks of a DAG, children first, and passes each to `put`. */
 export class NodeMaker {
   readonly #hasher: Hasher
   readonly #cidVersion: 0 | 1
@@ -39,7 +39,7 @@ export class NodeMaker {
     this.#put = put
   }
 
-  /** A block of plain bytes. It has a CID of version 1 in any case. */
+  /** A raw block. It always gets a CIDv1. */
   async raw(chunk: Chunk): Promise<Node> {
     const [only] = chunk
     const data = only !== undefined && chunk.length === 1 ? only : Buffer.concat(chunk)
@@ -49,7 +49,7 @@ export class NodeMaker {
     return { cid, size, fileSize: size }
   }
 
-  /** A file without links, or a leaf of one. */
+  /** A single-block file, or a leaf of a larger file. */
   async leaf(type: keyof typeof LEAF_TYPES, chunk: Chunk): Promise<Node> {
     const length = chunk.reduce((sum, piece) => sum + piece.length, 0)
     const block = leafBlock(LEAF_TYPES[type], chunk, length)
@@ -57,16 +57,16 @@ export class NodeMaker {
     return { cid, size: BigInt(block.length), fileSize: BigInt(length) }
   }
 
-  /** `links` in the order in which they are to be encoded. */
+  /** `links` are encoded in the given order. */
   async unixFs(data: UnixFS, links: readonly NamedLink[] = []): Promise<Node> {
-    // A block is its links, one after the other, and then its data. So it can be encoded in parts.
+    // A DAG-PB block is the concatenation of its links followed by its data, so it can be encoded incrementally.
     const parts: Uint8Array[] = []
-    for (let at = 0; at < links.length; at += LINKS_IN_A_TURN) {
-      const some = links.slice(at, at + LINKS_IN_A_TURN)
+    for (let at = 0; at < links.length; at += LINKS_PER_YIELD) {
+      const some = links.slice(at, at + LINKS_PER_YIELD)
       parts.push(
         encode({ Links: some.map(({ name, node }) => ({ Hash: node.cid, Name: name, Tsize: Number(node.size) })) }),
       )
-      if (links.length > LINKS_IN_A_TURN) await yieldToEventLoop()
+      if (links.length > LINKS_PER_YIELD) await yieldToEventLoop()
     }
     const block = Buffer.concat([...parts, encode({ Data: data.marshal(), Links: [] })])
     const cid = await this.#putDagPb(block)
@@ -85,8 +85,8 @@ export class NodeMaker {
 const LEAF_TYPES = { raw: 0, file: 2 } as const
 
 /**
- * The DAG-PB node of a UnixFS message with type (1), data (2) and file size (3), made in one step. With two steps, the
- * data would be copied twice more, and most of the time of an add would go into the garbage of these copies.
+ * Encodes a DAG-PB node around a UnixFS message with type (1), data (2) and file size (3) in a single step. Two steps
+ * would copy the data twice more, and an add would spend most of its time garbage-collecting those copies.
  */
 const leafBlock = (type: number, chunk: Chunk, length: number): Uint8Array => {
   const before = [0x08, type, ...(length === 0 ? [] : [0x12, ...varintOf(length)])]

@@ -4,7 +4,7 @@ import { beginAdd, changePart, type PartChange } from '../cluster/part-changes.t
 import { planPin } from '../cluster/pin.ts'
 import { needsOf, withNeeds } from '../part-needs.ts'
 
-/** The pins of the parts of one sharded add. While the add runs, each of them says in the pinset that this add needs it. */
+/** The shard and cluster DAG pins of one sharded add. While the add runs, each pin records that this add needs it. */
 export class PartPins {
   readonly #deps: ClusterDeps
   readonly #add: ReturnType<typeof beginAdd>
@@ -26,14 +26,14 @@ export class PartPins {
       this.#pins.set(pin.cid, pin)
       const { isRooted, adds } = needsOf(stored)
       const needs = { isRooted, adds: [...adds.filter((add) => add !== name), name] }
-      return { type: 'pin', pin: withNeeds(this.#withCopiesOf(stored, pin), stored, needs) }
+      return { type: 'pin', pin: withNeeds(this.#withReplicationOf(stored, pin), stored, needs) }
     }
     await changePart(this.#deps, request.cid, join, options)
   }
 
   /**
-   * To be called when the add has ended. If its root is pinned, the parts belong to the root from now on. Parts that a
-   * Go peer has unpinned meanwhile are pinned again. If the root is not pinned, parts that nobody else needs are
+   * Call this when the add has ended. If its root is pinned, the shards and cluster DAG now belong to the root, and any
+   * that a Go peer has unpinned meanwhile are pinned again. Otherwise those that no other root or add needs are
    * unpinned.
    */
   async release(root: Pin | undefined, options: AbortOptions): Promise<void> {
@@ -48,15 +48,13 @@ export class PartPins {
     }
   }
 
-  /**
-   * Marks the add as ended, even if `release` has failed. Other peers then know that the add no longer needs its parts.
-   */
+  /** Marks the add as ended, even if `release` has failed, so that other peers know it no longer needs its pins. */
   end(): void {
     this.#add.end()
   }
 
-  /** If the part is pinned already, it keeps at least as many copies. */
-  #withCopiesOf(stored: Pin | undefined, pin: Pin): Pin {
+  /** If the CID is already pinned, keeps at least its current replication factors. */
+  #withReplicationOf(stored: Pin | undefined, pin: Pin): Pin {
     if (stored === undefined || pin.replicationFactorMax < 0) return pin
     const { replicationFactorMin, replicationFactorMax } = stored
     if (replicationFactorMax < 0) return { ...pin, replicationFactorMin, replicationFactorMax, allocations: [] }

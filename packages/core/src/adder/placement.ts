@@ -8,12 +8,12 @@ import { refuseFollower, withFactors } from '../cluster/pin.ts'
 export interface Placement {
   /** Peers that the blocks are sent to. */
   destinations: readonly PeerId[]
-  /** The peers that the answer names. They are also the allocations of the pin, unless it is pinned on all peers. */
+  /** The peers reported in the response. They are also the pin's allocations, unless it is pinned everywhere. */
   allocations: readonly PeerId[]
   pinFor: (root: string) => Pin
 }
 
-/** Is called before the first byte is read, so that nothing is stored that cannot be pinned. */
+/** Called before the first byte is read, so that nothing is stored that cannot be pinned. */
 export async function placementOf(
   deps: ClusterDeps,
   addOptions: AddOptions,
@@ -24,9 +24,9 @@ export async function placementOf(
   const pin = withFactors(deps, pinOf('', pinOptionsOf(addOptions)))
   const everywhere = pin.replicationFactorMin < 0
   const size = addOptions.sizeHint
-  const chosen = everywhere ? takersOf(deps) : await allocatePin(deps, pin, [], { ...options, size })
-  // A local add is stored here alone. If the user has named other peers, this one comes last, and the reconciler drops it
-  // when they hold the pin.
+  const chosen = everywhere ? eligiblePeers(deps) : await allocatePin(deps, pin, [], { ...options, size })
+  // A local add is stored only on this peer. If the user has named other peers, this peer is allocated last, and the
+  // reconciler drops it once they hold the pin.
   const others = addOptions.userAllocations.length === 0 ? chosen.slice(0, -1) : chosen
   const allocations = addOptions.local && !chosen.includes(self) ? [...others, self] : chosen
   if (!everywhere) inFlight.add(allocations, size)
@@ -38,10 +38,10 @@ export async function placementOf(
 }
 
 /** A leaving peer stores no uploads. */
-const takersOf = (deps: ClusterDeps): readonly PeerId[] =>
+const eligiblePeers = (deps: ClusterDeps): readonly PeerId[] =>
   livePeers(deps).filter((peer) => !deps.adminStates.has('leave', peer))
 
-/** The options of the pin of an add. It is always recursive, and never an update. */
+/** The pin options for an add. The pin is always recursive, and never an update. */
 export const pinOptionsOf = (options: AddOptions): PinOptions => ({
   replicationFactorMin: options.replicationFactorMin,
   replicationFactorMax: options.replicationFactorMax,

@@ -1,7 +1,9 @@
 import { BytesReader, type Chunk } from './bytes-reader.ts'
 
 const WINDOW = 16
-/** The irreducible polynomial of Kubo's chunker, of degree 53, and the polynomials below as a pair of words. */
+/**
+ * The irreducible polynomial of Kubo's chunker, of degree 53. The code below stores polynomials as two 32-bit words.
+ */
 const POLYNOMIAL = 17437180132763653n
 const DEGREE = 53n
 
@@ -16,7 +18,7 @@ interface Table {
   high: Int32Array
 }
 
-/** Chunks that end where a Rabin fingerprint of the last 16 bytes says so, as Kubo's `rabin`. */
+/** Content-defined chunking with a Rabin fingerprint over the last 16 bytes, identical to Kubo's `rabin`. */
 export async function* rabin(source: AsyncIterable<Uint8Array>, sizes: RabinSizes): AsyncIterable<Chunk> {
   const reader = new BytesReader(source)
   let rest = Buffer.alloc(0)
@@ -34,8 +36,8 @@ export async function* rabin(source: AsyncIterable<Uint8Array>, sizes: RabinSize
 }
 
 /**
- * Length of the first chunk. The fingerprint has up to 53 bits: `high` keeps those from bit 32 on. It starts anew at
- * each chunk, with a byte of 1 in the window, `WINDOW` bytes before the smallest possible end.
+ * Returns the length of the first chunk. The fingerprint has up to 53 bits, of which `high` holds bits 32 and up. It is
+ * reset for each chunk, with a byte of 1 in the window, starting `WINDOW` bytes before the earliest possible boundary.
  */
 function boundary(buffer: Uint8Array, { min, avg, max }: RabinSizes): number {
   const mask = 2 ** Math.floor(Math.log2(avg)) - 1
@@ -85,5 +87,5 @@ const OUT = table((byte) => {
   for (let i = 1; i < WINDOW; i++) hash = reduce(hash << 8n)
   return hash
 })
-/** Takes the eight bits above the degree away and adds what they are modulo the polynomial. */
+/** Clears the eight bits above the degree and adds their remainder modulo the polynomial. */
 const MOD = table((byte) => reduce(byte << DEGREE) | (byte << DEGREE))

@@ -24,9 +24,9 @@ import { PartPins } from './part-pins.ts'
 import { type Placement, pinOptionsOf, placementOf } from './placement.ts'
 
 const DAG_CBOR = 0x71
-/** Links of one node, so that it stays below 256 KiB. */
+/** Maximum links per node, which keeps a node below 256 KiB. */
 const LINKS_MAX = 5_984
-/** Limit for unpinning the parts of an add that has failed. */
+/** Timeout for unpinning the shards and cluster DAG of a failed add. */
 const UNDO_LIMIT_MS = 60_000
 
 type Emit = (output: AddedOutput) => Promise<void>
@@ -47,8 +47,8 @@ interface ShardDeps {
 }
 
 /**
- * Divides the blocks of one DAG over several pins (docs/go/cluster.md#sharded-content). Each shard has a node with
- * links to all its blocks, which is pinned. The cluster DAG links to all shards, and the pin of the root is a meta pin.
+ * Splits the blocks of one DAG across several pins (docs/go/cluster.md#sharded-content). Each shard is a pinned node
+ * that links to all its blocks. The cluster DAG links to all shards, and the root gets a meta pin.
  */
 export class Sharder {
   readonly #deps: ShardDeps
@@ -90,7 +90,7 @@ export class Sharder {
     await shard.spread.put({ cid: text, data })
   }
 
-  /** Closes the last shard, and pins the cluster DAG and the root, which it gives. */
+  /** Flushes the last shard, then pins the cluster DAG and the root. Returns the root's pin. */
   async finish(root: CidText): Promise<Pin> {
     const { deps, addOptions, emit, signal } = this.#deps
     if (this.#current !== undefined) await this.#flush(this.#current)
@@ -99,7 +99,7 @@ export class Sharder {
     const name = `${addOptions.name}-clusterDAG`
     const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1 }
     const options = { ...pinOptionsOf(addOptions), userAllocations: [] }
-    // Each node gets a pin of its own, which is not recursive. Otherwise every peer would have to hold all shards.
+    // Each node gets its own non-recursive pin. Otherwise every peer would have to hold all shards.
     for (const { cid } of blocks) {
       const node = pinOf(cid, { ...options, ...everywhere, name })
       await this.#pins.pin({ ...node, type: PinType.clusterDag, maxDepth: 0, reference: root }, { signal })
@@ -113,14 +113,14 @@ export class Sharder {
     return this.#root
   }
 
-  /** Pins the root. Gives the pin that it replaces, if that has another cluster DAG. */
+  /** Pins the root. Returns the pin that it replaces, if that pin refers to a different cluster DAG. */
   async #pinRoot(root: Pin): Promise<Pin | undefined> {
     const { deps, signal } = this.#deps
     let former: Pin | undefined
     const write = async (to: AbortOptions): Promise<Pin> => {
       await catchUp(deps, to)
       const stored = await deps.state.get(root.cid)
-      // If the answer to an earlier try was lost, the stored pin may be the one of this add.
+      // If the response to an earlier attempt was lost, the stored pin may be this add's own.
       if (stored?.reference !== root.reference) former = stored
       return (await planPin(deps, root, to)).pin
     }
@@ -128,28 +128,28 @@ export class Sharder {
     return former
   }
 
-  /** If the same content had other shards before, no root needs them now, and they are unpinned. */
+  /** Unpins the shards of an earlier add of the same content, which no root needs any more. */
   async #unpinFormer(meta: Pin): Promise<void> {
     const { deps, signal } = this.#deps
     try {
       await unpinParts(deps, meta, { signal })
     } catch (err) {
-      deps.logger.error('former shards of what was added again stay pinned', { cid: meta.cid, err })
+      deps.logger.error('failed to unpin the old shards of re-added content; they stay pinned', { cid: meta.cid, err })
     }
   }
 
   /**
-   * Ends a failed add, and unpins the parts that only this add needed. Without a root, nobody else could find them.
-   * Never rejects.
+   * Aborts a failed add and unpins the shards and cluster DAG that only this add needed. Without a root, nothing refers
+   * to them. Never rejects.
    */
   async undo(why: unknown): Promise<void> {
     this.#current?.spread.abandon(why)
     const { clock, logger } = this.#deps.deps
     try {
-      // The answer to the last write may have been lost. If the root is pinned, the parts stay.
+      // The response to the last write may have been lost. If the root did get pinned, its shards are kept.
       await within(clock, UNDO_LIMIT_MS, {}, (options) => this.#pins.release(this.#root, options))
     } catch (err) {
-      logger.error('parts of an add that failed stay pinned', { cids: this.#pins.cids, err })
+      logger.error('cannot unpin the shards of a failed add; they stay pinned', { cids: this.#pins.cids, err })
     }
     this.#pins.end()
   }
@@ -193,8 +193,8 @@ export class Sharder {
 const sha256 = hasherNamed('sha2-256')
 
 /**
- * Makes a dag-cbor map of links. If there are too many links for one node, a level of nodes is put in between. The root
- * is the last block.
+ * Builds a dag-cbor map of links, with an intermediate level if they do not fit into one node. The root is the last
+ * block.
  */
 export function linkNodes(links: readonly CID[]): { root: CID; blocks: readonly Block[] } {
   const blocks: Block[] = []

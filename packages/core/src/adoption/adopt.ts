@@ -14,7 +14,7 @@ import { OwnPins } from '../tracker/own-pins.ts'
 import { pinnedHere } from '../tracker/pinned-here.ts'
 import type { FormerState } from './store.ts'
 
-const PINS_IN_A_TURN = 200
+const PINS_PER_YIELD = 200
 
 export interface AdoptDeps {
   readonly self: PeerId
@@ -25,17 +25,17 @@ export interface AdoptDeps {
 
 export interface AdoptOptions {
   readonly former: FormerState | undefined
-  /** Whether this cluster has continued from the former pinset. */
+  /** Whether this cluster's log continues the history of the former pinset. */
   readonly isSameHistory: boolean
   readonly signal: AbortSignal
 }
 
 /**
- * - `retained`: allocated to other peers. The tracker drops it when those confirm their replicas.
+ * - `retained`: allocated to other peers. The tracker unpins it once they confirm their replicas.
  * - `unpinned`: this cluster has unpinned it, and the tracker removes it.
- * - `orphan`: it may have been lost rather than unpinned. It gets no ledger entry, and stays.
+ * - `orphan`: it may have been lost rather than unpinned. It gets no ledger entry, and stays pinned.
  */
-export type Fate = 'retained' | 'unpinned' | 'orphan'
+export type Disposition = 'retained' | 'unpinned' | 'orphan'
 
 interface Candidate {
   readonly cid: CidText
@@ -44,42 +44,48 @@ interface Candidate {
   readonly mark: 'held' | 'adopted'
 }
 
-/** Finds the pins that a cluster has made in IPFS and the ledger lacks, and enters those that can be removed safely. */
-export async function* adopt(deps: AdoptDeps, options: AdoptOptions): AsyncIterable<{ cid: CidText; fate: Fate }> {
+/** Finds cluster-created pins in IPFS that the ledger lacks, and records those that are safe to remove. */
+export async function* adopt(
+  deps: AdoptDeps,
+  options: AdoptOptions,
+): AsyncIterable<{ cid: CidText; disposition: Disposition }> {
   const { self, state, ledger } = deps
   const { former, isSameHistory } = options
   for await (const { cid, status, mark } of candidates(deps, options)) {
     const pin = await state.get(cid)
     if (pin !== undefined && pinnedHere(pin, self)) continue
-    let fate: Fate = 'orphan'
-    if (asksFor(pin, status)) fate = 'retained'
-    else if (isSameHistory && asksFor(await former?.get(cid), status)) fate = 'unpinned'
-    // Last, since the tracker may have begun with this CID meanwhile.
+    let disposition: Disposition = 'orphan'
+    if (accountsFor(pin, status)) disposition = 'retained'
+    else if (isSameHistory && accountsFor(await former?.get(cid), status)) disposition = 'unpinned'
+    // Checked last, since the tracker may have started on this CID meanwhile.
     if ((await ledger.get(cid)) !== undefined) continue
-    if (fate !== 'orphan') await ledger.set(cid, fate === 'unpinned' && pin !== undefined ? UNCONFIRMED[mark] : mark)
-    yield { cid, fate }
+    if (disposition !== 'orphan')
+      await ledger.set(cid, disposition === 'unpinned' && pin !== undefined ? UNCONFIRMED[mark] : mark)
+    yield { cid, disposition }
   }
 }
 
-/** Whether a pin of the pinset stands for such a pin in IPFS. A meta pin holds nothing, and a direct pin one block. */
-const asksFor = (pin: Pin | undefined, status: IpfsPinStatus): boolean =>
+/**
+ * Whether a cluster pin accounts for an IPFS pin with this status. A meta pin holds nothing, a direct pin one block.
+ */
+const accountsFor = (pin: Pin | undefined, status: IpfsPinStatus): boolean =>
   pin !== undefined && pin.type !== PinType.meta && (pin.maxDepth === 0) === (status === IpfsPinStatus.direct)
 
-/** For a pin that the pinset has in another depth by now: it must not count as a replica of that. */
+/** Marks for a pin whose depth has since changed in the pinset: the old IPFS pin must not count as a replica. */
 const UNCONFIRMED = { held: 'started', adopted: 'claimed' } as const
 
-/** The pins of IPFS that are the cluster's by their name, or by the former ledger. Each comes once. */
+/** Yields, once each, the IPFS pins that belong to the cluster according to their name or to the former ledger. */
 async function* candidates(deps: AdoptDeps, { former, signal }: AdoptOptions): AsyncIterable<Candidate> {
   const { state, ledger, ipfs } = deps
   const named = new CidSet()
   let seen = 0
   try {
-    // IPFS is asked nothing else meanwhile: Kubo locks its pins while it lists them.
+    // Make no other IPFS request inside this loop: Kubo locks its pins while it lists them.
     const list = ipfs.ownerOf === undefined ? ipfs.pinLs({ signal }) : (ipfs.namedPins?.({ signal }) ?? [])
     for await (const { cid, status } of list) {
       named.add(cid)
       yield { cid, status, mark: 'held' }
-      if (++seen % PINS_IN_A_TURN === 0) await yieldToEventLoop()
+      if (++seen % PINS_PER_YIELD === 0) await yieldToEventLoop()
     }
     if (former === undefined || ipfs.ownerOf === undefined) return
     const own = new OwnPins({ ledger: former.ledger, ipfs })

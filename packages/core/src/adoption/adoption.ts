@@ -28,18 +28,18 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
 }
 
 /**
- * A new ledger does not know the pins that the cluster has made in IPFS before
- * (docs/content.md#a-peer-that-returns). This enters them, and leaves their removal to the tracker. Start it before the
- * tracker, which fills the ledger.
+ * A new ledger does not know the pins that the cluster created in IPFS earlier (docs/content.md#a-peer-that-returns).
+ * This task records them in the ledger, and leaves their removal to the tracker. Start it before the tracker, which
+ * fills the ledger.
  */
 export class Adoption implements Startable {
   readonly #deps: AdoptionDeps
   readonly #stopped = new AbortController()
-  /** Pins of a cluster that IPFS holds and the pinset lacks. They are adopted when they enter the pinset. */
+  /** Cluster-created pins that are in IPFS but not in the pinset. They are adopted if they enter the pinset. */
   readonly #orphans = new CidSet()
   #due = Promise.withResolvers<void>()
   #hasWarned = false
-  /** The ledger has entries that the tracker has not seen, also from a pass that has failed. */
+  /** The ledger has entries that the tracker has not seen yet, possibly from a failed pass. */
   #hasNewEntries = false
   #running: Promise<void> | undefined
 
@@ -57,7 +57,7 @@ export class Adoption implements Startable {
       }
       if (stage !== 'done') this.#running = this.#run(stage)
     } catch (err) {
-      logger.error('cannot look for earlier pins of the cluster in IPFS; the next start does', { err })
+      logger.error('cannot scan IPFS for earlier cluster pins; will retry at the next start', { err })
     }
   }
 
@@ -86,17 +86,17 @@ export class Adoption implements Startable {
         if (stage !== 'done' && !signal.aborted) await this.#due.promise
       } catch (err) {
         if (!signal.aborted && !isFailing && !isIpfsAway(err))
-          logger.warn('cannot look for earlier pins of the cluster in IPFS yet', { err })
+          logger.warn('cannot scan IPFS for earlier cluster pins yet; retrying', { err })
         isFailing = true
       }
-      // It rejects only for the stop, which ends the loop.
+      // The pause rejects only on stop, which ends the loop.
       if (stage !== 'done') await pause(clock, PASS_INTERVAL_MS, signal).catch(() => undefined)
     }
     unsubscribe()
     this.#orphans.clear()
   }
 
-  /** Returns the next stage. Repeating a pass that was interrupted does no harm. */
+  /** Returns the next stage. Idempotent, so an interrupted pass can be repeated. */
   async #pass(stage: AdoptionStage, signal: AbortSignal): Promise<AdoptionStage> {
     const { store, state, ledger } = this.#deps
     this.#orphans.clear()
@@ -104,14 +104,17 @@ export class Adoption implements Startable {
     let isSameHistory = false
     if (!(await this.#sharesIpfs(signal))) {
       await using former = stage === 'former' ? await store.openFormer() : undefined
-      const doubt = former ? await doubtAbout(former, this.#deps, signal) : 'no former pinset of this peer tells'
+      const doubt = former
+        ? await doubtAbout(former, this.#deps, signal)
+        : 'this peer has no former pinset to compare with'
       isSameHistory = doubt === undefined
       const list = await store.saveOrphans(this.#adopt({ former, isSameHistory, signal }))
-      if (list !== undefined) this.#warn(list, doubt ?? 'the pinset that this peer had before lacks them, too')
+      if (list !== undefined) this.#warn(list, doubt ?? 'they are not in the former pinset of this peer either')
     }
-    // Reading the ledger writes the entries that it has buffered.
+    // Reading the ledger flushes its buffered entries.
     await hasEntries(ledger)
-    // An empty cluster may have been founded by mistake. The former state still counts if the peer returns from it.
+    // An empty cluster may have been bootstrapped by mistake. Keep the former state in case the peer rejoins the old
+    // one.
     if (isSameHistory || state.count > 0) await store.retireFormer()
     const next = this.#orphans.size > 0 ? 'named' : 'done'
     await store.setStage(next)
@@ -122,22 +125,25 @@ export class Adoption implements Startable {
   async *#adopt(options: AdoptOptions): AsyncIterable<CidText> {
     const { tracker, logger } = this.#deps
     const counts = { retained: 0, unpinned: 0 }
-    for await (const { cid, fate } of adopt(this.#deps, options)) {
-      if (fate === 'orphan') {
+    for await (const { cid, disposition } of adopt(this.#deps, options)) {
+      if (disposition === 'orphan') {
         this.#orphans.add(cid)
         yield cid
       } else {
-        counts[fate]++
+        counts[disposition]++
         this.#hasNewEntries = true
       }
     }
     if (!this.#hasNewEntries) return
-    logger.info('releasing earlier pins of the cluster that this peer no longer needs', counts)
+    logger.info('releasing earlier cluster pins that this peer no longer needs', counts)
     await tracker.verify({ signal: options.signal })
     this.#hasNewEntries = false
   }
 
-  /** Whether another member uses the same IPFS daemon. Its pins must stay, and it would confirm them with this copy. */
+  /**
+   * Whether another member uses the same IPFS daemon. If so, the pins must stay: that member would confirm its replicas
+   * with the very pins being removed.
+   */
   async #sharesIpfs(signal: AbortSignal): Promise<boolean> {
     const { ipfs, others, remote, clock } = this.#deps
     const { id } = await ipfs.id({ signal })
@@ -151,7 +157,7 @@ export class Adoption implements Startable {
     if (this.#hasWarned) return
     this.#hasWarned = true
     this.#deps.logger.warn(
-      `IPFS holds pins of a cluster that are not in the pinset: ${this.#orphans.size}. They stay, since they may have ` +
+      `IPFS holds cluster pins that are not in the pinset: ${this.#orphans.size}. They are kept, since they may have ` +
         `been lost rather than unpinned: ${why}. To pin them again: \`ipfs-cluster-ctl pin import ${list}\`. ` +
         'To remove them: docs/content.md#a-peer-that-returns',
     )
@@ -161,7 +167,7 @@ export class Adoption implements Startable {
 type Composed = Pick<AdoptionDeps, 'state' | 'tracker'> & { readonly members: () => readonly PeerId[] }
 type Adapters = Omit<AdoptionDeps, keyof Composed | 'others' | 'store'> & { readonly adoption?: AdoptionStore }
 
-/** The task of a peer, if it has a store for it. */
+/** The adoption task of a peer, or none if the peer has no adoption store. */
 export function adoptionTasks(adapters: Adapters, { state, tracker, members }: Composed): readonly Startable[] {
   const { self, adoption: store, logger } = adapters
   if (store === undefined) return []

@@ -5,8 +5,9 @@ import type { PinLedger } from '../tracker/ledger.ts'
 const WITH_NAME = { claimed: 'started', adopted: 'held' } as const
 
 /**
- * At its first start the tracker claims every wanted CID, in case a Go peer has pinned it without a name. This withdraws
- * the claims for which IPFS has no such pin. Otherwise a later `ipfs pin add` of a user would pass for the cluster's.
+ * On its first start the tracker claims every allocated CID, in case a Go peer has pinned it without a name. This
+ * withdraws the claims for which IPFS has no unnamed pin. Otherwise a user's later `ipfs pin add` would be mistaken for
+ * the cluster's.
  */
 export async function withdrawClaims(
   { ledger, ipfs }: { ledger: PinLedger; ipfs: Pick<IpfsConnector, 'pinLs' | 'namedPins'> },
@@ -19,7 +20,7 @@ export async function withdrawClaims(
     for await (const entries of ledger.list(options)) {
       const claims = entries.filter(([, mark]) => mark === 'claimed' || mark === 'adopted')
       if (claims.length > 0 && !isListed) {
-        // In this order, a pin that the tracker makes in between is not taken for one without a name.
+        // List in this order, so that a pin the tracker creates in between is not mistaken for an unnamed one.
         for await (const { cid } of ipfs.pinLs(options)) pinned.add(cid)
         for await (const { cid } of ipfs.namedPins(options)) named.add(cid)
         isListed = true

@@ -7,14 +7,14 @@ import { onDisk, syncPath, writeDurably, writeStream } from '@cluster/runtime/fi
 import type { RaftFolder } from '../consensus/raft-folder.ts'
 import { damageIn } from '../level/damage.ts'
 import { openIfIntact } from '../state/level-stores.ts'
-import { readMeta, sumUp } from '../state/pin-level.ts'
+import { computeDigest, readMeta } from '../state/pin-level.ts'
 import { decodePinRecord } from '../state/pin-record.ts'
 import type { Level } from '../state/stores.ts'
 import { hasEntries } from '../tracker/ledger.ts'
 import { ADOPTION_FILE, LevelLedger } from '../tracker/level-ledger.ts'
 import { ADOPTION_STAGES, type AdoptionStore, type FormerState } from './store.ts'
 
-/** This file in a former ledger's folder says that its entries are out of date. */
+/** A marker file in a former ledger's directory, meaning that its entries are out of date. */
 const RETIRED = 'RETIRED'
 
 interface Deps {
@@ -22,7 +22,7 @@ interface Deps {
   readonly logger: Logger
 }
 
-/** Keeps the stage beside the ledger's files, and finds former states in `raft.old.N`. Its methods throw DISK_FAILED. */
+/** Stores the stage next to the ledger's files, and finds former states in `raft.old.N`. Methods throw DISK_FAILED. */
 export function adoptionStore(folder: RaftFolder, deps: Deps): AdoptionStore {
   const file = join(folder.ledgerPath, ADOPTION_FILE)
   const withLedger = () => folder.backups().filter(({ ledgerPath }) => existsSync(ledgerPath))
@@ -34,14 +34,14 @@ export function adoptionStore(folder: RaftFolder, deps: Deps): AdoptionStore {
     },
     setStage: (stage) =>
       onDisk(file, async () => {
-        // LevelDB does not sync its log, so a power cut could keep the stage and lose the entries.
+        // LevelDB does not fsync its log, so a power failure could keep the stage but lose the entries.
         for (const name of await readdir(folder.ledgerPath))
           if (name.endsWith('.log')) await syncPath(join(folder.ledgerPath, name))
         await writeDurably(file, `${stage}\n`)
       }),
     async openFormer() {
       for (const backup of withLedger()) {
-        // Older ledgers are not used in their place: they do not know what was pinned since.
+        // Do not fall back to older ledgers: they do not know what has been pinned since.
         if (existsSync(join(backup.ledgerPath, RETIRED)) || (await damageIn(backup.ledgerPath)) !== undefined) break
         const former = await openFormer(backup, deps)
         if (former !== undefined) return former
@@ -69,7 +69,7 @@ export function adoptionStore(folder: RaftFolder, deps: Deps): AdoptionStore {
   }
 }
 
-/** Undefined if its ledger is empty. */
+/** Returns undefined if the backup's ledger is empty. */
 async function openFormer(backup: RaftFolder, deps: Deps): Promise<FormerState | undefined> {
   await using opened = new AsyncDisposableStack()
   const ledger = opened.adopt(new LevelLedger(backup.ledgerPath, deps), (open) => open.stop())
@@ -95,6 +95,6 @@ async function openFormer(backup: RaftFolder, deps: Deps): Promise<FormerState |
 
 async function pointOf(level: Level): Promise<FormerState['point']> {
   const { applied, digest } = await readMeta(level)
-  // The first release has stored no digest.
-  return { index: applied, digest: digest ?? (await sumUp(level, {})).sum.text }
+  // The first release did not store a digest.
+  return { index: applied, digest: digest ?? (await computeDigest(level, {})).sum.text }
 }

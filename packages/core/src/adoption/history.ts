@@ -13,12 +13,13 @@ export interface HistoryDeps {
   readonly clock: Clock
 }
 
-const OTHER_HISTORY = 'the cluster has not continued from the pinset that this peer had before'
+const OTHER_HISTORY = 'the history of the cluster does not include the former pinset of this peer'
 
 /**
- * Why it is not certain that this cluster once had exactly the former pinset; undefined if it is certain. Then a pin of
- * that pinset which is gone was unpinned, and not lost. The identity alone does not prove this: a cluster keeps it when
- * a copy of its folders is put back. Throws if the members that could tell do not answer.
+ * Returns undefined if this cluster provably once had exactly the former pinset, and otherwise the reason for doubt.
+ * With that proof, a former pin that is now missing was unpinned rather than lost. The cluster ID alone proves nothing,
+ * since it survives a restore from a copy of the data directories. Throws if the members that could know are
+ * unreachable.
  */
 export async function doubtAbout(
   { clusterId, point }: Pick<FormerState, 'clusterId' | 'point'>,
@@ -27,24 +28,24 @@ export async function doubtAbout(
 ): Promise<string | undefined> {
   const { state, remote, clock } = deps
   if (clusterId !== deps.clusterId())
-    return 'this peer belonged to another cluster before, or to one that was recovered'
-  if (point === undefined || point.index === 0) return 'the pinset that this peer had before cannot be read'
+    return 'this peer used to belong to another cluster, or the cluster has been recovered since'
+  if (point === undefined || point.index === 0) return 'the former pinset of this peer cannot be read'
   if (point.index > state.appliedIndex()) return OTHER_HISTORY
   const own = state.digestAt(point.index)
   if (own !== undefined) return own === point.digest ? undefined : OTHER_HISTORY
 
-  // This peer has got a snapshot. Others may remember the digest.
-  const ask = (peer: PeerId, options: { signal: AbortSignal }) => remote.comparePinset(peer, point, options)
+  // This peer caught up from a snapshot, so it lacks the digest. Other members may still have it.
+  const compare = (peer: PeerId, options: { signal: AbortSignal }) => remote.comparePinset(peer, point, options)
   let failure: unknown
-  let hasAnswer = false
-  for await (const answer of askAll(deps.others(), ask, { clock, signal })) {
-    if ('value' in answer && answer.value.index === point.index)
-      return answer.value.digest === point.digest ? undefined : OTHER_HISTORY
-    // Go peers do not know the call.
-    if ('value' in answer || isClusterError(answer.error, 'RPC_FAILED')) hasAnswer = true
-    else failure = answer.error
+  let hasReply = false
+  for await (const reply of askAll(deps.others(), compare, { clock, signal })) {
+    if ('value' in reply && reply.value.index === point.index)
+      return reply.value.digest === point.digest ? undefined : OTHER_HISTORY
+    // Go peers do not implement this RPC.
+    if ('value' in reply || isClusterError(reply.error, 'RPC_FAILED')) hasReply = true
+    else failure = reply.error
   }
   signal.throwIfAborted()
-  if (failure !== undefined && !hasAnswer) throw failure
-  return `no member remembers the pinset at log entry ${point.index}, where this peer left`
+  if (failure !== undefined && !hasReply) throw failure
+  return `no member has the pinset digest for log entry ${point.index}, where this peer left`
 }

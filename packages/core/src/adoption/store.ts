@@ -3,16 +3,16 @@ import type { PinsetPoint } from '../rpc/methods.ts'
 import type { PinLedger } from '../tracker/ledger.ts'
 
 /**
- * - `former`: the ledger is new. The former ledger and the names of the pins in IPFS tell which pins are the cluster's.
- * - `named`: only the names do. The former ledger is used up, or older than what this peer has pinned and unpinned since.
- * - `done`: the ledger has every pin of the cluster.
+ * - `former`: the ledger is new. The cluster's pins are identified by the former ledger and by their names in IPFS.
+ * - `named`: only by their names. The former ledger has been processed, or predates this peer's later pins and unpins.
+ * - `done`: the ledger has all of the cluster's pins.
  */
 export const ADOPTION_STAGES = ['former', 'named', 'done'] as const
 export type AdoptionStage = (typeof ADOPTION_STAGES)[number]
 
 /** The pinset and the ledger that a peer had before it was removed or cleaned. */
 export interface FormerState extends AsyncDisposable {
-  /** The identity of its cluster; undefined where Go peers have founded it. */
+  /** The ID of its cluster; undefined if Go peers bootstrapped that cluster. */
   readonly clusterId: string | undefined
   /** Undefined if the pinset cannot be read. */
   readonly point: PinsetPoint | undefined
@@ -21,14 +21,14 @@ export interface FormerState extends AsyncDisposable {
 }
 
 export interface AdoptionStore {
-  /** Undefined for a new ledger, and for one of an earlier release. */
+  /** Undefined for a new ledger, or one written by an earlier release. */
   stage(): Promise<AdoptionStage | undefined>
-  /** Resolves when the stage is on disk, after all that was written to the ledger. */
+  /** Resolves once the stage is on disk, after all earlier writes to the ledger. */
   setStage(stage: AdoptionStage): Promise<void>
-  /** The latest former state with entries in its ledger, unless it is retired. */
+  /** The most recent former state with a non-empty ledger, unless it is retired. */
   openFormer(): Promise<FormerState | undefined>
-  /** From now on `openFormer` ignores the former states that exist. */
+  /** Makes `openFormer` ignore all former states that exist now. */
   retireFormer(): Promise<void>
-  /** Replaces the list for the operator. Returns its path, or undefined if there are no orphans. */
+  /** Overwrites the operator's list of orphaned pins. Returns its path, or undefined if there are no orphans. */
   saveOrphans(cids: AsyncIterable<CidText>): Promise<string | undefined>
 }

@@ -8,15 +8,15 @@ export interface AllocationInput {
   current: readonly PeerId[]
   /** Peers that the user asked for. */
   wanted: readonly PeerId[]
-  /** Peers that must not be chosen, with the reason. */
+  /** Peers that must not be chosen, each with the reason. */
   excluded: ReadonlyMap<PeerId, string>
-  /** The valid metrics of all peers, by the name of the metric. */
+  /** The valid metrics of all peers, by metric name. */
   metrics: ReadonlyMap<string, readonly Metric[]>
 }
 
 /**
- * The peers of a pin (docs/go/cluster.md#allocation). An empty list means all peers. Peers that have the pin already
- * keep it, if they still may. Throws NOT_ENOUGH_PEERS, which names each peer that was refused.
+ * Chooses the peers for a pin (docs/go/cluster.md#allocation). An empty list means all peers. Current allocations are
+ * kept if they are still eligible. Throws NOT_ENOUGH_PEERS, which lists each rejected peer.
  */
 export function allocate(input: AllocationInput, allocator: Allocator): readonly PeerId[] {
   const { replicationFactorMin: min, replicationFactorMax: max } = input
@@ -42,10 +42,7 @@ interface Classes {
   refused: { peer: PeerId; why: string }[]
 }
 
-/**
- * Sorts the peers into classes. Current allocations keep their order. Peers that have left, or lack a metric, are
- * refused.
- */
+/** Classifies the peers. Current allocations keep their order. Peers that have left or lack a metric are rejected. */
 function classify(input: AllocationInput, names: readonly string[]): Classes {
   const classes: Classes = { current: [], priority: [], candidates: [], refused: [] }
   const holders = names.map((name) => ({ name, peers: new Set(input.metrics.get(name)?.map(({ peer }) => peer)) }))
@@ -63,4 +60,4 @@ function classify(input: AllocationInput, names: readonly string[]): Classes {
 }
 
 const lacking = (names: readonly string[]): string =>
-  `no valid metric ${names.join(', ')}${names.includes('freespace') ? ': its disk is full, or its IPFS is away' : ''}`
+  `no valid metric ${names.join(', ')}${names.includes('freespace') ? ': its disk is full, or its IPFS is unreachable' : ''}`

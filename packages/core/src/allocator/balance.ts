@@ -1,14 +1,16 @@
 import type { PeerId, PeerShare } from '@cluster/interface'
 
-/** Content is not copied for an imbalance of less than this fraction of the pins that a peer should have. */
+/** No pins are moved for an imbalance below this fraction of a peer's target pin count. */
 const TOLERANCE = 0.05
 
 export interface BalanceFacts {
-  /** The peers that may give and get pins, with their pins. */
+  /** The pin count of each peer that takes part in rebalancing. */
   readonly pins: ReadonlyMap<PeerId, number>
-  /** The space of each of these peers, used or not, in any unit. */
+  /** The total space (used and free) of each of these peers, in any unit. */
   readonly space: ReadonlyMap<PeerId, number>
-  /** For each metric, the group of each peer. A move must not spread the copies of a pin over fewer groups. */
+  /**
+   * For each metric, the group of each peer. A move must not reduce the number of groups that a pin's replicas span.
+   */
   readonly groups: readonly ReadonlyMap<PeerId, string>[]
 }
 
@@ -17,7 +19,7 @@ export interface Move {
   readonly to: PeerId
 }
 
-/** Decides which pins go to another peer, so that each has as many as fits its share of all space. */
+/** Decides which pins to move, so that each peer's pin count is proportional to its share of the total space. */
 export class Balance {
   readonly #facts: BalanceFacts
   readonly #pins: Map<PeerId, number>
@@ -31,12 +33,12 @@ export class Balance {
     this.#goals = new Map([...facts.pins.keys()].map((peer) => [peer, (facts.space.get(peer) ?? 0) * perSpace]))
   }
 
-  /** The number of pins of each peer, at the beginning and after the moves so far. */
+  /** The pin count of each peer, initially and after the moves planned so far. */
   get shares(): readonly PeerShare[] {
     return [...this.#pins].map(([peer, planned]) => ({ peer, pins: this.#facts.pins.get(peer) ?? 0, planned }))
   }
 
-  /** The best move of a pin with these allocations, which then counts as done. Undefined if no move helps. */
+  /** Returns the best move for a pin with these allocations, and counts it as done. Undefined if no move helps. */
   move(allocations: readonly PeerId[]): Move | undefined {
     const move = this.best(allocations)
     if (move === undefined) return undefined
@@ -47,13 +49,13 @@ export class Balance {
 
   /** What `move` would return, without counting it. */
   best(allocations: readonly PeerId[]): Move | undefined {
-    const givers = allocations.filter((peer) => this.#pins.has(peer))
-    const takers = [...this.#pins.keys()].filter((peer) => !allocations.includes(peer))
+    const sources = allocations.filter((peer) => this.#pins.has(peer))
+    const targets = [...this.#pins.keys()].filter((peer) => !allocations.includes(peer))
     let best: (Move & { gain: number }) | undefined
-    for (const from of givers) {
-      for (const to of takers) {
+    for (const from of sources) {
+      for (const to of targets) {
         const gain = this.#excess(from) - this.#excess(to)
-        // A difference of one pin is not evened out: the pin would only move back and forth.
+        // Ignore a difference of one pin, which would only move back and forth.
         if (gain <= 1 + TOLERANCE * (this.#goals.get(to) ?? 0) || gain <= (best?.gain ?? 0)) continue
         if (this.#keepsGroups(allocations, from, to)) best = { from, to, gain }
       }

@@ -3,7 +3,7 @@ import type { AllocationRequest, Allocator, Metric, PeerId, Random } from '@clus
 interface Partition {
   value: string
   weight: bigint
-  /** The weight of this part and of all parts in it. */
+  /** The weight of this partition plus that of all its sub-partitions. */
   aggregate: bigint
   peers: readonly PeerId[]
   children: readonly Partition[]
@@ -12,14 +12,15 @@ interface Partition {
 type ByPeer = ReadonlyMap<PeerId, Metric>
 
 /**
- * Spreads the copies of a pin over groups of peers (docs/go/cluster.md#balanced-allocator): the first metric divides
- * the peers, the next ones divide each part again, and each part in turn gives one peer, the heaviest part first.
+ * Spreads the replicas of a pin over groups of peers (docs/go/cluster.md#balanced-allocator). The first metric
+ * partitions the peers, and each further metric subdivides the partitions. Peers are then picked from the partitions
+ * round-robin, heaviest partition first.
  */
 export class BalancedAllocator implements Allocator {
   readonly metricNames: readonly string[]
   readonly #random: Random
 
-  /** If the metrics of two peers are equal, `random` decides. Otherwise one of them would always be the first. */
+  /** `random` breaks ties between peers with equal metrics, so that the same peer does not always come first. */
   constructor(allocateBy: readonly string[], random: Random) {
     this.metricNames = allocateBy
     this.#random = random
@@ -29,7 +30,7 @@ export class BalancedAllocator implements Allocator {
     const levels = this.metricNames.map(
       (name): ByPeer => new Map((metrics.get(name) ?? []).map((metric) => [metric.peer, metric])),
     )
-    const ordered = (peers: readonly PeerId[]) => inTurns(partition(shuffled(peers, this.#random), levels))
+    const ordered = (peers: readonly PeerId[]) => roundRobin(partition(shuffled(peers, this.#random), levels))
     return [...ordered(priority), ...ordered(candidates)]
   }
 }
@@ -40,18 +41,18 @@ const partition = (peers: readonly PeerId[], [level, ...below]: readonly ByPeer[
   for (const peer of peers) {
     const metric = level.get(peer)
     if (metric === undefined) continue
-    // With a metric that is a number, each peer is a part of its own.
+    // With a numeric metric, each peer is its own partition.
     const key = metric.partitionable ? `part ${metric.value}` : `peer ${peer}`
     const group = groups.get(key) ?? { value: metric.value, weight: 0n, peers: [] }
     group.weight += metric.weight
     group.peers.push(peer)
     groups.set(key, group)
   }
-  const parts = [...groups.values()].map(({ value, weight, peers }): Partition => {
+  const partitions = [...groups.values()].map(({ value, weight, peers }): Partition => {
     const children = partition(peers, below)
     return { value, weight, peers, children, aggregate: children.reduce((sum, child) => sum + child.aggregate, weight) }
   })
-  return parts.sort(heavierFirst)
+  return partitions.sort(heavierFirst)
 }
 
 const heavierFirst = (a: Partition, b: Partition): number =>
@@ -61,14 +62,14 @@ const heavierFirst = (a: Partition, b: Partition): number =>
 
 const descending = (a: bigint, b: bigint): number => (a > b ? -1 : a < b ? 1 : 0)
 
-/** One peer of each part in turn, until all are taken. */
-function inTurns(parts: readonly Partition[]): PeerId[] {
-  const queues = parts.map((part) => (part.children.length > 0 ? inTurns(part.children) : [...part.peers]))
+/** Picks peers from the partitions round-robin, until all are picked. */
+function roundRobin(partitions: readonly Partition[]): PeerId[] {
+  const queues = partitions.map((part) => (part.children.length > 0 ? roundRobin(part.children) : [...part.peers]))
   const longest = queues.reduce((most, queue) => Math.max(most, queue.length), 0)
   const taken: PeerId[] = []
-  for (let turn = 0; turn < longest; turn++) {
+  for (let round = 0; round < longest; round++) {
     for (const queue of queues) {
-      const peer = queue[turn]
+      const peer = queue[round]
       if (peer !== undefined) taken.push(peer)
     }
   }

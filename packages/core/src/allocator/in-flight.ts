@@ -1,33 +1,33 @@
 import type { Clock, Metric, PeerId } from '@cluster/interface'
 
-/** Milliseconds after which a pin counts for half. */
+/** Half-life of a recently allocated pin in the count. */
 const HALF_LIFE_MS = 30 * 60_000
-/** The same for bytes that were not seen to arrive. The peer may have had the content already. */
+/** Half-life of allocated bytes that have not been seen to arrive. The peer may already have had the content. */
 const BYTES_HALF_LIFE_MS = 2 * 60_000
-/** Weights are whole numbers, so pins are counted in thousandths. */
+/** Weights are integers, so pins are counted in thousandths. */
 const PRECISION = 1_000
 
-interface Given {
+interface RecentPins {
   readonly pins: number
-  /** When the last pin was given. Monotonic milliseconds. */
+  /** When the last pin was allocated, in monotonic milliseconds. */
   readonly at: number
 }
 
 interface Pending {
   readonly bytes: number
-  /** The room that the peer had last. */
+  /** The peer's available space at the last check. */
   readonly room: number | undefined
   readonly at: number
 }
 
 /**
- * Counts the pins that each peer was given lately. The free space of a peer only shrinks when the content arrives.
- * Without this count, all pins until then would go to the peer with the most free space. This peer does not learn when
- * the content of a pin has arrived, and often not how large it is. So each pin counts less and less with time.
+ * Counts the pins recently allocated to each peer. A peer's free space only shrinks when the content arrives, so
+ * without this count all pins until then would go to the peer with the most free space. This peer does not learn when
+ * the content has arrived, and often not its size either, so the count decays exponentially.
  */
 export class InFlight {
   readonly #clock: Clock
-  readonly #given = new Map<PeerId, Given>()
+  readonly #recent = new Map<PeerId, RecentPins>()
   readonly #pending = new Map<PeerId, Pending>()
 
   constructor(clock: Clock) {
@@ -38,13 +38,13 @@ export class InFlight {
   add(peers: readonly PeerId[], size = 0): void {
     const at = this.#clock.monotonic()
     for (const peer of peers) {
-      this.#given.set(peer, { pins: this.#pinsOf(peer) + 1, at })
+      this.#recent.set(peer, { pins: this.#pinsOf(peer) + 1, at })
       if (size > 0)
         this.#pending.set(peer, { bytes: this.#bytesOf(peer) + size, room: this.#pending.get(peer)?.room, at })
     }
   }
 
-  /** The bytes that are allocated to a peer and have not arrived. What `room` has lost since the last call has arrived. */
+  /** Bytes allocated to a peer that have not arrived yet. Any drop in `room` since the last call counts as arrived. */
   pendingBytes(peer: PeerId, room: number): number {
     const arrived = Math.max((this.#pending.get(peer)?.room ?? room) - room, 0)
     const bytes = Math.max(this.#bytesOf(peer) - arrived, 0)
@@ -60,8 +60,8 @@ export class InFlight {
   }
 
   /**
-   * Divides the weight of each peer by one more than the pins that it was given. So pins are spread in proportion to
-   * the weights, whether they come all at once or one by one.
+   * Divides each peer's weight by one plus its count of recent pins. This spreads pins in proportion to the weights,
+   * whether they arrive in a burst or one by one.
    */
   discount(metrics: readonly Metric[]): readonly Metric[] {
     return metrics.map((metric) => {
@@ -74,16 +74,17 @@ export class InFlight {
     })
   }
 
-  /** A new peer begins with as many pins as the peer that has fewest. Otherwise it would get all pins for a while. */
+  /** A new peer starts with the lowest count of any peer. Starting at zero, it would get all pins for a while. */
   #pinsOf(peer: PeerId): number {
-    const known = this.#given.get(peer)
-    if (known !== undefined) return this.#left(known)
-    const pins = this.#given.size === 0 ? 0 : Math.min(...[...this.#given.values()].map((given) => this.#left(given)))
-    this.#given.set(peer, { pins, at: this.#clock.monotonic() })
+    const known = this.#recent.get(peer)
+    if (known !== undefined) return this.#decayed(known)
+    const pins =
+      this.#recent.size === 0 ? 0 : Math.min(...[...this.#recent.values()].map((recent) => this.#decayed(recent)))
+    this.#recent.set(peer, { pins, at: this.#clock.monotonic() })
     return pins
   }
 
-  #left({ pins, at }: Given): number {
+  #decayed({ pins, at }: RecentPins): number {
     return pins * 2 ** ((at - this.#clock.monotonic()) / HALF_LIFE_MS)
   }
 }

@@ -13,10 +13,10 @@ export const allocatorSection = about(
           encode: (names) => names,
         })
         .prefault(DEFAULT_ALLOCATE_BY),
-      'Metrics that decide, the most important one first: `tag:NAME`, `freespace`, `reposize`, `pinqueue`.',
-      'A tag spreads the copies of a pin over its values; of the others the best peers come first.',
-      'A peer that does not publish all of them gets no pins.',
+      'Metrics that determine the allocation, in order of priority: `tag:NAME`, `freespace`, `reposize`, `pinqueue`.',
+      'A tag spreads the replicas of a pin across its values; the other metrics rank the peers, best first.',
+      'A peer that does not publish all of these metrics gets no pins.',
     ),
   }),
-  'Which peers get a pin.',
+  'Chooses the peers that a pin is allocated to.',
 )

@@ -28,9 +28,9 @@ export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers
   random: Random
 }
 
-/** How large pins are, and how much room the members have for them (docs/capacity.md). */
+/** Tracks the sizes of pins and the space that members have for them (docs/capacity.md). */
 export class Capacity implements Startable {
-  /** The connector, on which pins that do not fit fail with IPFS_NO_SPACE. */
+  /** The connector, wrapped so that pins that do not fit fail with IPFS_NO_SPACE. */
   readonly ipfs: IpfsConnector
   readonly sizes: SizeService
   readonly members: MemberSpace
@@ -72,7 +72,7 @@ export class Capacity implements Startable {
     await this.sizes.stop()
   }
 
-  /** Takes changes of the pinset. */
+  /** Applies changes of the pinset. */
   apply(changes: readonly StateChange[]): void {
     for (const change of changes) {
       this.sizes.apply(change)
@@ -80,18 +80,18 @@ export class Capacity implements Startable {
     }
   }
 
-  /** Takes what the disk informer has measured. */
+  /** Records a measurement of the disk informer. */
   measured(space: Space): void {
     this.#gauge.update(space)
     this.own.measured(space)
   }
 
-  /** The size of a pin in bytes, if this peer or the peers of the pin know it. Calls in the same tick share a request. */
+  /** The size of a pin in bytes, if this peer or the pin's peers know it. Calls in the same tick share one request. */
   sizeOf(pin: Pin, options: AbortOptions = {}): Promise<number | undefined> {
     return this.sizes.sizeOf(pin, options)
   }
 
-  /** Whether a member says that it has reached its reserve. A drained or offline peer is not full for that reason. */
+  /** Whether a member reports that it has reached its reserve. Being drained or offline does not count as full. */
   isFull(peer: PeerId): boolean {
     return this.members.isFull(peer)
   }

@@ -7,21 +7,21 @@ import type { SizeStore, StoredSize } from './size-store.ts'
 
 const WAIT_MS = 250
 const WAITING_MAX = 500
-/** For fewer keys, a trip to LevelDB's threads costs more than reading synchronously. */
+/** Below this many keys, a round trip to LevelDB's thread pool costs more than reading synchronously. */
 const ASYNC_FROM = 16
 const INDEX_CHUNK = 1_000
 
 type Level = ClassicLevel<string, string>
 
-/** Sizes in a LevelDB of their own, opened on first use. A damaged one is discarded. */
+/** Stores sizes in a dedicated LevelDB, opened on first use. A corrupt database is discarded. */
 export class LevelSizeStore implements SizeStore {
   readonly #folder: string
   readonly #logger: Logger
   /** An undefined value deletes the entry. */
   readonly #buffer: WriteBuffer<StoredSize | undefined>
-  /** Resolves to undefined if it cannot be opened, or is closed. */
+  /** Resolves to undefined if the database cannot be opened or has been closed. */
   #level: Promise<Level | undefined> | undefined
-  /** All CIDs that have, or had, an entry. It spares lists a lookup for each pin without a size. */
+  /** All CIDs that have or had an entry. Saves listings a lookup for each pin without a known size. */
   readonly #index = new CidSet()
   #isIndexed = false
   #hasWarned = false
@@ -37,20 +37,20 @@ export class LevelSizeStore implements SizeStore {
     const buffer = this.#buffer
     const sizes = cids.map((): StoredSize | undefined => undefined)
     const keys: CidText[] = []
-    const places: number[] = []
+    const positions: number[] = []
     for (const [i, cid] of cids.entries()) {
       if (this.#isIndexed && !this.#index.has(cid)) continue
       if (buffer.has(cid)) sizes[i] = buffer.get(cid)
       else {
         keys.push(cid)
-        places.push(i)
+        positions.push(i)
       }
     }
     if (keys.length === 0) return sizes
     const values = await this.#use(async (level) =>
       keys.length < ASYNC_FROM ? keys.map((key) => level.getSync(key)) : level.getMany(keys),
     )
-    for (const [i, place] of places.entries()) sizes[place] = decode(values?.[i])
+    for (const [i, position] of positions.entries()) sizes[position] = decode(values?.[i])
     return sizes
   }
 
@@ -109,12 +109,12 @@ export class LevelSizeStore implements SizeStore {
     const damage = await damageIn(this.#folder)
     const opened = damage === undefined ? await open().catch(() => undefined) : undefined
     if (opened !== undefined) return opened
-    this.#logger.info('the cache of pin sizes is unreadable and starts empty', { folder: this.#folder, why: damage })
+    this.#logger.info('the pin size cache is unreadable and has been reset', { folder: this.#folder, why: damage })
     await ClassicLevel.destroy(this.#folder)
     return open()
   }
 
-  /** Runs in the background. Closing the database ends it with an error. */
+  /** Runs in the background. Rejects if the database is closed meanwhile. */
   async #buildIndex(level: Level): Promise<void> {
     await using iterator = level.keys()
     for (let keys = await iterator.nextv(INDEX_CHUNK); keys.length > 0; keys = await iterator.nextv(INDEX_CHUNK))
@@ -123,7 +123,7 @@ export class LevelSizeStore implements SizeStore {
   }
 
   #warn(err: unknown): undefined {
-    if (!this.#hasWarned) this.#logger.warn('cannot use the cache of pin sizes', { folder: this.#folder, err })
+    if (!this.#hasWarned) this.#logger.warn('cannot use the pin size cache', { folder: this.#folder, err })
     this.#hasWarned = true
   }
 }

@@ -2,7 +2,7 @@ import type { Alert, Clock, Metric, Monitor, PeerId } from '@cluster/interface'
 import { AlertLog, alertOf } from '../cluster/alerts.ts'
 import { heldNote, type SpaceReport, spaceReportOf } from './space-report.ts'
 
-/** The space of all members, from their metrics. */
+/** Tracks the space of all members, based on their metrics. */
 export class MemberSpace {
   readonly #latest: Monitor['latest']
   readonly #clock: Clock
@@ -16,7 +16,7 @@ export class MemberSpace {
 
   observe(metric: Metric): void {
     const { name, peer } = metric
-    // `latest` has only members: anybody with the secret can publish.
+    // Anyone with the cluster secret can publish metrics, but `latest` returns only those of members.
     if (name !== 'ping' || !this.#isLive(peer)) return
     const report = spaceReportOf(metric)
     const before = this.#reports.get(peer)
@@ -48,7 +48,7 @@ export class MemberSpace {
     return this.#latest('ping').some((ping) => ping.peer === peer)
   }
 
-  /** The bytes that each member can take before it reaches its reserve. Members without `freespace` are left out. */
+  /** The bytes that each member can store before reaching its reserve. Omits members without a `freespace` metric. */
   rooms(): ReadonlyMap<PeerId, number> {
     return new Map(
       this.#latest('freespace').map(({ peer, weight }) => [

@@ -12,15 +12,15 @@ import { UnixFS } from 'ipfs-unixfs'
 import { decodeDagPb } from './root-size.ts'
 
 const SAMPLES = 32
-/** Fewer samples than this prove nothing. */
+/** With fewer samples than this, no estimate is made. */
 const SAMPLES_MIN = 8
-/** Deducted from the missing fraction as soon as one sample is stored. It is three standard deviations. */
+/** Safety margin of three standard deviations, subtracted from the missing fraction if any sample is stored locally. */
 const MARGIN = 0.25
-/** Shorter than the time after which the tracker considers a pin stalled. */
+/** Sampling timeout. Shorter than the time after which the tracker considers a pin stalled. */
 const LIMIT_MS = 3_000
-/** Steps of this fraction cover a range evenly, however few are taken. */
+/** Stepping by this fraction covers a range evenly, however few steps are taken. */
 const GOLDEN_RATIO = 0.618_033_988_749_895
-/** A UnixFS leaf has less overhead than this, a node with a link has more. */
+/** A UnixFS leaf has less overhead than this, and a node with links has more. */
 const LEAF_OVERHEAD_MAX = 32
 const LEVELS_MAX = 64
 
@@ -45,9 +45,9 @@ interface Visited {
 }
 
 /**
- * Estimates how many bytes of a dag-pb DAG are not stored here, and errs on the low side. It follows paths from the root
- * to evenly spread leaves, so the cost does not depend on the size. Leaves that are stored or repeated need no space. It
- * stops after fetching `fetchBytesMax`. Returns 0 if it learns too little.
+ * Estimates how many bytes of a dag-pb DAG are not stored locally, erring on the low side. It samples paths from the
+ * root to evenly spread leaves, so the cost is independent of the DAG's size. Leaves that are already stored or are
+ * duplicates need no space. Stops after fetching `fetchBytesMax`. Returns 0 if there are too few samples.
  */
 export async function estimateMissingBytes(
   deps: SamplerDeps,
@@ -65,7 +65,7 @@ export async function estimateMissingBytes(
       if (await sampler.isMissing({ cid, start: 0, size, isLeaf: false }, offset)) missing++
     }
   } catch {
-    // A block that is late or unreadable ends the sampling. The pin itself reports what is wrong.
+    // A slow or unreadable block ends the sampling. The pin request itself will report the problem.
     signal?.throwIfAborted()
   }
   if (samples < SAMPLES_MIN) return 0
@@ -77,7 +77,7 @@ class Sampler {
   readonly #ipfs: SamplerDeps['ipfs']
   readonly #signal: AbortSignal
   readonly #visited = new Map<CidText, Visited>()
-  /** Where each CID was first seen. Anywhere else it is a duplicate. */
+  /** The offset at which each CID was first seen. At any other offset it is a duplicate. */
   readonly #firstStart = new Map<CidText, number>()
 
   constructor(ipfs: SamplerDeps['ipfs'], signal: AbortSignal) {
@@ -85,7 +85,7 @@ class Sampler {
     this.#signal = signal
   }
 
-  /** Whether the block that covers this offset needs space. A stored inner node says nothing about its children. */
+  /** Whether the block that covers this offset needs space. A stored inner node implies nothing about its children. */
   async isMissing(root: Subtree, offset: number): Promise<boolean> {
     let subtree = root
     for (let level = 0; level < LEVELS_MAX; level++) {
@@ -128,7 +128,7 @@ function childrenOf(block: Uint8Array, from: number): readonly Subtree[] {
   })
 }
 
-/** The file bytes below each link of a UnixFS file. Empty for anything else. */
+/** The content size under each link of a UnixFS file. Empty for anything else. */
 function contentSizesOf(data: Uint8Array | undefined): readonly bigint[] {
   try {
     return data === undefined ? [] : UnixFS.unmarshal(data).blockSizes

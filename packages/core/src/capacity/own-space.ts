@@ -2,15 +2,15 @@ import { type Clock, isEverywhere, type Logger, type Pin, type Timer } from '@cl
 import { isFull, type Space } from './space.ts'
 import { heldNote, NO_SPACE_MAX, type SpaceReport } from './space-report.ts'
 
-/** For so long, pings name a pin that did not fit, so that peers which were away get the alert, too. */
+/** How long pings keep reporting a pin that did not fit, so that peers that were offline also get the alert. */
 const REPORT_MS = 3_600_000
-/** Changes within this time are published together. */
-const GATHER_MS = 200
-const WARN_PAUSE_MS = 10_000
-/** Pings are small, and the text of an error of IPFS may not be. */
+/** Debounce interval for publishing changes. */
+const DEBOUNCE_MS = 200
+const WARN_INTERVAL_MS = 10_000
+/** Maximum length of a reason. Pings must stay small, and IPFS error messages can be long. */
 const WHY_MAX = 400
 
-/** What this peer tells the others about its space. */
+/** The space report that this peer publishes to the other peers. */
 export class OwnSpace {
   readonly #clock: Clock
   readonly #logger: Logger
@@ -26,12 +26,12 @@ export class OwnSpace {
     this.#logger = logger
   }
 
-  /** The last measurement. A full peer has one, too, although it publishes no `freespace`. */
+  /** The latest measurement. Also set on a full peer, which publishes no `freespace` metric. */
   get space(): Space | undefined {
     return this.#space
   }
 
-  /** Undefined if there is nothing to tell. */
+  /** Undefined if there is nothing to report. */
   report(): SpaceReport | undefined {
     const space = this.#space
     const recent = this.#noSpace.filter(({ at }) => this.#clock.now() - at < REPORT_MS)
@@ -44,19 +44,19 @@ export class OwnSpace {
     }
   }
 
-  /** Calls the listener when the metrics should be published ahead of time. */
+  /** Calls the listener when the metrics should be published ahead of schedule. */
   onNews(listener: () => void): void {
     this.#listeners.add(listener)
   }
 
-  /** Takes the measurement behind the `freespace` metric. */
+  /** Records the measurement that the `freespace` metric is based on. */
   measured(space: Space): void {
     const before = this.#space
     this.#space = space
     if (before === undefined || isFull(before) !== isFull(space)) this.#fullChanged()
   }
 
-  /** Takes how much content is in its grace period here. */
+  /** Records how much unpinned content this peer keeps for its grace period. */
   holds(held: NonNullable<SpaceReport['held']>): void {
     const before = this.#held
     this.#held = held.pins > 0 ? held : undefined
@@ -76,18 +76,18 @@ export class OwnSpace {
   refused(pin: Pin, why: string): void {
     const { cid } = pin
     const next = isEverywhere(pin)
-      ? 'It is pinned on all peers, so it waits until this one has room'
-      : 'It moves to a peer with room, or waits until there is one'
+      ? 'It is pinned on all peers, so it waits until this peer has space'
+      : 'It will be reallocated as soon as a peer has enough space'
     const text = `no space left for ${cid}: ${why.slice(0, WHY_MAX)}${this.heldNote}. ${next}`
     this.#noSpace = [...this.#noSpace, { at: this.#clock.now(), text }].slice(-NO_SPACE_MAX)
     this.changed()
-    if (this.#clock.monotonic() - this.#warnedAt < WARN_PAUSE_MS) return
+    if (this.#clock.monotonic() - this.#warnedAt < WARN_INTERVAL_MS) return
     this.#warnedAt = this.#clock.monotonic()
     this.#logger.warn('no space left for a pin', { cid, why: why + this.heldNote })
   }
 
   changed(): void {
-    this.#timer ??= this.#clock.schedule(GATHER_MS, () => {
+    this.#timer ??= this.#clock.schedule(DEBOUNCE_MS, () => {
       this.#timer = undefined
       for (const listener of this.#listeners) listener()
     })

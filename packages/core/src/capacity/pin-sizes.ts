@@ -1,10 +1,10 @@
 import { type Pin, PinType } from '@cluster/interface'
 import type { SizeStore } from './size-store.ts'
 
-/** The depth to which the size of a pin is counted. The root of sharded content stands for all of it. */
+/** The depth to which a pin's size is counted. The meta pin of sharded content counts the whole DAG. */
 export const sizedDepth = ({ type, maxDepth }: Pin): number => (type === PinType.meta ? -1 : maxDepth)
 
-/** The sizes that this peer knows. A size is an immutable fact of a CID and a depth, so peers need not agree on them. */
+/** The pin sizes that this peer knows. CID and depth determine a size, so peers need no consensus on it. */
 export class PinSizes {
   readonly #store: SizeStore
 

@@ -1,9 +1,9 @@
 import type { AbortOptions, Clock, Logger, Timer } from '@cluster/interface'
 
-/** Pins that fail together share one collection. */
-const GATHER_MS = 500
+/** Debounce interval, so that pins that fail together share one garbage collection. */
+const DEBOUNCE_MS = 500
 const PAUSE_MS = 60_000
-/** A collection holds up pins and adds. The pause after it is this many times as long as it took. */
+/** Garbage collection blocks pins and adds, so the pause after it is this multiple of its duration. */
 const PAUSE_FACTOR = 10
 
 export interface ReclaimerDeps {
@@ -13,7 +13,9 @@ export interface ReclaimerDeps {
   logger: Logger
 }
 
-/** Collects garbage after the disk has filled up, to release the blocks of what did not fit. Retries until it succeeds. */
+/**
+ * Runs garbage collection after the disk has filled up, to free the blocks of failed pins. Retries until it succeeds.
+ */
 export class Reclaimer {
   readonly #deps: ReclaimerDeps
   readonly #control = new AbortController()
@@ -31,7 +33,7 @@ export class Reclaimer {
     const { clock } = this.#deps
     this.#isWanted = true
     if (this.#timer !== undefined || this.#control.signal.aborted) return
-    this.#timer = clock.schedule(Math.max(this.#notBefore - clock.monotonic(), GATHER_MS), () => {
+    this.#timer = clock.schedule(Math.max(this.#notBefore - clock.monotonic(), DEBOUNCE_MS), () => {
       this.#running = this.#run()
     })
   }
@@ -50,10 +52,10 @@ export class Reclaimer {
     try {
       await collect({ signal })
       this.#isFailing = false
-      logger.info('collected garbage to release the blocks of content that did not fit')
+      logger.info('collected garbage to free the blocks of content that did not fit')
     } catch (err) {
       if (!signal.aborted && !this.#isFailing)
-        logger.warn('cannot release the blocks of content that did not fit yet', { err })
+        logger.warn('cannot free the blocks of content that did not fit; will retry', { err })
       this.#isFailing = true
       this.#isWanted = true
     }

@@ -2,7 +2,7 @@ import type { AbortOptions, Clock, IpfsConnector, Logger } from '@cluster/interf
 import { within } from '@cluster/runtime'
 import { measureSpace, type Space, type SpaceDeps } from './space.ts'
 
-/** A measurement is used until a download at this rate (1 GB/s) could have consumed the room. */
+/** A measurement stays valid until a download at this rate (1 GB/s) could have used up the available space. */
 const BYTES_PER_MS = 1_000_000
 const MIN_AGE_MS = 250
 const MAX_AGE_MS = 30_000
@@ -28,21 +28,21 @@ export class RoomGauge {
     this.#deps = deps
   }
 
-  /** Takes a measurement that was made elsewhere. */
+  /** Records a measurement that was made elsewhere. */
   update({ free, freeOnDisk, reserve }: Space): void {
     const { ipfs, clock } = this.#deps
-    // A daemon (only that has other owners of pins) does not enforce StorageMax, and many run far beyond it.
+    // An external daemon (the only connector with `ownerOf`) does not enforce StorageMax, and many run far beyond it.
     const limit = ipfs.ownerOf === undefined ? free : freeOnDisk
     this.#room = limit === undefined ? Number.POSITIVE_INFINITY : Number(limit - reserve)
     this.#freshUntil = clock.monotonic() + Math.min(Math.max(this.#room / BYTES_PER_MS, MIN_AGE_MS), MAX_AGE_MS)
   }
 
-  /** The room in bytes, recently measured. Zero or less if there is none, infinite if it is unknown. */
+  /** The available bytes, recently measured. Zero or negative if the peer is full, infinite if unknown. */
   async recent(options: AbortOptions): Promise<number> {
     return this.#deps.clock.monotonic() < this.#freshUntil ? this.#room : this.now(options)
   }
 
-  /** Measures again. If IPFS is slow or fails, returns the last known room. */
+  /** Measures again. If IPFS is slow or fails, returns the last known value. */
   async now(options: AbortOptions): Promise<number> {
     this.#measuring ??= this.#measure()
     const measuring = this.#measuring
@@ -56,7 +56,7 @@ export class RoomGauge {
       this.update(await within(clock, LIMIT_MS, {}, (options) => measureSpace(this.#deps, reserveBytes, options)))
     } catch (err) {
       this.#freshUntil = clock.monotonic() + WAIT_MS
-      logger.debug('cannot measure the space of IPFS', { err })
+      logger.debug('cannot measure the free space of IPFS', { err })
     }
     this.#measuring = undefined
   }

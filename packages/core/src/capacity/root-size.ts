@@ -14,15 +14,15 @@ export function decodeDagPb(block: Uint8Array): dagPb.PBNode | undefined {
   }
 }
 
-/** Whether the root block alone can tell the size of a pin with this depth. */
+/** Whether the root block alone determines the size of a pin with this depth. */
 export function isSizedByRoot(cid: CidText, depth: number): boolean {
   const { code } = parseCid(cid)
   return depth === 0 || code === raw.code || (code === dagPb.code && depth < 0)
 }
 
 /**
- * The size of a pin according to its root block: the block plus the sizes that its links declare, as in `ipfs files stat`.
- * Blocks that are linked several times count several times. Undefined if the root does not tell.
+ * The size of a pin according to its root block: the block plus the sizes that its links declare, as in `ipfs files
+ * stat`. A block that is linked several times is counted each time. Undefined if the root does not determine the size.
  */
 export function sizeFromRoot(cid: CidText, depth: number, block: Uint8Array): number | undefined {
   if (!isSizedByRoot(cid, depth)) return undefined

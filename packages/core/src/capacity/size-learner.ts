@@ -15,14 +15,14 @@ import { isSizedByRoot } from './root-size.ts'
 import type { SizeSources } from './size-sources.ts'
 
 const QUEUE_MAX = 2_000
-/** These three bound the cost: at most 1,000 lookups and 50 requests to IPFS per second. */
+/** These three constants cap the load at 1,000 lookups and 50 IPFS requests per second. */
 const ROUND_MS = 100
 const PINS_PER_ROUND = 100
 const READS_PER_ROUND = 5
-/** More changes than this between two rounds mean bulk pinning. It goes first, so the next round comes later. */
+/** More changes than this between two rounds indicate bulk pinning, which has priority: the next round is delayed. */
 const BULK_CHANGES = 20
 const BULK_ROUND_MS = 1_000
-/** The pauses between the tries for one pin. After the last one, it is tried again when somebody looks at it. */
+/** Retry delays for one pin. After the last one, the pin is retried only when its size is requested. */
 const RETRY_MS = [200, 500, 1_000, 2_000, 5_000, 15_000, 60_000] as const
 
 export interface SizeLearnerDeps {
@@ -30,21 +30,21 @@ export interface SizeLearnerDeps {
   state: Pick<StateReader, 'get'>
   sizes: PinSizes
   sources: SizeSources
-  /** The members to ask about a pin. */
+  /** The members to query for the size of a pin. */
   peersFor: (pin: Pin) => readonly PeerId[]
-  /** Whether the tracker still works on a CID. */
+  /** Whether the tracker is still working on a CID. */
   isBusy: (cid: CidText) => boolean
   clock: Clock
   logger: Logger
 }
 
 interface Wanted {
-  tries: number
-  /** Monotonic milliseconds. Infinite while it is being looked up. */
+  attempts: number
+  /** In monotonic milliseconds. Infinite while a lookup is in progress. */
   dueAt: number
 }
 
-/** Finds sizes in the background, at a limited rate: from a replica on this peer, or else from other peers. */
+/** Looks up pin sizes in the background at a limited rate, from the local replica or else from other peers. */
 export class SizeLearner implements Startable {
   readonly #deps: SizeLearnerDeps
   readonly #wanted = new Map<CidText, Wanted>()
@@ -52,7 +52,7 @@ export class SizeLearner implements Startable {
   #timer: Timer | undefined
   #timerDueAt = Number.POSITIVE_INFINITY
   #round: Promise<void> | undefined
-  /** A whole replica is being read. That can take hours, so it runs beside the rounds, one at a time. */
+  /** A full replica is being read. That can take hours, so it runs outside the rounds, one replica at a time. */
   #isWalking = false
   #isStarted = false
   #changes = 0
@@ -73,22 +73,22 @@ export class SizeLearner implements Startable {
     await this.#round
   }
 
-  /** For a pin that has just been written or completed. If the queue is full, it replaces the oldest entry. */
+  /** Queues a pin that has just been written or pinned. If the queue is full, the oldest entries are evicted. */
   prioritize(cid: CidText): void {
     this.#changes++
     this.#wanted.delete(cid)
     if (this.#wanted.size >= QUEUE_MAX) {
-      // In bulk, because finding the first entry of a Map gets slow with many deletions.
+      // Evict in bulk, because finding the first entry of a Map gets slow after many deletions.
       for (const oldest of [...this.#wanted.keys()].slice(0, QUEUE_MAX / 4)) this.#wanted.delete(oldest)
     }
     this.request(cid)
   }
 
-  /** For a pin whose size somebody has missed. Ignored if the queue is full. */
+  /** Queues a pin whose size was requested but is unknown. Ignored if the queue is full. */
   request(cid: CidText): void {
     const wanted = this.#wanted.get(cid)
     if (wanted === undefined && this.#wanted.size >= QUEUE_MAX) return
-    if (wanted === undefined) this.#wanted.set(cid, { tries: 0, dueAt: 0 })
+    if (wanted === undefined) this.#wanted.set(cid, { attempts: 0, dueAt: 0 })
     else if (Number.isFinite(wanted.dueAt)) wanted.dueAt = 0
     this.#schedule()
   }
@@ -110,7 +110,7 @@ export class SizeLearner implements Startable {
       this.#roundMs = this.#changes > BULK_CHANGES ? BULK_ROUND_MS : ROUND_MS
       this.#changes = 0
       this.#round = this.#runRound()
-        .catch((err: unknown) => logger.debug('cannot learn the sizes of pins', { err }))
+        .catch((err: unknown) => logger.debug('cannot look up pin sizes', { err }))
         .finally(() => {
           this.#round = undefined
           if (this.#wanted.size === 0) this.#roundMs = ROUND_MS
@@ -119,7 +119,7 @@ export class SizeLearner implements Startable {
     })
   }
 
-  /** Takes the newest entries first: those are what a user is waiting for. */
+  /** Handles the newest entries first, since a user is most likely waiting for those. */
   async #runRound(): Promise<void> {
     const { self, state, sizes, isBusy, clock } = this.#deps
     const now = clock.monotonic()
@@ -137,7 +137,7 @@ export class SizeLearner implements Startable {
       const wanted = this.#wanted.get(pin.cid)
       if (wanted === undefined || known[i] !== undefined) this.forget(pin.cid)
       else if (!pinnedHere(pin, self) || isBusy(pin.cid))
-        void this.#try(pin, wanted, (to) => this.#ask(pin, wanted, to))
+        void this.#try(pin, wanted, (to) => this.#queryPeer(pin, wanted, to))
       else if (reads++ < READS_PER_ROUND) lookups.push(this.#read(pin, wanted))
     }
     await Promise.all(lookups)
@@ -154,16 +154,16 @@ export class SizeLearner implements Startable {
     }
     this.#isWalking = true
     // A walk is too expensive to repeat.
-    wanted.tries = RETRY_MS.length
+    wanted.attempts = RETRY_MS.length
     void this.#try(pin, wanted, (options) => sources.fromReplica(pin, options)).finally(() => {
       this.#isWalking = false
     })
   }
 
-  async #ask(pin: Pin, { tries }: Wanted, options: AbortOptions): Promise<number | undefined> {
+  async #queryPeer(pin: Pin, { attempts }: Wanted, options: AbortOptions): Promise<number | undefined> {
     const { sources, peersFor } = this.#deps
     const peers = peersFor(pin)
-    const peer = peers[tries % peers.length]
+    const peer = peers[attempts % peers.length]
     return peer === undefined ? undefined : sources.fromPeer(peer, pin.cid, sizedDepth(pin), options)
   }
 
@@ -171,14 +171,14 @@ export class SizeLearner implements Startable {
   async #try(pin: Pin, wanted: Wanted, find: (options: AbortOptions) => Promise<number | undefined>): Promise<void> {
     const { sizes, clock } = this.#deps
     wanted.dueAt = Number.POSITIVE_INFINITY
-    // Sources only throw when this is stopped. Each gets its own signal, since one allows few listeners.
+    // Sources throw only on stop. Each gets its own signal, because a signal allows only a few listeners.
     const size = await find({ signal: AbortSignal.any([this.#control.signal]) }).catch(() => undefined)
     const current = this.#wanted.get(pin.cid)
     if (size !== undefined && current !== undefined) sizes.record(pin, size)
     if (current !== wanted) return
-    const pauseMs = size === undefined ? RETRY_MS[wanted.tries++] : undefined
-    if (pauseMs === undefined) return this.forget(pin.cid)
-    wanted.dueAt = clock.monotonic() + pauseMs
+    const delayMs = size === undefined ? RETRY_MS[wanted.attempts++] : undefined
+    if (delayMs === undefined) return this.forget(pin.cid)
+    wanted.dueAt = clock.monotonic() + delayMs
     this.#schedule(wanted.dueAt)
   }
 }

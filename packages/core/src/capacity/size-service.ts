@@ -16,10 +16,10 @@ import { SizeLearner, type SizeLearnerDeps } from './size-learner.ts'
 import { SizeSources, type SizeSourcesDeps } from './size-sources.ts'
 import type { SizeStore, StoredSize } from './size-store.ts'
 
-/** `pin add` reads at most so many roots per second, so that bulk pinning does not wait for IPFS. */
+/** Maximum root blocks that `pin add` reads per second, so that bulk pinning is not slowed down by IPFS. */
 const PEEKS_PER_SECOND = 20
-/** So many peers are asked at once by `sizeOf`. */
-const ASKED_MAX = 3
+/** Maximum peers that `sizeOf` queries concurrently. */
+const QUERIED_PEERS_MAX = 3
 
 export interface SizeServiceDeps extends SizeSourcesDeps, Pick<SizeLearnerDeps, 'self' | 'state' | 'isBusy'> {
   store: SizeStore
@@ -29,7 +29,7 @@ export interface SizeServiceDeps extends SizeSourcesDeps, Pick<SizeLearnerDeps, 
   livePeers: () => readonly PeerId[]
 }
 
-/** The sizes of pins, for the APIs, the allocator and other peers. Lists show what is known, and never wait. */
+/** Provides pin sizes to the APIs, the allocator and other peers. Listings use cached sizes and never wait. */
 export class SizeService implements Startable {
   readonly known: PinSizes
   readonly #deps: SizeServiceDeps
@@ -58,7 +58,7 @@ export class SizeService implements Startable {
   apply(change: StateChange): void {
     const { store } = this.#deps
     if (change.type === 'pin') this.#learner.prioritize(change.pin.cid)
-    // A snapshot does not say which pins are gone.
+    // A snapshot does not list the pins that were removed.
     else if (change.type === 'replaced') store.clear()
     else {
       this.#learner.forget(change.cid)
@@ -66,28 +66,30 @@ export class SizeService implements Startable {
     }
   }
 
-  /** For CIDs whose grace period has ended. */
+  /** Drops the sizes of CIDs whose grace period has ended. */
   forget(cids: readonly CidText[]): void {
     for (const cid of cids) this.#deps.store.delete(cid)
   }
 
-  /** For a CID that the tracker is done with: there may be a replica here now. */
+  /** Call this when the tracker is done with a CID, since there may be a local replica now. */
   completed(cid: CidText): void {
     this.#learner.prioritize(cid)
   }
 
-  /** The known size, or else what the peers of the pin know. */
+  /** Returns the cached size, or else queries the pin's peers. */
   async sizeOf(pin: Pin, options: AbortOptions): Promise<number | undefined> {
     const [known] = await this.known.cached([pin])
     if (known !== undefined) return known
-    const ask = (peer: PeerId) => this.#sources.fromPeer(peer, pin.cid, sizedDepth(pin), options)
-    const size = (await Promise.all(this.#peersFor(pin).slice(0, ASKED_MAX).map(ask))).find((one) => one !== undefined)
+    const query = (peer: PeerId) => this.#sources.fromPeer(peer, pin.cid, sizedDepth(pin), options)
+    const size = (await Promise.all(this.#peersFor(pin).slice(0, QUERIED_PEERS_MAX).map(query))).find(
+      (one) => one !== undefined,
+    )
     if (size === undefined) this.#learner.request(pin.cid)
     else this.known.record(pin, size)
     return size
   }
 
-  /** For a pin that is about to be allocated: the known size, or else what its root says, if that is stored here. */
+  /** The size of a pin about to be allocated: from the cache, or else from its root block if that is stored locally. */
   async peek(pin: Pin, options: AbortOptions): Promise<number | undefined> {
     const now = this.#deps.clock.monotonic()
     if (now - this.#peeksSince >= 1_000) {
@@ -114,7 +116,7 @@ export class SizeService implements Startable {
     return pin === undefined ? info : this.#withSize(info, (await this.known.cached([pin]))[0])
   }
 
-  /** Statuses do not have the depth. After a direct pin became a recursive one, the size follows in a moment. */
+  /** A status has no depth, so the size is briefly stale after a direct pin has become recursive. */
   async *ofStatuses(lists: AsyncIterable<readonly GlobalPinInfo[]>): AsyncIterable<readonly GlobalPinInfo[]> {
     for await (const infos of lists) {
       const sizes = await this.#deps.store.getMany(infos.map(({ cid }) => cid))
@@ -122,13 +124,15 @@ export class SizeService implements Startable {
     }
   }
 
-  /** Answers another peer from the cache. Missing sizes are looked up, for the next time that it asks. */
+  /**
+   * Serves another peer's request from the cache. Missing sizes are looked up in the background for its next request.
+   */
   async answer(cids: readonly CidText[]): Promise<readonly (StoredSize | null)[]> {
     const { store, isBusy, self, state } = this.#deps
     const sizes = await store.getMany(cids)
     for (const [i, cid] of cids.entries()) {
       if (sizes[i] !== undefined || isBusy(cid)) continue
-      // Only for replicas here. Otherwise two peers could keep asking each other.
+      // Look up only local replicas. Otherwise two peers could keep querying each other.
       const pin = await state.get(cid)
       if (pin !== undefined && pinnedHere(pin, self)) this.#learner.request(cid)
     }
@@ -141,10 +145,10 @@ export class SizeService implements Startable {
     return item
   }
 
-  /** The peers of a pin that can be asked. If there are none, any other may still know the size. */
+  /** The pin's peers that can be queried. If there are none, falls back to all other peers, which may know the size. */
   #peersFor(pin: Pin): readonly PeerId[] {
     const { self, livePeers } = this.#deps
-    const others = livePeers().filter((peer) => peer !== self && this.#sources.mayAsk(peer))
+    const others = livePeers().filter((peer) => peer !== self && this.#sources.mayQuery(peer))
     const holders = isEverywhere(pin) ? others : others.filter((peer) => pin.allocations.includes(peer))
     return holders.length > 0 ? holders : others
   }

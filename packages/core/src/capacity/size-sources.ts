@@ -15,11 +15,11 @@ import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { sizeFromRoot } from './root-size.ts'
 import type { StoredSize } from './size-store.ts'
 
-const ASK_LIMIT_MS = 2_000
+const RPC_TIMEOUT_MS = 2_000
 const SKIP_UNREACHABLE_MS = 15_000
-/** Go peers and earlier releases do not have the call. They may be upgraded. */
+/** How long to skip a peer that lacks the RPC. Go peers and earlier releases do, but may be upgraded. */
 const SKIP_REFUSING_MS = 600_000
-const ROOT_LIMIT_MS = 500
+const ROOT_TIMEOUT_MS = 500
 
 export interface SizeSourcesDeps {
   ipfs: Pick<IpfsConnector, 'blockGet' | 'readBack'>
@@ -28,7 +28,7 @@ export interface SizeSourcesDeps {
   logger: Logger
 }
 
-/** The ways to find a size. Each returns undefined if it fails, and throws only when it is aborted. */
+/** The ways to look up a size. Each returns undefined on failure, and throws only when aborted. */
 export class SizeSources {
   readonly #deps: SizeSourcesDeps
   readonly #batches = new Map<PeerId, Batches<CidText, StoredSize | undefined>>()
@@ -38,11 +38,11 @@ export class SizeSources {
     this.#deps = deps
   }
 
-  /** Reads the root block, if it is stored here. */
+  /** Reads the root block, if it is stored locally. */
   async fromRoot(cid: CidText, depth: number, options: AbortOptions): Promise<number | undefined> {
     const { ipfs, clock } = this.#deps
     try {
-      const root = await within(clock, ROOT_LIMIT_MS, options, (to) => ipfs.blockGet(cid, { ...to, isOffline: true }))
+      const root = await within(clock, ROOT_TIMEOUT_MS, options, (to) => ipfs.blockGet(cid, { ...to, isOffline: true }))
       return sizeFromRoot(cid, depth, root)
     } catch (err) {
       return this.#failed(err, cid, options)
@@ -60,11 +60,11 @@ export class SizeSources {
   }
 
   /** False for a while after a call to the peer has failed. */
-  mayAsk(peer: PeerId): boolean {
+  mayQuery(peer: PeerId): boolean {
     return (this.#skippedUntil.get(peer) ?? Number.NEGATIVE_INFINITY) <= this.#deps.clock.monotonic()
   }
 
-  /** Calls in the same turn of the event loop share a request. */
+  /** Calls in the same event-loop iteration share one request. */
   async fromPeer(peer: PeerId, cid: CidText, depth: number, options: AbortOptions): Promise<number | undefined> {
     const batches = this.#batches.get(peer) ?? this.#batchesFor(peer)
     const size = await batches.call(cid, options)
@@ -75,12 +75,12 @@ export class SizeSources {
     const { remote, clock, logger } = this.#deps
     const batches = new Batches<CidText, StoredSize | undefined>(SIZES_PER_CALL, async (calls, options) => {
       const cids = calls.map(({ arg }) => arg)
-      const sizes = await within(clock, ASK_LIMIT_MS, options, (to) => remote.pinSizes(peer, cids, to)).catch(
+      const sizes = await within(clock, RPC_TIMEOUT_MS, options, (to) => remote.pinSizes(peer, cids, to)).catch(
         (err: unknown) => {
           options.signal.throwIfAborted()
           const isRefused = isOneOf(err, ['RPC_FAILED', 'RPC_NOT_AUTHORIZED'])
           this.#skippedUntil.set(peer, clock.monotonic() + (isRefused ? SKIP_REFUSING_MS : SKIP_UNREACHABLE_MS))
-          logger.debug('a peer does not tell the sizes of pins', { peer, err })
+          logger.debug('cannot get pin sizes from a peer', { peer, err })
         },
       )
       for (const [i, call] of calls.entries()) call.resolve(sizes?.[i] ?? undefined)

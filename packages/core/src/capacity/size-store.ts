@@ -1,12 +1,12 @@
 import type { CidText } from '@cluster/interface'
 
-/** The size of a CID that is pinned to this depth. */
+/** The size of a CID when pinned to the given depth. */
 export interface StoredSize {
   readonly depth: number
   readonly bytes: number
 }
 
-/** A cache of sizes. No method fails: what cannot be read or written is learned again. */
+/** A cache of pin sizes. No method throws: a size that cannot be read or written is simply looked up again. */
 export interface SizeStore {
   getMany(cids: readonly CidText[]): Promise<readonly (StoredSize | undefined)[]>
   set(cid: CidText, size: StoredSize): void

@@ -14,24 +14,24 @@ import { within } from '@cluster/runtime'
 import { withMethods } from '../with-methods.ts'
 import { estimateMissingBytes, type SamplerDeps } from './missing-bytes.ts'
 import type { PinSizes } from './pin-sizes.ts'
+import { RetrySlot } from './retry-slot.ts'
 import type { RoomGauge } from './room-gauge.ts'
 import { isDagPb, sizeFromRoot } from './root-size.ts'
 import { formatBytes } from './space.ts'
-import { Turns } from './turns.ts'
 
-/** With more room than this, the size is first checked while the pin runs. That saves small pins a request. */
+/** With more space than this, the size check is deferred until the pin is running, which saves small pins a request. */
 const AMPLE_ROOM = 1_000_000_000
-/** A root that takes longer is left to the pin itself, which has `pin_timeout` and connects to the origins. */
+/** Timeout for fetching the root. A slower root is left to the pin, which has `pin_timeout` and dials the origins. */
 const ROOT_WAIT_MS = 1_000
 const CHECK_INTERVAL_MS = 250
-/** A pin that has filled the disk is tried again when there is this many times as much room. */
+/** A pin that filled the disk is retried once the available space has grown by this factor. */
 const MORE_ROOM = 1.1
-/** The disk may have been filled by something else, so a pin eventually gets another try. */
+/** Something else may have filled the disk, so a pin is retried after this time regardless. */
 const REMEMBER_MS = 6 * 3_600_000
-/** If its size says that it should have fit, the pause after its second failure is this, and then doubles. */
-const FIRST_PAUSE_MS = 10 * 60_000
+/** Backoff after the second failure of a pin that should have fit, judging by its size. It doubles each time. */
+const FIRST_BACKOFF_MS = 10 * 60_000
 const REMEMBERED_MAX = 10_000
-/** Kubo passes on the text of the operating system. The last one is the embedded node's. */
+/** Kubo passes on the operating system's error message. The last pattern is the embedded node's. */
 const NO_SPACE_TEXTS = /no space left|ENOSPC|quota exceeded|not enough space|the disk is full|repository is full/i
 
 export interface SpaceGuardDeps extends SamplerDeps {
@@ -40,15 +40,15 @@ export interface SpaceGuardDeps extends SamplerDeps {
   sizes: Pick<PinSizes, 'cached' | 'record'>
   /** Called once for a pin that does not fit, not for each retry. */
   onNoSpace: (pin: Pin, why: string) => void
-  /** Called when a pin or an add has used up the room, and left blocks behind. */
+  /** Called when a pin or an add has used up the space and left unpinned blocks behind. */
   onFilled: () => void
-  /** Says how much content is held for undo. */
+  /** Returns a message suffix that states how much content is held for undo. */
   heldNote?: () => string
 }
 
 /** Why a pin was stopped. */
 interface Stop {
-  /** The room that the pin needs before it is tried again. */
+  /** The available bytes required before the pin is retried. */
   readonly needs: number
   readonly hasFilledDisk: boolean
   readonly why: string
@@ -56,9 +56,9 @@ interface Stop {
 
 interface Refusal extends Pick<Stop, 'needs'> {
   readonly size: number | undefined
-  /** How often it has filled the disk. */
+  /** How many times the pin has filled the disk. */
   readonly failures: number
-  /** Monotonic milliseconds until which `needs` holds. */
+  /** When the `needs` requirement expires, in monotonic milliseconds. */
   readonly until: number
 }
 
@@ -70,7 +70,7 @@ interface Fetch {
   readonly isRetry: boolean
   size: number | undefined
   hasProgress: boolean
-  /** Other pins ran at the same time, and may have taken the room. */
+  /** Other pins ran concurrently, and may have used up the space. */
   isShared: boolean
 }
 
@@ -79,13 +79,13 @@ export class SpaceGuard {
   readonly #deps: SpaceGuardDeps
   readonly #refusals = new Map<CidText, Refusal>()
   readonly #running = new Set<Fetch>()
-  readonly #turns = new Turns()
+  readonly #retrySlot = new RetrySlot()
 
   constructor(deps: SpaceGuardDeps) {
     this.#deps = deps
   }
 
-  /** The same connector, guarded. */
+  /** Returns the connector, wrapped with this guard. */
   connector(): IpfsConnector {
     const { ipfs, onFilled } = this.#deps
     return withMethods(ipfs, {
@@ -93,21 +93,21 @@ export class SpaceGuard {
       ...(ipfs.pinLocal && { pinLocal: (cids, options = {}) => this.#pinLocal(cids, options) }),
       blockPut: (blocks, options) =>
         ipfs.blockPut(blocks, options).catch((err: unknown) => {
-          if (saysNoSpace(err)) onFilled()
+          if (isNoSpaceError(err)) onFilled()
           throw err
         }),
     })
   }
 
-  /** For a CID that was unpinned. */
+  /** Call this when a CID is unpinned. */
   forget(cid: CidText): void {
     this.#refusals.delete(cid)
-    this.#turns.forget(cid)
+    this.#retrySlot.forget(cid)
   }
 
   /**
-   * If it has the roots, Kubo downloads the rest even for this request, until the tracker's time limit. So when space is in
-   * doubt it is declined, and the tracker pins each CID by itself, which is guarded.
+   * If Kubo has the roots, it downloads the rest even for this request, until the tracker's timeout. So when space is
+   * tight the request is rejected, and the tracker falls back to pinning each CID individually, which is guarded.
    */
   async #pinLocal(cids: readonly CidText[], options: PinLocalOptions): Promise<void> {
     const { ipfs, gauge, onFilled } = this.#deps
@@ -116,7 +116,7 @@ export class SpaceGuard {
     try {
       await ipfs.pinLocal?.(cids, options)
     } catch (err) {
-      if (saysNoSpace(err)) onFilled()
+      if (isNoSpaceError(err)) onFilled()
       throw err
     }
   }
@@ -133,28 +133,28 @@ export class SpaceGuard {
     const isRetry = refusal !== undefined && refusal.failures > 0
     const fetch: Fetch = { pin, roomAtStart: room, isRetry, size: undefined, hasProgress: false, isShared: false }
     if (!isRetry) return this.#run(fetch, options)
-    if (!(await this.#runInTurn(fetch, refusal, options)))
-      await refuse('another pin that ran out of space is tried first')
+    if (!(await this.#runExclusively(fetch, refusal, options)))
+      await refuse('another pin that ran out of space is being retried first')
   }
 
-  /** Returns false if another pin has the turn, or takes it over. */
-  async #runInTurn(fetch: Fetch, { size, failures }: Refusal, options: PinCallOptions): Promise<boolean> {
+  /** Returns false if another pin holds the retry slot or preempts this one. */
+  async #runExclusively(fetch: Fetch, { size, failures }: Refusal, options: PinCallOptions): Promise<boolean> {
     const { cid } = fetch.pin
     const preempted = new AbortController()
-    const turn = { cid, size, failures, preempt: () => preempted.abort() }
-    if (!this.#turns.take(turn)) return false
+    const candidate = { cid, size, failures, preempt: () => preempted.abort() }
+    if (!this.#retrySlot.take(candidate)) return false
     const signal = options.signal === undefined ? preempted.signal : AbortSignal.any([options.signal, preempted.signal])
     try {
       await this.#run(fetch, { ...options, signal })
     } catch (err) {
-      this.#turns.end(turn, { hasFit: false })
+      this.#retrySlot.end(candidate, { hasFit: false })
       if (preempted.signal.aborted && !options.signal?.aborted) return false
-      // It may lack a source, and must not keep the others waiting each time.
+      // The pin may have no provider, and must not block the other pins on every retry.
       if (!isClusterError(err, 'IPFS_NO_SPACE')) this.forget(cid)
       throw err
     }
-    // Further turns would complete only one pin in each retry interval.
-    for (const other of this.#turns.end(turn, { hasFit: true })) this.#refusals.delete(other)
+    // Release all waiting pins: retrying them one at a time would complete only one per retry interval.
+    for (const other of this.#retrySlot.end(candidate, { hasFit: true })) this.#refusals.delete(other)
     return true
   }
 
@@ -178,9 +178,9 @@ export class SpaceGuard {
       stop ??= await this.#download(fetch, options)
     } catch (err) {
       options.signal?.throwIfAborted()
-      // Kubo does not always name the cause when it cannot store a block.
+      // Kubo does not always report the cause when it fails to store a block.
       const mayBeFull = isOneOf(err, ['IPFS_FAILED', 'IPFS_NO_PROGRESS', 'DISK_FAILED']) && fetch.hasProgress
-      if (!saysNoSpace(err) && !(mayBeFull && (await gauge.now(options)) <= 0)) throw err
+      if (!isNoSpaceError(err) && !(mayBeFull && (await gauge.now(options)) <= 0)) throw err
       const why = isClusterError(err, 'IPFS_NO_SPACE') ? err.data.why : errorText(err)
       stop = { needs: needsAfterFilling(fetch), hasFilledDisk: true, why }
     }
@@ -193,7 +193,7 @@ export class SpaceGuard {
     }
   }
 
-  /** Runs the pin, and checks its size and the room as it progresses. Returns why it was stopped, if it was. */
+  /** Runs the pin, checking its size and the available space as it progresses. Returns the reason if it was stopped. */
   async #download(fetch: Fetch, options: PinCallOptions): Promise<Stop | undefined> {
     const { ipfs, clock } = this.#deps
     const control = new AbortController()
@@ -202,7 +202,7 @@ export class SpaceGuard {
     let checkAt = clock.monotonic() + CHECK_INTERVAL_MS
     const check = async () => {
       checkAt = Number.POSITIVE_INFINITY
-      // A check that fails decides nothing: the pin itself reports what is wrong with IPFS.
+      // Ignore a failed check: the pin request itself will report any problem with IPFS.
       stop = await this.#checkRunning(fetch, { signal }).catch(() => undefined)
       if (stop !== undefined) control.abort()
       else checkAt = clock.monotonic() + CHECK_INTERVAL_MS
@@ -227,7 +227,7 @@ export class SpaceGuard {
     return fetch.size === undefined ? this.#checkSize(fetch, options) : undefined
   }
 
-  /** Only dag-pb declares its size, and allows to find out cheaply how much of it is stored already. */
+  /** Only dag-pb declares its size and allows a cheap estimate of how much is already stored. */
   async #checkSize(fetch: Fetch, options: AbortOptions): Promise<Stop | undefined> {
     const { gauge } = this.#deps
     const { cid, maxDepth } = fetch.pin
@@ -253,14 +253,16 @@ export class SpaceGuard {
     return size
   }
 
-  /** Throws IPFS_NO_SPACE, unless all of the content is here: then it is pinned, which needs no room. */
+  /**
+   * Throws IPFS_NO_SPACE, unless all the content is already stored locally: then it is pinned, which needs no space.
+   */
   async #refuse(pin: Pin, stop: Stop, options: PinCallOptions): Promise<void> {
     const { cid } = pin
     try {
       await this.#deps.ipfs.pin(pin, { ...options, isOffline: true })
       return this.forget(cid)
     } catch (err) {
-      if (!isClusterError(err, 'CONTENT_NOT_HERE') && !saysNoSpace(err)) throw err
+      if (!isClusterError(err, 'CONTENT_NOT_HERE') && !isNoSpaceError(err)) throw err
     }
     await this.#remember(pin, stop)
     throw new ClusterError('IPFS_NO_SPACE', { cid, why: stop.why + (this.#deps.heldNote?.() ?? '') })
@@ -276,21 +278,21 @@ export class SpaceGuard {
     const [size] = await sizes.cached([pin])
     const failures = (before?.failures ?? 0) + Number(hasFilledDisk)
     const shouldFit = hasFilledDisk && size !== undefined && size < needs
-    const forMs = shouldFit ? Math.min(REMEMBER_MS, FIRST_PAUSE_MS * 2 ** (failures - 2)) : REMEMBER_MS
+    const forMs = shouldFit ? Math.min(REMEMBER_MS, FIRST_BACKOFF_MS * 2 ** (failures - 2)) : REMEMBER_MS
     const [oldest] = this.#refusals.size < REMEMBERED_MAX ? [] : this.#refusals.keys()
     if (oldest !== undefined) this.forget(oldest)
     this.#refusals.set(cid, { size, failures, needs, until: clock.monotonic() + forMs })
   }
 }
 
-/** The first time, other downloads or other programs may be to blame: a pin that might fit alone gets one more try. */
+/** The first failure may be due to other downloads or programs, so a pin that might fit on its own gets one retry. */
 function needsAfterFilling({ roomAtStart, isRetry, isShared, size }: Fetch): number {
   const mayFit = !isRetry && (size === undefined ? isShared : size <= roomAtStart)
   if (mayFit || !Number.isFinite(roomAtStart)) return size ?? 1
   return Math.ceil(roomAtStart * MORE_ROOM)
 }
 
-const saysNoSpace = (err: unknown): boolean =>
+const isNoSpaceError = (err: unknown): boolean =>
   isClusterError(err, 'IPFS_NO_SPACE') || NO_SPACE_TEXTS.test(errorText(err))
 
 const shortage = (needs: number, room: number): string =>

@@ -2,11 +2,11 @@ import type { Metric } from '@cluster/interface'
 import * as z from 'zod'
 import { formatBytes } from './space.ts'
 
-/** A ping has so many of the latest pins that did not fit. */
+/** Maximum number of recent out-of-space pins reported in a ping. */
 export const NO_SPACE_MAX = 5
 
 const reportSchema = z.object({
-  /** Bytes of the published free space that are not given to pins. */
+  /** Bytes of the published free space that are not available to pins. */
   reserve: z.number().nonnegative().optional(),
   is_full: z.boolean().optional(),
   /** Content of bulk removals that IPFS keeps for the grace period. */
@@ -19,7 +19,7 @@ const reportSchema = z.object({
 })
 const pingSchema = z.object({ space: reportSchema })
 
-/** What a peer says about its space in the field `space` of its ping. Go peers neither send nor read it. */
+/** A peer's report on its disk space, in the `space` field of its ping. Go peers neither send nor read it. */
 export type SpaceReport = z.output<typeof reportSchema>
 
 /** Empty if the ping has no valid report. */
@@ -31,7 +31,7 @@ export function spaceReportOf({ value }: Metric): SpaceReport {
   }
 }
 
-/** What to append to a text about a lack of space. Empty if nothing is held. */
+/** A suffix for out-of-space messages. Empty if no content is held for undo. */
 export const heldNote = (held: SpaceReport['held']): string =>
   held === undefined
     ? ''

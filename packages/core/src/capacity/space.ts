@@ -5,17 +5,17 @@ const DEFAULT_RESERVE_MAX = 1_000_000_000n
 
 export interface SpaceDeps {
   ipfs: Pick<IpfsConnector, 'repoStat'>
-  /** Bytes free on the disk of the repository, where that is known. */
+  /** Free bytes on the repository's disk, if known. */
   freeBytes?: ((options: AbortOptions) => Promise<bigint | undefined>) | undefined
 }
 
-/** The space of the IPFS repository of this peer, in bytes. */
+/** The space of this peer's IPFS repository, in bytes. */
 export interface Space {
   readonly used: bigint
-  /** What the storage limit and the disk both allow. Negative beyond the limit. */
+  /** The smaller of what the storage limit and the disk allow. Negative if the limit is exceeded. */
   readonly free: bigint
   readonly freeOnDisk: bigint | undefined
-  /** The part of `free` that is not given to pins. */
+  /** The part of `free` that is not available to pins. */
   readonly reserve: bigint
 }
 
@@ -39,7 +39,7 @@ export const isFull = ({ free, reserve }: Space): boolean => free <= reserve
 
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'] as const
 
-/** A size for messages, such as `22.8 MB`. */
+/** Formats a size for messages, such as `22.8 MB`. */
 export function formatBytes(bytes: number): string {
   const exponent = Math.min(Math.floor(Math.log10(Math.max(bytes, 1)) / 3), UNITS.length - 1)
   return `${Number((Math.max(bytes, 0) / 1000 ** exponent).toFixed(1))} ${UNITS[exponent]}`

@@ -4,7 +4,7 @@ import { isIpfsAway } from '../ipfs-away.ts'
 import type { DiskConfig } from './config.ts'
 import { type InformerDeps, metricOf } from './metric.ts'
 
-/** A weight is a signed integer of 64 bits. The space of a repository without a limit would not fit into it. */
+/** A weight is a signed 64-bit integer. The free space of an unlimited repository would overflow it. */
 const WEIGHT_MAX = 2n ** 63n - 1n
 
 export interface DiskInformerDeps extends InformerDeps, SpaceDeps {
@@ -13,7 +13,10 @@ export interface DiskInformerDeps extends InformerDeps, SpaceDeps {
   logger: Logger
 }
 
-/** How much space IPFS has left (or uses). A peer inside its reserve publishes nothing valid, and so gets no more pins. */
+/**
+ * Reports the free (or used) space of IPFS. A peer that has reached its reserve publishes no valid metric, and so gets
+ * no new pins.
+ */
 export class DiskInformer implements Informer {
   readonly names: readonly string[]
   readonly ttlMs: number
@@ -58,7 +61,7 @@ export class DiskInformer implements Informer {
     } catch (err) {
       if (this.#failed || options.signal?.aborted || isIpfsAway(err)) return undefined
       this.#failed = true
-      logger.warn('cannot measure the space of IPFS', { err })
+      logger.warn('cannot measure the free space of IPFS', { err })
     }
     return undefined
   }

@@ -22,7 +22,7 @@ export function informersOf(
   return informers
 }
 
-/** The time to live of each metric that a peer publishes, by name. */
+/** The TTL of each metric that a peer publishes, by name. */
 export const ttlsOf = (informers: readonly Informer[], pingTtlMs: number): ReadonlyMap<string, number> =>
   new Map([
     ['ping', pingTtlMs],

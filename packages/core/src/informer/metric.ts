@@ -5,7 +5,7 @@ export interface InformerDeps {
   clock: Clock
 }
 
-/** A metric of this peer. Without a value it is not valid. */
+/** Builds a metric of this peer. A metric without a value is marked invalid. */
 export const metricOf = (
   { self, clock }: InformerDeps,
   name: string,

@@ -2,7 +2,7 @@ import type { Informer, Metric, PinTracker } from '@cluster/interface'
 import type { PinQueueConfig } from './config.ts'
 import { type InformerDeps, metricOf } from './metric.ts'
 
-/** How many pins wait on this peer; fewer is better. */
+/** Reports the length of this peer's pin queue. Shorter is better. */
 export class PinQueueInformer implements Informer {
   readonly names = ['pinqueue']
   readonly ttlMs: number

@@ -2,7 +2,7 @@ import type { Informer, Metric } from '@cluster/interface'
 import type { TagsConfig } from './config.ts'
 import { type InformerDeps, metricOf } from './metric.ts'
 
-/** The tags of this peer, by which the allocator spreads pins over groups of peers. */
+/** Reports this peer's tags, which the allocator uses to spread pins across groups of peers. */
 export class TagsInformer implements Informer {
   readonly ttlMs: number
   #tags: TagsConfig['tags']
@@ -19,7 +19,7 @@ export class TagsInformer implements Informer {
     return tags.length > 0 ? tags.map((tag) => `tag:${tag}`) : ['tag:none']
   }
 
-  /** The next metrics have these tags. */
+  /** Replaces the tags, starting with the next metrics. */
   configure({ tags }: Pick<TagsConfig, 'tags'>): void {
     this.#tags = tags
   }

@@ -2,7 +2,7 @@ import { crc32c } from './crc32c.ts'
 
 const MASK_DELTA = 0xa282ead8
 
-/** Whether a part of the bytes has the checksum that LevelDB has written. LevelDB rotates the bits of its checksums. */
+/** Whether a byte range matches its stored checksum. LevelDB masks its CRCs by rotating them and adding a constant. */
 export const isIntact = (bytes: Buffer, from: number, to: number, stored: number): boolean => {
   const crc = crc32c(bytes, from, to)
   return (((crc >>> 15) | (crc << 17)) + MASK_DELTA) >>> 0 === stored

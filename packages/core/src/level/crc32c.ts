@@ -1,6 +1,6 @@
 const POLYNOMIAL = 0x82f63b78
 
-/** The table for a byte that has one more byte behind it than in the table `before`. */
+/** Derives the next slicing-by-8 table: that for a byte followed by one more byte than in the table `before`. */
 const tableAfter = (before: Int32Array): Int32Array => before.map((crc) => (crc >>> 8) ^ (T0[crc & 0xff] ?? 0))
 
 const T0 = Int32Array.from({ length: 256 }, (_, byte) => {
@@ -16,7 +16,7 @@ const T5 = tableAfter(T4)
 const T6 = tableAfter(T5)
 const T7 = tableAfter(T6)
 
-/** CRC-32C (RFC 3720, appendix B.4) of a part of the bytes, eight at a time: four times as fast as one by one. */
+/** CRC-32C (RFC 3720, appendix B.4) of a byte range. Slicing-by-8 is four times as fast as going byte by byte. */
 export const crc32c = (b: Uint8Array, from: number, to: number): number => {
   let crc = -1
   let at = from

@@ -1,4 +1,4 @@
-/** Reads the numbers and texts of LevelDB's files. Throws RangeError where the bytes end too early. */
+/** Reads integers and byte strings from LevelDB's files. Throws RangeError if the input is truncated. */
 export class Cursor {
   readonly #bytes: Buffer
   at: number
@@ -12,7 +12,7 @@ export class Cursor {
     return this.at >= this.#bytes.length
   }
 
-  /** Up to 2 ** 53: offsets, sizes and numbers of files are far below. */
+  /** Exact up to 2 ** 53, far above any offset, size or file number. */
   varint(): number {
     let value = 0
     for (let scale = 1; ; scale *= 0x80) {
@@ -22,7 +22,7 @@ export class Cursor {
     }
   }
 
-  /** A number of up to 6 bytes, the lowest first. */
+  /** A little-endian integer of up to 6 bytes. */
   number(length: number): number {
     const value = this.#bytes.readUIntLE(this.at, length)
     this.at += length
@@ -32,7 +32,7 @@ export class Cursor {
   /** A view, not a copy. */
   take(length: number): Buffer {
     const end = this.at + length
-    if (end > this.#bytes.length) throw new RangeError(`${length} bytes at ${this.at} reach beyond the end`)
+    if (end > this.#bytes.length) throw new RangeError(`${length} bytes at ${this.at} extend past the end`)
     const taken = this.#bytes.subarray(this.at, end)
     this.at = end
     return taken

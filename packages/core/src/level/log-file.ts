@@ -3,17 +3,17 @@ import { isIntact } from './checksum.ts'
 const BLOCK = 32 * 1024
 /** Checksum, length, type. */
 const HEADER = 7
-/** A record is in one piece, or in several. These numbers tell which piece it is. */
-const WHOLE = 1
+/** Record types: a record is stored either in full or split into fragments. */
+const FULL = 1
 const FIRST = 2
 const LAST = 4
 
 /**
- * Yields the records of a file in the log format of LevelDB, which MANIFEST has, too. Returns false if the last record
- * is cut off, as after a kill during a write. Throws for any other damage.
+ * Yields the records of a file in LevelDB's log format, which MANIFEST also uses. Returns false if the last record is
+ * truncated, as after a kill during a write. Throws for any other corruption.
  */
 export function* logRecords(bytes: Buffer): Generator<Buffer, boolean> {
-  let pieces: Buffer[] = []
+  let fragments: Buffer[] = []
   for (let at = 0; at < bytes.length; ) {
     const left = BLOCK - (at % BLOCK)
     if (left < HEADER) {
@@ -23,7 +23,7 @@ export function* logRecords(bytes: Buffer): Generator<Buffer, boolean> {
     if (at + HEADER > bytes.length) return false
     const length = bytes.readUInt16LE(at + 4)
     const type = bytes.readUInt8(at + 6)
-    // Zeros at the end are space that was allocated before a write. Elsewhere LevelDB would silently skip the block.
+    // Trailing zeros are preallocated space. Anywhere else they would make LevelDB silently skip the block.
     if (length === 0 && type === 0) {
       if (bytes.subarray(at).every((byte) => byte === 0)) break
       throw new Error(`zeros instead of a record at byte ${at}`)
@@ -32,13 +32,13 @@ export function* logRecords(bytes: Buffer): Generator<Buffer, boolean> {
     if (HEADER + length > left) throw new Error(`the record at byte ${at} is longer than its block`)
     if (end > bytes.length) return false
     if (!isIntact(bytes, at + 6, end, bytes.readUInt32LE(at))) throw new Error(`wrong checksum at byte ${at}`)
-    if (type === WHOLE || type === FIRST) pieces = []
-    pieces.push(bytes.subarray(at + HEADER, end))
-    if (type === WHOLE || type === LAST) {
-      yield Buffer.concat(pieces)
-      pieces = []
+    if (type === FULL || type === FIRST) fragments = []
+    fragments.push(bytes.subarray(at + HEADER, end))
+    if (type === FULL || type === LAST) {
+      yield Buffer.concat(fragments)
+      fragments = []
     }
     at = end
   }
-  return pieces.length === 0
+  return fragments.length === 0
 }

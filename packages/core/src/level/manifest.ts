@@ -1,22 +1,22 @@
 import { Cursor } from './cursor.ts'
 import { logRecords } from './log-file.ts'
 
-/** The files that belong to a LevelDB. Other files are left from unfinished writes. */
+/** The files that belong to a LevelDB. Any others are leftovers of unfinished writes. */
 export interface LiveFiles {
-  /** Sizes by number. */
+  /** Table sizes by file number. */
   readonly tables: ReadonlyMap<number, number>
   /** The oldest log file that is needed; 0 if none is. */
   readonly log: number
 }
 
-/** Reads MANIFEST, which has a record for each change (version_edit.cc of LevelDB). Throws if the file is damaged. */
+/** Parses MANIFEST, which has one record per change (LevelDB's version_edit.cc). Throws if the file is corrupt. */
 export const liveFiles = (manifest: Buffer): LiveFiles => {
   const tables = new Map<number, number>()
   let log = 0
   const records = logRecords(manifest)
   for (let next = records.next(); ; next = records.next()) {
     if (next.done) {
-      if (!next.value) throw new Error('its end is missing')
+      if (!next.value) throw new Error('the file is truncated')
       return { tables, log }
     }
     const cursor = new Cursor(next.value)
@@ -34,7 +34,7 @@ export const liveFiles = (manifest: Buffer): LiveFiles => {
           tables.set(cursor.varint(), cursor.varint())
           text()
           text()
-        } else throw new Error(`it has an entry of the unknown kind ${tag}`)
+        } else throw new Error(`unknown entry tag ${tag}`)
       }
     }
   }

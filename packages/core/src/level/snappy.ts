@@ -1,11 +1,11 @@
 import { Cursor } from './cursor.ts'
 
-/** Decompresses what Snappy has compressed. Throws for anything else. */
+/** Decompresses a Snappy block. Throws if the input is invalid. */
 export const unsnappy = (bytes: Buffer): Buffer => {
   const cursor = new Cursor(bytes)
   const length = cursor.varint()
-  // Three bytes stand for 64 at most, so the result cannot be longer.
-  if (length > 32 * bytes.length) throw new RangeError(`${bytes.length} bytes claim to be ${length}`)
+  // Three bytes expand to at most 64, which bounds the output length.
+  if (length > 32 * bytes.length) throw new RangeError(`${bytes.length} bytes cannot expand to ${length}`)
   const out = Buffer.alloc(length)
   let end = 0
   while (!cursor.isAtEnd) {

@@ -4,21 +4,21 @@ import { unsnappy } from './snappy.ts'
 
 const FOOTER = 48
 const MAGIC = 0xdb4775248b80fb57n
-/** After each block there are so many bytes: how it is compressed, and its checksum. */
+/** Bytes after each block: its compression type and checksum. */
 const TRAILER = 5
 const SNAPPY = 1
 
 /**
- * Checks each block of a table of LevelDB (the table format of LevelDB), and gives its size. The blocks lie one behind
- * the other: the data, a filter, the list of filters, the list of data blocks. Throws if a block is damaged.
+ * Verifies each block of a LevelDB table file, and yields its size. The blocks are contiguous: data blocks, filter,
+ * metaindex, index. Throws if a block is corrupt.
  */
 export function* tableBlocks(bytes: Buffer): Generator<number, void> {
   const footer = bytes.length - FOOTER
-  if (footer < 0 || bytes.readBigUInt64LE(bytes.length - 8) !== MAGIC) throw new Error('it is no table')
+  if (footer < 0 || bytes.readBigUInt64LE(bytes.length - 8) !== MAGIC) throw new Error('not a table file')
   const handles = new Cursor(bytes, footer)
   const filters = handleAt(handles)
   const index = handleAt(handles)
-  if (endOf(bytes, index) !== footer) throw new Error('its blocks do not fill it')
+  if (endOf(bytes, index) !== footer) throw new Error('the blocks do not cover the file')
   let end = 0
   for (const block of listed(bytes, index)) {
     if (block.from !== end) throw new Error(`the block at byte ${end} is listed at ${block.from}`)
@@ -26,7 +26,7 @@ export function* tableBlocks(bytes: Buffer): Generator<number, void> {
     yield block.size
   }
   if (end < filters.from) end = endOf(bytes, { from: end, size: filters.from - end - TRAILER })
-  if (end !== filters.from || endOf(bytes, filters) !== index.from) throw new Error('its blocks do not fill it')
+  if (end !== filters.from || endOf(bytes, filters) !== index.from) throw new Error('the blocks do not cover the file')
 }
 
 interface Handle {
@@ -34,7 +34,7 @@ interface Handle {
   readonly size: number
 }
 
-/** Checks a block, and gives where it ends. */
+/** Verifies a block and returns its end offset. */
 const endOf = (bytes: Buffer, { from, size }: Handle): number => {
   const end = from + size + TRAILER
   if (isIntact(bytes, from, end - 4, bytes.readUInt32LE(end - 4))) return end
@@ -43,7 +43,7 @@ const endOf = (bytes: Buffer, { from, size }: Handle): number => {
 
 const handleAt = (cursor: Cursor): Handle => ({ from: cursor.varint(), size: cursor.varint() })
 
-/** The places of the data blocks, from a list of keys. Each key only has what differs from the one before. */
+/** Yields the handles of the data blocks from the index block, whose keys are prefix-compressed. */
 function* listed(bytes: Buffer, { from, size }: Handle): Generator<Handle> {
   const stored = bytes.subarray(from, from + size)
   const list = bytes[from + size] === SNAPPY ? unsnappy(stored) : stored

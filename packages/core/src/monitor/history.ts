@@ -1,10 +1,10 @@
 import { type Metric, type MetricHistory, millisOf, type PeerId } from '@cluster/interface'
 
-/** When there are so many points, every second one is dropped, and from then on half as many are taken. */
+/** At this many points, a series drops every second point and halves its sampling rate. */
 const POINTS_MAX = 512
-/** The first points are so many milliseconds apart. */
+/** The initial sampling interval. */
 const FIRST_STEP_MS = 30_000
-/** Series of all peers together, so that they cannot fill the memory. */
+/** Maximum series across all peers, to bound memory. */
 const SERIES_MAX = 1_000
 
 type Point = readonly [time: number, value: number]
@@ -16,7 +16,7 @@ interface Series {
   points: Point[]
 }
 
-/** Remembers the history of numeric metrics. The longer the peer runs, the further the points are apart. */
+/** Keeps time series of numeric metrics. Their resolution decreases the longer the peer runs. */
 export class MetricHistories {
   readonly #series = new Map<string, Series>()
 
@@ -33,14 +33,14 @@ export class MetricHistories {
       series.points = series.points.filter((_, i) => i % 2 === 1)
       series.stepMs *= 2
     }
-    // Moves the series to the end of the map. So the first series belongs to the peer that has been silent for longest.
+    // Move the series to the end of the map, so that the least recently updated one is evicted first.
     this.#series.delete(key)
     this.#series.set(key, series)
     const [first = key] = this.#series.keys()
     if (this.#series.size > SERIES_MAX) this.#series.delete(first)
   }
 
-  /** The histories of one metric of the members, sorted by peer. */
+  /** Each member's time series for one metric, sorted by peer. */
   of(name: string, members: readonly PeerId[]): readonly MetricHistory[] {
     return [...members].sort().flatMap((peer) => {
       const series = this.#series.get(`${peer} ${name}`)

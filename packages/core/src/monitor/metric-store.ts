@@ -1,14 +1,14 @@
 import type { Metric, PeerId } from '@cluster/interface'
-import { type Rhythm, USUAL_TTL_MS } from './lifetime.ts'
+import { type Arrivals, USUAL_TTL_MS } from './lifetime.ts'
 
-/** So many names of metrics one peer may have, so that it cannot fill the memory. */
+/** Maximum metric names per peer, to bound memory. */
 const NAMES_MAX = 64
 
 export interface StoredMetric {
   readonly metric: Metric
-  /** Monotonic milliseconds. */
-  lapsesAt: number
-  readonly rhythm: Rhythm
+  /** When the metric expires, in monotonic milliseconds. */
+  expiresAt: number
+  readonly arrivals: Arrivals
   alerted: boolean
 }
 
@@ -16,12 +16,12 @@ export interface StoredMetric {
 export class MetricStore {
   readonly #byPeer = new Map<PeerId, Map<string, StoredMetric>>()
 
-  /** Gives false if the peer has too many names already. */
-  put({ metric, lapsesAt, rhythm }: Omit<StoredMetric, 'alerted'>): boolean {
+  /** Returns false if the peer already has too many metric names. */
+  put({ metric, expiresAt, arrivals }: Omit<StoredMetric, 'alerted'>): boolean {
     const { peer, name } = metric
     const own = this.#byPeer.get(peer) ?? new Map<string, StoredMetric>()
     if (!own.has(name) && own.size >= NAMES_MAX) return false
-    own.set(name, { metric, lapsesAt, rhythm, alerted: false })
+    own.set(name, { metric, expiresAt, arrivals, alerted: false })
     this.#byPeer.set(peer, own)
     return true
   }
@@ -49,12 +49,14 @@ export class MetricStore {
     return [...new Set([...this.#byPeer.values()].flatMap((own) => [...own.keys()]))].sort()
   }
 
-  /** Metrics that have expired between `from` and `to` count a little longer, until their peer can be heard again. */
+  /**
+   * Extends metrics that expired while this process was suspended (`from` to `to`), so that new ones can arrive first.
+   */
   resume(from: number, to: number): void {
     for (const own of this.#byPeer.values())
       for (const stored of own.values())
-        if (stored.lapsesAt > from && stored.lapsesAt <= to)
-          stored.lapsesAt = to + Math.max(stored.lapsesAt - from, USUAL_TTL_MS)
+        if (stored.expiresAt > from && stored.expiresAt <= to)
+          stored.expiresAt = to + Math.max(stored.expiresAt - from, USUAL_TTL_MS)
   }
 
   forget(peer: PeerId): void {

@@ -9,11 +9,11 @@ export const monitorSection = about(
   z.strictObject({
     check_interval: about(
       positiveDuration,
-      'How often metrics are looked for that a peer has not published anew in time. `ipfs-cluster-ctl health alerts` lists them.',
-      'Longer: alerts come later. When the pins of a failed peer are given to others does not depend on it.',
+      'How often to check for expired peer metrics. `ipfs-cluster-ctl health alerts` lists the resulting alerts.',
+      'Longer: alerts are raised later. This does not affect when the pins of a failed peer are reallocated.',
     ),
   }),
-  'Watches the metrics of the other peers.',
+  'Monitors the metrics of the other peers.',
 )
 
 export const monitorInit = {

@@ -4,7 +4,7 @@ import { decodePinRecord } from './pin-record.ts'
 import { PinTextReader, pinLines } from './pin-text.ts'
 import type { PinsetView } from './pinset-view.ts'
 
-/** The text of a backup. Closes the view. */
+/** Yields the text of a backup, and closes the view afterwards. */
 export async function* backupText(
   view: PinsetView,
   facts: Pick<BackupTrailer, 'cluster' | 'time'>,
@@ -20,7 +20,9 @@ export async function* backupText(
   }
 }
 
-/** The pins of a backup, in its order. Throws BACKUP_DAMAGED; if bytes were changed, only at its end. */
+/**
+ * Yields the pins of a backup in file order. Throws BACKUP_DAMAGED; a checksum mismatch is detected only at the end.
+ */
 export async function* pinsOfBackup(bytes: AsyncIterable<Uint8Array>, file: string): AsyncGenerator<readonly Pin[]> {
   const reader = new PinTextReader({ file })
   const pinsOf = (read: () => readonly Uint8Array[]): readonly Pin[] => {

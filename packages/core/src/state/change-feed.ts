@@ -6,21 +6,21 @@ export interface ChangeFeedDeps {
   readonly state: Pick<PinState, 'onChange' | 'appliedIndex'>
   /** Resolves when the state has everything that was committed before the call. */
   readonly catchUp?: (options: AbortOptions) => Promise<void>
-  /** How many changes are remembered, and how many characters they may have in all. */
+  /** Limits on the retained changes: their number, and their total size in characters. */
   readonly changesMax?: number
   readonly sizeMax?: number
 }
 
 const CHANGES_MAX = 32_768
 const SIZE_MAX = 16 << 20
-/** What a change counts besides its texts. */
+/** Fixed overhead counted per change, in addition to its strings. */
 const SIZE_BASE = 256
-/** A reader gets so many changes at once. */
+/** Maximum changes per batch for a reader. */
 const BATCH = 256
 
 /**
- * The latest changes of the pinset, for readers that follow them from any index on. All readers share one list. A
- * reader that falls behind its beginning is told to read the whole pinset again.
+ * Retains the latest pinset changes for readers that follow them from any log index. All readers share one buffer. A
+ * reader that falls behind the start of the buffer is told to read the whole pinset again.
  */
 export class ChangeFeed {
   readonly #state: ChangeFeedDeps['state']
@@ -30,9 +30,9 @@ export class ChangeFeed {
   readonly #unsubscribe: () => void
   #changes: StateChange[] = []
   #size = 0
-  /** How many were forgotten: the place of the first that is left. */
+  /** The number of changes dropped so far, which is the position of the first retained one. */
   #dropped = 0
-  /** Changes up to here are not remembered. */
+  /** Changes up to this log index are no longer retained. */
   #forgotten: Index
   readonly #waiting = new Set<() => void>()
   #isStopped = false
@@ -47,12 +47,12 @@ export class ChangeFeed {
   }
 
   /**
-   * Gives the changes after `since`, or from now on, in the order of the log, and does not end. `replaced` means that
-   * changes are missing, and the whole pinset has to be read. Throws STOPPED.
+   * Yields the changes after `since` (or from now on) in log order, indefinitely. `replaced` means that changes were
+   * missed and the whole pinset has to be read again. Throws STOPPED.
    */
   async *read({ since, signal }: { since?: Index } & AbortOptions = {}): AsyncGenerator<readonly StateChange[]> {
     const isKnown = since === undefined || (await this.#reaches(since, signal))
-    let at = since === undefined ? this.#end : isKnown ? this.#placeBehind(since) : -1
+    let at = since === undefined ? this.#end : isKnown ? this.#positionAfter(since) : -1
     for (;;) {
       signal?.throwIfAborted()
       if (this.#isStopped) throw new ClusterError('STOPPED', {})
@@ -65,9 +65,9 @@ export class ChangeFeed {
         const start = at - this.#dropped
         const batch = this.#changes.slice(start, start + BATCH)
         at += batch.length
-        // A reader that comes from a peer that is ahead has some of them already.
-        const news = since === undefined || !isKnown ? batch : batch.filter(({ index }) => index > since)
-        if (news.length > 0) yield news
+        // A reader that switched over from a peer that is ahead has already seen some of these.
+        const unseen = since === undefined || !isKnown ? batch : batch.filter(({ index }) => index > since)
+        if (unseen.length > 0) yield unseen
       }
     }
   }
@@ -83,17 +83,18 @@ export class ChangeFeed {
   }
 
   /**
-   * Whether `index` is from this log. If it is not applied here, the reader may come from a peer that is ahead, so this
-   * peer first catches up. If it still does not reach the index, that is from another log, as before an import. Without
-   * a leader it cannot catch up. In both cases the reader has to read the whole pinset, which is always right.
+   * Whether `index` belongs to this log. If it is not applied here yet, the reader may have switched over from a peer
+   * that is ahead, so this peer first catches up. An index that is still out of reach is from another log, such as one
+   * from before an import, or there is no leader to catch up with. In both cases the reader has to read the whole
+   * pinset, which is always safe.
    */
   async #reaches(index: Index, signal: AbortSignal | undefined): Promise<boolean> {
     if (index > this.#state.appliedIndex()) await this.#catchUp?.(signal ? { signal } : {}).catch(() => undefined)
     return index <= this.#state.appliedIndex()
   }
 
-  /** The place of the first change after `index`; -1 if changes in between are forgotten. */
-  #placeBehind(index: Index): number {
+  /** The position of the first change after `index`; -1 if changes in between have been dropped. */
+  #positionAfter(index: Index): number {
     if (index < this.#forgotten) return -1
     let [low, high] = [0, this.#changes.length]
     while (low < high) {
@@ -113,7 +114,7 @@ export class ChangeFeed {
     this.#wake()
   }
 
-  /** Removes many old changes at once, since each removal moves all others. */
+  /** Drops old changes in bulk, since each removal shifts the whole array. */
   #forget(): void {
     let count = Math.max(0, this.#changes.length - this.#changesMax) + (this.#changesMax >> 3)
     let size = this.#changes.slice(0, count).reduce((sum, change) => sum + sizeOf(change), 0)
@@ -144,9 +145,9 @@ export class ChangeFeed {
   }
 }
 
-const sizeOf = (change: StateChange): number => SIZE_BASE + (change.type === 'pin' ? textOf(change.pin) : 0)
+const sizeOf = (change: StateChange): number => SIZE_BASE + (change.type === 'pin' ? stringSizeOf(change.pin) : 0)
 
-const textOf = ({ name, metadata, origins, allocations }: Pin): number => {
+const stringSizeOf = ({ name, metadata, origins, allocations }: Pin): number => {
   let size = name.length + 64 * allocations.length
   for (const [key, value] of Object.entries(metadata)) size += key.length + value.length
   for (const origin of origins) size += origin.length

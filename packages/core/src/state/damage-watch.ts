@@ -1,52 +1,52 @@
 import { type Clock, ClusterError } from '@cluster/interface'
 import type { Level, StateStores } from './stores.ts'
 
-/** After a check, the files count as whole for so many milliseconds. For a million pins a check takes 0.2 s. */
+/** How long the files count as intact after a check. With a million pins, a check takes 0.2 s. */
 const TRUSTED_MS = 60_000
 
 /**
- * Checks the files of the pinset before all pins are read. If a damaged file hid some of them, their content would be
- * unpinned, and a snapshot would pass the loss on to other peers. After damage was found nothing is read any more.
+ * Verifies the pinset's files before a full scan. If a corrupt file hid some pins, their content would be unpinned, and
+ * a snapshot would spread the loss to other peers. Once corruption is found, all reads fail.
  */
 export class DamageWatch {
   readonly #stores: StateStores
   readonly #clock: Clock
   #onDamage: (err: ClusterError) => void = () => undefined
   #damage: ClusterError | undefined
-  #wholeAt: number
+  #verifiedAt: number
   #check: Promise<void> | undefined
 
-  /** The store was just opened, and is whole. */
+  /** Assumes that the store has just been opened and verified. */
   constructor(stores: StateStores, clock: Clock) {
     this.#stores = stores
     this.#clock = clock
-    this.#wholeAt = clock.monotonic()
+    this.#verifiedAt = clock.monotonic()
   }
 
-  /** Called when damage is found; at once if that has happened already. */
+  /** Sets the listener for corruption. It is called immediately if corruption has already been found. */
   onDamage(listener: (err: ClusterError) => void): void {
     this.#onDamage = listener
     if (this.#damage !== undefined) listener(this.#damage)
   }
 
-  /** Throws DATA_DAMAGED if damage was found before. */
-  refuseDamaged(): void {
+  /** Throws DATA_DAMAGED if corruption has been found. */
+  throwIfDamaged(): void {
     if (this.#damage !== undefined) throw this.#damage
   }
 
-  /** Throws DATA_DAMAGED. */
-  async mustBeWhole(level: Level, trustedMs = TRUSTED_MS): Promise<void> {
-    this.refuseDamaged()
-    if (this.#clock.monotonic() - this.#wholeAt < trustedMs) return
-    this.#check ??= this.#look(level).finally(() => {
+  /** Verifies the files, unless that was done within `trustedMs`. Throws DATA_DAMAGED. */
+  async verifyIntact(level: Level, trustedMs = TRUSTED_MS): Promise<void> {
+    this.throwIfDamaged()
+    if (this.#clock.monotonic() - this.#verifiedAt < trustedMs) return
+    this.#check ??= this.#verify(level).finally(() => {
       this.#check = undefined
     })
     await this.#check
   }
 
-  async #look(level: Level): Promise<void> {
+  async #verify(level: Level): Promise<void> {
     const why = await this.#stores.damageIn?.(level)
-    this.#wholeAt = this.#clock.monotonic()
+    this.#verifiedAt = this.#clock.monotonic()
     if (why === undefined) return
     this.#damage = new ClusterError('DATA_DAMAGED', { file: 'the pin state', offset: 0, why })
     this.#onDamage(this.#damage)

@@ -3,16 +3,16 @@ import { mixBits } from '../mix-bits.ts'
 import type { StoreMeta } from './pin-level.ts'
 import { endOfCid, timeOfRecord } from './pin-record.ts'
 
-/** The digests of so many log entries are remembered. They take half a megabyte. */
-const REMEMBERED = 65_536
+/** The number of log entries whose digests are retained. They take half a megabyte. */
+const RETAINED = 65_536
 const WORD_BYTES = 4
 const ENTRY_BYTES = 2 * WORD_BYTES
 
 /**
- * A sum over pins, of two words of 32 bits. It does not depend on their order, and a pin can be taken out again.
+ * An order-independent checksum over pins, in two 32-bit words. Pins can be added and subtracted again.
  *
- * Of each pin only the CID and the second of its last write count. The other fields may differ between peers with the
- * same log: a Go peer takes a field that an entry leaves out from the entry before
+ * It covers only each pin's CID and the time of its last write, in seconds. The other fields can differ between peers
+ * with the same log, because a Go peer fills in an omitted field from the previous entry
  * (docs/go/raft.md#fields-that-a-command-leaves-out).
  */
 export class PinSum {
@@ -39,7 +39,7 @@ export class PinSum {
   #change(record: Uint8Array, times: 1 | -1): void {
     let a = 1
     let b = 2
-    const take = (word: number): void => {
+    const mixIn = (word: number): void => {
       a = Math.imul(a ^ word, 0x85ebca6b)
       a ^= a >>> 15
       b = Math.imul(b ^ word, 0xc2b2ae35)
@@ -47,9 +47,9 @@ export class PinSum {
     }
     const end = endOfCid(record)
     let at = 0
-    for (; at + WORD_BYTES <= end; at += WORD_BYTES) take(wordAt(record, at))
-    for (; at < end; at++) take(record[at] ?? 0)
-    take(timeOfRecord(record))
+    for (; at + WORD_BYTES <= end; at += WORD_BYTES) mixIn(wordAt(record, at))
+    for (; at < end; at++) mixIn(record[at] ?? 0)
+    mixIn(timeOfRecord(record))
     this.a = (this.a + times * mixBits(a)) >>> 0
     this.b = (this.b + times * mixBits(b)) >>> 0
   }
@@ -61,87 +61,90 @@ const wordAt = (bytes: Uint8Array, at: number): number =>
 const textOf = (...words: readonly number[]): string =>
   words.map((word) => word.toString(16).padStart(2 * WORD_BYTES, '0')).join('')
 
-/** The digests of the pinset after each of the latest log entries. Peers with the same log have the same ones. */
+/** The digest of the pinset after each recent log entry. Peers with the same log have the same digests. */
 export class Digests {
-  /** The sum of all pins. Until `complete` is called, it only has what has changed since the start. */
+  /** The checksum of all pins. Until `complete` is called, it covers only the changes since startup. */
   readonly #sum = new PinSum()
-  /** Two words for each entry, at a place that follows from its index. */
-  readonly #trail = new Uint32Array(2 * REMEMBERED)
+  /** A ring buffer with two words per log entry, indexed by log index. */
+  readonly #trail = new Uint32Array(2 * RETAINED)
   #first: Index
   #last: Index
   #isComplete: boolean
 
   constructor({ applied, count, digest, trail = '' }: StoreMeta) {
     const earlier = Buffer.from(trail, 'base64')
-    this.#first = applied - Math.min(Math.floor(earlier.length / ENTRY_BYTES), applied, REMEMBERED - 1)
+    this.#first = applied - Math.min(Math.floor(earlier.length / ENTRY_BYTES), applied, RETAINED - 1)
     this.#last = applied
     for (let index = this.#first; index < applied; index++) {
       const at = earlier.length - (applied - index) * ENTRY_BYTES
-      this.#note(index, earlier.readUInt32LE(at), earlier.readUInt32LE(at + WORD_BYTES))
+      this.#record(index, earlier.readUInt32LE(at), earlier.readUInt32LE(at + WORD_BYTES))
     }
     this.#isComplete = count === 0 || digest !== undefined
     if (digest !== undefined) this.#sum.text = digest
-    this.#note(applied)
+    this.#record(applied)
   }
 
   get isComplete(): boolean {
     return this.#isComplete
   }
 
-  /** The entry at `index` has replaced the record `before` by `after`. Calls come in the order of the log. */
+  /** Records that the entry at `index` replaced the record `before` with `after`. Must be called in log order. */
   change(index: Index, before: Uint8Array | undefined, after: Uint8Array | undefined): void {
     this.advance(index - 1)
     if (before !== undefined) this.#sum.remove(before)
     if (after !== undefined) this.#sum.add(after)
   }
 
-  /** All entries up to this one are applied. */
+  /** Records that all entries up to `to` are applied. */
   advance(to: Index): void {
-    for (let index = Math.max(this.#last, to - REMEMBERED) + 1; index <= to; index++) this.#note(index)
+    for (let index = Math.max(this.#last, to - RETAINED) + 1; index <= to; index++) this.#record(index)
     this.#last = Math.max(this.#last, to)
-    this.#first = Math.max(this.#first, this.#last - REMEMBERED + 1)
+    this.#first = Math.max(this.#first, this.#last - RETAINED + 1)
   }
 
-  /** Adds the sum of the pins that were there at the start. */
+  /** Adds the checksum of the pins that existed at startup. */
   complete({ a, b }: PinSum): void {
     this.#sum.a = (this.#sum.a + a) >>> 0
     this.#sum.b = (this.#sum.b + b) >>> 0
-    for (let place = 0; place < this.#trail.length; place += 2) {
-      this.#trail[place] = (this.#trail[place] ?? 0) + a
-      this.#trail[place + 1] = (this.#trail[place + 1] ?? 0) + b
+    for (let slot = 0; slot < this.#trail.length; slot += 2) {
+      this.#trail[slot] = (this.#trail[slot] ?? 0) + a
+      this.#trail[slot + 1] = (this.#trail[slot + 1] ?? 0) + b
     }
     this.#isComplete = true
   }
 
-  /** Undefined if it is not known yet, or not any more. */
+  /** Undefined if the digest is not known yet or no longer retained. */
   at(index: Index): string | undefined {
     if (!this.#isComplete || index < this.#first || index > this.#last) return undefined
-    const place = placeOf(index)
-    return textOf(this.#trail[place] ?? 0, this.#trail[place + 1] ?? 0)
+    const slot = slotOf(index)
+    return textOf(this.#trail[slot] ?? 0, this.#trail[slot + 1] ?? 0)
   }
 
-  /** What a store keeps with each write. */
+  /** The metadata to persist with each write. */
   get saved(): Pick<StoreMeta, 'digest'> {
     return this.#isComplete ? { digest: this.#sum.text } : {}
   }
 
-  /** The same, and the digests of the latest entries. These are too large for each write, so only the last one has them. */
+  /**
+   * Like `saved`, plus the digests of recent entries. These are too large for every write, so only the final one has
+   * them.
+   */
   get allSaved(): Pick<StoreMeta, 'digest' | 'trail'> {
     if (!this.#isComplete) return {}
     const earlier = Buffer.alloc((this.#last - this.#first) * ENTRY_BYTES)
     for (let index = this.#first, at = 0; index < this.#last; index++, at += ENTRY_BYTES) {
-      const place = placeOf(index)
-      earlier.writeUInt32LE(this.#trail[place] ?? 0, at)
-      earlier.writeUInt32LE(this.#trail[place + 1] ?? 0, at + WORD_BYTES)
+      const slot = slotOf(index)
+      earlier.writeUInt32LE(this.#trail[slot] ?? 0, at)
+      earlier.writeUInt32LE(this.#trail[slot + 1] ?? 0, at + WORD_BYTES)
     }
     return { ...this.saved, trail: earlier.toString('base64') }
   }
 
-  #note(index: Index, a = this.#sum.a, b = this.#sum.b): void {
-    const place = placeOf(index)
-    this.#trail[place] = a
-    this.#trail[place + 1] = b
+  #record(index: Index, a = this.#sum.a, b = this.#sum.b): void {
+    const slot = slotOf(index)
+    this.#trail[slot] = a
+    this.#trail[slot + 1] = b
   }
 }
 
-const placeOf = (index: Index): number => 2 * (index % REMEMBERED)
+const slotOf = (index: Index): number => 2 * (index % RETAINED)

@@ -5,36 +5,36 @@ import { ClusterError } from '@cluster/interface'
 import type { Answer } from './import-thread.ts'
 import { type PinTextOptions, pinLines } from './pin-text.ts'
 
-/** The file beside this one, with the same extension: this may be the source, the build or a bundle. */
+/** The sibling file with this file's extension, which differs between source, build and bundle. */
 const IMPORT_THREAD = new URL(`./import-thread${extname(import.meta.url)}`, import.meta.url)
 
-/** Turns records, as `PinState.records` gives them, into JSON lines, piece by piece. */
+/** Streams the records from `PinState.records` as JSON lines. */
 export async function* exportPins(records: AsyncIterable<readonly Uint8Array[]>): AsyncGenerator<string> {
   for await (const some of records) yield pinLines(some)
 }
 
 /**
- * Reads the text of `exportPins`, in any layout, for `PinState.replaceWith`. Another thread reads the text while this
- * one fills the store. That takes half of the time, and does not hold up the event loop. Throws DATA_DAMAGED with the
- * file, the place and the fault.
+ * Parses the output of `exportPins`, in any JSON layout, for `PinState.replaceWith`. A worker thread parses while this
+ * thread fills the store, which halves the time and does not block the event loop. Throws DATA_DAMAGED with the file,
+ * position and cause.
  */
 export async function* importPins(
   input: AsyncIterable<Uint8Array>,
   options: PinTextOptions,
 ): AsyncGenerator<readonly Uint8Array[]> {
   const thread = new Worker(IMPORT_THREAD, { workerData: options })
-  const answers = on(thread, 'message')
+  const replies = on(thread, 'message')
   try {
     let records: readonly Uint8Array[] = []
     for await (const chunk of withEnd(input)) {
-      // A copy, since a chunk may be a small part of a large buffer, and the message would take all of that along.
+      // Copy the chunk: it may be a small view of a large buffer, and the message would carry the whole buffer.
       const copy = chunk && new Uint8Array(chunk)
       thread.postMessage(copy, copy ? [copy.buffer] : [])
-      // The caller stores these records while the thread reads the chunk.
+      // The caller stores these records while the worker parses the chunk.
       yield records
-      const answer: Answer = (await answers.next()).value?.[0]
-      if ('damage' in answer) throw new ClusterError('DATA_DAMAGED', answer.damage)
-      records = answer.records
+      const reply: Answer = (await replies.next()).value?.[0]
+      if ('damage' in reply) throw new ClusterError('DATA_DAMAGED', reply.damage)
+      records = reply.records
     }
     yield records
   } finally {

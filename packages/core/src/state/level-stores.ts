@@ -9,23 +9,21 @@ import { damageIn, damageInOpen } from '../level/damage.ts'
 import { readMeta } from './pin-level.ts'
 import type { Level, NewStore, StateStores } from './stores.ts'
 
-/** This file has the name of the folder in use. */
+/** The file that names the current store's directory. */
 const POINTER = 'CURRENT'
 /**
- * Memory in which LevelDB sorts records while a new store is filled. With its usual 4 MiB it sorts most of them twice
- * more.
+ * LevelDB's write buffer size while a new store is filled. With the default 4 MiB, it sorts most records twice more.
  */
 const FILL_BUFFER = 32 * 1024 * 1024
 const GENERATION = /^\d{8}$/
 /**
- * This file names the start of the operating system in which the store was opened. It is deleted when all of the store
- * is on disk.
+ * The file that holds the OS boot ID under which the store was opened. It is deleted once the store is fully synced.
  */
 const BOOT = 'BOOT'
 
 /**
- * The LevelDB stores of one folder. Each has a folder with a number of eight digits; `CURRENT` says which one is in
- * use.
+ * The LevelDB stores in one directory. Each has a subdirectory with an eight-digit generation number, and `CURRENT`
+ * names the one in use.
  */
 export const levelStores = (folder: string): StateStores => {
   const opened = new Map<Level, string>()
@@ -53,7 +51,7 @@ export const levelStores = (folder: string): StateStores => {
     if (path !== undefined) await rm(path, { recursive: true, force: true })
   }
 
-  /** Closes the store, and waits until all of it is on disk. LevelDB does not do that for the older of its log files. */
+  /** Closes the store and fsyncs all its files. LevelDB itself does not sync its older log files. */
   const closeSynced = async (level: Level, path: string): Promise<void> => {
     await level.close()
     opened.delete(level)
@@ -85,8 +83,8 @@ export const levelStores = (folder: string): StateStores => {
     await rm(join(folder, name), { recursive: true, force: true })
   }
 
-  /** Opens a store. If it is damaged, deletes it, and gives undefined. */
-  const openWhole = async (name: string, onLoss: (why: string) => void): Promise<Level | undefined> => {
+  /** Opens a store. If it is corrupt, deletes it and returns undefined. */
+  const openOrDiscard = async (name: string, onLoss: (why: string) => void): Promise<Level | undefined> => {
     let level: Level | undefined
     let damage = await damageIn(join(folder, name))
     try {
@@ -109,12 +107,12 @@ export const levelStores = (folder: string): StateStores => {
     async open(onLoss = () => undefined) {
       await makeFolder(folder)
       const hasLostPower = await lostPower(folder)
-      if (hasLostPower) onLoss('the operating system ended before all of it was on the disk')
+      if (hasLostPower) onLoss('the machine went down before the state was synced to disk')
       const current = hasLostPower ? undefined : await readPointer(folder, onLoss)
       for (const name of await generations(folder)) {
         if (name !== current) await rm(join(folder, name), { recursive: true, force: true })
       }
-      const found = current === undefined ? undefined : await openWhole(current, onLoss)
+      const found = current === undefined ? undefined : await openOrDiscard(current, onLoss)
       const level = found ?? (await (await create()).adopt())
       await writeDurably(join(folder, BOOT), `${await bootId()}\n`)
       return level
@@ -123,10 +121,10 @@ export const levelStores = (folder: string): StateStores => {
     async damageIn(level) {
       const path = opened.get(level)
       const damage = path === undefined ? undefined : await damageInOpen(path)
-      // A store that was replaced can still have readers. Its damage does not matter.
+      // A replaced store can still have readers, but corruption in it does not matter.
       const current = await readPointer(folder, () => undefined)
       if (damage === undefined || current === undefined || path !== join(folder, current)) return undefined
-      // The store is given up at once. Otherwise LevelDB could merge the damaged file into a new one with correct
+      // Abandon the store immediately. Otherwise LevelDB could compact the corrupt file into a new one with valid
       // checksums.
       await rm(join(folder, POINTER), { force: true })
       await syncPath(folder)
@@ -144,9 +142,9 @@ export const levelStores = (folder: string): StateStores => {
 }
 
 /**
- * The last log entry that the store in a folder has applied. Up to there the log is committed, even if `open` would
- * give up that store. 0 if the store cannot be read. Then an export counts no unpin as committed, and so leaves out no
- * pin.
+ * The index of the last log entry that the store in a directory has applied. The log is committed up to there, even if
+ * `open` would abandon that store. Returns 0 if the store is unreadable: an export then treats no unpin as committed,
+ * and so omits no pin.
  */
 export const lastApplied = async (folder: string): Promise<Index> => {
   const level = await openIfIntact(folder)
@@ -159,10 +157,10 @@ export const lastApplied = async (folder: string): Promise<Index> => {
   }
 }
 
-/** Opens the store in a folder for reading. Unlike `open` it deletes nothing. Undefined if it cannot be read. */
+/** Opens the store in a directory for reading. Unlike `open`, it deletes nothing. Undefined if it is unreadable. */
 export const openIfIntact = async (folder: string): Promise<Level | undefined> => {
   const name = await readPointer(folder, () => undefined).catch(() => undefined)
-  // Not if it is damaged: LevelDB would repair it, and nobody could see that something is missing.
+  // Do not open a corrupt store: LevelDB would repair it, hiding the fact that data is missing.
   if (name === undefined || (await damageIn(join(folder, name)).catch(errorText)) !== undefined) return undefined
   const level = new ClassicLevel<Uint8Array, Uint8Array>(join(folder, name), {
     keyEncoding: 'view',
@@ -175,20 +173,19 @@ export const openIfIntact = async (folder: string): Promise<Level | undefined> =
 }
 
 /**
- * Whether the operating system has ended before all of the store was on disk. LevelDB does not wait for the disk with
- * each write, nor with the older of its log files. So a power cut can take changes out of the middle, and leave later
- * ones.
+ * Whether the machine went down before the store was fully synced. LevelDB fsyncs neither each write nor its older log
+ * files, so a power failure can lose earlier changes while keeping later ones.
  */
 const lostPower = async (folder: string): Promise<boolean> => {
   const opened = await readFile(join(folder, BOOT), 'utf8').catch(() => undefined)
   return opened !== undefined && opened.trimEnd() !== (await bootId())
 }
 
-/** Where the operating system does not tell, each start of a peer counts as one after a power cut. */
+/** If the OS provides no boot ID, a random one makes every unclean shutdown count as a power failure. */
 const bootId = async (): Promise<string> =>
   (await readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => randomUUID())).trimEnd()
 
-/** Throws LOCKED if another process has it open. */
+/** Throws LOCKED if another process has the database open. */
 const destroy = async (path: string): Promise<void> => {
   await ClassicLevel.destroy(path).catch((err: unknown) => {
     throw openError(path, err)
@@ -202,8 +199,8 @@ const generations = async (folder: string): Promise<readonly string[]> =>
 const nextName = (names: readonly string[]): string => String(Number(names.at(-1) ?? 0) + 1).padStart(8, '0')
 
 /**
- * The name of the store in use; undefined if there is none. If the file is missing or wrong, `onLoss` is told. Throws
- * DISK_FAILED.
+ * Returns the name of the current store, or undefined if there is none. Calls `onLoss` if the pointer file is missing
+ * or invalid. Throws DISK_FAILED.
  */
 const readPointer = async (folder: string, onLoss: (why: string) => void): Promise<string | undefined> => {
   const file = join(folder, POINTER)
@@ -213,17 +210,17 @@ const readPointer = async (folder: string, onLoss: (why: string) => void): Promi
   })
   const name = text?.trimEnd()
   if (name !== undefined && GENERATION.test(name)) return name
-  if (name !== undefined) onLoss(`${file}: ${JSON.stringify(name)} names no generation`)
+  if (name !== undefined) onLoss(`${file}: ${JSON.stringify(name)} is not a valid generation name`)
   else if ((await generations(folder)).length > 0) onLoss(`${file} is missing`)
   return undefined
 }
 
-/** abstract-level throws a general error, whose cause has the reason that LevelDB gives. */
+/** abstract-level throws a generic error, with LevelDB's own error as its cause. */
 const openError = (file: string, err: unknown): Error => {
   const cause = err instanceof Error && err.cause instanceof Error ? err.cause : err
   const code = cause instanceof Error && 'code' in cause ? cause.code : undefined
   if (code === 'LEVEL_LOCKED') return new ClusterError('LOCKED', { folder: file }, { cause: err })
-  // A missing file is damage, since it was there before. Other I/O errors come from a disk that fails.
+  // A missing file means corruption, since it existed before. Other I/O errors indicate a failing disk.
   if (code === 'LEVEL_IO_ERROR' && !/No such file/.test(errorText(cause))) {
     return new ClusterError('DISK_FAILED', { file, why: errorText(cause) }, { cause: err })
   }

@@ -1,6 +1,6 @@
 import type { Logger, StateChange } from '@cluster/interface'
 
-/** Is told of changes in the order of the log, when they can be read already. Must not throw. */
+/** Called with changes in log order, once they are visible to reads. Must not throw. */
 export type StateListener = (changes: readonly StateChange[]) => void
 
 export class StateListeners {
@@ -11,19 +11,19 @@ export class StateListeners {
     this.#logger = logger
   }
 
-  /** Gives a function that ends the listening. */
+  /** Returns a function that removes the listener. */
   add(listener: StateListener): () => void {
     this.#all.add(listener)
     return () => void this.#all.delete(listener)
   }
 
-  tell(changes: readonly StateChange[]): void {
+  notify(changes: readonly StateChange[]): void {
     if (changes.length === 0) return
     for (const listener of this.#all) {
       try {
         listener(changes)
       } catch (err) {
-        this.#logger.error('a listener of the pin state failed', { err })
+        this.#logger.error('a pin state listener failed', { err })
       }
     }
   }

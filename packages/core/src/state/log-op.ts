@@ -5,13 +5,13 @@ import { pinFields } from '@cluster/rpc'
 import { operationTag } from './operation-tag.ts'
 import { traceField } from './trace-context.ts'
 
-/** The command of a raft log entry (docs/go/raft.md#commands). To unpin, only the CID of the pin counts. */
+/** The command of a raft log entry (docs/go/raft.md#commands). An unpin uses only the pin's CID. */
 export interface LogOp {
   readonly type: 'pin' | 'unpin'
   readonly pin: Pin
-  /** The `traceparent` of the request that writes it. `traceOf` reads it. */
+  /** The `traceparent` of the request that wrote the entry. Read it with `traceOf`. */
   readonly trace?: string | undefined
-  /** Names the request in the history. */
+  /** Identifies the request in the history. */
   readonly operation?: string | undefined
 }
 
@@ -19,9 +19,8 @@ const OP_TYPES: Readonly<Record<number, LogOp['type']>> = { 1: 'pin', 2: 'unpin'
 const OP_NUMBERS = { pin: 1, unpin: 2 } as const
 
 /**
- * All keys are always written: a Go peer takes a value that is missing from the entry before
- * (docs/go/raft.md#fields-that-a-command-leaves-out). No key may be added, since Go peers drop entries with unknown
- * keys.
+ * All keys are always written, because a Go peer fills in a missing value from the previous entry
+ * (docs/go/raft.md#fields-that-a-command-leaves-out). Do not add keys: Go peers drop entries with unknown keys.
  */
 const pin = struct(
   'ugorji',
@@ -41,31 +40,30 @@ const logOp = struct(
 )
 
 /**
- * Encodes a command, and decodes it once more as a check: a command that a Go peer cannot read stops its whole
- * pinset. Throws if a CID, a peer id or a multiaddress is wrong.
+ * Encodes a command, and decodes it again as a check, because a command that a Go peer cannot read halts its whole
+ * pinset. Throws if a CID, peer ID or multiaddress is invalid.
  */
 export const encodeLogOp = (op: LogOp): Uint8Array => {
   const encoded = logOp.encode({ span: op.trace, tags: op.operation, pin: op.pin, type: OP_NUMBERS[op.type] })
-  const known: Known = encoded
-  known[READ] = decode(encoded)
+  const known: WithDecoded = encoded
+  known[DECODED] = decode(encoded)
   return encoded
 }
 
 /**
- * The decoded command is kept as a property of its bytes, so that the leader need not decode it again when it is
- * applied.
+ * The decoded command is cached as a property of its bytes, so that the leader need not decode it again to apply it.
  */
-const READ = Symbol('decoded')
-type Known = Uint8Array & { [READ]?: LogOp | undefined }
+const DECODED = Symbol('decoded')
+type WithDecoded = Uint8Array & { [DECODED]?: LogOp | undefined }
 
 /**
- * Decodes a command. Unlike in Go, it does not depend on the command before. Throws on unknown keys and operations,
- * wrong ids and addresses, as Go does, and on a pin without a CID.
+ * Decodes a command. Unlike in Go, the result does not depend on the previous command. Like Go, throws on unknown keys
+ * and operations and on invalid IDs and addresses. Also throws on a pin without a CID.
  */
-export const decodeLogOp = (data: Known): LogOp => {
-  const known = data[READ]
+export const decodeLogOp = (data: WithDecoded): LogOp => {
+  const known = data[DECODED]
   if (known === undefined) return decode(data)
-  data[READ] = undefined
+  data[DECODED] = undefined
   return known
 }
 
@@ -73,7 +71,7 @@ const decode = (data: Uint8Array): LogOp => {
   const { pin, type, tags } = logOp.decode(data)
   const known = OP_TYPES[type]
   if (known === undefined) throw new TypeError(`unknown operation ${type}`)
-  // In a command of a Go peer, an allocation can be nil, which is no peer.
+  // A Go peer's command can contain nil allocations, which are dropped.
   const allocations = pin.allocations.filter((peer) => peer !== '')
   return { type: known, pin: { ...pin, allocations }, ...(tags !== undefined && { operation: tags }) }
 }

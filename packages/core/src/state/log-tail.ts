@@ -4,9 +4,9 @@ import { decodeLogOp } from './log-op.ts'
 import { encodePinRecord, keyOfRecord } from './pin-record.ts'
 
 /**
- * Merges the stored pins with those of the log entries after `applied`, in the order of the pinset. A peer without a
- * leader cannot know whether these entries are committed. An export must have every acknowledged pin, and an extra one
- * does no harm, so their unpins are ignored.
+ * Merges the stored pins with those of the log entries after `applied`, in pinset order. Without a leader, a peer
+ * cannot know whether these entries are committed. An export must contain every acknowledged pin, while an extra pin is
+ * harmless, so their unpins are ignored.
  */
 export async function* withLogTail(
   stored: AsyncIterable<readonly Uint8Array[]>,
@@ -22,7 +22,7 @@ export async function* withLogTail(
       if (operation === 'pin') pins.set(pin.cid, encodePinRecord(pin))
     } catch (err) {
       // The state also ignores such entries when it applies them.
-      logger.warn('a log entry was ignored: it is no pin or unpin', { index, err })
+      logger.warn('ignoring a log entry that is not a valid pin or unpin', { index, err })
     }
   }
   if (pins.size === 0) return yield* stored
@@ -47,5 +47,5 @@ export async function* withLogTail(
   yield tail.slice(at)
 }
 
-/** The order of the pinset, which backups need. */
+/** Pinset order, which backups require. */
 const byKey = (a: Uint8Array, b: Uint8Array): number => Buffer.compare(keyOfRecord(a), keyOfRecord(b))

@@ -2,7 +2,7 @@ import { MemoryLevel } from 'memory-level'
 import type { Level, StateStores } from './stores.ts'
 
 /**
- * Stores without a disk. They outlive the `PinState` on them, as files outlive a process, so that a test can restart
+ * In-memory stores. They outlive the `PinState` that uses them, as files outlive a process, so that a test can restart
  * a peer.
  */
 export const memoryStores = (): StateStores => {

@@ -1,15 +1,16 @@
 import { type Codec, codec } from '@cluster/msgpack'
 
-/** An OpenCensus tag map of version 0 with one string tag, up to the length of its value. */
+/** The start of an OpenCensus tag map (version 0) with one string tag, up to the length of the tag's value. */
 const PREFIX = Buffer.from('\0\0\x09operation', 'latin1')
 const VALUE = /^[ -~]{1,255}$/
 
-/** Whether a msgpack code begins text or bytes. */
+/** Whether a msgpack type byte starts a string or a binary value. */
 const isRaw = (code: number): boolean => code >> 5 === 5 || [0xc4, 0xc5, 0xc6, 0xd9, 0xda, 0xdb].includes(code)
 
 /**
- * The operation of a command, in the field where Go peers keep tracing tags: they drop commands with unknown keys
- * (docs/go/raft.md#commands). Other content is skipped, because it must not keep a command from being applied.
+ * The history operation of a command. It is stored in Go's field for tracing tags, because Go peers drop commands with
+ * unknown keys (docs/go/raft.md#commands). Any other content is skipped, since it must not prevent the command from
+ * being applied.
  */
 export const operationTag: Codec<string | undefined> = codec<string | undefined>({
   write: (writer, text) => {

@@ -8,11 +8,11 @@ import { PinSum } from './digest.ts'
 import { keyOfRecord } from './pin-record.ts'
 import type { Level } from './stores.ts'
 
-/** The pinset in one store: a record for each pin, and one with their number and the last entry that was applied. */
+/** The layout of a store: one record per pin, plus a metadata record with the pin count and the applied index. */
 
 /** No CID starts with a zero byte, so this sorts before all of them. */
 export const META_KEY = Uint8Array.of(0)
-/** Is written with each batch, so that it always fits the pins in the store. */
+/** Written with every batch, so that it is always consistent with the pins in the store. */
 const Meta = z.strictObject({
   format: z.literal(1),
   applied: z.int().nonnegative(),
@@ -26,15 +26,15 @@ const Meta = z.strictObject({
 export type StoreMeta = Omit<z.infer<typeof Meta>, 'format'>
 
 /**
- * Pins of one step of a list. Right after a start they take fifty times as long to decode as later, and several lists
- * may run at a time: with 200 pins each turn of the event loop took 10 ms, and the lists were not faster.
+ * Pins per chunk of a listing. Right after startup, decoding is fifty times slower, and several listings may run
+ * concurrently. With 200 pins per chunk the event loop stalled for 10 ms, and listings were no faster.
  */
 const LIST_CHUNK = 50
-/** To read a key takes some microseconds. */
-const SKIPPED_AT_ONCE = 2_000
+/** Keys read per batch when skipping. Reading a key takes a few microseconds. */
+const SKIP_BATCH = 2_000
 /** Bytes that an iterator reads ahead. */
 const READ_AHEAD = 512 * 1024
-/** A restore writes at least so many pins at once. */
+/** Minimum pins per write batch during a restore. */
 const LOAD_BATCH = 500
 
 const emptyStore: StoreMeta = { applied: 0, count: 0 }
@@ -51,20 +51,20 @@ export const readMeta = async (level: Level, view: Pick<Range, 'snapshot'> = {})
   try {
     return Meta.parse(JSON.parse(Buffer.from(bytes).toString()))
   } catch (err) {
-    const why = `its record of the applied index cannot be read: ${errorText(err)}`
+    const why = `cannot read the metadata record with the applied index: ${errorText(err)}`
     throw new ClusterError('DATA_DAMAGED', { file: 'the pin state', offset: 0, why }, { cause: err })
   }
 }
 
 type Range = AbstractIteratorOptions<Uint8Array, Uint8Array>
 
-/** Records in key order from one view. */
+/** Yields records in key order, from one consistent view. */
 export async function* readRecords(level: Level, range: Range): AsyncGenerator<readonly Uint8Array[]> {
   const options = { ...range, highWaterMarkBytes: READ_AHEAD }
   const iterator = level.values(options)
   const read = () => {
     const reading = iterator.nextv(LIST_CHUNK)
-    // The loop below awaits it, and gets its error. Until then Node must not take the error for unhandled.
+    // The loop below awaits this promise and gets its error. Until then, avoid an unhandled rejection.
     reading.catch(() => undefined)
     return reading
   }
@@ -73,7 +73,7 @@ export async function* readRecords(level: Level, range: Range): AsyncGenerator<r
     for (;;) {
       const records = await reading
       if (records.length === 0) return
-      // LevelDB reads the next ones while the caller works on these.
+      // Prefetch the next chunk while the caller processes this one.
       reading = read()
       yield records
     }
@@ -84,12 +84,12 @@ export async function* readRecords(level: Level, range: Range): AsyncGenerator<r
 
 interface SkipOptions {
   readonly signal?: AbortSignal | undefined
-  /** Told of the next keys, and how many came before them. */
+  /** Called with each batch of skipped keys, and the number of keys before that batch. */
   readonly onKeys?: (done: number, keys: readonly Uint8Array[]) => void
 }
 
-/** The key so many pins behind another one. If there are not so many, it is the last one. */
-export async function keyBehind(
+/** Returns the key `skip` pins after `key`, or the last key if there are fewer. */
+export async function keyAfter(
   level: Level,
   key: Uint8Array,
   skip: number,
@@ -101,7 +101,7 @@ export async function keyBehind(
   try {
     let done = 0
     for (let last = key; ; ) {
-      const keys = await iterator.nextv(SKIPPED_AT_ONCE)
+      const keys = await iterator.nextv(SKIP_BATCH)
       signal?.throwIfAborted()
       if (keys.length === 0) return last
       onKeys?.(done, keys)
@@ -113,13 +113,13 @@ export async function keyBehind(
   }
 }
 
-/** Fills an empty store. Gives its `StoreMeta`. */
+/** Fills an empty store, and returns its `StoreMeta`. */
 export const fillStore = async (
   level: Level,
   applied: Index,
   pins: AsyncIterable<readonly Uint8Array[]>,
 ): Promise<StoreMeta> => {
-  // A batch that is filled step by step takes half the time of an array of operations.
+  // A chained batch takes half the time of an array of operations.
   let batch = level.batch()
   let writing: Promise<void> = Promise.resolve()
   const written = { count: 0, sum: new PinSum() }
@@ -137,24 +137,27 @@ export const fillStore = async (
       // One batch is written while the next one is read.
       await writing
       writing = batch.write()
-      // It is awaited before the next batch, and in `finally`. Until then Node must not take its error for unhandled.
+      // It is awaited before the next batch and in `finally`. Until then, avoid an unhandled rejection.
       writing.catch(() => undefined)
       batch = level.batch()
     }
   } finally {
-    // Also if the input has failed: the caller closes the store then.
+    // Wait even if the input has failed, because the caller then closes the store.
     await writing
   }
   await batch.write()
-  // If a CID came twice, count and digest are wrong, and all pins are read again. That takes as long as to write them.
-  const { count, sum } = seen.size === written.count ? written : await sumUp(level, {})
+  // A duplicate CID makes the count and digest wrong. Recomputing them from the store takes as long as writing it.
+  const { count, sum } = seen.size === written.count ? written : await computeDigest(level, {})
   const meta = { applied, count, digest: sum.text }
   await level.batch([metaPut(meta)])
   return meta
 }
 
 /** Counts all pins, and computes their digest. */
-export const sumUp = async (level: Level, view: Pick<Range, 'snapshot'>): Promise<{ count: number; sum: PinSum }> => {
+export const computeDigest = async (
+  level: Level,
+  view: Pick<Range, 'snapshot'>,
+): Promise<{ count: number; sum: PinSum }> => {
   const sum = new PinSum()
   let count = 0
   for await (const records of readRecords(level, { gt: META_KEY, ...view })) {

@@ -9,7 +9,7 @@ import {
 } from '@cluster/interface/forms'
 import { ProtoReader, ProtoWriter } from './protobuf.ts'
 
-/** Pins as Go stores them (docs/go/raft.md#pin-records). Written by hand, since each byte has to be the same. */
+/** Go's storage format for pins (docs/go/raft.md#pin-records). A custom codec, since the bytes must match exactly. */
 
 const NANOS = 1_000_000_000n
 const VARINT = 0
@@ -31,7 +31,7 @@ const OPTION = {
   replicationFactorMax: tag(2, VARINT),
   name: tag(3, BYTES),
   shardSize: tag(4, VARINT),
-  /** Is only read: earlier releases of Go wrote metadata as a map, which has no order. */
+  /** Only decoded, never written: earlier Go releases wrote metadata as an unordered map. */
   unsortedMetadata: tag(6, BYTES),
   pinUpdate: tag(7, BYTES),
   expireAt: tag(8, VARINT),
@@ -42,19 +42,19 @@ const OPTION = {
 const KEY = tag(1, BYTES)
 const VALUE = tag(2, BYTES)
 
-/** The type in a record is the position in this list, not the number that peers send each other. */
+/** A record stores the pin type as an index into this list, not as the number used in RPCs. */
 const TYPES: readonly PinType[] = [PinType.bad, PinType.data, PinType.meta, PinType.clusterDag, PinType.shard]
 
 const secondsOf = (nanos: UnixNanos): bigint => (nanos >= 0n ? nanos / NANOS : (nanos - NANOS + 1n) / NANOS)
 const nanosOf = (seconds: bigint): UnixNanos | undefined =>
   seconds === 0n ? undefined : BigInt.asIntN(64, seconds) * NANOS
 
-/** Go sorts by the UTF-8 bytes, which is the order of code points and not that of UTF-16. */
+/** Go sorts by UTF-8 bytes, which is code point order and differs from JavaScript's UTF-16 order. */
 const byUtf8 = ([a]: readonly [string, string], [b]: readonly [string, string]): number =>
   Buffer.compare(Buffer.from(a), Buffer.from(b))
 
 /**
- * The pin as it is after it was stored: with whole seconds, without `userAllocations`, and with the mode that follows
+ * Returns the pin as it reads back from the store: times in whole seconds, no `userAllocations`, and the mode derived
  * from its depth.
  */
 export const asStored = (pin: Pin): Pin => ({
@@ -67,7 +67,7 @@ export const asStored = (pin: Pin): Pin => ({
 
 const out = new ProtoWriter()
 
-/** Throws if a CID, a peer id or an origin is wrong. */
+/** Throws if a CID, peer ID or origin is invalid. */
 export const encodePinRecord = (pin: Pin): Uint8Array => {
   out.reset()
   writeBytes(FIELD.cid, cidToBytes(pin.cid))
@@ -103,7 +103,7 @@ const writeBytes = (field: number, value: Uint8Array): void => {
   out.bytes(value)
 }
 
-// Values that are the default of their type are left out, as proto3 wants it.
+// As proto3 requires, fields with their default value are omitted.
 
 const writeUint = (field: number, value: number): void => {
   if (value <= 0) return
@@ -159,14 +159,16 @@ const emptyDraft = (cid: CidText): Draft => ({
   timestamp: undefined,
 })
 
-/** The bytes of the CID, with which each record of `encodePinRecord` begins. They are its key in the store. Not copied. */
+/**
+ * The CID bytes at the start of a record from `encodePinRecord`, which are its key in the store. A view, not a copy.
+ */
 export const keyOfRecord = (record: Uint8Array): Uint8Array => {
   const input = new ProtoReader(record)
-  if (input.uint32() !== FIELD.cid) throw new TypeError('a record that does not begin with its CID')
+  if (input.uint32() !== FIELD.cid) throw new TypeError('the record does not start with its CID')
   return input.bytes()
 }
 
-/** Where that CID ends. */
+/** The offset at which a record's CID ends. */
 export const endOfCid = (record: Uint8Array): number => {
   let at = 1
   let length = 0
@@ -177,10 +179,10 @@ export const endOfCid = (record: Uint8Array): number => {
   }
 }
 
-/** The seconds of a time take so many bytes from the year 1978 to 3058. */
+/** The length of a varint timestamp in seconds, for the years 1978 to 3058. */
 const TIME_BYTES = 5
 
-/** The time of the pin in seconds, which is at the end of the record; 0 if it has none. */
+/** The pin's timestamp in seconds, read from the end of the record; 0 if it has none. */
 export const timeOfRecord = (record: Uint8Array): number => {
   const at = record.length - TIME_BYTES
   if (record[at - 1] !== FIELD.timestamp) return 0
@@ -190,9 +192,9 @@ export const timeOfRecord = (record: Uint8Array): number => {
 }
 
 /**
- * Decodes a record. If Go has written it, `cid` is its key, which counts instead of the CID inside. Unknown
- * fields are skipped, and a reference that is no CID becomes undefined, as in Go. Throws if a peer id or an origin is
- * wrong, or the record ends too early.
+ * Decodes a record. For a record written by Go, pass its key as `cid`, which overrides the CID inside. As in Go,
+ * unknown fields are skipped, and a reference that is not a CID becomes undefined. Throws if a peer ID or origin is
+ * invalid, or the record is truncated.
  */
 export const decodePinRecord = (bytes: Uint8Array, cid: CidText = cidFromBytes(keyOfRecord(bytes))): Pin => {
   const pin = emptyDraft(cid)

@@ -16,11 +16,11 @@ import { WriteBuffer } from '../write-buffer.ts'
 import { DamageWatch } from './damage-watch.ts'
 import { Digests } from './digest.ts'
 import { type StateListener, StateListeners } from './listeners.ts'
-import { fillStore, metaPut, readMeta, readRecords, type StoreMeta, sumUp } from './pin-level.ts'
+import { computeDigest, fillStore, metaPut, readMeta, readRecords, type StoreMeta } from './pin-level.ts'
 import { decodePinRecord } from './pin-record.ts'
 import { type PinsetView, viewOf } from './pinset-view.ts'
-import { Places } from './places.ts'
 import { type ApplyOutcome, plan, type StateJournal, type Write } from './plan.ts'
+import { PositionCache } from './position-cache.ts'
 import { RecentRecords } from './recent-records.ts'
 import { decodeSnapshot, encodeSnapshot } from './snapshot-format.ts'
 import { StoreUse } from './store-use.ts'
@@ -37,20 +37,19 @@ export interface PinStateOptions {
 
 type View = ReturnType<Level['snapshot']>
 
-/** Changes are written to the store after so many milliseconds, or so many pins. */
+/** Buffered changes are flushed to the store after this delay, or when `WAITING_MAX` pins are buffered. */
 const WAIT_MS = 100
 const WAITING_MAX = 2_000
-/** Up to so many lookups are made on the event loop. That takes less than a millisecond if they are in memory. */
-const LOOKUPS_AT_ONCE = 64
+/** Maximum lookups to run synchronously. They take less than a millisecond if the data is cached. */
+const SYNC_LOOKUPS_MAX = 64
 
 /**
- * The pinset of this peer, on disk, in the order of the bytes of the CIDs. It is never in memory as a whole.
+ * This peer's pinset, stored on disk in the byte order of the CIDs. It is never fully loaded into memory.
  *
- * Changes are written to the store a moment after they were applied, together with the index up to which they are
- * applied. If a crash takes the last ones away, raft applies them again from its log. That does no harm, since a
- * command does not depend on what was there before.
+ * Changes are written to the store shortly after they are applied, together with the applied index. If a crash loses
+ * the latest ones, raft replays them from its log. That is safe, since a command does not depend on the previous state.
  *
- * Only the raft node calls `apply`, `skipTo`, `snapshot` and `restore`, one at a time. Reads may run at the same time.
+ * Only the raft node calls `apply`, `skipTo`, `snapshot` and `restore`, one at a time. Reads may run concurrently.
  */
 export class PinState implements StateReader, StateMachine {
   readonly #stores: StateStores
@@ -61,21 +60,23 @@ export class PinState implements StateReader, StateMachine {
   /** Stores that were replaced, and still have readers or are being deleted. */
   readonly #replaced = new Set<StoreUse>()
   readonly #recent = new RecentRecords()
-  readonly #places = new Places()
-  /** All CIDs that the store has ever had, if it began empty. A lookup of a new one would take longer than to store it. */
+  readonly #positions = new PositionCache()
+  /**
+   * Every CID ever stored, if the store started empty. Saves looking up new CIDs, which is slower than storing them.
+   */
   #everHeld: CidSet | undefined
-  /** Changes that are applied, and not in the store yet. */
+  /** Changes that are applied, but not written to the store yet. */
   readonly #unwritten: WriteBuffer<Write>
   #current: StoreUse
   #applied: Index
-  /** Up to where the changes are in the store. */
+  /** The log index up to which changes have been written to the store. */
   #stored: Index
   #count: number
   #digests: Digests
-  /** The pins at the start, if they have no digest yet, since an earlier release has written them. */
+  /** A view of the pins at startup, if an earlier release wrote them without a digest. */
   #unsummed: View | undefined
   #summing: Promise<void> | undefined
-  /** Why nothing is written any more. */
+  /** The write error after which all further writes are rejected. */
   #failure: ClusterError | undefined
   #isClosed = false
 
@@ -104,7 +105,7 @@ export class PinState implements StateReader, StateMachine {
 
   /** Throws LOCKED, DISK_FAILED. */
   static async open(options: PinStateOptions): Promise<PinState> {
-    const onLoss = (why: string) => options.logger.warn('the pin state is damaged and built anew', { why })
+    const onLoss = (why: string) => options.logger.warn('the pin state is corrupt and will be rebuilt', { why })
     const level = await options.stores.open(onLoss)
     try {
       return new PinState(options, level, await readMeta(level))
@@ -123,28 +124,31 @@ export class PinState implements StateReader, StateMachine {
   }
 
   /**
-   * A digest of the pinset as it was after a log entry. Peers with the same log have the same one. Undefined if it is
-   * not known yet, or not any more.
+   * The digest of the pinset after the given log entry. Peers with the same log have the same digest. Undefined if it
+   * is not known yet or no longer retained.
    */
   digestAt(index: Index): string | undefined {
     const view = this.#unsummed
     this.#unsummed = undefined
-    if (view !== undefined) this.#summing = this.#sumUp(view)
+    if (view !== undefined) this.#summing = this.#computeDigest(view)
     return this.#digests.at(index)
   }
 
-  /** As `digestAt`, but waits while the digest is computed from all pins. That takes seconds for a million. */
+  /** Like `digestAt`, but waits while the digest is computed from all pins, which takes seconds for a million. */
   async digestWhenKnown(index: Index): Promise<string | undefined> {
     if (this.digestAt(index) === undefined) await this.#summing
     return this.digestAt(index)
   }
 
-  /** Gives a function that ends the listening. */
+  /** Returns a function that removes the listener. */
   onChange(listener: StateListener): () => void {
     return this.#listeners.add(listener)
   }
 
-  /** Called when the disk has damaged the store. Then reads throw, and the next `open` begins with an empty one. */
+  /**
+   * Sets the listener for disk corruption. After corruption reads throw, and the next `open` starts with an empty
+   * store.
+   */
   onDamage(listener: (err: ClusterError) => void): void {
     this.#watch.onDamage(listener)
   }
@@ -162,15 +166,15 @@ export class PinState implements StateReader, StateMachine {
     for await (const records of this.records(options)) yield records.map((record) => decodePinRecord(record))
   }
 
-  /** The same as `list`, but as records that are not decoded. */
+  /** Like `list`, but yields undecoded records. */
   async *records(options: ListOptions = {}): AsyncGenerator<readonly Uint8Array[]> {
     await this.#settle()
     const use = this.#current
     const release = use.acquire()
     try {
-      await this.#watch.mustBeWhole(use.level)
+      await this.#watch.verifyIntact(use.level)
       const { after, skip, ...rest } = options
-      yield* readRecords(use.level, { gt: await this.#places.find(use.level, this.#applied, options), ...rest })
+      yield* readRecords(use.level, { gt: await this.#positions.find(use.level, this.#applied, options), ...rest })
     } catch (err) {
       options.signal?.throwIfAborted()
       throw this.#readError(err)
@@ -185,7 +189,7 @@ export class PinState implements StateReader, StateMachine {
     this.#digests.advance(index)
   }
 
-  /** Throws DISK_FAILED. A command that is wrong gives the outcome `ignored`. */
+  /** Throws DISK_FAILED. An invalid command has the outcome `ignored`. */
   async apply(entries: readonly Entry[]): Promise<readonly ApplyOutcome[]> {
     const outcomes: ApplyOutcome[] = []
     const changes: StateChange[] = []
@@ -193,30 +197,30 @@ export class PinState implements StateReader, StateMachine {
     let applied = this.#applied
     for (const entry of entries) {
       if (entry.index <= applied) {
-        outcomes.push({ type: 'ignored', why: `entry ${entry.index} is applied already`, index: entry.index })
+        outcomes.push({ type: 'ignored', why: `entry ${entry.index} has already been applied`, index: entry.index })
         continue
       }
       applied = entry.index
       outcomes.push(plan(entry, { changes, writes }, this.#logger))
     }
-    await this.#take(writes)
+    await this.#applyWrites(writes)
     this.#applied = applied
     this.#digests.advance(applied)
-    this.#listeners.tell(changes)
+    this.#listeners.notify(changes)
     await this.#unwritten.room()
     return outcomes
   }
 
-  /** To be closed by the caller. The files are checked, unless that was done within `trustedMs`. */
+  /** The caller must close the view. Verifies the files first, unless that was done within `trustedMs`. */
   async view(trustedMs?: number): Promise<PinsetView> {
     await this.#settle()
     const use = this.#current
-    await this.#watch.mustBeWhole(use.level, trustedMs)
+    await this.#watch.verifyIntact(use.level, trustedMs)
     return viewOf(use)
   }
 
   async snapshot(): Promise<{ read(): AsyncIterable<Uint8Array>; close(): Promise<void> }> {
-    // The peer that gets the snapshot cannot check it, and the log before it is deleted.
+    // Always verify the files: the receiving peer cannot check the snapshot, and the log before it gets deleted.
     const view = await this.view(0)
     return { read: () => encodeSnapshot(view.records()), close: view.close }
   }
@@ -225,9 +229,9 @@ export class PinState implements StateReader, StateMachine {
     await this.replaceWith(meta.index, decodeSnapshot(data))
   }
 
-  /** Fills a new store with `records`, which then replaces the current one. If that fails, the current one stays. */
+  /** Fills a new store with `records`, and then switches to it. On failure, the current store stays in use. */
   async replaceWith(applied: Index, records: AsyncIterable<readonly Uint8Array[]>): Promise<void> {
-    // First, since changes that wait belong to the old store, and writing them may fail.
+    // Flush first: buffered changes belong to the old store, and writing them may fail.
     await this.#settle()
     const fresh = await this.#stores.create()
     let meta: StoreMeta
@@ -250,12 +254,12 @@ export class PinState implements StateReader, StateMachine {
     this.#count = meta.count
     this.#digests = new Digests(meta)
     this.#unsummed = undefined
-    this.#listeners.tell([{ type: 'replaced', index: applied }])
+    this.#listeners.notify([{ type: 'replaced', index: applied }])
     this.#replaced.add(old)
     old.whenUnused(() => void this.#remove(old))
   }
 
-  /** Ends all lists. After that reads throw STOPPED, and nothing else may be called. */
+  /** Terminates all listings. Afterwards reads throw STOPPED, and no other method may be called. */
   async close(): Promise<void> {
     this.#isClosed = true
     try {
@@ -267,13 +271,13 @@ export class PinState implements StateReader, StateMachine {
     }
   }
 
-  /** With these digests the peer can be compared with others that lag behind, also after its next start. */
+  /** Persists the recent digests, so that this peer can still be compared with lagging peers after a restart. */
   async #saveDigests(): Promise<void> {
     try {
       const { key, value } = metaPut({ applied: this.#applied, count: this.#count, ...this.#digests.allSaved })
       await this.#current.level.put(key, value)
     } catch (err) {
-      this.#logger.warn('the digests of the latest log entries are not kept', { err })
+      this.#logger.warn('cannot save the digests of the latest log entries', { err })
     }
   }
 
@@ -290,10 +294,10 @@ export class PinState implements StateReader, StateMachine {
     this.#replaced.delete(old)
   }
 
-  /** Synchronous, since another thread would take five times as long as the lookup itself. */
+  /** Synchronous, since going through the thread pool would take five times as long as the lookup itself. */
   #record(cid: CidText): Uint8Array | undefined {
     if (this.#isClosed) throw new Error('the state is closed')
-    this.#watch.refuseDamaged()
+    this.#watch.throwIfDamaged()
     const unwritten = this.#unwritten.get(cid)
     if (unwritten !== undefined) return unwritten.value
     if (this.#recent.has(cid)) return this.#recent.get(cid)
@@ -303,12 +307,12 @@ export class PinState implements StateReader, StateMachine {
     return value
   }
 
-  /** Resolves when everything that is applied is in the store, with its index. */
+  /** Resolves when all applied changes and the applied index have been written to the store. */
   async #settle(): Promise<void> {
     if (this.#stored !== this.#applied) await this.#unwritten.flush()
   }
 
-  async #take(writes: readonly Write[]): Promise<void> {
+  async #applyWrites(writes: readonly Write[]): Promise<void> {
     const records = await this.#recordsOf(writes)
     for (const write of writes) {
       const { index, cid, value } = write
@@ -316,7 +320,7 @@ export class PinState implements StateReader, StateMachine {
       this.#count += Number(value !== undefined) - Number(before !== undefined)
       this.#digests.change(index, before, value)
       this.#journal?.record(write, before)
-      // The same CID may be in the list again.
+      // The same CID may appear again later in this batch.
       records.set(cid, value)
       this.#everHeld?.add(cid)
       this.#unwritten.put(cid, write)
@@ -327,7 +331,7 @@ export class PinState implements StateReader, StateMachine {
     if (this.#failure !== undefined) throw this.#failure
     const applied = this.#applied
     try {
-      // A batch that is filled step by step takes half the processor time of an array of operations.
+      // A chained batch takes half the CPU time of an array of operations.
       const batch = this.#current.level.batch()
       for (const { key, value } of writes.values()) {
         if (value === undefined) batch.del(key)
@@ -337,8 +341,8 @@ export class PinState implements StateReader, StateMachine {
       await this.#journal?.flush()
       await batch.put(meta.key, meta.value).write()
     } catch (err) {
-      // A part of the batch may be in LevelDB's log. Batches after it could be lost at the next start, while the index
-      // of a later one hides it. So nothing more is written. After a restart, raft applies the rest again.
+      // Part of the batch may be in LevelDB's log. Batches after such a torn write could be lost at the next start, and
+      // a later applied index would hide the gap. So stop writing. After a restart, raft replays the rest.
       this.#failure = new ClusterError('DISK_FAILED', { file: 'the pin state', why: errorText(err) }, { cause: err })
       throw this.#failure
     }
@@ -359,20 +363,22 @@ export class PinState implements StateReader, StateMachine {
     }
     const { level } = this.#current
     const keys = unknown.map(({ key }) => key)
-    const found = keys.length <= LOOKUPS_AT_ONCE ? keys.map((key) => level.getSync(key)) : await level.getMany(keys)
+    const found = keys.length <= SYNC_LOOKUPS_MAX ? keys.map((key) => level.getSync(key)) : await level.getMany(keys)
     for (const [i, { cid }] of unknown.entries()) records.set(cid, found[i])
     return records
   }
 
-  /** Computes the digest of the pins from the start, a millisecond at a time: the start must not wait for it. */
-  async #sumUp(view: View): Promise<void> {
+  /**
+   * Computes the digest of the pins at startup in the background, a millisecond at a time, so as not to delay startup.
+   */
+  async #computeDigest(view: View): Promise<void> {
     const digests = this.#digests
     try {
-      digests.complete((await sumUp(this.#current.level, { snapshot: view })).sum)
+      digests.complete((await computeDigest(this.#current.level, { snapshot: view })).sum)
       await view.close()
     } catch (err) {
       // The store may have been replaced or closed.
-      if (digests === this.#digests && !this.#isClosed) this.#logger.warn('the pins cannot be summed up', { err })
+      if (digests === this.#digests && !this.#isClosed) this.#logger.warn('cannot compute the pinset digest', { err })
     }
   }
 }

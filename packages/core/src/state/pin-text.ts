@@ -2,20 +2,22 @@ import { backupTrailerOf, ClusterError, errorText, ObjectReader, type Pin, store
 import { decodePinRecord, encodePinRecord } from './pin-record.ts'
 import { parsePinLine, pinFromJson } from './read-pin-json.ts'
 
-/** Values that every imported pin gets, instead of those in its text. */
+/** Values that override those of every imported pin. */
 export type PinOverrides = Partial<Pick<Pin, 'replicationFactorMin' | 'replicationFactorMax' | 'allocations'>>
 
 export interface PinTextOptions {
-  /** Names the input in errors. */
+  /** The name of the input, for error messages. */
   readonly file: string
   readonly overrides?: PinOverrides
-  /** Refuses pins that are too large to be replicated, backed up or unpinned. */
+  /** Reject pins that are too large to be replicated, backed up or unpinned. */
   readonly limitsSize?: boolean
 }
 
-/** Bytes. With JSON escapes a pin can be six times as long, and must still fit into a line of a backup. */
+/**
+ * Maximum record size in bytes. JSON escaping can make a pin six times as long, and it must still fit a backup line.
+ */
 const RECORD_MAX = 2 * 1024 * 1024
-/** The limit of a map in a log entry. */
+/** The maximum size of a map in a log entry. */
 const METADATA_KEYS_MAX = 65_536
 
 function checkSize({ metadata }: Pin, { length }: Uint8Array): void {
@@ -27,8 +29,8 @@ function checkSize({ metadata }: Pin, { length }: Uint8Array): void {
 }
 
 /**
- * Reads pins as JSON objects, one a line or in another layout, piece by piece, and passes over the last line of a backup. Throws DATA_DAMAGED with the file, the
- * place and the fault.
+ * Incrementally parses pins from JSON objects, one per line or in any other layout, and skips a backup's trailer line.
+ * Throws DATA_DAMAGED with the file, position and cause.
  */
 export class PinTextReader {
   readonly #objects = new ObjectReader(parsePinLine)
@@ -38,13 +40,13 @@ export class PinTextReader {
     this.#options = options
   }
 
-  /** The records of the pins that end in this chunk. */
+  /** Returns the records of the pins that end in this chunk. */
   read(chunk: Uint8Array): readonly Uint8Array[] {
     this.#objects.push(chunk)
     return this.#records()
   }
 
-  /** To be called after the last chunk. Gives the records of the rest. */
+  /** Call this after the last chunk. Returns the remaining records. */
   end(): readonly Uint8Array[] {
     this.#objects.end()
     return this.#records()
@@ -69,6 +71,6 @@ export class PinTextReader {
   }
 }
 
-/** A line for each record, as `PinTextReader` reads them. */
+/** Formats records as JSON lines, which `PinTextReader` can read. */
 export const pinLines = (records: readonly Uint8Array[]): string =>
   records.map((record) => `${storedPinJson(decodePinRecord(record))}\n`).join('')

@@ -3,7 +3,7 @@ import { ClusterError, type Pin } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import { isPart, needsOf } from '../part-needs.ts'
 
-/** A pin of which one side has another version than the other, or none. */
+/** A pin that differs between two pinsets, or is missing from one of them. */
 export interface Difference {
   readonly stored: Pin | undefined
   readonly wanted: Pin | undefined
@@ -11,7 +11,7 @@ export interface Difference {
   readonly keys: readonly string[]
 }
 
-/** Limits of a batch: differences, and characters of names and metadata. */
+/** Limits per batch: the number of differences, and the total characters of names and metadata. */
 const BATCH_MAX = 64
 const BATCH_TEXT_MAX = 1 << 20
 
@@ -21,8 +21,8 @@ const textLength = (pin: Pin | undefined): number =>
     : Object.entries(pin.metadata).reduce((sum, [key, value]) => sum + key.length + value.length, pin.name.length)
 
 /**
- * What a user decides about a pin. Which peers hold it, and when it was pinned, is not compared: that would move content
- * without need.
+ * The fields that a user controls. Allocations and timestamps are not compared, since that would move content
+ * needlessly.
  */
 const KEYS: readonly (readonly [string, (pin: Pin) => unknown])[] = [
   ['name', ({ name }) => name],
@@ -35,14 +35,15 @@ const KEYS: readonly (readonly [string, (pin: Pin) => unknown])[] = [
   ['reference', ({ reference }) => reference],
 ]
 
-/** The options in which `a` would change if `b` took its place. */
+/** The options that would change if `b` replaced `a`. */
 export const differingKeys = (a: Pin, b: Pin): readonly string[] => {
-  // A part of sharded content is what its root needs. Its metadata changes with each upload that has it, too.
+  // For shards and cluster DAG nodes, only root ownership matters. Their metadata changes with each upload that uses
+  // them.
   if (isPart(a) && isPart(b)) return needsOf(b).isRooted && !needsOf(a).isRooted ? ['root'] : []
   return KEYS.filter(([, of]) => !isDeepStrictEqual(of(a), of(b))).map(([key]) => key)
 }
 
-/** Goes through pins in the order of the bytes of their CIDs. */
+/** Iterates over pins in the byte order of their CIDs. */
 class Cursor {
   readonly #lists: AsyncIterator<readonly Pin[]>
   #list: readonly Pin[] = []
@@ -54,7 +55,7 @@ class Cursor {
     this.#lists = lists[Symbol.asyncIterator]()
   }
 
-  /** Throws BAD_REQUEST if the pins come in another order. */
+  /** Throws BAD_REQUEST if the pins are out of order. */
   async next(): Promise<void> {
     while (this.#at === this.#list.length) {
       const { done, value } = await this.#lists.next()
@@ -69,7 +70,7 @@ class Cursor {
     this.pin = this.#list[this.#at++]
     this.key = cidToBytes(this.pin?.cid ?? '')
     if (Buffer.compare(before, this.key) < 0) return
-    const why = `${this.pin?.cid} is not in the order of a backup. Exports are read by \`pin import\` and \`state import\``
+    const why = `${this.pin?.cid} is out of order: the pins of a backup are sorted. To load an export, use \`pin import\` or \`state import\``
     throw new ClusterError('BAD_REQUEST', { why })
   }
 
@@ -78,7 +79,7 @@ class Cursor {
   }
 }
 
-/** Compares two pinsets of any size, each in the order of the bytes of its CIDs. */
+/** Compares two pinsets of any size. Both must be in the byte order of their CIDs. */
 export async function* differencesOf(
   storedPins: AsyncIterable<readonly Pin[]>,
   wantedPins: AsyncIterable<readonly Pin[]>,

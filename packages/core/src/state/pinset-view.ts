@@ -3,10 +3,10 @@ import type { Index } from '@cluster/raft'
 import { META_KEY, readMeta, readRecords } from './pin-level.ts'
 import type { StoreUse } from './store-use.ts'
 
-/** The pinset as it was after one log entry, whatever has changed since. */
+/** A point-in-time view of the pinset at one log index, unaffected by later changes. */
 export interface PinsetView {
   readonly index: Index
-  /** In the order of the bytes of the CIDs. */
+  /** In the byte order of the CIDs. */
   records(options?: AbortOptions): AsyncIterable<readonly Uint8Array[]>
   close(): Promise<void>
 }
@@ -19,7 +19,7 @@ export async function viewOf(use: StoreUse): Promise<PinsetView> {
     release()
   }
   try {
-    // It is written together with the pins.
+    // The applied index is written atomically with the pins.
     const { applied } = await readMeta(use.level, { snapshot })
     return {
       index: applied,

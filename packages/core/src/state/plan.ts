@@ -4,7 +4,7 @@ import type { Entry, Index } from '@cluster/raft'
 import { decodeLogOp, type LogOp } from './log-op.ts'
 import { asStored, encodePinRecord } from './pin-record.ts'
 
-/** What a committed command has done to the pinset. It is the same on every peer. */
+/** The effect of a committed command on the pinset. It is the same on every peer. */
 export type ApplyOutcome =
   | { readonly type: 'pin' | 'unpin'; readonly cid: CidText; readonly index: number }
   /** Nothing was changed. */
@@ -22,18 +22,18 @@ export interface Write {
   readonly operation: string | undefined
 }
 
-/** Is told what each write replaces. */
+/** Receives each write together with the record that it replaces. */
 export interface StateJournal {
-  /** The pinset has been opened, with everything up to this index. */
+  /** Called when the pinset has been opened, with its applied index. */
   opened(applied: Index): void
   record(write: Write, before: Uint8Array | undefined): void
-  /** A snapshot replaces the log entries after `after`, up to and including `through`. */
+  /** Called when a snapshot replaces the log entries after `after`, up to and including `through`. */
   skipped(after: Index, through: Index): void
-  /** Is awaited before the pinset stores its own changes. */
+  /** Awaited before the pinset writes its own changes. */
   flush(): Promise<void>
 }
 
-/** Turns one command into a write for the store and a change for listeners, and adds them to the lists. */
+/** Turns one command into a write for the store and a change for listeners, and appends them to the given lists. */
 export function plan(
   entry: Entry,
   { changes, writes }: { changes: StateChange[]; writes: Write[] },
@@ -48,7 +48,7 @@ export function plan(
     key = cidToBytes(op.pin.cid)
     if (op.type === 'pin') value = encodePinRecord(op.pin)
   } catch (err) {
-    logger.warn('a log entry was ignored: it is no pin or unpin', { index, err })
+    logger.warn('ignoring a log entry that is not a valid pin or unpin', { index, err })
     return { type: 'ignored', why: errorText(err), index }
   }
   const { cid } = op.pin

@@ -1,17 +1,17 @@
 /**
- * The part of protobuf that pin records need. It is written for speed, since an import decodes and encodes millions of
- * them.
+ * The subset of protobuf that pin records need. It is optimized for speed, since an import decodes and encodes millions
+ * of records.
  */
 
 const VARINT = 0
 const FIXED_64 = 1
 const BYTES = 2
 const FIXED_32 = 5
-/** So many bytes of 7 bits fit into a number without rounding. */
+/** The longest varint, in 7-bit bytes, that fits into a `number` without rounding. */
 const EXACT_BYTES = 7
 const VARINT_BYTES_MAX = 10
 
-/** Throws RangeError if the bytes end too early. */
+/** Throws RangeError if the input is truncated. */
 export class ProtoReader {
   readonly #bytes: Uint8Array
   #at = 0
@@ -37,7 +37,7 @@ export class ProtoReader {
       if (shift < 32) value |= (byte & 0x7f) << shift
       if (byte < 0x80) return value >>> 0
     }
-    throw new RangeError('a number is too long')
+    throw new RangeError('a varint is too long')
   }
 
   sint32(): number {
@@ -60,7 +60,7 @@ export class ProtoReader {
       value |= BigInt(byte & 0x7f) << BigInt(7 * i)
       if (byte < 0x80) return BigInt.asUintN(64, value)
     }
-    throw new RangeError('a number is too long')
+    throw new RangeError('a varint is too long')
   }
 
   /** A view, not a copy. */
@@ -79,7 +79,7 @@ export class ProtoReader {
     return text
   }
 
-  /** Calls `readField` with each tag of a message within this one. */
+  /** Reads a nested message, calling `readField` with the tag of each field. */
   message(readField: (tag: number) => void): void {
     const outer = this.#end
     this.#end = this.#endOfField()
@@ -103,34 +103,34 @@ export class ProtoReader {
         this.#pass(4)
         break
       default:
-        throw new RangeError(`a field of the unknown form ${tag & 7}`)
+        throw new RangeError(`unknown wire type ${tag & 7}`)
     }
   }
 
   #byte(): number {
-    if (this.#at >= this.#end) throw new RangeError('the record ends within a field')
+    if (this.#at >= this.#end) throw new RangeError('the record ends in the middle of a field')
     return this.#bytes[this.#at++] ?? 0
   }
 
   #endOfField(): number {
     const end = this.uint32() + this.#at
-    if (end > this.#end) throw new RangeError('a field reaches beyond its message')
+    if (end > this.#end) throw new RangeError('a field extends past the end of its message')
     return end
   }
 
   #pass(count: number): void {
-    if (this.#at + count > this.#end) throw new RangeError('the record ends within a field')
+    if (this.#at + count > this.#end) throw new RangeError('the record ends in the middle of a field')
     this.#at += count
   }
 }
 
-/** Small records share a buffer of this size. With a buffer for each, half of the time of encoding would go into that. */
+/** Small records share a buffer of this size. Allocating one per record would take half of the encoding time. */
 const SHARED = 16 * 1024
 const EMPTY = Buffer.alloc(0)
-/** Below this a loop over the characters is faster than a call into the runtime. */
+/** Below this length, a loop over the characters is faster than a native call. */
 const SHORT_TEXT = 64
 
-/** Can be used for many records. Each begins with `reset` and ends with `take`. */
+/** Reusable for many records. Start each record with `reset` and finish it with `take`. */
 export class ProtoWriter {
   #bytes = EMPTY
   /** Where the record starts. */
@@ -141,18 +141,18 @@ export class ProtoWriter {
     this.#at = this.#start
   }
 
-  /** The record. Its bytes do not change any more. */
+  /** Returns the finished record. Later writes do not change its bytes. */
   take(): Uint8Array {
     const record = this.#bytes.subarray(this.#start, this.#at)
     this.#start = this.#at
-    // Small records must not share the buffer of a large one: each of them would keep all of it in memory.
+    // Small records must not share a large record's buffer, since each would keep the whole buffer alive.
     if (this.#bytes.length > SHARED) this.#forget()
     return record
   }
 
   /** An unsigned integer below 2^53. */
   uint(value: number): void {
-    this.#room(VARINT_BYTES_MAX)
+    this.#reserve(VARINT_BYTES_MAX)
     this.#varint(value)
   }
 
@@ -165,7 +165,7 @@ export class ProtoWriter {
       this.uint(Number(value))
       return
     }
-    this.#room(VARINT_BYTES_MAX)
+    this.#reserve(VARINT_BYTES_MAX)
     let rest = value
     while (rest >= 0x80n) {
       this.#bytes[this.#at++] = Number(rest & 0x7fn) | 0x80
@@ -176,7 +176,7 @@ export class ProtoWriter {
 
   bytes(value: Uint8Array): void {
     this.uint(value.length)
-    this.#room(value.length)
+    this.#reserve(value.length)
     this.#bytes.set(value, this.#at)
     this.#at += value.length
   }
@@ -185,21 +185,20 @@ export class ProtoWriter {
     if (value.length < SHORT_TEXT && this.#ascii(value)) return
     const length = Buffer.byteLength(value)
     this.uint(length)
-    this.#room(length)
+    this.#reserve(length)
     this.#at += this.#bytes.write(value, this.#at)
   }
 
-  /** A message whose fields `write` writes. */
+  /** Writes a nested message, whose fields are written by `write`. */
   message(write: () => void): void {
-    // The length comes before the message, and is only known after it. One byte is left for it, which is enough for
-    // nearly all.
+    // The length precedes the message, but is known only afterwards. Reserve one byte, which is almost always enough.
     this.uint(0)
     const offset = this.#at - this.#start
     write()
     const length = this.#at - this.#start - offset
     let more = 0
     for (let rest = length; rest >= 0x80; rest = Math.floor(rest / 0x80)) more++
-    if (more > 0) this.#room(more)
+    if (more > 0) this.#reserve(more)
     const start = this.#start + offset
     if (more > 0) this.#bytes.copyWithin(start + more, start, start + length)
     this.#at = start - 1
@@ -207,7 +206,7 @@ export class ProtoWriter {
     this.#at += length
   }
 
-  /** The buffer has to have room for it. */
+  /** The caller must have reserved space in the buffer. */
   #varint(value: number): void {
     let rest = value
     while (rest >= 0x80) {
@@ -223,9 +222,9 @@ export class ProtoWriter {
     this.#at = 0
   }
 
-  /** Writes the text if it is ASCII. Gives false if it is not, and then has written nothing. */
+  /** Writes the string if it is ASCII. Otherwise writes nothing and returns false. */
   #ascii(value: string): boolean {
-    this.#room(1 + value.length)
+    this.#reserve(1 + value.length)
     let at = this.#at
     this.#bytes[at++] = value.length
     for (let i = 0; i < value.length; i++) {
@@ -237,7 +236,7 @@ export class ProtoWriter {
     return true
   }
 
-  #room(count: number): void {
+  #reserve(count: number): void {
     if (this.#at + count <= this.#bytes.length) return
     const length = this.#at - this.#start
     const larger = Buffer.allocUnsafeSlow(Math.max(SHARED, 2 * (length + count)))

@@ -14,7 +14,9 @@ const USUAL_LINE = new RegExp(
     `,"max_depth":${NUMBER},"reference":(?:null|${TEXT}),"timestamp":${TEXT}\\}$`,
 )
 
-/** The same as `JSON.parse`, in half of the time for lines in the usual layout. An import spends most of its time here. */
+/**
+ * Equivalent to `JSON.parse`, but twice as fast for lines in the usual layout. An import spends most of its time here.
+ */
 export const parsePinLine = (line: string): unknown => {
   const values = USUAL_LINE.exec(line)
   if (values === null) return JSON.parse(line)
@@ -39,18 +41,18 @@ export const parsePinLine = (line: string): unknown => {
   }
 }
 
-/** The canonical text of a CID. Throws, and says what is wrong with it if that can be seen. */
+/** Returns the canonical form of a CID. Throws if it is invalid, with a hint if the typo is recognizable. */
 const readCid = (text: string): CidText => {
   const cid = cidIn(text)
   try {
     return canonicalCid(cid)
   } catch (err) {
-    const slip = cidTypoHint(cid)
-    throw slip === undefined ? err : new TypeError(slip, { cause: err })
+    const hint = cidTypoHint(cid)
+    throw hint === undefined ? err : new TypeError(hint, { cause: err })
   }
 }
 
-/** Missing keys have the values of a pin without options. Throws with the key and the value that are wrong. */
+/** Missing keys get the defaults of a pin without options. Errors name the invalid key and its value. */
 export const pinFromJson = pinReader({
   cid: readCid,
   peer: parsePeerId,

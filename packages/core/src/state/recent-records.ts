@@ -1,17 +1,17 @@
 import type { CidText } from '@cluster/interface'
 
-/** So many records are kept at most, which takes about a megabyte. */
-const REMEMBERED = 4_096
+/** Maximum cached records, which take about a megabyte. */
+const CAPACITY = 4_096
 
 /**
- * The records that were read or written last; undefined for a CID that has none. A new pin is looked up four times
- * within milliseconds: to check it, to count it, by the tracker, and for its status. A lookup in LevelDB takes ten
- * times the processor time of decoding the record.
+ * A cache of recently read or written records, with undefined for a CID that has none. A new pin is looked up four
+ * times within milliseconds: for validation, for counting, by the tracker, and for its status. A LevelDB lookup costs
+ * ten times as much CPU time as decoding the record.
  */
 export class RecentRecords {
   /**
-   * When the newer half is full, the older one is dropped. To find the oldest entry of one Map, V8 would walk over all
-   * entries that were deleted before it.
+   * Two generations: when the newer is full, the older is dropped. With a single Map, finding the oldest entry would
+   * make V8 walk over all entries deleted before it.
    */
   #newer = new Map<CidText, Uint8Array | undefined>()
   #older = new Map<CidText, Uint8Array | undefined>()
@@ -26,7 +26,7 @@ export class RecentRecords {
   }
 
   set(cid: CidText, record: Uint8Array | undefined): void {
-    if (this.#newer.set(cid, record).size < REMEMBERED / 2) return
+    if (this.#newer.set(cid, record).size < CAPACITY / 2) return
     this.#older = this.#newer
     this.#newer = new Map()
   }

@@ -3,19 +3,19 @@ import { cidFromBytes, fromSnapshotKey, snapshotKey } from '@cluster/interface/f
 import { MsgpackError, Reader, Writer } from '@cluster/msgpack'
 import { decodePinRecord, encodePinRecord, keyOfRecord } from './pin-record.ts'
 
-/** About so many bytes are in one chunk. */
+/** Approximate chunk size in bytes. */
 const CHUNK = 256 * 1024
-/** So many entries are read at once, which takes a few milliseconds. */
-const ENTRIES_AT_ONCE = 250
-/** No pin is larger, since the REST API limits them. An entry that says so is damaged. */
+/** Entries decoded per batch, which takes a few milliseconds. */
+const ENTRIES_PER_BATCH = 250
+/** The REST API keeps pins below this size, so a larger entry is corrupt. */
 const ENTRY_MAX = 16 * 1024 * 1024
 /**
- * Go writes two keys. An entry that is not complete is read again with each chunk, which would take long with millions
- * of keys.
+ * Maximum keys per entry; Go writes two. An incomplete entry is parsed again with each chunk, which would be slow with
+ * millions of keys.
  */
 const KEYS_MAX = 16
 
-/** A snapshot of the pinset in Go's form (docs/go/raft.md#snapshots): one map after the other, until the end. */
+/** Encodes a pinset snapshot in Go's format (docs/go/raft.md#snapshots): a plain sequence of msgpack maps. */
 export async function* encodeSnapshot(records: AsyncIterable<readonly Uint8Array[]>): AsyncGenerator<Uint8Array> {
   const out = new Writer(CHUNK * 2)
   for await (const chunk of records) {
@@ -27,7 +27,7 @@ export async function* encodeSnapshot(records: AsyncIterable<readonly Uint8Array
   if (out.length > 0) yield out.take()
 }
 
-/** Gives the records as they are, and also writes them as a snapshot. */
+/** Passes the records through, and also writes them as a snapshot. */
 export async function* teeToSnapshot(
   records: AsyncIterable<readonly Uint8Array[]>,
   write: (bytes: Uint8Array) => Promise<void>,
@@ -49,7 +49,7 @@ const writeEntry = (out: Writer, record: Uint8Array): void => {
   out.bytes(record)
 }
 
-/** Throws DATA_DAMAGED, with the offset, if the data is no snapshot, or ends too early. */
+/** Throws DATA_DAMAGED with the offset if the data is not a snapshot or is truncated. */
 export async function* decodeSnapshot(data: AsyncIterable<Uint8Array>): AsyncGenerator<readonly Uint8Array[]> {
   let rest: Uint8Array = new Uint8Array()
   let offset = 0
@@ -62,18 +62,18 @@ export async function* decodeSnapshot(data: AsyncIterable<Uint8Array>): AsyncGen
       if (records.length === 0) break
       yield records
     }
-    if (rest.length > ENTRY_MAX) throw damaged(offset, `an entry of more than ${ENTRY_MAX} bytes`)
+    if (rest.length > ENTRY_MAX) throw damaged(offset, `an entry is larger than ${ENTRY_MAX} bytes`)
   }
-  if (rest.length > 0) throw damaged(offset, 'the snapshot ends within an entry')
+  if (rest.length > 0) throw damaged(offset, 'the snapshot ends in the middle of an entry')
 }
 
-/** The records of the whole entries at the start of `bytes`, and the number of bytes that these take. */
+/** Decodes the complete entries at the start of `bytes`. Returns their records and the number of bytes consumed. */
 const readEntries = (bytes: Uint8Array, offset: number): { records: readonly Uint8Array[]; used: number } => {
   const reader = new Reader(bytes)
   const records: Uint8Array[] = []
   let used = 0
   try {
-    while (reader.remaining > 0 && records.length < ENTRIES_AT_ONCE) {
+    while (reader.remaining > 0 && records.length < ENTRIES_PER_BATCH) {
       records.push(readEntry(reader))
       used = reader.offset
     }
@@ -89,7 +89,7 @@ const readEntry = (reader: Reader): Uint8Array => {
   let key: Uint8Array | undefined
   let value: Uint8Array | undefined
   const keys = reader.mapHeader()
-  if (keys > KEYS_MAX) throw new RangeError(`an entry of ${keys} keys`)
+  if (keys > KEYS_MAX) throw new RangeError(`an entry has too many keys: ${keys}`)
   for (let left = keys; left > 0; left--) {
     const name = reader.text()
     if (name === 'k') key = fromSnapshotKey(reader.text())
@@ -97,7 +97,7 @@ const readEntry = (reader: Reader): Uint8Array => {
     else reader.skip()
   }
   if (key === undefined || value === undefined) throw new TypeError('an entry without key or value')
-  // Decoding refuses what could not be read later. Encoding again gives every peer the same bytes.
+  // Decoding rejects records that could not be read later. Re-encoding gives every peer identical bytes.
   return encodePinRecord(decodePinRecord(value, cidFromBytes(key)))
 }
 

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import type { AbortOptions, StateReader } from '@cluster/interface'
 import { storedPinJson } from '@cluster/interface'
 
-/** Two peers have the same hash if they have the same pins. It reads the whole pinset, and is for tests. */
+/** A hash of the whole pinset, for tests. It is equal on two peers if they have the same pins. */
 export const stateHash = async (state: StateReader, options: AbortOptions = {}): Promise<string> => {
   const hash = createHash('sha256')
   for await (const pins of state.list(options)) {

@@ -1,6 +1,6 @@
 import type { Level, StateStores } from './stores.ts'
 
-/** Counts the readers of a store. One that was replaced is deleted when the last reader is done. */
+/** Reference-counts the readers of a store. A replaced store is deleted when its last reader is done. */
 export class StoreUse {
   readonly level: Level
   #readers = 0
@@ -27,7 +27,7 @@ export class StoreUse {
     this.#check()
   }
 
-  /** May be called several times. */
+  /** Idempotent. */
   remove(stores: StateStores): Promise<void> {
     this.#removed ??= stores.retire(this.level)
     return this.#removed

@@ -3,27 +3,27 @@ import type { AbstractLevel } from 'abstract-level'
 /** An ordered map of bytes with atomic batches and consistent views. */
 export type Level = AbstractLevel<string | Buffer | Uint8Array, Uint8Array, Uint8Array>
 
-/** A store that is being filled. In the end either `adopt` or `discard` is called, once. */
+/** A store that is being filled. Finish with exactly one call to either `adopt` or `discard`. */
 export interface NewStore {
   readonly level: Level
-  /** Makes this the current store, also after a crash. Gives the store to use from now on. */
+  /** Durably makes this the current store. Returns the handle to use from now on. */
   adopt(): Promise<Level>
-  /** Closes and removes it. */
+  /** Closes and deletes the store. */
   discard(): Promise<void>
 }
 
-/** The stores of the pinset. One is in use; a new one replaces it as a whole. */
+/** The stores of the pinset. One is current, and a new one replaces it atomically. */
 export interface StateStores {
   /**
-   * Opens the current store. At the first start it is empty. It is also empty if the last one may have lost some of its
-   * changes: `onLoss` is told why, and raft fills it again from snapshot and log. Deletes stores that were left
-   * unfinished.
+   * Opens the current store, which is empty on the first start. It is also empty if the previous store may have lost
+   * changes: then `onLoss` is called with the reason, and raft rebuilds it from snapshot and log. Deletes unfinished
+   * stores.
    */
   open(onLoss?: (why: string) => void): Promise<Level>
   create(): Promise<NewStore>
-  /** Why an open store is damaged, if it is. Then the next `open` begins with an empty one. */
+  /** Describes the corruption in an open store, if any. In that case the next `open` starts with an empty store. */
   damageIn?(level: Level): Promise<string | undefined>
-  /** Closes the current store, with everything on disk. */
+  /** Syncs the current store to disk and closes it. */
   close(level: Level): Promise<void>
   /** Closes and removes a store that is no longer current. */
   retire(level: Level): Promise<void>

@@ -1,6 +1,6 @@
 import { bytes, type Codec, codec, field, ignored, int, nullable, optional, struct } from '@cluster/msgpack'
 
-/** The step of a trace that has written a command, as Go peers have it (docs/go/raft.md#commands). */
+/** The trace span that wrote a command, in the format of Go peers (docs/go/raft.md#commands). */
 const spanContext = struct('ugorji', {
   traceId: field('TraceID', bytes()),
   spanId: field('SpanID', bytes()),
@@ -12,7 +12,7 @@ const hex = (text: string): Uint8Array => Buffer.from(text, 'hex')
 const TRACEPARENT = /^00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})$/
 
 /**
- * Writes a `traceparent` of W3C Trace Context. When it is read, it is passed over: whatever is there must not keep a command
+ * Writes a W3C Trace Context `traceparent`. Reading skips the field, since its content must never prevent a command
  * from being applied.
  */
 export const traceField: Codec<string | undefined> = codec<string | undefined>({
@@ -37,7 +37,7 @@ export const traceField: Codec<string | undefined> = codec<string | undefined>({
 
 const traced = struct('ugorji', { span: optional('s', nullable(spanContext)) })
 
-/** The `traceparent` in a command. Undefined if there is none, or one that cannot be read. */
+/** The `traceparent` of a command. Undefined if it is missing or unreadable. */
 export function traceOf(command: Uint8Array): string | undefined {
   try {
     const { span } = traced.decode(command)

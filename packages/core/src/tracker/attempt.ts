@@ -15,9 +15,9 @@ import { pinnedHere } from './pinned-here.ts'
 import { repairBlocks } from './repair.ts'
 import type { IpfsRequest } from './request.ts'
 import { hasRoot } from './root-checks.ts'
-import { noteProgress, type Outcome, type Running, unlessNotHere } from './run.ts'
+import { type Outcome, type Running, recordProgress, unlessNotHere } from './run.ts'
 
-/** Limit for a shared request, since a large pin in it must not hold up the others. */
+/** Timeout for a batched request, so that one large pin does not block the others in its batch. */
 const SHARED_MAX_MS = 10_000
 
 export interface AttemptDeps extends TrackerDeps {
@@ -25,8 +25,8 @@ export interface AttemptDeps extends TrackerDeps {
 }
 
 /**
- * Does in IPFS what the pinset wants of one CID now. Never throws. `isForGc`: the run is out of turn, only to protect what
- * is here from garbage collection, so a failure is not the pin's.
+ * Brings IPFS in line with the current pinset for one CID. Never throws. With `isForGc`, the run bypasses the queue
+ * only to protect local content from garbage collection, so a failure does not count against the pin.
  */
 export async function attempt(
   deps: AttemptDeps,
@@ -65,8 +65,8 @@ export async function attempt(
 }
 
 /**
- * Pins content that is here already with one request for all: for small pins, the request takes most of the time.
- * `waiting` tells how many more such pins are queued. Never throws.
+ * Pins locally stored content with one batched request, since request overhead dominates for small pins. `waiting`
+ * returns how many more such pins are queued. Never throws.
  */
 export async function attemptTogether(
   deps: AttemptDeps,
@@ -91,14 +91,14 @@ export async function attemptTogether(
     for (const cid of damaged) outcomes[runs.findIndex(({ operation }) => operation.cid === cid)] = { type: 'damaged' }
     return outcomes
   } catch {
-    // IPFS does not say which pin is wrong. So each is checked by itself.
+    // IPFS does not report which pin failed, so each is retried individually.
     return runs.map(({ run }) => ({ type: run.request.isAborted ? 'aborted' : 'single' }))
   } finally {
     limit.cancel()
   }
 }
 
-/** If IPFS has lost all of the pin, as on a new disk, and no member has it either, IPFS searches for it. */
+/** Repairs a pin. If IPFS has lost all of it (as on a new disk) and no member has it, IPFS searches the network. */
 async function repair(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSignal): Promise<void> {
   try {
     await repairBlocks(deps, pin, run, signal)
@@ -119,12 +119,14 @@ async function makePin(deps: AttemptDeps, pin: Pin, run: Run, signal: AbortSigna
   if (pin.maxDepth === 0) await dropRecursive(deps, cid, signal)
   const mark = await own.started(cid)
   signal.throwIfAborted()
-  const onProgress = (progress: PinProgress) => noteProgress(run, progress, clock)
+  const onProgress = (progress: PinProgress) => recordProgress(run, progress, clock)
   await ipfs.pin(pin, { signal, isOffline: run.isOffline, onProgress })
   await own.held(cid, mark)
 }
 
-/** IPFS makes no direct pin while there is a recursive one, which is still there if the pin came before the unpin ran. */
+/**
+ * IPFS rejects a direct pin while a recursive one exists, as happens if the new pin arrives before the unpin has run.
+ */
 async function dropRecursive(deps: AttemptDeps, cid: CidText, signal: AbortSignal): Promise<void> {
   const { own, ipfs, onHold } = deps
   const status = await ipfs.pinLsCid({ cid, maxDepth: -1 }, { signal })
@@ -133,7 +135,7 @@ async function dropRecursive(deps: AttemptDeps, cid: CidText, signal: AbortSigna
   await ipfs.unpin(cid, { signal, onHold, keepsBlock: true })
 }
 
-/** `pin` is the pin in the pinset, if other peers hold it now. */
+/** `pin` is the pinset's entry for the CID, if it has been reallocated to other peers. */
 async function removePin(
   deps: AttemptDeps,
   operation: Operation,
@@ -145,7 +147,7 @@ async function removePin(
   const { cid } = operation
   const mark = await ledger.get(cid)
   if (mark === undefined || ipfs.keepsPins || (pin === undefined && deps.isHeld?.(cid))) return
-  // If there is no pin of the cluster, IPFS is not asked to unpin: a user may just be pinning the same.
+  // Unpin only if IPFS has a cluster-created pin: a user may be pinning the same CID right now.
   if (!(await own.has(cid, { signal }))) return operation.mayReappear ? undefined : own.forget(cid)
   const isKnown = isHeldMark(mark) || isDamagedMark(mark)
   if (pin !== undefined && pin.type !== PinType.meta && (isKnown || (await isHeld(deps, pin, signal)))) {
@@ -155,14 +157,14 @@ async function removePin(
   }
   await own.started(cid)
   signal.throwIfAborted()
-  // Meanwhile the CID may have been pinned, and removed again in bulk.
+  // Meanwhile the CID may have been pinned and bulk-removed again, which starts a grace period.
   if (deps.heldPin?.(cid) !== undefined && (await deps.state.get(cid)) === undefined) return
   run.isUnpinning = true
   await ipfs.unpin(cid, { signal, onHold })
   if (!operation.mayReappear) await own.forget(cid)
 }
 
-/** Whether IPFS has the pin. The ledger does not know it if a pin was about to be made. */
+/** Whether IPFS has the pin. Used when the ledger does not know the outcome of the last pin request. */
 async function isHeld(deps: AttemptDeps, pin: Pin, signal: AbortSignal): Promise<boolean> {
   const status = await deps.ipfs.pinLsCid(pin, { signal })
   return status === IpfsPinStatus.recursive || status === IpfsPinStatus.direct

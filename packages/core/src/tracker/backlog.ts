@@ -1,12 +1,12 @@
 import type { CidText } from '@cluster/interface'
 import { printOf } from '../cid-print.ts'
-import { giveBack, withOwnPages } from '../own-pages.ts'
+import { releasePages, withOwnPages } from '../own-pages.ts'
 import { newOperation, type Operation, type OperationKind } from './operation.ts'
 
 const KINDS: readonly OperationKind[] = ['pin', 'unpin', 'remote']
 /**
- * Where the fields of a record begin. `before` is the place of the last record of the same bucket, and `number` counts all
- * records so far. The shape follows the CID.
+ * Field offsets within a record. `before` is the position of the previous record in the same hash bucket, and `number`
+ * is a sequence number. The shape follows the CID.
  */
 const AT = {
   before: 0,
@@ -21,25 +21,25 @@ const AT = {
   isDeleted: 46,
   cid: 47,
 } as const
-/** A record begins only where the longest one still fits into the page. */
+/** Maximum record size. A record starts only where a maximum-size one would still fit into the page. */
 const RECORD_MAX = 4096
 const PAGE_BYTES = 1024 * 1024
-/** With a million records a lookup reads four of them. */
+/** With a million records, a lookup reads four of them on average. */
 const BUCKETS = 2 ** 18
-/** Deleted records keep their room until their turn comes. There may be so many more of them than of the others. */
+/** Deleted records take up space until they reach the head. They may outnumber the live ones by at most this many. */
 const DELETED_MAX = 10_000
 
 /**
- * Operations that were never tried, first in, first out, as records in buffers. A record has 110 bytes. As an object an
- * operation takes 500, and a million of them make each of V8's searches for garbage long.
+ * A FIFO queue of operations that have never been attempted, packed into buffers. A record takes 110 bytes. An
+ * operation object takes 500, and a million of those make every V8 garbage collection slow.
  *
- * The place of a record counts bytes through all pages. Places only grow, so one before the head is known to be gone.
+ * A record's position is a byte offset across all pages. Positions only grow, so any position before the head is stale.
  */
 export class Backlog {
   readonly #pages = new Map<number, Buffer<ArrayBuffer>>()
-  /** The place of the newest record of each bucket. */
+  /** The position of the newest record in each bucket. */
   #buckets: Float64Array<ArrayBuffer> | undefined
-  /** An empty bucket has the place 0, which is before the first head. */
+  /** An empty bucket has position 0, which is before the initial head. */
   #head = PAGE_BYTES
   #tail = PAGE_BYTES
   #pushed = 0
@@ -50,15 +50,17 @@ export class Backlog {
     return this.#size
   }
 
-  /** Adds a new operation whose CID is not here. False if it is too long for a record, or too many records are deleted. */
+  /**
+   * Adds an operation whose CID is not in the backlog. False if it is too large, or there are too many deleted records.
+   */
   push({ cid, shape, kind, priority, createdAt, changedAt, queuedAt }: Operation): boolean {
     const [cidBytes, shapeBytes] = [Buffer.byteLength(cid), Buffer.byteLength(shape)]
     if (AT.cid + cidBytes + shapeBytes > RECORD_MAX || this.#deleted > this.#size + DELETED_MAX) return false
-    const place = this.#tail
-    const at = place % PAGE_BYTES
-    if (at === 0) this.#pages.set(place / PAGE_BYTES, Buffer.from(withOwnPages(PAGE_BYTES), 0, PAGE_BYTES))
+    const position = this.#tail
+    const at = position % PAGE_BYTES
+    if (at === 0) this.#pages.set(position / PAGE_BYTES, Buffer.from(withOwnPages(PAGE_BYTES), 0, PAGE_BYTES))
     this.#buckets ??= new Float64Array(withOwnPages(BUCKETS * Float64Array.BYTES_PER_ELEMENT), 0, BUCKETS)
-    const page = this.#pageOf(place)
+    const page = this.#pageOf(position)
     const bucket = bucketOf(cid)
     page.writeDoubleLE(this.#buckets[bucket] ?? 0, at + AT.before)
     page.writeDoubleLE(createdAt, at + AT.createdAt)
@@ -70,28 +72,28 @@ export class Backlog {
     page[at + AT.kind] = KINDS.indexOf(kind)
     page[at + AT.priority] = Number(priority)
     page.write(cid + shape, at + AT.cid)
-    this.#buckets[bucket] = place
-    this.#tail = this.#after(place)
+    this.#buckets[bucket] = position
+    this.#tail = this.#after(position)
     this.#size++
     return true
   }
 
-  /** Gives a copy. */
+  /** Returns a copy. */
   get(cid: CidText): Operation | undefined {
-    const place = this.#find(cid)
-    return place === undefined ? undefined : this.#read(place)
+    const position = this.#find(cid)
+    return position === undefined ? undefined : this.#read(position)
   }
 
-  /** The operation keeps its place. */
+  /** The operation keeps its position in the queue. */
   setCreatedAt(cid: CidText, createdAt: number): void {
-    const place = this.#find(cid)
-    if (place !== undefined) this.#pageOf(place).writeDoubleLE(createdAt, (place % PAGE_BYTES) + AT.createdAt)
+    const position = this.#find(cid)
+    if (position !== undefined) this.#pageOf(position).writeDoubleLE(createdAt, (position % PAGE_BYTES) + AT.createdAt)
   }
 
   delete(cid: CidText): boolean {
-    const place = this.#find(cid)
-    if (place === undefined) return false
-    this.#pageOf(place)[(place % PAGE_BYTES) + AT.isDeleted] = 1
+    const position = this.#find(cid)
+    if (position === undefined) return false
+    this.#pageOf(position)[(position % PAGE_BYTES) + AT.isDeleted] = 1
     this.#deleted++
     if (--this.#size === 0) this.#clear()
     return true
@@ -106,40 +108,40 @@ export class Backlog {
     return operation
   }
 
-  /** How many operations are before this one at most: deleted ones among them still count. */
+  /** An upper bound for the number of operations ahead of this one, since deleted ones may be counted. */
   positionOf(cid: CidText): number | undefined {
-    const place = this.#find(cid)
-    if (place === undefined) return undefined
+    const position = this.#find(cid)
+    if (position === undefined) return undefined
     const first = this.#pushed - this.#size - this.#deleted
-    return Math.min(this.#pageOf(place).readDoubleLE((place % PAGE_BYTES) + AT.number) - first, this.#size - 1)
+    return Math.min(this.#pageOf(position).readDoubleLE((position % PAGE_BYTES) + AT.number) - first, this.#size - 1)
   }
 
-  /** Gives copies. The backlog may change between two of them. */
+  /** Yields copies. The backlog may change during the iteration. */
   *[Symbol.iterator](): Generator<Operation> {
-    let place = this.#head
-    while (place < this.#tail) {
-      const next = this.#after(place)
-      if (!this.#isDeleted(place)) yield this.#read(place)
-      place = Math.max(next, this.#head)
+    let position = this.#head
+    while (position < this.#tail) {
+      const next = this.#after(position)
+      if (!this.#isDeleted(position)) yield this.#read(position)
+      position = Math.max(next, this.#head)
     }
   }
 
   #find(cid: CidText): number | undefined {
-    let place = this.#buckets?.[bucketOf(cid)] ?? 0
-    while (place >= this.#head) {
-      // The search goes from new to old records. All older records of this CID are deleted, so it ends at the first match.
-      if (this.#cidAt(place) === cid) return this.#isDeleted(place) ? undefined : place
-      place = this.#pageOf(place).readDoubleLE((place % PAGE_BYTES) + AT.before)
+    let position = this.#buckets?.[bucketOf(cid)] ?? 0
+    while (position >= this.#head) {
+      // The chain runs from newest to oldest. All older records of this CID are deleted, so stop at the first match.
+      if (this.#cidAt(position) === cid) return this.#isDeleted(position) ? undefined : position
+      position = this.#pageOf(position).readDoubleLE((position % PAGE_BYTES) + AT.before)
     }
     return undefined
   }
 
-  #read(place: number): Operation {
-    const [page, at] = [this.#pageOf(place), place % PAGE_BYTES]
+  #read(position: number): Operation {
+    const [page, at] = [this.#pageOf(position), position % PAGE_BYTES]
     const shapeAt = at + AT.cid + page.readUInt16LE(at + AT.cidBytes)
     const operation = newOperation(
       KINDS[page.readUInt8(at + AT.kind)] ?? 'pin',
-      this.#cidAt(place),
+      this.#cidAt(position),
       page.toString('utf8', shapeAt, shapeAt + page.readUInt16LE(at + AT.shapeBytes)),
       page.readDoubleLE(at + AT.createdAt),
       page.readDoubleLE(at + AT.changedAt),
@@ -147,25 +149,25 @@ export class Backlog {
     return { ...operation, queuedAt: page.readDoubleLE(at + AT.queuedAt), priority: page[at + AT.priority] === 1 }
   }
 
-  #cidAt(place: number): CidText {
-    const [page, at] = [this.#pageOf(place), place % PAGE_BYTES]
+  #cidAt(position: number): CidText {
+    const [page, at] = [this.#pageOf(position), position % PAGE_BYTES]
     return page.toString('utf8', at + AT.cid, at + AT.cid + page.readUInt16LE(at + AT.cidBytes))
   }
 
-  #isDeleted(place: number): boolean {
-    return this.#pageOf(place)[(place % PAGE_BYTES) + AT.isDeleted] === 1
+  #isDeleted(position: number): boolean {
+    return this.#pageOf(position)[(position % PAGE_BYTES) + AT.isDeleted] === 1
   }
 
-  /** The place of the next record. */
-  #after(place: number): number {
-    const [page, at] = [this.#pageOf(place), place % PAGE_BYTES]
+  /** The position of the next record. */
+  #after(position: number): number {
+    const [page, at] = [this.#pageOf(position), position % PAGE_BYTES]
     const end = at + AT.cid + page.readUInt16LE(at + AT.cidBytes) + page.readUInt16LE(at + AT.shapeBytes)
-    return place - at + (end + RECORD_MAX > PAGE_BYTES ? PAGE_BYTES : end)
+    return position - at + (end + RECORD_MAX > PAGE_BYTES ? PAGE_BYTES : end)
   }
 
-  #pageOf(place: number): Buffer<ArrayBuffer> {
-    const page = this.#pages.get(Math.floor(place / PAGE_BYTES))
-    if (page === undefined) throw new RangeError(`the backlog has no place ${place}`)
+  #pageOf(position: number): Buffer<ArrayBuffer> {
+    const page = this.#pages.get(Math.floor(position / PAGE_BYTES))
+    if (page === undefined) throw new RangeError(`the backlog has no position ${position}`)
     return page
   }
 
@@ -174,12 +176,12 @@ export class Backlog {
     this.#head = this.#after(this.#head)
     if (this.#head % PAGE_BYTES !== 0) return
     this.#pages.delete(this.#head / PAGE_BYTES - 1)
-    giveBack(page.buffer)
+    releasePages(page.buffer)
   }
 
   #clear(): void {
-    for (const { buffer } of this.#pages.values()) giveBack(buffer)
-    if (this.#buckets !== undefined) giveBack(this.#buckets.buffer)
+    for (const { buffer } of this.#pages.values()) releasePages(buffer)
+    if (this.#buckets !== undefined) releasePages(this.#buckets.buffer)
     this.#pages.clear()
     this.#buckets = undefined
     this.#tail = Math.ceil(this.#tail / PAGE_BYTES) * PAGE_BYTES

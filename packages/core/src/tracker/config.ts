@@ -1,7 +1,7 @@
 import type { QueueConfig } from './queue.ts'
 
 export interface TrackerConfig extends QueueConfig {
-  /** Pins that make progress at the same time, in each kind of slot. */
+  /** Maximum pins making progress concurrently, per kind of slot. */
   concurrentPins: number
 }
 

@@ -15,10 +15,9 @@ import type { Sources } from './holders.ts'
 import type { PinLedger } from './ledger.ts'
 import type { Identity } from './listing.ts'
 
-/** What the tracker works with. */
 export interface TrackerDeps {
   self: PeerId
-  /** The names and addresses of this peer. They are part of every status. */
+  /** This peer's names and addresses, which are included in every status. */
   identity: () => Identity
   state: StateReader
   ipfs: IpfsConnector
@@ -26,20 +25,22 @@ export interface TrackerDeps {
   clock: Clock
   logger: Logger
   config: TrackerConfig
-  /** How many other peers hold a pin that was taken from this peer. This peer drops it only when there are enough. */
+  /**
+   * Counts the other peers that hold a pin moved away from this peer. This peer unpins it only once there are enough.
+   */
   handover: (pin: Pin, options: AbortOptions) => Promise<{ held: number; needed: number }>
   /** Whether a CID that has left the pinset stays pinned in IPFS for its grace period. */
   isHeld?: (cid: CidText) => boolean
   /** The former pin of such a CID, if it is known. */
   heldPin?: (cid: CidText) => Pin | undefined
-  /** Without it, all content that is not here is searched for. */
+  /** Without it, all content that is not local is searched for in the network. */
   sources?: Sources
-  /** Gets blocks of a pin from other peers. */
+  /** Fetches blocks of a pin from other peers. */
   copiesOf: (pin: Pin) => ReplicaSource
-  /** Called with nodes that hold blocks in IPFS until their real pin is made. */
+  /** Called with the temporary nodes that protect blocks in IPFS until their real pin exists. */
   onHold: NonNullable<BlockPutOptions['onHold']>
-  /** Called when nothing is left to do in IPFS about a CID. */
+  /** Called when the tracker has no more operations pending for a CID. */
   onDone?: (cid: CidText) => void
-  /** Called when IPFS answers again after it was away. */
+  /** Called when IPFS is reachable again after an outage. */
   onIpfsBack: () => void
 }

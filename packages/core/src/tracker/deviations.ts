@@ -7,17 +7,17 @@ import type { Operations } from './operations.ts'
 import { pinnedHere } from './pinned-here.ts'
 
 /**
- * How the IPFS of a peer differs from its allocations.
- * - `unchecked`: not pinned yet, but the content may be here, and may be the only copy.
- * - `fetching`: the content is not here, and is queued or being fetched.
- * - `stalled`: the same, but no block has arrived for a while.
- * - `failed`: the content is not here, and an attempt has failed; or IPFS has lost the pin.
+ * The ways in which a peer's IPFS node can differ from its allocations.
+ * - `unchecked`: not pinned yet, but the content may be stored locally, possibly as the only replica.
+ * - `fetching`: the content is not local, and is queued or being fetched.
+ * - `stalled`: like `fetching`, but no block has arrived for a while.
+ * - `failed`: the content is not local and an attempt has failed, or IPFS has lost the pin.
  * - `no-space`: an attempt has failed because the content does not fit.
- * - `repairing`: pinned, but blocks are missing or corrupt, and the first repair has not ended.
- * - `damaged`: the same, and a repair has failed.
- * - `retained`: pinned although it is allocated to other peers, until they confirm their replicas.
+ * - `repairing`: pinned, but blocks are missing or corrupt, and the first repair has not finished.
+ * - `damaged`: like `repairing`, but a repair has failed.
+ * - `retained`: allocated to other peers, but still pinned until they confirm their replicas.
  *
- * `failed`, `no-space` and `damaged` stay during retries.
+ * `failed`, `no-space` and `damaged` persist during retries.
  */
 export const DEVIATIONS = [
   'unchecked',
@@ -33,7 +33,7 @@ export type Deviation = (typeof DEVIATIONS)[number]
 
 const CHUNK = 1_000
 
-/** Lists the pins that deviate, in chunks. The cost depends on the operations, not on the pinset. */
+/** Lists the deviating pins in chunks. The cost depends on the number of operations, not on the size of the pinset. */
 export async function* listDeviations(
   operations: Pick<Operations, 'values' | 'lost'>,
   { ledger, state, self }: Pick<TrackerDeps, 'ledger' | 'state' | 'self'>,
@@ -53,7 +53,7 @@ export async function* listDeviations(
     await yieldToEventLoop()
   }
   for (const cid of lost) {
-    // A listing reads an older view of the pinset, so it may have missed a pin that is not wanted any more.
+    // A status listing reads an older view of the pinset, so it may have marked a pin as lost that is no longer wanted.
     const pin = await state.get(cid)
     if (pin === undefined || !pinnedHere(pin, self)) operations.lost.delete(cid)
     else if (operations.lost.has(cid)) chunk.push([cid, 'failed'])

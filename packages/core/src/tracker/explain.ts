@@ -6,21 +6,21 @@ import type { QueueName } from './queue.ts'
 export interface ExplainContext {
   cid: CidText
   queued: { queue: QueueName; position: number } | undefined
-  away: { error: string; sinceMs: number } | undefined
+  outage: { error: string; sinceMs: number } | undefined
   paused: boolean
   ledger: PinLedger
   clock: Clock
 }
 
-/** Everything that the tracker knows of one CID. */
+/** Collects everything that the tracker knows about one CID. */
 export async function explain(
   operation: Operation | undefined,
-  { cid, queued, away, paused, ledger, clock }: ExplainContext,
+  { cid, queued, outage, paused, ledger, clock }: ExplainContext,
 ): Promise<TrackerExplanation> {
   const described = operation === undefined ? undefined : describe(operation, queued, clock)
   const mark = await ledger.get(cid)
   const known = mark && (isHeldMark(mark) || isDamagedMark(mark) ? 'held' : 'started')
-  return { cid, ledger: known, ipfsAway: away, paused, operation: described }
+  return { cid, ledger: known, ipfsAway: outage, paused, operation: described }
 }
 
 const describe = (operation: Operation, queued: ExplainContext['queued'], clock: Clock): OperationExplanation => {

@@ -1,11 +1,11 @@
 /**
- * A queue in which each member has a key. Any member can be removed in O(1). The map is read with one iterator: a new
- * one for each `shift` would first have to skip all members that were deleted before.
+ * A keyed FIFO queue with O(1) removal. It reuses one Map iterator, because a new iterator for each `shift` would first
+ * have to skip all previously deleted entries.
  */
 export class Fifo<K, V> {
   readonly #members = new Map<K, V>()
   #cursor: Iterator<[K, V]> | undefined
-  /** The oldest member, if the iterator has already given it. */
+  /** The oldest member, if the iterator has already returned it. */
   #oldest: [K, V] | undefined
 
   get size(): number {
@@ -16,7 +16,7 @@ export class Fifo<K, V> {
     return this.#members.has(key)
   }
 
-  /** Adds at the end. A key that is a member already keeps its place. */
+  /** Appends a member. A key that is already queued keeps its position. */
   push(key: K, value: V): void {
     this.#members.set(key, value)
   }
@@ -33,7 +33,7 @@ export class Fifo<K, V> {
     return oldest[1]
   }
 
-  /** The oldest member, which stays in the queue. */
+  /** Returns the oldest member without removing it. */
   peek(): V | undefined {
     return this.#next()?.[1]
   }

@@ -2,21 +2,23 @@ import type { CidText, Clock, Logger, PeerId, Timer } from '@cluster/interface'
 import type { Operation } from './operation.ts'
 import { Ranked } from './ranked.ts'
 
-/** What a peer has of some content: nothing of use, the `root` block and perhaps more, or a complete `pin`. */
+/** How much of a DAG a peer has: nothing useful, at least the `root` block, or a complete `pin`. */
 export const HOLDINGS = ['none', 'root', 'pin'] as const
 export type Holding = (typeof HOLDINGS)[number]
 
-/** The most CIDs in one question. */
+/** Maximum CIDs per request. */
 export const HOLDINGS_MAX = 32
-/** CIDs that wait for one member. Beyond that the oldest are dropped: those pins are searched for, and asked about on retry. */
+/**
+ * Maximum CIDs queued per member. Beyond it the oldest are dropped: IPFS searches for them, and a retry queries again.
+ */
 const WAITING_MAX = 20_000
-/** Milliseconds until a member that has failed to answer is asked again. */
+/** Delay before a member is queried again after a failure. */
 const RETRY_MS = 5_000
 
 /** The other members, as sources of content. */
 export interface Sources {
   members(): readonly PeerId[]
-  /** One answer for each CID. Throws if the member does not answer in time. */
+  /** Returns one holding per CID. Throws if the request times out. */
   holdings(peer: PeerId, cids: readonly CidText[], options: { signal: AbortSignal }): Promise<readonly Holding[]>
 }
 
@@ -24,24 +26,25 @@ export interface HoldersDeps {
   sources: Sources
   clock: Clock
   logger: Logger
-  /** Whether an answer could still change anything. */
+  /** Whether a reply could still affect the operation. */
   isOpen: (operation: Operation) => boolean
   onFound: (operation: Operation, holding: Exclude<Holding, 'none'>) => void
 }
 
-interface Questions {
+interface Queries {
   readonly waiting: Ranked<CidText, Operation>
   readonly control: AbortController
   retry?: Timer
 }
 
 /**
- * Asks the members for content that is not here. Nothing waits for the answers: a pin is queued as a search, and moves up
- * when a member turns out to hold it. Each member has a queue of its own, so that a slow one delays no other.
+ * Queries the members for content that is not local. Nothing waits for the replies: a pin is queued as a network
+ * search, and is promoted if a member turns out to hold it. Each member has its own queue, so that a slow one does not
+ * delay the others.
  */
 export class Holders {
   readonly #deps: HoldersDeps
-  readonly #questions = new Map<PeerId, Questions>()
+  readonly #queries = new Map<PeerId, Queries>()
 
   constructor(deps: HoldersDeps) {
     this.#deps = deps
@@ -49,29 +52,29 @@ export class Holders {
 
   find(operation: Operation): void {
     for (const peer of this.#deps.sources.members()) {
-      const { waiting } = this.#questions.get(peer) ?? this.#open(peer)
+      const { waiting } = this.#queries.get(peer) ?? this.#open(peer)
       waiting.push(operation.cid, operation, operation.rank)
       if (waiting.size > WAITING_MAX) waiting.take('oldest')
     }
   }
 
   stop(): void {
-    for (const { control, retry } of this.#questions.values()) {
+    for (const { control, retry } of this.#queries.values()) {
       control.abort()
       retry?.cancel()
     }
   }
 
-  #open(peer: PeerId): Questions {
-    const questions = { waiting: new Ranked<CidText, Operation>(), control: new AbortController() }
-    this.#questions.set(peer, questions)
-    queueMicrotask(() => void this.#ask(peer, questions))
-    return questions
+  #open(peer: PeerId): Queries {
+    const queries = { waiting: new Ranked<CidText, Operation>(), control: new AbortController() }
+    this.#queries.set(peer, queries)
+    queueMicrotask(() => void this.#query(peer, queries))
+    return queries
   }
 
-  async #ask(peer: PeerId, questions: Questions): Promise<void> {
+  async #query(peer: PeerId, queries: Queries): Promise<void> {
     const { sources, clock, logger, onFound } = this.#deps
-    const { waiting, control } = questions
+    const { waiting, control } = queries
     const { signal } = control
     while (!signal.aborted && sources.members().includes(peer)) {
       const batch = this.#nextBatch(waiting)
@@ -85,18 +88,18 @@ export class Holders {
         }
       } catch (err) {
         if (signal.aborted) return
-        logger.debug('a member does not say which content it holds', { peer, err })
+        logger.debug('cannot query which content a member holds', { peer, err })
         for (const operation of batch)
           if (!waiting.has(operation.cid)) waiting.push(operation.cid, operation, operation.rank)
-        questions.retry = clock.schedule(RETRY_MS, () => void this.#ask(peer, questions))
+        queries.retry = clock.schedule(RETRY_MS, () => void this.#query(peer, queries))
         return
       }
     }
-    this.#questions.delete(peer)
+    this.#queries.delete(peer)
   }
 
-  /** From both ends, so that neither the pin before a burst nor the one after it waits for the burst. */
-  #nextBatch(waiting: Questions['waiting']): readonly Operation[] {
+  /** Alternates between both ends, so that pins queued just before or after a burst do not wait for the whole burst. */
+  #nextBatch(waiting: Queries['waiting']): readonly Operation[] {
     const batch: Operation[] = []
     while (batch.length < HOLDINGS_MAX && waiting.size > 0) {
       const operation = waiting.take(batch.length % 2 === 0 ? 'newest' : 'oldest')

@@ -5,9 +5,9 @@ const LAST_PROBE_MS = 30_000
 const PROBE_TIMEOUT_MS = 10_000
 
 /**
- * Pauses the workers while IPFS does not answer. Otherwise all pins in the queue would be tried and fail. It asks IPFS
- * for its id after 1 s, then after twice the time, up to 30 s. The connector to Kubo also notices it
- * (`kubo/circuit.ts`), but only to answer each call at once.
+ * Pauses the workers while IPFS is unreachable, so that the queued pins do not all fail. It probes IPFS with `id`
+ * requests and exponential backoff from 1 s to 30 s. The Kubo connector also detects outages (`kubo/circuit.ts`), but
+ * only to fail calls fast.
  */
 export class IpfsWatch {
   readonly #ipfs: Pick<IpfsConnector, 'id'>
@@ -28,8 +28,8 @@ export class IpfsWatch {
     this.#onBack = onBack
   }
 
-  /** Why IPFS does not answer, and since when; undefined while it does. */
-  get away(): { error: string; sinceMs: number } | undefined {
+  /** Why and since when IPFS is unreachable; undefined while it is reachable. */
+  get outage(): { error: string; sinceMs: number } | undefined {
     return this.#error === undefined ? undefined : { error: this.#error, sinceMs: this.#sinceMs }
   }
 
@@ -38,7 +38,7 @@ export class IpfsWatch {
     this.#error = errorText(err)
     this.#sinceMs = this.#clock.now()
     this.#delayMs = FIRST_PROBE_MS
-    this.#logger.warn('IPFS is away: pins wait until it answers', { err })
+    this.#logger.warn('IPFS is unreachable: pinning is paused until it is back', { err })
     this.#schedule()
   }
 
@@ -49,10 +49,10 @@ export class IpfsWatch {
   }
 
   #schedule(): void {
-    this.#timer = this.#clock.schedule(this.#delayMs, () => void this.#ask())
+    this.#timer = this.#clock.schedule(this.#delayMs, () => void this.#sendProbe())
   }
 
-  async #ask(): Promise<void> {
+  async #sendProbe(): Promise<void> {
     const probe = new AbortController()
     this.#probe = probe
     const limit = this.#clock.schedule(PROBE_TIMEOUT_MS, () => probe.abort())
@@ -60,7 +60,7 @@ export class IpfsWatch {
       const { error } = await this.#ipfs.id({ signal: probe.signal })
       if (error !== '') throw new Error(error)
       this.#error = undefined
-      this.#logger.info('IPFS answers again', { awayMs: this.#clock.now() - this.#sinceMs })
+      this.#logger.info('IPFS is reachable again', { awayMs: this.#clock.now() - this.#sinceMs })
       this.#onBack()
     } catch (err) {
       if (this.#stopped) return

@@ -3,12 +3,12 @@ import { Backlog } from './backlog.ts'
 import type { Operation } from './operation.ts'
 import { type End, Ranked } from './ranked.ts'
 
-/** When so many operations wait in a lane, new ones go into its backlog. */
+/** Once a lane holds this many operations, new ones go into its backlog. */
 export const FRONT_MAX = 10_000
 
 /**
- * Operations that wait in the order of their rank. Those at the front are objects, and the rest is in a backlog. For each one
- * that leaves the front, one of the backlog moves up. So the front is empty only if the backlog is.
+ * A queue of operations in rank order. Those at the front are objects, and the rest are packed into a backlog. Whenever
+ * one leaves the front, one moves up from the backlog, so the front is empty only if the backlog is too.
  */
 export class Lane {
   readonly backlog = new Backlog()
@@ -23,7 +23,7 @@ export class Lane {
     return this.#front.size + this.backlog.size
   }
 
-  /** An operation that was queued before stays an object, since a record has no room for its attempts and errors. */
+  /** A requeued operation stays an object, since a backlog record cannot store its attempts and errors. */
   push(operation: Operation, { isNew }: { isNew: boolean }): 'front' | 'backlog' {
     const isLong = this.backlog.size > 0 || this.#front.size >= FRONT_MAX
     if (isNew && isLong && this.backlog.push(operation)) return 'backlog'
@@ -35,7 +35,7 @@ export class Lane {
     return this.#front.peek(end)
   }
 
-  /** The newest end is that of the front. */
+  /** `newest` means the newest operation of the front, not of the backlog. */
   take(end: End): Operation | undefined {
     const operation = this.#front.take(end)
     this.moveUp()
@@ -56,7 +56,7 @@ export class Lane {
     this.#front.push(operation.cid, operation, operation.rank)
   }
 
-  /** The number of operations before this one; undefined if it is not here. */
+  /** The number of operations ahead of this one; undefined if it is not in this lane. */
   positionOf(cid: CidText): number | undefined {
     if (this.#front.has(cid)) return this.#front.positionOf(cid)
     const position = this.backlog.positionOf(cid)

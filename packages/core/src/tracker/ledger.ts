@@ -1,12 +1,14 @@
 import type { AbortOptions, CidText } from '@cluster/interface'
 
 /**
- * `started`: a pin or an unpin was asked of IPFS and its outcome is not known. `held`: IPFS said that it holds the pin.
- * `claimed` and `adopted` are the same for pins that were made without the name that the cluster gives its pins: by an
- * earlier release, or by the Go peer whose place this one took. `adding`: no pin of the pinset, but one that holds an add until
- * its pins are made (`adder/add-holds.ts`). `damaged`, `adopted-damaged`: IPFS has lost blocks of the pin.
- * `unpinned-damaged`: no pin any more, but IPFS may still store its corrupt blocks, and would use them for the next one.
- * Without an entry the cluster never pinned the CID here, and leaves it alone.
+ * The state of a CID in the ledger. A CID without an entry was never pinned here by the cluster, and is left alone.
+ * - `started`: a pin or unpin request was sent to IPFS, and its outcome is unknown.
+ * - `held`: IPFS has confirmed the pin.
+ * - `claimed`, `adopted`: like `started` and `held`, for pins that lack the cluster's pin name because they were
+ * created by an earlier release, or by the Go peer that this peer replaced.
+ * - `adding`: not in the pinset, but a temporary pin that protects the blocks of an add (`adder/add-holds.ts`).
+ * - `damaged`, `adopted-damaged`: IPFS has lost blocks of the pin.
+ * - `unpinned-damaged`: no longer pinned, but IPFS may still store corrupt blocks and would reuse them for a new pin.
  */
 export type LedgerMark =
   | 'started'
@@ -18,7 +20,7 @@ export type LedgerMark =
   | 'adopted-damaged'
   | 'unpinned-damaged'
 
-/** Whether the entry stands for a pin that the pinset asked for. */
+/** Whether the entry represents a pin that was created for the pinset. */
 export const isPinMark = (mark: LedgerMark | undefined): boolean =>
   mark !== undefined && mark !== 'adding' && mark !== 'unpinned-damaged'
 export const isHeldMark = (mark: LedgerMark | undefined): boolean => mark === 'held' || mark === 'adopted'
@@ -26,19 +28,24 @@ export const isDamagedMark = (mark: LedgerMark | undefined): boolean =>
   mark === 'damaged' || mark === 'adopted-damaged' || mark === 'unpinned-damaged'
 
 /**
- * Which pins of the IPFS daemon are the cluster's own work. It is what makes a sweep safe: pins that people made with
- * `ipfs pin add` have no entry. An entry is written before the pin is asked for and removed after the unpin, so that a
- * crash between the two leaves at most an entry too many, which the next sweep removes.
+ * Records which pins of the IPFS daemon the cluster has created. This makes sweeps safe, since pins that users created
+ * with `ipfs pin add` have no entry. An entry is written before the pin request and removed after the unpin, so a crash
+ * in between leaves at most a stale entry, which the next sweep removes.
  */
 export interface PinLedger {
-  /** Entries were lost to a damaged disk. What has none may be a user's pin, unless it has the name of the cluster's. */
+  /**
+   * Whether entries were lost to disk corruption. A pin without an entry may be a user's, unless it has the cluster's
+   * name.
+   */
   readonly hasLost?: boolean
   get(cid: CidText): Promise<LedgerMark | undefined>
-  /** `held` and `adopted` may reach the disk after it resolves, and are read in any case. All others are on disk by then. */
+  /**
+   * Resolves once the mark is on disk, except for `held` and `adopted`, which are written later but readable at once.
+   */
   set(cid: CidText, mark: LedgerMark): Promise<void>
-  /** May be on disk later, too. */
+  /** May resolve before the deletion is on disk. */
   delete(cid: CidText): Promise<void>
-  /** Chunks, in the order of the CIDs' bytes, as those of the pinset. */
+  /** Yields chunks in the byte order of the CIDs, the same order as the pinset. */
   list(options?: AbortOptions): AsyncIterable<readonly (readonly [CidText, LedgerMark])[]>
 }
 

@@ -12,12 +12,12 @@ import { isHeldMark, type LedgerMark, type PinLedger } from './ledger.ts'
 const LIST_CHUNK = 500
 /** Bytes that an iterator reads ahead. */
 const READ_AHEAD = 64 * 1024
-/** Entries that may wait are written with the next `started`, after so many milliseconds, or when there are so many. */
+/** Buffered entries are flushed with the next `started` mark, after this delay, or when `WAITING_MAX` are buffered. */
 const WAIT_MS = 250
 const WAITING_MAX = 500
 /**
- * An entry is the position in this list, from 1. The first releases know only the first two, and take them for started
- * and held. Every release takes an entry that it does not know for `started`.
+ * A mark is stored as its 1-based index in this list. The first releases know only the first two, and read them as
+ * `started` and `held`. Every release reads an unknown mark as `started`.
  */
 const MARKS: readonly LedgerMark[] = [
   'started',
@@ -31,24 +31,26 @@ const MARKS: readonly LedgerMark[] = [
 ]
 /** A key that sorts before all CIDs. */
 const NO_CID = Uint8Array.of(0)
-/** This file says that entries were lost. It is in the folder of LevelDB, which uses no such name. */
+/**
+ * A marker file meaning that entries were lost. It is in LevelDB's directory, under a name that LevelDB does not use.
+ */
 const LOST = 'LOST'
-/** This file, in the same folder, says how far earlier pins are entered (`adoption/store.ts`). It goes with the entries. */
+/** The file in the same directory that holds the adoption stage (`adoption/store.ts`). It is reset with the entries. */
 export const ADOPTION_FILE = 'ADOPTION'
 
 /**
- * The ledger, in a LevelDB in the folder of the pinset that it belongs to. With another pinset a new ledger begins, which
- * `adoption/adoption.ts` fills. Only `started` entries are written at once. Others wait and are written together:
- * if a crash takes some of them away, these pins are checked again.
+ * Stores the ledger in a LevelDB inside the directory of its pinset. A new pinset starts a new ledger, which
+ * `adoption/adoption.ts` fills. Only `started` entries are written immediately. Others are buffered and written in
+ * batches: if a crash loses some, those pins are checked again.
  */
 export class LevelLedger implements PinLedger, Startable {
   readonly #folder: string
   readonly #logger: Logger
-  /** Made by `start`, since LevelDB opens its files soon after it was made. */
+  /** Created in `start`, because a LevelDB instance opens its files soon after construction. */
   #opened: ClassicLevel<Uint8Array, Uint8Array> | undefined
   /** An undefined mark deletes the entry. */
   readonly #buffer: WriteBuffer<LedgerMark | undefined>
-  /** A write has failed, and LevelDB still uses the same log file. */
+  /** A write has failed, and LevelDB is still appending to the same log file. */
   #isTorn = false
   #hasLost = false
 
@@ -74,8 +76,8 @@ export class LevelLedger implements PinLedger, Startable {
   }
 
   /**
-   * If the ledger is damaged, a new one begins: a wrong entry could remove the pin of a user. Throws DISK_FAILED,
-   * DATA_DAMAGED.
+   * A corrupt ledger is replaced with an empty one, since a wrong entry could get a user's pin removed. Throws
+   * DISK_FAILED, DATA_DAMAGED.
    */
   async start(): Promise<void> {
     const lost = join(this.#folder, LOST)
@@ -83,7 +85,7 @@ export class LevelLedger implements PinLedger, Startable {
     try {
       if (damage !== undefined) {
         this.#logger.warn(
-          'the ledger of the pins that the cluster made is damaged, and built anew from what IPFS holds. Pins of IPFS that the pinset did not want any more stay there',
+          'the ledger of cluster-created pins is corrupt, and will be rebuilt from the pins in IPFS. Pins that were still waiting to be unpinned stay in IPFS',
           { why: damage },
         )
         await rm(join(this.#folder, ADOPTION_FILE), { force: true })
@@ -99,7 +101,7 @@ export class LevelLedger implements PinLedger, Startable {
     } catch (err) {
       const cause = err instanceof Error && err.cause !== undefined ? err.cause : err
       const why = errorText(cause)
-      // With these texts LevelDB says that its files are damaged.
+      // These are LevelDB's messages for corrupt files.
       if (/^Corruption|No such file/.test(why))
         throw new ClusterError('DATA_DAMAGED', { file: this.#folder, offset: 0, why }, { cause: err })
       throw this.#failure(cause)
@@ -116,7 +118,7 @@ export class LevelLedger implements PinLedger, Startable {
 
   async get(cid: CidText): Promise<LedgerMark | undefined> {
     if (this.#buffer.has(cid)) return this.#buffer.get(cid)
-    // Synchronous: a read on LevelDB's threads would cost more than all the rest of a small pin.
+    // Synchronous: a read on LevelDB's thread pool would cost more than all the other work for a small pin.
     const value = this.#level.getSync(cidToBytes(cid))
     return value === undefined ? undefined : markOf(value[0])
   }
@@ -133,17 +135,17 @@ export class LevelLedger implements PinLedger, Startable {
 
   async *list({ signal }: AbortOptions = {}): AsyncIterable<readonly (readonly [CidText, LedgerMark])[]> {
     if (!this.#buffer.isEmpty) await this.#buffer.flush()
-    // The disk may have changed it since the start.
+    // The files may have been corrupted since startup.
     if ((await damageInOpen(this.#folder)) !== undefined) {
       await this.#level.close()
       await this.start()
     }
-    // LevelDB's binding makes a text much faster than a buffer.
+    // LevelDB's binding creates strings much faster than buffers.
     const iterator = this.#level.iterator<Uint8Array, string>({ highWaterMarkBytes: READ_AHEAD, valueEncoding: 'utf8' })
     try {
       for (;;) {
         signal?.throwIfAborted()
-        // The buffers of the keys must not be kept while the caller works. V8 frees old buffers in one long turn.
+        // Do not hold on to the key buffers while the caller works: V8 frees long-lived buffers in one long pause.
         const marks = await iterator.nextv(LIST_CHUNK).then(marksOf)
         if (marks.length === 0) return
         yield marks
@@ -161,7 +163,7 @@ export class LevelLedger implements PinLedger, Startable {
         else batch.put(cidToBytes(cid), bytesOf(mark))
       }
       await batch.write()
-      if (this.#isTorn) await this.#mend()
+      if (this.#isTorn) await this.#rotateLog()
     } catch (err) {
       this.#isTorn = true
       throw this.#failure(err)
@@ -169,12 +171,12 @@ export class LevelLedger implements PinLedger, Startable {
   }
 
   /**
-   * A failed write may have left a part of itself in the log file of LevelDB. At the next start, everything after it
-   * would be lost. Now the disk takes writes again. So everything goes into a table, and a new log file begins.
+   * A failed write may have left a torn record in LevelDB's log file, and everything after it would be lost at the next
+   * start. Now that the disk accepts writes again, flush everything into a table and start a new log file.
    */
-  async #mend(): Promise<void> {
+  async #rotateLog(): Promise<void> {
     await this.#level.compactRange(NO_CID, NO_CID)
-    // `compactRange` does not tell whether it has failed. But if it has, this write fails.
+    // `compactRange` does not report failure, but if it has failed, so does this write.
     await this.#level.del(NO_CID)
     this.#isTorn = false
   }

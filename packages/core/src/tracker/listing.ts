@@ -24,11 +24,11 @@ import type { Operations } from './operations.ts'
 import { pinnedHere } from './pinned-here.ts'
 
 /**
- * IPFS is asked for so many pins one by one before it is asked for its list. The answers come at once, and the list
- * takes long.
+ * The number of pins to query individually before requesting the full pin list from IPFS. Individual queries return
+ * immediately, while the list is slow.
  */
-const ASKED_BEFORE_LIST = 10
-const OPERATIONS_IN_A_TURN = 2_000
+const QUERIES_BEFORE_LIST = 10
+const OPERATIONS_PER_YIELD = 2_000
 const SHOULD_BE_PINNED = 'the item should be pinned but it is not'
 
 export interface Identity {
@@ -45,14 +45,16 @@ export interface ListingDeps {
   ipfs: IpfsConnector
   ledger: PinLedger
   clock: Clock
-  operations: Pick<Operations, 'get' | 'has' | 'values' | 'lost' | 'noteLost'>
-  /** False until the ledger was read after the start. Until then a damaged pin may have no operation. */
+  operations: Pick<Operations, 'get' | 'has' | 'values' | 'lost' | 'markLost'>
+  /** False until the ledger has been read after startup. Until then a damaged pin may have no operation. */
   knowsDamage: () => boolean
-  /** Functions that are called with each pin that succeeds, since a list that IPFS is just giving may not have it. */
+  /** Callbacks for each successful pin, which a pin list that IPFS is currently streaming may miss. */
   finished: Set<(cid: CidText) => void>
 }
 
-/** The status of one CID on this peer (docs/go/cluster.md#status). A failure to read is a status, not an error. */
+/**
+ * The status of one CID on this peer (docs/go/cluster.md#status). A read failure is returned as a status, not thrown.
+ */
 export async function statusOfCid(deps: ListingDeps, cid: CidText, options: AbortOptions): Promise<PinInfo> {
   let pin: Pin | undefined
   try {
@@ -63,7 +65,7 @@ export async function statusOfCid(deps: ListingDeps, cid: CidText, options: Abor
   return statusOfPin(deps, cid, pin, options)
 }
 
-/** As `statusOfCid`, for a caller that has just read the pin of the CID. */
+/** Like `statusOfCid`, for a caller that has just read the pin. */
 export function statusOfPin(
   deps: ListingDeps,
   cid: CidText,
@@ -75,21 +77,20 @@ export function statusOfPin(
   if (pin === undefined) return pinInfo(deps, cid, undefined, { status: TrackerStatus.unpinned })
   const elsewhere = withoutIpfs(deps, pin)
   if (elsewhere !== undefined) return elsewhere
-  return byAskingIpfs(deps, pin, options)
+  return statusFromIpfs(deps, pin, options)
 }
 
 /**
- * The statuses of all pins on this peer (docs/go/cluster.md#status). A filter that only operations can match is
- * answered from memory. Otherwise the pinset is read from its beginning to its end, beside the list of pins that IPFS
- * has. IPFS takes long to list a large repository. So it is asked for each pin by itself until its list is there, and a
- * small pinset needs no list.
+ * The statuses of all pins on this peer (docs/go/cluster.md#status). A filter that only operations can match is served
+ * from memory. Otherwise the whole pinset is scanned and compared with the pin list of IPFS. Listing a large repository
+ * is slow, so pins are queried individually until the list has arrived, and a small pinset needs no list at all.
  */
 export async function* listStatuses(
   deps: ListingDeps,
   filter: StatusFilter,
   options: AbortOptions,
 ): AsyncIterable<readonly PinInfo[]> {
-  if (await isOfOperations(deps, filter, options)) {
+  if (await matchesOnlyOperations(deps, filter, options)) {
     yield* listOperations(deps, filter, () => true)
     return
   }
@@ -97,7 +98,7 @@ export async function* listStatuses(
     filter === 0 ||
     (filter & (TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned | TrackerStatus.clusterError)) !== 0
   let list: HeldList | undefined
-  let asked = 0
+  let queries = 0
   try {
     for await (const chunk of deps.state.list(options)) {
       let infos: PinInfo[] = []
@@ -105,11 +106,11 @@ export async function* listStatuses(
         let info = ofPin(deps, pin, list)
         if (info?.status === TrackerStatus.pinned && !deps.knowsDamage()) info = (await ofDamaged(deps, pin)) ?? info
         if (info === undefined && needsIpfs) {
-          // The caller gets what is known before IPFS is asked.
+          // Yield the statuses known so far before waiting for IPFS.
           if (infos.length > 0) yield infos
           infos = []
-          if (asked++ === ASKED_BEFORE_LIST) list = new HeldList(deps, options)
-          info = await byAskingIpfs(deps, pin, options)
+          if (queries++ === QUERIES_BEFORE_LIST) list = new HeldList(deps, options)
+          info = await statusFromIpfs(deps, pin, options)
         }
         if (info !== undefined && matchesFilter(info.status, filter)) infos.push(info)
       }
@@ -118,16 +119,20 @@ export async function* listStatuses(
   } finally {
     list?.release()
   }
-  // The pinset does not have the CIDs of unpins any more.
+  // CIDs that are being unpinned are no longer in the pinset, so list them separately.
   if ((filter & OPERATION_STATUSES) !== 0 || filter === 0)
     yield* listOperations(deps, filter, (operation) => operation.kind === 'unpin')
 }
 
 /**
- * Whether only operations can match the filter. A pin without one can only be `cluster_error` while IPFS does not
- * answer. That is found out with one question, instead of one for each pin.
+ * Whether only operations can match the filter. A pin without an operation can be `cluster_error` only while IPFS is
+ * unreachable, which takes one request to check instead of one per pin.
  */
-async function isOfOperations({ ipfs }: ListingDeps, filter: StatusFilter, options: AbortOptions): Promise<boolean> {
+async function matchesOnlyOperations(
+  { ipfs }: ListingDeps,
+  filter: StatusFilter,
+  options: AbortOptions,
+): Promise<boolean> {
   const rest = filter & ~OPERATION_STATUSES
   if (filter === 0 || (rest & ~TrackerStatus.clusterError) !== 0) return false
   if (rest === 0) return true
@@ -145,14 +150,14 @@ async function* listOperations(
 ): AsyncIterable<readonly PinInfo[]> {
   let seen = 0
   for (const operation of deps.operations.values()) {
-    // There may be a million that the filter leaves out.
-    if (++seen % OPERATIONS_IN_A_TURN === 0) await yieldToEventLoop()
+    // The filter may skip a million operations.
+    if (++seen % OPERATIONS_PER_YIELD === 0) await yieldToEventLoop()
     if (!includes(operation) || !matchesFilter(statusOf(operation), filter)) continue
     yield [ofOperation(deps, operation, await deps.state.get(operation.cid))]
   }
 }
 
-/** The list of pins in IPFS. `held` is undefined until all of it is there. */
+/** Loads the pin list of IPFS in the background. `held` is undefined until it is complete. */
 class HeldList {
   held: Held | undefined
   readonly #control = new AbortController()
@@ -164,7 +169,7 @@ class HeldList {
         if (joined.aborted) held.release()
         else this.held = held
       },
-      // It was aborted, and nobody waits for it.
+      // The load was aborted, and nothing is waiting for it.
       () => {},
     )
   }
@@ -175,7 +180,7 @@ class HeldList {
   }
 }
 
-/** The status of a pin, if it is known without asking IPFS for it. */
+/** The status of a pin, if it can be determined without a request to IPFS. */
 const ofPin = (deps: ListingDeps, pin: Pin, list: HeldList | undefined): PinInfo | undefined => {
   const operation = deps.operations.get(pin.cid)
   if (operation !== undefined) return ofOperation(deps, operation, pin)
@@ -187,7 +192,7 @@ const ofPin = (deps: ListingDeps, pin: Pin, list: HeldList | undefined): PinInfo
   return held.has(pin) ? pinned(deps, pin) : missing(deps, pin)
 }
 
-/** The status of a pin that the ledger knows as damaged, and whose repair is about to be queued. */
+/** The status of a pin that is marked as damaged in the ledger, and whose repair is about to be queued. */
 const ofDamaged = async (deps: ListingDeps, pin: Pin): Promise<PinInfo | undefined> =>
   isDamagedMark(await deps.ledger.get(pin.cid))
     ? pinInfo(deps, pin.cid, pin, { status: TrackerStatus.pinQueued })
@@ -199,7 +204,7 @@ const pinned = (deps: ListingDeps, pin: Pin): PinInfo => {
 }
 
 const missing = (deps: ListingDeps, pin: Pin): PinInfo => {
-  deps.operations.noteLost(pin)
+  deps.operations.markLost(pin)
   return pinInfo(deps, pin.cid, pin, { status: TrackerStatus.unexpectedlyUnpinned, error: SHOULD_BE_PINNED })
 }
 
@@ -209,13 +214,13 @@ const withoutIpfs = (deps: ListingDeps, pin: Pin): PinInfo | undefined => {
   return undefined
 }
 
-async function byAskingIpfs(deps: ListingDeps, pin: Pin, options: AbortOptions): Promise<PinInfo> {
+async function statusFromIpfs(deps: ListingDeps, pin: Pin, options: AbortOptions): Promise<PinInfo> {
   try {
     const held = await deps.ipfs.pinLsCid(pin, options)
     const damaged = deps.knowsDamage() ? undefined : await ofDamaged(deps, pin)
     if (damaged !== undefined) return damaged
     if (held === IpfsPinStatus.recursive || held === IpfsPinStatus.direct) return pinned(deps, pin)
-    // While IPFS was asked, an operation may have begun.
+    // An operation may have started during the request to IPFS.
     const operation = deps.operations.get(pin.cid)
     if (operation !== undefined) return ofOperation(deps, operation, pin)
     return missing(deps, pin)
@@ -225,9 +230,9 @@ async function byAskingIpfs(deps: ListingDeps, pin: Pin, options: AbortOptions):
   }
 }
 
-/** The pins in IPFS: a list that is kept up to date with pins that succeed, until it is released. */
+/** The set of pins in IPFS. Newly completed pins are added to it until it is released. */
 export interface Held {
-  /** Why IPFS has given no list. Then nothing is known. */
+  /** Set if IPFS failed to list its pins. The set is then meaningless. */
   readonly failure: Error | undefined
   has(pin: Pin): boolean
   release(): void

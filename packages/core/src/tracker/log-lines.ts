@@ -6,8 +6,8 @@ interface Deps {
   readonly clock: Clock
 }
 
-/** Logs what IPFS has pinned or unpinned. Nothing is logged for a pin that this peer never had and does not need. */
-export function tellDone({ logger, clock }: Deps, operation: Operation, run: Run): void {
+/** Logs a completed pin or unpin. Logs nothing if there was no pin to remove. */
+export function logDone({ logger, clock }: Deps, operation: Operation, run: Run): void {
   const { kind, cid, attempts } = operation
   if (kind === 'pin') {
     const took = formatGoDuration(clock.now() - run.startedAt)
@@ -23,16 +23,16 @@ export function tellDone({ logger, clock }: Deps, operation: Operation, run: Run
 }
 
 /**
- * Logs why an operation has failed. It is tried again and again, so each cause is logged only once. `before` is the
- * last cause.
+ * Logs a failed operation. Since it is retried indefinitely, a repeated error is logged only at debug level. `before`
+ * is the previous error.
  */
-export function tellFailure({ logger, clock }: Deps, operation: Operation, err: unknown, before: string): void {
+export function logFailure({ logger, clock }: Deps, operation: Operation, err: unknown, before: string): void {
   const { kind, cid, attempts, errorCode, nextTryAt } = operation
   if (errorCode === 'COPIES_PENDING') {
-    logger.debug('a pin is kept until others have it', { cid, err })
+    logger.debug('keeping a pin until other peers hold it', { cid, err })
     return
   }
-  const text = kind === 'pin' ? 'IPFS: cannot pin, and tries again' : 'IPFS: cannot unpin, and tries again'
+  const text = kind === 'pin' ? 'IPFS: cannot pin, will retry' : 'IPFS: cannot unpin, will retry'
   const next = nextTryAt === undefined ? {} : { in: formatGoDuration(nextTryAt - clock.now()) }
   const fields = { cid, err, attempts, ...next }
   if (errorText(err) === before) logger.debug(text, fields)

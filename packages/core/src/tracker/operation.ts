@@ -9,96 +9,99 @@ import {
 import type { RequestShare } from './request.ts'
 
 /**
- * What has to be done with a CID. `pin`: IPFS has to pin it. `unpin`: it is not in the pinset any more. `remote`: it is
- * in the pinset, but other peers hold it now, so this one drops it.
+ * What to do with a CID. `pin`: pin it in IPFS. `unpin`: it has left the pinset. `remote`: it is still in the pinset
+ * but allocated to other peers, so this peer unpins it.
  */
 export type OperationKind = 'pin' | 'unpin' | 'remote'
 export type OperationPhase = 'queued' | 'running' | 'error'
 
 /**
- * What a pin runs with. `local`: an offline request, for content that may be here. `member`: a member holds the content.
- * `search`: IPFS has to find it.
+ * The concurrency pool that a pin runs in. `local`: an offline request, for content that may already be stored.
+ * `member`: a member holds the content. `search`: IPFS has to find it in the network.
  */
 export type Slot = 'local' | 'member' | 'search'
-/** The slot that a pin waits for, or the `check` of its root block that decides on one. */
+/** The kind of slot that a pin is waiting for, or `check` if a check of its root block has to decide that first. */
 export type Route = Slot | 'check'
 
-/** One try of an operation. If it is `superseded`, something else has to be done by now, and its outcome does not count. */
+/** One attempt of an operation. If it is `superseded`, the desired state has changed and its outcome is ignored. */
 export interface Run {
   readonly request: RequestShare
   readonly startedAt: number
   superseded: boolean
-  /** Blocks that IPFS has by now; undefined if it does not tell. */
+  /** Blocks that IPFS has so far; undefined if it does not report progress. */
   blocks: number | undefined
   bytes: number | undefined
-  /** Monotonic milliseconds of the start or of the last block. */
+  /** When the run started or last received a block, in monotonic milliseconds. */
   lastProgress: number
   lastProgressAt: number
-  /** It waits for content, and the next pin may begin. */
+  /** The run is waiting for content, and has given up its slot to the next pin. */
   stalled: boolean
-  /** IPFS is unpinning. The next run has to wait for the end, since an abort might not stop it. */
+  /** IPFS is unpinning. The next run has to wait for that to finish, since an abort might not stop it. */
   isUnpinning: boolean
-  /** It was aborted because the pin has made no progress for `pin_timeout` in total. */
+  /** The run was aborted because the pin has made no progress for `pin_timeout` in total. */
   hasTimedOut: boolean
   readonly isDeferred: boolean
-  /** Only content that is here already may be pinned. */
+  /** Only content that is already stored locally may be pinned. */
   readonly isOffline: boolean
 }
 
 /** The progress of a run. */
 export type Progress = Pick<Run, 'startedAt' | 'blocks' | 'bytes' | 'lastProgressAt'>
 
-/** The work on one CID. There is only one for each, until IPFS has what the pinset wants. Only `Operations` changes it. */
+/**
+ * The pending work for one CID, of which there is at most one, until IPFS matches the pinset. Only `Operations` mutates
+ * it.
+ */
 export interface Operation {
   readonly cid: CidText
   readonly kind: OperationKind
   readonly phase: OperationPhase
   readonly attempts: number
   readonly priority: boolean
-  /** Wall clock milliseconds at which the pin was made; decides on priority. */
+  /** When the pin was created, in wall-clock milliseconds. Determines the priority. */
   readonly createdAt: number
-  /** What IPFS has to know of a pin. If it changes, a running pin is started again. */
+  /** The pin's options that matter to IPFS. If they change, a running pin is restarted. */
   readonly shape: string
-  /** Wall clock milliseconds of the last change of phase. */
+  /** When the phase last changed, in wall-clock milliseconds. */
   readonly changedAt: number
-  /** Monotonic milliseconds at which it came into the queue. */
+  /** When the operation was queued, in monotonic milliseconds. */
   readonly queuedAt: number
   readonly error: string
   readonly errorCode: ErrorCode | undefined
-  /** Wall clock milliseconds of the next automatic try. */
+  /** When the next automatic retry is due, in wall-clock milliseconds. */
   readonly nextTryAt: number | undefined
   readonly run: Run | undefined
   /** The progress of the last run, for `pin explain`. */
   readonly reached: Progress | undefined
-  /** It needs a request of its own: content is missing, or IPFS has to know more than the CID. */
+  /** The pin cannot be batched, because content is missing or IPFS needs more than the CID. */
   readonly isSingle: boolean
   readonly route: Route
-  /** Counts arrivals. A pin keeps its rank from one route to the next, and gets a new one when it is tried again. */
+  /** The arrival order. A pin keeps its rank when its route changes, and gets a new one when it is retried. */
   readonly rank: number
-  /** It goes after first attempts: it is a retry, or a member has only been seen with its root block. */
+  /** The pin runs after first attempts, because it is a retry or a member is only known to have its root block. */
   readonly isDeferred: boolean
-  /** It has stalled in a `member` slot. A root block on a member is not enough to give it another one. */
+  /** The pin has stalled in a `member` slot. To get another, a member must have more than just the root block. */
   readonly hasStalledAtMember: boolean
-  /** IPFS was seen to lack some of the content, since the pinset last asked for it. */
+  /** IPFS was found to lack some of the content since the pin was last written. */
   readonly isMissing: boolean
-  /** An attempt has failed. Unlike the phase, this stays during retries. */
+  /** An attempt has failed. Unlike the `error` phase, this persists during retries. */
   readonly fault: 'failed' | 'no-space' | undefined
-  /** Milliseconds that earlier runs have waited without progress, and the most blocks that one of them had. */
+  /** Milliseconds that earlier runs spent without progress, and the highest block count that any of them reached. */
   readonly stalledMs: number
   readonly mostBlocks: number
   /** Undefined if the operation has been in a backlog. */
   readonly allocations: readonly PeerId[] | undefined
-  /** IPFS has the pin, but has lost some of its blocks. The ledger keeps this across restarts. */
+  /** IPFS has the pin, but has lost some of its blocks. The ledger persists this across restarts. */
   readonly isDamaged: boolean
-  /** A pin was aborted. IPFS may finish it all the same, even after the unpin that follows. */
+  /** A pin request was aborted. IPFS may still complete it, even after the unpin that follows. */
   readonly mayReappear: boolean
 }
 
-/** Reads operations. Those in a backlog are copies, which do not follow later changes. */
+/** Read access to operations. Those in a backlog are returned as copies, which do not reflect later changes. */
 export interface OperationsReader {
   get(cid: CidText): Operation | undefined
   has(cid: CidText): boolean
-  /** Gives each operation once, also if they change meanwhile. */
+  /** Yields each operation once, even if operations change during the iteration. */
   values(): Iterable<Operation>
 }
 
@@ -124,22 +127,22 @@ export const OPERATION_STATUSES: StatusFilter =
   TrackerStatus.pinQueued |
   TrackerStatus.unpinQueued
 
-/** Two pins of one CID with the same shape mean the same for IPFS. */
+/** The pin's options that matter to IPFS. Two pins of one CID with the same shape need the same IPFS request. */
 export const shapeOf = (pin: Pin): string => `${pin.maxDepth} ${pin.pinUpdate ?? ''} ${pin.origins.join(' ')}`
 
-/** The shape of most pins: recursive, and with nothing that helps to fetch it. */
+/** The shape of most pins: recursive, with no origins and not an update. */
 export const PLAIN_SHAPE = '-1  '
 
 /**
- * The shape of a pin that was moved to other peers before IPFS had it. An add may have stored its content only here. So
- * it is pinned if it is here, and dropped when the other peers have it.
+ * The shape of a pin that was reallocated to other peers before IPFS had pinned it. An add may have stored its content
+ * only on this peer, so it is pinned if it is local, and unpinned once the other peers hold it.
  */
 export const MOVED_SHAPE = 'moved'
 
-/** Whether it updates another pin, which IPFS does without reading all of the content. */
+/** Whether the pin updates another pin, which IPFS does without reading all of the content. */
 export const isUpdate = ({ shape }: Pick<Operation, 'shape'>): boolean => Boolean(shape.split(' ')[1])
 
-/** Whether it is a pin that waits in the queue, or for its next try. */
+/** Whether this is a pin that is queued or waiting for a retry. */
 export const isWaitingPin = ({ kind, phase, run }: Operation): boolean =>
   kind === 'pin' && phase !== 'running' && run === undefined
 

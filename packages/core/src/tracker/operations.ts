@@ -2,7 +2,7 @@ import type { CidText, Pin } from '@cluster/interface'
 import { CidSet } from '../cid-set.ts'
 import type { TrackerDeps } from './deps.ts'
 import { Holders } from './holders.ts'
-import { tellDone, tellFailure } from './log-lines.ts'
+import { logDone, logFailure } from './log-lines.ts'
 import { newOperation, type Operation, type OperationsReader, type Run, shapeOf } from './operation.ts'
 import { hasPriority, OperationQueue } from './queue.ts'
 import { Retries } from './retries.ts'
@@ -12,30 +12,30 @@ import { needsHolder, step, type Target, type TrackerEvent, targetOf } from './s
 const LOST_MAX = 10_000
 
 /**
- * Owns the operations: what is still to be done in IPFS, one operation for each CID. `step` decides what happens to an
- * operation, and this class carries it out. An operation is always in one place: in the queue, at a worker, or set
- * aside until its next try or until IPFS answers.
+ * Owns the pending IPFS operations, one per CID. `step` decides each state transition, and this class carries it out.
+ * An operation is always in exactly one place: queued, running in a worker, or parked until its next retry or until
+ * IPFS is back.
  */
 export class Operations implements OperationsReader {
   readonly queue: OperationQueue
   readonly #deps: TrackerDeps
-  /** All operations but those in the backlogs of the queue. */
+  /** All operations except those in the queue's backlogs. */
   readonly #objects = new Map<CidText, Operation>()
   readonly #retries: Retries
   /**
-   * Pins that have failed because IPFS was away. They are queued again when it answers. All others stay in the queue
+   * Pins that failed because IPFS was unreachable. They are requeued when it is back. All other operations stay queued
    * meanwhile (`IpfsWatch`).
    */
   readonly #awaitingIpfs = new Set<Operation>()
   readonly #holders: Holders | undefined
-  /** Pins without an operation that IPFS was seen not to hold. They count as failed until they are recovered. */
+  /** Pins without an operation that were found missing in IPFS. They count as failed until they are recovered. */
   readonly lost = new Set<CidText>()
   readonly #onPinned: (cid: CidText) => void
   readonly #wake: () => void
   #stopped = false
   #arrivals = 0
 
-  /** `wake`: something may have come into the queue. `onPinned`: IPFS has made a pin. */
+  /** `wake` is called when work may have been queued, and `onPinned` when IPFS has completed a pin. */
   constructor(deps: TrackerDeps, { wake, onPinned }: { wake: () => void; onPinned: (cid: CidText) => void }) {
     this.#deps = deps
     this.#wake = wake
@@ -45,7 +45,7 @@ export class Operations implements OperationsReader {
       this.#objects.set(operation.cid, operation)
     })
     this.#retries = new Retries(deps.clock, (operation) => {
-      // If garbage collection has borrowed it, it is queued when that run ends.
+      // If garbage collection is running the operation right now, it is requeued when that run ends.
       if (operation.phase === 'error') this.retry(operation)
     })
     const { sources, clock, logger } = deps
@@ -59,7 +59,7 @@ export class Operations implements OperationsReader {
         logger,
         isOpen,
         onFound: (operation, holding) => {
-          if (isOpen(operation)) this.#happen(operation, { type: 'found', holding })
+          if (isOpen(operation)) this.#dispatch(operation, { type: 'found', holding })
           wake()
         },
       })
@@ -78,28 +78,28 @@ export class Operations implements OperationsReader {
   *values(): Generator<Operation> {
     // Backlogs come first: operations that move up meanwhile are found among the objects.
     const backlogs = this.queue.lanes.map(({ backlog }) => backlog).filter(({ size }) => size > 0)
-    const given = backlogs.length === 0 ? undefined : new CidSet()
+    const yielded = backlogs.length === 0 ? undefined : new CidSet()
     try {
       for (const backlog of backlogs) {
         for (const operation of backlog) {
-          given?.add(operation.cid)
+          yielded?.add(operation.cid)
           yield operation
         }
       }
-      for (const operation of this.#objects.values()) if (!given?.has(operation.cid)) yield operation
+      for (const operation of this.#objects.values()) if (!yielded?.has(operation.cid)) yield operation
     } finally {
-      given?.clear()
+      yielded?.clear()
     }
   }
 
-  /** The operations that have failed, and wait for their next try. A failed operation is never in a backlog. */
+  /** The operations that have failed and are waiting for a retry. A failed operation is never in a backlog. */
   *failed(): Generator<Operation> {
     for (const operation of this.#objects.values()) if (operation.phase === 'error') yield operation
   }
 
   /**
-   * Gives each operation as an object, since `take` cannot work on a copy. For that it empties the backlogs step by step.
-   * Operations that are added during the iteration are given, too.
+   * Yields every operation as a live object, since `take` does not work on a copy. To do so, it gradually drains the
+   * backlogs. Operations added during the iteration are yielded too.
    */
   *toTake(): Generator<Operation> {
     for (const operation of this.#objects.values()) {
@@ -114,7 +114,7 @@ export class Operations implements OperationsReader {
     this.#holders?.stop()
   }
 
-  /** Takes what the pinset wants of a CID now. The caller wakes the workers. */
+  /** Sets the desired state of a CID from its current pin. The caller must wake the workers. */
   want(cid: CidText, pin: Pin | undefined, target = this.#targetOf(cid, pin)): void {
     if (this.#stopped) return
     const operation = this.get(cid)
@@ -122,16 +122,18 @@ export class Operations implements OperationsReader {
       const added = newOperation(target.kind, cid, target.shape, target.createdAt, this.#deps.clock.now())
       change(added, { allocations: target.allocations })
       this.#add(added)
-    } else if (this.#objects.has(cid)) this.#happen(operation, { type: 'wanted', target })
+    } else if (this.#objects.has(cid)) this.#dispatch(operation, { type: 'wanted', target })
     else this.#wantInBacklog(operation, target)
   }
 
-  /** Fetches what a pin has lost. `isKnown`: the damage is from before the start, so a repair has failed or was cut off. */
+  /**
+   * Queues the repair of a pin. `isKnown`: the damage predates this start, so a repair has failed or was interrupted.
+   */
   mend(pin: Pin, { isKnown }: { isKnown: boolean }): void {
     if (this.#stopped) return
     const operation = this.#objects.get(pin.cid)
     if (operation !== undefined) {
-      this.#happen(operation, { type: 'damaged' })
+      this.#dispatch(operation, { type: 'damaged' })
       return
     }
     const copy = this.get(pin.cid)
@@ -141,8 +143,8 @@ export class Operations implements OperationsReader {
     this.#add({ ...added, ...step(added, { type: 'damaged' }).changes, fault: isKnown ? 'failed' : undefined })
   }
 
-  /** Notes that IPFS does not hold a pin. If there are many, they are queued, which takes less memory. */
-  noteLost(pin: Pin): void {
+  /** Records that a pin is missing in IPFS. Beyond `LOST_MAX`, pins are queued instead, which takes less memory. */
+  markLost(pin: Pin): void {
     if (this.lost.size < LOST_MAX) this.lost.add(pin.cid)
     else if (!this.lost.has(pin.cid)) {
       this.want(pin.cid, pin)
@@ -151,26 +153,26 @@ export class Operations implements OperationsReader {
   }
 
   checked(operation: Operation, mayBeHere: boolean): void {
-    if (!this.#stopped) this.#happen(operation, { type: 'checked', mayBeHere })
+    if (!this.#stopped) this.#dispatch(operation, { type: 'checked', mayBeHere })
   }
 
   retry(operation: Operation): void {
-    this.#happen(operation, { type: 'retried' })
+    this.#dispatch(operation, { type: 'retried' })
     this.#wake()
   }
 
-  /** IPFS answers again. */
+  /** Requeues the pins that failed during an outage, now that IPFS is reachable again. */
   retryPromptly(): void {
     for (const operation of this.#awaitingIpfs) this.retry(operation)
   }
 
-  /** Takes an operation out of the queue, for a worker that begins it at once. One that has failed keeps its backoff. */
+  /** Removes an operation from the queue, for a worker that starts it immediately. A failed one keeps its backoff. */
   take(operation: Operation): void {
     if (operation.phase === 'queued') this.queue.delete(operation)
     this.#awaitingIpfs.delete(operation)
   }
 
-  /** A worker has begun a run of the operation. */
+  /** Records that a worker has started a run of the operation. */
   begun(operation: Operation, run: Run): void {
     change(operation, { run, phase: 'running', changedAt: run.startedAt, attempts: operation.attempts + 1 })
   }
@@ -183,11 +185,11 @@ export class Operations implements OperationsReader {
       change(operation, { stalledMs, mostBlocks: Math.max(operation.mostBlocks, run.blocks ?? 0) })
     }
     const isBorrowed = operation.nextTryAt !== undefined && outcome.type === 'aborted' && outcome.why !== undefined
-    if (run.superseded) this.#happen(operation, { type: 'retried' })
-    // Otherwise each garbage collection would let a pin that does not fit fill the disk again.
+    if (run.superseded) this.#dispatch(operation, { type: 'retried' })
+    // Keep the backoff. Otherwise every garbage collection would let an oversized pin fill the disk again.
     else if (isBorrowed && this.#retries.has(operation))
       change(operation, { phase: 'error', attempts: operation.attempts - 1 })
-    else if (outcome.type !== 'outdated') this.#happen(operation, { type: 'ended', run, outcome }, run)
+    else if (outcome.type !== 'outdated') this.#dispatch(operation, { type: 'ended', run, outcome }, run)
     else this.want(operation.cid, outcome.pin, this.#targetOf(operation.cid, outcome.pin, true))
   }
 
@@ -199,12 +201,12 @@ export class Operations implements OperationsReader {
   }
 
   #add(operation: Operation): void {
-    // A record in a backlog cannot say that blocks are lost.
+    // A backlog record cannot store the damage flag.
     const place = this.#enqueue(operation, { isNew: !operation.isDamaged })
     if (place !== 'backlog') this.#objects.set(operation.cid, operation)
   }
 
-  /** An operation in a backlog was never tried. So if something else is wanted, a new one takes its place. */
+  /** An operation in a backlog has never been attempted, so if the target has changed it is simply replaced. */
   #wantInBacklog(copy: Operation, target: Target): void {
     if (step(copy, { type: 'wanted', target }).move === 'nothing') {
       for (const { backlog } of this.queue.lanes) backlog.setCreatedAt(copy.cid, target.createdAt)
@@ -214,7 +216,7 @@ export class Operations implements OperationsReader {
     this.want(copy.cid, undefined, target)
   }
 
-  #happen(operation: Operation, event: TrackerEvent, run = operation.run): void {
+  #dispatch(operation: Operation, event: TrackerEvent, run = operation.run): void {
     const { changes, move } = step(operation, event)
     const before = operation.error
     if (move !== 'nothing' && move !== 'renew' && move !== 'supersede') this.#release(operation)
@@ -238,22 +240,22 @@ export class Operations implements OperationsReader {
       case 'forget':
         this.#objects.delete(operation.cid)
         this.lost.delete(operation.cid)
-        if (run !== undefined) tellDone(this.#deps, operation, run)
+        if (run !== undefined) logDone(this.#deps, operation, run)
         if (operation.kind === 'pin') this.#onPinned(operation.cid)
         this.#deps.onDone?.(operation.cid)
         break
       case 'await IPFS':
-        this.#setAside(operation)
+        this.#park(operation)
         this.#awaitingIpfs.add(operation)
         break
       case 'try later':
-        this.#setAside(operation)
+        this.#park(operation)
         change(operation, { nextTryAt: this.#retries.add(operation) })
-        tellFailure(this.#deps, operation, errorOf(event) ?? operation.error, before)
+        logFailure(this.#deps, operation, errorOf(event) ?? operation.error, before)
     }
   }
 
-  /** Takes an operation out of wherever it waits. */
+  /** Removes an operation from the queue, the retry lists and the set that waits for IPFS. */
   #release(operation: Operation): void {
     this.take(operation)
     if (operation.nextTryAt === undefined) return
@@ -267,11 +269,11 @@ export class Operations implements OperationsReader {
     const priority = operation.kind === 'pin' ? hasPriority(operation, config, now) : operation.priority
     change(operation, { phase: 'queued', changedAt: now, queuedAt: clock.monotonic(), priority, rank })
     const place = this.queue.push(operation, options)
-    if (place === 'full') this.#happen(operation, { type: 'refused' })
+    if (place === 'full') this.#dispatch(operation, { type: 'refused' })
     return place
   }
 
-  #setAside(operation: Operation): void {
+  #park(operation: Operation): void {
     change(operation, { phase: 'error', changedAt: this.#deps.clock.now() })
   }
 
@@ -280,12 +282,12 @@ export class Operations implements OperationsReader {
     const { run } = operation
     if (run === undefined) return
     run.superseded = true
-    // An abort might not stop an unpin, and the next run has to wait for its end.
+    // An abort might not stop an unpin, so let it finish before the next run.
     if (!run.isUnpinning) run.request.abort()
   }
 }
 
-/** The fields of an operation are read-only, so that no other file changes them. */
+/** Operation fields are `readonly`, so that only this file can mutate them. */
 const change = (operation: Operation, changes: Partial<Operation>): void => void Object.assign(operation, changes)
 
 const errorOf = (event: TrackerEvent): unknown =>

@@ -2,14 +2,14 @@ import type { AbortOptions, CidText, IpfsConnector } from '@cluster/interface'
 import { isDamagedMark, type LedgerMark, type PinLedger } from './ledger.ts'
 
 /**
- * Which pins in IPFS were made by the cluster, so that it may remove them
- * (docs/content.md#which-pins-of-ipfs-the-cluster-removes). The ledger knows what the cluster has asked for. IPFS knows
- * whether a user has pinned the same since. All changes of the ledger go through here.
+ * Tracks which IPFS pins the cluster has created, and so may remove
+ * (docs/content.md#which-pins-of-ipfs-the-cluster-removes). The ledger records what the cluster has requested, and IPFS
+ * knows whether a user has since pinned the same CID. All ledger updates go through this class.
  */
 export class OwnPins {
   readonly #ledger: PinLedger
   readonly #ipfs: Pick<IpfsConnector, 'ownerOf'>
-  /** Damage that was found since the start. A pin that was running then must not overwrite its entry. */
+  /** CIDs found damaged since startup. A pin that was running at the time must not overwrite their entry. */
   readonly #damaged = new Set<CidText>()
 
   constructor({ ledger, ipfs }: { ledger: PinLedger; ipfs: Pick<IpfsConnector, 'ownerOf'> }) {
@@ -18,22 +18,22 @@ export class OwnPins {
   }
 
   /**
-   * Notes that IPFS is about to pin or unpin. To be awaited before, since after a crash nobody knows whether IPFS has
-   * done it. Returns the previous entry, for `held`.
+   * Records that a pin or unpin is about to be sent to IPFS. Await this first, since after a crash the outcome of the
+   * request is unknown. Returns the previous mark, to be passed to `held`.
    */
   async started(cid: CidText): Promise<LedgerMark | undefined> {
     const mark = await this.#ledger.get(cid)
-    await this.#note(cid, mark, startedMark)
+    await this.#record(cid, mark, startedMark)
     return mark
   }
 
-  /** Notes that IPFS holds the pin. `mark` is its entry, if that is known. */
+  /** Records that IPFS holds the pin. `mark` is its ledger entry, if the caller knows it. */
   async held(cid: CidText, mark?: LedgerMark): Promise<void> {
     // A claim may have been withdrawn meanwhile (`adoption/claims.ts`).
-    await this.#note(cid, mark === undefined || isUnnamed(mark) ? await this.#ledger.get(cid) : mark, heldMark)
+    await this.#record(cid, mark === undefined || isUnnamed(mark) ? await this.#ledger.get(cid) : mark, heldMark)
   }
 
-  /** Notes that IPFS has lost blocks of the pin. Only `repaired` undoes it. */
+  /** Records that IPFS has lost blocks of the pin. Only `repaired` clears this. */
   async damaged(cid: CidText): Promise<void> {
     this.#damaged.add(cid)
     await this.#ledger.set(cid, damagedMark(await this.#ledger.get(cid)))
@@ -43,29 +43,29 @@ export class OwnPins {
     return this.#damaged.has(cid) || isDamagedMark(await this.#ledger.get(cid))
   }
 
-  /** Notes that all blocks of the pin were read back without a fault. */
+  /** Records that all blocks of the pin were read back intact. */
   async repaired(cid: CidText): Promise<void> {
     const mark = startedMark(await this.#ledger.get(cid))
     this.#damaged.delete(cid)
     await this.#ledger.set(cid, mark)
   }
 
-  /** `started`, then `pin`, then `held`, for many CIDs. They share the writes of the ledger. Returns those that are damaged. */
+  /** Runs `started`, `pin` and `held` for a batch of CIDs, with batched ledger writes. Returns the damaged CIDs. */
   async whilePinning(cids: readonly CidText[], pin: () => Promise<void> | undefined): Promise<readonly CidText[]> {
     const read = () => Promise.all(cids.map((cid) => this.#ledger.get(cid)))
     let before = await read()
-    const note = (markOf: (before: LedgerMark | undefined) => LedgerMark) =>
-      Promise.all(new Set(cids.map((cid, i) => this.#note(cid, before[i], markOf))))
-    await note(startedMark)
+    const record = (markOf: (before: LedgerMark | undefined) => LedgerMark) =>
+      Promise.all(new Set(cids.map((cid, i) => this.#record(cid, before[i], markOf))))
+    await record(startedMark)
     await pin()
     if (before.some(isUnnamed)) before = await read()
-    await note(heldMark)
+    await record(heldMark)
     return cids.filter((cid, i) => isDamagedMark(before[i]) || this.#damaged.has(cid))
   }
 
   /**
-   * Takes a pin in IPFS for one of the cluster, even if it has no name: a peer that was here before may have made it.
-   * If the ledger was lost, only pins with the name of the cluster count, since the ledger had known the others.
+   * Claims an IPFS pin for the cluster even if it is unnamed, since this peer's predecessor may have created it. If the
+   * ledger was lost, only pins with the cluster's name are claimed, since only that ledger could identify the others.
    */
   claim(cid: CidText): Promise<void> {
     return this.#ledger.set(cid, this.#ledger.hasLost ? 'started' : 'claimed')
@@ -76,7 +76,7 @@ export class OwnPins {
     this.#damaged.delete(cid)
   }
 
-  /** Whether IPFS has a pin of this CID that the cluster has made. If IPFS cannot tell, the ledger decides. */
+  /** Whether IPFS has a cluster-created pin of this CID. If IPFS cannot tell the owner, the ledger decides. */
   async has(cid: CidText, options: AbortOptions): Promise<boolean> {
     const mark = await this.#ledger.get(cid)
     if (mark === undefined || mark === 'unpinned-damaged') return false
@@ -84,7 +84,7 @@ export class OwnPins {
     return owner === 'cluster' || (owner === 'unnamed' && isUnnamed(mark))
   }
 
-  #note(cid: CidText, before: LedgerMark | undefined, markOf: typeof heldMark): Promise<void> {
+  #record(cid: CidText, before: LedgerMark | undefined, markOf: typeof heldMark): Promise<void> {
     return this.#ledger.set(cid, isDamagedMark(before) || this.#damaged.has(cid) ? damagedMark(before) : markOf(before))
   }
 }

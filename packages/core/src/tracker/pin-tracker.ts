@@ -31,13 +31,13 @@ import { compare, type Difference } from './sweep.ts'
 import { countWork } from './work.ts'
 import { Workers } from './workers.ts'
 
-/** For so many milliseconds, other members are told that content is missing without asking IPFS again. */
+/** How long a "content missing" result is reported to other members without checking IPFS again. */
 const MISSING_FOR_MS = 10_000
 
 /**
- * Makes IPFS hold what the pinset wants of this peer. An event only says which CID to look at: what to do is read from
- * the pinset when the work begins. So the last change of a CID counts, operations of one CID never overlap, and an
- * event that is lost or comes twice does no harm.
+ * Keeps this peer's IPFS node in line with its allocations in the pinset. The tracker is level-triggered: an event only
+ * names a CID, and the action is read from the pinset when the work starts. So the last change of a CID wins,
+ * operations on one CID never overlap, and lost or duplicate events are harmless.
  */
 export class StatePinTracker implements PinTracker, Startable {
   readonly released: ReleasedPins
@@ -48,7 +48,7 @@ export class StatePinTracker implements PinTracker, Startable {
   readonly #own: OwnPins
   #resync: AbortController | undefined
   #started = false
-  /** What has to be compared with the pinset before the operations are complete. */
+  /** What still has to be compared with the pinset before the set of operations is complete. */
   #toCompare: 'ledger' | 'ipfs' | undefined = 'ledger'
   #knowsDamage = false
 
@@ -69,36 +69,36 @@ export class StatePinTracker implements PinTracker, Startable {
     })
     this.released = new ReleasedPins(deps, this.#operations, {
       wake: () => this.#workers.wake(),
-      sweep: (options) => this.#takeUp({ verify: false }, options),
-      away: () => this.#workers.watch.away,
+      sweep: (options) => this.#queueAll({ verify: false }, options),
+      outage: () => this.#workers.watch.outage,
     })
   }
 
-  /** Begins to work, also on what was not finished before the last stop. */
+  /** Starts the workers, and resumes any work left unfinished at the last stop. */
   async start(): Promise<void> {
     this.#started = true
     const { ipfs, logger } = this.#deps
-    if (ipfs.keepsPins) logger.warn('unpin_disable is set: IPFS keeps what leaves the pinset')
+    if (ipfs.keepsPins) logger.warn('unpin_disable is set: pins removed from the pinset stay pinned in IPFS')
     this.#workers.start()
     this.#compareAll({ verify: false })
   }
 
-  /** Aborts everything that runs. The next start goes on with it. */
+  /** Aborts all running operations. They are resumed at the next start. */
   async stop(): Promise<void> {
     this.#resync?.abort()
     this.#operations.stop()
     await this.#workers.stop()
   }
 
-  /** Takes changes of the pinset, in the order of the log. Does not wait for IPFS. */
+  /** Applies pinset changes, in log order. Does not wait for IPFS. */
   apply(changes: readonly StateChange[]): void {
     for (const change of changes) {
       if (change.type === 'pin') this.#operations.want(change.pin.cid, change.pin)
       else if (change.type === 'unpin') this.#operations.want(change.cid, undefined)
-      // Before the start this is not needed, since the start compares everything.
+      // Not needed before `start`, which compares everything anyway.
       else if (this.#started) this.#compareAll({ verify: false })
     }
-    // After all changes are queued, so that pins which come together can share a request.
+    // Wake the workers only after queuing all changes, so that the pins can be batched into one request.
     this.#workers.wake()
   }
 
@@ -116,8 +116,8 @@ export class StatePinTracker implements PinTracker, Startable {
   }
 
   /**
-   * Tries again what has failed. Then compares the pinset with IPFS, pins what is missing, and unpins what is not
-   * wanted.
+   * Retries all failed operations. Then compares the pinset with IPFS, pins what is missing, and unpins what is no
+   * longer allocated here.
    */
   async *recoverAll(options: AbortOptions = {}): AsyncIterable<readonly PinInfo[]> {
     for (const { cid } of this.#operations.failed()) {
@@ -128,12 +128,12 @@ export class StatePinTracker implements PinTracker, Startable {
       yield [await statusOfPin(this.#listing(), cid, pin, options)]
   }
 
-  /** For a pin that has lost blocks. It does not count as pinned until they were fetched from other peers. */
+  /** Repairs a pin that has lost blocks. It does not count as pinned until they have been fetched from other peers. */
   async mend(cid: CidText): Promise<void> {
     const { state, self } = this.#deps
     const pin = await state.get(cid)
     if (pin === undefined || !pinnedHere(pin, self)) return
-    // The operation comes first, so that the pin does not count as pinned even if the ledger cannot be written.
+    // Queue the operation first, so that the pin stops counting as pinned even if the ledger write fails.
     this.#operations.mend(pin, { isKnown: false })
     try {
       await this.#own.damaged(cid)
@@ -142,7 +142,7 @@ export class StatePinTracker implements PinTracker, Startable {
     }
   }
 
-  /** What this peer has of some content, for a member that needs it. IPFS does not search for it. */
+  /** Reports to another member how much of a DAG this peer has, without searching the network. */
   async holding(cid: CidText, options: AbortOptions): Promise<Holding> {
     const { ipfs, ledger, clock } = this.#deps
     const operation = this.#operations.get(cid)
@@ -154,14 +154,14 @@ export class StatePinTracker implements PinTracker, Startable {
   }
 
   /**
-   * To be called when IPFS is connected with another member. Kubo does not ask a new peer for content that it is searching
-   * for already, so these pins are started again.
+   * Call this when IPFS has connected to another member's node. Kubo does not ask a new peer for content that it is
+   * already searching for, so those pins are restarted.
    */
   searchAgain(): void {
     this.#workers.searchAgain()
   }
 
-  /** Whether something is still to be done in IPFS, or to be tried again. */
+  /** Whether an operation for the CID is queued, running or waiting for a retry. */
   isBusy(cid: CidText): boolean {
     return this.#operations.has(cid)
   }
@@ -175,33 +175,33 @@ export class StatePinTracker implements PinTracker, Startable {
     return listDeviations(this.#operations, this.#deps)
   }
 
-  /** False after a start, a snapshot or an outage of IPFS, until the whole pinset was compared. */
+  /** False after startup, a snapshot or an IPFS outage, until the whole pinset has been compared. */
   get hasCompared(): boolean {
-    return this.#toCompare === undefined && this.#workers.watch.away === undefined
+    return this.#toCompare === undefined && this.#workers.watch.outage === undefined
   }
 
-  /** Compares the pinset with the pins of IPFS, and queues what is missing. Throws if IPFS does not list its pins. */
+  /** Compares the pinset with the pins in IPFS, and queues what is missing. Throws if IPFS cannot list its pins. */
   async verify(options: AbortOptions): Promise<void> {
-    await this.#takeUp({ verify: true }, options)
+    await this.#queueAll({ verify: true }, options)
   }
 
-  /** How much is left to do. */
+  /** Counts the pending operations. */
   work(): Promise<PeerWork> {
     return countWork(this.#operations)
   }
 
-  /** Everything this peer knows of one CID, for `pin explain`. */
+  /** Everything this peer knows about one CID, for `pin explain`. */
   async explain(cid: CidText): Promise<TrackerExplanation> {
-    const { away } = this.#workers.watch
+    const { outage } = this.#workers.watch
     const { ledger, clock } = this.#deps
     const operation = this.#operations.get(cid)
     const queued = operation && this.#operations.queue.whereIs(operation)
-    return explain(operation, { queued, away, paused: this.#workers.paused, ledger, clock, cid })
+    return explain(operation, { queued, outage, paused: this.#workers.paused, ledger, clock, cid })
   }
 
   /**
-   * For garbage collection: no pin begins until the returned function is called. With `untilIdle` it resolves when no
-   * pin runs any more.
+   * Pauses pinning for garbage collection, until the returned function is called. With `untilIdle`, it resolves only
+   * when no pin is running.
    */
   async pause({ untilIdle, ...options }: { untilIdle: boolean } & AbortOptions): Promise<() => void> {
     const resume = this.#workers.pausePins()
@@ -215,21 +215,20 @@ export class StatePinTracker implements PinTracker, Startable {
   }
 
   /**
-   * Pins everything that the pinset wants here, as far as its content is here. Otherwise garbage collection would
-   * delete that, and it may be the only copy. To be called after `pause`, and when this peer knows the newest pinset.
-   * Throws GC_MUST_WAIT.
+   * Pins all content that is allocated to this peer and already stored locally. Otherwise garbage collection would
+   * delete it, and it may be the only replica. Call this after `pause`, with an up-to-date pinset. Throws GC_MUST_WAIT.
    */
   async pinWhatIsHere(options: AbortOptions): Promise<void> {
-    await this.#takeUp({ verify: true }, options).catch((err: unknown) => {
+    await this.#queueAll({ verify: true }, options).catch((err: unknown) => {
       options.signal?.throwIfAborted()
-      throw mustWait(`IPFS does not say what it holds: ${errorText(err)}`, err)
+      throw mustWait(`cannot list the pins in IPFS: ${errorText(err)}`, err)
     })
     // All workers share one iterator.
     const operations = this.#operations.toTake()
     let refusal: Error | undefined
     const pinNext = async (): Promise<void> => {
       for (const operation of operations) {
-        // Again, if the pin has changed meanwhile.
+        // Repeat if the pin has changed meanwhile.
         while (isWaitingPin(operation)) {
           if (refusal !== undefined || options.signal?.aborted) return
           this.#operations.take(operation)
@@ -263,10 +262,10 @@ export class StatePinTracker implements PinTracker, Startable {
     this.#workers.wake()
   }
 
-  /** Compares the whole pinset with the ledger, or with IPFS if `verify`, while other work goes on. */
+  /** Compares the whole pinset with the ledger (or with IPFS, if `verify`) in the background. */
   #compareAll({ verify }: { verify: boolean }): void {
     this.#resync?.abort()
-    // A comparison with IPFS that was cut off is still due.
+    // An interrupted comparison with IPFS is still pending.
     if (verify || this.#toCompare !== 'ipfs') this.#toCompare = verify ? 'ipfs' : 'ledger'
     const control = new AbortController()
     this.#resync = control
@@ -276,15 +275,15 @@ export class StatePinTracker implements PinTracker, Startable {
   async #compareUntil(signal: AbortSignal, verify: boolean): Promise<void> {
     const { logger } = this.#deps
     try {
-      const found = await this.#takeUp({ verify }, { signal })
-      if (found > 0) logger.info('found pins to bring in line with the pinset', { found })
+      const found = await this.#queueAll({ verify }, { signal })
+      if (found > 0) logger.info('found pins that are out of sync with the pinset', { found })
     } catch (err) {
-      if (!signal.aborted) logger.error('cannot compare the pinset with IPFS; the next recover does', { err })
+      if (!signal.aborted) logger.error('cannot compare the pinset with IPFS; the next recover will retry', { err })
     }
   }
 
-  /** Queues what is left to do. Gives how many operations that are. */
-  async #takeUp({ verify }: { verify: boolean }, options: AbortOptions): Promise<number> {
+  /** Queues an operation for each difference, and returns their number. */
+  async #queueAll({ verify }: { verify: boolean }, options: AbortOptions): Promise<number> {
     let found = 0
     for await (const _ of this.#queueDifferences({ verify }, options)) found++
     return found
@@ -292,14 +291,14 @@ export class StatePinTracker implements PinTracker, Startable {
 
   async *#queueDifferences({ verify }: { verify: boolean }, options: AbortOptions): AsyncIterable<Difference> {
     const resync = this.#resync
-    // The comparison reads the ledger as it was at its beginning, without the pins that succeed meanwhile.
+    // The comparison reads the ledger as of its start, so it misses pins that succeed meanwhile.
     const pinnedSince = new CidSet()
     const onPinned = (cid: CidText) => pinnedSince.add(cid)
     this.#finished.add(onPinned)
     try {
       for await (const difference of compare({ ...this.#listing(), verify }, options)) {
         const { cid, pin, isDamaged } = difference
-        // Operations that run already, or wait for their next try, do not count.
+        // Skip CIDs that already have a running or pending operation.
         if ((verify || isDamaged) && this.#operations.has(cid)) continue
         if (isDamaged && pin !== undefined) this.#operations.mend(pin, { isKnown: true })
         else if (pin !== undefined && pinnedHere(pin, this.#deps.self) && pinnedSince.has(cid)) continue
@@ -313,7 +312,7 @@ export class StatePinTracker implements PinTracker, Startable {
     }
     options.signal?.throwIfAborted()
     this.#knowsDamage = true
-    // A snapshot or an outage of IPFS meanwhile has made this comparison out of date.
+    // A snapshot or an IPFS outage in the meantime would have made this comparison stale.
     if (resync === this.#resync) this.#toCompare = undefined
   }
 

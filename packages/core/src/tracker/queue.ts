@@ -6,17 +6,17 @@ import type { End } from './ranked.ts'
 export type QueueName = 'priority' | 'normal' | 'unpin'
 
 export interface QueueConfig {
-  /** Entries of each queue. */
+  /** Maximum entries per queue. */
   maxPinQueueSize: number
-  /** Milliseconds after which a pin that still waits loses its priority. */
+  /** The age after which a queued pin loses its priority. */
   priorityPinMaxAgeMs: number
   priorityPinMaxRetries: number
 }
 
-/** Of this many picks, each of the later lanes goes first once. Otherwise the first lane could keep them waiting for ever. */
+/** Out of this many picks, each lower-priority lane goes first once, so that the first lane cannot starve them. */
 const FAIRNESS = 10
 
-/** The pins that wait for one kind of slot, in lanes that are served in this order. */
+/** The pins waiting for one kind of slot, in lanes of descending priority. */
 class Lanes {
   readonly all: readonly Lane[]
   #picks = 0
@@ -33,7 +33,7 @@ class Lanes {
     return size
   }
 
-  /** The lane whose turn it is, among those that `isOpen` accepts. */
+  /** Picks the next lane to serve, among those that `isOpen` accepts. */
   pick(isOpen: (lane: Lane) => boolean = () => true): Lane | undefined {
     const lanes = this.all.filter((lane) => lane.size > 0 && isOpen(lane))
     if (lanes.length === 0) return undefined
@@ -41,7 +41,7 @@ class Lanes {
     return lanes[(FAIRNESS - this.#picks) % FAIRNESS] ?? lanes[0]
   }
 
-  /** Takes turns between the ends, so that neither the pin before a burst nor the one after it waits for the burst. */
+  /** Alternates between both ends, so that pins queued just before or after a burst do not wait for the whole burst. */
   eitherEnd(lane: Lane): End {
     if (this.#turned.delete(lane)) return 'newest'
     this.#turned.add(lane)
@@ -49,7 +49,7 @@ class Lanes {
   }
 }
 
-/** Young first attempts, old first attempts, and deferred pins. */
+/** Lanes for first attempts of recent pins, first attempts of old pins, and deferred pins. */
 class FetchLanes extends Lanes {
   readonly priority: Lane
   readonly normal: Lane
@@ -64,9 +64,9 @@ class FetchLanes extends Lanes {
 }
 
 /**
- * Operations that wait for a worker. Pins wait apart by their `route`. Within one, young pins go first
- * (docs/go/cluster.md#the-queue-of-pins), and first attempts before retries. Among local pins, those that can share a
- * request go before those that need one for themselves.
+ * Operations waiting for a worker. Pins are queued separately by `route`. Within a route, recent pins go first
+ * (docs/go/cluster.md#the-queue-of-pins), and first attempts go before retries. Among local pins, those that can be
+ * batched go before those that need their own request.
  */
 export class OperationQueue {
   readonly #config: QueueConfig
@@ -76,8 +76,8 @@ export class OperationQueue {
   readonly #routes: { readonly local: Lanes } & Readonly<Record<Exclude<Route, 'local'>, FetchLanes>>
   readonly #unpin: Lane
   /**
-   * Pins that other peers hold now. These peers are asked first, which can take long, so the unpins have a queue of
-   * their own.
+   * Pins that have moved to other peers. Those peers have to confirm their replicas first, which can be slow, so these
+   * unpins are queued separately.
    */
   readonly #remote: Lane
   /** Pins whose root is being checked. They still count as queued. */
@@ -86,10 +86,10 @@ export class OperationQueue {
   readonly #pinLanes: Lanes
   /** The lanes that new operations enter. Only these have backlogs. */
   readonly lanes: readonly Lane[]
-  /** The last local attempt has found content missing. Until one succeeds, local pins are taken from both ends, too. */
+  /** The last local attempt found content missing. Until one succeeds, local pins are also taken from both ends. */
   isMissingContent = false
 
-  /** `onMovedUp`: an operation of a backlog has become an object. */
+  /** `onMovedUp` is called when an operation leaves a backlog and becomes an object. */
   constructor(config: QueueConfig, onMovedUp: (operation: Operation) => void) {
     const lane = () => new Lane(onMovedUp)
     const lanes = () => new FetchLanes(lane(), lane(), lane())
@@ -106,7 +106,7 @@ export class OperationQueue {
     this.lanes = [this.#shared, this.#single, this.#normal, this.#unpin, this.#remote]
   }
 
-  /** Pin operations that wait. */
+  /** The number of queued pin operations. */
   get pins(): number {
     return this.#pinLanes.size + this.#checking.size
   }
@@ -116,14 +116,14 @@ export class OperationQueue {
   }
 
   /**
-   * How many pins may share a request. Those in the normal queue are all counted, since checking each would take too
-   * long.
+   * Estimates how many pins can be batched. It counts the whole normal queue, since checking each pin would be too
+   * slow.
    */
   get sharing(): number {
     return this.#shared.size + this.#normal.size
   }
 
-  /** Tells where it waits now. `full`: the queue that it belongs to has no room. */
+  /** Returns where the operation was queued, or `full` if its queue is full. */
   push(operation: Operation, options: { isNew: boolean }): 'front' | 'backlog' | 'full' {
     const lane = this.#laneOf(operation)
     return this.#sizeOfQueueWith(lane) >= this.#config.maxPinQueueSize ? 'full' : lane.push(operation, options)
@@ -134,7 +134,7 @@ export class OperationQueue {
     if (!this.#checking.delete(operation)) for (const lane of lanes) if (lane.delete(operation.cid)) return
   }
 
-  /** The next local pin, and up to `max` in all of its neighbours that may share its request. */
+  /** Takes the next local pin, plus neighbours that can be batched with it, up to `max` pins in total. */
   nextLocal(max: number): readonly Operation[] {
     const lane = this.#routes.local.pick()
     if (lane === undefined) return []
@@ -152,7 +152,7 @@ export class OperationQueue {
     return together
   }
 
-  /** The next local pin if there is one that gets a request by itself. */
+  /** Takes the next local pin if it needs its own request. */
   nextSingle(): readonly Operation[] {
     const lane = this.#single.size > 0 ? this.#single : this.#normal
     const end = lane === this.#single ? this.#localEnd(lane) : 'oldest'
@@ -162,7 +162,7 @@ export class OperationQueue {
     return [next]
   }
 
-  /** The pin stays queued until it is deleted. */
+  /** Takes the next pin whose root has to be checked. It counts as queued until it is deleted. */
   nextCheck(): Operation | undefined {
     const operation = this.nextFetch('check', { mayBeDeferred: true })
     if (operation !== undefined) this.#checking.add(operation)
@@ -176,7 +176,7 @@ export class OperationQueue {
   nextFetch(route: Exclude<Route, 'local'>, { mayBeDeferred }: { mayBeDeferred: boolean }): Operation | undefined {
     const lanes = this.#routes[route]
     const lane = lanes.pick((each) => mayBeDeferred || each !== lanes.deferred)
-    // What a member holds arrives quickly, so it keeps its order, in which the most urgent repairs come first.
+    // Content held by a member arrives quickly, so keep the FIFO order, in which the most urgent repairs come first.
     return lane?.take(route === 'member' || lane === lanes.deferred ? 'oldest' : lanes.eitherEnd(lane))
   }
 
@@ -188,7 +188,7 @@ export class OperationQueue {
     return this.#remote.take('oldest')
   }
 
-  /** Where an operation waits, and how many have come before it for the same kind of slot. */
+  /** The queue that an operation is in, and how many operations are ahead of it for the same kind of slot. */
   whereIs(operation: Operation): { queue: QueueName; position: number } | undefined {
     const isPin = operation.kind === 'pin'
     const queue = !isPin ? 'unpin' : operation.priority ? 'priority' : 'normal'
@@ -201,7 +201,7 @@ export class OperationQueue {
     return this.isMissingContent ? this.#routes.local.eitherEnd(lane) : 'oldest'
   }
 
-  /** The limit is for the priority queue and the normal queue, whatever the routes of their pins. */
+  /** The size limit applies to the priority queue and to the normal queue, each summed over all routes. */
   #sizeOfQueueWith(lane: Lane): number {
     if (lane === this.#unpin || lane === this.#remote) return lane.size
     const { size, all } = this.#priorityLanes
@@ -227,10 +227,10 @@ function positionIn(lanes: readonly Lane[], cid: CidText): number | undefined {
   return undefined
 }
 
-/** Whether a pin is young enough, and has had few enough attempts, to go first. */
+/** Whether a pin is recent enough, and has had few enough attempts, to get priority. */
 export const hasPriority = ({ createdAt, attempts }: Operation, config: QueueConfig, now: number): boolean =>
   now < createdAt + config.priorityPinMaxAgeMs && attempts <= config.priorityPinMaxRetries
 
-/** Whether it may share a request with others. */
+/** Whether a pin can be batched with others into one request. */
 export const isShareable = ({ route, isSingle, attempts }: Operation): boolean =>
   route === 'local' && !isSingle && attempts === 0

@@ -4,10 +4,10 @@ interface Entry<K, V> {
   readonly rank: number
 }
 
-/** Removed entries stay in the heaps until they reach the top, or outnumber the others by this many. */
+/** Deletion is lazy: entries stay in the heaps until they reach the top, or outnumber the live ones by this many. */
 const STALE_MAX = 1_000
 
-/** A double-ended priority queue with keys. Members leave from the lowest or the highest rank, in O(log n). */
+/** A keyed double-ended priority queue. Removes the member with the lowest or highest rank in O(log n). */
 export class Ranked<K, V> {
   readonly #members = new Map<K, Entry<K, V>>()
   readonly #lowest = new Heap<Entry<K, V>>(1)
@@ -66,7 +66,7 @@ export class Ranked<K, V> {
   }
 }
 
-/** Ranks count arrivals, so the lowest one is the oldest. */
+/** Ranks are assigned in arrival order, so the lowest is the oldest. */
 export type End = 'oldest' | 'newest'
 
 /** A binary heap. With `sign` 1 the lowest rank is at the top, with -1 the highest. */

@@ -9,8 +9,8 @@ const POLL_MS = 20
 interface Tracker {
   wake(): void
   sweep(options: AbortOptions): Promise<unknown>
-  /** Set while IPFS does not answer. */
-  away(): unknown
+  /** Returns a value while IPFS is unreachable, and undefined otherwise. */
+  outage(): unknown
 }
 
 /** Unpins content in IPFS when its grace period has ended. */
@@ -18,7 +18,7 @@ export class ReleasedPins {
   readonly #deps: TrackerDeps
   readonly #operations: Operations
   readonly #tracker: Tracker
-  /** Queues everything that IPFS has beyond the pinset and the holds. */
+  /** Queues unpins for all cluster pins in IPFS that are neither in the pinset nor in a grace period. */
   readonly unpinAll: (options: AbortOptions) => Promise<unknown>
 
   constructor(deps: TrackerDeps, operations: Operations, tracker: Tracker) {
@@ -32,14 +32,14 @@ export class ReleasedPins {
     return isPinMark(await this.#deps.ledger.get(cid))
   }
 
-  /** The CIDs that the cluster has pinned in IPFS, and that are not in the pinset. */
+  /** Yields the CIDs that the cluster has pinned in IPFS but that are not in the pinset. */
   async *unwanted(options: AbortOptions): AsyncGenerator<CidText> {
     const { ledger, state } = this.#deps
     for await (const chunk of ledger.list(options))
       for (const [cid, mark] of chunk) if (isPinMark(mark) && (await state.get(cid)) === undefined) yield cid
   }
 
-  /** Queues the unpins, and returns how many of the CIDs IPFS has. */
+  /** Queues unpins for those of the CIDs that are pinned in IPFS, and returns their number. */
   async unpin(cids: readonly CidText[]): Promise<number> {
     const { state, ipfs } = this.#deps
     let queued = 0
@@ -52,13 +52,16 @@ export class ReleasedPins {
     return queued
   }
 
-  /** Resolves when IPFS has only held CIDs beyond the pinset. Throws IPFS_FAILED; the tracker retries by itself. */
+  /**
+   * Resolves when all removed pins are unpinned in IPFS, except those in a grace period. Throws IPFS_FAILED, in which
+   * case the tracker keeps retrying.
+   */
   async whenUnpinned(options: AbortOptions): Promise<void> {
     const { clock, isHeld } = this.#deps
     for await (const cid of this.unwanted(options)) {
       if (isHeld?.(cid)) continue
       for (let run = this.#operations.get(cid); run?.kind === 'unpin'; run = this.#operations.get(cid)) {
-        if (run.phase === 'error' || this.#tracker.away() !== undefined)
+        if (run.phase === 'error' || this.#tracker.outage() !== undefined)
           throw new ClusterError('IPFS_FAILED', { why: `cannot unpin ${cid} yet: ${run.error || 'IPFS is down'}` })
         await pause(clock, POLL_MS, options.signal)
       }

@@ -7,7 +7,7 @@ import {
   type ReplicaSource,
 } from '@cluster/interface'
 import type { Run } from './operation.ts'
-import { noteProgress } from './run.ts'
+import { recordProgress } from './run.ts'
 
 export interface RepairDeps {
   ipfs: Pick<IpfsConnector, 'readBack'>
@@ -16,7 +16,9 @@ export interface RepairDeps {
   logger: Logger
 }
 
-/** Reads all blocks of a pin, and stores again what IPFS has lost. Throws CONTENT_DAMAGED, with the remedy, if that fails. */
+/**
+ * Reads all blocks of a pin and refetches the lost ones. On failure, throws CONTENT_DAMAGED, which names the remedy.
+ */
 export async function repairBlocks(
   { ipfs, copiesOf, clock, logger }: RepairDeps,
   pin: Pin,
@@ -26,10 +28,10 @@ export async function repairBlocks(
   const { cid } = pin
   if (run.isOffline) throw new ClusterError('CONTENT_NOT_HERE', { cid })
   const onProgress = (progress: { blocks: number | undefined; bytes: number | undefined }) =>
-    noteProgress(run, progress, clock)
+    recordProgress(run, progress, clock)
   const found = await ipfs.readBack?.(pin, { isWhole: true, copiesOf: copiesOf(pin), onProgress, signal })
   if (found === undefined) return
   const { bad, repaired = found.mended, why } = found
-  if (repaired > 0) logger.info('blocks that IPFS had lost were fetched again', { cid, blocks: repaired })
+  if (repaired > 0) logger.info('refetched blocks that IPFS had lost', { cid, blocks: repaired })
   if (bad > 0) throw new ClusterError('CONTENT_DAMAGED', { cid, blocks: bad, why })
 }

@@ -1,11 +1,13 @@
-/** The interest of one run in a request to IPFS. */
+/** One run's reference to a possibly batched IPFS request. */
 export interface RequestShare {
   readonly isAborted: boolean
-  /** This run does not need the request any more. When no run needs it, it is aborted. */
+  /** Drops this run's reference. The request is aborted when no run needs it any more. */
   abort(): void
 }
 
-/** A request to IPFS for one run or several. All share one signal: to make one for each takes as long as a small pin. */
+/**
+ * An IPFS request for one or more runs. They share one signal, since creating a signal costs as much as a small pin.
+ */
 export class IpfsRequest {
   readonly #control = new AbortController()
   #wantedBy = 0

@@ -2,23 +2,26 @@ import type { CidText, Clock, Timer } from '@cluster/interface'
 import { Fifo } from './fifo.ts'
 import type { Operation } from './operation.ts'
 
-/** Milliseconds until an operation that failed n times is tried again. */
+/** The retry delay after the first, second, ... failure. */
 const DELAYS_MS = [10_000, 30_000, 60_000, 120_000, 300_000, 600_000] as const
-/** A retained replica is dropped soon after others confirm theirs. With more than so many waiting, it backs off as usual. */
+/**
+ * Caps the backoff of retained replicas, so that they are unpinned soon after other peers confirm theirs. With more
+ * than `max` waiting, the normal backoff applies.
+ */
 const RETAINED = { step: 2, max: 3_000 }
-/** So many operations are queued again in one turn of the event loop. */
+/** Maximum operations requeued per event-loop iteration. */
 const BATCH = 500
 
 /**
- * Holds failed operations until their next try. There are only a few delays. Operations with the same delay are due in
- * the order in which they came. So there is a list for each delay, and one timer for all.
+ * Holds failed operations until their next retry. There are only a few distinct delays, and operations with the same
+ * delay become due in arrival order. So one FIFO per delay and a single timer are enough.
  */
 export class Retries {
   readonly #clock: Clock
   readonly #onDue: (operation: Operation) => void
   readonly #lists = DELAYS_MS.map((delayMs) => ({ delayMs, waiting: new Fifo<CidText, Waiting>() }))
   #timer: Timer | undefined
-  /** Monotonic milliseconds at which the timer fires. */
+  /** When the timer fires, in monotonic milliseconds. */
   #timerDue = 0
 
   constructor(clock: Clock, onDue: (operation: Operation) => void) {
@@ -26,7 +29,7 @@ export class Retries {
     this.#onDue = onDue
   }
 
-  /** Gives the time of the wall clock at which it is due. */
+  /** Schedules a retry, and returns the wall-clock time at which it is due. */
   add(operation: Operation): number | undefined {
     const isPrompt =
       operation.errorCode === 'COPIES_PENDING' && (this.#lists[RETAINED.step - 1]?.waiting.size ?? 0) < RETAINED.max
@@ -58,7 +61,7 @@ export class Retries {
     this.#timerDue = due
     this.#timer = this.#clock.schedule(due - this.#clock.monotonic(), () => {
       this.#timer = undefined
-      this.#handBack()
+      this.#requeueDue()
       this.#arm()
     })
   }
@@ -72,7 +75,7 @@ export class Retries {
     return earliest
   }
 
-  #handBack(): void {
+  #requeueDue(): void {
     const now = this.#clock.monotonic()
     let left = BATCH
     for (const { waiting } of this.#lists) {

@@ -4,16 +4,16 @@ import type { IpfsWatch } from './ipfs-watch.ts'
 import type { Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
 
-const AT_ONCE = 8
+const CONCURRENCY = 8
 
-/** Whether IPFS stores the root block. It does not search for it. */
+/** Whether IPFS stores the root block locally. Does not search the network. */
 export async function hasRoot(ipfs: Pick<IpfsConnector, 'blockGet'>, cid: CidText, options: AbortOptions) {
   try {
     await ipfs.blockGet(cid, { ...options, isOffline: true })
     return true
   } catch (err) {
     if (isClusterError(err, 'CONTENT_NOT_HERE')) return false
-    // If IPFS does not tell, it may have the block.
+    // If the lookup fails, IPFS may still have the block.
     if (isClusterError(err, 'IPFS_FAILED')) return true
     throw err
   }
@@ -27,12 +27,12 @@ export interface RootChecksDeps {
 }
 
 /**
- * Sorts out pins whose content is not here, with one cheap request each. A check is no attempt: the pin counts as queued
- * meanwhile, and takes no slot.
+ * Filters out pins whose content is not local, with one cheap request each. A check is not an attempt: the pin still
+ * counts as queued, and takes no slot.
  */
 export class RootChecks {
   readonly #deps: RootChecksDeps
-  /** One for each check, since more than ten listeners on one signal cause a warning. */
+  /** One controller per check, since more than ten listeners on one signal trigger a warning. */
   readonly #running = new Set<AbortController>()
 
   constructor(deps: RootChecksDeps) {
@@ -40,7 +40,7 @@ export class RootChecks {
   }
 
   get hasRoom(): boolean {
-    return this.#running.size < AT_ONCE
+    return this.#running.size < CONCURRENCY
   }
 
   stop(): void {
@@ -55,11 +55,11 @@ export class RootChecks {
     this.#running.add(control)
     const mayBeHere = await hasRoot(ipfs, cid, { signal: control.signal }).catch((err: unknown) => {
       if (isIpfsAway(err)) watch.report(err)
-      // The offline pin that follows reports the error, if it lasts.
+      // If the error persists, the offline pin that follows reports it.
       return true
     })
     this.#running.delete(control)
-    // The answer is out of date if the pin was queued anew meanwhile: an add may have stored the content.
+    // The result is stale if the pin was requeued meanwhile, since an add may have stored the content.
     if (operations.queue.isBeingChecked(operation) && operation.rank === rank) operations.checked(operation, mayBeHere)
     wake()
   }

@@ -2,31 +2,33 @@ import { type Clock, isClusterError, type Pin, type PinProgress } from '@cluster
 import type { Operation, Progress, Run } from './operation.ts'
 import type { RequestShare } from './request.ts'
 
-/** If a pin gets no block for so many milliseconds, the next pin may begin. The first one goes on beside it. */
+/**
+ * A pin that receives no block for this long counts as stalled. It keeps running, but frees its slot for the next pin.
+ */
 const STALL_AFTER_MS = 5_000
-/** The same if IPFS does not tell its progress. Most likely there is some, so this is longer. */
-const SILENT_STALL_AFTER_MS = 120_000
+/** The stall timeout if IPFS does not report progress. It is longer, since the pin is most likely progressing. */
+const UNREPORTED_STALL_AFTER_MS = 120_000
 
 export interface Running {
   readonly operation: Operation
   readonly run: Run
 }
 
-/** How a run has ended. */
+/** How a run ended. */
 export type Outcome =
   | { type: 'done' }
-  /** It goes back into the queue. `why` is the reason if only content that is here was to be pinned. */
+  /** The operation is requeued. `why` is the error, if the run was to pin only local content for garbage collection. */
   | { type: 'aborted'; why?: unknown }
   | { type: 'failed'; err: unknown }
-  /** A request that it could share with others has failed, and IPFS does not say for which pin. */
+  /** A batched request has failed, and IPFS does not report which pin caused it. */
   | { type: 'single' }
   /** An offline request has shown that IPFS lacks some of the content. */
   | { type: 'missing' }
-  /** The ledger says that IPFS has lost blocks of the pin, which the operation did not know. */
+  /** The ledger marks the pin as damaged, which the operation did not know yet. */
   | { type: 'damaged' }
-  /** It is an update whose root is here. An offline request would read all of its content. */
+  /** The pin is an update whose root is local. An offline request would read all of its content. */
   | { type: 'update' }
-  /** Nothing was done, since the pinset has changed. It has `pin` now, or no pin of this CID. */
+  /** Nothing was done, because the pinset has changed. `pin` is its current entry for the CID, if any. */
   | { type: 'outdated'; pin: Pin | undefined }
 
 export const newRun = (request: RequestShare, kind: Pick<Run, 'isDeferred' | 'isOffline'>, clock: Clock): Run => ({
@@ -44,7 +46,7 @@ export const newRun = (request: RequestShare, kind: Pick<Run, 'isDeferred' | 'is
   isOffline: kind.isOffline,
 })
 
-export const noteProgress = (run: Run, { blocks, bytes }: PinProgress, clock: Clock): void => {
+export const recordProgress = (run: Run, { blocks, bytes }: PinProgress, clock: Clock): void => {
   const before = run.blocks
   const isCount = blocks !== undefined && before !== undefined
   if (isCount && blocks <= before && (bytes ?? 0) <= (run.bytes ?? 0)) return
@@ -55,29 +57,29 @@ export const noteProgress = (run: Run, { blocks, bytes }: PinProgress, clock: Cl
   run.stalled = false
 }
 
-/** Whether IPFS has got no block yet, or none for a while. */
+/** Whether IPFS has received no block yet, or none for a while. */
 export const isSearching = ({ blocks, stalled }: Pick<Run, 'blocks' | 'stalled'>): boolean => blocks === 0 || stalled
 
-/** Marks a run as stalled if it has got no block for too long. */
+/** Marks a run as stalled if it has received no block for too long. */
 export const checkForStall = (run: Run, clock: Clock): void => {
-  const limit = run.blocks === undefined ? SILENT_STALL_AFTER_MS : STALL_AFTER_MS
+  const limit = run.blocks === undefined ? UNREPORTED_STALL_AFTER_MS : STALL_AFTER_MS
   if (clock.monotonic() - run.lastProgress >= limit) run.stalled = true
 }
 
 /**
- * For how many milliseconds a pin has made no progress, over all of its runs. Each run counts the blocks that are here
- * anew, so only more blocks than ever are progress.
+ * Milliseconds that a pin has gone without progress, across all its runs. Each run recounts the blocks that are already
+ * stored, so only a new highest block count is progress.
  */
 export const stalledMsOf = ({ stalledMs, mostBlocks }: Operation, run: Run, clock: Clock): number => {
   if (run.isOffline || run.blocks === undefined) return stalledMs
   return clock.monotonic() - run.lastProgress + (run.blocks > mostBlocks ? 0 : stalledMs)
 }
 
-/** The progress of a run that has ended; undefined if no block came, or something else has to be done by now. */
+/** The progress of a finished run; undefined if no block arrived or the run was superseded. */
 export const reachedBy = ({ superseded, startedAt, blocks, bytes, lastProgressAt }: Run): Progress | undefined =>
   superseded || !blocks ? undefined : { startedAt, blocks, bytes, lastProgressAt }
 
-/** Ignores that the content is not here, or that a user has pinned it. */
+/** Swallows the errors for content that is not local or is pinned by a user. */
 export const unlessNotHere = (pin: Promise<void>): Promise<void> =>
   pin.catch((err: unknown) => {
     if (!isClusterError(err, 'CONTENT_NOT_HERE') && !isClusterError(err, 'PINNED_BY_USER')) throw err

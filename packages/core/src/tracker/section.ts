@@ -8,28 +8,28 @@ export const trackerSection = about(
   z.strictObject({
     max_pin_queue_size: about(
       positiveInt.meta({ hidden: true }).prefault(defaults.maxPinQueueSize),
-      'How many pins, and how many unpins, may wait. Those beyond fail, and are tried again later.',
-      'More: more memory, if so many come.',
+      'Maximum length of the pin queue, and of the unpin queue. Operations beyond it fail and are retried later.',
+      'Larger: a long queue uses more memory.',
     ),
     concurrent_pins: about(
       orDefault(defaults.concurrentPins)
         .refine((n) => n > 0, { error: 'must be larger than 0' })
         .prefault(defaults.concurrentPins),
-      'How many pins make progress at the same time, counted apart for content that is local, that a member holds, and that must be searched for.',
-      'More: many small pins are done sooner, with more load on IPFS. Fewer: slow ones hold up the others. 0: the default.',
+      'Maximum concurrent pins, not counting stalled ones. The limit applies separately to content that is local, that a member holds, and that must be searched for.',
+      'Larger: higher throughput for small pins, with more load on IPFS. Smaller: slow pins block the others. 0: the default.',
     ),
     priority_pin_max_age: about(
       positiveDuration.prefault(formatGoDuration(defaults.priorityPinMaxAgeMs)),
-      'Pins that are younger go before all others.',
-      'Longer: a backlog of old pins is worked off together with new ones. Shorter: old pins wait while new ones come.',
+      'Pins younger than this have priority in the queue.',
+      'Longer: new pins compete with a backlog of old ones. Shorter: old pins wait while new ones keep arriving.',
     ),
     priority_pin_max_retries: about(
       positiveInt.prefault(defaults.priorityPinMaxRetries),
-      'Pins that have failed more often go after all others.',
-      'More: pins whose content cannot be found delay the others for longer.',
+      'Pins that have failed more often than this lose their priority in the queue.',
+      'Larger: pins whose content cannot be found delay the others for longer.',
     ),
   }),
-  'How this peer has its IPFS pin what the pinset wants of it.',
+  'The pin tracker, which pins and unpins content in IPFS to match the allocations of this peer.',
 )
 
 export const trackerConfigOf = (section: z.output<typeof trackerSection>): TrackerConfig => ({

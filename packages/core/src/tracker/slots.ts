@@ -1,9 +1,9 @@
 import type { Operation, Run } from './operation.ts'
 
-/** So many times `concurrentPins` may wait for content beside the others. */
+/** Up to this multiple of `concurrentPins` may be stalled, in addition to the active pins. */
 const STALLED_FACTOR = 4
 
-/** The requests to IPFS that run for one kind of content. A stalled run leaves its slot to the next pin, and goes on. */
+/** Limits concurrent IPFS requests for one kind of content. A stalled run keeps running, but frees its slot. */
 export class Slots {
   readonly runs = new Map<Run, Operation>()
   readonly #count: number
@@ -16,16 +16,16 @@ export class Slots {
     return this.runs.size < this.#count || (!this.#isCrowded && this.#active().length < this.#count)
   }
 
-  /** Deferred pins get half of the slots at most, so that a first attempt need not wait for them to stall. */
+  /** Deferred pins get at most half of the slots, so that a first attempt need not wait for them to stall. */
   get hasRoomForDeferred(): boolean {
     return this.#active().filter(({ isDeferred }) => isDeferred).length < this.#count / 2
   }
 
   /**
-   * Aborts a stalled run if only their number keeps the next pin from starting. Those that have waited longest are spared:
-   * otherwise, in a long queue, no pin would reach `pin_timeout` for hours.
+   * Aborts a stalled run if only the number of stalled runs blocks the next pin. The longest-stalled runs are spared:
+   * otherwise, with a long queue, no pin would reach `pin_timeout` for hours.
    */
-  giveWay(): void {
+  preemptStalled(): void {
     if (!this.#isCrowded || this.#active().length >= this.#count) return
     const runs = [...this.runs.keys()]
     if (runs.some(({ request }) => request.isAborted)) return

@@ -5,46 +5,46 @@ import { pinnedHere } from './pinned-here.ts'
 import { isSearching, type Outcome } from './run.ts'
 
 /**
- * When IPFS answers again, pins with up to so many attempts go on at once. A pin that has had more may be the reason
- * why IPFS has crashed, as a huge pin on a machine with little memory.
+ * When IPFS is back, pins with at most this many attempts are retried immediately. A pin with more may be what crashed
+ * IPFS, such as a huge pin on a machine with little memory.
  */
 const PROMPT_ATTEMPTS = 2
 const QUEUE_FULL = 'pin/unpin operation queue is full. Try increasing max_pin_queue_size'
 
-/** What has to be done with a CID. */
+/** The desired operation for a CID. */
 export type Target = Pick<Operation, 'kind' | 'shape' | 'createdAt'> & Partial<Pick<Operation, 'allocations'>>
 
-/** Something that happens to the operation of a CID. */
+/** An input to the state machine of an operation. */
 export type TrackerEvent =
-  /** The pinset has changed, or IPFS holds something else than the pinset wants. */
+  /** The pinset has changed, or IPFS differs from it. */
   | { readonly type: 'wanted'; readonly target: Target }
-  /** Its time has come, somebody asks for it, or its last run was for something else. */
+  /** A retry is due or was requested, or the operation's last run was superseded. */
   | { readonly type: 'retried' }
-  /** Its queue has no room left. */
+  /** The operation's queue is full. */
   | { readonly type: 'refused' }
-  /** Its root block was looked for. */
+  /** The check for the root block has finished. */
   | { readonly type: 'checked'; readonly mayBeHere: boolean }
-  /** A member has said what it holds of the content. */
+  /** A member has reported how much of the content it holds. */
   | { readonly type: 'found'; readonly holding: Exclude<Holding, 'none'> }
   /** IPFS has lost blocks of the pin. */
   | { readonly type: 'damaged' }
   | { readonly type: 'ended'; readonly run: Pick<Run, 'stalled' | 'isOffline'>; readonly outcome: Ended }
 
-/** `outdated` is not among them: it leads to a new target. */
+/** Excludes `outdated`, which leads to a new target instead. */
 type Ended = Exclude<Outcome, { type: 'outdated' }>
 
-/** What the owner of the operation does with it next. */
+/** What `Operations` does with the operation next. */
 export type Move =
   | 'nothing'
-  /** It waits in the queue for a worker. */
+  /** Queue it for a worker. */
   | 'queue'
-  /** The same, but with the rank that it has: it only waits for another kind of slot. */
+  /** Queue it for another kind of slot, keeping its rank. */
   | 'reroute'
-  /** Its run asks IPFS anew, since that may have got the content by other means. */
+  /** Restart its IPFS request, since IPFS may have received the content by other means. */
   | 'renew'
-  /** Its run is for something else. It is queued when that has ended, so that two runs of one CID never overlap. */
+  /** Its current run is obsolete. Queue it once that run has ended, so that two runs for one CID never overlap. */
   | 'supersede'
-  /** IPFS has what the pinset wants. */
+  /** Drop it, since IPFS matches the pinset. */
   | 'forget'
   | 'try later'
   | 'await IPFS'
@@ -54,7 +54,7 @@ export interface Step {
   readonly move: Move
 }
 
-/** Decides what happens to an operation. It changes nothing itself. */
+/** The state machine of an operation. A pure function that returns the changes and the next move. */
 export const step = (operation: Readonly<Operation>, event: TrackerEvent): Step => {
   switch (event.type) {
     case 'wanted':
@@ -81,26 +81,26 @@ const wanted = (operation: Readonly<Operation>, { kind, shape, createdAt, alloca
   const { run, phase, route, fault } = operation
   const isSame = operation.kind === kind && operation.shape === shape
   const unchanged: Step = { changes: { createdAt, allocations }, move: 'nothing' }
-  // That other peers come and go makes no room on this one.
+  // A change in the other allocations frees no space on this peer, so keep the backoff.
   if (isSame && phase === 'error' && fault === 'no-space' && operation.allocations?.join() !== allocations?.join())
     return unchanged
   // An add may have stored the content since it was found missing.
-  const anew = {
+  const restarted = {
     createdAt,
     allocations,
-    route: routeAnew({ ...operation, kind, shape }),
+    route: restartRoute({ ...operation, kind, shape }),
     isMissing: false,
     isDeferred: false,
     hasStalledAtMember: false,
   }
   if (isSame && phase !== 'error') {
-    // Kubo does not notice blocks of an import in a request that waits.
-    if (run !== undefined) return isSearching(run) ? { changes: anew, move: 'renew' } : unchanged
+    // A pending Kubo request does not notice blocks that were imported meanwhile.
+    if (run !== undefined) return isSearching(run) ? { changes: restarted, move: 'renew' } : unchanged
     const keepsPlace = (route === 'local' && !operation.isMissing) || operation.isDamaged
-    return keepsPlace ? unchanged : { changes: anew, move: 'queue' }
+    return keepsPlace ? unchanged : { changes: restarted, move: 'queue' }
   }
   const changes = {
-    ...anew,
+    ...restarted,
     kind,
     shape,
     attempts: operation.kind === kind ? operation.attempts : 0,
@@ -115,26 +115,26 @@ const wanted = (operation: Readonly<Operation>, { kind, shape, createdAt, alloca
   return { changes: { ...changes, mayReappear }, move: 'supersede' }
 }
 
-/** Where a pin starts over. Content that was not here may have arrived, here or on a member. */
-const routeAnew = ({ kind, shape, isDamaged, route }: Readonly<Operation>): Route => {
+/** The route on which a pin starts over. Missing content may have arrived since, locally or on a member. */
+const restartRoute = ({ kind, shape, isDamaged, route }: Readonly<Operation>): Route => {
   if (kind !== 'pin' || shape === MOVED_SHAPE) return 'local'
   if (isDamaged) return 'member'
   return route === 'local' ? 'local' : 'check'
 }
 
-/** Whether a member that holds the content would give the pin a better place. */
+/** Whether finding a member that holds the content would move the pin up in the queue. */
 export const needsHolder = ({ kind, phase, route, isDeferred, attempts }: Readonly<Operation>): boolean =>
   kind === 'pin' && phase !== 'error' && (route === 'search' || (route === 'member' && isDeferred && attempts === 0))
 
 const found = (operation: Readonly<Operation>, holding: Holding): Step => {
   const { route, run, isDeferred, hasStalledAtMember } = operation
-  const isOfUse = holding === 'pin' || (route === 'search' && !hasStalledAtMember)
-  if (!needsHolder(operation) || !isOfUse) return { changes: {}, move: 'nothing' }
+  const isUseful = holding === 'pin' || (route === 'search' && !hasStalledAtMember)
+  if (!needsHolder(operation) || !isUseful) return { changes: {}, move: 'nothing' }
   const changes = { route: 'member', isDeferred: holding === 'root' || (route === 'search' && isDeferred) } as const
   return { changes, move: run === undefined ? 'reroute' : 'nothing' }
 }
 
-/** Other operations learn of the damage from the ledger, if they ever pin again. */
+/** Other kinds of operation learn of the damage from the ledger, if the CID is ever pinned again. */
 const damaged = ({ kind, shape, isDamaged, run }: Readonly<Operation>): Step => {
   if (kind !== 'pin' || shape === MOVED_SHAPE || isDamaged) return { changes: {}, move: 'nothing' }
   return { changes: DAMAGED, move: run === undefined ? 'queue' : 'supersede' }
@@ -142,7 +142,7 @@ const damaged = ({ kind, shape, isDamaged, run }: Readonly<Operation>): Step => 
 
 const ended = (operation: Readonly<Operation>, run: Pick<Run, 'stalled' | 'isOffline'>, outcome: Ended): Step => {
   const { route, fault, isDeferred } = operation
-  // It only counts as an attempt if IPFS has refused the pin, or has waited for content in vain.
+  // A run counts as an attempt only if IPFS rejected the pin, or the run stalled waiting for content.
   const attempts = operation.attempts - 1
   const hasStalled = run.stalled && !run.isOffline
   const hasStalledAtMember = operation.hasStalledAtMember || (hasStalled && route === 'member')
@@ -159,18 +159,18 @@ const ended = (operation: Readonly<Operation>, run: Pick<Run, 'stalled' | 'isOff
       return { changes: { attempts, ...DAMAGED, fault: fault ?? 'failed' }, move: 'reroute' }
     case 'aborted': {
       if (run.isOffline) return { changes: { attempts }, move: 'queue' }
-      // A pin that the pinset has just asked for again is on its way to a check already, and is not deferred.
+      // A pin that has just been written again is already routed to a check, and is not deferred.
       const counted = hasStalled ? { isDeferred: isDeferred || route !== 'check' } : { attempts }
-      return { changes: { ...counted, hasStalledAtMember, route: routeAnew(operation) }, move: 'queue' }
+      return { changes: { ...counted, hasStalledAtMember, route: restartRoute(operation) }, move: 'queue' }
     }
     case 'failed': {
       const changes = {
         ...failure(outcome.err),
-        route: routeAnew({ ...operation, route: 'check' }),
+        route: restartRoute({ ...operation, route: 'check' }),
         hasStalledAtMember,
       }
-      const isAway = changes.errorCode === 'IPFS_UNREACHABLE'
-      if (isAway && operation.attempts <= PROMPT_ATTEMPTS) return { changes, move: 'await IPFS' }
+      const isUnreachable = changes.errorCode === 'IPFS_UNREACHABLE'
+      if (isUnreachable && operation.attempts <= PROMPT_ATTEMPTS) return { changes, move: 'await IPFS' }
       const isFull = fault === 'no-space' || changes.errorCode === 'IPFS_NO_SPACE'
       const failed = { fault: isFull ? 'no-space' : 'failed', isDeferred: true, stalledMs: 0 } as const
       const isMissing = operation.isMissing || (!run.isOffline && changes.errorCode === 'IPFS_NO_PROGRESS')
@@ -185,9 +185,10 @@ const failure = (err: unknown): { error: string; errorCode: ErrorCode | undefine
 })
 
 /**
- * What the pinset wants of this peer for a CID. `before` is the operation that there is. A pin that moves to other peers
- * before IPFS has it is pinned all the same if its content is here, which may be the only copy. `hasTried`: that was
- * done, and the other peers take over. The same goes for a pin that `isHeld` after a bulk removal.
+ * Derives this peer's target for a CID from the pinset. `before` is the existing operation. A pin that moves to other
+ * peers before IPFS has pinned it is still pinned if its content is local, since that may be the only replica.
+ * `hasTried` means that this has been attempted, and the other peers take over. The same applies to a pin that `isHeld`
+ * after a bulk removal.
  */
 export const targetOf = (
   pin: Pin | undefined,

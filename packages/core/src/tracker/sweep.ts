@@ -8,28 +8,29 @@ import { pinnedHere } from './pinned-here.ts'
 export interface Difference {
   cid: CidText
   pin: Pin | undefined
-  /** It is allocated here, and the ledger knows that IPFS has lost blocks of it. */
+  /** The pin is allocated here, and the ledger marks it as damaged. */
   isDamaged?: boolean
 }
 
 export interface CompareDeps extends ListingDeps {
   own: OwnPins
   isHeld?: (cid: CidText) => boolean
-  /** Whether to ask IPFS what it has, instead of using the ledger. */
+  /** Whether to list the pins in IPFS instead of trusting the ledger. */
   verify: boolean
 }
 
 /**
- * Finds out what is left to do: it compares what the pinset wants of this peer with what IPFS has. Pinset and ledger
- * are in the same order, and are read once, side by side. Changes meanwhile do no harm, since each operation reads the
- * pinset again before it acts.
+ * Compares this peer's allocations with the pins in IPFS, and yields the differences. Pinset and ledger have the same
+ * order, so one merge pass reads both. Concurrent changes are harmless, since each operation rereads the pinset before
+ * it acts.
  */
 export async function* compare(deps: CompareDeps, options: AbortOptions): AsyncIterable<Difference> {
   const marks = new Marks(deps.ledger, options)
-  const asks = deps.verify || ((await marks.more()) ? deps.ipfs.listsAtOnce === true : await claimWanted(deps, options))
-  const held = asks ? await heldByIpfs(deps, options) : undefined
+  const listsIpfs =
+    deps.verify || ((await marks.more()) ? deps.ipfs.listsAtOnce === true : await claimWanted(deps, options))
+  const held = listsIpfs ? await heldByIpfs(deps, options) : undefined
   try {
-    // If IPFS does not answer, nobody knows what is missing.
+    // Without the list from IPFS, there is no way to tell what is missing.
     if (deps.verify && held?.failure !== undefined) throw held.failure
     yield* differences(deps, marks, held?.failure === undefined ? held : undefined, options)
   } finally {
@@ -39,9 +40,9 @@ export async function* compare(deps: CompareDeps, options: AbortOptions): AsyncI
 }
 
 /**
- * For an empty ledger. IPFS may have all pins already, if another peer was here before, or the pinset was imported. One
- * list of IPFS tells that. Before, all wanted pins are noted in the ledger, so that those which leave the pinset
- * meanwhile are removed from IPFS, too. Gives false if the pinset wants nothing here.
+ * Handles an empty ledger. IPFS may already have all pins, if this peer replaced another or the pinset was imported,
+ * and one pin list from IPFS will show that. First, all allocated pins are claimed in the ledger, so that any that
+ * leave the pinset meanwhile are unpinned too. Returns false if nothing is allocated to this peer.
  */
 async function claimWanted({ state, self, own }: CompareDeps, options: AbortOptions): Promise<boolean> {
   let wantsAny = false
@@ -70,7 +71,7 @@ async function* differences(
       if (!pinnedHere(pin, self)) {
         // A retained replica must stop counting now, not when its unpin is retried.
         if (held?.has(pin)) operations.lost.delete(cid)
-        else if (held !== undefined && isHeldMark(mark)) operations.noteLost(pin)
+        else if (held !== undefined && isHeldMark(mark)) operations.markLost(pin)
         if (mark !== undefined) yield* leftOver(deps, cid)
       } else if (isDamagedMark(mark) && (await own.isDamaged(cid))) yield { cid, pin, isDamaged: true }
       else if (held === undefined ? !isHeldMark(mark) : !held.has(pin)) yield { cid, pin }
@@ -83,14 +84,14 @@ async function* differences(
   while (marks.next !== undefined || (await marks.more())) yield* leftOver(deps, marks.take())
 }
 
-/** A pin of the cluster that the pinset does not want here any more. Nothing if IPFS keeps all pins. */
+/** Yields a cluster pin if it is no longer allocated here. Yields nothing if unpinning is disabled. */
 async function* leftOver({ state, self, ipfs, isHeld }: CompareDeps, cid: CidText): AsyncIterable<Difference> {
   if (ipfs.keepsPins) return
   const pin = await state.get(cid)
   if (pin === undefined ? !isHeld?.(cid) : !pinnedHere(pin, self)) yield { cid, pin }
 }
 
-/** The entries of the ledger for pins of the pinset, one after the other. */
+/** A cursor over the ledger entries that represent pins of the pinset. */
 class Marks {
   readonly #chunks: AsyncIterator<readonly (readonly [CidText, LedgerMark])[]>
   #chunk: readonly (readonly [CidText, LedgerMark])[] = []
@@ -101,7 +102,7 @@ class Marks {
     this.#chunks = ledger.list(options)[Symbol.asyncIterator]()
   }
 
-  /** The CID of the next entry. Undefined if `more` has to read further ones first. */
+  /** The CID of the next entry. Undefined if `more` has to load the next chunk first. */
   get next(): CidText | undefined {
     return this.#chunk[this.#at]?.[0]
   }
@@ -112,7 +113,7 @@ class Marks {
 
   take(): CidText {
     const { next } = this
-    if (next === undefined) throw new RangeError('no entry is next')
+    if (next === undefined) throw new RangeError('there is no next ledger entry')
     this.#at++
     this.#bytes = undefined
     return next
@@ -125,7 +126,7 @@ class Marks {
     return Buffer.compare(this.#bytes, cidToBytes(cid)) < 0
   }
 
-  /** False at the end. */
+  /** Loads the next chunk if needed. Returns false at the end of the ledger. */
   async more(): Promise<boolean> {
     while (this.next === undefined) {
       const { done, value } = await this.#chunks.next()

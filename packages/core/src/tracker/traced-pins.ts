@@ -4,30 +4,30 @@ import { decodeLogOp } from '../state/log-op.ts'
 import { traceOf } from '../state/trace-context.ts'
 import { withMethods } from '../with-methods.ts'
 
-/** So many pins are remembered until IPFS is asked to make them. */
-const REMEMBERED = 10_000
+/** Maximum traces kept for pins that are waiting for IPFS. */
+const TRACES_MAX = 10_000
 
-/** Makes what IPFS does for a pin a part of the request that has pinned it, on whatever peer that was. */
+/** Attaches the IPFS work for a pin to the trace of the request that created the pin, on whichever peer that was. */
 export class TracedPins {
   readonly #tracing: Tracing
-  /** With the log entry that has written the pin. */
+  /** The trace of each pin, with the index of the log entry that wrote it. */
   readonly #traces = new Map<CidText, { readonly trace: string; readonly index: number }>()
 
   constructor(tracing: Tracing) {
     this.#tracing = tracing
   }
 
-  /** Wraps the state machine: it notes the trace of each entry before listeners hear of its pin. */
+  /** Wraps the state machine to record each entry's trace before listeners are notified of its pin. */
   state(state: StateMachine): StateMachine {
     return withMethods(state, {
       apply: (entries) => {
-        for (const { index, data } of entries) this.#note(index, data)
+        for (const { index, data } of entries) this.#record(index, data)
         return state.apply(entries)
       },
     })
   }
 
-  /** For pins that were written again by a request that is not traced. */
+  /** Drops the traces of pins that an untraced request has since overwritten. */
   forgetFormer(changes: readonly StateChange[]): void {
     for (const change of changes) {
       if (change.type === 'replaced') continue
@@ -36,7 +36,7 @@ export class TracedPins {
     }
   }
 
-  /** The same connector, which tells of each pin. */
+  /** Wraps the connector to create a span for each pin. */
   ipfs(ipfs: IpfsConnector): IpfsConnector {
     const { pinLocal } = ipfs
     return withMethods(ipfs, {
@@ -52,21 +52,21 @@ export class TracedPins {
     })
   }
 
-  #note(index: number, command: Uint8Array): void {
+  #record(index: number, command: Uint8Array): void {
     const trace = traceOf(command)
     if (trace === undefined) return
     let cid: CidText
     try {
-      // Of a copy: the decoded command that is kept with the original is for the pinset.
+      // Decode a copy, since decoding consumes the cached command on the original, which the pinset needs.
       cid = decodeLogOp(Uint8Array.from(command)).pin.cid
     } catch {
-      // The pinset ignores it, too, and says so.
+      // The pinset ignores this entry too, and logs it.
       return
     }
     this.#traces.delete(cid)
     this.#traces.set(cid, { trace, index })
     const [oldest] = this.#traces.keys()
-    if (this.#traces.size > REMEMBERED && oldest !== undefined) this.#traces.delete(oldest)
+    if (this.#traces.size > TRACES_MAX && oldest !== undefined) this.#traces.delete(oldest)
   }
 
   #step(cid: CidText, run: () => Promise<void>): Promise<void> {

@@ -2,10 +2,10 @@ import { nanosOf, type PeerWork } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
 import type { OperationsReader } from './operation.ts'
 
-/** After so many operations others may use the event loop. There may be a million. */
-const AT_ONCE = 2_000
+/** Yield to the event loop after this many operations, since there may be a million. */
+const OPERATIONS_PER_YIELD = 2_000
 
-/** Counts what is left to do in IPFS. A pin that has failed counts as failed during its retries, too. */
+/** Counts the pending IPFS operations. A failed pin still counts as failed during its retries. */
 export async function countWork(operations: OperationsReader): Promise<PeerWork> {
   const work = { queued: 0, pinning: 0, failed: 0, unpinning: 0 }
   let oldest = Number.POSITIVE_INFINITY
@@ -17,7 +17,7 @@ export async function countWork(operations: OperationsReader): Promise<PeerWork>
       else work[phase === 'queued' ? 'queued' : 'pinning']++
       oldest = Math.min(oldest, createdAt)
     }
-    if (++seen % AT_ONCE === 0) await yieldToEventLoop()
+    if (++seen % OPERATIONS_PER_YIELD === 0) await yieldToEventLoop()
   }
   return { ...work, oldest: Number.isFinite(oldest) ? nanosOf(oldest) : undefined }
 }

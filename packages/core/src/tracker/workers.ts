@@ -10,34 +10,41 @@ import { RootChecks } from './root-checks.ts'
 import { checkForStall, isSearching, newRun, type Outcome, type Running, stalledMsOf } from './run.ts'
 import { Slots } from './slots.ts'
 
-/** So many unpins run at a time, and as many drops of pins that others hold: one that hangs must not stop the rest. */
+/**
+ * Concurrent unpins, separately for removed and for reallocated pins, so that one that hangs does not block the rest.
+ */
 const UNPIN_WORKERS = 4
 const STALL_CHECK_MS = 1_000
-/** Garbage collection does not wait for a pin that has got no block for so many milliseconds. */
+/** Garbage collection does not wait for a pin that has received no block for this long. */
 const LOST_AFTER_MS = 60_000
 /**
- * So many operations begin in one turn of the event loop. With a hundred, each turn would take as long as a hundred
- * calls to IPFS, and each write of the cluster waits for several turns.
+ * Maximum operations started per event-loop iteration. With a hundred, each iteration would take as long as a hundred
+ * IPFS calls, and every cluster write waits for several iterations.
  */
-const STARTS_PER_TURN = 16
-/** So many pins may share a request. Their CIDs are in its URL. */
+const STARTS_PER_TICK = 16
+/** Maximum pins per batched request, whose URL contains all their CIDs. */
 const SHARED_MAX = 100
 /**
- * Pause after a shared request, in which pins gather. If they come faster than one in a pause it is longer, since a
- * request takes as much processor time as some dozen pins.
+ * The batching window after a batched request. It is longer if more than one pin arrives per window, since a request
+ * costs as much CPU time as a few dozen pins.
  */
 const GATHER_MS = 20
 const GATHER_MANY_MS = 100
-/** Such requests at a time: IPFS makes one pin after the other, and the last ones must not reach the limit. */
-const SHARED_AT_ONCE = 4
-/** So many waiting pins end the pause. Requests that leave together share what the connector asks IPFS before them. */
-const ENOUGH_GATHERED = SHARED_MAX * SHARED_AT_ONCE
+/** Maximum concurrent batched requests. IPFS pins sequentially, and the last request must not time out. */
+const SHARED_CONCURRENCY = 4
+/**
+ * This many queued pins end the window early. Requests sent together share the connector's preliminary IPFS queries.
+ */
+const ENOUGH_GATHERED = SHARED_MAX * SHARED_CONCURRENCY
 
 export interface WorkerDeps extends AttemptDeps {
   operations: Pick<Operations, 'queue' | 'begun' | 'ended' | 'checked'>
 }
 
-/** Takes operations from the queue, and lets IPFS do them, as many at a time as are allowed. Each kind of content has its own slots. */
+/**
+ * Takes operations from the queue and runs them in IPFS, within the concurrency limits. Each kind of content has its
+ * own slots.
+ */
 export class Workers {
   readonly #deps: WorkerDeps
   readonly #pins = new Set<Operation>()
@@ -48,10 +55,10 @@ export class Workers {
   readonly #checks: RootChecks
   readonly watch: IpfsWatch
   #running = false
-  #startsLeft = STARTS_PER_TURN
-  #turns = 0
+  #startsLeft = STARTS_PER_TICK
+  #ticks = 0
   #pauses = 0
-  /** How many callers wait until no pin runs. */
+  /** The number of callers waiting until no pin is running. */
   #ending = 0
   #stallTimer: Timer | undefined
   #gatherTimer: Timer | undefined
@@ -73,7 +80,7 @@ export class Workers {
     this.wake()
   }
 
-  /** Aborts everything that runs. Resolves when all of it has ended. */
+  /** Aborts all running operations, and resolves when they have ended. */
   async stop(): Promise<void> {
     this.#running = false
     this.watch.stop()
@@ -88,7 +95,7 @@ export class Workers {
     return this.#pauses > 0
   }
 
-  /** No pin begins until the returned function is called. */
+  /** No pin starts until the returned function is called. */
   pausePins(): () => void {
     this.#pauses++
     let resumed = false
@@ -101,8 +108,8 @@ export class Workers {
   }
 
   /**
-   * Resolves when no pin runs. Call `pausePins` first. Stalled pins go back into the queue. A pin that has some of its
-   * blocks gets `LOST_AFTER_MS` first, since garbage collection would take them.
+   * Resolves when no pin is running. Call `pausePins` first. Stalled pins are requeued. A pin that already has some
+   * blocks first gets `LOST_AFTER_MS` to make progress, since garbage collection would delete them.
    */
   async endPins(options: AbortOptions): Promise<void> {
     this.#ending++
@@ -114,7 +121,7 @@ export class Workers {
     }
   }
 
-  /** Pins that wait for content go back into the queue, and IPFS is asked anew. */
+  /** Requeues the pins that are waiting for content, so that IPFS restarts its search. */
   searchAgain(): void {
     for (const { run } of this.#pins) if (run !== undefined && !run.isOffline && isSearching(run)) run.request.abort()
   }
@@ -126,9 +133,9 @@ export class Workers {
     }
   }
 
-  /** Begins all operations that may run now. While IPFS is away none begins: all stay in the queue. */
+  /** Starts as many operations as the limits allow. While IPFS is unreachable, all stay queued. */
   wake(): void {
-    if (!this.#running || this.watch.away !== undefined) return
+    if (!this.#running || this.watch.outage !== undefined) return
     const { queue } = this.#deps.operations
     this.#startUnpins(this.#unpins, () => queue.nextUnpin())
     this.#startUnpins(this.#remotes, () => queue.nextRemote())
@@ -150,8 +157,8 @@ export class Workers {
   }
 
   #startPins(): void {
-    // They take turns to go first, since the starts of one turn of the event loop are limited.
-    if (this.#turns % 2 === 0) this.#startLocal()
+    // Alternate whether local pins or fetches go first, since starts per event-loop iteration are limited.
+    if (this.#ticks % 2 === 0) this.#startLocal()
     this.#promote()
     this.#startFetches('member')
     this.#startFetches('search')
@@ -163,9 +170,9 @@ export class Workers {
     const mayShare = this.#deps.ipfs.pinLocal !== undefined
     const isDue = this.#gatherTimer === undefined || queue.sharing >= ENOUGH_GATHERED
     while (this.#startsLeft > 0 && queue.waitingFor('local') > 0 && this.#slots.local.hasRoom) {
-      // The first request begins a new pause. Only full requests leave with it.
-      const mayLeave = isDue && (this.#gatherTimer === undefined || queue.sharing >= SHARED_MAX)
-      const isGathering = !mayLeave || this.#sharedRequests >= SHARED_AT_ONCE
+      // The first request opens a new batching window. Only full batches are sent along with it.
+      const maySend = isDue && (this.#gatherTimer === undefined || queue.sharing >= SHARED_MAX)
+      const isGathering = !maySend || this.#sharedRequests >= SHARED_CONCURRENCY
       const operations = isGathering ? queue.nextSingle() : queue.nextLocal(mayShare ? SHARED_MAX : 1)
       const [first] = operations
       if (first === undefined) return
@@ -179,7 +186,7 @@ export class Workers {
     const slots = this.#slots[slot]
     while (this.#startsLeft > 0 && queue.waitingFor(slot) > 0) {
       if (!slots.hasRoom) {
-        slots.giveWay()
+        slots.preemptStalled()
         return
       }
       const operation = queue.nextFetch(slot, { mayBeDeferred: slot === 'search' || slots.hasRoomForDeferred })
@@ -188,7 +195,7 @@ export class Workers {
     }
   }
 
-  /** A running search for content that a member has turned out to hold leaves its slot to the next search. */
+  /** Moves running searches for content that a member turns out to hold into `member` slots, freeing search slots. */
   #promote(): void {
     const { member, search } = this.#slots
     for (const [run, operation] of search.runs) {
@@ -212,24 +219,24 @@ export class Workers {
   }
 
   #countStart(): void {
-    if (this.#startsLeft-- < STARTS_PER_TURN) return
+    if (this.#startsLeft-- < STARTS_PER_TICK) return
     setImmediate(() => {
-      this.#startsLeft = STARTS_PER_TURN
-      this.#turns++
+      this.#startsLeft = STARTS_PER_TICK
+      this.#ticks++
       this.wake()
     })
   }
 
   /**
-   * Pins only if all of the content is here. Otherwise the operation goes back into the queue, and this does not count
-   * as an attempt. Gives the error, if there was one.
+   * Pins only if all the content is local. Otherwise the operation is requeued, and this does not count as an attempt.
+   * Returns the error, if any.
    */
   async pinIfHere(operation: Operation): Promise<unknown> {
     const [outcome] = await this.#run([operation], this.#pins, { slot: 'local', isForGc: true })
     return outcome?.type === 'aborted' ? outcome.why : undefined
   }
 
-  /** Runs one operation, or several pins that share a request. */
+  /** Runs one operation, or a batch of pins in one request. */
   async #run(
     operations: readonly Operation[],
     among: Set<Operation>,
@@ -243,14 +250,14 @@ export class Workers {
     }))
     const [first] = runs
     if (first === undefined) return []
-    // Of those that share a request, only one takes a slot.
+    // A batch takes only one slot.
     if (slot !== undefined) this.#slots[slot].runs.set(first.run, first.operation)
     for (const { operation, run } of runs) {
       among.add(operation)
       this.#deps.operations.begun(operation, run)
     }
     this.#watchForStalls()
-    // A pin that is alone does not use `pinLocal`: with it, Kubo would download whatever is missing below a root that it has.
+    // A single pin does not use `pinLocal`, with which Kubo would download any missing blocks under a root that it has.
     const outcomes =
       runs.length > 1
         ? await this.#share(runs, request)
@@ -272,7 +279,7 @@ export class Workers {
   }
 
   async #share(runs: readonly Running[], request: IpfsRequest): Promise<readonly Outcome[]> {
-    // Each request reads its pins from the disk in a turn of its own. Four hundred pins would hold the event loop for 10 ms.
+    // Each batch reads its pins from disk in its own event-loop iteration. Reading 400 pins would stall it for 10 ms.
     for (let before = this.#sharedRequests++; before > 0; before--) await yieldToEventLoop()
     const outcomes = await attemptTogether(this.#deps, runs, request, () => this.#deps.operations.queue.sharing)
     this.#sharedRequests--
@@ -290,7 +297,7 @@ export class Workers {
     })
   }
 
-  /** The connector only limits one run, and a run that gives way to others never gets that far. */
+  /** Enforces `pin_timeout` across runs. The connector times only a single run, which may be preempted before that. */
   #checkProgress(operation: Operation): void {
     const { clock, ipfs } = this.#deps
     const { run } = operation

@@ -39,8 +39,8 @@ const world = () => {
   return { clock, ipfs, ledger, state, busy, holds, isHeld }
 }
 
-describe('an add is held in IPFS', () => {
-  it('until its pin is made, and no longer', async () => {
+describe('the temporary pin of an add', () => {
+  it('is removed as soon as the real pin exists', async () => {
     const { ledger, state, busy, holds, isHeld } = world()
     const held = holds()
     await held.begin([node], ENDED)
@@ -54,7 +54,7 @@ describe('an add is held in IPFS', () => {
     expect(ledger.marks.size).toBe(0)
   })
 
-  it('until IPFS has the pins of all its links, whichever comes first', async () => {
+  it('stays until IPFS has pinned all its links, in any order', async () => {
     const { ledger, state, holds, isHeld } = world()
     const [held, links] = [holds(), ['one', 'two', 'three'].map((name) => cidOf(name))]
     await held.begin([{ ...node, links }], ENDED)
@@ -67,7 +67,7 @@ describe('an add is held in IPFS', () => {
     expect(await isHeld(0)).toBe(false)
   })
 
-  it('at least until the request that pins its node has ended', async () => {
+  it('stays at least until its own pin request has ended', async () => {
     const { holds, isHeld } = world()
     const request = Promise.withResolvers<void>()
     await holds().begin([{ ...node, links: [] }], request.promise)
@@ -76,14 +76,14 @@ describe('an add is held in IPFS', () => {
     expect(await isHeld(0)).toBe(false)
   })
 
-  it('for a minute when no pin follows, since it has failed', async () => {
+  it('is removed after a minute if the add fails and no pin follows', async () => {
     const { holds, isHeld } = world()
     await holds().begin([node], ENDED)
     expect(await isHeld(58_000)).toBe(true)
     expect(await isHeld(5_000)).toBe(false)
   })
 
-  it('also by a peer that was killed meanwhile', async () => {
+  it('is removed after a crash and restart', async () => {
     const { ipfs, busy, holds, isHeld } = world()
     const killed = holds()
     await killed.begin([node], ENDED)
@@ -98,7 +98,7 @@ describe('an add is held in IPFS', () => {
     expect(await isHeld(0)).toBe(false)
   })
 
-  it('until IPFS can be told, when it is away', async () => {
+  it('is removed once IPFS is reachable again', async () => {
     const { ipfs, ledger, holds, isHeld } = world()
     await holds().begin([node], ENDED)
     ipfs.away = true

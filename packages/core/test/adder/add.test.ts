@@ -27,7 +27,7 @@ const dir = (): AddSource[] => [
   file('d/sub/b.txt', 'golden dir b\n'),
 ]
 
-/** As the Go cluster answered. */
+/** The output recorded from the Go cluster. */
 const DIR_LINES = [
   ['d/a.txt', 'QmcudTzydYwVLg1yLK786vscvxbZns4UYj6T2A3Ntyo5tg', 21n],
   ['d/sub/b.txt', 'QmT7Tk9FCqetWwg9GawPUpCoYE2dzfAcfHfzMoCoxMwgze', 21n],
@@ -35,36 +35,36 @@ const DIR_LINES = [
   ['d', 'QmXRx288cTEthwZry394mGLueX8tz4ZceJUr1Gv8z44JiJ', 189n],
 ]
 
-describe('what is said', () => {
-  it('of a file: one line', async () => {
+describe('the output of an add', () => {
+  it('has one line for a file', async () => {
     expect(said(await add({}, hello()))).toEqual([['hello.txt', 'QmRgVid6a9gqdGumb9F7XVaok8KxGtY3k1DXTuDmp9bEdC', 21n]])
   })
 
-  it('of a directory: files, then directories, children first', async () => {
+  it('lists the files of a directory first, then directories, children first', async () => {
     expect(said(await add({}, ...dir()))).toEqual(DIR_LINES)
   })
 
-  it('of what is wrapped: the wrapper last, without a name', async () => {
+  it('ends with the unnamed wrapper directory when wrapping', async () => {
     expect(said(await add({ wrap: true }, ...dir()))).toEqual([
       ...DIR_LINES,
       ['', 'QmXoj31kMok15f1okrZteYj4gxB2GjmfEtMoA8pszMtVkf', 237n],
     ])
   })
 
-  it('of a wrapped file without a name: in the wrapper it is named by its CID', async () => {
+  it('names a wrapped unnamed file after its CID', async () => {
     expect((await add({ wrap: true }, file('', 'hello golden\n'))).map(({ name, cid }) => [name, cid])).toEqual([
       ['', 'QmRgVid6a9gqdGumb9F7XVaok8KxGtY3k1DXTuDmp9bEdC'],
       ['', 'QmYbNFjV3FdjQRVXt9PjFmjJVG3NcAviHzwE2B3hdWgeNA'],
     ])
   })
 
-  it('of a directory without a name: it has all that follows', async () => {
+  it('puts all following entries into an unnamed directory', async () => {
     const lines = await add({}, { type: 'directory', path: '' }, ...dir())
     expect(said(lines)).toEqual([...DIR_LINES, ['', 'QmXoj31kMok15f1okrZteYj4gxB2GjmfEtMoA8pszMtVkf', 237n]])
     expect([...world.first.state.pins.keys()]).toEqual(['QmXoj31kMok15f1okrZteYj4gxB2GjmfEtMoA8pszMtVkf'])
   })
 
-  it('of an empty directory', async () => {
+  it('has a line for an empty directory', async () => {
     expect(said(await add({}, { type: 'directory', path: 'empty' }))).toEqual([
       ['empty', 'QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn', 4n],
     ])
@@ -79,11 +79,11 @@ describe('what is said', () => {
       'QmfMf4W6MPCb15pQWXiPNH5kEVEYL9PRufWEe7B97hU8Gg',
       52_859n,
     ],
-  ])('of a file of several blocks: %s', async (_, options, length, cid, size) => {
+  ])('has the expected root for a multi-block file: %s', async (_, options, length, cid, size) => {
     expect(said(await add(options, file('big.bin', cyclic(length))))).toEqual([['big.bin', cid, size]])
   })
 
-  it('of progress: bytes so far, without the name of the top-level entry', async () => {
+  it('reports progress as bytes so far, without the name of the top-level entry', async () => {
     const big = new Uint8Array(614_400)
     const lines = await add({ progress: true }, file('big.bin', big), ...dir())
     expect(lines.filter(({ cid }) => cid === undefined).map(({ name, bytes }) => [name, bytes])).toEqual([
@@ -97,17 +97,17 @@ describe('what is said', () => {
   })
 })
 
-it('takes directories of 1,000 levels, and refuses deeper ones before anything is made of them', async () => {
+it('accepts 1,000 directory levels, and rejects more before building any node', async () => {
   const at = (levels: number) => file(`${'d/'.repeat(levels - 1)}file`, 'deep')
   expect(await add({}, at(1_000))).toHaveLength(1_000)
   await expect(add({}, at(1_001))).rejects.toMatchObject({
     code: 'BAD_REQUEST',
-    message: expect.stringContaining('1001 levels deep: at most 1000'),
+    message: expect.stringContaining('1001 levels deep: the maximum is 1000'),
   })
 })
 
-describe('where it goes', () => {
-  it('to all peers by default, and is pinned on all', async () => {
+describe('the placement of an add', () => {
+  it('sends blocks to all peers and pins everywhere by default', async () => {
     const [line] = await add({ name: 'mine', metadata: { k: 'v' } }, hello())
     expect([...(line?.allocations ?? [])].sort()).toEqual(PEERS.slice(0, 3).sort())
     await settle()
@@ -119,7 +119,7 @@ describe('where it goes', () => {
     }
   })
 
-  it('to the allocated peers only', async () => {
+  it('sends blocks only to the allocated peers', async () => {
     const [line] = await add({ ...factors(1), userAllocations: [PEERS[1]] }, hello())
     expect(line?.allocations).toEqual([PEERS[1]])
     expect(world.peer(1).ipfs.blocks.size).toBe(1)
@@ -127,7 +127,7 @@ describe('where it goes', () => {
     expect(world.first.state.pins.get(line?.cid ?? '')?.allocations).toEqual([PEERS[1]])
   })
 
-  it('to this peer alone with `local`, which is then allocated', async () => {
+  it('with `local`, stores blocks only on this peer and allocates it', async () => {
     await add({ ...factors(1) }, file('one', '1'))
     const [line] = await add({ ...factors(1), local: true }, hello())
     expect(line?.allocations).toEqual([PEERS[0]])
@@ -135,7 +135,7 @@ describe('where it goes', () => {
     expect(world.peer(1).ipfs.blocks.has(line?.cid ?? '')).toBe(false)
   })
 
-  it('to this peer with `local` and other allocations, which holds it until they do', async () => {
+  it('with `local` and user allocations, keeps the content on this peer until those peers hold it', async () => {
     const cid = 'QmRgVid6a9gqdGumb9F7XVaok8KxGtY3k1DXTuDmp9bEdC'
     world.peer(1).ipfs.stuck.add(cid)
     await add({ ...factors(1), local: true, userAllocations: [PEERS[1]] }, hello())
@@ -149,7 +149,7 @@ describe('where it goes', () => {
     ])
   })
 
-  it('without a pin on request', async () => {
+  it('skips the pin on request', async () => {
     await add({ noPin: true }, hello())
     expect(world.first.state.count).toBe(0)
     expect(world.first.ipfs.blocks.size).toBe(1)
@@ -162,8 +162,8 @@ describe('where it goes', () => {
   })
 })
 
-describe('what goes wrong', () => {
-  it('one peer that fails is left out, and stays allocated', async () => {
+describe('failures of an add', () => {
+  it('drops a failing destination, which stays allocated', async () => {
     world.crash(1)
     const big = Uint8Array.from({ length: 3_000_000 }, (_, i) => (i * i) >> 8)
     const lines = await add(factors(3), file('big', big))
@@ -172,7 +172,7 @@ describe('what goes wrong', () => {
     expect(world.first.state.pins.get(lines.at(-1)?.cid ?? '')?.allocations).toHaveLength(3)
   })
 
-  it.each([100, 9_000_000])('one peer whose IPFS hangs is left out after a while: %i bytes', async (length) => {
+  it.each([100, 9_000_000])('drops a destination whose IPFS hangs after a timeout: %i bytes', async (length) => {
     world.peer(1).ipfs.hung = true
     const random = Uint8Array.from({ length }, (_, i) => (i * i) >> 8)
     let lines: AddedOutput[] | undefined
@@ -186,7 +186,7 @@ describe('what goes wrong', () => {
     expect(world.peer(2).ipfs.blocks.size).toBe(world.first.ipfs.blocks.size)
   })
 
-  it('peers that all take nothing for a while are waited for: IPFS may be collecting garbage', async () => {
+  it('waits if all destinations stall, since IPFS may be collecting garbage', async () => {
     for (const { ipfs } of world.peers.values()) ipfs.hung = true
     const adding = add({}, hello())
     await settle()
@@ -200,7 +200,7 @@ describe('what goes wrong', () => {
     for (const { ipfs } of world.peers.values()) expect(ipfs.blocks.size).toBe(1)
   })
 
-  it('all peers that fail are an error with their reasons, and nothing is pinned', async () => {
+  it('fails with all reasons and pins nothing if every destination fails', async () => {
     for (const { ipfs } of world.peers.values()) ipfs.away = true
     await expect(add({}, hello())).rejects.toThrow(
       /^failed to put block on all destinations: IPFS is not reachable at [^;]*$/,
@@ -208,7 +208,7 @@ describe('what goes wrong', () => {
     expect(world.first.state.count).toBe(0)
   })
 
-  it('a leaving peer stays while it takes an upload; if it is forced out, the add fails', async () => {
+  it('keeps a leaving peer while it receives an upload, and fails if that peer is forcibly removed', async () => {
     const options = { ...factors(1), userAllocations: [PEERS[2]] }
     const { promise: rest, resolve: goOn } = Promise.withResolvers<void>()
     async function* slow() {
@@ -228,7 +228,7 @@ describe('what goes wrong', () => {
     expect(world.first.state.count).toBe(0)
   })
 
-  it('fails if its only peer is forced out while the pin is being written', async () => {
+  it('fails if its only peer is forcibly removed while the pin is being written', async () => {
     const { consensus } = world.first.deps
     const logPin = consensus.logPin.bind(consensus)
     vi.spyOn(consensus, 'logPin').mockImplementationOnce(async (...args) => {
@@ -238,7 +238,7 @@ describe('what goes wrong', () => {
     await expect(add({ ...factors(1), userAllocations: [PEERS[2]] }, hello())).rejects.toThrow('has left the cluster')
   })
 
-  it('a pin that fails is an error after the lines', async () => {
+  it('reports a failed pin as an error after the output lines', async () => {
     world.hasLeader = false
     const lines: string[] = []
     const adding = async () => {
@@ -249,7 +249,7 @@ describe('what goes wrong', () => {
   })
 
   it.each<[string, Partial<AddOptions>, string]>([
-    ['an unknown chunker', { chunker: 'bogus-1' }, 'unrecognized chunker option: bogus-1: it is size-BYTES, such as'],
+    ['an unknown chunker', { chunker: 'bogus-1' }, 'unrecognized chunker option: bogus-1: use size-BYTES (e.g.'],
     ['chunks that are too large', { chunker: 'size-9999999' }, 'may not exceed the maximum chunk size of 2096896'],
     ['no size', { chunker: 'size-0' }, 'chunker size must be greater than 0'],
     ['rabin bounds out of order', { chunker: 'rabin-100-90-200' }, 'rabin-min must be smaller than rabin-avg'],
@@ -257,7 +257,7 @@ describe('what goes wrong', () => {
     [
       'an unknown hash',
       { hashFunction: 'md5', cidVersion: 1 },
-      'hash function name not known: "md5" is none of sha1, sha2-256',
+      'hash function name not known: "md5" is not one of sha1, sha2-256',
     ],
     [
       'another hash with CID version 0',
@@ -265,33 +265,33 @@ describe('what goes wrong', () => {
       'invalid cid: invalid v0 prefix: with sha2-512, cid-version has to be 1',
     ],
     ['nocopy', { noCopy: true }, "missing file path or URL, can't create filestore reference"],
-  ])('%s is refused before anything is read', async (_, options, text) => {
+  ])('rejects %s before reading the upload', async (_, options, text) => {
     const untouched = (async function* (): AsyncIterable<AddSource> {
       yield* []
-      throw new Error('it was read')
+      throw new Error('the upload was read')
     })()
     const adding = collect(world.first.cluster.add(untouched, addOptions(options)))
     await expect(adding).rejects.toMatchObject({ code: 'BAD_REQUEST' })
     await expect(adding).rejects.toThrow(text)
   })
 
-  it('a file that falls into thousands of tiny chunks is refused, and a small one is not', async () => {
+  it('rejects a file that splits into thousands of tiny chunks, but accepts a small one', async () => {
     const of = (size: number, chunker: string) => add({ chunker }, file('x', 'x'.repeat(size)))
     await expect(of(5_000, 'size-1')).rejects.toThrow(
-      'chunker size-1 cuts the file into more than 4096 chunks of 1 bytes',
+      'chunker size-1 splits the file into more than 4096 chunks of 1 bytes',
     )
-    await expect(of(200_000, 'rabin-16-17-20')).rejects.toThrow('take larger ones, such as size-262144')
+    await expect(of(200_000, 'rabin-16-17-20')).rejects.toThrow('use a larger chunk size, such as size-262144')
     expect(world.first.state.count).toBe(0)
     await of(1_000, 'size-1')
     expect(world.first.state.count).toBe(1)
   })
 
-  it('a file may have as many chunks of ordinary size as it needs', async () => {
+  it('accepts any number of chunks of ordinary size', async () => {
     await add({ chunker: 'size-100' }, file('x', 'x'.repeat(5_000 * 100)))
     expect(world.first.state.count).toBe(1)
   })
 
-  it('an empty upload is refused', async () => {
+  it('rejects an empty upload', async () => {
     await expect(add({})).rejects.toThrow('nothing to add: the upload is empty')
   })
 
@@ -299,16 +299,16 @@ describe('what goes wrong', () => {
     ['two files', [file('x', 'one'), file('x', 'two')]],
     ['a directory and a file', [file('x/y', 'one'), file('x', 'two')]],
     ['a file and a directory', [file('x', 'one'), { type: 'directory', path: 'x' }]],
-  ])('of %s with the same name in a directory none is left out: that is refused', async (_, sources) => {
+  ])('rejects %s with the same name in a directory, instead of dropping one', async (_, sources) => {
     await expect(add({ wrap: true }, ...sources)).rejects.toMatchObject({ code: 'BAD_REQUEST' })
     expect(world.first.state.count).toBe(0)
   })
 
-  it('a path that leads out of the upload is refused', async () => {
-    await expect(add({}, file('a/../../b', 'x'))).rejects.toThrow('leads out of the upload')
+  it('rejects a path that points outside the upload', async () => {
+    await expect(add({}, file('a/../../b', 'x'))).rejects.toThrow('points outside the upload')
   })
 
-  it('an upload that breaks off is an error, and nothing is pinned', async () => {
+  it('fails and pins nothing if the upload is interrupted', async () => {
     const broken = (async function* (): AsyncIterable<Uint8Array> {
       yield new Uint8Array(100)
       throw new ClusterError('BAD_REQUEST', { why: 'multipart: NextPart: EOF' })
@@ -317,7 +317,7 @@ describe('what goes wrong', () => {
     expect(world.first.state.count).toBe(0)
   })
 
-  it('a reader that leaves ends the upload', async () => {
+  it('aborts the upload when the client stops reading', async () => {
     let closed = false
     const endless = (async function* (): AsyncIterable<Uint8Array> {
       try {
@@ -332,7 +332,7 @@ describe('what goes wrong', () => {
     expect(world.first.state.count).toBe(0)
   })
 
-  it('is refused in follower mode', async () => {
+  it('is rejected in follower mode', async () => {
     await world.stop()
     world = await World.start(1, { followerMode: true })
     await expect(add({}, hello())).rejects.toMatchObject({ code: 'FOLLOWER_MODE' })
@@ -343,7 +343,7 @@ describe('sharding', () => {
   const sharded = (options: Partial<AddOptions> = {}) =>
     add({ shard: true, shardSize: 300_000n, name: 'sharded', ...options }, file('big.bin', cyclic(614_400)))
 
-  it('makes the shards and the lines of Go, but without the scratch directories (98 bytes) in its last shard', async () => {
+  it('produces the same shards and output as Go, except for the scratch directories (98 bytes) in its last shard', async () => {
     const scratch = 98n
     expect(said(await sharded())).toEqual([
       ['shard-0', 'bafyreifmzxfybmnelr3evrqrgs63k5rsg6jdfuwzzfrq6z4m57a4bs2pvi', 262_158n],
@@ -353,7 +353,7 @@ describe('sharding', () => {
     ])
   })
 
-  it('pins shards where their blocks are, the cluster DAG everywhere, and the root in the pinset only', async () => {
+  it('pins each shard where its blocks are, the cluster DAG everywhere, and the root only in the pinset', async () => {
     const [shard0, root, shard1, dag] = await sharded(factors(1))
     const pins = world.first.state.pins
     expect(pins.size).toBe(4)
@@ -387,7 +387,7 @@ describe('sharding', () => {
     expect(unpinned).toHaveLength(4)
   })
 
-  it('keeps shards that other content consists of, too, until that is unpinned', async () => {
+  it('keeps shards that are shared with other content until that is unpinned too', async () => {
     const { cluster, state } = world.first
     const data = Uint8Array.from({ length: 900_000 }, (_, i) => (i * i) >> 8)
     const version = (length: number) =>
@@ -409,7 +409,7 @@ describe('sharding', () => {
     for (const { ipfs } of world.peers.values()) ipfs.blocks.delete(dag)
   }
 
-  it('is unpinned without its shards when its cluster DAG is lost; added again it is whole', async () => {
+  it('unpins only the root if the cluster DAG is lost, and a second add restores everything', async () => {
     const { cluster, state } = world.first
     const lines = await sharded()
     const root = lines[1]?.cid ?? ''
@@ -421,7 +421,7 @@ describe('sharding', () => {
     expect(state.count).toBe(0)
   })
 
-  it('stays pinned while IPFS hangs: its cluster DAG may be there', async () => {
+  it('keeps the root pinned while IPFS hangs, since the cluster DAG may still exist', async () => {
     const { cluster, state, ipfs } = world.first
     const [, root] = await sharded()
     ipfs.hung = true
@@ -432,11 +432,11 @@ describe('sharding', () => {
     await settle()
     await world.clock.advance(60_000)
     await world.clock.advance(60_000)
-    expect(await failure).toContain('no answer')
+    expect(await failure).toContain('timed out')
     expect(state.count).toBe(4)
   })
 
-  it('stays pinned while the shards of other content are not known, and names that at once', async () => {
+  it('keeps the root pinned while the shards of other content are unknown, and fails fast naming that content', async () => {
     const { cluster, state } = world.first
     const [, root] = await sharded()
     const other = await add({ shard: true, shardSize: 300_000n }, file('other.bin', cyclic(500_000)))
@@ -450,14 +450,14 @@ describe('sharding', () => {
     expect(state.pins.has(root?.cid ?? '')).toBe(false)
   })
 
-  it('unpins the former shards of what is added again in others', async () => {
+  it('unpins the old shards when content is added again with different shards', async () => {
     await sharded()
     const again = await sharded({ shardSize: 600_000n })
     const parts = again.map(({ cid }) => cid ?? '')
     expect([...world.first.state.pins.keys()].sort()).toEqual(parts.sort())
   })
 
-  it('stays pinned when only the answer to its last write is lost', async () => {
+  it('keeps the content pinned if only the response to the last write is lost', async () => {
     const { consensus, state } = world.first.deps
     const logPin = consensus.logPin.bind(consensus)
     consensus.logPin = async (pin, options) => {
@@ -479,22 +479,24 @@ describe('sharding', () => {
     expect(world.first.ipfs.pinned.has(shard?.cid ?? '')).toBe(true)
   })
 
-  it('refuses blocks that are larger than a shard', async () => {
+  it('rejects blocks that are larger than a shard', async () => {
     await expect(sharded({ shardSize: 10n })).rejects.toThrow("block doesn't fit in empty shard: shard size too small?")
     expect(world.first.state.count).toBe(0)
   })
 
-  it('leaves no shards behind when it fails, since nobody could unpin them', async () => {
+  it('leaves no shards behind on failure, since they could never be unpinned', async () => {
     const big = () => file('big.bin', cyclic(614_400))
     const options = { shard: true, shardSize: 300_000n }
-    await expect(add(options, big(), file('second', 'x'))).rejects.toThrow('sharded adding takes one entry')
+    await expect(add(options, big(), file('second', 'x'))).rejects.toThrow(
+      'a sharded add accepts only one top-level entry',
+    )
     expect(world.first.state.count).toBe(0)
     const root = (await add({}, big())).at(-1)?.cid
     await expect(add(options, big())).rejects.toThrow('cannot repin CID with different tracking method')
     expect([...world.first.state.pins.keys()]).toEqual([root])
   })
 
-  it('leaves no shards behind when its reader leaves, but those of others', async () => {
+  it('removes only its own shards when the client stops reading', async () => {
     const [first] = await sharded()
     const before = [...world.first.state.pins.keys()]
     const endless = (async function* (): AsyncIterable<Uint8Array> {
@@ -510,7 +512,7 @@ describe('sharding', () => {
     expect(before).toContain(first?.cid)
   })
 
-  it('takes 100 MiB as the size of a shard when none is given', async () => {
+  it('defaults to a shard size of 100 MiB', async () => {
     expect((await sharded({ shardSize: 0n })).map(({ name }) => name)).toEqual([
       'big.bin',
       'shard-0',
@@ -518,7 +520,7 @@ describe('sharding', () => {
     ])
   })
 
-  it('puts a level between when a shard has more links than fit into a node', () => {
+  it('adds an intermediate level when a shard has more links than fit into a node', () => {
     const cid = CID.parse(DIR_LINES[0]?.[1] as string)
     expect(linkNodes(Array.from({ length: 5_984 }, () => cid)).blocks).toHaveLength(1)
     const two = linkNodes(Array.from({ length: 5_985 }, () => cid))
@@ -542,7 +544,7 @@ describe('CAR', () => {
     return { root: lines.at(-1)?.cid ?? '', blocks: [...world.first.ipfs.blocks] }
   }
 
-  it('stores the blocks as they are and pins the root', async () => {
+  it('stores the blocks unchanged and pins the root', async () => {
     const { root, blocks } = await added()
     for (const { ipfs } of world.peers.values()) ipfs.blocks.clear()
     const lines = await addCar(await car([root], blocks))
@@ -551,7 +553,7 @@ describe('CAR', () => {
     expect(world.first.state.pins.has(root)).toBe(true)
   })
 
-  it('is known to be pinned where its blocks came in, whatever their order: no garbage collection waits for it', async () => {
+  it('does not delay garbage collection on the receiving peers once pinned, whatever the block order', async () => {
     const { root, blocks } = await added()
     await addCar(await car([root], blocks.toReversed()))
     const { cluster, ipfs } = world.peer(1)
@@ -561,7 +563,7 @@ describe('CAR', () => {
     expect(await collecting).toMatchObject([{ error: '' }])
   })
 
-  it('refuses a block that claims to be huge before it is in memory', async () => {
+  it('rejects a block that declares a huge size before reading it into memory', async () => {
     const { root } = await added()
     const header = await car([root], [])
     const claim = Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x40) // 16 GiB
@@ -575,7 +577,7 @@ describe('CAR', () => {
     expect(read).toBeLessThan(1_000_000)
   })
 
-  it('refuses what is no CAR, has several roots or false blocks, or is to be wrapped', async () => {
+  it('rejects an invalid CAR, multiple roots, hash mismatches and wrapping', async () => {
     const { root, blocks } = await added()
     const [[other = '', data = new Uint8Array()] = []] = blocks
     await expect(addCar(new TextEncoder().encode('no car at all'))).rejects.toMatchObject({ code: 'BAD_REQUEST' })

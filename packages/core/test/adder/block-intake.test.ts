@@ -16,7 +16,7 @@ const intakeWith = (journal: string[]) => {
   }
 }
 
-it('lets no add begin in the moment in which garbage collection does', async () => {
+it('blocks an add that starts at the same moment as garbage collection', async () => {
   const journal: string[] = []
   const { add, collect } = intakeWith(journal)
   const collecting = collect()
@@ -29,7 +29,7 @@ it('lets no add begin in the moment in which garbage collection does', async () 
   expect(journal).toEqual(['gc', 'add'])
 })
 
-it('collects garbage once at a time, also when several wait for the first', async () => {
+it('runs one garbage collection at a time, even if several are waiting', async () => {
   const journal: string[] = []
   const { add, collect } = intakeWith(journal)
   const first = await collect()

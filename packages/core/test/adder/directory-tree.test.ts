@@ -7,7 +7,7 @@ import { NodeMaker } from '../../src/adder/nodes.ts'
 const cid = CID.parse('QmRgVid6a9gqdGumb9F7XVaok8KxGtY3k1DXTuDmp9bEdC')
 const maker = () => new NodeMaker(hasherNamed('sha2-256'), 0, async () => {})
 
-it('lets others have the event loop while it makes a directory of very many files', async () => {
+it('yields to the event loop while building a huge directory', async () => {
   const tree = new DirectoryTree()
   for (let i = 0; i < 8_000; i++) tree.add([`${i}.json`], { cid, size: 21n, fileSize: 13n })
   let turns = 0
@@ -23,7 +23,7 @@ it('lets others have the event loop while it makes a directory of very many file
   expect(turns).toBeGreaterThan(100)
 })
 
-it('makes directories in directories, however deep', async () => {
+it('builds nested directories of any depth', async () => {
   const tree = new DirectoryTree()
   const path = Array.from({ length: 3_000 }, () => 'd')
   tree.add([...path, 'file'], { cid, size: 21n, fileSize: 13n })

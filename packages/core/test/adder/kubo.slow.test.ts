@@ -14,7 +14,7 @@ const missing = await kuboMissing()
 if (missing !== undefined) console.warn(`skipped: ${missing}`)
 
 const random = new SeededRandom(42)
-/** Seeded, and with runs of equal bytes, so that chunkers meet every case. */
+/** Seeded random bytes with runs of equal values, so that the chunkers hit every case. */
 const bytes = (length: number): Uint8Array => {
   const data = new Uint8Array(length)
   for (let at = 0; at < length; ) {
@@ -55,7 +55,7 @@ const VARIANTS: [string, Partial<AddOptions>, string[]][] = [
   ['blake3', { cidVersion: 1, rawLeaves: true, hashFunction: 'blake3' }, ['--hash=blake3']],
 ]
 
-/** Every way in which leaves and CIDs can be asked for. */
+/** All combinations of leaf format and CID options. */
 const LEAVES: [string, Partial<AddOptions>, string[]][] = [
   ['CID version 0', { rawLeaves: false }, ['--cid-version=0', '--raw-leaves=false']],
   ['CID version 0 and raw leaves', { rawLeaves: true }, ['--cid-version=0', '--raw-leaves']],
@@ -74,7 +74,7 @@ const rootOf = async (options: Partial<AddOptions>, sources: readonly AddSource[
   return String(roots.at(-1)?.cid)
 }
 
-describe.skipIf(missing !== undefined)('the root is that of Kubo', () => {
+describe.skipIf(missing !== undefined)("the root CID matches Kubo's", () => {
   let kubo: Kubo
   let folder: string
 
@@ -102,7 +102,7 @@ describe.skipIf(missing !== undefined)('the root is that of Kubo', () => {
     expect(ours).toEqual(theirs)
   })
 
-  it.each(LEAVES)('of a wrapped file and a wrapped directory, with %s', async (_, options, flags) => {
+  it.each(LEAVES)('for a wrapped file and a wrapped directory, with %s', async (_, options, flags) => {
     const data = FILES['two levels of 256 KiB'] ?? new Uint8Array()
     await mkdir(join(folder, 'wrapped'), { recursive: true })
     await writeFile(join(folder, 'wrapped', 'data'), data)
@@ -115,7 +115,7 @@ describe.skipIf(missing !== undefined)('the root is that of Kubo', () => {
     }
   })
 
-  it('of directories, wrapped files and symlinks', async () => {
+  it('for directories, wrapped files and symlinks', async () => {
     const tree = join(folder, 'tree')
     const contents: Record<string, string> = { 'a.txt': 'a', 'sub/b.txt': 'b', 'sub/deep/c': 'c', Z: 'z', ä: 'ä' }
     for (const [path, text] of Object.entries(contents)) {
@@ -143,7 +143,7 @@ describe.skipIf(missing !== undefined)('the root is that of Kubo', () => {
   it.each([
     ['just below the limit', 4_000],
     ['beyond the limit', 7_000],
-  ])('of a large directory %s', async (_, count) => {
+  ])('for a large directory %s', async (_, count) => {
     const name = `large-${count}`
     const names = Array.from({ length: count }, (_, i) => `file number ${i}`)
     await mkdir(join(folder, name))

@@ -7,7 +7,7 @@ import { partsOf } from '../../src/cluster/cluster-dag.ts'
 import { addOptions, collect } from '../support/uploads.ts'
 import { World } from '../support/world.ts'
 
-it('a cluster DAG with more shards than fit into one node is pinned whole, and unpinned', async () => {
+it('pins and unpins a cluster DAG with more shards than fit into one node', async () => {
   const world = await World.start(1)
   const { state, cluster, deps } = world.first
   const blocks = Array.from({ length: 5_990 }, (_, i) => {
@@ -23,7 +23,7 @@ it('a cluster DAG with more shards than fit into one node is pinned whole, and u
   const all = await partsOf(deps, { reference: state.pins.get(root)?.reference }, {})
   expect(all).toHaveLength(5_990 + 3)
   expect([...state.pins.keys()].sort()).toEqual([root, ...all].sort())
-  // A recursive pin of the cluster DAG would bring all shards to every peer.
+  // A recursive pin of the cluster DAG would copy all shards to every peer.
   const nodes = [...state.pins.values()].filter(({ type }) => type === PinType.clusterDag)
   expect(nodes.map(({ maxDepth }) => maxDepth)).toEqual([0, 0, 0])
 

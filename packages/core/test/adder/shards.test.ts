@@ -14,18 +14,18 @@ afterEach(() => world.stop())
 const CHUNK = 1_000
 const data = (chunks: number): Uint8Array =>
   Uint8Array.from({ length: chunks * CHUNK }, (_, i) => (i % CHUNK < 2 ? (i / CHUNK) >> (8 * (i % CHUNK)) : i))
-/** One chunk a shard. */
+/** One chunk per shard. */
 const SHARDED = { shard: true, shardSize: 1_500n, chunker: `size-${CHUNK}`, rawLeaves: true }
 const sharded = (chunks: number, peer: Peer = world.first, options: Partial<AddOptions> = {}): Promise<AddedOutput[]> =>
   collect(peer.cluster.add(upload(file('big', data(chunks))), addOptions({ ...SHARDED, ...options })))
 const rootOf = (lines: readonly AddedOutput[]): string => lines.find(({ name }) => name === 'big')?.cid ?? ''
 
-/** An upload that stands still when `until` shards are pinned, until it goes on or is cut. */
+/** An upload that pauses once `until` shards are pinned, until the test resumes or aborts it. */
 async function halfway(chunks: number, until: number, peer: Peer = world.first) {
   const control = new AbortController()
   const gate = Promise.withResolvers<void>()
   const content = (async function* () {
-    // A shard ends with the chunk behind it, which is stored when there is another.
+    // A shard is flushed by the chunk after it, which in turn is stored only once another chunk follows.
     const end = (until + 2) * CHUNK
     yield* pieces(data(chunks).subarray(0, end))
     await gate.promise
@@ -53,8 +53,8 @@ async function halfway(chunks: number, until: number, peer: Peer = world.first) 
   }
 }
 
-/** `peer`: that took it in. The IPFS nodes of this world exchange nothing. */
-const expectWhole = async (root: string, shards: number, { deps, state }: Peer = world.first): Promise<void> => {
+/** `peer` is the peer that received the upload. The fake IPFS nodes do not exchange blocks. */
+const expectComplete = async (root: string, shards: number, { deps, state }: Peer = world.first): Promise<void> => {
   const pin = state.pins.get(root)
   expect(pin?.type).toBe(PinType.meta)
   const all = await partsOf(deps, { reference: pin?.reference }, {})
@@ -62,30 +62,30 @@ const expectWhole = async (root: string, shards: number, { deps, state }: Peer =
   expect(all.filter((cid) => state.pins.get(cid)?.type === PinType.shard)).toHaveLength(shards)
 }
 
-describe('shards that an old and a new version share', () => {
-  it('stay when the old one is unpinned while the new one is added', async () => {
+describe('shards shared by an old and a new version', () => {
+  it('stay pinned if the old version is unpinned during the add of the new one', async () => {
     const old = rootOf(await sharded(6))
     const next = await halfway(9, 4, world.peer(1))
     await world.first.cluster.unpin(old)
     const root = rootOf(await next.finish())
-    await expectWhole(root, 9, world.peer(1))
+    await expectComplete(root, 9, world.peer(1))
     await world.peer(1).cluster.unpin(root)
     expect(world.first.state.count).toBe(0)
   })
 
-  it('stay when the old one expires meanwhile', async () => {
+  it('stay pinned if the old version expires during the add', async () => {
     const expireAt = BigInt(world.clock.now() + 60_000) * 1_000_000n
     const old = rootOf(await sharded(6, world.first, { expireAt }))
-    // Either peer may be the one that unpins it, and reads its cluster DAG.
+    // Either peer may unpin the expired root, and has to read its cluster DAG to do so.
     for (const [cid, block] of world.first.ipfs.blocks) world.peer(1).ipfs.blocks.set(cid, block)
     const next = await halfway(9, 4)
     await world.clock.advance(600_000)
     await settle()
     expect(world.first.state.pins.has(old)).toBe(false)
-    await expectWhole(rootOf(await next.finish()), 9)
+    await expectComplete(rootOf(await next.finish()), 9)
   })
 
-  it.each([2, -1])('keep the copies of the old one: factor %d', async (factor) => {
+  it.each([2, -1])('keep the replicas of the old version: factor %d', async (factor) => {
     const factors = (count: number) => ({ replicationFactorMin: count, replicationFactorMax: count })
     const shared = (await sharded(6, world.first, factors(factor)))[0]?.cid ?? ''
     const before = world.first.state.pins.get(shared)
@@ -96,7 +96,7 @@ describe('shards that an old and a new version share', () => {
     expect([...allocations].sort()).toEqual([...(before?.allocations ?? [])].sort())
   })
 
-  it('go with the new one when that is cut, and the old one is gone', async () => {
+  it('are unpinned if the new add is aborted after the old version is gone', async () => {
     const old = rootOf(await sharded(6))
     const next = await halfway(9, 4)
     await world.first.cluster.unpin(old)
@@ -105,15 +105,15 @@ describe('shards that an old and a new version share', () => {
     expect(world.first.state.count).toBe(0)
   })
 
-  it('are pinned again before the add ends when a Go peer has unpinned them', async () => {
+  it('are pinned again before the add ends if a Go peer has unpinned them', async () => {
     await sharded(6)
     const next = await halfway(9, 4)
     const { deps, state } = world.first
     for (const pin of state.pins.values()) await deps.consensus.logUnpin(pin)
-    await expectWhole(rootOf(await next.finish()), 9)
+    await expectComplete(rootOf(await next.finish()), 9)
   })
 
-  it('stay when the new one is finished while the roots are read', async () => {
+  it('stay pinned if the new add finishes while the cluster DAGs are being read', async () => {
     const old = rootOf(await sharded(6))
     await sharded(2)
     const next = await halfway(9, 4)
@@ -122,13 +122,13 @@ describe('shards that an old and a new version share', () => {
     let reads = 0
     let lines: Promise<AddedOutput[]> | undefined
     ipfs.blockGet = async (cid, options) => {
-      // The first is the cluster DAG of the old one.
+      // The first read is of the old version's cluster DAG.
       if (++reads === 2) lines = next.finish()
       await lines
       return read(cid, options)
     }
     await world.first.cluster.unpin(old)
-    await expectWhole(rootOf((await lines) ?? []), 9)
+    await expectComplete(rootOf((await lines) ?? []), 9)
   })
 })
 
@@ -136,13 +136,13 @@ describe('two adds of the same content', () => {
   it.each([
     ['first', 0],
     ['second', 1],
-  ])('when the %s is cut, the other one is whole', async (_, which) => {
+  ])('if the %s is aborted, the other one is complete', async (_, which) => {
     const adds = [await halfway(9, 4, world.peer(0)), await halfway(9, 4, world.peer(1))]
     await adds[which]?.cut()
-    await expectWhole(rootOf((await adds[1 - which]?.finish()) ?? []), 9, world.peer(1 - which))
+    await expectComplete(rootOf((await adds[1 - which]?.finish()) ?? []), 9, world.peer(1 - which))
   })
 
-  it('leave nothing when both are cut', async () => {
+  it('leave no pins if both are aborted', async () => {
     const adds = [await halfway(9, 4, world.peer(0)), await halfway(9, 4, world.peer(1))]
     for (const add of adds) await add.cut()
     expect(world.first.state.count).toBe(0)
@@ -150,7 +150,7 @@ describe('two adds of the same content', () => {
 })
 
 describe('an add whose peer is killed', () => {
-  /** What the peer has in its pinset when it starts again. */
+  /** Recreates the pinset that the peer finds when it restarts. */
   const killed = async (): Promise<void> => {
     await halfway(9, 4)
     for (const { state } of world.peers.values())
@@ -172,29 +172,29 @@ describe('an add whose peer is killed', () => {
     expect(world.first.state.count).toBe(0)
   })
 
-  it('leaves those of its root, if it has one', async () => {
+  it('keeps the shards if its root was pinned', async () => {
     const root = rootOf(await sharded(9))
     for (const [cid, block] of world.first.ipfs.blocks) world.peer(1).ipfs.blocks.set(cid, block)
     await killed()
     await nextLook()
-    await expectWhole(root, 9)
+    await expectComplete(root, 9)
     expect(JSON.stringify([...world.first.state.pins.values()].map(({ metadata }) => metadata))).not.toContain('before')
   })
 })
 
-describe('pinsets of others', () => {
-  it('have shards that say nothing: those stay when an add of the same is cut, and go with their root', async () => {
+describe('shards pinned by other peers', () => {
+  it('without needs metadata survive an aborted add of the same content, and are unpinned with their root', async () => {
     const root = rootOf(await sharded(9))
     const { state, cluster } = world.first
     for (const peer of world.peers.values())
       for (const pin of state.pins.values()) peer.state.pin({ ...pin, metadata: {} })
     await (await halfway(9, 4)).cut()
-    await expectWhole(root, 9)
+    await expectComplete(root, 9)
     await cluster.unpin(root)
     expect(state.count).toBe(0)
   })
 
-  it('have shards of adds whose peer was removed: those go with their root', async () => {
+  it('from an add on a removed peer are unpinned with their root', async () => {
     const root = rootOf(await sharded(9))
     await halfway(9, 4, world.peer(1))
     world.crash(1)

@@ -31,14 +31,14 @@ const [SELF, OTHER] = PEERS
 const [a, b, c] = [cidOf(1), cidOf(2), cidOf(4)]
 const elsewhere = (cid: CidText): Pin => ({ ...pinOf(cid), allocations: [OTHER] })
 
-/** An entry of the log: a pin, or the CID to unpin. */
+/** Log entries: a pin, or a CID to unpin. */
 type Log = readonly (Pin | CidText)[]
 const entriesOf = (log: Log, first = 1) =>
   log.map((item, i) => (typeof item === 'string' ? unpinEntry(first + i, item) : pinEntry(first + i, item)))
 
 class NamingIpfs extends FakeIpfs {
   readonly owners = new Map<CidText, PinOwner>()
-  /** As Kubo before 0.26. */
+  /** Emulates Kubo before 0.26, which has no pin names. */
   isNameless = false
   lists = 0
 
@@ -65,13 +65,13 @@ class NamingIpfs extends FakeIpfs {
 
 interface Start {
   readonly clusterId?: string | undefined
-  /** The peer gets a snapshot, and remembers no earlier digests. */
+  /** The peer catches up from a snapshot, and so has no earlier digests. */
   readonly bySnapshot?: boolean
   readonly store?: Partial<AdoptionStore>
   readonly remote?: Partial<AdoptionDeps['remote']>
 }
 
-/** A folder and an IPFS node, which outlive the runs of their peer. */
+/** A data directory and an IPFS node, which survive restarts of their peer. */
 async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
   const root = await mkdtemp(join(tmpdir(), 'adoption-'))
   const folder = new RaftFolder(join(root, 'raft'))
@@ -144,7 +144,7 @@ async function machine<Ipfs extends FakeIpfs>(ipfs: Ipfs) {
     stop: () => stop(),
     said: () => adapters.logger.lines.map(({ text }) => text).join('\n'),
     orphans: async () => (await readFile(join(folder.path, 'orphans.txt'), 'utf8')).split('\n').filter(Boolean).sort(),
-    /** Runs as a member, and is then removed or cleaned. */
+    /** Runs the peer as a member, and then simulates its removal or a state cleanup. */
     async leaveAfter(log: Log, options?: Start): Promise<void> {
       await start(log, options)
       await settled()
@@ -160,17 +160,20 @@ describe.each([
   ['Kubo', () => new NamingIpfs()],
   ['a Kubo without names', () => Object.assign(new NamingIpfs(), { isNameless: true })],
   ['an embedded node', () => new FakeIpfs()],
-])('a peer with %s that returns', (_, newIpfs) => {
-  it.each(['ours', undefined])('releases what its cluster (%s) has unpinned or moved meanwhile', async (clusterId) => {
-    const peer = await machine(newIpfs())
-    await peer.leaveAfter(BEFORE, { clusterId })
-    await peer.start([...BEFORE, a, elsewhere(b)], { clusterId })
-    expect(await peer.settled()).toEqual([c])
-    expect(await peer.store.stage()).toBe('done')
-    expect(existsSync(join(peer.folder.path, 'orphans.txt'))).toBe(false)
-  })
+])('a returning peer with %s', (_, newIpfs) => {
+  it.each(['ours', undefined])(
+    'releases the pins that its cluster (%s) has unpinned or moved meanwhile',
+    async (clusterId) => {
+      const peer = await machine(newIpfs())
+      await peer.leaveAfter(BEFORE, { clusterId })
+      await peer.start([...BEFORE, a, elsewhere(b)], { clusterId })
+      expect(await peer.settled()).toEqual([c])
+      expect(await peer.store.stage()).toBe('done')
+      expect(existsSync(join(peer.folder.path, 'orphans.txt'))).toBe(false)
+    },
+  )
 
-  it('keeps a replica until other peers confirm theirs, also over a restart', async () => {
+  it('keeps a replica until other peers confirm theirs, even across a restart', async () => {
     const peer = await machine(newIpfs())
     await peer.leaveAfter(BEFORE)
     peer.others.confirmed = 0
@@ -185,20 +188,20 @@ describe.each([
   it.each<[string, Log, Start]>([
     ['a new, empty cluster', [], { clusterId: 'new' }],
     ['a cluster that was recovered, even from the same pinset', [...BEFORE, a, b, c], { clusterId: 'recovered' }],
-    ['its cluster, which is back at an earlier log entry', [], {}],
-    ['its cluster, which has another history', [pinOf(cidOf(7)), pinOf(cidOf(8)), cidOf(7), cidOf(8)], {}],
-    ['its cluster, when nobody remembers the former pinset', [...BEFORE, a, b, c], { bySnapshot: true }],
+    ['its cluster, which was rolled back to an earlier log entry', [], {}],
+    ['its cluster, whose log has diverged', [pinOf(cidOf(7)), pinOf(cidOf(8)), cidOf(7), cidOf(8)], {}],
+    ['its cluster, when no member has the former digest', [...BEFORE, a, b, c], { bySnapshot: true }],
   ])('keeps and lists the pins that are missing in %s', async (_, log, options) => {
     const peer = await machine(newIpfs())
     await peer.leaveAfter(BEFORE)
     await peer.start(log, options)
     expect(await peer.settled()).toEqual([a, b, c])
     expect(await peer.orphans()).toEqual([a, b, c].sort())
-    expect(peer.said()).toMatch(/not in the pinset: 3\. They stay.*pin import .*orphans\.txt/)
+    expect(peer.said()).toMatch(/not in the pinset: 3\. They are kept.*pin import .*orphans\.txt/)
   })
 })
 
-describe('a peer that has got the pinset as a snapshot', () => {
+describe('a peer that caught up from a snapshot', () => {
   const returning = async (comparePinset: AdoptionDeps['remote']['comparePinset']) => {
     const peer = await machine(new NamingIpfs())
     await peer.leaveAfter(BEFORE)
@@ -206,7 +209,7 @@ describe('a peer that has got the pinset as a snapshot', () => {
     return peer
   }
 
-  it('asks the members for the former digest until one answers', async () => {
+  it('queries the members for the former digest until one replies', async () => {
     let calls = 0
     const peer = await returning(async (_, point) => {
       if (++calls < 3) throw new Error('no route')
@@ -215,14 +218,14 @@ describe('a peer that has got the pinset as a snapshot', () => {
     expect(await peer.settled()).toEqual([b, c])
   })
 
-  it('keeps its pins if a member has another digest', async () => {
+  it('keeps its pins if a member has a different digest', async () => {
     const peer = await returning(async (_, { index }) => ({ index, digest: '0123456789abcdef' }))
     expect(await peer.settled()).toEqual([a, b, c])
   })
 })
 
 describe("a user's pins", () => {
-  it.each(['user', 'unnamed'] as const)('stay if the user has pinned the same CID since (%s)', async (owner) => {
+  it.each(['user', 'unnamed'] as const)('are kept if the user has since pinned the same CID (%s)', async (owner) => {
     const peer = await machine(new NamingIpfs())
     await peer.leaveAfter(BEFORE)
     for (const cid of [a, b]) peer.ipfs.put(cid, owner)
@@ -231,7 +234,7 @@ describe("a user's pins", () => {
     expect(await peer.settled()).toEqual([a, b])
   })
 
-  it('stay if they replace pins that the peer has made after it joined', async () => {
+  it('are kept if they replace pins that the peer created after it joined', async () => {
     const peer = await machine(new NamingIpfs())
     peer.ipfs.stuck.add(b)
     await peer.start(BEFORE)
@@ -243,7 +246,7 @@ describe("a user's pins", () => {
     expect(await peer.settled()).toEqual([a, b])
   })
 
-  it('stay in a Kubo without names, if the former ledger lacks them', async () => {
+  it('are kept in a Kubo without pin names if the former ledger lacks them', async () => {
     const peer = await machine(Object.assign(new NamingIpfs(), { isNameless: true }))
     const before = [elsewhere(a), elsewhere(b), pinOf(c)]
     for (const cid of [a, b]) peer.ipfs.put(cid, 'unnamed')
@@ -252,7 +255,7 @@ describe("a user's pins", () => {
     expect(await peer.settled()).toEqual([a, b])
   })
 
-  it('stay if they were made after the release of a pin that a Go peer had made', async () => {
+  it("are kept if they were created after the release of a Go peer's pin", async () => {
     const peer = await machine(new NamingIpfs())
     for (const cid of [a, b]) peer.ipfs.put(cid, 'unnamed')
     await peer.leaveAfter(BEFORE)
@@ -270,10 +273,10 @@ describe("a user's pins", () => {
 
 describe('without a former ledger', () => {
   it.each([
-    ['its folder is deleted', ({ path }: RaftFolder) => rm(path, { recursive: true })],
+    ['its directory is deleted', ({ path }: RaftFolder) => rm(path, { recursive: true })],
     ['its ledger is deleted', ({ ledgerPath }: RaftFolder) => rm(ledgerPath, { recursive: true })],
-    ['its ledger is damaged', ({ ledgerPath }: RaftFolder) => writeFile(join(ledgerPath, 'CURRENT'), 'rubbish')],
-  ])('a peer releases what has moved, and keeps what is not in the pinset, when %s', async (_, lose) => {
+    ['its ledger is corrupt', ({ ledgerPath }: RaftFolder) => writeFile(join(ledgerPath, 'CURRENT'), 'rubbish')],
+  ])('a peer releases moved pins and keeps those missing from the pinset when %s', async (_, lose) => {
     const peer = await machine(new NamingIpfs())
     await peer.start(BEFORE)
     await peer.settled()
@@ -284,7 +287,7 @@ describe('without a former ledger', () => {
     expect(await peer.settled()).toEqual([a, c])
   })
 
-  it('a peer keeps content of which others confirm only the root block, or nothing', async () => {
+  it('a peer keeps content for which other peers confirm only the root block, or nothing', async () => {
     const peer = await machine(new NamingIpfs())
     for (const cid of [a, b]) peer.ipfs.put(cid, 'cluster')
     await peer.start([
@@ -294,7 +297,7 @@ describe('without a former ledger', () => {
     expect(await peer.settled()).toEqual([a, b])
   })
 
-  it('a peer leaves the pins of a member that uses the same IPFS', async () => {
+  it('a peer leaves the pins alone if a member uses the same IPFS node', async () => {
     const peer = await machine(new NamingIpfs())
     peer.others.ipfsId = peer.ipfs.peerId
     peer.ipfs.put(a, 'cluster')
@@ -314,7 +317,7 @@ it.each([false, true])('orphans are adopted when they are pinned again (after a 
   expect(await peer.settled()).toEqual([b, c])
 })
 
-it('the former state still counts after a start in an empty cluster by mistake', async () => {
+it('the former state is still used after an accidental start in an empty cluster', async () => {
   const peer = await machine(new NamingIpfs())
   await peer.leaveAfter(BEFORE)
   await peer.leaveAfter([], { clusterId: 'new' })
@@ -322,7 +325,7 @@ it('the former state still counts after a start in an empty cluster by mistake',
   expect(await peer.settled()).toEqual([b, c])
 })
 
-it('a former state does not count when another cluster has pinned here since', async () => {
+it('the former state is ignored if another cluster has pinned on this peer since', async () => {
   const peer = await machine(new NamingIpfs())
   await peer.leaveAfter(BEFORE)
   await peer.leaveAfter([pinOf(a)], { clusterId: 'other' })
@@ -330,12 +333,12 @@ it('a former state does not count when another cluster has pinned here since', a
   expect(await peer.settled()).toEqual([a, b, c])
 })
 
-it('a start that ends before the pass does is continued by the next, and later ones list nothing', async () => {
+it('an interrupted pass is resumed at the next start, and later starts list no pins', async () => {
   const peer = await machine(new NamingIpfs())
   await peer.leaveAfter(BEFORE)
   const saveOrphans = () => Promise.reject(new ClusterError('DISK_FAILED', { file: 'orphans.txt', why: 'full' }))
   await peer.start([...BEFORE, a], { store: { saveOrphans } })
-  await peer.until(() => peer.said().includes('cannot look for earlier pins'))
+  await peer.until(() => peer.said().includes('cannot scan IPFS for earlier cluster pins'))
   expect(peer.held()).toEqual([a, b, c])
 
   await peer.start([])

@@ -34,39 +34,35 @@ const input = (of: Partial<AllocationInput>): AllocationInput => ({
 
 /** [title, input, expected]. */
 const cases: [string, Partial<AllocationInput>, PeerId[]][] = [
-  ['everywhere is an empty list', { replicationFactorMin: -1, replicationFactorMax: -1 }, []],
-  ['most free space first', { replicationFactorMin: 2, replicationFactorMax: 2 }, ['p2', 'p3']],
-  ['up to max', { replicationFactorMax: 3 }, ['p2', 'p3', 'p4']],
+  ['returns an empty list for factor -1', { replicationFactorMin: -1, replicationFactorMax: -1 }, []],
+  ['prefers the most free space', { replicationFactorMin: 2, replicationFactorMax: 2 }, ['p2', 'p3']],
+  ['allocates up to max', { replicationFactorMax: 3 }, ['p2', 'p3', 'p4']],
   [
-    'fewer than max is fine from min on',
+    'accepts fewer than max if min is met',
     { replicationFactorMax: 4, members: ['p1', 'p2'], replicationFactorMin: 2 },
     ['p2', 'p1'],
   ],
+  ['puts user allocations first', { replicationFactorMin: 2, replicationFactorMax: 2, wanted: ['p1'] }, ['p1', 'p2']],
+  ['skips a user allocation that is not a member', { wanted: ['p9'] }, ['p2']],
+  ['keeps valid allocations', { current: ['p1'] }, ['p1']],
   [
-    'what the user asks for comes first',
-    { replicationFactorMin: 2, replicationFactorMax: 2, wanted: ['p1'] },
-    ['p1', 'p2'],
-  ],
-  ['what the user asks for is passed over when it is not there', { wanted: ['p9'] }, ['p2']],
-  ['valid allocations are kept', { current: ['p1'] }, ['p1']],
-  [
-    'a higher min adds to them',
+    'adds allocations for a higher min',
     { current: ['p1'], replicationFactorMin: 2, replicationFactorMax: 3 },
     ['p1', 'p2', 'p3'],
   ],
-  ['a lower max drops some', { current: ['p1', 'p4', 'p3'], replicationFactorMax: 2 }, ['p1', 'p4']],
+  ['drops allocations for a lower max', { current: ['p1', 'p4', 'p3'], replicationFactorMax: 2 }, ['p1', 'p4']],
   [
-    'a lost allocation is replaced when it falls below min',
+    'replaces a lost allocation below min',
     { current: ['p1', 'p9'], replicationFactorMin: 2, replicationFactorMax: 2 },
     ['p1', 'p2'],
   ],
   [
-    'a lost allocation stays while min is met',
+    'keeps a lost allocation while min is met',
     { current: ['p1', 'p2', 'p9'], replicationFactorMin: 2, replicationFactorMax: 3 },
     ['p1', 'p2', 'p9'],
   ],
-  ['excluded peers are passed over', { excluded: new Map([['p2', 'it failed']]) }, ['p3']],
-  ['a peer without the metric is passed over', { metrics: free({ p1: 10, p4: 20 }) }, ['p4']],
+  ['skips excluded peers', { excluded: new Map([['p2', 'it failed']]) }, ['p3']],
+  ['skips a peer without the metric', { metrics: free({ p1: 10, p4: 20 }) }, ['p4']],
 ]
 
 describe('allocate', () => {
@@ -74,7 +70,7 @@ describe('allocate', () => {
     expect(allocate(input(of), bySpace)).toEqual(expected)
   })
 
-  it('names every refused peer and the reason', () => {
+  it('lists every rejected peer with the reason', () => {
     const of = input({
       replicationFactorMin: 3,
       replicationFactorMax: 4,
@@ -84,11 +80,11 @@ describe('allocate', () => {
     })
     expect(() => allocate(of, bySpace)).toThrow(
       'not enough peers to allocate CID. Needed at least: 3. Wanted at most: 4. Available candidates: 1.' +
-        ' Refused: p2 (it failed), p3 (no valid metric freespace: its disk is full, or its IPFS is away).',
+        ' Refused: p2 (it failed), p3 (no valid metric freespace: its disk is full, or its IPFS is unreachable).',
     )
   })
 
-  it('counts in the differences, not in the factors', () => {
+  it('reports the number of additional peers needed, not the replication factors', () => {
     const of = input({ replicationFactorMin: 5, replicationFactorMax: 6, current: ['p1', 'p2'] })
     expect(() => allocate(of, bySpace)).toThrow('Needed at least: 3. Wanted at most: 4. Available candidates: 2.')
   })
@@ -116,11 +112,11 @@ describe('the balanced allocator', () => {
     new BalancedAllocator(names, new SeededRandom(7)).order({ candidates, priority, metrics })
   const all = peers.map(([peer]) => peer)
 
-  it('starts in the heaviest region and comes back to a region only after the others', () => {
+  it('starts in the heaviest region and visits the regions round-robin', () => {
     expect(order(all)).toEqual(['eu3', 'us2', 'au1', 'eu1', 'us1', 'au2', 'eu2'])
   })
 
-  it('orders by a region only as far as it has peers', () => {
+  it('skips a region once it has no peers left', () => {
     expect(order(['eu1', 'eu2', 'eu3', 'au2'])).toEqual(['eu3', 'au2', 'eu1', 'eu2'])
   })
 
@@ -128,7 +124,7 @@ describe('the balanced allocator', () => {
     expect(order(['eu3', 'us2'], ['au2', 'au1'])).toEqual(['au1', 'au2', 'eu3', 'us2'])
   })
 
-  it('spreads over peers that the metrics do not tell apart', () => {
+  it('spreads pins over peers with equal metrics', () => {
     const random = new SeededRandom(3)
     const tags = new Map([['tag:group', all.map((peer) => metric('tag:group', peer, 'default', true))]])
     const byTag = new BalancedAllocator(['tag:group'], random)
@@ -139,8 +135,8 @@ describe('the balanced allocator', () => {
   })
 })
 
-describe('pins in flight', () => {
-  it('spread a burst in proportion to free space, before any new metric', () => {
+describe('in-flight accounting', () => {
+  it('spreads a burst in proportion to free space, before any new metric arrives', () => {
     const inFlight = new InFlight(new VirtualClock())
     const published = free({ p1: 600, p2: 300, p3: 100 }).get('freespace') ?? []
     const given = new Map<PeerId, number>()
@@ -155,7 +151,7 @@ describe('pins in flight', () => {
     expect(given.get('p3')).toBeGreaterThan(80)
   })
 
-  it('do not send all that follow to a peer that has just joined', () => {
+  it('does not send all new pins to a peer that has just joined', () => {
     const inFlight = new InFlight(new VirtualClock())
     const given = new Map<PeerId, number>()
     const give = (count: number, spaces: Record<PeerId, number>) => {
@@ -172,7 +168,7 @@ describe('pins in flight', () => {
     expect(given.get('p3')).toBeLessThan(110)
   })
 
-  it('count less and less, whatever the peer publishes meanwhile', async () => {
+  it('decays over time, regardless of the metrics that the peer publishes', async () => {
     const clock = new VirtualClock()
     const inFlight = new InFlight(clock)
     const weights = () =>

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Balance, withOther } from '../../src/allocator/balance.ts'
 
-/** Moves all pins that are to be moved, again and again, and gives their allocations and the number of moves. */
+/** Moves pins until no move helps. Returns the final allocations and the number of moves. */
 function settled(pins: readonly (readonly string[])[], space: Record<string, number>, groups: Record<string, string>) {
   const peers = Object.keys(space)
   const countOf = (of: readonly (readonly string[])[]) =>
@@ -23,8 +23,8 @@ function settled(pins: readonly (readonly string[])[], space: Record<string, num
   return { after, moves, counts: countOf(after), planned: balance.shares, facts: facts(after) }
 }
 
-describe('the balance of pins', () => {
-  it('fills a peer that is new and empty', () => {
+describe('rebalancing', () => {
+  it('fills a new, empty peer', () => {
     const pins = Array.from({ length: 300 }, (_, i) => (i % 2 === 0 ? ['a', 'b'] : ['b', 'a']))
     const { counts, moves } = settled(pins, { a: 1, b: 1, c: 1 }, {})
     expect(counts.get('c')).toBeGreaterThan(180)
@@ -38,7 +38,7 @@ describe('the balance of pins', () => {
     expect(counts.get('b')).toBeLessThanOrEqual(300)
   })
 
-  it('keeps the copies of a pin in different groups', () => {
+  it('keeps the replicas of a pin in different groups', () => {
     const pins = Array.from({ length: 100 }, () => ['a', 'b'])
     const { after } = settled(pins, { a: 1, b: 1, c: 1 }, { a: 'east', b: 'west', c: 'west' })
     for (const pin of after) expect(pin).toContain('a')
@@ -47,7 +47,7 @@ describe('the balance of pins', () => {
   const peers = ['a', 'b', 'c', 'd', 'e']
   const pinsOf = fc.array(fc.subarray(peers, { minLength: 1, maxLength: 4 }), { maxLength: 100 })
   const spaces = fc.record(Object.fromEntries(peers.map((peer) => [peer, fc.integer({ min: 1, max: 20 })])))
-  it('moves what it plans, keeps the number of copies, and comes to an end', () => {
+  it('performs the planned moves, keeps the replica count, and terminates', () => {
     fc.assert(
       fc.property(pinsOf, spaces, (pins, space) => {
         let now = settled(pins, space, {})

@@ -25,13 +25,13 @@ const store = ({ ipfs }: Peer, { blocks }: Dag) => {
 const add = async (options: Partial<AddOptions>, content = 'text') =>
   (await collect(world.first.cluster.add(upload(file('file', content)), addOptions(options)))).at(-1)
 
-/** Gives the peers empty repositories of these sizes, and lets them publish that. */
+/** Gives the peers empty repositories of these sizes, and waits for their metrics. */
 async function disks(...bytes: readonly number[]): Promise<void> {
   for (const [i, size] of bytes.entries()) world.peer(i).ipfs.repo = { repoSize: 0n, storageMax: BigInt(size) }
   await world.clock.advance(30_000)
 }
 
-/** The size of the only pin, in each of the four places that show it. */
+/** The size of the only pin, as reported by each of the four APIs that show it. */
 async function shown({ cluster }: Peer, cid: string): Promise<(number | undefined)[]> {
   const [pins, statuses] = [await Array.fromAsync(cluster.pins(0)), await Array.fromAsync(cluster.statusAll(0))]
   return [pins[0]?.[0], statuses[0]?.[0], await cluster.pinGet(cid), await cluster.status(cid)].map((one) => one?.size)
@@ -42,14 +42,14 @@ async function expectShown(cid: string, size: number): Promise<void> {
 }
 
 describe('the size of a pin', () => {
-  it('is known on the uploading peer at once, and on all others within a second', async () => {
+  it('is known on the uploading peer immediately, and on all other peers within a second', async () => {
     const { cid = '', size } = (await add({ ...factors(1), userAllocations: [B] })) ?? {}
     expect((await world.first.cluster.pinGet(cid)).size).toBe(Number(size))
     await world.clock.advance(1_000)
     await expectShown(cid, Number(size))
   })
 
-  it('comes from the root on the peer that holds it, without a write to the log', async () => {
+  it('is read from the root block by the peer that holds it, without a log write', async () => {
     const dag = await dagOf(file('a', noise('a', 5_000)))
     store(world.peer(1), dag)
     await world.first.cluster.pin(on(dag.cid, B))
@@ -83,7 +83,7 @@ describe('the size of a pin', () => {
     expect(await world.first.deps.capacity.sizes.known.cached([pinOf(dag.cid)])).toEqual([undefined])
   })
 
-  it('is asked for with one call for many pins, and not again of a peer that refuses', async () => {
+  it('is requested in batches, and not again from a peer that rejects the call', async () => {
     const pins = ['a', 'b', 'c'].map((name) => ({ ...pinOf(cidOf(name), factors(1)), allocations: [B] }))
     for (const [i, pin] of pins.entries()) if (i > 0) world.peer(1).deps.capacity.sizes.known.record(pin, i)
     const asked = vi.spyOn(world.peer(1).local, 'pinSizes')
@@ -97,7 +97,7 @@ describe('the size of a pin', () => {
     expect(asked).toHaveBeenCalledTimes(2)
   })
 
-  it('does not hold up a list while the peer that has it hangs', async () => {
+  it('does not delay a listing if the peer that knows it hangs', async () => {
     vi.spyOn(world.peer(1).local, 'pinSizes').mockReturnValue(new Promise(() => {}))
     await world.first.cluster.pin(on(cidOf('a'), B))
     await world.clock.advance(500)
@@ -114,12 +114,12 @@ describe('the size of a pin', () => {
 })
 
 describe('allocation', () => {
-  it('sends an add to the peer with room, and counts what has not arrived yet', async () => {
+  it('sends an add to the peer with enough space, and accounts for bytes in flight', async () => {
     await disks(15_000, 62_000, 25_000)
     const chosen = []
     for (const name of ['a', 'b', 'c']) chosen.push((await add({ ...factors(1), sizeHint: 20_000 }, name))?.allocations)
     expect(chosen.flat().toSorted()).toEqual([B, B, C].toSorted())
-    // Nobody has room beyond what is pending, but these two have it if that never comes.
+    // After subtracting pending bytes no peer has space, but two would if those bytes never arrive.
     for (const name of ['d', 'e', 'f', 'g'])
       expect((await add({ ...factors(1), sizeHint: 20_000 }, name))?.allocations).not.toEqual([A])
   })
@@ -135,21 +135,21 @@ describe('allocation', () => {
     expect(fits(45_000)()).toEqual([B])
   })
 
-  it('refuses no add for its hint, and keeps the peers that have room', async () => {
+  it('does not reject an add because of its size hint, and keeps the peers that have space', async () => {
     expect((await add({ ...factors(3), sizeHint: 1e12 }))?.allocations).toHaveLength(3)
     await disks(15_000, 15_000, 25_000)
     for (const name of ['a', 'b', 'c', 'd', 'e', 'f'])
       expect((await add({ ...factors(2), sizeHint: 20_000 }, name))?.allocations).toContain(C)
   })
 
-  it('reads the size of a pin from a root that is stored here', async () => {
+  it('reads the size of a pin from a locally stored root', async () => {
     await disks(15_000, 15_000, 60_000)
     const dag = await dagOf(file('a', noise('a', 20_000)))
     store(world.first, dag)
     expect(await world.first.cluster.pin(pinOf(dag.cid, factors(1, 3)))).toMatchObject({ allocations: [C] })
   })
 
-  it('names why each member is no candidate', async () => {
+  it('reports why each member is not a candidate', async () => {
     await disks(10_000, 10_000, 10_000)
     const request = { count: 3, excluded: new Map([[A, 'it holds the pin']]) }
     const candidates = (size?: number) => candidatesFor(world.first.deps, pinOf(cidOf('a')), { ...request, size })
@@ -161,13 +161,13 @@ describe('allocation', () => {
   })
 })
 
-describe('a peer inside its reserve', () => {
+describe('a peer that has reached its reserve', () => {
   const fill = async (free: bigint) => {
     world.peer(1).ipfs.repo = { repoSize: 10_000n - free, storageMax: 10_000n }
     await world.clock.advance(16_000)
   }
 
-  it('is full for all peers, warns, gets no pins, and publishes no free space, until it has room again', async () => {
+  it('is seen as full by all peers, warns, gets no pins, and publishes no free space until it has space again', async () => {
     await fill(400n)
     for (const { deps } of world.peers.values())
       expect([A, B, C].map((peer) => deps.capacity.isFull(peer))).toEqual([false, true, false])
@@ -180,7 +180,7 @@ describe('a peer inside its reserve', () => {
     expect(world.first.monitor.latestOf('freespace', B)?.value).toBe('600')
   })
 
-  it('is not confused with one that is drained or offline', async () => {
+  it('is distinguished from a drained or offline peer', async () => {
     await fill(400n)
     world.crash(1)
     await world.first.deps.adminStates.say('drain', C, Number.MAX_SAFE_INTEGER)
@@ -189,7 +189,7 @@ describe('a peer inside its reserve', () => {
   })
 })
 
-it('a pin that does not fit gives one lasting alert on every peer', async () => {
+it('a pin that does not fit raises one lasting alert on every peer', async () => {
   const dag = await dagOf(file('a', noise('a', 20_000)))
   const { ipfs, deps } = world.peer(1)
   ipfs.repo = { repoSize: 10_000n, storageMax: 10_000n }
@@ -200,7 +200,7 @@ it('a pin that does not fit gives one lasting alert on every peer', async () => 
       code: 'IPFS_NO_SPACE',
     })
   const expectAlert = () => {
-    const value = `no space left for ${dag.cid}: the peer is full. It moves to a peer with room, or waits until there is one`
+    const value = `no space left for ${dag.cid}: the peer is full. It will be reallocated as soon as a peer has enough space`
     for (const { cluster } of world.peers.values())
       expect(cluster.alerts().filter(({ name }) => name === 'no_space')).toMatchObject([{ peer: B, value }])
   }
@@ -211,7 +211,7 @@ it('a pin that does not fit gives one lasting alert on every peer', async () => 
   expectAlert()
 })
 
-it('garbage collection waits while this peer has the only copy of what others are to fetch', async () => {
+it('garbage collection waits while this peer has the only copy of content that other peers have to fetch', async () => {
   const { deps, ipfs, cluster } = world.first
   const pin = on(cidOf('a'), B)
   world.peer(1).ipfs.stuck.add(pin.cid)
@@ -226,7 +226,7 @@ it('garbage collection waits while this peer has the only copy of what others ar
   expect(ipfs.journal).toContain('gc')
 })
 
-it('a part of the blocks holds up only an operator, and only while the allocated peer is still trying', async () => {
+it('partial content blocks only a manual garbage collection, and only while the allocated peer is still trying', async () => {
   const { deps, ipfs, cluster } = world.first
   const pin = on(cidOf('a'), B)
   const collect = async () => (await world.run(cluster.repoGc({ local: true })))[0]?.error

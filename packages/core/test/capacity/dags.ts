@@ -6,7 +6,7 @@ import { importSources } from '../../src/adder/import.ts'
 import { NodeMaker } from '../../src/adder/nodes.ts'
 import { addOptions, upload } from '../support/uploads.ts'
 
-/** Bytes without repeated blocks, the same for the same seed. */
+/** Deterministic random bytes without repeated blocks. */
 export const noise = (seed: string, bytes: number): Buffer =>
   createCipheriv('aes-256-ctr', createHash('sha256').update(seed).digest(), Buffer.alloc(16)).update(
     Buffer.alloc(bytes),
@@ -19,7 +19,7 @@ export interface Dag {
   readonly blocks: ReadonlyMap<CidText, Uint8Array>
 }
 
-/** A UnixFS DAG with CIDs of version 0 and chunks of 1 kB. Several sources are wrapped in a directory. */
+/** Builds a UnixFS DAG with CIDv0 and 1 kB chunks. Multiple sources are wrapped in a directory. */
 export async function dagOf(...sources: readonly AddSource[]): Promise<Dag> {
   const blocks: [CidText, Uint8Array][] = []
   const make = new NodeMaker(hasherNamed('sha2-256'), 0, async (cid, data) => void blocks.push([cid.toString(), data]))

@@ -15,7 +15,7 @@ async function setup() {
   return { folder, logger, open: () => new LevelSizeStore(folder, { clock: new VirtualClock(), logger }) }
 }
 
-it('keeps sizes over a restart, and forgets deleted ones', async () => {
+it('keeps sizes across a restart, and forgets deleted ones', async () => {
   const { open } = await setup()
   const first = open()
   for (const cid of ['a', 'b']) first.set(cid, SIZE)
@@ -30,7 +30,7 @@ it('keeps sizes over a restart, and forgets deleted ones', async () => {
   await third.close()
 })
 
-it('finds many sizes among CIDs that have none, from its first use on', async () => {
+it('finds sizes among many CIDs without one, before and after the index is built', async () => {
   const { open } = await setup()
   const cids = Array.from({ length: 3_000 }, (_, i) => `cid ${i}`)
   const sizes = cids.map((_, i) => (i % 3 === 0 ? undefined : { depth: -1, bytes: i }))
@@ -38,12 +38,12 @@ it('finds many sizes among CIDs that have none, from its first use on', async ()
   for (const [i, size] of sizes.entries()) if (size !== undefined) first.set(`cid ${i}`, size)
   await first.close()
   const second = open()
-  // The index is built meanwhile.
+  // The index is built in the background during these calls.
   for (let i = 0; i < 10; i++) expect(await second.getMany(cids)).toEqual(sizes)
   await second.close()
 })
 
-it('starts empty if its files are damaged', async () => {
+it('starts empty if its files are corrupt', async () => {
   const { folder, open } = await setup()
   const first = open()
   first.set('a', SIZE)
@@ -58,7 +58,7 @@ it('starts empty if its files are damaged', async () => {
   await third.close()
 })
 
-it('knows nothing, and warns once, if its folder cannot be used', async () => {
+it('returns no sizes and warns once if its directory is unusable', async () => {
   const { folder, logger, open } = await setup()
   await writeFile(folder, 'not a folder')
   const store = open()

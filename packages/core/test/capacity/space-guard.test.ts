@@ -21,7 +21,7 @@ import { type Dag, dagOf, noise } from './dags.ts'
 const DISK = 240_000
 const NO_SPACE = { code: 'IPFS_NO_SPACE' }
 
-/** A node with a finite disk, which downloads a block each `blockMs`. */
+/** A fake IPFS node with a finite disk, which downloads one block every `blockMs`. */
 class SmallIpfs extends FakeIpfs {
   readonly clock = new VirtualClock()
   readonly network = new Map<CidText, Dag>()
@@ -106,7 +106,7 @@ function setup(change: (ipfs: SmallIpfs) => Partial<CapacityDeps> = () => ({})) 
     logger: new MemoryLogger(),
     ...change(ipfs),
   })
-  /** Resolves to the error, or to undefined if it is pinned. */
+  /** Resolves to the error, or to undefined if the pin succeeds. */
   const attempt = (pin: Pin, options?: PinCallOptions) =>
     capacity.ipfs.pin(pin, options).then(
       () => undefined,
@@ -121,15 +121,15 @@ function setup(change: (ipfs: SmallIpfs) => Partial<CapacityDeps> = () => ({})) 
 }
 
 const fileDag = (seed: string, bytes: number) => dagOf(file(seed, noise(seed, bytes)))
-/** The same blocks below a root that does not tell their size. */
+/** The same blocks under a root that does not declare their size. */
 const unsized = (dag: Dag): Dag => ({ ...dag, cid: cidOf(dag.cid) })
 const asDaemon = (ipfs: IpfsConnector) => withMethods(ipfs, { ownerOf: async () => undefined })
 
-describe('a pin whose root declares more than there is room for', () => {
+describe('a pin whose root declares more than the available space', () => {
   it.each([
     ['a file', () => fileDag('a', 300_000)],
     ['small files', () => dagOf(...Array.from({ length: 600 }, (_, i) => file(`${i}`, noise(`${i}`, 500))))],
-  ])('is refused before it fills the disk, also on retries: %s', async (_, make) => {
+  ])('is rejected before it fills the disk, also on retries: %s', async (_, make) => {
     const { ipfs, capacity, collections, pin } = setup()
     const large = ipfs.offer(await make())
     expect(await pin(large)).toMatchObject({
@@ -145,7 +145,7 @@ describe('a pin whose root declares more than there is room for', () => {
     ])
   })
 
-  it('is pinned when there is room', async () => {
+  it('is pinned once there is space', async () => {
     const { ipfs, pin } = setup()
     const large = ipfs.offer(await fileDag('a', 300_000))
     expect(await pin(large)).toMatchObject(NO_SPACE)
@@ -153,13 +153,13 @@ describe('a pin whose root declares more than there is room for', () => {
     expect(await pin(large)).toBeUndefined()
   })
 
-  it('is refused if it only fits into the reserve', async () => {
+  it('is rejected if it would only fit by using the reserve', async () => {
     const { ipfs, pin } = setup(() => ({ config: { reserve_bytes: 100_000 } }))
     expect(await pin(ipfs.offer(await fileDag('a', 180_000)))).toMatchObject(NO_SPACE)
     expect(await pin(ipfs.offer(await fileDag('b', 100_000)))).toBeUndefined()
   })
 
-  it.each([150_000, 220_000])('is pinned if its %i bytes are stored already, even on a full peer', async (bytes) => {
+  it.each([150_000, 220_000])('is pinned if its %i bytes are already stored, even on a full peer', async (bytes) => {
     const { ipfs, pin } = setup()
     const dag = await fileDag('a', bytes)
     ipfs.store(dag)
@@ -184,7 +184,7 @@ describe('a pin whose root declares more than there is room for', () => {
     expect(await pin(ipfs.offer(await dagOf(...sources())))).toBeUndefined()
   })
 
-  it('is stopped while it runs if its root comes late', async () => {
+  it('is stopped mid-download if its root arrives late', async () => {
     const { ipfs, attempt, run, collections } = setup()
     const dag = await fileDag('a', 300_000)
     ipfs.blockMs = 1_500
@@ -196,7 +196,7 @@ describe('a pin whose root declares more than there is room for', () => {
     expect(collections).toEqual([])
   })
 
-  it('is pinned by a daemon, which does not enforce StorageMax, unless its disk is too small', async () => {
+  it('is pinned by a daemon, which does not enforce StorageMax, unless the disk is too small', async () => {
     let onDisk = 10_000_000n
     const { ipfs, pin } = setup((ipfs) => ({
       ipfs: withMethods(asDaemon(ipfs), { repoStat: async () => ({ repoSize: 2_000n, storageMax: 1_000n }) }),
@@ -208,7 +208,7 @@ describe('a pin whose root declares more than there is room for', () => {
   })
 })
 
-it('a pin that fits is not held up by a larger one that retries just before it, on a disk of unknown size', async () => {
+it('a pin that fits is not blocked by a larger one that retries just before it, on a disk of unknown size', async () => {
   const { ipfs, attempt, run } = setup()
   ipfs.repoStat = async () => ({ repoSize: BigInt(ipfs.used), storageMax: BigInt(100 * DISK) })
   const pins = [await fileDag('large', 400_000), await fileDag('small', 150_000)].map((dag) => ipfs.offer(dag))
@@ -217,7 +217,7 @@ it('a pin that fits is not held up by a larger one that retries just before it, 
   expect(await both()).toMatchObject([NO_SPACE, undefined])
 })
 
-it('a small pin is tried again within minutes if something else has filled the disk twice', async () => {
+it('a small pin is retried within minutes if something else has filled the disk twice', async () => {
   const { ipfs, clock, attempt, run, pin } = setup()
   const small = ipfs.offer(await fileDag('a', 5_000))
   for (let times = 0; times < 2; times++) {
@@ -235,7 +235,7 @@ describe('a pin of unknown size that fills the disk', () => {
     'pin: write /ipfs/blocks/temp-1: no space left on device',
     'the embedded IPFS repository is full: 239000 of 240000 bytes (storage_max) are in use',
     'pin: failed to fetch all nodes',
-  ])('fails for lack of space, has its blocks released, and is not downloaded again: %s', async (text) => {
+  ])('fails for lack of space, has its blocks freed, and is not downloaded again: %s', async (text) => {
     const { ipfs, pin, collections } = setup()
     ipfs.fullText = text
     const large = ipfs.offer(unsized(await fileDag('a', 300_000)))
@@ -255,7 +255,7 @@ describe('a pin of unknown size that fills the disk', () => {
     expect(ipfs.used).toBeLessThan(170_000)
   })
 
-  it('together with another one leaves the room to one of them', async () => {
+  it('together with another pin leaves the space to one of them', async () => {
     const { ipfs, attempt, run } = setup()
     const pins = [await fileDag('a', 150_000), await fileDag('b', 150_000)].map((dag) => ipfs.offer(unsized(dag)))
     const both = () => run(Promise.all(pins.map((pin) => attempt(pin))))
@@ -263,7 +263,7 @@ describe('a pin of unknown size that fills the disk', () => {
     expect(await both()).toMatchObject([undefined, NO_SPACE])
   })
 
-  it('leaves the blocks if unpin_disable is set', async () => {
+  it('keeps its blocks if unpin_disable is set', async () => {
     const { ipfs, pin, collections } = setup()
     ipfs.keepsPins = true
     expect(await pin(ipfs.offer(unsized(await fileDag('a', 300_000))))).toMatchObject(NO_SPACE)
@@ -271,19 +271,19 @@ describe('a pin of unknown size that fills the disk', () => {
   })
 })
 
-describe('a request for local content, for which Kubo downloads what is missing,', () => {
+describe('a batched local pin, for which Kubo would download missing blocks,', () => {
   const withPinLocal = (ipfs: SmallIpfs) => ({
     ipfs: withMethods<IpfsConnector>(ipfs, { pinLocal: ([cid = ''], options) => ipfs.pin(pinOf(cid), options) }),
   })
 
-  it('is declined if there is little room', async () => {
+  it('is rejected if space is tight', async () => {
     const { ipfs, capacity } = setup(withPinLocal)
     const { cid } = ipfs.offer(await fileDag('a', 300_000))
     await expect(capacity.ipfs.pinLocal?.([cid])).rejects.toMatchObject({ code: 'CONTENT_NOT_HERE' })
     expect(ipfs.downloaded).toBe(0)
   })
 
-  it('runs if there is ample room', async () => {
+  it('runs if there is ample space', async () => {
     const { ipfs, capacity, run } = setup(withPinLocal)
     ipfs.limit = 2e9
     const { cid } = ipfs.offer(await fileDag('a', 20_000))
@@ -293,7 +293,7 @@ describe('a request for local content, for which Kubo downloads what is missing,
 })
 
 describe('the guard', () => {
-  it('passes on progress, other errors and pin_timeout', async () => {
+  it('passes through progress, other errors and pin_timeout', async () => {
     const { ipfs, attempt, run } = setup()
     const dag = await fileDag('a', 5_000)
     const blocks: (number | undefined)[] = []
@@ -303,7 +303,7 @@ describe('the guard', () => {
     expect(await run(attempt(nowhere), 121_500)).toMatchObject({ code: 'IPFS_NO_PROGRESS' })
   })
 
-  it('releases the blocks of an add that has filled the disk, and retries a collection that has to wait', async () => {
+  it('frees the blocks of an add that filled the disk, and retries a garbage collection that has to wait', async () => {
     const full = new ClusterError('IPFS_FAILED', { why: 'no space left on device' })
     let tries = 0
     const { capacity, clock } = setup((ipfs) => ({

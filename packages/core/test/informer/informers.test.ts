@@ -11,7 +11,7 @@ const setup = () => ({ self: 'self', clock, ipfs: new FakeIpfs(), logger: new Me
 describe('disk', () => {
   const freespace = { metric_ttl: 30_000, metric_type: 'freespace' } as const
 
-  it('publishes the space that is left', async () => {
+  it('publishes the free space', async () => {
     const [metric] = await new DiskInformer(freespace, setup()).metrics()
     expect(metric).toMatchObject({
       name: 'freespace',
@@ -34,41 +34,41 @@ describe('disk', () => {
     expect(metric).toMatchObject({ value, valid: value !== '' })
   })
 
-  it('has a weight that can be sent when the repository has no limit', async () => {
-    const parts = setup()
-    parts.ipfs.repo = { repoSize: 10n, storageMax: 2n ** 64n - 1n }
-    const [metric] = await new DiskInformer(freespace, parts).metrics()
+  it('caps the weight at 64 bits for an unlimited repository', async () => {
+    const deps = setup()
+    deps.ipfs.repo = { repoSize: 10n, storageMax: 2n ** 64n - 1n }
+    const [metric] = await new DiskInformer(freespace, deps).metrics()
     expect(metric).toMatchObject({ value: String(2n ** 64n - 11n), weight: 2n ** 63n - 1n, valid: true })
   })
 
-  it('publishes the space in use, fewer is better', async () => {
+  it('publishes the used space, weighted so that less is better', async () => {
     const [metric] = await new DiskInformer({ ...freespace, metric_type: 'reposize' }, setup()).metrics()
     expect(metric).toMatchObject({ name: 'reposize', value: '1000', weight: -1000n })
   })
 
-  it('warns once of a full disk, and again when it has had space meanwhile', async () => {
-    const parts = setup()
-    const informer = new DiskInformer(freespace, parts)
+  it('warns once about a full disk, and again if it fills up a second time', async () => {
+    const deps = setup()
+    const informer = new DiskInformer(freespace, deps)
     for (const storageMax of [10n, 10n, 10n, 20n, 10n]) {
-      parts.ipfs.repo = { repoSize: 11n, storageMax }
+      deps.ipfs.repo = { repoSize: 11n, storageMax }
       await informer.metrics()
     }
-    expect(parts.logger.lines).toHaveLength(2)
+    expect(deps.logger.lines).toHaveLength(2)
   })
 
-  it('is not valid when it is full or IPFS fails, and warns once of a failure, but not of an IPFS that is away', async () => {
-    const parts = setup()
-    const informer = new DiskInformer(freespace, parts)
-    parts.ipfs.repo = { repoSize: 11n, storageMax: 10n }
+  it('is invalid if the disk is full or IPFS fails, and warns once about a failure, but not about an outage', async () => {
+    const deps = setup()
+    const informer = new DiskInformer(freespace, deps)
+    deps.ipfs.repo = { repoSize: 11n, storageMax: 10n }
     expect((await informer.metrics())[0]?.valid).toBe(false)
-    parts.logger.lines.length = 0
-    parts.ipfs.away = true
+    deps.logger.lines.length = 0
+    deps.ipfs.away = true
     expect((await informer.metrics())[0]?.valid).toBe(false)
-    expect(parts.logger.lines).toEqual([])
-    parts.ipfs.repoStat = async () => Promise.reject(new Error('the repo is broken'))
+    expect(deps.logger.lines).toEqual([])
+    deps.ipfs.repoStat = async () => Promise.reject(new Error('the repo is broken'))
     expect((await informer.metrics())[0]?.valid).toBe(false)
     await informer.metrics()
-    expect(parts.logger.lines).toHaveLength(1)
+    expect(deps.logger.lines).toHaveLength(1)
   })
 })
 
@@ -82,7 +82,7 @@ describe('tags', () => {
     ])
   })
 
-  it('publishes nothing valid without tags', async () => {
+  it('publishes no valid metric without tags', async () => {
     const informer = new TagsInformer({ metric_ttl: 30_000, tags: {} }, setup())
     expect(await informer.metrics()).toMatchObject([{ name: 'tag:none', valid: false }])
   })
@@ -93,7 +93,7 @@ describe('pinqueue', () => {
     [0, 100_000, 0n],
     [250_000, 100_000, -2n],
     [7, 0, -7n],
-  ])('of %i pins in buckets of %i weighs %s', async (queued, bucket, weight) => {
+  ])('with %i queued pins and buckets of %i has the weight %s', async (queued, bucket, weight) => {
     const tracker = { pinQueueSize: () => queued }
     const informer = new PinQueueInformer({ metric_ttl: 30_000, weight_bucket_size: bucket }, { ...setup(), tracker })
     expect(await informer.metrics()).toMatchObject([{ name: 'pinqueue', value: String(queued), weight }])

@@ -16,7 +16,7 @@ beforeAll(async () => {
   folder = join(root, 'whole')
   const random = new SeededRandom(1)
   for (let start = 0; start < 3; start++) {
-    // Small files, so that there are many; what has no patterns is not compressed, the rest is.
+    // Use small files to get many of them. Random values are stored uncompressed, the others compressed.
     const level = await openLevel(folder, { writeBufferSize: 64 * 1024, maxFileSize: 64 * 1024 })
     for (let n = 0; n < 20; n++) {
       const batch = level.batch()
@@ -38,7 +38,7 @@ const openLevel = async (path: string, options = {}) => {
   return level
 }
 
-/** All that a copy of the folder gives: LevelDB changes what it opens. */
+/** Reads all records from a copy of the directory, since LevelDB modifies the files that it opens. */
 const contentOf = async (path: string): Promise<readonly string[]> => {
   const copy = await mkdtemp(join(root, 'copy-'))
   await cp(path, copy, { recursive: true })
@@ -49,12 +49,12 @@ const contentOf = async (path: string): Promise<readonly string[]> => {
   return records.map(([key, value]) => `${Buffer.from(key).toString('hex')} ${Buffer.from(value)}`)
 }
 
-it('finds nothing in files that are whole, nor where there are none', async () => {
+it('reports nothing for intact or absent files', async () => {
   expect(await damageIn(folder)).toBeUndefined()
   expect(await damageIn(join(root, 'nothing'))).toBeUndefined()
 })
 
-it('finds every wrong bit that changes what LevelDB gives, but for the end of the last log', async () => {
+it('detects every bit flip that changes what LevelDB returns, except at the end of the last log', async () => {
   const damaged = join(root, 'damaged')
   await cp(folder, damaged, { recursive: true })
   const whole = await contentOf(folder)
@@ -70,7 +70,7 @@ it('finds every wrong bit that changes what LevelDB gives, but for the end of th
   expect(found).toBeGreaterThan(3 * FLIPS_PER_FILE)
 })
 
-it('takes the remains of a write that was cut short for no damage', async () => {
+it('does not treat the leftovers of an interrupted write as corruption', async () => {
   const killed = join(root, 'killed')
   await cp(folder, killed, { recursive: true })
   const names = await readdir(killed)
@@ -81,7 +81,7 @@ it('takes the remains of a write that was cut short for no damage', async () => 
   expect(await damageIn(killed)).toBeUndefined()
 })
 
-it('finds a page of zeros at the start of a block of the log, but accepts zeros at its end', async () => {
+it('detects a page of zeros at the start of a log block, but accepts trailing zeros', async () => {
   const zeroed = join(root, 'zeroed')
   const level = await openLevel(zeroed)
   for (let n = 0; n < 100; n++) await level.put(Uint8Array.of(n), Buffer.alloc(1_000, 1))

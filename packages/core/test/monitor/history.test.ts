@@ -8,7 +8,7 @@ const metric = (peer: string, time: number, value: string): Metric => ({
   receivedAt: BigInt(time) * 1_000_000n,
 })
 
-it('keeps a year of a metric in a few points, from the beginning to the end', () => {
+it('downsamples a year of a metric to a few points that span the whole period', () => {
   const histories = new MetricHistories()
   const minutes = 365 * 24 * 60
   for (let i = 0; i < minutes; i++) histories.take(metric('a', i * MINUTE, String(i)))
@@ -22,7 +22,7 @@ it('keeps a year of a metric in a few points, from the beginning to the end', ()
   for (const [time, value] of points) expect(value).toBe(time / MINUTE)
 })
 
-it('leaves out what is no number, and peers that are no members', () => {
+it('omits non-numeric values and non-members', () => {
   const histories = new MetricHistories()
   histories.take(metric('a', 0, '{"peer_name":"one"}'))
   histories.take(metric('a', 0, ''))
@@ -32,7 +32,7 @@ it('leaves out what is no number, and peers that are no members', () => {
   expect(histories.of('ping', ['b'])).toEqual([])
 })
 
-it('forgets the peer that was silent for longest when there are too many', () => {
+it('evicts the least recently updated series when there are too many', () => {
   const histories = new MetricHistories()
   const peers = Array.from({ length: 1_001 }, (_, i) => `peer${i}`)
   for (const [i, peer] of peers.entries()) {

@@ -5,7 +5,7 @@ import { PubSubMonitor } from '../../src/monitor/monitor.ts'
 import { jsonMetrics } from '../support/world.ts'
 
 let clock: VirtualClock
-/** For so long this process stood still, with all its timers. */
+/** How long this process was suspended, including its timers. */
 let pausedMs: number
 let logger: MemoryLogger
 let monitor: PubSubMonitor
@@ -24,7 +24,7 @@ beforeEach(async () => {
   await use(new Map([['ping', 30_000]]))
 })
 
-/** The monitor of a peer that uses these times to live itself. */
+/** Creates the monitor of a peer that uses these TTLs itself. */
 const use = async (ttlMs: ReadonlyMap<string, number>): Promise<void> => {
   monitor = new PubSubMonitor({
     self: 'self',
@@ -69,7 +69,7 @@ const heard = () => monitor.latest('ping').map(({ peer }) => peer)
 const warnings = () => logger.lines.filter(({ level }) => level === 'warn').map(({ text }) => text)
 
 describe('metrics', () => {
-  it('are those of members, sorted by peer, with the time of their arrival', () => {
+  it('are returned for members only, sorted by peer, with their arrival time', () => {
     receive(ping('c'))
     receive(ping('b'))
     receive(ping('stranger'))
@@ -78,7 +78,7 @@ describe('metrics', () => {
     expect(monitor.names()).toEqual(['ping'])
   })
 
-  it('of strangers are kept up to a thousand, so that they cannot fill the memory; those of members always', () => {
+  it('of non-members are capped at a thousand to bound memory, while those of members are always kept', () => {
     for (let i = 0; i < 1_100; i++) receive(ping(`stranger ${i}`))
     expect(monitor.latestOf('ping', 'stranger 999')).toBeDefined()
     expect(monitor.latestOf('ping', 'stranger 1000')).toBeUndefined()
@@ -88,20 +88,20 @@ describe('metrics', () => {
     expect(heard()).toEqual(['b'])
   })
 
-  it('of this peer count at once, and are sent to the others', async () => {
+  it('of this peer take effect immediately, and are broadcast', async () => {
     await monitor.publish(ping('self'))
     expect(heard()).toEqual(['self'])
     expect(published.map((data) => jsonMetrics.decode(data).peer)).toEqual(['self'])
   })
 
-  it('that are not valid are not published, and not among the latest', async () => {
+  it('that are invalid are neither published nor returned', async () => {
     await monitor.publish(ping('self', { valid: false }))
     expect(published).toEqual([])
     receive(ping('b', { valid: false }))
     expect(heard()).toEqual([])
   })
 
-  it('run out', async () => {
+  it('expire', async () => {
     receive(ping('b'))
     await clock.advance(29_999)
     expect(heard()).toEqual(['b'])
@@ -110,7 +110,7 @@ describe('metrics', () => {
     expect(monitor.latestOf('ping', 'b')?.value).toBe('v')
   })
 
-  it('are told to listeners until they end it', () => {
+  it('are passed to listeners until they unsubscribe', () => {
     const names: string[] = []
     const end = monitor.onMetric(({ peer }) => names.push(peer))
     receive(ping('b'))
@@ -119,21 +119,21 @@ describe('metrics', () => {
     expect(names).toEqual(['b'])
   })
 
-  it('with the header of old peers are understood', () => {
+  it('with the prefix of old Go peers are decoded', () => {
     const header = Uint8Array.from([9, ...new TextEncoder().encode('/msgpack\n')])
     deliver(Buffer.concat([header, jsonMetrics.encode(ping('b'))]), 'b')
     expect(heard()).toEqual(['b'])
   })
 })
 
-describe('what others send', () => {
-  it('does not count when they say it of another peer', () => {
+describe('messages from other peers', () => {
+  it('are ignored if they contain a metric of another peer', () => {
     receive(ping('b'), 'c')
     expect(heard()).toEqual([])
-    expect(warnings()).toEqual(['a peer published what is no metric of its own'])
+    expect(warnings()).toEqual(['a peer published a malformed metric, or a metric of another peer'])
   })
 
-  it('does no harm when it is nonsense, and is warned of once an hour', async () => {
+  it('are ignored if malformed, with one warning per hour', async () => {
     for (let i = 0; i < 10; i++) deliver(Uint8Array.of(1, 2, 3), 'b')
     expect(warnings()).toHaveLength(1)
     await clock.advance(3_600_000)
@@ -141,15 +141,15 @@ describe('what others send', () => {
     expect(warnings()).toHaveLength(2)
   })
 
-  it('is bounded: a peer cannot fill the memory with names', () => {
+  it('cannot exhaust memory with metric names', () => {
     for (let i = 0; i < 1000; i++) receive(ping('b', { name: `n${i}` }))
     expect(monitor.names().length).toBeLessThanOrEqual(64)
   })
 })
 
-describe('wrong clocks', () => {
+describe('clock skew', () => {
   it.each([-3_600_000, -40_000, -20_000, 40_000, 3_600_000])(
-    'a peer that is %i ms off is neither dead nor immortal',
+    'a peer that is %i ms off neither expires early nor lives forever',
     async (skewMs) => {
       for (let i = 0; i < 10; i++) {
         receive(ping('b', { ttlMs: 30_000 + skewMs }))
@@ -161,7 +161,7 @@ describe('wrong clocks', () => {
     },
   )
 
-  it('are warned of, once it is certain', async () => {
+  it('is logged once it is certain', async () => {
     for (let i = 0; i < 4; i++) {
       expect(warnings()).toEqual([])
       receive(ping('b', { ttlMs: -60_000 }))
@@ -173,7 +173,7 @@ describe('wrong clocks', () => {
     ])
   })
 
-  it('are not blamed for a metric that was long under way', async () => {
+  it('is not inferred from a single delayed metric', async () => {
     for (const ttlMs of [30_000, 5_000, 30_000, 2_000, 1_000, 30_000]) {
       receive(ping('b', { ttlMs }))
       await clock.advance(15_000)
@@ -183,11 +183,11 @@ describe('wrong clocks', () => {
   })
 })
 
-describe('peers that send more or less often than this one', () => {
+describe('peers that publish more or less often than this one', () => {
   const intervals = [500, 1_000, 3_000, 15_000, 60_000]
   const pairs = intervals.flatMap((own) => intervals.map((other) => [own, other] as const))
 
-  it.each(pairs)('%i ms here, %i ms there: it lives as long as it sends, and no clock is wrong', async (own, other) => {
+  it.each(pairs)('%i ms here, %i ms there: stay alive while they publish, with no skew warning', async (own, other) => {
     await use(new Map([['ping', 2 * own]]))
     for (let i = 0; i < 20; i++) {
       receive(ping('b', { ttlMs: 2 * other }))
@@ -196,10 +196,10 @@ describe('peers that send more or less often than this one', () => {
     }
     await clock.advance(4 * Math.max(2 * own, 2 * other, 30_000))
     expect(heard()).toEqual([])
-    expect(warnings()).toEqual([expect.stringContaining('no metrics lately')])
+    expect(warnings()).toEqual([expect.stringContaining('metrics of a peer have expired')])
   })
 
-  it.each([-20_000, 20_000])('and whose clocks are %i ms off flap once at most', async (skewMs) => {
+  it.each([-20_000, 20_000])('flap at most once if their clocks are also %i ms off', async (skewMs) => {
     await use(new Map([['ping', 2_000]]))
     for (let i = 0; i < 20; i++) {
       receive(ping('b', { ttlMs: 30_000 + skewMs }))
@@ -209,7 +209,7 @@ describe('peers that send more or less often than this one', () => {
     expect(alerts.length).toBeLessThanOrEqual(1)
   })
 
-  it('are told from one that crashes again and again, and is there for a moment each time', async () => {
+  it('are distinguished from a peer in a crash loop', async () => {
     for (let i = 0; i < 10; i++) {
       receive(ping('b'))
       await clock.advance(120_000)
@@ -218,7 +218,7 @@ describe('peers that send more or less often than this one', () => {
     }
   })
 
-  it('are not taken for slow because of metrics that were lost or sent out of turn', async () => {
+  it('are not considered slow because of lost or unscheduled metrics', async () => {
     await use(new Map([['ping', 2_000]]))
     for (const gap of [15_000, 200, 14_800, 30_000, 15_000, 15_000]) {
       receive(ping('b'))
@@ -233,7 +233,7 @@ describe('peers that send more or less often than this one', () => {
 })
 
 describe('alerts', () => {
-  it('come once per failure, and again after the peer was heard of', async () => {
+  it('are raised once per outage, and again after the peer has recovered', async () => {
     receive(ping('b'))
     await clock.advance(300_000)
     expect(alerts.map(({ name, peer }) => [name, peer])).toEqual([['ping', 'b']])
@@ -243,7 +243,7 @@ describe('alerts', () => {
     expect(alerts).toHaveLength(2)
   })
 
-  it('do not come for what ran out while this process itself stood still', async () => {
+  it('are not raised for metrics that expired while this process was suspended', async () => {
     receive(ping('b'))
     receive(ping('c'))
     await clock.advance(20_000)
@@ -256,7 +256,7 @@ describe('alerts', () => {
     expect(alerts.map(({ peer }) => peer)).toEqual(['c'])
   })
 
-  it('are for members only; peers that left are forgotten', async () => {
+  it('are raised only for members, and peers that left are forgotten', async () => {
     receive(ping('c'))
     members = ['self', 'b']
     await clock.advance(300_000)
@@ -265,7 +265,7 @@ describe('alerts', () => {
     expect(monitor.names()).toEqual([])
   })
 
-  it('never come for a peer that was not heard of at all', async () => {
+  it('are never raised for a peer that has never published', async () => {
     await clock.advance(300_000)
     expect(alerts).toEqual([])
   })

@@ -4,7 +4,7 @@ import type { MirrorSource } from '../../../../apps/ctl/src/import/mirror-plan.t
 import { pinsOfBackup } from '../../src/state/backup-text.ts'
 import type { World } from './world.ts'
 
-/** A complete backup, and the pins that it has. */
+/** A complete backup, and the pins that it contains. */
 export interface Input {
   readonly text: string
   readonly pins: ReadonlyMap<CidText, Pin>
@@ -14,7 +14,7 @@ export async function* streamOf<T>(items: Iterable<T>): AsyncGenerator<T> {
   yield* items
 }
 
-/** In small chunks, so that a command could act on the start before it has seen the end. */
+/** Streams the text in small chunks, so that a command could act on the start before it has seen the end. */
 export const uploadOf = (text: string): AsyncIterable<Uint8Array> =>
   streamOf((text.match(/.{1,300}/gs) ?? []).map((chunk) => Buffer.from(chunk)))
 
@@ -25,7 +25,7 @@ export async function inputOf(text: string): Promise<Input> {
 
 const linesOf = (text: string): readonly string[] => text.match(/.*\n/g) ?? []
 
-/** A backup of another cluster: it shares a few CIDs with this one, under other names, and none of its peers. */
+/** A backup of another cluster, which shares a few CIDs with this one (under other names) but no peers. */
 export async function foreignBackup({ random }: World, { text }: Input): Promise<Input> {
   const lines = linesOf(text)
     .slice(0, -1)
@@ -35,20 +35,20 @@ export async function foreignBackup({ random }: World, { text }: Input): Promise
   return inputOf((await Array.fromAsync(sealed(streamOf(lines), facts))).join(''))
 }
 
-/** Cuts a backup, or damages it so that each line is still valid. */
-export function spoiled({ random }: World, { text }: Input): string {
+/** Truncates a backup, or corrupts it in a way that leaves each line valid. */
+export function corrupted({ random }: World, { text }: Input): string {
   const lines = linesOf(text)
   const at = random.int(0, lines.length - 1) % lines.length
-  const spoilt = random.pick([
+  const corruptedText = random.pick([
     () => text.slice(0, random.int(0, text.length - 3)),
     () => lines.slice(0, at).join(''),
     () => lines.toSpliced(at, 1).join(''),
     () => text.replace('"name":"', '"name":"x'),
   ])()
-  return spoilt === text ? '' : spoilt
+  return corruptedText === text ? '' : corruptedText
 }
 
-/** A server with the pins of an input. If `isCut`, it ends its list early, and without an error. */
+/** A mirror source with the pins of an input. If `isCut`, it silently truncates its list. */
 export function serverOf({ random }: World, { pins }: Input, isCut: boolean): MirrorSource {
   const listed = [...pins.values()].slice(0, isCut ? random.int(0, pins.size) : pins.size)
   return {

@@ -1,7 +1,7 @@
 import { type BulkChange, type CidText, isClusterError, type Pin, pinOf, type RestoredPin } from '@cluster/interface'
 import { changesOf, planMirror } from '../../../../apps/ctl/src/import/mirror-plan.ts'
 import { Progress } from '../../../../apps/ctl/src/import/progress.ts'
-import { foreignBackup, type Input, inputOf, serverOf, spoiled, streamOf, uploadOf } from './bulk-inputs.ts'
+import { corrupted, foreignBackup, type Input, inputOf, serverOf, streamOf, uploadOf } from './bulk-inputs.ts'
 import { follow, request, type Work } from './command.ts'
 import type { Counter } from './counters.ts'
 import type { Faults } from './faults.ts'
@@ -19,8 +19,8 @@ const optionsOf = (pin: Pin | undefined): string =>
   JSON.stringify(pin && [pin.name, pin.mode, pin.replicationFactorMin, pin.replicationFactorMax, pin.metadata])
 
 /**
- * Backs up, restores, mirrors, undoes and purges, under faults. One command runs at a time, and the faults end after
- * it, so that every difference of the pinset is its doing.
+ * Runs backups, restores, mirrors, undos and purges under faults. One command runs at a time, and the faults end after
+ * it, so that every change of the pinset can be attributed to that command.
  */
 export class BulkOperator {
   readonly #world: World
@@ -39,7 +39,7 @@ export class BulkOperator {
     const world = this.#world
     const { random } = world
     const backup = await this.#ask('backup', async (api, options) => {
-      if (api.backup === undefined) throw new TypeError('the cluster makes no backups')
+      if (api.backup === undefined) throw new TypeError('the cluster does not support backups')
       return inputOf((await Array.fromAsync(api.backup(options))).join(''))
     })
     if (backup === undefined) return
@@ -64,7 +64,7 @@ export class BulkOperator {
     const label = `of ${input.pins.size} pins, flaw ${flaw}${purges ? ', purging' : ''}`
     const { steps, isDone } = await this.#steps(kind, label, async (api, options) => {
       if (kind === 'mirror') return this.#mirror(input, flaw, purges)(api, options)
-      const text = flaw === 'none' ? input.text : spoiled(world, input)
+      const text = flaw === 'none' ? input.text : corrupted(world, input)
       return api.restore?.(uploadOf(text), { ...options, removesOthers: kind === 'restoreRemove', purges })
     })
     const after = await this.#settle()
@@ -83,7 +83,7 @@ export class BulkOperator {
       for (const cid of removable) if (after.has(cid)) world.violate('bulk', `${kind} succeeded, but ${cid} stays`)
     }
 
-    // Also what an interrupted command has reported can be undone.
+    // The changes reported by an interrupted command must be undoable too.
     const undoable = steps.filter(({ change, error }) => error === '' && (change === 'remove' || change === 'change'))
     const operation = undoable[0]?.operation
     if (undoable.length === 0) return
@@ -93,7 +93,7 @@ export class BulkOperator {
     await this.#undo(operation, former, purges ? [] : held.filter((cid) => former.has(cid)), since)
   }
 
-  /** Ends every grace period, so that convergence finds what is never released. */
+  /** Ends every grace period, so that the convergence check finds content that is never released. */
   async finish(): Promise<void> {
     if ((await this.#settle()) !== undefined) await this.#purge(undefined)
   }
@@ -140,7 +140,7 @@ export class BulkOperator {
       })
       async function* changes(): AsyncGenerator<BulkChange> {
         yield* streamOf(changesOf(plan))
-        if (flaw === 'damaged') throw new Error('the upload has broken off')
+        if (flaw === 'damaged') throw new Error('the upload was interrupted')
       }
       return api.bulk?.(changes(), { ...options, command: 'mirror', purges, maxRemovals: plan.removals.length })
     }
@@ -158,7 +158,7 @@ export class BulkOperator {
     }
   }
 
-  /** Makes the pinset differ from the backups: new pins, and other options. */
+  /** Makes the pinset differ from the backups, with new pins and changed options. */
   async #diverge(): Promise<void> {
     const { random } = this.#world
     this.#faults.isCalm = false
@@ -173,13 +173,13 @@ export class BulkOperator {
     })
   }
 
-  /** Whether a member that stays has a replica. */
+  /** Whether a member that is not leaving has a replica. */
   #isSafe(cid: CidText): boolean {
     const dag = this.#world.dagOf(cid)
-    return this.#world.members.some(({ ipfs, isCondemned }) => !isCondemned && ipfs.holds(dag))
+    return this.#world.members.some(({ ipfs, isRemovalRequested }) => !isRemovalRequested && ipfs.holds(dag))
   }
 
-  /** Tells the oracle what a command may write and remove. */
+  /** Tells the oracle which pins a command may write and remove. */
   #expect(written: Pinset, removed: readonly CidText[]): void {
     const { contents } = this.#world.oracle
     for (const [cid, { replicationFactorMin }] of written)
@@ -211,7 +211,7 @@ export class BulkOperator {
     }
   }
 
-  /** Ends the faults, and returns the committed pinset. Undefined if no peer can tell it. */
+  /** Ends the faults and returns the committed pinset, or undefined if no peer can provide it. */
   async #settle(): Promise<Pinset | undefined> {
     const world = this.#world
     await world.sleep(world.random.pick([3, 3, 30]) * SECOND)
@@ -228,7 +228,7 @@ export class BulkOperator {
     return undefined
   }
 
-  /** Runs a bulk command, which may be interrupted. It is done if it has ended and no step has failed. */
+  /** Runs a bulk command, which may be interrupted. It counts as done if it has finished with no failed step. */
   async #steps(counter: Counter, label: string, start: Steps) {
     const world = this.#world
     const steps: RestoredPin[] = []

@@ -7,12 +7,12 @@ import { COUNTERS } from './counters.ts'
 import { MUTANTS } from './mutants.ts'
 
 const SEEDS = 20
-/** Searched only if a change has given the recorded seed of a mutant another run. */
+/** The number of seeds to search if a mutant's recorded seed no longer triggers its bug. */
 const SEARCHED_SEEDS = 300
 
 const recorded = readFileSync(join(import.meta.dirname, 'seeds.txt'), 'utf8').match(/^\d+/gm) ?? []
 
-/** A process of its own, since the simulation replaces `setImmediate`, and a mutant changes modules as they load. */
+/** Runs in a child process, since the simulation replaces `setImmediate` and a mutant patches modules as they load. */
 async function simulate(args: readonly (string | number)[], signal: AbortSignal): Promise<string> {
   const command = ['--conditions=@cluster/source', join(import.meta.dirname, 'main.ts'), ...args.map(String)]
   const child = spawn(process.execPath, command, { signal })
@@ -22,7 +22,7 @@ async function simulate(args: readonly (string | number)[], signal: AbortSignal)
 }
 
 describe.concurrent('a simulated cluster', () => {
-  it('keeps every invariant, through every kind of command and fault', async ({ expect, signal }) => {
+  it('upholds every invariant under every kind of command and fault', async ({ expect, signal }) => {
     const ofMutants = Object.values(MUTANTS).flatMap(({ seed }) => (seed > SEEDS ? [seed] : []))
     const output = await simulate([...recorded, ...ofMutants, '--seeds', SEEDS], signal)
     const lines = output.trimEnd().split('\n')
@@ -31,7 +31,7 @@ describe.concurrent('a simulated cluster', () => {
     expect(COUNTERS.filter((counter) => !(Number(counts.get(counter)) > 0))).toEqual([])
   })
 
-  it('does the same with the same seed, whatever ran before', async ({ expect, signal }) => {
+  it('is deterministic for a seed, regardless of earlier runs', async ({ expect, signal }) => {
     const output = await simulate(['--trace', 3, 4, 3], signal)
     const [first, other, again] = output.replace(/^add=.*\n/m, '').split(/^(?= +0\.000 peer0 has)/m)
     expect(first).toContain('the cluster has converged')
@@ -40,7 +40,7 @@ describe.concurrent('a simulated cluster', () => {
   })
 
   it.for(Object.entries(MUTANTS).map(([name, mutant]) => ({ name, ...mutant })))(
-    'shows it when $bug',
+    'catches the mutant: $bug',
     async ({ name, seed, violates }, { expect, signal }) => {
       const output = await simulate(['--mutant', name, seed, '--seeds', SEARCHED_SEEDS], signal)
       expect(output).toMatch(new RegExp(`violates (${violates.join('|')}) at`))

@@ -4,24 +4,24 @@ import { isBug, MINUTE, type World } from './world.ts'
 
 export type Work<T> = (api: ClusterApi, options: { readonly signal: AbortSignal }) => Promise<T>
 
-/** Nobody watches a command for longer. */
-const PATIENCE_MS = 6 * MINUTE
+/** The longest that the simulated operator waits for a command. */
+const COMMAND_TIMEOUT_MS = 6 * MINUTE
 
 /**
- * Sends a request to a peer, and interrupts it after `limitMs` as Ctrl-C does. Returns undefined if it fails, is
- * interrupted, or its peer ends.
+ * Sends a request to a peer, and interrupts it after `limitMs` like Ctrl-C. Returns undefined if it fails or is
+ * interrupted, or the peer exits.
  */
 export async function request<T>(
   world: World,
   { api, process, name }: Host,
   label: string,
   work: Work<T>,
-  limitMs = PATIENCE_MS,
+  limitMs = COMMAND_TIMEOUT_MS,
 ): Promise<{ readonly value: T } | undefined> {
   if (api === undefined || process === undefined) return undefined
   const interrupt = new AbortController()
   const timer = process.endpoint.clock.schedule(limitMs, () => interrupt.abort(new Error('interrupted')))
-  const ended = process.ended.promise.then(() => Promise.reject(new Error('the peer has ended')))
+  const ended = process.ended.promise.then(() => Promise.reject(new Error('the peer has exited')))
   try {
     return { value: await Promise.race([work(api, interrupt), ended]) }
   } catch (err) {
@@ -34,7 +34,7 @@ export async function request<T>(
   }
 }
 
-/** Reads the progress of a command to its end, and returns the last item. */
+/** Consumes the progress stream of a command, and returns the last item. */
 export async function follow<T>(
   progress: AsyncIterable<readonly T[]> | undefined,
   onItem: (item: T) => void = () => {},

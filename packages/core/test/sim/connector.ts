@@ -28,7 +28,7 @@ const PIN_TIMEOUT_MS = 120_000
 
 type Root = Pick<Pin, 'cid'>
 
-/** The connection of one peer process to its IPFS node. As with Kubo, requests end with the process. */
+/** The connection from one peer process to its IPFS node. As with Kubo, requests are aborted when the process exits. */
 export class Connector implements IpfsConnector {
   readonly keepsPins = false
   readonly pinTimeoutMs = PIN_TIMEOUT_MS
@@ -186,7 +186,7 @@ export class Connector implements IpfsConnector {
       }
       result.bad++
       result.why ||= `block ${block.cid} is missing or corrupt`
-      // Without the root, the leaves are not known.
+      // Without the root, the leaves are unknown.
       if (i === 0) break
     }
     if (node.holds(dag)) node.detectedAt.delete(cid)

@@ -3,13 +3,13 @@ import { listPins } from './health.ts'
 import type { Host } from './host.ts'
 import { MINUTE, SECOND, type World } from './world.ts'
 
-/** Several times the longest pause between two attempts. */
+/** The convergence timeout: several times the longest retry delay. */
 const LIMIT_MS = 90 * MINUTE
 const STILL_MS = 4 * MINUTE
-/** A disk has room for a pin if this share of it stays free, which is more than the allocator's reserve. */
+/** A pin fits on a disk if this fraction stays free, which is more than the allocator's reserve. */
 const MARGIN = 0.15
 
-/** Waits until the cluster is as it should be, and then has written nothing for a while. */
+/** Waits until the cluster has reached the desired state and has written nothing for a while. */
 export async function converge(world: World): Promise<void> {
   let obstacle: string | undefined
   let stillSince = world.now
@@ -36,7 +36,7 @@ function* obstaclesOf(world: World, api: ClusterApi, pins: readonly Pin[]): Gene
   const active = running.filter((host) => !noteOf(host)?.isDrained)
   const byCid = new Map(pins.map((pin) => [pin.cid, pin]))
   const names = (hosts: readonly Host[]) => `[${hosts.map(({ name }) => name)}]`
-  /** The pins that lack a source or room. Peers may keep these, and stay for them. */
+  /** The pins that lack a source or space. Peers may retain these, and postpone leaving for them. */
   const blocked = new Set<string>()
 
   for (const { api, name } of running) if (api === undefined) yield `${name} is not ready`

@@ -1,17 +1,17 @@
-/** What a run can exercise. The tests require that each of these happens. */
+/** The events that a run can exercise. The tests require each of them to occur. */
 export const COUNTERS = [
-  // Commands that ended without an error.
+  // Commands that succeeded.
   ...(['add', 'pinLocal', 'pinUnretrievable', 'unpin', 'setFactors', 'drain', 'undrain', 'maintenance'] as const),
   ...(['remove', 'forceRemove', 'peerRemove', 'rebalance', 'recover', 'gc', 'verify', 'check'] as const),
   ...(['backup', 'rename', 'restore', 'restoreRemove', 'mirror', 'undo', 'purge'] as const),
-  // What else the operator did.
+  // Other operator actions.
   ...(['interruptions', 'repeats', 'joins', 'deadRemovals', 'doubleRemovals', 'checkedStops', 'checkedWipes'] as const),
   // Faults.
   ...(['crashes', 'restarts', 'deaths', 'partitions', 'outages', 'fillUps', 'badBlocks', 'destroyedDisks'] as const),
-  // What the cluster did.
+  // Actions of the cluster.
   ...(['starts', 'transfers', 'ipfsPins', 'ipfsUnpins', 'collections', 'pinTimeouts', 'noSpaceErrors'] as const),
   ...(['detectedDamage', 'repairedBlocks', 'removedPeers', 'announcedLosses', 'stuckMoves', 'unsafeChecks'] as const),
-  // What the invariants were checked on.
+  // Invariant checks.
   ...(['checkedDrops', 'checkedHandovers', 'audits', 'auditedUnderReplicated', 'auditedUnavailable'] as const),
   ...(['convergedPins', 'badInputs', 'cutLists', 'foreignInputs', 'checkedUndos'] as const),
 ] as const

@@ -8,13 +8,13 @@ import { create } from 'multiformats/hashes/digest'
 
 export const CHUNK_BYTES = 1_024
 
-/** A UnixFS file: raw leaves below one dag-pb root, or a single raw block. */
+/** A UnixFS file: raw leaves under one dag-pb root, or a single raw block. */
 export interface Dag {
   readonly cid: CidText
   readonly bytes: Buffer
   /** The root comes first. */
   readonly blocks: readonly Block[]
-  /** Bytes of all blocks. */
+  /** The total size of all blocks. */
   readonly size: number
 }
 
@@ -23,7 +23,7 @@ const blockOf = (codec: number, data: Uint8Array): Block => ({
   data,
 })
 
-/** The DAG that an add with CIDv1, raw leaves and chunks of `CHUNK_BYTES` makes. Files with other names share no block. */
+/** The DAG of an add with CIDv1, raw leaves and chunks of `CHUNK_BYTES`. Files with different names share no blocks. */
 export function dagOf(name: string, chunks: number): Dag {
   const pieces = Array.from({ length: chunks }, (_, i) => Buffer.alloc(CHUNK_BYTES, `${name}/${i} `))
   const leaves = pieces.map((piece) => blockOf(raw.code, piece))

@@ -5,9 +5,9 @@ import { MINUTE, SECOND, type World } from './world.ts'
 
 const DURATIONS_MS = [SECOND, 10 * SECOND, 45 * SECOND, 2 * MINUTE, 5 * MINUTE, 15 * MINUTE]
 
-/** What goes wrong. Every fault but the death of a machine ends by itself, or with `endAll`. */
+/** Injects faults. Except for the death of a machine, every fault ends by itself or with `endAll`. */
 export class Faults {
-  /** No new faults and commands begin. */
+  /** When set, no new faults or commands start. */
   isCalm = false
   readonly #world: World
   readonly #endings = new Set<() => void>()
@@ -25,16 +25,18 @@ export class Faults {
       [2, () => this.#partition()],
       [2, () => this.#outage(member())],
       [2, () => this.#fillUp(member())],
-      [2, () => this.#spoilBlock(member())],
+      [2, () => this.#corruptBlock(member())],
       [1, () => this.replaceDisk(member(), 'destroyedDisks')],
     ]
   }
 
-  /** Whether a quorum stays recoverable without this peer, in whatever order the pending removals happen. */
+  /** Whether a quorum stays recoverable without this peer, in any order of the pending removals. */
   canLose(host: Host, { dies = false } = {}): boolean {
     const { members } = this.#world
     const dead = members.filter((other) => other.isDead || (dies && other === host))
-    const staying = members.filter((other) => other !== host && other.hasJoined && !other.isDead && !other.isCondemned)
+    const staying = members.filter(
+      (other) => other !== host && other.hasJoined && !other.isDead && !other.isRemovalRequested,
+    )
     return host.hasJoined && staying.length > dead.length
   }
 
@@ -45,7 +47,7 @@ export class Faults {
     this.#later(() => host.start())
   }
 
-  /** IPFS comes back with an empty repository. That takes long enough for the peer to notice the outage. */
+  /** Restarts IPFS with an empty repository. The outage is long enough for the peer to notice. */
   replaceDisk(host: Host, counter: Counter): void {
     if (!host.ipfs.isUp || this.isCalm) return
     this.#world.note(counter, `! ${host.name} loses its IPFS disk`)
@@ -109,7 +111,7 @@ export class Faults {
     this.#later(() => host.setIpfsUp(true))
   }
 
-  /** Another program takes nearly all free space. Sometimes it never releases it. */
+  /** Simulates another program that takes nearly all free space, and sometimes never releases it. */
   #fillUp({ ipfs, name }: Host): void {
     const world = this.#world
     const bytes = Math.max(0, ipfs.freeBytes - world.random.int(0, 3_000))
@@ -122,7 +124,7 @@ export class Faults {
     })
   }
 
-  #spoilBlock({ ipfs, name }: Host): void {
+  #corruptBlock({ ipfs, name }: Host): void {
     const world = this.#world
     const { random } = world
     if (ipfs.pins.size === 0) return

@@ -12,19 +12,19 @@ import { request } from './command.ts'
 import type { Host } from './host.ts'
 import { MINUTE, SECOND, type World } from './world.ts'
 
-/** The counts that a peer keeps, and its alerts, may be this old. */
+/** The maximum age of a peer's cached counts and alerts. */
 const QUIET_MS = 75 * SECOND
 const WAIT_MAX_MS = 6 * MINUTE
 
 export const listPins = async (api: ClusterApi, options?: PinListOptions): Promise<readonly Pin[]> =>
   (await Array.fromAsync(api.pins(PinType.all, options))).flat()
 
-/** Waits for a quiet period, and compares what each peer reports with the real disks. */
+/** Waits for a quiet period, and compares each peer's reports with the actual disk contents. */
 export async function auditHealth(world: World): Promise<void> {
   for (const until = world.now + WAIT_MAX_MS; world.now < until; await world.sleep(5 * SECOND)) {
     const startedAt = world.now
     if (startedAt - world.changedAt < QUIET_MS) continue
-    // Without a quorum, pinsets may differ and peers that restart do not answer.
+    // Without a quorum, pinsets may differ and restarting peers do not respond.
     if (!world.ready.some(({ api }) => api?.peerStatus().role === 'leader')) return
     const audits = world.ready.map((host) => request(world, host, 'audit', (api) => mismatchesOf(world, host, api)))
     const answers = await Promise.all(audits)
@@ -70,7 +70,7 @@ async function mismatchesOf(world: World, host: Host, api: ClusterApi): Promise<
   return mismatches
 }
 
-/** The definitions of `ReplicaCount`, applied to the real disks. */
+/** Applies the definitions of `ReplicaCount` to the actual disk contents. */
 function realCount({ members }: World, pin: Pin, inMaintenance: readonly Host[]): ReplicaCount {
   const answers = ({ api, ipfs }: Host) => api !== undefined && ipfs.isUp
   const holds = ({ ipfs }: Host) => ipfs.pins.has(pin.cid) && !ipfs.detectedAt.has(pin.cid)

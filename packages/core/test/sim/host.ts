@@ -21,9 +21,9 @@ import { rpcClient } from './rpc.ts'
 import { ProcessClock } from './scheduler.ts'
 import type { World } from './world.ts'
 
-/** The multihash of an Ed25519 key, without the key. */
+/** The multihash prefix of an Ed25519 peer ID, up to the key bytes. */
 const ID_PREFIX = [0, 36, 8, 1, 18, 32]
-/** A peer needs this long to record damage that it has read. If it is interrupted before, it never knew. */
+/** The time that a peer needs to record damage that it has read. If it is interrupted earlier, the finding is lost. */
 const RECORDING_MS = 1_000
 
 /** One run of the daemon. */
@@ -40,26 +40,26 @@ export class Host {
   readonly name: string
   readonly ipfs: IpfsNode
   process: Process | undefined
-  /** It was a ready voter at some time. */
+  /** The peer has been a ready voter at some point. */
   hasJoined = false
-  /** It never starts again. */
+  /** The machine never starts again. */
   isDead = false
-  /** The operator has asked for its removal, with whatever outcome. */
-  isCondemned = false
-  /** The operator has asked for a drain or a removal, with whatever outcome. */
+  /** The operator has requested the peer's removal, successfully or not. */
+  isRemovalRequested = false
+  /** The operator has requested a drain or a removal, successfully or not. */
   mayBeDrained = false
-  /** Until when it was last not running or not ready. */
+  /** The last time at which the peer was down or not ready. */
   #downUntil = 0
   #endedAt = Number.NEGATIVE_INFINITY
   readonly #world: World
-  readonly #founders: () => readonly Host[]
+  readonly #initialPeers: () => readonly Host[]
   readonly #raftDisk = new MemoryDisk()
   readonly #stores = emptyStores()
 
-  /** Without founders, the peer joins the cluster. */
-  constructor(world: World, spec: IpfsSpec, founders: () => readonly Host[] = () => []) {
+  /** Without an initial peerset, the peer joins the existing cluster. */
+  constructor(world: World, spec: IpfsSpec, initialPeers: () => readonly Host[] = () => []) {
     this.#world = world
-    this.#founders = founders
+    this.#initialPeers = initialPeers
     this.id = peerFromBytes(Uint8Array.of(...ID_PREFIX, ...world.random.bytes(32)))
     this.name = `peer${world.hosts.length}`
     this.ipfs = new IpfsNode(spec)
@@ -100,7 +100,7 @@ export class Host {
     })
   }
 
-  /** Ends the process at once. The disks stay as they are. */
+  /** Kills the process, leaving the disks as they are. */
   kill(): void {
     const { process } = this
     if (process === undefined) return
@@ -113,7 +113,7 @@ export class Host {
     process.ended.resolve()
   }
 
-  /** Shuts the peer down as the daemon does. */
+  /** Shuts the peer down gracefully, as the daemon does. */
   async stop(): Promise<void> {
     const { process } = this
     if (process === undefined) return
@@ -135,7 +135,7 @@ export class Host {
     const { clock, now } = this.#world
     for (const [cid, at] of detectedAt) {
       if (at <= now - RECORDING_MS) continue
-      // Either outcome is right, so the ledger decides.
+      // Both outcomes are valid, so follow the ledger.
       clock.schedule(RECORDING_MS, async () => {
         if (!isDamagedMark(await this.#stores.ledger.get(cid))) detectedAt.delete(cid)
       })
@@ -146,7 +146,7 @@ export class Host {
   async #run(process: Process): Promise<void> {
     const world = this.#world
     const adapters = this.#adaptersOf(process.endpoint)
-    const servers = this.#founders().map(({ id }) => ({ id, suffrage: 'voter' as const }))
+    const servers = this.#initialPeers().map(({ id }) => ({ id, suffrage: 'voter' as const }))
     const settings = { ...world.settings, cluster: { ...world.settings.cluster, peername: this.name } }
     const peer = await composePeer(adapters, settings, servers.length > 0 ? { servers } : undefined)
     await peer.start()
@@ -155,7 +155,7 @@ export class Host {
     peer.state.onChange(() => world.note(undefined))
     peer.raft.onChange(() => world.refreshMembers())
     peer.membership.onRemoved(() => void adapters.clock.schedule(0, () => void this.stop()))
-    while (servers.length === 0 && !world.isMember(this) && !this.hasJoined) await this.#askToJoin(adapters)
+    while (servers.length === 0 && !world.isMember(this) && !this.hasJoined) await this.#requestJoin(adapters)
     await peer.membership.whenReady()
     await peer.startTasks()
     if (process.phase === 'stopping') return
@@ -165,7 +165,7 @@ export class Host {
     world.note(undefined, `${this.name} is ready`)
   }
 
-  async #askToJoin({ remote, clock }: PeerAdapters): Promise<void> {
+  async #requestJoin({ remote, clock }: PeerAdapters): Promise<void> {
     const world = this.#world
     const member = world.random.pick(world.members)
     await within(clock, 30_000, {}, (options) => remote.peerAdd(member.id, this.id, options)).catch((err: unknown) =>

@@ -4,7 +4,7 @@ import type { Dag } from './dag.ts'
 export interface IpfsSpec {
   readonly capacity: number
   readonly msPerBlock: number
-  /** Whether the peer can see the disk. If not, it only knows a storage limit that is larger than the disk. */
+  /** Whether the peer can see the disk's free space. If not, it only knows a storage limit larger than the disk. */
   readonly isDiskVisible: boolean
   readonly pinsHoldUpGc: boolean
 }
@@ -14,17 +14,17 @@ export class IpfsNode {
   readonly spec: IpfsSpec
   readonly blocks = new Map<CidText, Uint8Array>()
   readonly corrupt = new Set<CidText>()
-  /** The pins, each with the time at which it was made. */
+  /** The pins, each with its creation time. */
   readonly pins = new Map<CidText, number>()
-  /** When a read first showed the peer that a pin is damaged. */
+  /** When a read first revealed to the peer that each pin is damaged. */
   readonly detectedAt = new Map<CidText, number>()
-  /** When a pin was lost with its disk. */
+  /** When each pin was lost with its disk. */
   readonly lostAt = new Map<CidText, number>()
   /** Bytes that other programs use on the same disk. */
   foreignBytes = 0
   usedBytes = 0
   isUp = true
-  /** Counts the outages, so that a request notices one that began and ended while it waited. */
+  /** Counts outages, so that a request can detect one that started and ended while it was waiting. */
   outages = 0
 
   constructor(spec: IpfsSpec) {
@@ -39,12 +39,12 @@ export class IpfsNode {
     return this.blocks.has(cid) && !this.corrupt.has(cid)
   }
 
-  /** Whether it has a complete, intact and pinned copy. */
+  /** Whether the node has a complete, intact and pinned replica. */
   holds({ cid, blocks }: Dag): boolean {
     return this.pins.has(cid) && blocks.every((block) => this.isIntact(block.cid))
   }
 
-  /** Returns false if the disk is full. Like Kubo, it keeps a block that it has, even a corrupt one. */
+  /** Returns false if the disk is full. Like Kubo, it never overwrites an existing block, even a corrupt one. */
   store({ cid, data }: Block): boolean {
     if (this.blocks.has(cid)) return true
     if (data.length > this.freeBytes) return false

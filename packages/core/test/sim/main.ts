@@ -3,12 +3,12 @@ import { parseArgs } from 'node:util'
 import { COUNTERS, type Counts } from './counters.ts'
 import { MUTANTS, plant } from './mutants.ts'
 
-const usage = `Simulates whole clusters with an operator and faults, each drawn from a seed.
-  --seeds N      how many clusters (100)
-  --from S       the first seed (1; with --minutes: taken from the time)
+const usage = `Simulates whole clusters with an operator and faults, each generated from a seed.
+  --seeds N      the number of clusters (100)
+  --from S       the first seed (1; with --minutes: derived from the current time)
   --minutes M    runs for this long instead
   --trace        prints every event; one seed unless --seeds is given
-  --mutant NAME  puts a bug into the sources, and stops when it is caught: ${Object.keys(MUTANTS).join(', ')}
+  --mutant NAME  injects a bug into the sources, and stops when it is caught: ${Object.keys(MUTANTS).join(', ')}
   SEED...        runs these seeds, too`
 
 const { values, positionals } = parseArgs({
@@ -41,10 +41,10 @@ function* seeds(): Generator<number> {
 
 async function main(): Promise<void> {
   const { mutant, trace } = values
-  // Most errors are expected ones, and their stacks are expensive.
+  // Most errors are expected, and capturing their stacks is expensive.
   if (!trace) Error.stackTraceLimit = 0
   const planted = mutant === undefined ? undefined : plant(mutant)
-  // The product is loaded only now, so that the mutation applies.
+  // Load the code under test only now, so that the mutation applies.
   const { simulate } = await import('./run.ts')
   const startedAt = performance.now()
   const totals: Counts = new Map()

@@ -12,9 +12,9 @@ interface Edit {
 export interface Mutant {
   readonly bug: string
   readonly edits: readonly Edit[]
-  /** The invariants of which one has to catch it. */
+  /** The bug must violate at least one of these invariants. */
   readonly violates: readonly Invariant[]
-  /** A seed that showed it when it was last looked for. */
+  /** A seed that triggered the bug in the last search. */
   readonly seed: number
 }
 
@@ -59,7 +59,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
         right: 'const { guard } = replicas',
         wrong: `const { guard } = replicas
           const note = adminStates.get('leave', peer)
-          if (note && !firstSeen.has(note)) firstSeen.set(note, (await Array.fromAsync(parts.state.list())).flat())`,
+          if (note && !firstSeen.has(note)) firstSeen.set(note, (await Array.fromAsync(deps.state.list())).flat())`,
       },
       {
         file: 'reconciler/departure.ts',
@@ -121,14 +121,14 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     bug: 'a restore does not compare the checksum of its backup',
     violates: ['bulk'],
     seed: 1,
-    edits: [{ file: '../../runtime/src/backup.ts', right: 'facts.sha256 === sum.beforeLastLine()', wrong: 'true' }],
+    edits: [{ file: '../../runtime/src/backup.ts', right: 'trailer.sha256 === sum.beforeLastLine()', wrong: 'true' }],
   },
 }
 
-/** Changes the sources as they are loaded. Throws if an edit no longer applies. */
+/** Patches the sources as they are loaded. Throws if an edit no longer applies. */
 export function plant(name: string): Mutant {
   const mutant = Object.hasOwn(MUTANTS, name) ? MUTANTS[name] : undefined
-  if (mutant === undefined) throw new RangeError(`no mutant is called ${name}: try ${Object.keys(MUTANTS).join(', ')}`)
+  if (mutant === undefined) throw new RangeError(`unknown mutant ${name}: try ${Object.keys(MUTANTS).join(', ')}`)
   const sources = new Map<string, string>()
   for (const { file, right, wrong } of mutant.edits) {
     const url = new URL(`../../src/${file}`, import.meta.url)

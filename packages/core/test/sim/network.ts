@@ -9,7 +9,7 @@ import type { ProcessClock } from './scheduler.ts'
 export interface Endpoint {
   readonly id: PeerId
   readonly clock: ProcessClock
-  /** The delay of everything that it sends. It is constant, so that messages keep their order. */
+  /** The latency of everything that the process sends. It is constant, so that messages stay in order. */
   readonly latencyMs: number
   readonly handlers: Handlers<PeerMethods>
   /** Throws while the peer is starting. */
@@ -25,7 +25,7 @@ type Subscriber = (data: Uint8Array, from: PeerId) => void
 
 /** The links between machines. Raft, RPC, gossip and IPFS all use the same ones. */
 export class Network {
-  /** Open RPC calls. They are closed when a link is cut or a process ends. */
+  /** Open RPC calls. They are closed when a link is cut or a process exits. */
   readonly connections = new Set<Connection>()
   readonly #raft = new MemoryNetwork()
   readonly #endpoints = new Map<PeerId, Endpoint>()

@@ -23,10 +23,10 @@ const FACTORS = [
   [-1, -1],
 ] as const
 const MEMBERS_MAX = 6
-/** A peer that was unreachable this recently may still count as dead. */
+/** A peer that was unreachable this recently may still be considered dead. */
 const SUSPECT_MS = MINUTE
 
-/** Gives commands through any peer, interrupts and repeats them, and believes their answers. */
+/** A simulated operator, who sends commands to any peer, interrupts and repeats them, and trusts their responses. */
 export class Operator {
   readonly #world: World
   readonly #faults: Faults
@@ -37,7 +37,7 @@ export class Operator {
   constructor(world: World, faults: Faults) {
     this.#world = world
     this.#faults = faults
-    // With every factor in every run, some pin would always forbid a drain or a removal.
+    // If every run used every replication factor, some pin would always block a drain or a removal.
     this.#factors = Array.from({ length: world.random.int(1, 5) }, () => world.random.pick(FACTORS))
   }
 
@@ -82,7 +82,7 @@ export class Operator {
   async remove(host: Host): Promise<void> {
     const world = this.#world
     if (!this.#faults.canLose(host)) return
-    host.isCondemned = true
+    host.isRemovalRequested = true
     host.mayBeDrained = true
     const kind = world.random.pick(['remove', 'remove', 'remove', 'forceRemove', 'peerRemove'] as const)
     if (kind === 'forceRemove') this.#forced.add(host)
@@ -92,7 +92,7 @@ export class Operator {
     const announce = (pins: BlockedPins | undefined) => pins && mayLose() && world.oracle.announce(host, since, pins)
     const isRemoved = await this.#command(kind, host.name, async (api, options) => {
       if (kind === 'peerRemove') {
-        // Go's call has no answer in which it could warn of what is lost with an unreachable peer.
+        // Go's call has no response body that could warn about the pins lost with an unreachable peer.
         world.oracle.silentRemovals.set(host, mayLose)
         return api.peerRemove(host.id, options)
       }
@@ -107,7 +107,7 @@ export class Operator {
   }
 
   async verify(): Promise<void> {
-    // An interrupted check may have read damage without recording it, which the oracle could not know.
+    // An interrupted verify may have read damage without recording it, which the oracle could not know.
     const work: Work<unknown> = (api, options) => follow(api.verify?.({ ...options, isWhole: true }))
     await this.#attempt('verify', '', work)
   }
@@ -140,9 +140,10 @@ export class Operator {
   #removeTwo(): void {
     const { random, members } = this.#world
     const pair = [random.pick(members), random.pick(members)]
-    const wereFree = new Set(pair.filter(({ isCondemned }) => !isCondemned))
+    const wereFree = new Set(pair.filter(({ isRemovalRequested }) => !isRemovalRequested))
     for (const host of pair) void this.remove(host)
-    if (wereFree.size === 2 && pair.every(({ isCondemned }) => isCondemned)) this.#world.count('doubleRemovals')
+    if (wereFree.size === 2 && pair.every(({ isRemovalRequested }) => isRemovalRequested))
+      this.#world.count('doubleRemovals')
   }
 
   async #drain(host: Host, isForced: boolean): Promise<void> {
@@ -165,7 +166,7 @@ export class Operator {
     const { random } = this.#world
     const forMs = random.pick([0, 2, 5, 15]) * MINUTE
     const work: Work<void> = async (api, options) => {
-      // Its end changes the required replicas, like any other event.
+      // The end of maintenance changes the required replicas, so it counts as an event.
       this.#world.clock.schedule(forMs, () => this.#world.note(undefined))
       await api.peerMaintenance?.(host.id, forMs, options)
     }
@@ -188,7 +189,7 @@ export class Operator {
     else world.count('unsafeChecks')
   }
 
-  /** Pins what somebody has put into the IPFS of a member, without a pin. */
+  /** Pins content that was added to a member's IPFS node without a pin. */
   async #pinLocal({ ipfs, name }: Host): Promise<void> {
     const content = this.#newContent()
     if (!ipfs.isUp || ipfs.freeBytes < content.dag.size) return
@@ -208,7 +209,7 @@ export class Operator {
     await this.#command('unpin', content.dag.cid, (api, options) => api.unpin(content.dag.cid, options))
   }
 
-  /** Writes a pin with new factors. A write that fails may still take effect, at any later time. */
+  /** Writes a pin with new replication factors. A failed write may still take effect at any later time. */
   async #write(
     counter: Counter,
     content: Content,
@@ -285,5 +286,5 @@ export class Operator {
   }
 }
 
-/** The commands with which the operator cleans up after the faults. Others are not repeated by then. */
+/** The commands that the operator uses to clean up after the faults. Other commands are no longer repeated then. */
 const CALM_COMMANDS: ReadonlySet<Counter> = new Set(['verify', 'remove', 'forceRemove', 'peerRemove'])

@@ -4,42 +4,42 @@ import type { Host } from './host.ts'
 import type { World } from './world.ts'
 
 /**
- * Any answer is out of date when it is used. So a decision may rely on a replica that a fault has taken this recently,
- * and need not know of a pin or a replica that is this new.
+ * Any response is stale by the time it is used. So a decision may rely on a replica that was lost this recently, and
+ * may miss a pin or a replica that is this new.
  */
 const RACE_MS = 15_000
 /**
- * A removal that does not wait cannot warn of a pin that is written between its last survey and its own commit. On a
- * slow link that is three round trips: the survey, the leader's check of the quorum, and the commit.
+ * A removal that does not wait cannot warn about a pin written between its last survey and its commit. On a slow link
+ * that window is three round trips: the survey, the leader's quorum check, and the commit.
  */
-const LAST_WORD_MS = 1_500
+const REMOVAL_RACE_MS = 1_500
 
-/** What the operator knows of a pin. */
+/** What the operator knows about a pin. */
 export interface Content {
   readonly dag: Dag
-  /** When its first pin was acknowledged. Undefined before, and once the operator has asked to unpin it. */
+  /** When its first pin was acknowledged. Undefined before that, and after the operator has requested an unpin. */
   pinnedAt: number | undefined
-  /** Each minimum that it may have had, with the time at which it was certainly replaced. Factor -1 counts as 1. */
+  /** Each minimum factor that the pin may have had, and when it was certainly replaced. Factor -1 counts as 1. */
   readonly minimums: { readonly min: number; until: number }[]
-  /** An add was acknowledged, and no IPFS has pinned the blocks yet. */
+  /** An add was acknowledged, but no IPFS node has pinned the blocks yet. */
   isOnlyUploaded: boolean
-  /** When a fault last hit one of its copies. */
+  /** When a fault last hit one of its replicas. */
   hitAt: number
-  /** A command for it is running. */
+  /** A command for this pin is running. */
   isBusy: boolean
 }
 
-/** The losses that removals of a peer have announced. */
+/** The data loss that the removals of a peer have warned about. */
 interface Announcement {
   readonly since: number
   readonly named: Set<CidText>
   unnamed: number
 }
 
-/** Compares what the cluster does and claims with the real disks. */
+/** Checks the cluster's actions and reports against the actual disk contents. */
 export class Oracle {
   readonly contents = new Map<CidText, Content>()
-  /** For each peer that was removed through a call without progress: whether that may have lost something. */
+  /** For each peer removed through a call that reports no progress: whether the removal may have lost data. */
   readonly silentRemovals = new Map<Host, () => boolean>()
   readonly #world: World
   readonly #announcements = new Map<Host, Announcement>()
@@ -53,7 +53,9 @@ export class Oracle {
     return [...this.contents.values()].filter(({ pinnedAt }) => pinnedAt !== undefined)
   }
 
-  /** No peer drops a replica until enough others have theirs, and none drops the last damaged one. */
+  /**
+   * Checks that no peer drops a replica before enough other peers hold theirs, or drops the last one, even if damaged.
+   */
   beforeUnpin(host: Host, cid: CidText): void {
     const world = this.#world
     const content = this.contents.get(cid)
@@ -61,11 +63,11 @@ export class Oracle {
     world.count('checkedDrops')
     const others = world.hosts.filter((other) => other !== host)
     if (host.ipfs.holds(content.dag)) {
-      // A peer that lags behind may go by any earlier minimum.
+      // A lagging peer may still be using any earlier minimum.
       const [held, needed] = [this.#replicas(cid, others), minimumSince(content, 0)]
       if (held < needed) world.violate('durability', `${host.name} drops ${cid}, but others hold ${held} of ${needed}`)
     } else if (content.hitAt < world.now - RACE_MS && !others.some(({ ipfs }) => ipfs.pins.has(cid)))
-      world.violate('durability', `${host.name} drops what is left of ${cid}, which nobody else holds`)
+      world.violate('durability', `${host.name} drops what is left of ${cid}, which no other peer holds`)
   }
 
   afterPin(host: Host, cid: CidText): void {
@@ -84,7 +86,7 @@ export class Oracle {
     const world = this.#world
     for (const content of this.pinned) {
       const { cid, blocks } = content.dag
-      // Blocks on a peer that was removed are judged when that is wiped.
+      // Blocks on a removed peer are checked when that peer is wiped.
       const exists = () => blocks.every((block) => world.hosts.some(({ ipfs }) => ipfs.isIntact(block.cid)))
       if (!content.isOnlyUploaded || exists()) continue
       content.isOnlyUploaded = false
@@ -110,7 +112,7 @@ export class Oracle {
     ipfs.wipe(this.#world.now)
   }
 
-  /** A removal that began at `since` says that these pins lose their last replica. */
+  /** Records the warning of a removal started at `since`, that these pins lose their last replica. */
   announce(host: Host, since: number, { count, examples }: BlockedPins): void {
     const announcement = this.#announcements.get(host) ?? { since, named: new Set(), unnamed: 0 }
     for (const { cid } of examples) announcement.named.add(cid)
@@ -118,7 +120,7 @@ export class Oracle {
     this.#announcements.set(host, announcement)
   }
 
-  /** The content of which a peer that was just removed has the last copy. */
+  /** The content whose last replica is on a peer that was just removed. */
   lastCopiesOf(host: Host, removedAt: number): readonly Content[] {
     const { members } = this.#world
     if (this.silentRemovals.get(host)?.()) return []
@@ -130,15 +132,15 @@ export class Oracle {
     })
   }
 
-  /** Nothing is lost with a removed peer, unless its removal has said so. */
+  /** Checks that wiping a removed peer loses nothing, unless its removal warned about it. */
   wipeRemoved(host: Host, lastCopies: readonly Content[], removedAt: number): void {
     const world = this.#world
     const announcement = this.#announcements.get(host)
-    // Of two removals at once, the first may have announced a loss that the second completes.
+    // With two concurrent removals, the first may have warned about a loss that the second completes.
     const named = [...this.#announcements].flatMap(([other, each]) => (world.isMember(other) ? [] : [each.named]))
     const isAnnounced = ({ dag, pinnedAt = 0 }: Content) =>
       announcement !== undefined &&
-      (named.some((cids) => cids.has(dag.cid)) || pinnedAt > removedAt - LAST_WORD_MS || announcement.unnamed-- > 0)
+      (named.some((cids) => cids.has(dag.cid)) || pinnedAt > removedAt - REMOVAL_RACE_MS || announcement.unnamed-- > 0)
     for (const content of lastCopies) {
       const { dag, pinnedAt } = content
       if (pinnedAt === undefined || this.hasSource(dag)) continue
@@ -149,8 +151,9 @@ export class Oracle {
   }
 
   /**
-   * A drain or a removal that began at `since` has ended: the others hold the minimum of all but `short` pins. Go's call
-   * `isLenient`: it also removes a peer if fewer than the minimum stay, but then all of these hold the pin.
+   * Checks a finished drain or removal that started at `since`: the other peers must hold the minimum replicas of all
+   * but `short` pins. `isLenient` is for Go's call, which removes a peer even if fewer than the minimum remain,
+   * provided that all of them hold the pin.
    */
   afterHandover(kind: 'drain' | 'removal', host: Host, since: number, { short = 0, isLenient = false }): void {
     const others = this.#others(host)
@@ -166,7 +169,7 @@ export class Oracle {
     const mayRun = others.filter((other) => other.wasUpSince(since - RACE_MS))
     const voters = world.members.filter(({ hasJoined }) => hasJoined)
     const obstacles = [
-      ...(stop.isSafe && mayRun.length <= voters.length / 2 ? ['the others are no quorum'] : []),
+      ...(stop.isSafe && mayRun.length <= voters.length / 2 ? ['the other voters are not a quorum'] : []),
       ...(stop.isSafe ? this.#lacking(host, () => 1, mayRun) : []),
       ...(wipe.isSafe ? this.#lacking(host, (content) => minimumSince(content, since), others) : []),
     ]
@@ -179,7 +182,7 @@ export class Oracle {
     return this.#world.members.filter((other) => other !== host)
   }
 
-  /** Describes each replica of `host` of which `others` hold too few. */
+  /** Describes each pin on `host` of which `others` hold too few replicas. */
   #lacking(host: Host, minimumOf: (content: Content) => number, others: readonly Host[]): readonly string[] {
     const settledAt = this.#world.now - RACE_MS
     return this.pinned.flatMap((content) => {
@@ -190,7 +193,7 @@ export class Oracle {
     })
   }
 
-  /** The replicas on these hosts that a peer may believe in: damage that nobody has read yet is not its fault. */
+  /** Counts the replicas on these hosts that a peer may assume to exist. Undetected damage is not held against it. */
   #replicas(cid: CidText, hosts: readonly Host[], at = this.#world.now): number {
     const recent = at - RACE_MS
     const isCredible = ({ ipfs }: Host) =>

@@ -7,14 +7,14 @@ import { peerMethods } from '../../src/rpc/methods.ts'
 import type { PeerClient } from '../../src/rpc/rpc-remote-peers.ts'
 import type { Connection, Endpoint, Network } from './network.ts'
 
-/** A process that has ended refuses a connection at once. Behind a cut link, the dial times out. */
+/** A dial to an exited process is refused immediately. Across a cut link, it times out after this long. */
 const DIAL_TIMEOUT_MS = 5_000
 
 type Name = keyof typeof peerMethods
 type Items = AsyncIterable<unknown> | Iterable<unknown>
 type Handler<A, R> = (arg: A, context: CallContext) => R
 
-/** The RPC client of a process. Calls pass the real codecs, access rules, handlers and error mapping, but no libp2p. */
+/** The RPC client of a process. Calls use the real codecs, access rules, handlers and error mapping, but not libp2p. */
 export function rpcClient(network: Network, caller: Endpoint): PeerClient {
   async function call(peer: PeerId, name: Name, arg: unknown, options: CallOptions = {}): Promise<unknown> {
     using call = await Call.open(network, caller, peer, name, options)
@@ -35,13 +35,13 @@ export function rpcClient(network: Network, caller: Endpoint): PeerClient {
     }
   }
 
-  // The table of methods ties names to types, which TypeScript cannot follow through a lookup.
+  // The method table ties names to types, which TypeScript cannot follow through a lookup.
   return { call, stream, isOurs: () => true } as PeerClient
 }
 
 const copy = (codec: Codec<unknown>, value: unknown): unknown => codec.decode(codec.encode(value))
 
-/** One call. Each side is only woken through its own clock, so that a crashed process stays frozen. */
+/** One RPC call. Each side is woken only through its own clock, so that a crashed process stays frozen. */
 class Call implements Connection, Disposable {
   readonly ends: readonly [caller: Endpoint, callee: Endpoint]
   readonly method: Exclude<Method, { kind: 'closed' }>
@@ -81,7 +81,7 @@ class Call implements Connection, Disposable {
     if (options.signal?.aborted) this.#onAbort()
   }
 
-  /** Runs `work` at the callee, and returns its outcome to the caller. Each way takes time. */
+  /** Runs `work` at the callee, and returns its outcome to the caller, with latency in each direction. */
   atCallee<T>(work: () => Promise<T>): Promise<T> {
     const [caller, callee] = this.ends
     const { timeoutMs } = this.#options
@@ -153,7 +153,7 @@ class Call implements Connection, Disposable {
     callee.clock.schedule(caller.latencyMs, () => {
       this.#gone.abort(CALLER_GONE)
       this.#failCallee?.(CALLER_GONE)
-      // As in the real server, an error of the handler has nobody to go to any more.
+      // As in the real server, there is no caller left to receive the handler's error.
       this.onClose?.()?.catch(() => undefined)
     })
   }

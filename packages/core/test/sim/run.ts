@@ -13,7 +13,7 @@ export interface Outcome {
   readonly virtualMs: number
 }
 
-/** Simulates the cluster of one seed: rounds of commands and faults, each followed by an audit, then the recovery. */
+/** Simulates one seed: rounds of commands and faults, each followed by an audit, and then the recovery. */
 export async function simulate(seed: number, onLine?: (line: string) => void): Promise<Outcome> {
   const world = new World(seed, onLine)
   const fail = (err: unknown) => world.violate('failure', err instanceof Error ? `${err.stack}` : String(err))
@@ -24,17 +24,17 @@ export async function simulate(seed: number, onLine?: (line: string) => void): P
 }
 
 async function play(world: World): Promise<void> {
-  // The script has its own generator and reseeds the world's at each step. So a change in the timing of the product
-  // leaves most of a run as it was, and recorded seeds keep their meaning.
+  // The script has its own random generator, and reseeds the world's at each step. So a timing change in the product
+  // leaves most of a run unchanged, and recorded seeds keep their meaning.
   const random = new SeededRandom(world.random.int(0, 2 ** 31))
   const faults = new Faults(world)
   const operator = new Operator(world, faults)
-  // Each run leaves some actions out and stresses others, which reaches states that an even mix rarely does.
+  // Each run omits some actions and stresses others (swarm testing), to reach states that an even mix rarely does.
   const mix = (actions: readonly Action[], scale: number) =>
     actions.flatMap(([weight, act]) => Array.from({ length: weight * scale * random.pick([0, 1, 1, 3]) }, () => act))
   const actions = [() => operator.add(), ...mix(operator.actions, 2), ...mix(faults.actions, random.pick([0, 1, 2, 4]))]
 
-  world.found(random.pick([1, 2, 3, 3, 3, 4, 4, 5]))
+  world.bootstrap(random.pick([1, 2, 3, 3, 3, 4, 4, 5]))
   void watchMembers(world)
   await world.sleep(20 * SECOND)
   for (let adds = random.int(2, 8); adds > 0; adds--) await operator.add()

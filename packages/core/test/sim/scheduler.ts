@@ -2,7 +2,7 @@ import { getEventListeners } from 'node:events'
 import type { Clock, Timer } from '@cluster/interface'
 
 const START_MS = Date.UTC(2026, 0, 1)
-/** More tasks than this at one instant are a busy loop, which would stop virtual time. */
+/** More tasks than this at one instant indicate a busy loop, which would stop virtual time. */
 const TASKS_PER_INSTANT_MAX = 200_000
 
 class Task implements Timer {
@@ -58,12 +58,12 @@ export class ProcessClock implements Clock {
 const realSetImmediate = globalThis.setImmediate
 let immediates: (() => void)[] | undefined
 // The product and memory-level yield with setImmediate, whose order relative to virtual timers must not depend on the
-// real event loop. memory-level keeps the function that it finds at load time, so this module is loaded first.
+// real event loop. memory-level captures the function at load time, so this module has to be loaded first.
 Object.assign(globalThis, {
   setImmediate: (run: () => void) => (immediates === undefined ? realSetImmediate(run) : immediates.push(run)),
 })
 
-// Node keeps a composite signal alive while it has listeners. Calls that are pending when a run ends never remove
+// Node keeps a composite signal alive while it has listeners. Calls still pending at the end of a run never remove
 // theirs, and would keep the whole run in memory.
 const realAny = AbortSignal.any.bind(AbortSignal)
 const composites: AbortSignal[] = []
@@ -79,7 +79,7 @@ function releaseComposites(): void {
       signal.removeEventListener('abort', listener as () => void)
 }
 
-/** Runs the timers of all processes in virtual time, each after all promises of the previous one have settled. */
+/** Runs the timers of all processes in virtual time, draining all microtasks between two timers. */
 export class Scheduler {
   /** Milliseconds since the start. */
   now = 0
@@ -102,7 +102,7 @@ export class Scheduler {
     return task
   }
 
-  /** Advances time until `main` has settled. Only one scheduler of a thread may run at a time. */
+  /** Advances time until `main` has settled. Only one scheduler per thread may run at a time. */
   async run(main: () => Promise<void>): Promise<void> {
     const queue: (() => void)[] = []
     immediates = queue
@@ -114,13 +114,14 @@ export class Scheduler {
     outcome.then(end, end)
     try {
       for (let instant = 0, tasks = 0; ; ) {
-        // A tick that is queued from a microtask runs when no microtask is left, without the cost of a loop iteration.
+        // A tick queued from a microtask runs once the microtask queue is empty, without the cost of a loop iteration.
         await new Promise((resolve) => process.nextTick(resolve))
         if (isDone) return await outcome
         const run = queue.shift() ?? this.#next()
         tasks = instant === this.now ? tasks + 1 : 0
         instant = this.now
-        if (tasks > TASKS_PER_INSTANT_MAX) throw new Error(`a busy loop stops the time at ${this.now} ms: ${run}`)
+        if (tasks > TASKS_PER_INSTANT_MAX)
+          throw new Error(`a busy loop has stopped virtual time at ${this.now} ms: ${run}`)
         run()
       }
     } finally {

@@ -16,7 +16,7 @@ import { ProcessClock, Scheduler } from './scheduler.ts'
 export const SECOND = 1_000
 export const MINUTE = 60 * SECOND
 
-/** The invariants, as docs/testing.md#the-simulation-of-a-cluster lists them. */
+/** The invariants listed in docs/testing.md#the-simulation-of-a-cluster. */
 export type Invariant =
   | 'durability'
   | 'drain'
@@ -41,7 +41,7 @@ class Reseedable extends SeededRandom {
   }
 }
 
-/** The machines of one run, their network and their time. Everything random comes from the seed. */
+/** The machines, network and virtual time of one run. All randomness derives from the seed. */
 export class World {
   readonly random: Reseedable
   readonly scheduler = new Scheduler()
@@ -65,7 +65,7 @@ export class World {
   readonly #blocks = new Map<CidText, Block>()
   readonly #names = new Map<string, string>()
   #membersIndex = 0
-  /** When each change of the peerset was first in a log. Without a quorum it may be committed minutes later. */
+  /** When each peerset change first appeared in a log. Without a quorum, it may be committed minutes later. */
   readonly #proposedAt = new Map<number, number>()
 
   constructor(seed: number, onLine?: (line: string) => void) {
@@ -82,16 +82,16 @@ export class World {
     return pause(this.clock, ms)
   }
 
-  found(count: number): void {
-    const founders: Host[] = []
-    while (founders.length < count) founders.push(this.addHost(() => founders))
-    this.members = founders
-    for (const host of founders) host.start()
+  bootstrap(count: number): void {
+    const initialPeers: Host[] = []
+    while (initialPeers.length < count) initialPeers.push(this.addHost(() => initialPeers))
+    this.members = initialPeers
+    for (const host of initialPeers) host.start()
   }
 
-  addHost(founders?: () => readonly Host[]): Host {
+  addHost(initialPeers?: () => readonly Host[]): Host {
     const spec = specOf(this.random)
-    const host = new Host(this, spec, founders)
+    const host = new Host(this, spec, initialPeers)
     this.hosts.push(host)
     this.#names.set(host.id, host.name)
     this.trace(`${host.name} has ${JSON.stringify(spec)}`)
@@ -102,12 +102,12 @@ export class World {
     return this.members.includes(host)
   }
 
-  /** The members that answer requests. */
+  /** The members that are serving requests. */
   get ready(): readonly Host[] {
     return this.members.filter(({ api }) => api !== undefined)
   }
 
-  /** Whether the others may have taken a peer for unreachable at some time since then. */
+  /** Whether other peers may have considered this peer unreachable at any point since `time`. */
   wasUnreachableSince(host: Host, time: number): boolean {
     return host.wasDownSince(time) || this.network.isPartitioned || this.healedAt >= time
   }
@@ -123,7 +123,7 @@ export class World {
     for (const host of before) if (!this.isMember(host)) void this.#decommission(host, proposedAt)
   }
 
-  /** Takes over the latest peerset that any peer knows to be committed. */
+  /** Adopts the latest peerset that any peer knows to be committed. */
   refreshMembers(): void {
     for (const { process } of this.hosts) {
       try {
@@ -134,7 +134,7 @@ export class World {
     }
   }
 
-  /** The operator wipes every machine that has left, which turns a false success into a loss. */
+  /** The operator wipes every machine that has left, so that a removal that wrongly succeeded causes data loss. */
   async #decommission(host: Host, removedAt: number): Promise<void> {
     const lastCopies = this.oracle.lastCopiesOf(host, removedAt)
     this.count('removedPeers')
@@ -218,10 +218,12 @@ const printable = (_: string, value: unknown): unknown =>
   value instanceof Error ? errorText(value) : typeof value === 'bigint' ? String(value) : value
 
 function unknown(cid: CidText): never {
-  throw new RangeError(`IPFS was asked for ${cid}, which nobody has added or pinned`)
+  throw new RangeError(`IPFS was asked for ${cid}, which was never added or pinned`)
 }
 
-/** The defaults of the service, except for slower heartbeats, which would be most of the work, and a shorter grace. */
+/**
+ * The service's defaults, but with slower heartbeats (which would dominate the run time) and a shorter grace period.
+ */
 function settingsOf(random: SeededRandom): PeerSettings {
   const snapshots = random.chance(0.3) && { snapshotThreshold: 8, trailingEntries: 2, snapshotIntervalMs: 10 * SECOND }
   return {

@@ -12,7 +12,7 @@ const enter = (deps: Omit<ChangeFeedDeps, 'state'> = {}, before = 0) => {
   return { state, feed }
 }
 
-/** Reads on and on in the background. */
+/** Keeps reading the feed in the background. */
 const follow = (feed: ChangeFeed, since?: number) => {
   const seen: StateChange[] = []
   const control = new AbortController()
@@ -30,7 +30,7 @@ const follow = (feed: ChangeFeed, since?: number) => {
 const indexes = (changes: readonly StateChange[]): string => changes.map(({ type, index }) => `${type} ${index}`).join()
 
 describe('a reader', () => {
-  test('gets what happens from now on', async () => {
+  test('gets the changes from now on', async () => {
     const { state, feed } = enter()
     state.pin(pinOf(cidOf(1)))
     const { seen } = follow(feed)
@@ -44,14 +44,14 @@ describe('a reader', () => {
     expect(seen[0]).toMatchObject({ pin: { name: 'two' } })
   })
 
-  test('gets what happened behind the index that it knows, and no more', async () => {
+  test('gets exactly the changes after its index', async () => {
     const { state, feed } = enter()
     for (let n = 1; n <= 5; n++) state.pin(pinOf(cidOf(n)))
     expect(indexes((await feed.read({ since: 2 }).next()).value ?? [])).toBe('pin 3,pin 4,pin 5')
     expect(indexes((await feed.read({ since: 0 }).next()).value ?? [])).toBe('pin 1,pin 2,pin 3,pin 4,pin 5')
   })
 
-  test('who was with a peer that is ahead gets nothing twice', async () => {
+  test('that switches over from a peer that is ahead gets no change twice', async () => {
     const caughtUp = Promise.withResolvers<void>()
     const { state, feed } = enter({ catchUp: () => caughtUp.promise })
     const { seen } = follow(feed, 3)
@@ -66,8 +66,8 @@ describe('a reader', () => {
 
   test.each([
     ['that is committed', async () => undefined],
-    ['that can be asked for', () => Promise.reject(new Error('no leader'))],
-  ])('whose index is ahead of everything %s is told to look at everything', async (_, catchUp) => {
+    ['that is known without a leader', () => Promise.reject(new Error('no leader'))],
+  ])('whose index is ahead of everything %s is told to reread the pinset', async (_, catchUp) => {
     const { state, feed } = enter({ catchUp }, 2)
     const { seen } = follow(feed, 1_500)
     await settle()
@@ -76,7 +76,7 @@ describe('a reader', () => {
     expect(indexes(seen)).toBe('replaced 2,pin 3')
   })
 
-  test('is told to look at everything when some of it was before the start', async () => {
+  test('is told to reread the pinset if it missed changes from before the start', async () => {
     const { state, feed } = enter({}, 7)
     const { seen } = follow(feed, 6)
     const { seen: known } = follow(feed, 7)
@@ -90,7 +90,7 @@ describe('a reader', () => {
   test.each([
     ['changes', { changesMax: 16 }],
     ['text', { sizeMax: 16 * 256 }],
-  ])('is told so when it is slower than what is remembered: %s', async (_, limits) => {
+  ])('is told to reread the pinset if it falls behind the retained changes: %s', async (_, limits) => {
     const { state, feed } = enter(limits)
     const reader = feed.read({ since: 0 })
     state.pin(pinOf(cidOf(1)))
@@ -103,7 +103,7 @@ describe('a reader', () => {
     expect(indexes((await feed.read({ since: 50 }).next()).value ?? [])).toBe('replaced 101')
   })
 
-  test('ends with its signal, and with the peer', async () => {
+  test('stops when it is aborted or the peer stops', async () => {
     const { feed } = enter()
     const [first, second] = [follow(feed), follow(feed)]
     await settle()
@@ -115,7 +115,7 @@ describe('a reader', () => {
 })
 
 test.each(Array.from({ length: 20 }, (_, seed) => seed + 1))(
-  'readers that come, go and come back end with the same pins: seed %i',
+  'readers that disconnect and resume end up with the same pins: seed %i',
   async (seed) => {
     const random = new SeededRandom(seed)
     const { state, feed } = enter({ changesMax: 24 })
@@ -136,7 +136,7 @@ test.each(Array.from({ length: 20 }, (_, seed) => seed + 1))(
         since = change.index
         if (change.type === 'pin') known.add(change.pin.cid)
         else if (change.type === 'unpin') known.delete(change.cid)
-        // Everything is looked at anew, as of now.
+        // Reread the whole pinset as of now.
         else known = new Set(state.pins.keys())
       }
       expect([...known].sort()).toEqual([...state.pins.keys()].sort())

@@ -4,10 +4,10 @@ import { CID } from 'multiformats/cid'
 import { create } from 'multiformats/hashes/digest'
 import { encodeLogOp } from '../../src/state/log-op.ts'
 
-/** The `n`-th of an endless row of CIDs: every third one is a v0, the rest are raw and dag-cbor v1. */
+/** The `n`-th CID of an infinite sequence. Every third is a CIDv0, the rest are raw and dag-cbor CIDv1. */
 export const cidOf = (n: number): CidText => {
   const digest = new Uint8Array(32)
-  // Spread, so that the order of the keys is not the order of the numbers.
+  // Scramble, so that key order differs from numeric order.
   new DataView(digest.buffer).setUint32(0, Math.imul(n, 2_654_435_761) >>> 0)
   new DataView(digest.buffer).setUint32(4, n)
   const multihash = create(0x12, digest)

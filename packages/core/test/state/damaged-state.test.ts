@@ -21,17 +21,17 @@ const open = async (folder: string) => {
   return { state, said: logger.lines }
 }
 
-/** The folder of a state, with tables and a log, that was killed when LevelDB had nothing to do. */
+/** The directory of a state with tables and a log, as left by a kill while LevelDB was idle. */
 let killed: string
 beforeAll(async () => {
   killed = await mkdtemp(join(tmpdir(), 'damaged-state-'))
   let boot = ''
   for (let first = 1; first <= COUNT; first += 400) {
-    // What was in the log at the last end is in a table at the next start.
+    // On reopening, LevelDB moves the contents of its log into a table.
     const { state } = await open(killed)
     for (let index = first; index < first + 400; index += 50) {
       await state.apply(Array.from({ length: 50 }, (_, n) => pinEntry(index + n, pinAt(index + n))))
-      // What is listed is in the store.
+      // Listing flushes buffered changes to the store.
       await cidsOf(state)
     }
     boot = await readFile(join(killed, 'BOOT'), 'utf8')
@@ -50,7 +50,7 @@ const copyOf = async (folder: string): Promise<string> => {
 
 const expected = new Map(Array.from({ length: COUNT }, (_, n) => [cidOf(n + 1), asStored(pinAt(n + 1))]))
 
-/** Opens it, and gives whether it was found to be damaged. */
+/** Opens the state, and returns whether the corruption was detected. */
 const isNoticed = async (folder: string, damage: string): Promise<boolean> => {
   const { state, said } = await open(folder)
   const applied = state.appliedIndex()
@@ -58,18 +58,18 @@ const isNoticed = async (folder: string, damage: string): Promise<boolean> => {
   await state.close()
   if (said.length > 0) {
     expect([applied, pins], damage).toEqual([0, []])
-    expect(said, damage).toMatchObject([{ level: 'warn', text: expect.stringContaining('built anew') }])
+    expect(said, damage).toMatchObject([{ level: 'warn', text: expect.stringContaining('will be rebuilt') }])
     return true
   }
-  // The end of the log may be missing as after any crash: raft's log has it, and it is applied again.
+  // The end of LevelDB's log may be lost, as after any crash. Raft replays those entries from its own log.
   const cids = Array.from({ length: applied }, (_, n) => cidOf(n + 1))
   expect(applied, damage).toBeGreaterThanOrEqual(COUNT - 50)
   expect(pins, damage).toEqual(inKeyOrder(cids).map((cid) => expected.get(cid)))
   return false
 }
 
-describe('a damaged pin state', () => {
-  test('never gives fewer or other pins without a word, whichever bit is wrong', async () => {
+describe('a corrupt pin state', () => {
+  test('never silently returns missing or wrong pins, whichever bit is flipped', async () => {
     const damaged = await copyOf(killed)
     let noticed = 0
     for await (const flip of flips(damaged, new SeededRandom(seed), FLIPS_PER_FILE)) {
@@ -80,7 +80,7 @@ describe('a damaged pin state', () => {
     expect(noticed).toBeGreaterThan(2 * FLIPS_PER_FILE)
   })
 
-  test('is built anew when one of its files is missing, and is whole at the next start', async () => {
+  test('is rebuilt if one of its files is missing, and is intact at the next start', async () => {
     const generation = '00000001'
     const files = (await readdir(join(killed, generation))).map((name) => join(generation, name))
     const noticed: string[] = []
@@ -96,7 +96,7 @@ describe('a damaged pin state', () => {
     expect(new Set(noticed)).toEqual(new Set(['CURRENT', generation, 'MANIFEST', '.log', '.ldb']))
   })
 
-  test('is found while it is open: before all of it is listed, and before a snapshot is made of it', async () => {
+  test('is detected while open, before a full listing and before a snapshot', async () => {
     for (const way of ['list', 'snapshot']) {
       const folder = await copyOf(killed)
       const clock = new VirtualClock()
@@ -111,7 +111,7 @@ describe('a damaged pin state', () => {
 
       const generation = join(folder, '00000001')
       const table = join(generation, (await readdir(generation)).find((name) => name.endsWith('.ldb')) ?? 'no table')
-      // In place: LevelDB has it in its memory.
+      // Corrupt the file in place, since LevelDB has it memory-mapped.
       const file = await openFile(table, 'r+')
       await file.write(Buffer.from('damage'), 0, 6, 500)
       await file.close()
@@ -128,7 +128,7 @@ describe('a damaged pin state', () => {
     }
   })
 
-  test('is not made to look whole by an export that only asks for its index', async () => {
+  test('is not masked by an export that only reads its applied index', async () => {
     const folder = await copyOf(killed)
     expect(await lastApplied(await copyOf(killed))).toBe(COUNT)
     const generation = join(folder, '00000001')

@@ -25,13 +25,13 @@ const sumOf = (pins: readonly Pin[]): string => {
   return sum.text
 }
 const at = (index: number): SnapshotMeta => ({ index, term: 1, configuration: { servers: [] }, configurationIndex: 0 })
-/** The `n`-th pin as it was written at an index. */
+/** The `n`-th pin, as written at a log index. */
 const pinAt = (index: number, n: number): Pin => ({
   ...pinOf(cidOf(n), { name: `${index}` }),
   timestamp: BigInt(1_800_000_000 + index) * 1_000_000_000n,
 })
 const pinned = (index: number, n: number): Entry => pinEntry(index, pinAt(index, n))
-/** Pins, pins again, unpins, and what is no command, of few CIDs. */
+/** A random log of pins, overwrites, unpins and non-commands, over a few CIDs. */
 const randomLog = (random: SeededRandom, first: number, count: number): Entry[] =>
   Array.from({ length: count }, (_, i) => {
     const [index, n] = [first + i, random.int(0, 30)]
@@ -39,29 +39,26 @@ const randomLog = (random: SeededRandom, first: number, count: number): Entry[] 
     return random.chance(0.3) ? unpinEntry(index, cidOf(n)) : pinned(index, n)
   })
 
-describe('the digest behind a log entry', () => {
-  test.each([1, 2, 3, 4, 5, 6])(
-    'is that of the pins, and the same on peers that took the log in other batches (seed %i)',
-    async (seed) => {
-      const random = new SeededRandom(seed)
-      const [one, other] = [await open(), await open()]
-      const log = randomLog(random, 1, 300)
-      const digests: (string | undefined)[] = []
-      for (const entry of log) {
-        await one.apply([entry])
-        digests.push(sumOf(await pinsOf(one)))
-      }
-      for (let from = 0; from < log.length; ) {
-        const to = from + random.int(1, 100)
-        await other.apply(log.slice(from, to))
-        from = to
-      }
-      for (const state of [one, other]) expect(log.map(({ index }) => state.digestAt(index))).toEqual(digests)
-      expect(new Set(digests).size).toBeGreaterThan(150)
-    },
-  )
+describe('the digest at a log index', () => {
+  test.each([1, 2, 3, 4, 5, 6])('matches the pins, regardless of how the log was batched (seed %i)', async (seed) => {
+    const random = new SeededRandom(seed)
+    const [one, other] = [await open(), await open()]
+    const log = randomLog(random, 1, 300)
+    const digests: (string | undefined)[] = []
+    for (const entry of log) {
+      await one.apply([entry])
+      digests.push(sumOf(await pinsOf(one)))
+    }
+    for (let from = 0; from < log.length; ) {
+      const to = from + random.int(1, 100)
+      await other.apply(log.slice(from, to))
+      from = to
+    }
+    for (const state of [one, other]) expect(log.map(({ index }) => state.digestAt(index))).toEqual(digests)
+    expect(new Set(digests).size).toBeGreaterThan(150)
+  })
 
-  test('is the same for pins that came in a snapshot or from a file, and goes on from there', async () => {
+  test('is the same for pins from a snapshot or an import, and continues from there', async () => {
     const logged = await open()
     await logged.apply(randomLog(new SeededRandom(7), 1, 300))
     const [restored, imported] = [await open(), await open()]
@@ -79,14 +76,14 @@ describe('the digest behind a log entry', () => {
     expect(restored.digestAt(299)).toBeUndefined()
   })
 
-  test('counts a pin once that a snapshot has twice', async () => {
+  test('counts a pin only once if a snapshot has it twice', async () => {
     const state = await open()
     const twice = [pinOf(cidOf(1), { name: 'old' }), pinOf(cidOf(2)), pinOf(cidOf(1), { name: 'new' })]
     await state.replaceWith(9, Readable.from([twice.map(encodePinRecord)]))
     expect(state.digestAt(9)).toBe(sumOf(await pinsOf(state)))
   })
 
-  test('is that of Go peers, whatever these made of fields that entries of a Go leader leave out', async () => {
+  test("matches that of Go peers, even if they filled in fields that a Go leader's entries omit", async () => {
     const [{ value } = { value: undefined }] = vectors('carry-live')
     const { entries, states } = value as {
       entries: { index: number; hex: string }[]
@@ -96,11 +93,11 @@ describe('the digest behind a log entry', () => {
     await state.apply(entries.map(({ index, hex }) => command(index, fromHex(hex))))
     const ofGo = states.map(({ allocations }) => allocations.map(pinFromJson))
     expect(ofGo.map(sumOf)).toEqual(states.map(({ afterIndex }) => state.digestAt(afterIndex)))
-    // They do differ.
+    // The pins themselves do differ.
     expect(ofGo.at(-1)).not.toEqual(await pinsOf(state))
   })
 
-  test('is known for entries that are no commands, not for those to come, nor for what is long past', async () => {
+  test('is known for non-command entries, but not for future or very old ones', async () => {
     const state = await open()
     await state.apply([pinned(1, 1)])
     state.skipTo(3)
@@ -112,7 +109,7 @@ describe('the digest behind a log entry', () => {
     expect(state.digestAt(150_000)).toBe(state.digestAt(200_000))
   })
 
-  test('is still known after a restart, also for the entries before', async () => {
+  test('is still known after a restart, including for earlier entries', async () => {
     const stores = memoryStores()
     const before = await PinState.open({ stores, clock: systemClock, logger: new MemoryLogger() })
     await before.apply(randomLog(new SeededRandom(9), 1, 100))
@@ -124,7 +121,7 @@ describe('the digest behind a log entry', () => {
     expect(after.digestAt(101)).toBe(sumOf(await pinsOf(after)))
   })
 
-  test('of data that a release without digests has left is found while more is applied', async () => {
+  test('is computed in the background for a store from a release without digests', async () => {
     const stores = memoryStores()
     const before = await PinState.open({ stores, clock: systemClock, logger: new MemoryLogger() })
     await before.apply(Array.from({ length: 3_000 }, (_, i) => pinned(i + 1, i)))

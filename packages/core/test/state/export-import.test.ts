@@ -29,7 +29,7 @@ describe('export and import of the pinset', () => {
   const exportText = async (from: PinState): Promise<string> =>
     (await Array.fromAsync(exportPins(from.records()))).join('')
 
-  test('what is exported comes in again as it was', async () => {
+  test('an export can be imported unchanged', async () => {
     const pins = Array.from(
       { length: 1_200 },
       (_, n): Pin => ({
@@ -53,7 +53,7 @@ describe('export and import of the pinset', () => {
     expect(await exportText(other)).toBe(text)
   })
 
-  test('pins in any order, some of them twice, are counted once', async () => {
+  test('unordered and duplicate pins are counted once', async () => {
     const random = new SeededRandom(3)
     const numbers = Array.from({ length: 700 }, () => random.int(1, 500))
     await state.replaceWith(2, importPins(bytesOf(numbers.map(lineOf).join(''), 3_000), { file: 'pins.json' }))
@@ -61,7 +61,7 @@ describe('export and import of the pinset', () => {
     expect(await pinsOf(state)).toHaveLength(state.count)
   })
 
-  test('bad input changes nothing, and says where it is bad', async () => {
+  test('invalid input changes nothing, and the error gives its position', async () => {
     await state.apply([pinEntry(1, pinOf(cidOf(9)))])
     const good = lineOf(1).repeat(300)
     const failure = await state
@@ -70,23 +70,23 @@ describe('export and import of the pinset', () => {
     expect(isClusterError(failure, 'DATA_DAMAGED') && failure.data).toEqual({
       file: 'pins.json',
       offset: good.length,
-      why: 'line 301: no cid',
+      why: 'line 301: missing cid',
     })
     expect((await pinsOf(state)).map(({ cid }) => cid)).toEqual([cidOf(9)])
   })
 
-  test('a bad line is named before more of the input comes', async () => {
+  test('an invalid line is reported without waiting for more input', async () => {
     const more = Promise.withResolvers<void>()
     async function* input() {
       yield Buffer.from(`${lineOf(1)}{"name":"x"}\n`)
       await more.promise
     }
     const importing = state.replaceWith(2, importPins(input(), { file: 'pins.json' }))
-    await expect(importing).rejects.toMatchObject({ data: { why: 'line 2: no cid' } })
+    await expect(importing).rejects.toMatchObject({ data: { why: 'line 2: missing cid' } })
     more.resolve()
   })
 
-  test('input that breaks off changes nothing', async () => {
+  test('interrupted input changes nothing', async () => {
     const broken = new Error('the pipe broke')
     async function* input() {
       yield Buffer.from(lineOf(1))

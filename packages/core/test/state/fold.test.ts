@@ -10,7 +10,7 @@ import { inKeyOrder, pinsOf } from './pin-state.suite.ts'
 
 type Step = { readonly entry: Entry; readonly cid?: CidText; readonly pin?: Pin }
 
-/** A command at `index`, often of a CID that was there before, with and without each option. */
+/** A random command at `index`, often for a CID that was used before, with a random subset of options. */
 const randomStep = (random: SeededRandom, index: number): Step => {
   const cid = cidOf(random.int(0, 12))
   if (random.chance(0.1)) return { entry: command(index, random.bytes(random.int(0, 40))) }
@@ -32,7 +32,7 @@ const randomStep = (random: SeededRandom, index: number): Step => {
   return { entry: pinEntry(index, pin), cid, pin }
 }
 
-/** What the state must be: the last write of each CID, and nothing of any other. */
+/** The expected state: the last write of each CID, with no fields from any other write. */
 const fold = (steps: readonly Step[]): readonly Pin[] => {
   const pins = new Map<CidText, Pin>()
   for (const { cid, pin } of steps) {

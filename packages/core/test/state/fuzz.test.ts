@@ -23,9 +23,9 @@ const recordedPins = (): Uint8Array[] => vectors('pinpb').map(({ hex }) => fromH
 
 const openState = () => PinState.open({ stores: memoryStores(), clock: systemClock, logger: new MemoryLogger() })
 
-describe('damaged commands', () => {
+describe('corrupt commands', () => {
   test.each(seeds)(
-    'seed %i: are results, never an error; whatever the batches, the states are equal and can be read',
+    'seed %i: yield outcomes instead of errors, and the states are equal and readable regardless of batching',
     async (seed) => {
       const random = new SeededRandom(seed)
       const valid = recordedOps()
@@ -46,8 +46,8 @@ describe('damaged commands', () => {
   )
 })
 
-describe('damaged records', () => {
-  test.each(seeds)('seed %i: are errors, or pins that can be written again', (seed) => {
+describe('corrupt records', () => {
+  test.each(seeds)('seed %i: throw, or decode to pins that can be encoded again', (seed) => {
     const random = new SeededRandom(seed)
     const valid = recordedPins()
     for (let i = 0; i < EACH; i++) {
@@ -57,8 +57,8 @@ describe('damaged records', () => {
   })
 })
 
-describe('damaged snapshots', () => {
-  test.each(seeds)('seed %i: are told as damage, or are snapshots', async (seed) => {
+describe('corrupt snapshots', () => {
+  test.each(seeds)('seed %i: are reported as corrupt, or are valid snapshots', async (seed) => {
     const random = new SeededRandom(seed)
     const valid = recordedSnapshots()
     for (let i = 0; i < EACH; i++) {
@@ -73,7 +73,7 @@ describe('damaged snapshots', () => {
     }
   })
 
-  test('an entry of millions of keys is damage at once', async () => {
+  test('an entry with millions of keys is rejected immediately', async () => {
     const entry = Buffer.from([
       0xdf,
       0x00,

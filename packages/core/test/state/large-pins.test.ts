@@ -11,7 +11,7 @@ const CIDS = [
 it.each([
   ['3 MB of metadata', { key: 'x'.repeat(3_000_000) }],
   ['70,000 metadata keys', Object.fromEntries(Array.from({ length: 70_000 }, (_, n) => [n, '']))],
-])('an import refuses a pin with %s, which a restore still reads', (_, metadata) => {
+])('an import rejects a pin with %s, which a restore still accepts', (_, metadata) => {
   const line = Buffer.from(`${storedPinJson(pinOf(CIDS[0], { metadata }))}\n`)
   expect(() => new PinTextReader({ file: 'pins', limitsSize: true }).read(line)).toThrow(
     /line 1: .*shorten its metadata/,
@@ -19,7 +19,7 @@ it.each([
   expect(new PinTextReader({ file: 'backup' }).read(line)).toHaveLength(1)
 })
 
-it('differences between large pins come in small batches', async () => {
+it('differences between large pins are yielded in small batches', async () => {
   const pins = CIDS.map((cid) => pinOf(cid, { metadata: { key: 'x'.repeat(2_000_000) } }))
   const batches = await Array.fromAsync(differencesOf(ReadableStream.from([]), ReadableStream.from([pins])))
   expect(batches.map(({ length }) => length)).toEqual([1, 1])

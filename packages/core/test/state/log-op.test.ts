@@ -5,7 +5,7 @@ import { pinFromJson } from '../../src/state/read-pin-json.ts'
 import { traceOf } from '../../src/state/trace-context.ts'
 import { fromHex, toHex, vectors } from '../golden-vectors.ts'
 
-/** Go's JSON of a pin that was not stored: the submitted mode and the user allocations are in it. */
+/** Parses Go's JSON of a submitted pin, which unlike a stored one includes the mode and the user allocations. */
 const submitted = (json: unknown): Pin => {
   const { user_allocations: userAllocations } = json as { user_allocations: string[] | null }
   return { ...pinFromJson(json), userAllocations: userAllocations ?? [] }
@@ -13,11 +13,11 @@ const submitted = (json: unknown): Pin => {
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
-describe('commands of the log', () => {
+describe('log commands', () => {
   for (const vector of vectors('logop')) {
     const op = (vector.value as { p?: number } | null)?.p
     if (vector.reject === true || op === 7) {
-      test(`${vector.name}: is refused, as Go ignores it`, () => {
+      test(`${vector.name}: is rejected, since Go ignores it`, () => {
         expect(() => decodeLogOp(fromHex(vector.hex))).toThrow()
       })
       continue
@@ -27,13 +27,13 @@ describe('commands of the log', () => {
       expect(decoded.type).toBe(op === 2 ? 'unpin' : 'pin')
       if (vector.pinJson !== undefined) expect(decoded.pin).toEqual(submitted(vector.pinJson))
     })
-    test(`${vector.name}: survives our own, explicit form`, () => {
+    test(`${vector.name}: round-trips through the explicit encoding`, () => {
       const decoded = decodeLogOp(fromHex(vector.hex))
       expect(decodeLogOp(encodeLogOp(decoded))).toEqual(decoded)
     })
   }
 
-  test('tell which request has written them, as Go does', () => {
+  test('carry the trace of the request that wrote them, as in Go', () => {
     const traced = vectors('logop').find(({ hex }) => hex.includes(toHex(new TextEncoder().encode('TraceID'))))
     const span = /a17384a7.*?c0(?=a174)/.exec(traced?.hex ?? '')?.[0] ?? 'none'
     const trace = '00-0102030405060708090a0b0c0d0e0f10-0102030405060708-01'
@@ -47,7 +47,7 @@ describe('commands of the log', () => {
 
   for (const vector of vectors('carry')) {
     const { entries, fresh } = vector.value as { entries: string[]; fresh: { type: number; pin: unknown }[] }
-    test(`${vector.name}: each entry is read by itself`, () => {
+    test(`${vector.name}: each entry is decoded independently`, () => {
       const decoded = entries.map((hex) => decodeLogOp(fromHex(hex)))
       expect(decoded.map(({ pin }) => pin)).toEqual(fresh.map(({ pin }) => submitted(pin)))
     })
@@ -56,7 +56,7 @@ describe('commands of the log', () => {
   for (const vector of vectors('carry-live')) {
     const { entries } = vector.value as { entries: { index: number; command: string; hex: string }[] }
     test.each(entries)(
-      `${vector.name}: entry $index ($command) is read by itself, and survives our form`,
+      `${vector.name}: entry $index ($command) is decoded independently, and round-trips`,
       ({ hex }) => {
         const decoded = decodeLogOp(fromHex(hex))
         expect(decoded.type).toBe('pin')
@@ -67,13 +67,13 @@ describe('commands of the log', () => {
 
   const EXPLICIT = /^carry (explicit nil resets|duplicate metadata key|explicit nil mode and depth)$/
   for (const { name, value } of vectors('carry').filter((vector) => EXPLICIT.test(vector.name))) {
-    test(`${name}: we write exactly the form that resets a Go peer`, () => {
+    test(`${name}: is encoded exactly in the form that resets a Go peer's fields`, () => {
       const hex = (value as { entries: string[] }).entries.at(-1) ?? ''
       expect(toHex(encodeLogOp(decodeLogOp(fromHex(hex))))).toBe(hex)
     })
   }
 
-  test('what no peer could read is not encoded', () => {
+  test('are not encoded if no peer could decode them', () => {
     expect(() => encodeLogOp({ type: 'pin', pin: pinOf('no cid') })).toThrow()
     const pin = pinOf('QmP63DkAFEnDYNjDYBpyNDfttu1fvUw99x1brscPzpqmmq', { origins: ['no multiaddress'] })
     expect(() => encodeLogOp({ type: 'pin', pin })).toThrow()

@@ -12,7 +12,7 @@ const pinsOf = (text: string): readonly Pin[] => {
   return [...reader.read(Buffer.from(text)), ...reader.end()].map((record) => decodePinRecord(record))
 }
 
-/** As `exportState` of these releases encodes the types of api/types.go. */
+/** Formats pins as `exportState` of those Go releases encodes the types of api/types.go. */
 const exported = (pins: readonly object[]): string => `${JSON.stringify(pins, undefined, 4)}\n`
 
 describe('a state export of a Go release', () => {
@@ -77,14 +77,16 @@ describe('a state export of a Go release', () => {
     expect(pinsOf(text)).toEqual(pins)
   })
 
-  it('is refused where a CID was cut short, with that cause', () => {
-    expect(() => pinsOf(`{"cid":"${A.slice(0, -1)}"}`)).toThrow('it is cut short: 45 characters of 46')
+  it('is rejected if a CID is truncated, and the error says so', () => {
+    expect(() => pinsOf(`{"cid":"${A.slice(0, -1)}"}`)).toThrow('too short: 45 characters, expected 46')
     expect(pinsOf(`{"cid":" /ipfs/${A}"}`)).toEqual([pinOf(A)])
   })
 
-  it('is refused where its numbers mean nothing', () => {
-    expect(() => pinsOf(`{"cid":"${A}","type":3}`)).toThrow('type: 3 is no pin type')
-    expect(() => pinsOf(`{"cid":"${A}","replication_factor":"2"}`)).toThrow('replication_factor_min: "2" is no integer')
-    expect(() => pinsOf('{"cid":{"/":5}}')).toThrow('/: 5 is no text')
+  it('is rejected if it has invalid values', () => {
+    expect(() => pinsOf(`{"cid":"${A}","type":3}`)).toThrow('type: expected a pin type such as "pin", got 3')
+    expect(() => pinsOf(`{"cid":"${A}","replication_factor":"2"}`)).toThrow(
+      'replication_factor_min: expected an integer from -2147483648 to 2147483647, got "2"',
+    )
+    expect(() => pinsOf('{"cid":{"/":5}}')).toThrow('/: expected a string, got 5')
   })
 })

@@ -10,7 +10,7 @@ const goJson = (pin: Pin): unknown => JSON.parse(storedPinJson(pin))
 
 describe('pin records', () => {
   for (const vector of vectors('pinpb')) {
-    // The key of the record says which CID it is, whatever stands inside.
+    // The record's key determines the CID, regardless of the CID inside.
     const cid = (vector.value as { cid: string | null }).cid ?? C1
 
     test(`${vector.name}: decodes to what Go reads`, () => {
@@ -25,7 +25,7 @@ describe('pin records', () => {
     }
 
     if (vector.input !== undefined) {
-      test(`${vector.name}: encodes what was submitted to Go's bytes`, () => {
+      test(`${vector.name}: encodes the submitted pin to Go's bytes`, () => {
         const pin = pinFromJson(vector.input)
         expect(toHex(encodePinRecord(pin))).toBe(vector.hex)
         expect(decodePinRecord(encodePinRecord(pin), cid)).toEqual(asStored(pin))
@@ -39,20 +39,20 @@ describe('pin records', () => {
     expect(keys).toEqual(['a', '￿', '\u{1f600}'])
   })
 
-  test('a metadata key __proto__ is only a key', () => {
+  test('treats the metadata key __proto__ as an ordinary key', () => {
     const metadata = JSON.parse('{"__proto__":"x"}') as Record<string, string>
     const pin = decodePinRecord(encodePinRecord(pinOf(C1, { metadata })), C1)
     expect(Object.entries(pin.metadata)).toEqual([['__proto__', 'x']])
     expect(Object.getPrototypeOf(pin.metadata)).toBe(Object.prototype)
   })
 
-  test('times before 1970 survive', () => {
+  test('times before 1970 round-trip', () => {
     const pin = pinOf(C1, { expireAt: -1_500_000_000n })
     expect(decodePinRecord(encodePinRecord(pin), C1).expireAt).toBe(-2_000_000_000n)
     expect(asStored(pin).expireAt).toBe(-2_000_000_000n)
   })
 
-  test('64-bit values of every length survive, among them seconds after January 2038', () => {
+  test('64-bit values of every length round-trip, including seconds after January 2038', () => {
     for (let bits = 1n; bits < 64n; bits++) {
       for (const shardSize of [(1n << bits) - 1n, 1n << bits, (1n << bits) + 1n]) {
         const bytes = encodePinRecord(pinOf(C1, { shardSize }))
@@ -64,14 +64,14 @@ describe('pin records', () => {
     expect(decodePinRecord(encodePinRecord(pinOf(C1, { expireAt })), C1)).toMatchObject({ expireAt })
   })
 
-  test('a record that is cut anywhere within its last field is refused', () => {
+  test('a record truncated anywhere in its last field is rejected', () => {
     const bytes = encodePinRecord(pinOf(C1, { name: 'a name', origins: [] }))
     for (let end = bytes.length - 1; end > bytes.length - 8; end--) {
       expect(() => decodePinRecord(bytes.subarray(0, end), C1), `cut at ${end}`).toThrow()
     }
   })
 
-  test('bytes that are no CID are refused as a key', () => {
+  test('a key that is not a CID is rejected', () => {
     expect(() => cidFromBytes(fromHex('010203'))).toThrow()
   })
 })

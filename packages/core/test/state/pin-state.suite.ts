@@ -29,7 +29,7 @@ async function* pieces(bytes: Uint8Array, size: number): AsyncGenerator<Uint8Arr
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size)
 }
 
-/** What holds for the pin state on any store. `makeStores` gives new, empty ones. */
+/** The tests that the pin state must pass on any kind of store. `makeStores` returns new, empty stores. */
 export const pinStateSuite = (name: string, makeStores: () => Promise<StateStores>): void => {
   describe(`the pin state on ${name}`, () => {
     let stores: StateStores
@@ -41,7 +41,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       opened.onChange((some) => changes.push(...some))
       return opened
     }
-    /** Entries for the pins of `numbers`, from index `first` on. */
+    /** Log entries that pin `numbers`, starting at index `first`. */
     const pinsFrom = (first: number, numbers: readonly number[]) =>
       numbers.map((n, i) => pinEntry(first + i, pinOf(cidOf(n), { name: `pin ${n}` })))
 
@@ -59,7 +59,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(await state.get(cidOf(1))).toBeUndefined()
     })
 
-    test('a list can begin anywhere', async () => {
+    test('a listing can start at any offset', async () => {
       const numbers = range(0, 500)
       await state.apply(pinsFrom(1, numbers))
       const all = inKeyOrder(numbers.map(cidOf))
@@ -71,7 +71,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(await from(7, all[100])).toBe(all[108])
     })
 
-    test('so can a long one, more than once, and after many changes', async () => {
+    test('a long listing can start at any offset, repeatedly and after many changes', async () => {
       const pins = range(0, 21_000).map((n) => pinOf(cidOf(n)))
       const records = async function* () {
         yield pins.map(encodePinRecord)
@@ -89,49 +89,46 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       await check(range(0, 22_001))
     })
 
-    test('pins can be read when apply has resolved, as they are stored', async () => {
+    test('pins are readable in their stored form once apply has resolved', async () => {
       const pin = pinOf(cidOf(1), { name: 'one' })
       const timed = { ...pin, timestamp: 1_767_225_600_123_456_789n, metadata: { a: 'b' } }
       expect(await state.apply([pinEntry(1, timed)])).toEqual([{ type: 'pin', cid: pin.cid, index: 1 }])
       expect(await state.get(pin.cid)).toEqual({ ...timed, timestamp: 1_767_225_600_000_000_000n })
     })
 
-    test.each([1, 2, 3, 4])(
-      'reads beside writes are never older than what was applied before (seed %i)',
-      async (seed) => {
-        const random = new SeededRandom(seed)
-        const names = new Map<CidText, string>()
-        const pick = () => cidOf(random.int(0, 5))
-        const nameOf = async (cid: CidText) => (await state.get(cid))?.name
-        let index = 0
-        for (let round = 0; round < 100; round++) {
-          const before = new Map(names)
-          const entries = Array.from({ length: random.int(1, 3) }, () => {
-            const cid = pick()
-            index++
-            if (random.chance(0.4)) {
-              names.delete(cid)
-              return unpinEntry(index, cid)
-            }
-            names.set(cid, `${index}`)
-            return pinEntry(index, pinOf(cid, { name: `${index}` }))
-          })
-          const early = [pick(), pick()].map(async (cid) => ({ cid, name: await nameOf(cid) }))
-          const applying = state.apply(entries)
-          const during = [pick(), pick()].map(async (cid) => ({ cid, name: await nameOf(cid) }))
-          for (const { cid, name } of await Promise.all([...early, ...during])) {
-            expect([before.get(cid), names.get(cid)]).toContain(name)
-          }
-          await applying
+    test.each([1, 2, 3, 4])('reads concurrent with writes never return stale data (seed %i)', async (seed) => {
+      const random = new SeededRandom(seed)
+      const names = new Map<CidText, string>()
+      const pick = () => cidOf(random.int(0, 5))
+      const nameOf = async (cid: CidText) => (await state.get(cid))?.name
+      let index = 0
+      for (let round = 0; round < 100; round++) {
+        const before = new Map(names)
+        const entries = Array.from({ length: random.int(1, 3) }, () => {
           const cid = pick()
-          expect(await nameOf(cid)).toBe(names.get(cid))
-          expect(state.count).toBe(names.size)
+          index++
+          if (random.chance(0.4)) {
+            names.delete(cid)
+            return unpinEntry(index, cid)
+          }
+          names.set(cid, `${index}`)
+          return pinEntry(index, pinOf(cid, { name: `${index}` }))
+        })
+        const early = [pick(), pick()].map(async (cid) => ({ cid, name: await nameOf(cid) }))
+        const applying = state.apply(entries)
+        const during = [pick(), pick()].map(async (cid) => ({ cid, name: await nameOf(cid) }))
+        for (const { cid, name } of await Promise.all([...early, ...during])) {
+          expect([before.get(cid), names.get(cid)]).toContain(name)
         }
-        expect((await pinsOf(state)).map(({ name }) => name).sort()).toEqual([...names.values()].sort())
-      },
-    )
+        await applying
+        const cid = pick()
+        expect(await nameOf(cid)).toBe(names.get(cid))
+        expect(state.count).toBe(names.size)
+      }
+      expect((await pinsOf(state)).map(({ name }) => name).sort()).toEqual([...names.values()].sort())
+    })
 
-    test('a listing is in the order of the CID bytes, and can go on after any CID', async () => {
+    test('a listing is in CID byte order, and can resume after any CID', async () => {
       await state.apply(pinsFrom(1, range(0, 1_200)))
       const expected = inKeyOrder(range(0, 1_200).map(cidOf))
       expect(await cidsOf(state)).toEqual(expected)
@@ -139,7 +136,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(await cidsOf(state, expected.at(-1))).toEqual([])
     })
 
-    test('a listing shows the state of its start, whatever is applied meanwhile', async () => {
+    test('a listing is unaffected by changes applied after its start', async () => {
       await state.apply(pinsFrom(1, range(0, 1_200)))
       const listing = state.list()
       const first = await listing.next()
@@ -149,7 +146,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(await cidsOf(state)).toEqual([cidOf(9_000)])
     })
 
-    test('a listing that is given up holds nothing', async () => {
+    test('an abandoned listing releases its resources', async () => {
       await state.apply(pinsFrom(1, range(0, 1_200)))
       for await (const chunk of state.list()) {
         expect(chunk.length).toBeGreaterThan(0)
@@ -159,7 +156,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(await cidsOf(state)).toEqual([])
     })
 
-    test('a listing ends with the signal', async () => {
+    test('a listing stops when it is aborted', async () => {
       await state.apply(pinsFrom(1, range(0, 1_200)))
       const abort = new AbortController()
       const seen = async () => {
@@ -168,7 +165,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       await expect(seen()).rejects.toThrow()
     })
 
-    test('reads of a state that is closed say that the peer is shutting down', async () => {
+    test('reads of a closed state report that the peer is shutting down', async () => {
       await state.apply(pinsFrom(1, range(0, 1_200)))
       const listing = state.list()
       await listing.next()
@@ -179,7 +176,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       state = await open()
     })
 
-    test('the count follows pins, repeated pins, unpins and unpins of nothing, also within one batch', async () => {
+    test('the count is right after pins, repeated pins, unpins and unpins of unknown CIDs, also within one batch', async () => {
       await state.apply([...pinsFrom(1, [1, 2, 1, 1]), unpinEntry(5, cidOf(2)), unpinEntry(6, cidOf(77))])
       expect(state.count).toBe(1)
       await state.apply([...pinsFrom(7, [1, 3]), unpinEntry(9, cidOf(1)), pinEntry(10, pinOf(cidOf(1)))])
@@ -187,7 +184,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(await cidsOf(state)).toEqual(inKeyOrder([cidOf(1), cidOf(3)]))
     })
 
-    test('changes are told in log order, after they can be read', async () => {
+    test('listeners are notified in log order, once the changes are readable', async () => {
       const seen: Promise<Pin | undefined>[] = []
       state.onChange((some) => {
         for (const change of some) if (change.type === 'pin') seen.push(state.get(change.pin.cid))
@@ -202,7 +199,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect((await Promise.all(seen)).map((found) => found?.name)).toEqual(['two', 'two'])
     })
 
-    test('a listener that fails does not stop the others, nor the state', async () => {
+    test('a failing listener affects neither other listeners nor the state', async () => {
       state.onChange(() => {
         throw new Error('a listener fails')
       })
@@ -215,7 +212,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(state.count).toBe(3)
     })
 
-    test('what is no command is an outcome that changes nothing', async () => {
+    test('an invalid command is ignored and changes nothing', async () => {
       const outcomes = await state.apply([
         command(1, new Uint8Array()),
         command(2, Uint8Array.of(0xc1)),
@@ -227,7 +224,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(state.count).toBe(1)
     })
 
-    test('a CID that carries its content is a pin like all others, however long it is', async () => {
+    test('an identity CID of any length can be pinned', async () => {
       const cid = CID.createV1(0x55, create(0, new Uint8Array(200_000))).toString()
       expect(await state.apply([pinEntry(1, pinOf(cid, { name: 'long' }))])).toEqual([{ type: 'pin', cid, index: 1 }])
       expect(await cidsOf(state)).toEqual([cid])
@@ -241,7 +238,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(changes).toHaveLength(3)
     })
 
-    test('everything is there after a restart, with the applied index of entries that are no commands', async () => {
+    test('pins and the applied index survive a restart, including the index of non-command entries', async () => {
       await state.apply(pinsFrom(1, range(0, 20)))
       state.skipTo(25)
       expect(state.appliedIndex()).toBe(25)
@@ -252,7 +249,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(await cidsOf(state)).toEqual(inKeyOrder(range(0, 20).map(cidOf)))
     })
 
-    test('a snapshot shows its moment while more is applied, and can be read twice', async () => {
+    test('a snapshot is unaffected by later changes, and can be read twice', async () => {
       await state.apply(pinsFrom(1, range(0, 700)))
       const before = await stateHash(state)
       const snapshot = await state.snapshot()
@@ -266,7 +263,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(state.appliedIndex()).toBe(3_000)
     })
 
-    test('a snapshot replaces everything: what it does not have is gone', async () => {
+    test('restoring a snapshot removes the pins that it does not contain', async () => {
       await state.apply(pinsFrom(1, [1, 2, 3]))
       const snapshot = await state.snapshot()
       const bytes = await readAll(snapshot.read())
@@ -282,7 +279,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(state.appliedIndex()).toBe(10)
     })
 
-    test('listings and snapshots of a state that is replaced meanwhile go on to their end', async () => {
+    test('listings and snapshots run to completion if the state is replaced meanwhile', async () => {
       await state.apply(pinsFrom(1, range(0, 1_200)))
       const listing = state.list()
       const first = await listing.next()
@@ -294,7 +291,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(await cidsOf(state)).toEqual([])
     })
 
-    test('a snapshot that is damaged or ends early changes nothing', async () => {
+    test('a corrupt or truncated snapshot changes nothing', async () => {
       await state.apply(pinsFrom(1, range(0, 50)))
       const snapshot = await state.snapshot()
       const bytes = await readAll(snapshot.read())
@@ -317,7 +314,7 @@ export const pinStateSuite = (name: string, makeStores: () => Promise<StateStore
       expect(await stateHash(state)).toBe(before)
     })
 
-    test('a snapshot with a CID twice keeps the last and counts it once', async () => {
+    test('a snapshot with a duplicate CID keeps the last record and counts it once', async () => {
       await state.apply([pinEntry(1, pinOf(cidOf(1), { name: 'old' }))])
       const old = await state.snapshot()
       const first = await readAll(old.read())

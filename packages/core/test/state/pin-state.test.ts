@@ -23,7 +23,7 @@ pinStateSuite('LevelDB', async () => levelStores(join(root, 'state')))
 describe('the files of the pin state', () => {
   const open = (folder: string) =>
     PinState.open({ stores: levelStores(folder), clock: systemClock, logger: new MemoryLogger() })
-  /** Also gives the store: while that is closed, writes fail. */
+  /** Also returns the store, so that a test can close it to make writes fail. */
   const openSeen = async (folder: string): Promise<{ state: PinState; level: Level }> => {
     const stores = levelStores(folder)
     const level = await stores.open()
@@ -34,11 +34,11 @@ describe('the files of the pin state', () => {
   const meta = { index: 50, term: 1, configuration: { servers: [] }, configurationIndex: 0 }
   async function* nothing(): AsyncGenerator<Uint8Array> {}
 
-  test('after a power cut the state begins empty, and the raft log fills it again; after kill -9 it stays', async () => {
+  test('the state is rebuilt from the raft log after a power failure, but kept after kill -9', async () => {
     const folder = join(root, 'state')
     const state = await open(folder)
     await state.apply([pinEntry(1, pinOf(cidOf(1)))])
-    // What is listed is in the store.
+    // Listing flushes buffered changes to the store.
     await cidsOf(state)
     await cp(folder, join(root, 'killed'), { recursive: true })
     await cp(folder, join(root, 'cut'), { recursive: true })
@@ -53,7 +53,7 @@ describe('the files of the pin state', () => {
     await cut.close()
   })
 
-  test('after kill -9 the state is not behind the last snapshot, which would take its place as a whole', async () => {
+  test('after kill -9 the state is not behind the last snapshot, which would force a full restore', async () => {
     const folder = join(root, 'state')
     const state = await open(folder)
     await state.apply([pinEntry(1, pinOf(cidOf(1)))])
@@ -67,7 +67,7 @@ describe('the files of the pin state', () => {
     await killed.close()
   })
 
-  test('a replaced state leaves no folder behind', async () => {
+  test('a replaced state leaves no directory behind', async () => {
     const folder = join(root, 'state')
     const state = await open(folder)
     await state.apply([pinEntry(1, pinOf(cidOf(1)))])
@@ -76,7 +76,7 @@ describe('the files of the pin state', () => {
     await state.close()
   })
 
-  test('a crash in the middle of a restore leaves the old state, and its remains are removed', async () => {
+  test('a crash during a restore keeps the old state, and the leftovers are removed', async () => {
     const folder = join(root, 'state')
     const state = await open(folder)
     await state.apply([pinEntry(1, pinOf(cidOf(1)))])
@@ -104,7 +104,7 @@ describe('the files of the pin state', () => {
     await again.close()
   })
 
-  test('LevelDB that lost its end says so by its applied index, and takes the rest again', async () => {
+  test('a LevelDB that lost its tail reports a lower applied index, and accepts the replayed entries', async () => {
     const folder = join(root, 'state')
     const state = await open(folder)
     await state.apply([1, 2, 3].map((n) => pinEntry(n, pinOf(cidOf(n)))))
@@ -121,7 +121,7 @@ describe('the files of the pin state', () => {
     await behind.close()
   })
 
-  test('after a write has failed nothing more is written, even if the disk works again, until a restart', async () => {
+  test('after a failed write nothing is written until a restart, even if the disk recovers', async () => {
     const { state, level } = await openSeen(join(root, 'state'))
     await state.apply([pinEntry(1, pinOf(cidOf(1)))])
     await cidsOf(state)
@@ -139,7 +139,7 @@ describe('the files of the pin state', () => {
     await again.close()
   })
 
-  test('a restore that fails because of what was applied before leaves the old state', async () => {
+  test('a restore that fails to flush earlier changes keeps the old state', async () => {
     const { state, level } = await openSeen(join(root, 'state'))
     await state.apply([pinEntry(1, pinOf(cidOf(1)))])
     await cidsOf(state)
@@ -152,7 +152,7 @@ describe('the files of the pin state', () => {
     await again.close()
   })
 
-  test('a folder in use is refused as locked', async () => {
+  test('a directory in use is rejected as locked', async () => {
     const state = await open(join(root, 'state'))
     await expect(open(join(root, 'state'))).rejects.toSatisfy((err) => isClusterError(err, 'LOCKED'))
     await state.close()

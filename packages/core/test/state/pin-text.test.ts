@@ -16,23 +16,23 @@ const recordsOf = (text: string, overrides?: PinOverrides): readonly Uint8Array[
 }
 
 describe('pins as JSON lines', () => {
-  test("Go's JSON of stored pins is read, and written the same", () => {
+  test("Go's JSON of stored pins round-trips", () => {
     const known = vectors('pinpb').filter(({ value }) => (value as { cid: unknown }).cid !== null)
     for (const { name, value } of known) {
       expect(JSON.parse(pinLines(recordsOf(JSON.stringify(value)))), name).toEqual(value)
     }
   })
 
-  test('all pins get what the overrides say', () => {
+  test('overrides apply to all pins', () => {
     const [record] = recordsOf(JSON.stringify({ cid: cidOf(1), name: 'one' }), { allocations: [PEERS[1]] })
     expect(record && decodePinRecord(record)).toMatchObject({ name: 'one', allocations: [PEERS[1]], maxDepth: -1 })
   })
 
-  test('empty lines do not matter, nor does the end of the last one', () => {
+  test('empty lines and a missing final newline are accepted', () => {
     expect(recordsOf(`\n{"cid":"${cidOf(1)}"}\r\n\n  \n{"cid":"${cidOf(2)}"}`)).toHaveLength(2)
   })
 
-  test('times may be written as databases do', () => {
+  test('accepts times in database format', () => {
     const of = (time: string) => recordsOf(`{"cid":"${cidOf(1)}","expire_at":"${time}"}`)
     const plain = of('2030-01-31T10:00:00Z')
     expect(of('2030-01-31 10:00:00Z')).toEqual(plain)
@@ -41,22 +41,22 @@ describe('pins as JSON lines', () => {
 
   const bad: [string, RegExp][] = [
     ['{"cid":', /line 2: .*JSON/],
-    [`{"cid":"${cidOf(2)}",}`, /line 2: no JSON: a comma behind the last item/],
-    ['// older ones', /line 2: no JSON: a comment, which JSON has not/],
-    [`{"cid":"${cidOf(2)}","max_depth":NaN}`, /line 2: no JSON: NaN, which JSON has not/],
+    [`{"cid":"${cidOf(2)}",}`, /line 2: invalid JSON: a trailing comma/],
+    ['// older ones', /line 2: invalid JSON: a comment, which JSON does not allow/],
+    [`{"cid":"${cidOf(2)}","max_depth":NaN}`, /line 2: invalid JSON: NaN, which JSON does not allow/],
     ['1', /line 2: not an object/],
-    ['{"name":"x"}', /line 2: no cid/],
+    ['{"name":"x"}', /line 2: missing cid/],
     ['{"cid":"zzz"}', /line 2: cid: "zzz"/],
     [`{"cid":"${cidOf(2)}","nmae":"x"}`, /line 2: unknown key "nmae"/],
     [`{"cid":"${cidOf(2)}","allocations":["nobody"]}`, /line 2: allocations: "nobody"/],
     [`{"cid":"${cidOf(2)}","origins":["nowhere"]}`, /line 2: origins: "nowhere"/],
     [`{"cid":"${cidOf(2)}","expire_at":"tomorrow"}`, /line 2: expire_at: "tomorrow"/],
-    [`{"cid":"${cidOf(2)}","max_depth":1.5}`, /line 2: max_depth: 1.5/],
-    [`{"cid":"${cidOf(2)}","type":"pinned"}`, /line 2: type: "pinned"/],
-    [`{"cid":"${cidOf(2)}","metadata":{"a":1}}`, /line 2: metadata.a: 1/],
-    [`{"cid":"${cidOf(2)}","shard_size":-1}`, /line 2: shard_size: -1/],
+    [`{"cid":"${cidOf(2)}","max_depth":1.5}`, /line 2: max_depth: expected an integer .*, got 1.5/],
+    [`{"cid":"${cidOf(2)}","type":"pinned"}`, /line 2: type: expected a pin type .*, got "pinned"/],
+    [`{"cid":"${cidOf(2)}","metadata":{"a":1}}`, /line 2: metadata.a: expected a string, got 1/],
+    [`{"cid":"${cidOf(2)}","shard_size":-1}`, /line 2: shard_size: expected an integer .*, got -1/],
   ]
-  test.each(bad)('%s is refused with its line, key and value', (line, why) => {
+  test.each(bad)('%s is rejected with its line, key and value', (line, why) => {
     const good = `{"cid":"${cidOf(1)}"}\n`
     let failure: unknown
     try {
@@ -72,7 +72,7 @@ describe('pins as JSON lines', () => {
   })
 })
 
-describe('the quick way through a line', () => {
+describe('the fast path for parsing a line', () => {
   const usual = storedPinJson({
     ...pinOf(cidOf(1), { name: 'a name', metadata: { a: 'b' }, pinUpdate: cidOf(2) }),
     allocations: [PEERS[0], PEERS[1]],
@@ -85,7 +85,7 @@ describe('the quick way through a line', () => {
     }
   }
 
-  test('it reads what JSON.parse reads, and nothing else', () => {
+  test('accepts exactly what JSON.parse accepts, with the same result', () => {
     const piece = fc.constantFrom(
       '"',
       '\\',

@@ -10,17 +10,17 @@ const written = (write: (out: ProtoWriter) => void): Uint8Array => {
   return out.take()
 }
 
-describe('the forms of protobuf', () => {
-  test.each([0, 1, 127, 128, 300, 2 ** 31, 2 ** 32, 2 ** 49, Number.MAX_SAFE_INTEGER])('%i survives', (value) => {
+describe('the protobuf wire format', () => {
+  test.each([0, 1, 127, 128, 300, 2 ** 31, 2 ** 32, 2 ** 49, Number.MAX_SAFE_INTEGER])('%i round-trips', (value) => {
     const bytes = written((out) => out.uint(value))
     expect(new ProtoReader(bytes).uint64()).toBe(BigInt(value))
   })
 
-  test.each([0, 1, -1, 63, -64, 2_147_483_647, -2_147_483_648])('%i with its sign survives', (value) => {
+  test.each([0, 1, -1, 63, -64, 2_147_483_647, -2_147_483_648])('%i round-trips as a signed integer', (value) => {
     expect(new ProtoReader(written((out) => out.sint32(value))).sint32()).toBe(value)
   })
 
-  test('a message of any length stands behind its length, and may hold others', () => {
+  test('messages of any length are length-prefixed, and can be nested', () => {
     for (const length of [0, 1, 126, 127, 128, 129, 16_383, 16_384, 100_000]) {
       const bytes = written((out) => {
         out.uint(10)
@@ -46,7 +46,7 @@ describe('the forms of protobuf', () => {
     }
   })
 
-  test('a small record does not keep the memory of a large one before it', () => {
+  test('a small record does not retain the buffer of a preceding large one', () => {
     const out = new ProtoWriter()
     out.text('x'.repeat(1_000_000))
     expect(out.take()).toHaveLength(1_000_003)
@@ -55,15 +55,15 @@ describe('the forms of protobuf', () => {
     expect(out.take().buffer.byteLength).toBeLessThan(100_000)
   })
 
-  test('fields that nobody knows are passed over, groups are refused', () => {
+  test('skips unknown fields and rejects groups', () => {
     const unknown = Uint8Array.of(0x60, 0x96, 0x01, 0x61, 1, 2, 3, 4, 5, 6, 7, 8, 0x62, 2, 9, 9, 0x65, 1, 2, 3, 4)
     const input = new ProtoReader(unknown)
     while (input.more) input.skip(input.uint32())
     const group = new ProtoReader(Uint8Array.of(0x63, 0x64))
-    expect(() => group.skip(group.uint32())).toThrow('unknown form 3')
+    expect(() => group.skip(group.uint32())).toThrow('unknown wire type 3')
   })
 
-  test('numbers without end and lengths beyond the bytes are refused', () => {
+  test('rejects unterminated varints and out-of-bounds lengths', () => {
     const endless = new Uint8Array(11).fill(0x80)
     expect(() => new ProtoReader(endless).uint32()).toThrow(RangeError)
     expect(() => new ProtoReader(endless).uint64()).toThrow(RangeError)
@@ -71,7 +71,7 @@ describe('the forms of protobuf', () => {
     expect(() => new ProtoReader(Uint8Array.of(5, 1, 2)).text()).toThrow(RangeError)
   })
 
-  test('whatever the bytes of a record are, it is a pin or an error', () => {
+  test('arbitrary bytes either decode to a pin or throw', () => {
     const random = new SeededRandom(7)
     for (let i = 0; i < 5_000; i++) {
       const bytes = Uint8Array.from({ length: random.int(0, 60) }, () =>

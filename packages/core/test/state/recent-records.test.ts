@@ -4,7 +4,7 @@ import { RecentRecords } from '../../src/state/recent-records.ts'
 const cid = (n: number): string => `cid ${n}`
 const record = (n: number): Uint8Array => Uint8Array.of(n)
 
-test('what was read or written last is known, also that there is nothing', () => {
+test('caches recent records, including the absence of a record', () => {
   const recent = new RecentRecords()
   recent.set(cid(1), record(7))
   recent.set(cid(2), undefined)
@@ -14,7 +14,7 @@ test('what was read or written last is known, also that there is nothing', () =>
   expect(recent.has(cid(1))).toBe(false)
 })
 
-test('only so many are kept: the oldest go', () => {
+test('evicts the oldest records at capacity', () => {
   const recent = new RecentRecords()
   for (let n = 0; n < 10_000; n++) recent.set(cid(n), record(n))
   expect(recent.has(cid(9_999))).toBe(true)

@@ -21,7 +21,7 @@ const recordOf = (n: number): Uint8Array => encodePinRecord(pinOf(cidOf(n), { na
 const isDamage = (err: unknown): boolean => isClusterError(err, 'DATA_DAMAGED')
 
 describe('snapshots', () => {
-  test('pins on their way into a state are written as the same snapshot', async () => {
+  test('teeToSnapshot writes the same snapshot as the encoder', async () => {
     const pins = Array.from({ length: 3_000 }, (_, n) => recordOf(n))
     async function* chunks() {
       for (let at = 0; at < pins.length; at += 700) yield pins.slice(at, at + 700)
@@ -34,7 +34,7 @@ describe('snapshots', () => {
   })
 
   for (const vector of vectors('snapshot')) {
-    test(`${vector.name}: is read in pieces of any size, and written as Go writes it`, async () => {
+    test(`${vector.name}: is decoded from chunks of any size, and encoded as Go does`, async () => {
       const bytes = fromHex(vector.hex)
       for (const size of [1, 7, 4_096]) {
         const pins = await decode(bytes, size)
@@ -47,7 +47,7 @@ describe('snapshots', () => {
 
   const whole = fromHex(vectors('snapshot').find(({ name }) => name === 'snapshot three pins')?.hex ?? '')
 
-  test('a cut within an entry is found, wherever it is', async () => {
+  test('truncation anywhere within an entry is detected', async () => {
     const ends = new Set([0, whole.length])
     for (let end = 1; end < whole.length; end++) {
       try {
@@ -61,7 +61,7 @@ describe('snapshots', () => {
     expect(ends.size).toBe(4)
   })
 
-  test('damage of any kind is an error of its own, with a place', async () => {
+  test('any corruption is reported as DATA_DAMAGED with an offset', async () => {
     const random = new SeededRandom(7)
     for (let round = 0; round < 2_000; round++) {
       const bytes = Uint8Array.from(whole)
@@ -74,7 +74,7 @@ describe('snapshots', () => {
     }
   })
 
-  test('a value that claims to be huge is refused before it has arrived', async () => {
+  test('a value that declares a huge size is rejected before it has arrived', async () => {
     let read = 0
     async function* endless(): AsyncGenerator<Uint8Array> {
       yield Uint8Array.of(0x82, 0xa1, 0x6b, 0xdb, 0xff, 0xff, 0xff, 0xff)

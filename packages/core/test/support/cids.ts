@@ -4,6 +4,6 @@ import { CID } from 'multiformats/cid'
 import * as raw from 'multiformats/codecs/raw'
 import { create } from 'multiformats/hashes/digest'
 
-/** The CID (v1, raw) of a text: same text, same CID. */
+/** A deterministic CID (v1, raw) for a string. */
 export const cidOf = (text: string): CidText =>
   CID.createV1(raw.code, create(0x12, createHash('sha256').update(text).digest())).toString()

@@ -17,28 +17,28 @@ import {
   type RepoStat,
 } from '@cluster/interface'
 
-/** An IPFS daemon in memory, with faults to order. */
+/** An in-memory fake of an IPFS daemon, with fault injection. */
 export class FakeIpfs implements IpfsConnector {
   pinsHoldUpGc = true
   keepsPins = false
   readonly pinned = new Map<CidText, IpfsPinStatus>()
   readonly blocks = new Map<CidText, Uint8Array>()
-  /** Every call that changes pins, in the order they began and ended. */
+  /** The start and end of every call that changes pins, in order. */
   readonly journal: string[] = []
   readonly paths = new Map<string, CidText>()
-  /** Pins of these never end by themselves: nobody has the content. */
+  /** Pins of these CIDs hang, as if no provider had the content. */
   readonly stuck = new Set<CidText>()
   readonly failingPins = new Map<CidText, Error>()
   readonly failingUnpins = new Map<CidText, Error>()
-  /** Progress of stuck pins, to be called by the test. */
+  /** The progress callbacks of stuck pins, for the test to call. */
   readonly progress = new Map<CidText, (progress: PinProgress) => void>()
   away = false
   /** Calls hang until they are aborted. */
   hung = false
-  /** Listing all pins does not come to an end. */
+  /** Listing all pins never finishes. */
   slowList = false
   failingList: Error | undefined
-  /** Aborted pins end well some time after their abort, see `arriveLate`. */
+  /** Aborted pins still complete some time after the abort. See `arriveLate`. */
   finishesLate = false
   readonly #late = new Map<CidText, IpfsPinStatus>()
   swarm: readonly PeerId[] = []
@@ -46,7 +46,7 @@ export class FakeIpfs implements IpfsConnector {
   garbage: readonly GcKey[] = []
   running = 0
   mostRunning = 0
-  /** CIDs that something is being done about. Two calls for one CID at a time are a fault of the caller. */
+  /** CIDs with a call in progress. Two concurrent calls for one CID are a bug in the caller. */
   readonly busy = new Set<CidText>()
   readonly overlaps: CidText[] = []
   peerId: PeerId
@@ -92,7 +92,7 @@ export class FakeIpfs implements IpfsConnector {
     }
   }
 
-  /** One request for all: of what is here already, in turn. */
+  /** One batched request that pins locally stored content sequentially. */
   protected async pinTogether(cids: readonly CidText[], { signal }: AbortOptions): Promise<void> {
     this.journal.push(`pin ${cids.join(' ')}`)
     for (const cid of cids) this.#begin(cid)
@@ -113,13 +113,13 @@ export class FakeIpfs implements IpfsConnector {
     }
   }
 
-  /** What was aborted is pinned all the same, as when the abort crosses the end of the work. */
+  /** Completes the aborted pins anyway, as when an abort races with completion. */
   arriveLate(): void {
     for (const [cid, kind] of this.#late) this.pinned.set(cid, kind)
     this.#late.clear()
   }
 
-  /** Lets a stuck pin go on. */
+  /** Lets a stuck pin complete. */
   release(cid: CidText): void {
     this.stuck.delete(cid)
     this.#wake()
@@ -143,7 +143,7 @@ export class FakeIpfs implements IpfsConnector {
     this.busy.add(cid)
   }
 
-  /** Ends every fault. */
+  /** Clears all injected faults. */
   heal(): void {
     this.away = false
     this.hung = false
@@ -215,7 +215,7 @@ export class FakeIpfs implements IpfsConnector {
     return block
   }
 
-  /** Content that is pinned, and that the disk has lost. */
+  /** Pinned content whose blocks the disk has lost. */
   readonly lost = new Set<CidText>()
 
   async readBack(
@@ -263,8 +263,8 @@ export class FakeIpfs implements IpfsConnector {
   }
 }
 
-/** A daemon that requests have to travel to. */
-export class DistantIpfs extends FakeIpfs {
+/** A fake of an external daemon, which supports batched pins to save round trips. */
+export class BatchingIpfs extends FakeIpfs {
   pinLocal(cids: readonly CidText[], options: AbortOptions = {}): Promise<void> {
     return this.pinTogether(cids, options)
   }

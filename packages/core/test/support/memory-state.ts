@@ -1,13 +1,13 @@
 import type { CidText, ListOptions, Pin, StateChange, StateReader } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 
-/** The order of the bytes, which is that of the real one. */
+/** Compares CIDs in byte order, as the real pinset does. */
 export const compareCids = (a: CidText, b: CidText): number => Buffer.compare(cidToBytes(a), cidToBytes(b))
 
-/** A change without its place in the log. */
+/** A change without its log index. */
 export type Change = StateChange extends infer C ? (C extends StateChange ? Omit<C, 'index'> : never) : never
 
-/** A pinset in memory that tells of its changes as the real one does. */
+/** An in-memory pinset that notifies listeners like the real one. */
 export class MemoryState implements StateReader {
   readonly pins = new Map<CidText, Pin>()
   readonly #listeners = new Set<(changes: readonly StateChange[]) => void>()
@@ -44,9 +44,9 @@ export class MemoryState implements StateReader {
     }
   }
 
-  /** Like a batch of committed entries. */
+  /** Simulates a batch of committed entries. */
   apply(...some: Change[]): void {
-    const changes = some.map((change) => ({ ...change, index: ++this.#index }) as StateChange) // `Change` is that
+    const changes = some.map((change) => ({ ...change, index: ++this.#index }) as StateChange) // inverts `Change`
     for (const change of changes) {
       if (change.type === 'pin') this.pins.set(change.pin.cid, change.pin)
       else if (change.type === 'unpin') this.pins.delete(change.cid)
@@ -62,7 +62,7 @@ export class MemoryState implements StateReader {
     this.apply(...cids.map((cid) => ({ type: 'unpin', cid }) as const))
   }
 
-  /** Like a snapshot that came in. */
+  /** Simulates installing a snapshot. */
   replace(pins: readonly Pin[]): void {
     this.pins.clear()
     for (const pin of pins) this.pins.set(pin.cid, pin)

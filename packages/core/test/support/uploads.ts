@@ -20,7 +20,7 @@ export const addOptions = (options: Partial<AddOptions> = {}): AddOptions => ({
   ...options,
 })
 
-/** Bytes in pieces that have nothing to do with chunks. */
+/** Streams bytes in pieces that are not aligned with chunk boundaries. */
 export async function* pieces(data: Uint8Array, size = 65_537): AsyncIterable<Uint8Array> {
   for (let at = 0; at < data.length; at += size) yield data.subarray(at, at + size)
 }

@@ -36,7 +36,7 @@ import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
 import { FakeIpfs } from './fake-ipfs.ts'
 import { MemoryState } from './memory-state.ts'
 
-/** Peer ids that are ones: the hash of a number. */
+/** Valid peer IDs, each the hash of a number. */
 export const PEERS = [
   '12D3KooWFjHyoJwExwWbdcrenpFxmqxurWAvWdKMQ5nwFTnzmg2m',
   '12D3KooWMRpsLz2Fo9tK9u4EQhqgksvT7ohkAjogSNBKNpDq7uCX',
@@ -81,26 +81,26 @@ export interface Peer {
   logger: MemoryLogger
 }
 
-/** Cluster peers in one process, with everything real but consensus, network and IPFS. */
+/** Cluster peers in one process. Only consensus, the network and IPFS are fakes. */
 export class World {
   readonly clock = new VirtualClock()
   readonly peers = new Map<PeerId, Peer>()
   readonly members: PeerId[] = []
-  /** Peers that nobody can reach, and that reach nobody. */
+  /** Peers that are cut off from all others. */
   readonly down = new Set<PeerId>()
-  /** Peers that apply what is committed only when they are told to catch up, with what they have not applied. */
+  /** Lagging peers, each with the committed changes that it applies only when told to catch up. */
   readonly lagging = new Map<PeerId, ((state: MemoryState) => void)[]>()
   readonly log: string[] = []
   readonly #handlers = new Map<PeerId, (data: Uint8Array, from: PeerId) => void>()
   hasLeader = true
-  /** All clocks of the wall were set ahead by this. */
+  /** How far all wall clocks have been set ahead. */
   setAheadMs = 0
-  /** The leader is lost in the next write, and this happens before that is sent to the new one. */
+  /** If set, the next write loses its leader, and this runs before the write is retried with the new leader. */
   beforeRetry: (() => Promise<unknown>) | undefined
   /** The peerstore files cannot be written. */
   hasFullDisk = false
 
-  /** `clocksOffMs`: by how much the clock of the wall of each peer is wrong. */
+  /** `clocksOffMs` is the wall-clock skew of each peer. */
   static async start(
     count: number,
     settings: Partial<ClusterSettings> | ((index: number) => Partial<ClusterSettings>) = {},
@@ -138,7 +138,7 @@ export class World {
     this.down.delete(this.peer(index).id)
   }
 
-  /** Moves the clock on until the work has ended, and returns its result. */
+  /** Advances the clock until the work has finished, and returns its result. */
   async run<T>(work: Promise<T>, limitMs = 120_000): Promise<T> {
     let isOver = false
     const end = () => {
@@ -321,7 +321,7 @@ export class World {
     }
   }
 
-  /** Commits at once, on every peer that is a member. */
+  /** A fake consensus that commits immediately on every member. */
   #consensus(self: PeerId): Consensus {
     const commit = (line: string, apply: (state: MemoryState) => void) => {
       if (!this.hasLeader || this.down.has(self)) throw new ClusterError('NO_LEADER', { waitedMs: 0, missing: [] })
@@ -370,7 +370,7 @@ export class World {
     }
   }
 
-  /** The RPC without a network: what one peer calls, the handlers of the other answer. */
+  /** RPC without a network: each call goes directly to the other peer's handlers. */
   #remote(self: PeerId): RemotePeers {
     const reach = (peer: PeerId): LocalPeer => {
       const local = this.peers.get(peer)?.local

@@ -29,7 +29,7 @@ const steps = fc.oneof(
 )
 
 describe('a backlog', () => {
-  it('has the same operations in the same order as a Map, whatever is done to both', () => {
+  it('behaves like a Map under any sequence of operations', () => {
     const agree = fc.property(fc.array(steps, { maxLength: 60, size: 'max' }), (all) => {
       const backlog = new Backlog()
       const model = new Map<string, Operation>()
@@ -65,7 +65,7 @@ describe('a backlog', () => {
     expect(left.filter((cid, i) => backlog.positionOf(cid) !== i)).toEqual([])
   })
 
-  it('goes on with a list whose next pages have been given back', () => {
+  it('continues an iteration after its next pages have been freed', () => {
     const backlog = new Backlog()
     for (let i = 0; i < 3_000; i++) backlog.push(waiting(`cid ${i}`, 'x'.repeat(1_000)))
     const list = backlog[Symbol.iterator]()
@@ -74,13 +74,13 @@ describe('a backlog', () => {
     expect(Array.from(list, ({ cid }) => cid)).toEqual(['cid 2998', 'cid 2999'])
   })
 
-  it('does not take an operation that is too long for a record', () => {
+  it('rejects an operation that is too large for a record', () => {
     const backlog = new Backlog()
     expect(backlog.push(waiting('a', 'x'.repeat(5_000)))).toBe(false)
     expect(backlog.size).toBe(0)
   })
 
-  it('does not grow without end when the same pin comes and goes behind one that stays', () => {
+  it('stays bounded when one pin is repeatedly added and deleted behind another', () => {
     const backlog = new Backlog()
     backlog.push(waiting('stays'))
     let taken = 0

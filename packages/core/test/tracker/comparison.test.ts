@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import { Site } from './site.ts'
 
-it('does not pin again what was pinned while the comparison at the start read the pinset', async () => {
+it('does not repeat a pin that completed while the startup comparison was reading the pinset', async () => {
   const site = await Site.start()
   const cid = site.local('new')
-  // The first list finds the pinset empty. The second one is slow, and the ledger was read before it.
+  // The first listing finds the pinset empty. The second is slow, and starts after the ledger has been read.
   const list = site.state.list.bind(site.state)
   const slow = Promise.withResolvers<void>()
   let lists = 0

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { PIN_TIMEOUT_MS, Site } from './site.ts'
 
 let site: Site
-/** Content that is pinned. */
+/** The CID of content that is already pinned. */
 let cid: string
 beforeEach(async () => {
   site = await Site.start()
@@ -64,7 +64,7 @@ describe('known damage', () => {
     read.resolve()
   })
 
-  it('stays during a retry, and ends with a read-back without faults', async () => {
+  it('persists during a retry, and is cleared by a clean read-back', async () => {
     site.ipfs.hung = true
     await site.pass(11_000)
     expect([await statusOf(cid), await site.deviationOf(cid)]).toEqual([TrackerStatus.pinning, 'damaged'])
@@ -75,7 +75,7 @@ describe('known damage', () => {
     expect(await site.deviations()).toEqual(new Map())
   })
 
-  it('is a failed fetch once IPFS has lost the whole pin, as on a new disk', async () => {
+  it('becomes a failed fetch once IPFS has lost the whole pin, as on a new disk', async () => {
     site.ipfs.pinned.delete(cid)
     site.ipfs.blocks.delete(cid)
     vi.spyOn(site.ipfs, 'pin').mockRejectedValue(new ClusterError('IPFS_NO_PROGRESS', { cid, afterMs: PIN_TIMEOUT_MS }))
@@ -93,7 +93,7 @@ describe('known damage', () => {
     expect([site.ipfs.pinned.has(cid), await site.deviationOf(cid)]).toEqual([true, 'damaged'])
   })
 
-  it('is no deviation after an unpin, but is back with the next pin, since IPFS keeps the corrupt block', async () => {
+  it('is not a deviation after an unpin, but returns with the next pin, since IPFS keeps the corrupt block', async () => {
     site.state.unpin(cid)
     await site.pass(0)
     await site.restart()
@@ -105,7 +105,7 @@ describe('known damage', () => {
   })
 })
 
-it('damage that is found while the pin is being confirmed is kept', async () => {
+it('damage found while the pin is being confirmed is not overwritten', async () => {
   site.ipfs.hung = true
   site.pin(cid, site.local('other'))
   await site.pass(0)
@@ -117,8 +117,8 @@ it('damage that is found while the pin is being confirmed is kept', async () => 
   expect([await site.ledger.get(cid), await site.deviationOf(cid)]).toEqual(['damaged', 'damaged'])
 })
 
-describe('content that may be here without a pin', () => {
-  it('is unchecked, also if pinning it fails', async () => {
+describe('content that may be stored locally without a pin', () => {
+  it('is unchecked, even if pinning it fails', async () => {
     const added = site.local('added')
     site.ipfs.failingPins.set(added, new ClusterError('IPFS_FAILED', { why: 'too busy' }))
     site.pin(added)
@@ -137,7 +137,7 @@ describe('content that may be here without a pin', () => {
     expect(await site.deviationOf(late)).toBe('unchecked')
   })
 
-  it('is fetching once blocks below its root are found missing', async () => {
+  it('is fetching once blocks under its root are found missing', async () => {
     const part = site.local('part')
     site.ipfs.stuck.add(part)
     site.pin(part)
@@ -159,7 +159,7 @@ describe('a pin that does not fit', () => {
     site.ipfs.fetches.length = 0
   })
 
-  it('stays so during retries, and after other failures, until it succeeds', async () => {
+  it('stays no-space during retries and after other failures, until it succeeds', async () => {
     await site.pass(11_000)
     expect([await statusOf(large), await site.deviationOf(large)]).toEqual([TrackerStatus.pinning, 'no-space'])
     await site.pass(PIN_TIMEOUT_MS + 1_000)
@@ -169,7 +169,7 @@ describe('a pin that does not fit', () => {
     expect(await site.deviationOf(large)).toBeUndefined()
   })
 
-  it('keeps its backoff when its allocations change, and through garbage collection', async () => {
+  it('keeps its backoff across allocation changes and garbage collection', async () => {
     const due = await nextTry()
     site.allocate(large, 'self', 'member')
     const resume = await site.tracker.pause({ untilIdle: true })
@@ -181,7 +181,7 @@ describe('a pin that does not fit', () => {
     expect(site.ipfs.fetches).toEqual([large])
   })
 
-  it('is tried at once when it is pinned again as it is', async () => {
+  it('is retried immediately when it is pinned again unchanged', async () => {
     site.allocate(large, 'self')
     await site.pass(0)
     expect([site.ipfs.fetches, await site.deviationOf(large)]).toEqual([[large], 'no-space'])
@@ -193,7 +193,7 @@ describe('a pin that IPFS has lost', () => {
     status: () => site.tracker.status(cid),
     statusAll: () => Array.fromAsync(site.tracker.statusAll(0)),
   }
-  it.each(Object.entries(looks))('counts as failed from when %s has seen it until it is recovered', async (_, look) => {
+  it.each(Object.entries(looks))('counts as failed from its detection by %s until it is recovered', async (_, look) => {
     site.ipfs.pinned.delete(cid)
     await look()
     expect(await site.deviationOf(cid)).toBe('failed')
@@ -204,7 +204,7 @@ describe('a pin that IPFS has lost', () => {
   })
 })
 
-it('a renamed pin is confirmed at once, however many searches wait', async () => {
+it('a renamed pin is confirmed immediately, however many searches are queued', async () => {
   site.pin(...site.unretrievable(200))
   await site.pass(10_000)
   site.state.pin(pinOf(cid, { name: 'new' }), pinOf(site.nowhere('one more')))
@@ -212,7 +212,7 @@ it('a renamed pin is confirmed at once, however many searches wait', async () =>
   expect(await site.deviationOf(cid)).toBeUndefined()
 })
 
-it('a retained replica is dropped within 30 s of the confirmation of the others, however late that comes', async () => {
+it('a retained replica is dropped within 30 s after the other peers confirm theirs, however late that is', async () => {
   site.confirmed = 0
   site.allocate(cid, 'member')
   await site.pass(3_600_000, 30_000)
@@ -232,8 +232,8 @@ it('a retained replica stops counting when a comparison finds that IPFS has lost
   expect(await site.deviationOf(cid)).toBe('unchecked')
 })
 
-describe('the deviations are not complete', () => {
-  it('while IPFS is away, and until a comparison after that has succeeded', async () => {
+describe('the deviations are incomplete', () => {
+  it('while IPFS is unreachable, and until the next successful comparison', async () => {
     expect(site.tracker.hasCompared).toBe(true)
     site.ipfs.away = true
     site.pin(site.local('other'))
@@ -242,7 +242,7 @@ describe('the deviations are not complete', () => {
     site.ipfs.failingList = new Error('no list')
     site.ipfs.away = false
     await site.pass(2_000)
-    // A snapshot alone would only have the ledger compared.
+    // A snapshot alone would only trigger a comparison with the ledger.
     site.state.replace([pinOf(cid)])
     await site.pass(0)
     expect(site.tracker.hasCompared).toBe(false)
@@ -252,7 +252,7 @@ describe('the deviations are not complete', () => {
   })
 })
 
-it('tells a member what it holds', async () => {
+it('reports its holdings to a member', async () => {
   const byHand = site.local('added with ipfs add')
   await site.ipfs.pin(pinOf(byHand))
   const part = site.local('part')

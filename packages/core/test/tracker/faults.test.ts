@@ -5,14 +5,14 @@ import { defaultTrackerConfig } from '../../src/tracker/config.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
 import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
 import { cidOf } from '../support/cids.ts'
-import { DistantIpfs, FakeIpfs } from '../support/fake-ipfs.ts'
+import { BatchingIpfs, FakeIpfs } from '../support/fake-ipfs.ts'
 import { type Change, MemoryState } from '../support/memory-state.ts'
 
 const CIDS = Array.from({ length: 12 }, (_, i) => cidOf(`cid ${i}`))
 const BY_HAND = cidOf('pinned by hand')
 
-/** One tracker and its IPFS through a random life of changes, faults, crashes and snapshots. */
-class Life {
+/** Drives one tracker and its IPFS node through random changes, faults, crashes and snapshots. */
+class Scenario {
   readonly random: SeededRandom
   readonly clock = new VirtualClock()
   readonly state = new MemoryState(3)
@@ -22,7 +22,7 @@ class Life {
 
   constructor(seed: number) {
     this.random = new SeededRandom(seed)
-    this.ipfs = seed % 2 === 0 ? new FakeIpfs() : new DistantIpfs()
+    this.ipfs = seed % 2 === 0 ? new FakeIpfs() : new BatchingIpfs()
     this.ipfs.pinned.set(BY_HAND, 3)
     this.ipfs.finishesLate = true
     this.state.onChange((changes) => this.tracker?.apply(changes))
@@ -46,7 +46,7 @@ class Life {
     await this.tracker.start()
   }
 
-  /** Like a kill: what the tracker knew is gone. */
+  /** Simulates a kill: the tracker loses its in-memory state. */
   async crash(): Promise<void> {
     const crashed = this.tracker
     this.tracker = undefined
@@ -96,7 +96,7 @@ class Life {
     await this.start()
   }
 
-  /** Time without faults, with what a peer does by itself from time to time. */
+  /** Lets time pass without faults, running the peer's periodic tasks. */
   async heal(): Promise<void> {
     this.ipfs.heal()
     for (let i = 0; i < 3; i++) {
@@ -114,19 +114,19 @@ class Life {
 
 const SEEDS = Array.from({ length: 40 }, (_, i) => i + 1)
 
-describe('through any faults', () => {
-  it.each(SEEDS)('IPFS ends up with what the pinset wants (seed %i)', async (seed) => {
-    const life = new Life(seed)
-    await life.start()
-    for (let i = 0; i < 150; i++) await life.step()
-    await life.heal()
-    const wanted = [...life.state.pins.values()].filter((pin) => isAllocatedTo(pin, 'self')).map(({ cid }) => cid)
-    expect([...life.ipfs.pinned.keys()].sort()).toEqual([...wanted, BY_HAND].sort())
-    expect(life.ipfs.overlaps).toEqual([])
-    const statuses = (await Array.fromAsync(life.tracker?.statusAll(0) ?? [])).flat()
+describe('under random faults', () => {
+  it.each(SEEDS)('IPFS converges to the pinset (seed %i)', async (seed) => {
+    const scenario = new Scenario(seed)
+    await scenario.start()
+    for (let i = 0; i < 150; i++) await scenario.step()
+    await scenario.heal()
+    const wanted = [...scenario.state.pins.values()].filter((pin) => isAllocatedTo(pin, 'self')).map(({ cid }) => cid)
+    expect([...scenario.ipfs.pinned.keys()].sort()).toEqual([...wanted, BY_HAND].sort())
+    expect(scenario.ipfs.overlaps).toEqual([])
+    const statuses = (await Array.fromAsync(scenario.tracker?.statusAll(0) ?? [])).flat()
     for (const { cid, status } of statuses)
       expect(status).toBe(wanted.includes(cid) ? TrackerStatus.pinned : TrackerStatus.remote)
-    expect([...life.ledger.marks.keys()].sort()).toEqual(wanted.sort())
-    await life.tracker?.stop()
+    expect([...scenario.ledger.marks.keys()].sort()).toEqual(wanted.sort())
+    await scenario.tracker?.stop()
   })
 })

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { Fifo } from '../../src/tracker/fifo.ts'
 
-describe('a queue by key', () => {
-  it('gives members in the order they came, without those taken out', () => {
+describe('a keyed FIFO queue', () => {
+  it('returns members in insertion order, without the deleted ones', () => {
     const fifo = new Fifo<string, number>()
     for (const [i, key] of [...'abcde'].entries()) fifo.push(key, i)
     expect(fifo.shift()).toBe(0)
@@ -20,7 +20,7 @@ describe('a queue by key', () => {
     const length = 300_000
     for (let i = 0; i < length; i++) fifo.push(i, i)
     let sum = 0
-    // A shift that walks over the holes of earlier ones would take minutes here.
+    // If each shift walked over the previously deleted entries, this would take minutes.
     for (let i = 0; i < length; i++) sum += fifo.shift() ?? 0
     expect(sum).toBe((length * (length - 1)) / 2)
   })

@@ -30,7 +30,7 @@ afterEach(async () => {
 const listed = async (of: LevelLedger): Promise<Record<string, string>> =>
   Object.fromEntries((await Array.fromAsync(of.list())).flat())
 
-/** What a process would find that starts after this one was killed now. */
+/** The entries that a new process would find if this one were killed now. */
 async function afterKill(): Promise<Record<string, string>> {
   await rm(join(root, 'killed'), { recursive: true, force: true })
   await cp(join(root, 'pinned'), join(root, 'killed'), { recursive: true })
@@ -41,12 +41,12 @@ async function afterKill(): Promise<Record<string, string>> {
   return found
 }
 
-/** How long the files that this process writes may become. */
+/** Limits the size of the files that this process may write. */
 const limitFiles = (bytes: string) =>
   promisify(execFile)('prlimit', ['--pid', String(process.pid), `--fsize=${bytes}:unlimited`])
 
 describe('the ledger on LevelDB', () => {
-  it('reads the pins of releases that gave them no name', async () => {
+  it('reads the entries of releases that did not name their pins', async () => {
     const level = join(root, 'earlier')
     const before = new ClassicLevel<Uint8Array, Uint8Array>(level, { keyEncoding: 'view', valueEncoding: 'view' })
     await before.put(cidToBytes(A), Uint8Array.of(1))
@@ -58,12 +58,12 @@ describe('the ledger on LevelDB', () => {
     await later.stop()
   })
 
-  it('has on disk what was started, before the pin is asked for', async () => {
+  it('has a `started` mark on disk before the pin request', async () => {
     await ledger.set(A, 'started')
     expect(await afterKill()).toEqual({ [A]: 'started' })
   })
 
-  it('is read as it was last set, whether that is on disk or not', async () => {
+  it('returns the latest mark, whether flushed or not', async () => {
     await ledger.set(A, 'started')
     await ledger.set(A, 'held')
     expect(await ledger.get(A)).toBe('held')
@@ -73,26 +73,26 @@ describe('the ledger on LevelDB', () => {
     expect(await listed(ledger)).toEqual({})
   })
 
-  it('writes what is held with the next start', async () => {
+  it('flushes `held` marks with the next `started` mark', async () => {
     await ledger.set(A, 'held')
     await ledger.set(B, 'started')
     expect(await afterKill()).toEqual({ [A]: 'held', [B]: 'started' })
   })
 
-  it('has damage on disk at once', async () => {
+  it('writes damage marks to disk immediately', async () => {
     await ledger.set(A, 'damaged')
     await ledger.set(B, 'adopted-damaged')
     expect(await afterKill()).toEqual({ [A]: 'damaged', [B]: 'adopted-damaged' })
   })
 
-  it('writes what is held by itself after a while', async () => {
+  it('flushes `held` marks after a delay', async () => {
     await ledger.set(A, 'held')
     expect(await afterKill()).toEqual({})
     await clock.advance(250)
     await eventually(async () => expect(await afterKill()).toEqual({ [A]: 'held' }))
   })
 
-  it('keeps the order of the writes of one CID, however they overlap', async () => {
+  it('keeps overlapping writes of one CID in order', async () => {
     const writes = Array.from({ length: 200 }, (_, i) =>
       i % 3 === 0 ? ledger.set(A, 'started') : i % 3 === 1 ? ledger.delete(A) : ledger.set(A, 'held'),
     )
@@ -103,12 +103,12 @@ describe('the ledger on LevelDB', () => {
     expect(await afterKill()).toEqual({ [B]: 'started' })
   })
 
-  it.runIf(process.platform === 'linux')('has on disk what is set after a disk was full', async () => {
+  it.runIf(process.platform === 'linux')('persists marks that are set after the disk was full', async () => {
     await ledger.set(A, 'started')
     const files = await readdir(join(root, 'pinned'))
     const log = files.find((name) => name.endsWith('.log')) ?? ''
     const { size } = await stat(join(root, 'pinned', log))
-    // The next write gets a few bytes in, as on a disk that fills up.
+    // Only a few bytes of the next write fit, as on a disk that fills up.
     await limitFiles(String(size + 10))
     try {
       await expect(ledger.set(B, 'started')).rejects.toSatisfy((err) => isClusterError(err, 'DISK_FAILED'))
@@ -120,10 +120,10 @@ describe('the ledger on LevelDB', () => {
     expect(await afterKill()).toEqual({ [A]: 'started', [B]: 'started', [C]: 'started' })
   })
 
-  it('is as it was, or begins anew and says so, whichever bit of it is wrong', async () => {
+  it('is either intact, or reset with a warning, whichever bit is flipped', async () => {
     const cids = Array.from({ length: 300 }, (_, n) => cidOf(`pin ${n}`))
     await Promise.all(cids.map((cid) => ledger.set(cid, 'held')))
-    // What was in the log is in a table at the next start.
+    // On reopening, LevelDB moves the contents of its log into a table.
     for (const last of [A, B]) {
       await ledger.stop()
       await ledger.start()
@@ -144,11 +144,11 @@ describe('the ledger on LevelDB', () => {
       if (opened.hasLost) {
         noticed++
         expect(found, flip).toEqual({})
-        expect(logger.lines, flip).toMatchObject([{ level: 'warn', text: expect.stringContaining('built anew') }])
+        expect(logger.lines, flip).toMatchObject([{ level: 'warn', text: expect.stringContaining('will be rebuilt') }])
         await opened.set(C, 'held')
         await opened.stop()
         await opened.start()
-        // Said once, and known for good.
+        // The loss is logged once, but remembered permanently.
         expect([opened.hasLost, logger.lines.length, await listed(opened)], flip).toEqual([true, 1, { [C]: 'held' }])
       } else if (Object.keys(found).length < cids.length + 2) expect(found, flip).toEqual(withoutLast)
       else expect(found, flip).toEqual(whole)
@@ -158,13 +158,13 @@ describe('the ledger on LevelDB', () => {
     await ledger.start()
   })
 
-  it('begins anew when all of it is read, and the disk has changed it since the start', async () => {
+  it('is reset on a full listing if it has been corrupted since startup', async () => {
     await ledger.set(A, 'held')
     await ledger.stop()
     await ledger.start()
     expect(await listed(ledger)).toEqual({ [A]: 'held' })
     const table = (await readdir(join(root, 'pinned'))).find((name) => name.endsWith('.ldb')) ?? 'no table'
-    // In place: LevelDB has it in its memory.
+    // Corrupt the file in place, since LevelDB has it memory-mapped.
     const file = await open(join(root, 'pinned', table), 'r+')
     await file.write(Buffer.from('damage'), 0, 6, 10)
     await file.close()
@@ -173,7 +173,7 @@ describe('the ledger on LevelDB', () => {
     expect(await listed(ledger)).toEqual({ [B]: 'held' })
   })
 
-  it('has everything on disk when it was stopped', async () => {
+  it('flushes everything on stop', async () => {
     await ledger.set(A, 'held')
     await ledger.stop()
     ledger = new LevelLedger(join(root, 'pinned'), { clock, logger: new MemoryLogger() })

@@ -13,7 +13,7 @@ const withPin = (mark: LedgerMark | undefined, owner: PinOwner | undefined) => {
   return { ledger, own: new OwnPins({ ledger, ipfs: { ownerOf: async () => owner } }) }
 }
 
-describe('a pin of IPFS is the cluster’s', () => {
+describe('ownership of an IPFS pin', () => {
   it.each<[boolean, LedgerMark | undefined, PinOwner | undefined]>([
     [true, 'held', 'cluster'],
     [true, 'started', 'cluster'],
@@ -23,22 +23,22 @@ describe('a pin of IPFS is the cluster’s', () => {
     [false, 'held', 'user'],
     [false, undefined, 'cluster'],
     [false, undefined, 'unnamed'],
-    // Of an earlier release, or of the Go peer whose place this one took.
+    // Created by an earlier release, or by the Go peer that this peer replaced.
     [true, 'adopted', 'unnamed'],
     [true, 'claimed', 'unnamed'],
     [true, 'adopted', 'cluster'],
     [false, 'adopted', 'user'],
-  ])('%s: with the mark %s in the ledger, and a pin of %s', async (isOwn, mark, owner) => {
+  ])('is %s for the ledger mark %s and the pin owner %s', async (isOwn, mark, owner) => {
     expect(await withPin(mark, owner).own.has(a, {})).toBe(isOwn)
   })
 
-  it('by the ledger alone where nobody else pins', async () => {
+  it('depends only on the ledger if IPFS has no other users', async () => {
     const { ledger } = withPin('held', undefined)
     expect(await new OwnPins({ ledger, ipfs: {} }).has(a, {})).toBe(true)
   })
 })
 
-it('remembers over another pin and an unpin that it has no name', async () => {
+it('remembers that a pin is unnamed across another pin and an unpin', async () => {
   const { ledger, own } = withPin('adopted', 'unnamed')
   await own.started(a)
   expect(ledger.marks.get(a)).toBe('claimed')
@@ -49,7 +49,7 @@ it('remembers over another pin and an unpin that it has no name', async () => {
 it.each([
   [true, false],
   [false, true],
-])('takes pins without a name for an earlier peer’s: %s, where the ledger was lost: %s', async (isOwn, hasLost) => {
+])('claims unnamed pins (%s) depending on whether the ledger was lost (%s)', async (isOwn, hasLost) => {
   const ledger = Object.assign(new MemoryLedger(), { hasLost })
   const own = new OwnPins({ ledger, ipfs: { ownerOf: async (cid) => (cid === a ? 'unnamed' : 'cluster') } })
   await own.claim(a)

@@ -6,7 +6,7 @@ import { FRONT_MAX } from '../../src/tracker/lane.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
 import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
 import { cidOf } from '../support/cids.ts'
-import { DistantIpfs, FakeIpfs } from '../support/fake-ipfs.ts'
+import { BatchingIpfs, FakeIpfs } from '../support/fake-ipfs.ts'
 import { MemoryState } from '../support/memory-state.ts'
 
 const SELF = 'self'
@@ -19,7 +19,7 @@ let ledger: MemoryLedger
 let clock: VirtualClock
 let logger: MemoryLogger
 let tracker: StatePinTracker
-/** How often IPFS was said to be back. */
+/** How many times `onIpfsBack` was called. */
 let returns: number
 let handover: { held: number; needed: number } | Promise<never>
 
@@ -49,7 +49,7 @@ const start = async (config: Partial<TrackerConfig> = {}): Promise<void> => {
 
 const collect = async (lists: AsyncIterable<readonly PinInfo[]>) => (await Array.fromAsync(lists)).flat()
 const statusOf = async (cid: string) => (await tracker.status(cid)).status
-/** Pins content that nobody has. The journal begins with the search, after the offline attempt. */
+/** Pins content that has no provider. The journal starts with the search, after the offline attempt. */
 const search = async (cid: string) => {
   ipfs.stuck.add(cid)
   state.pin(pinOf(cid))
@@ -68,7 +68,7 @@ beforeEach(() => {
   returns = 0
 })
 
-describe('what the pinset wants of this peer', () => {
+describe('following the pinset', () => {
   beforeEach(() => start())
 
   it('pins what is allocated here or everywhere', async () => {
@@ -78,7 +78,7 @@ describe('what the pinset wants of this peer', () => {
     expect(await statusOf(a)).toBe(TrackerStatus.pinned)
   })
 
-  it('leaves alone what is allocated elsewhere, and asks IPFS nothing about it', async () => {
+  it('ignores pins allocated elsewhere, without any request to IPFS', async () => {
     state.pin({ ...pinOf(a), allocations: ['other'] })
     await settle()
     expect(ipfs.journal).toEqual([])
@@ -103,14 +103,14 @@ describe('what the pinset wants of this peer', () => {
     expect(ipfs.pinned.has(a)).toBe(true)
     expect(await tracker.status(a)).toMatchObject({
       status: TrackerStatus.remote,
-      error: 'kept until others hold it: pinned by 0 of 1 peers that it was given to',
+      error: 'replica kept until the allocated peers hold the pin: pinned on 0 of 1',
     })
     handover = { held: 1, needed: 1 }
     await clock.advance(10_000)
     expect(ipfs.pinned.has(a)).toBe(false)
   })
 
-  it('keeps it, too, when it was about to be pinned once more', async () => {
+  it('also keeps a moved pin that was about to be pinned again', async () => {
     state.pin(pinOf(a))
     await settle()
     ipfs.away = true
@@ -124,7 +124,7 @@ describe('what the pinset wants of this peer', () => {
     expect(ipfs.pinned.has(a)).toBe(true)
   })
 
-  it('keeps what an add has stored here when the pin moves before IPFS has it, until others do', async () => {
+  it('keeps content from a local add until other peers hold it, if the pin moves before IPFS has pinned it', async () => {
     const resume = await tracker.pause({ untilIdle: true })
     ipfs.stuck.add(b)
     state.pin(pinOf(a), pinOf(b))
@@ -136,7 +136,7 @@ describe('what the pinset wants of this peer', () => {
     resume()
     await settle()
     expect(await statusOf(a)).toBe(TrackerStatus.remote)
-    // Nothing of it is here, and it is not waited for.
+    // None of this content is local, so the tracker does not wait for it.
     expect(ipfs.busy.has(b)).toBe(false)
     handover = { held: 1, needed: 1 }
     await clock.advance(10_000)
@@ -151,7 +151,7 @@ describe('what the pinset wants of this peer', () => {
     expect(await statusOf(a)).toBe(TrackerStatus.sharded)
   })
 
-  it('unpins what left the pinset', async () => {
+  it('unpins a CID that was removed from the pinset', async () => {
     state.pin(pinOf(a))
     await settle()
     state.unpin(a)
@@ -178,7 +178,7 @@ describe('what the pinset wants of this peer', () => {
   })
 })
 
-describe('an IPFS that may not unpin', () => {
+describe('with unpin_disable', () => {
   beforeEach(async () => {
     ipfs.keepsPins = true
     await start()
@@ -189,18 +189,18 @@ describe('an IPFS that may not unpin', () => {
     await settle()
   })
 
-  it('keeps what leaves the pinset or this peer, which is no failure', async () => {
+  it('keeps removed and moved pins, without reporting a failure', async () => {
     expect([...ipfs.pinned.keys()].sort()).toEqual([a, b].sort())
     expect(await tracker.explain(a)).toMatchObject({ ledger: 'held', operation: undefined })
     expect(await tracker.explain(b)).toMatchObject({ ledger: 'held', operation: undefined })
     expect(await collect(tracker.recoverAll())).toEqual([])
     expect(ipfs.journal.filter((call) => call.startsWith('unpin'))).toEqual([])
     expect(logger.lines.filter(({ level }) => level === 'warn')).toMatchObject([
-      { text: 'unpin_disable is set: IPFS keeps what leaves the pinset' },
+      { text: 'unpin_disable is set: pins removed from the pinset stay pinned in IPFS' },
     ])
   })
 
-  it('unpins all of it when it may again', async () => {
+  it('unpins all of them once unpinning is enabled again', async () => {
     await tracker.stop()
     ipfs.keepsPins = false
     await start()
@@ -209,7 +209,7 @@ describe('an IPFS that may not unpin', () => {
   })
 })
 
-describe('operations of one CID', () => {
+describe('operations on one CID', () => {
   beforeEach(() => start())
 
   it('keeps log order when pin and unpin come in one batch', async () => {
@@ -219,7 +219,7 @@ describe('operations of one CID', () => {
     expect([...ipfs.pinned.keys()]).toEqual([b])
   })
 
-  it('makes a direct pin of a recursive one that was unpinned just before', async () => {
+  it('pins a CID directly right after its recursive pin was removed', async () => {
     state.pin(pinOf(a))
     await settle()
     state.unpin(a)
@@ -229,7 +229,7 @@ describe('operations of one CID', () => {
     expect(await statusOf(a)).toBe(TrackerStatus.pinned)
   })
 
-  it('aborts a running pin on unpin, and starts the unpin only after it ended', async () => {
+  it('aborts a running pin on unpin, and starts the unpin only after the pin has ended', async () => {
     await search(a)
     expect(await statusOf(a)).toBe(TrackerStatus.pinning)
     state.unpin(a)
@@ -237,7 +237,7 @@ describe('operations of one CID', () => {
     expect(ipfs.journal).toEqual([`pin ${a}`, `pin ended ${a}`, `unpin ${a}`])
   })
 
-  it('unpins once more what an aborted pin may have left in IPFS', async () => {
+  it('unpins again in case an aborted pin has completed late', async () => {
     ipfs.stuck.add(a)
     state.pin(pinOf(a))
     await settle()
@@ -250,7 +250,7 @@ describe('operations of one CID', () => {
     expect(ledger.marks.size).toBe(0)
   })
 
-  it('does not ask for the unpin of what IPFS has not pinned: a user may do so at that moment', async () => {
+  it('sends no unpin for a CID that IPFS has not pinned, since a user may be pinning it', async () => {
     ipfs = Object.assign(new FakeIpfs(), { ownerOf: async () => undefined })
     await start()
     await search(a)
@@ -260,7 +260,7 @@ describe('operations of one CID', () => {
     expect(await statusOf(a)).toBe(TrackerStatus.unpinned)
   })
 
-  it('lets a running unpin end before it pins again: an abort might not stop it', async () => {
+  it('lets a running unpin finish before pinning again, since an abort might not stop it', async () => {
     state.pin(pinOf(a))
     await settle()
     ipfs.hung = true
@@ -276,7 +276,7 @@ describe('operations of one CID', () => {
     expect(await statusOf(a)).toBe(TrackerStatus.pinned)
   })
 
-  it('does not start a running pin again for a new name', async () => {
+  it('does not restart a running pin when it is renamed', async () => {
     await search(a)
     ipfs.progress.get(a)?.({ blocks: 1, bytes: 10 })
     state.pin(pinOf(a, { name: 'new' }))
@@ -285,21 +285,21 @@ describe('operations of one CID', () => {
     expect(await tracker.status(a)).toMatchObject({ name: 'new', attemptCount: 1 })
   })
 
-  it('asks anew for a pin without a block when it is pinned again: its content may have been added', async () => {
+  it('restarts a pin without progress when it is pinned again, since its content may have been added', async () => {
     await search(a)
     state.pin(pinOf(a))
     await settle()
     expect(ipfs.journal).toEqual([`pin ${a}`, `pin ended ${a}`, `pin ${a}`])
   })
 
-  it('asks anew for a pin without a block when IPFS has found another member', async () => {
+  it('restarts a pin without progress when IPFS connects to another member', async () => {
     await search(a)
     tracker.searchAgain()
     await settle()
     expect(ipfs.journal).toEqual([`pin ${a}`, `pin ended ${a}`, `pin ${a}`])
   })
 
-  it('starts the attempts again when another kind of work is wanted', async () => {
+  it('resets the attempt count when the kind of operation changes', async () => {
     ipfs.failingPins.set(a, failure('no'))
     state.pin(pinOf(a))
     await settle()
@@ -314,7 +314,7 @@ describe('operations of one CID', () => {
 describe('failures', () => {
   beforeEach(() => start())
 
-  it('says what failed, and tries again by itself, later and later', async () => {
+  it('reports the error, and retries with increasing backoff', async () => {
     ipfs.failingPins.set(a, failure('disk full'))
     state.pin(pinOf(a))
     await settle()
@@ -333,11 +333,11 @@ describe('failures', () => {
     expect(await statusOf(a)).toBe(TrackerStatus.pinned)
   })
 
-  it('tries each again when it said it would, also while others wait for longer', async () => {
+  it('retries each pin at its announced time, even while others have longer delays', async () => {
     ipfs.failingPins.set(a, failure('no')).set(b, failure('no'))
     state.pin(pinOf(a))
     await settle()
-    // The first has failed six times.
+    // By now the first pin has failed six times.
     await clock.advance(520_000)
     expect(await tracker.status(a)).toMatchObject({ attemptCount: 6 })
     state.pin(pinOf(b))
@@ -347,7 +347,7 @@ describe('failures', () => {
     expect(await tracker.status(b)).toMatchObject({ attemptCount: 2 })
   })
 
-  it('tells between two attempts how far the last one came', async () => {
+  it('reports the progress of the last attempt while waiting for a retry', async () => {
     const { progress } = ipfs
     const work = async () => (await tracker.explain(a)).operation
     ipfs.stuck.add(a)
@@ -358,7 +358,7 @@ describe('failures', () => {
     const lastProgressAt = clock.now()
     await clock.advance(20_000)
     ipfs.failingPins.set(a, failure('no'))
-    // Garbage collection ends it, and the next attempt fails.
+    // Garbage collection aborts the run, and the next attempt fails.
     const paused = tracker.pause({ untilIdle: true })
     await clock.advance(41_000)
     const resume = await paused
@@ -369,7 +369,7 @@ describe('failures', () => {
     expect(await work()).toMatchObject({ lastError: 'no', blocks: undefined, lastProgressAt: undefined })
   })
 
-  it('recovers a failed pin at once on request and keeps counting', async () => {
+  it('retries a failed pin immediately on recover, and keeps its attempt count', async () => {
     ipfs.failingPins.set(a, failure('no'))
     state.pin(pinOf(a))
     await settle()
@@ -378,7 +378,7 @@ describe('failures', () => {
     expect(await tracker.status(a)).toMatchObject({ status: TrackerStatus.pinError, attemptCount: 2 })
   })
 
-  it('recovers a failed unpin, by CID and all together', async () => {
+  it('recovers a failed unpin, individually and with recoverAll', async () => {
     state.pin(pinOf(a), pinOf(b))
     await settle()
     ipfs.failingUnpins.set(a, failure('busy')).set(b, failure('busy'))
@@ -397,7 +397,7 @@ describe('failures', () => {
     expect(ipfs.pinned.size).toBe(0)
   })
 
-  it('waits while IPFS is away and resumes everything when it answers', async () => {
+  it('pauses while IPFS is unreachable, and resumes everything when it is back', async () => {
     ipfs.away = true
     const cids = Array.from({ length: 50 }, (_, i) => cidOf(`pin ${i}`))
     state.pin(...cids.map((cid) => pinOf(cid)))
@@ -414,11 +414,11 @@ describe('failures', () => {
     expect(ipfs.pinned.size).toBe(50)
   })
 
-  it('tries what brings IPFS down again and again later and later', async () => {
+  it('backs off on a pin that repeatedly crashes IPFS', async () => {
     const crashes = () => ipfs.journal.filter((call) => call === `pin ${a}`).length
     ipfs.failingPins.set(a, new ClusterError('IPFS_UNREACHABLE', { address: '', why: 'other side closed' }))
     state.pin(pinOf(a))
-    // A supervisor starts it again at once: it answers to each first question.
+    // A supervisor restarts IPFS immediately, so every first probe succeeds.
     await clock.advance(30_000)
     expect(crashes()).toBe(3)
     expect((await tracker.explain(a)).operation?.nextTryAt).toBeGreaterThan(clock.now())
@@ -426,7 +426,7 @@ describe('failures', () => {
     expect(crashes()).toBe(6)
   })
 
-  it('pins again what IPFS lost while it was away', async () => {
+  it('pins again what IPFS lost during an outage', async () => {
     state.pin(pinOf(a))
     await settle()
     ipfs.away = true
@@ -440,7 +440,7 @@ describe('failures', () => {
     expect([...ipfs.pinned.keys()].sort()).toEqual([a, b].sort())
   })
 
-  it('starts many pins over several turns of the event loop', async () => {
+  it('spreads the start of many pins over several event-loop iterations', async () => {
     await tracker.stop()
     await start({ concurrentPins: 100 })
     const cids = Array.from({ length: 100 }, (_, i) => cidOf(`pin ${i}`))
@@ -452,7 +452,7 @@ describe('failures', () => {
     expect(ipfs.running).toBe(100)
   })
 
-  it('refuses what does not fit into the queue, and takes it up later', async () => {
+  it('fails pins that do not fit into the queue, and retries them later', async () => {
     await tracker.stop()
     await start({ maxPinQueueSize: 2, concurrentPins: 1 })
     ipfs.stuck.add(a)
@@ -472,16 +472,16 @@ describe('failures', () => {
   })
 })
 
-describe('pins that share a request', () => {
+describe('batched pins', () => {
   const cids = Array.from({ length: 250 }, (_, i) => cidOf(`pin ${i}`))
 
   beforeEach(async () => {
-    ipfs = new DistantIpfs()
+    ipfs = new BatchingIpfs()
     await start({ concurrentPins: 2 })
     await collect(tracker.recoverAll())
   })
 
-  it('are those that come together, a hundred at most; a request counts as one pin at work', async () => {
+  it('are those queued together, up to a hundred, and a batch takes one slot', async () => {
     ipfs.hung = true
     state.pin(...cids.map((cid) => pinOf(cid)))
     await settle()
@@ -493,7 +493,7 @@ describe('pins that share a request', () => {
     expect([...ledger.marks.values()]).toEqual(cids.map(() => 'held'))
   })
 
-  it('are those, too, that come one by one shortly after another', async () => {
+  it('include pins that arrive one by one in quick succession', async () => {
     for (const cid of cids.slice(0, 5)) {
       state.pin(pinOf(cid))
       await clock.advance(4)
@@ -504,7 +504,7 @@ describe('pins that share a request', () => {
     ])
   })
 
-  it('gather for 100 ms where many come, and then full requests leave together', async () => {
+  it('are collected for 100 ms under load, and full batches are then sent together', async () => {
     const [first, second, third] = [cids.slice(0, 20), cids.slice(20, 120), cids.slice(120, 220)]
     const requests = () => ipfs.journal.filter((call) => !call.includes('ended'))
     state.pin(...first.map((cid) => pinOf(cid)))
@@ -518,7 +518,7 @@ describe('pins that share a request', () => {
     expect(requests().slice(3)).toEqual([`pin ${cids.slice(220).join(' ')}`])
   })
 
-  it('do not gather any longer when four hundred wait', async () => {
+  it('are sent early once four hundred are queued', async () => {
     state.pin(...cids.slice(0, 20).map((cid) => pinOf(cid)))
     await settle()
     state.pin(...Array.from({ length: 399 }, (_, i) => pinOf(cidOf(`more ${i}`))))
@@ -529,7 +529,7 @@ describe('pins that share a request', () => {
     expect(ipfs.pinned.size).toBeGreaterThanOrEqual(220)
   })
 
-  it('do not hold up those that get a request of their own', async () => {
+  it('do not delay pins that need their own request', async () => {
     state.pin(...cids.slice(0, 20).map((cid) => pinOf(cid)))
     await settle()
     state.pin(pinOf(a), pinOf(b, { mode: 'direct' }))
@@ -537,7 +537,7 @@ describe('pins that share a request', () => {
     expect(ipfs.journal.filter((call) => !call.includes('ended')).slice(1)).toEqual([`pin ${b}`])
   })
 
-  it('get requests of their own when IPFS does not have all of them', async () => {
+  it('fall back to individual requests if IPFS lacks some of the content', async () => {
     ipfs.stuck.add(b)
     state.pin(pinOf(a), pinOf(b))
     await clock.advance(40)
@@ -546,7 +546,7 @@ describe('pins that share a request', () => {
     expect(await tracker.status(b)).toMatchObject({ status: TrackerStatus.pinning, attemptCount: 1 })
   })
 
-  it('are not those for which IPFS is told more than the CID', async () => {
+  it('exclude pins for which IPFS needs more than the CID', async () => {
     const others = [pinOf(a, { mode: 'direct' }), pinOf(b, { origins: ['/ip4/10.0.0.9/tcp/4001'] })]
     state.pin(...others)
     await settle()
@@ -566,19 +566,19 @@ describe('pins that share a request', () => {
     expect(ipfs.overlaps).toEqual([])
   })
 
-  it('get requests of their own when one of them takes long', async () => {
+  it('fall back to individual requests if one of them is slow', async () => {
     ipfs.hung = true
     for (const cid of [a, b]) ipfs.blocks.set(cid, Uint8Array.of(1))
     state.pin(pinOf(a), pinOf(b))
     await settle()
-    // The request that hangs goes on hanging.
+    // The request that is already hanging keeps hanging.
     ipfs.hung = false
     await clock.advance(11_000)
     expect(ipfs.journal.slice(0, 4)).toEqual([`pin ${a} ${b}`, `pin ended ${a} ${b}`, `pin ${a}`, `pin ${b}`])
     expect(ipfs.pinned.size).toBe(2)
   })
 
-  it('end at once when none of them is wanted any more', async () => {
+  it('are aborted immediately when none of them is wanted any more', async () => {
     ipfs.hung = true
     state.pin(pinOf(a), pinOf(b))
     await settle()
@@ -589,8 +589,8 @@ describe('pins that share a request', () => {
 })
 
 describe('concurrency', () => {
-  it('makes four requests at a time for pins that share them, since IPFS makes one pin after the other', async () => {
-    ipfs = new DistantIpfs()
+  it('sends at most four batches concurrently, since IPFS pins sequentially', async () => {
+    ipfs = new BatchingIpfs()
     await start({ concurrentPins: 10 })
     ipfs.hung = true
     const cids = Array.from({ length: 600 }, (_, i) => cidOf(`pin ${i}`))
@@ -603,7 +603,7 @@ describe('concurrency', () => {
     await settle()
     expect(ipfs.running).toBe(5)
     ipfs.heal()
-    // In steps, since requests also wait for turns of the event loop.
+    // Advance in steps, since requests also wait for event-loop iterations.
     for (let step = 0; step < 20; step++) await clock.advance(10)
     expect(ipfs.pinned.size).toBe(601)
   })
@@ -624,7 +624,7 @@ describe('concurrency', () => {
     expect(ipfs.mostRunning).toBe(3)
   })
 
-  it('lets others go on beside pins whose content nobody has, and says so', async () => {
+  it('runs other pins alongside those without a provider, and reports the stall', async () => {
     await start({ concurrentPins: 2 })
     const stuck = ['s1', 's2'].map(cidOf)
     for (const cid of stuck) ipfs.stuck.add(cid)
@@ -641,7 +641,7 @@ describe('concurrency', () => {
     expect((await tracker.explain(stuck[0] ?? '')).operation).toMatchObject({ stalled: true, blocks: 0, attempts: 1 })
   })
 
-  it('does not take a pin for one that waits for content while IPFS does not tell how far it is', async () => {
+  it('does not consider a pin stalled early if IPFS reports no progress', async () => {
     await start({ concurrentPins: 1 })
     ipfs.stuck.add(a)
     state.pin(pinOf(a, { pinUpdate: b }))
@@ -654,12 +654,12 @@ describe('concurrency', () => {
     await clock.advance(100_000)
     expect(ipfs.pinned.has(b)).toBe(false)
     expect((await tracker.explain(a)).operation).toMatchObject({ stalled: false, blocks: undefined })
-    // The others do not wait for ever, either.
+    // Even so, the other pins do not wait forever.
     await clock.advance(21_000)
     expect(ipfs.pinned.has(b)).toBe(true)
   })
 
-  it('gives all their turn when more wait for content than there are places', async () => {
+  it('rotates the slots when more pins are stalled than may run', async () => {
     await start({ concurrentPins: 2 })
     const stuck = Array.from({ length: 30 }, (_, i) => cidOf(`stuck ${i}`))
     for (const cid of stuck) ipfs.stuck.add(cid)
@@ -672,12 +672,12 @@ describe('concurrency', () => {
     expect(ipfs.pinned.size).toBe(31)
   })
 
-  it('takes new pins, and in time old ones, before those that waited for content in vain', async () => {
+  it('runs new pins, and eventually old ones, before those that have stalled', async () => {
     await start({ concurrentPins: 2 })
     const stuck = Array.from({ length: 60 }, (_, i) => cidOf(`stuck ${i}`))
     for (const cid of stuck) ipfs.stuck.add(cid)
     state.pin(...stuck.map((cid) => pinOf(cid)))
-    // Each has had its turns.
+    // By now every pin has been attempted.
     await clock.advance(1_200_000)
     state.pin(pinOf(a))
     await clock.advance(12_000)
@@ -688,7 +688,7 @@ describe('concurrency', () => {
     expect(ipfs.pinned.size).toBe(31)
   })
 
-  it('takes young pins before old ones', async () => {
+  it('runs recent pins before old ones', async () => {
     await start({ concurrentPins: 1, priorityPinMaxAgeMs: 1000 })
     ipfs.hung = true
     state.pin(pinOf(a))
@@ -706,7 +706,7 @@ describe('concurrency', () => {
     ])
   })
 
-  it('unpins at once, however many pins wait for an answer of the peers that they moved to', async () => {
+  it('unpins immediately, however many moved pins are waiting for confirmation from other peers', async () => {
     await start()
     const moved = Array.from({ length: 20 }, (_, i) => cidOf(`moved ${i}`))
     state.pin(pinOf(a), ...moved.map((cid) => pinOf(cid)))
@@ -721,7 +721,7 @@ describe('concurrency', () => {
     expect((await tracker.explain(moved.at(-1) ?? '')).operation).toMatchObject({ kind: 'remote', queue: 'unpin' })
   })
 
-  it('lets garbage collection wait for a pin as long as that gets on', async () => {
+  it('makes garbage collection wait for a pin as long as it is progressing', async () => {
     await start()
     ipfs.stuck.add(a)
     state.pin(pinOf(a))
@@ -741,7 +741,7 @@ describe('concurrency', () => {
     expect(ipfs.pinned.size).toBe(2)
   })
 
-  it('puts pins that get no content back into the queue for garbage collection: later if they have a part of it', async () => {
+  it('requeues stalled pins for garbage collection, later if they already have some blocks', async () => {
     await start()
     ipfs.stuck.add(a)
     ipfs.stuck.add(b)
@@ -760,7 +760,7 @@ describe('concurrency', () => {
     expect(ipfs.running).toBe(2)
   })
 
-  it('goes on when garbage collection is given up', async () => {
+  it('resumes when garbage collection is aborted', async () => {
     await start()
     ipfs.stuck.add(a)
     state.pin(pinOf(a))
@@ -774,7 +774,7 @@ describe('concurrency', () => {
     expect([...ipfs.pinned.keys()]).toEqual([b])
   })
 
-  it('pins what waits and is there already before garbage is collected, and nothing else', async () => {
+  it('pins only queued content that is already local before garbage collection', async () => {
     await start()
     const resume = await tracker.pause({ untilIdle: true })
     ipfs.stuck.add(a)
@@ -789,7 +789,7 @@ describe('concurrency', () => {
     expect([...ipfs.busy]).toEqual([a])
   })
 
-  it('pins before garbage is collected what failed and waits for its next try', async () => {
+  it('pins content that is waiting for a retry before garbage collection', async () => {
     await start()
     ipfs.failingPins.set(a, failure('too busy'))
     state.pin(pinOf(a))
@@ -802,7 +802,7 @@ describe('concurrency', () => {
     resume()
   })
 
-  it('pins before garbage is collected what the comparison after a start has not come to yet', async () => {
+  it('pins content that the startup comparison has not reached yet before garbage collection', async () => {
     state.pin(pinOf(a), pinOf(b))
     tracker = newTracker()
     await tracker.pause({ untilIdle: true })
@@ -810,7 +810,7 @@ describe('concurrency', () => {
     expect([...ipfs.pinned.keys()].sort()).toEqual([a, b].sort())
   })
 
-  it('has no garbage collected while a pin fails for another reason than missing content', async () => {
+  it('blocks garbage collection while a pin fails for a reason other than missing content', async () => {
     await start()
     const resume = await tracker.pause({ untilIdle: true })
     ipfs.failingPins.set(a, failure('too busy'))
@@ -825,7 +825,7 @@ describe('concurrency', () => {
     expect(ipfs.pinned.size).toBe(2)
   })
 
-  it('has no garbage collected while IPFS does not say what it holds', async () => {
+  it('blocks garbage collection while IPFS cannot list its pins', async () => {
     await start()
     ipfs.failingList = failure('cannot list')
     await expect(tracker.pinWhatIsHere({})).rejects.toMatchObject({
@@ -834,7 +834,7 @@ describe('concurrency', () => {
     })
   })
 
-  it('lets garbage collection wait for a pin of which IPFS does not tell how far it is', async () => {
+  it('makes garbage collection wait for a pin for which IPFS reports no progress', async () => {
     await start()
     ipfs.stuck.add(a)
     state.pin(pinOf(a, { pinUpdate: b }))
@@ -849,7 +849,7 @@ describe('concurrency', () => {
     resume()
   })
 
-  it('pauses without an end to what runs where garbage can be collected beside it', async () => {
+  it('pauses without waiting for running pins if IPFS can collect garbage concurrently', async () => {
     await start()
     ipfs.stuck.add(a)
     state.pin(pinOf(a))
@@ -866,7 +866,7 @@ describe('concurrency', () => {
 })
 
 describe('restart', () => {
-  it('resumes what was not finished, and forgets nothing that was to be unpinned', async () => {
+  it('resumes unfinished pins and unpins', async () => {
     await start({ concurrentPins: 1 })
     const cids = Array.from({ length: 10 }, (_, i) => cidOf(`pin ${i}`))
     state.pin(pinOf(a))
@@ -887,7 +887,7 @@ describe('restart', () => {
     expect(ipfs.journal.filter((call) => call.startsWith('pin b'))).toHaveLength(7)
   })
 
-  it('pins again what may have been unpinned when it was stopped', async () => {
+  it('pins a CID again if it may have been unpinned during the stop', async () => {
     await start()
     state.pin(pinOf(a))
     await settle()
@@ -896,14 +896,14 @@ describe('restart', () => {
     await settle()
     await tracker.stop()
     ipfs.heal()
-    // The daemon took the request, and the pin came back while this peer was away.
+    // The daemon completed the unpin, and the CID was pinned again in the cluster while this peer was down.
     ipfs.pinned.delete(a)
     state.pin(pinOf(a))
     await start()
     expect(ipfs.pinned.has(a)).toBe(true)
   })
 
-  it('pins again what an IPFS that is quick to ask has lost meanwhile', async () => {
+  it('pins again what IPFS has lost meanwhile, if listing its pins is cheap', async () => {
     await start()
     state.pin(pinOf(a), pinOf(b))
     await settle()
@@ -914,7 +914,7 @@ describe('restart', () => {
     expect([...ipfs.pinned.keys()].sort()).toEqual([a, b].sort())
   })
 
-  it('of a peer that has pinned nothing yet adopts what IPFS holds already, with one list', async () => {
+  it('with an empty ledger adopts the existing IPFS pins with a single listing', async () => {
     state.pin(pinOf(a), pinOf(b))
     ipfs.pinned.set(a, 3)
     await start()
@@ -924,7 +924,7 @@ describe('restart', () => {
     expect((await tracker.explain(a)).ledger).toBe('held')
   })
 
-  it('of such a peer removes what leaves the pinset before IPFS has told what it holds', async () => {
+  it('with an empty ledger unpins a CID that is removed before IPFS has listed its pins', async () => {
     state.pin(pinOf(a), pinOf(b))
     ipfs.pinned.set(a, IpfsPinStatus.recursive)
     ipfs.slowList = true
@@ -934,7 +934,7 @@ describe('restart', () => {
     expect([...ipfs.pinned.keys()]).toEqual([])
   })
 
-  it('of such a peer asks for each pin where IPFS gives no list', async () => {
+  it('with an empty ledger requests each pin if IPFS cannot list its pins', async () => {
     state.pin(pinOf(a), pinOf(b))
     ipfs.pinned.set(a, 3)
     ipfs.failingList = failure('no list')
@@ -943,12 +943,12 @@ describe('restart', () => {
     expect(ipfs.journal.filter((call) => call.startsWith('pin bafk')).sort()).toEqual([`pin ${a}`, `pin ${b}`].sort())
   })
 
-  it('unpins what leaves the pinset while that is compared', async () => {
+  it('unpins a CID that is removed during the comparison', async () => {
     await start()
     state.pin(pinOf(a))
     await settle()
     await tracker.stop()
-    // As if it had been stopped before the end of the pin.
+    // As if the tracker had been stopped before the pin finished.
     ledger.marks.set(a, 'started')
     const list = state.list.bind(state)
     const read = Promise.withResolvers<void>()
@@ -984,7 +984,7 @@ describe('restart', () => {
 describe('the sweep', () => {
   beforeEach(() => start())
 
-  it('removes what the pinset does not want, but only what the cluster pinned', async () => {
+  it('removes unwanted pins, but only those that the cluster created', async () => {
     const own = cidOf('pinned by hand')
     ipfs.pinned.set(own, 3)
     ipfs.pinned.set(a, 3)
@@ -1009,14 +1009,14 @@ describe('the sweep', () => {
     expect(await collect(tracker.recoverAll())).toEqual([])
   })
 
-  it('adopts what IPFS holds already', async () => {
+  it('adopts pins that IPFS already has', async () => {
     ipfs.pinned.set(a, 3)
     state.pins.set(a, pinOf(a))
     expect(await collect(tracker.recoverAll())).toEqual([])
     expect(ledger.marks.get(a)).toBe('held')
   })
 
-  it('touches nothing while IPFS does not answer', async () => {
+  it('changes nothing while IPFS is unreachable', async () => {
     state.pin(pinOf(a))
     await settle()
     ipfs.away = true
@@ -1027,7 +1027,7 @@ describe('the sweep', () => {
 describe('statuses', () => {
   beforeEach(() => start())
 
-  it('filters: operations from memory, the rest from the pinset', async () => {
+  it('are filtered from memory for operations, and from the pinset otherwise', async () => {
     ipfs.failingPins.set(a, failure('no'))
     state.pin(pinOf(a, { name: 'A' }), pinOf(b), { ...pinOf(cidOf('c')), allocations: ['other'] })
     await settle()
@@ -1045,7 +1045,7 @@ describe('statuses', () => {
     ])
   })
 
-  it('come at once, while the list of a large IPFS is still on its way', async () => {
+  it('are streamed immediately, while a large pin list is still loading', async () => {
     const cids = Array.from({ length: 30 }, (_, i) => cidOf(`pin ${i}`))
     state.pin(...cids.map((cid) => pinOf(cid)))
     await settle()
@@ -1054,7 +1054,7 @@ describe('statuses', () => {
     expect(infos.map(({ cid }) => cid).sort()).toEqual(cids.sort())
   })
 
-  it('tells errors without a walk over the pinset while IPFS answers', async () => {
+  it('list errors without scanning the pinset while IPFS is reachable', async () => {
     ipfs.failingPins.set(b, failure('no'))
     state.pin(pinOf(a), pinOf(b))
     await settle()
@@ -1077,7 +1077,7 @@ describe('statuses', () => {
     )
   })
 
-  it('is cluster_error where IPFS must be asked and does not answer', async () => {
+  it('are cluster_error if they depend on IPFS and it is unreachable', async () => {
     state.pin(pinOf(a))
     await settle()
     ipfs.away = true
@@ -1088,7 +1088,7 @@ describe('statuses', () => {
   })
 })
 
-describe('more pins than the queue keeps as objects', () => {
+describe('pins that overflow into the backlog', () => {
   const many = Array.from({ length: FRONT_MAX + 300 }, (_, i) => cidOf(`many ${i}`))
   const last = cidOf(`many ${many.length - 1}`)
   const pinned = () => [...ipfs.pinned.keys()]
@@ -1113,14 +1113,14 @@ describe('more pins than the queue keeps as objects', () => {
     expect((await tracker.explain(last)).operation).toMatchObject({ queue: 'priority', position: many.length - 1 })
   })
 
-  it('are pinned in the order in which they came, also if one is pinned again', async () => {
+  it('are pinned in arrival order, even if one is pinned again', async () => {
     state.pin(pinOf(cidOf(`many ${FRONT_MAX + 1}`)))
     await finish()
     expect(pinned()).toEqual(many)
     expect(tracker.isBusy(last)).toBe(false)
   })
 
-  it('are listed once each, also while the queue moves', async () => {
+  it('are listed once each, even while the queue advances', async () => {
     const listed: string[] = []
     for await (const infos of tracker.statusAll(TrackerStatus.pinQueued)) {
       listed.push(...infos.map(({ cid }) => cid))
@@ -1129,27 +1129,27 @@ describe('more pins than the queue keeps as objects', () => {
     expect(listed.toSorted()).toEqual(many.slice(200).sort())
   })
 
-  it('the last of them is not pinned if it is unpinned before its turn', async () => {
+  it('are skipped if they are unpinned while queued', async () => {
     state.unpin(last)
     await finish()
     expect(pinned()).toEqual(many.slice(0, -1))
   })
 
-  it('the last of them is pinned as it is wanted at its turn', async () => {
+  it('are pinned with the options that they have when they run', async () => {
     state.pin({ ...pinOf(last), maxDepth: 0 })
     await finish()
     expect(ipfs.pinned.get(last)).toBe(IpfsPinStatus.direct)
     expect(ipfs.pinned.size).toBe(many.length)
   })
 
-  it('are pinned before garbage is collected, as far as their content is here', async () => {
+  it('are pinned before garbage collection if their content is local', async () => {
     ipfs.stuck.add(cidOf(`many ${FRONT_MAX + 1}`))
     await tracker.pinWhatIsHere({})
     expect(pinned().sort()).toEqual(many.toSpliced(FRONT_MAX + 1, 1).sort())
     expect(tracker.pinQueueSize()).toBe(1)
   })
 
-  it('do not make the queue longer than its limit', async () => {
+  it('do not exceed the queue size limit', async () => {
     await tracker.stop()
     tracker = newTracker({ maxPinQueueSize: many.length - 1 })
     await tracker.pause({ untilIdle: true })

@@ -2,7 +2,7 @@ import { SeededRandom } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { Ranked } from '../../src/tracker/ranked.ts'
 
-it('a ranked queue has the same ends as a sorted list, whatever is done to both', () => {
+it('a ranked queue has the same ends as a sorted list under any sequence of operations', () => {
   const random = new SeededRandom(1)
   const queue = new Ranked<number, number>()
   const ranks = new Map<number, number>()

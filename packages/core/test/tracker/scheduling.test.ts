@@ -24,21 +24,21 @@ describe('with 500 unretrievable pins queued', () => {
     'two such pins': () => [site.onMember('a'), site.onMember('b')],
     'content that a member stores without a pin': () => [site.onMember('a', 'root'), site.onMember('b', 'root')],
   }
-  it.each(Object.entries(cases))('pins %s at once', async (_, make) => {
+  it.each(Object.entries(cases))('pins %s immediately', async (_, make) => {
     const cids = make()
     site.pin(...cids)
     await site.pass(200, 100)
     expect(unpinned(cids)).toEqual([])
   })
 
-  it('pins an add at once that shares its request with an unretrievable pin', async () => {
+  it('pins an add immediately even if it is batched with an unretrievable pin', async () => {
     const added = site.local('a')
     site.pin(added, site.nowhere('one more'))
     await site.pass(200, 100)
     expect(unpinned([added])).toEqual([])
   })
 
-  it('repairs the old pins of a failed peer at once', async () => {
+  it('immediately fetches old pins that were reallocated from a failed peer', async () => {
     const cids = Array.from({ length: 10 }, (_, i) => site.onMember(`old ${i}`))
     site.state.pin(...cids.map((cid) => ({ ...pinOf(cid), timestamp: 1n })))
     await site.pass(200, 100)
@@ -53,12 +53,12 @@ describe('with 500 unretrievable pins queued', () => {
     expect((await site.tracker.work()).failed).toBe(retrying.length)
   })
 
-  it('fails all of them in the end, although each run gives way before pin_timeout', async () => {
+  it('eventually fails all of them, although each run is preempted before pin_timeout', async () => {
     await site.pass(1_800_000, 5_000)
     expect(await site.tracker.work()).toMatchObject({ failed: 500, queued: 0, pinning: 0 })
   })
 
-  it('pins an add of one of them at once', async () => {
+  it('pins one of them immediately once its content is added', async () => {
     const cid = site.local('unretrievable 250')
     site.pin(cid)
     await site.pass(200, 100)
@@ -73,7 +73,7 @@ describe('with 500 unretrievable pins queued', () => {
     expect(unpinned(cids)).toEqual([])
   })
 
-  it('asks a member again that was down', async () => {
+  it('queries a member again after it was down', async () => {
     site.isMemberDown = true
     const cid = site.onMember('a')
     site.pin(cid, ...site.unretrievable(100, 'later'))
@@ -107,7 +107,7 @@ describe('a burst of 5,000 unretrievable pins', () => {
     expect([deviations.size, ...[...new Set(deviations.values())].sort()]).toEqual([5_000, 'fetching', 'stalled'])
   })
 
-  it('does not delay a pin after it if none of them can share a request', async () => {
+  it('does not delay a later pin if none of them can be batched', async () => {
     const origins = ['/ip4/127.0.0.1/tcp/4001']
     const last = site.local('a')
     site.state.pin(...[...site.unretrievable(5_000), last].map((cid) => pinOf(cid, { origins })))
@@ -133,7 +133,7 @@ describe('a member that has only the root block', () => {
     expect(unpinned([cid])).toEqual([])
   })
 
-  it('gets a pin one turn, after which it is searched for', async () => {
+  it('gives a pin one attempt in a member slot, after which it is searched for', async () => {
     const [cid = ''] = rootOnly(1)
     site.pin(cid)
     await site.pass(1_000)
@@ -143,7 +143,7 @@ describe('a member that has only the root block', () => {
   })
 })
 
-it('a pin whose root alone is here is not downloaded in a local slot', async () => {
+it('a pin with only its root stored is not downloaded in a local slot', async () => {
   const cid = site.onMember('part')
   site.ipfs.blocks.set(cid, Uint8Array.of(1))
   // Like Kubo, which only checks that the root is local.
@@ -154,7 +154,7 @@ it('a pin whose root alone is here is not downloaded in a local slot', async () 
 })
 
 describe('retries', () => {
-  it('go after first attempts, but get some of the slots', async () => {
+  it('run after first attempts, but get some of the slots', async () => {
     const old = site.unretrievable(30, 'old')
     for (const cid of old) site.ipfs.failingPins.set(cid, new ClusterError('IPFS_FAILED', { why: 'no' }))
     site.pin(...old)
@@ -169,7 +169,7 @@ describe('retries', () => {
     expect(share).toBeCloseTo(0.1, 1)
   })
 
-  it('ask the members again', async () => {
+  it('query the members again', async () => {
     const cid = site.nowhere('a')
     site.pin(cid)
     await site.pass(PIN_TIMEOUT_MS + 2_000)
@@ -192,7 +192,7 @@ describe('retries', () => {
 })
 
 describe('stalled time', () => {
-  /** Ends the run three times, each after a third of pin_timeout. */
+  /** Interrupts the run three times, each after a third of pin_timeout. */
   const interrupt = async (between: (round: number) => void) => {
     for (let round = 0; round < 3; round++) {
       await site.pass(1_000)
@@ -203,7 +203,7 @@ describe('stalled time', () => {
     await site.pass(0)
   }
 
-  it('adds up across runs, also if each counts the same blocks again', async () => {
+  it('adds up across runs, even if each run recounts the same blocks', async () => {
     const cid = site.local('only the root')
     site.ipfs.stuck.add(cid)
     site.pin(cid)
@@ -211,7 +211,7 @@ describe('stalled time', () => {
     expect(await operationOf(cid)).toMatchObject({ status: TrackerStatus.pinError, lastErrorCode: 'IPFS_NO_PROGRESS' })
   })
 
-  it('starts anew with each new block', async () => {
+  it('is reset by each new block', async () => {
     const cid = site.nowhere('slow')
     site.pin(cid)
     await interrupt((round) => site.ipfs.progress.get(cid)?.({ blocks: round + 1, bytes: undefined }))

@@ -9,30 +9,30 @@ import { FakeIpfs } from '../support/fake-ipfs.ts'
 import { MemoryState } from '../support/memory-state.ts'
 
 /**
- * Each line is a step, and what holds after it: `a pinned` is the status that the tracker tells, `ipfs: a b` what IPFS
- * holds. What is called `x` was pinned by hand.
+ * Each line is a step and the expected result. `a pinned` is the status that the tracker reports, and `ipfs: a b` lists
+ * the pins in IPFS. `x` is a pin that a user created directly in IPFS.
  */
 const SCRIPTS: Readonly<Record<string, string>> = {
-  'a pin comes and goes': `
+  'a pin is added and removed': `
     pin a       -> a pinned, ipfs: a x
     unpin a     -> a unpinned, ipfs: x`,
-  'what was pinned by hand stays': `
+  "a user's own pin is kept": `
     unpin x     -> x unpinned, ipfs: x`,
-  'a pin for others': `
+  'a pin allocated to other peers': `
     elsewhere a -> a remote, ipfs: x
     pin a       -> a pinned, ipfs: a x
     elsewhere a -> a remote, ipfs: x`,
-  'content that nobody has, and that comes': `
+  'unavailable content that appears later': `
     lose a      ->
     pin a       -> a pinning, ipfs: x
     pin b       -> b pinned, ipfs: b x
     find a      -> a pinned, ipfs: a b x`,
-  'a pin that is taken back while it waits for content': `
+  'a pin that is removed while it waits for content': `
     lose a      ->
     pin a       -> a pinning
     unpin a     -> a unpinned, ipfs: x
     find a      -> a unpinned, ipfs: x`,
-  'a pin that fails is tried again by itself': `
+  'a failed pin is retried automatically': `
     break a     ->
     pin a       -> a pin_error, ipfs: x
     mend        -> a pin_error
@@ -49,7 +49,7 @@ const SCRIPTS: Readonly<Record<string, string>> = {
     unpin a     -> a unpin_error, ipfs: a x
     mend        ->
     recover a   -> a unpinned, ipfs: x`,
-  'an IPFS that goes away and comes back': `
+  'an IPFS outage and recovery': `
     away        ->
     pin a       -> a pin_error
     pin b       -> b pin_queued
@@ -70,7 +70,7 @@ const SCRIPTS: Readonly<Record<string, string>> = {
     start       -> a unpinned, b pinned, c pinned, ipfs: b c x`,
 }
 
-/** A peer with its IPFS, and what the words of a script do to them. */
+/** A peer and its IPFS node, with an interpreter for the steps of a script. */
 class Stage {
   readonly #clock = new VirtualClock()
   readonly #state = new MemoryState()
@@ -107,7 +107,7 @@ class Stage {
     },
   }
 
-  /** `a pinned`, or `ipfs: a b`. */
+  /** Checks an expectation such as `a pinned` or `ipfs: a b`. */
   async check(expectation: string): Promise<void> {
     const [name = '', ...rest] = expectation.split(' ')
     if (name === 'ipfs:') {

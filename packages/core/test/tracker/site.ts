@@ -5,13 +5,13 @@ import type { Holding, Sources } from '../../src/tracker/holders.ts'
 import { MemoryLedger } from '../../src/tracker/memory-ledger.ts'
 import { StatePinTracker } from '../../src/tracker/pin-tracker.ts'
 import { cidOf } from '../support/cids.ts'
-import { DistantIpfs } from '../support/fake-ipfs.ts'
+import { BatchingIpfs } from '../support/fake-ipfs.ts'
 import { MemoryState } from '../support/memory-state.ts'
 
 export const PIN_TIMEOUT_MS = 120_000
 
-/** An IPFS that can fetch some of the content that it does not store, and whose block lookups take time. */
-class FetchingIpfs extends DistantIpfs {
+/** A fake IPFS node that can fetch some of the content it lacks, and whose block lookups take time. */
+class FetchingIpfs extends BatchingIpfs {
   readonly pinTimeoutMs = PIN_TIMEOUT_MS
   readonly fetchable = new Set<CidText>()
   /** The CIDs of all requests that were allowed to fetch. */
@@ -22,13 +22,13 @@ class FetchingIpfs extends DistantIpfs {
     if (!options.isOffline) {
       this.fetches.push(pin.cid)
       if (this.fetchable.has(pin.cid)) this.stuck.delete(pin.cid)
-      // Like Kubo, it counts the blocks that it has in each run.
+      // Like Kubo, recount the stored blocks in each run.
       else if (this.blocks.has(pin.cid)) options.onProgress?.({ blocks: 1, bytes: 1 })
     }
     return super.pin(pin, options)
   }
 
-  override async blockGet(...args: Parameters<DistantIpfs['blockGet']>): Promise<Uint8Array> {
+  override async blockGet(...args: Parameters<BatchingIpfs['blockGet']>): Promise<Uint8Array> {
     await this.lookup()
     return super.blockGet(...args)
   }
@@ -45,7 +45,7 @@ export class Site {
   readonly held = new Map<CidText, Holding>()
   members = ['member']
   isMemberDown = false
-  /** Whether the member has intact copies of lost blocks. */
+  /** Whether the member has intact copies of the lost blocks. */
   hasCopies = false
   handovers = 0
   confirmed = 1
@@ -65,7 +65,7 @@ export class Site {
     await this.tracker.start()
   }
 
-  /** Content that an add has stored here. */
+  /** Creates content that is stored locally, as after an add. */
   local(name: string): CidText {
     const cid = cidOf(name)
     this.ipfs.blocks.set(cid, Uint8Array.of(1))
@@ -98,7 +98,7 @@ export class Site {
     this.state.pin({ ...pinOf(cid), allocations })
   }
 
-  /** Lets time pass in steps, with turns of the event loop for what each step has started. */
+  /** Advances time in steps, running the event loop after each so that the work it started can proceed. */
   async pass(ms: number, stepMs = 1_000): Promise<void> {
     for (let at = 0; at === 0 || at < ms; at += stepMs) {
       await this.clock.advance(Math.min(stepMs, ms - at))

@@ -30,53 +30,43 @@ const run = (changes: Partial<Run> = {}): Run => ({
   ...changes,
 })
 
-describe('what the pinset wants meanwhile', () => {
+describe('a pinset change during an operation', () => {
   const cases: readonly [string, Partial<Operation>, Target, Move][] = [
-    ['the same, which waits: it keeps its place', { phase: 'queued' }, PIN, 'nothing'],
-    ['the same, which runs: it goes on', { phase: 'running', run: run() }, PIN, 'nothing'],
-    [
-      'the same, which has no block yet: IPFS is asked anew',
-      { phase: 'running', run: run({ blocks: 0 }) },
-      PIN,
-      'renew',
-    ],
-    [
-      'the same, which gets no more: IPFS is asked anew',
-      { phase: 'running', run: run({ stalled: true }) },
-      PIN,
-      'renew',
-    ],
-    ['the same, which has failed: it is tried at once', { phase: 'error' }, PIN, 'queue'],
-    ['an unpin of what waits takes its place', { phase: 'queued' }, UNPIN, 'queue'],
-    ['an unpin of what runs waits for its end', { phase: 'running', run: run() }, UNPIN, 'supersede'],
+    ['an identical queued pin keeps its position', { phase: 'queued' }, PIN, 'nothing'],
+    ['an identical running pin continues', { phase: 'running', run: run() }, PIN, 'nothing'],
+    ['an identical pin without any block is restarted', { phase: 'running', run: run({ blocks: 0 }) }, PIN, 'renew'],
+    ['an identical stalled pin is restarted', { phase: 'running', run: run({ stalled: true }) }, PIN, 'renew'],
+    ['an identical failed pin is retried immediately', { phase: 'error' }, PIN, 'queue'],
+    ['an unpin replaces a queued pin', { phase: 'queued' }, UNPIN, 'queue'],
+    ['an unpin waits for a running pin to end', { phase: 'running', run: run() }, UNPIN, 'supersede'],
   ]
   it.each(cases)('%s', (_title, before, target, move) => {
     expect(step(operation(before), { type: 'wanted', target }).move).toBe(move)
   })
 
-  it('something else begins with no attempts and no error', () => {
+  it('a different operation starts with no attempts and no error', () => {
     const before = operation({ phase: 'error', attempts: 5, error: 'no space' })
     expect(step(before, { type: 'wanted', target: UNPIN }).changes).toMatchObject({ attempts: 0, error: '' })
     expect(step(before, { type: 'wanted', target: PIN }).changes).toMatchObject({ attempts: 5, error: '' })
   })
 
-  it('what is no plain pin gets a request of its own, and IPFS may finish a pin that was given up', () => {
+  it('a non-plain pin is not batched, and an aborted pin may still complete', () => {
     const { changes } = step(operation({ phase: 'running', run: run() }), { type: 'wanted', target: MOVED })
     expect(changes).toMatchObject({ isSingle: true, mayReappear: true })
   })
 })
 
 describe('the end of a run', () => {
-  const away = new ClusterError('IPFS_UNREACHABLE', { address: '/ip4/127.0.0.1/tcp/5001', why: 'refused' })
+  const unreachable = new ClusterError('IPFS_UNREACHABLE', { address: '/ip4/127.0.0.1/tcp/5001', why: 'refused' })
   const cases: readonly [string, Partial<Operation>, Outcome, Move, Partial<Operation>][] = [
     ['done: nothing is left to do', {}, { type: 'done' }, 'forget', {}],
-    ['given up for others: no attempt', {}, { type: 'aborted' }, 'queue', { attempts: 0 }],
-    ['refused among others: its root is checked', {}, { type: 'single' }, 'reroute', { attempts: 0, route: 'check' }],
-    ['IPFS is away: it waits for IPFS', {}, { type: 'failed', err: away }, 'await IPFS', {}],
+    ['preempted: does not count as an attempt', {}, { type: 'aborted' }, 'queue', { attempts: 0 }],
+    ['failed in a batch: its root is checked', {}, { type: 'single' }, 'reroute', { attempts: 0, route: 'check' }],
+    ['IPFS is unreachable: it waits for IPFS', {}, { type: 'failed', err: unreachable }, 'await IPFS', {}],
     [
-      'IPFS goes away again and again: it waits longer',
+      'IPFS is repeatedly unreachable: it backs off',
       { attempts: 3 },
-      { type: 'failed', err: away },
+      { type: 'failed', err: unreachable },
       'try later',
       {},
     ],
@@ -88,22 +78,22 @@ describe('the end of a run', () => {
     expect(result).toMatchObject({ move, changes })
   })
 
-  it('one that has waited for content in vain counts as an attempt', () => {
+  it('a stalled run counts as an attempt', () => {
     const event = { type: 'ended', run: run({ stalled: true }), outcome: { type: 'aborted' } } as const
     const before = operation({ route: 'search' })
     expect({ ...before, ...step(before, event).changes }).toMatchObject({ attempts: 1, isDeferred: true })
   })
 })
 
-describe('what the pinset wants of a peer', () => {
+describe('the target of a peer', () => {
   const pin = { ...pinOf(CID), allocations: ['me'] }
   it.each([
-    ['a pin that is allocated to it', pin, undefined, false, 'pin', PLAIN_SHAPE],
+    ['pin if it is allocated to this peer', pin, undefined, false, 'pin', PLAIN_SHAPE],
     ['no pin', undefined, undefined, false, 'unpin', ''],
-    ['a pin of others', { ...pin, allocations: ['you'] }, undefined, false, 'remote', ''],
-    ['nothing of a meta pin', { ...pin, type: PinType.meta }, undefined, false, 'remote', ''],
+    ['remote if it is allocated to other peers', { ...pin, allocations: ['you'] }, undefined, false, 'remote', ''],
+    ['remote for a meta pin', { ...pin, type: PinType.meta }, undefined, false, 'remote', ''],
     [
-      'its content, if a pin moves away before it was made',
+      'pin local content if the pin moves away before it completed',
       { ...pin, allocations: ['you'] },
       operation(),
       false,
@@ -111,7 +101,7 @@ describe('what the pinset wants of a peer', () => {
       MOVED_SHAPE,
     ],
     [
-      'no more once that was tried',
+      'remote once that has been attempted',
       { ...pin, allocations: ['you'] },
       operation({ shape: MOVED_SHAPE }),
       true,

@@ -11,7 +11,7 @@ import { FakeIpfs } from '../support/fake-ipfs.ts'
 
 const trace = (n: number) => `00-${String(n).padStart(32, '0')}-0000000000000001-01`
 
-it('a pin in IPFS belongs to the request that has written it last, if that is traced', async () => {
+it('an IPFS pin is attached to the trace of the last request that wrote it, if that is traced', async () => {
   const steps: [CidText, string | undefined][] = []
   const tracing: Tracing = {
     request: () => {},

@@ -1,24 +1,27 @@
 import type { ListOptions } from '@cluster/interface'
 import { cidToBytes } from '@cluster/interface/forms'
 import type { Index } from '@cluster/raft'
-import { keyBehind, META_KEY } from './pin-level.ts'
+import { keyAfter, META_KEY } from './pin-level.ts'
 import type { Level } from './stores.ts'
 
-/** Between two known places. To read so many keys takes some 30 ms. */
+/** Pins between two cached positions. Reading this many keys takes about 30 ms. */
 const STEP = 10_000
-/** After so many log entries the places are not used any more: each entry may have moved them by one. */
+/** The cached positions expire after this many log entries, since each entry can shift them by one. */
 const DRIFT_MAX = 1_000
 
-/** Finds where a list begins. It remembers some places, so that a list that skips a million pins need not count them each time. */
-export class Places {
+/**
+ * Finds the key at which a listing starts. Caches some positions, so that a listing that skips a million pins need not
+ * count them every time.
+ */
+export class PositionCache {
   #level: Level | undefined
   #since: Index = 0
   /** The keys of pin 10,000, 20,000 and so on. */
   #keys: Uint8Array[] = []
 
-  /** The key before the first one of the list. */
+  /** Returns the key just before the first one of the listing. */
   find(level: Level, applied: Index, { after, skip = 0, signal }: ListOptions): Promise<Uint8Array> {
-    if (after !== undefined) return keyBehind(level, cidToBytes(after), skip, { signal })
+    if (after !== undefined) return keyAfter(level, cidToBytes(after), skip, { signal })
     if (level !== this.#level || applied - this.#since > DRIFT_MAX) {
       this.#level = level
       this.#since = applied
@@ -27,9 +30,9 @@ export class Places {
     const keys = this.#keys
     const known = Math.min(Math.floor(skip / STEP), keys.length)
     const position = known * STEP
-    return keyBehind(level, keys[known - 1] ?? META_KEY, skip - position, {
+    return keyAfter(level, keys[known - 1] ?? META_KEY, skip - position, {
       signal,
-      // They are fewer than a step, so that at most one of them is a place.
+      // A batch is smaller than `STEP`, so at most one of its keys needs to be cached.
       onKeys: (done, passed) => {
         const key = passed[(keys.length + 1) * STEP - position - done - 1]
         if (key !== undefined) keys.push(key)

@@ -12,12 +12,12 @@ type NetworkAdapters = Pick<PeerAdapters, 'self' | 'raftTransport' | 'remote' | 
 
 export interface Libp2pAdapters {
   readonly adapters: NetworkAdapters
-  /** Answers other peers. Calls that change the cluster are for members only. */
+  /** Starts serving RPCs. Only members may make calls that change the cluster. */
   serve(peer: ComposedPeer): Promise<void>
   stop(): Promise<void>
 }
 
-/** Connects a peer with others through a libp2p node, which the caller starts and stops. */
+/** Connects a peer to other peers through a libp2p node, which the caller starts and stops. */
 export function libp2pAdapters(libp2p: Libp2p, { clock, logger }: { clock: Clock; logger: Logger }): Libp2pAdapters {
   const self = libp2p.peerId.toString()
   const book = new AddressBook({ file: undefined, self, logger })
