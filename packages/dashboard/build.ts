@@ -8,7 +8,7 @@ import { writeNotices } from '../../tools/build/notices.ts'
 
 const SOURCE = join(import.meta.dirname, 'src/page')
 const FOLDER = join(import.meta.dirname, 'dist/page')
-/** All files together, as they are sent. */
+/** Size budget for all files together, gzipped. */
 const BYTES_MAX = 150_000
 
 const { outputFiles, metafile } = await build({
@@ -36,7 +36,7 @@ const page = (await readFile(join(SOURCE, 'index.html'), 'utf8'))
   .replace('style.css', nameOf('style-', '.css'))
   .replace('main.tsx', nameOf('main-', '.js'))
 const files = [
-  // The page asks for the worker by its plain name.
+  // The page loads the worker by its unhashed name.
   ...outputFiles.map(({ path, contents }) => ({
     name: basename(path) === worker ? 'reach.js' : basename(path),
     contents,
@@ -46,11 +46,11 @@ const files = [
 ]
 
 const bytes = files.reduce((sum, { contents }) => sum + gzipSync(contents).length, 0)
-if (bytes > BYTES_MAX) throw new Error(`the page has ${bytes} bytes compressed, and ${BYTES_MAX} are the most`)
+if (bytes > BYTES_MAX) throw new Error(`the dashboard is ${bytes} bytes gzipped, over the budget of ${BYTES_MAX}`)
 
-// Names have hashes: the files of the last build would stay beside these.
+// File names contain hashes, so the files of the previous build would not be overwritten.
 await rm(FOLDER, { recursive: true, force: true })
 await mkdir(FOLDER, { recursive: true })
 for (const { name, contents } of files) await writeFile(join(FOLDER, name), contents)
 await writeNotices(Object.keys(metafile.inputs), FOLDER)
-console.log(`the page has ${Math.round(bytes / 1000)} kB compressed`)
+console.log(`dashboard: ${Math.round(bytes / 1000)} kB gzipped`)

@@ -11,8 +11,8 @@ export interface PageFile {
   readonly br: Buffer
   readonly gzip: Buffer
   readonly etag: string
-  /** Whether the file name has the hash of the content. */
-  readonly isFixed: boolean
+  /** Whether the file name contains a content hash. */
+  readonly isImmutable: boolean
 }
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -22,22 +22,33 @@ const TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 }
 
-/** The folder of the built page: beside the bundled program, or where `build.ts` writes it if the sources are run. */
-const OWN_FOLDER = fileURLToPath(new URL(import.meta.url.endsWith('.ts') ? '../dist/page' : 'page', import.meta.url))
+/**
+ * The directory of the built page: next to the bundled program, or the output of `build.ts` when running from source.
+ */
+const DEFAULT_FOLDER = fileURLToPath(
+  new URL(import.meta.url.endsWith('.ts') ? '../dist/page' : 'page', import.meta.url),
+)
 
-/** The best quality takes a quarter of a second, for which the first visitor would wait, and saves 3 kB. */
-const QUICKLY = { params: { [constants.BROTLI_PARAM_QUALITY]: 6 } }
+/** Maximum Brotli quality would save only 3 kB, and delay the first visitor by a quarter of a second. */
+const FAST_BROTLI = { params: { [constants.BROTLI_PARAM_QUALITY]: 6 } }
 
-/** Reads and compresses all files of the page, by name. They have some 100 kB together. */
-export async function readPage(folder = OWN_FOLDER): Promise<ReadonlyMap<string, PageFile>> {
+/** Reads and compresses all files of the page (about 100 kB in total), keyed by name. */
+export async function readPage(folder = DEFAULT_FOLDER): Promise<ReadonlyMap<string, PageFile>> {
   const files = new Map<string, PageFile>()
   for (const name of await readdir(folder)) {
     const type = TYPES[extname(name)]
     if (type === undefined) continue
     const content = await readFile(join(folder, name))
-    const [br, gzipped] = await Promise.all([promisify(brotliCompress)(content, QUICKLY), promisify(gzip)(content)])
+    const [br, gzipped] = await Promise.all([promisify(brotliCompress)(content, FAST_BROTLI), promisify(gzip)(content)])
     const hash = createHash('sha256').update(content).digest('base64url').slice(0, 16)
-    files.set(name, { type, content, br, gzip: gzipped, etag: `"${hash}"`, isFixed: /-[A-Z0-9]{8}\.\w+$/.test(name) })
+    files.set(name, {
+      type,
+      content,
+      br,
+      gzip: gzipped,
+      etag: `"${hash}"`,
+      isImmutable: /-[A-Z0-9]{8}\.\w+$/.test(name),
+    })
   }
   return files
 }

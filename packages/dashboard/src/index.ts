@@ -1,5 +1,5 @@
 /**
- * The web page of a cluster peer, as a plugin for fastify. It talks to the REST API in the folder above it.
+ * The web dashboard of a cluster peer, as a fastify plugin. It uses the REST API at its parent path.
  *
  * @example
  * ```ts

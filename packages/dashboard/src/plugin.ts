@@ -2,11 +2,11 @@ import type { FastifyPluginAsync, FastifyReply, FastifyRequest } from 'fastify'
 import { type PageFile, readPage } from './files.ts'
 
 export interface DashboardOptions {
-  /** The folder with the files of the page. By default the files of this package. */
+  /** The directory with the built page. Defaults to the one shipped in this package. */
   readonly folder?: string
 }
 
-/** The page loads its own files, and talks to its own server. Other sites cannot embed it. */
+/** The page may only load its own files and call its own server. Other sites cannot embed it. */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -18,7 +18,7 @@ const POLICY = [
   "frame-ancestors 'none'",
 ].join('; ')
 
-/** The worker that looks for another peer when the peer of the page is away. It has no data of the cluster. */
+/** The worker that probes other peers when the serving peer is unreachable. It has no access to cluster data. */
 const REACH = 'reach.js'
 const REACH_POLICY = "default-src 'none'; connect-src http: https:"
 
@@ -29,13 +29,13 @@ const HEADERS = {
 }
 
 const YEAR_SECONDS = 31_536_000
-/** A file whose name has the hash of its content never changes. The others are asked for each time. */
-const cachingOf = ({ isFixed }: PageFile): string =>
-  isFixed ? `public, max-age=${YEAR_SECONDS}, immutable` : 'no-cache'
+/** Files with a content hash in their name never change. All others are revalidated on every load. */
+const cachingOf = ({ isImmutable }: PageFile): string =>
+  isImmutable ? `public, max-age=${YEAR_SECONDS}, immutable` : 'no-cache'
 
 /**
- * Serves the page at `/ui/`. Its files have no secrets, so that they need no credentials: the page asks for these when the
- * API does. All addresses are relative, for proxies that have the peer below a path.
+ * Serves the dashboard at `/ui/`. The static files contain no secrets and need no authentication; the page asks for
+ * credentials when the API requires them. All URLs are relative, so it works behind a reverse proxy with a path prefix.
  */
 export const dashboard: FastifyPluginAsync<DashboardOptions> = async (app, { folder }) => {
   let files: Promise<ReadonlyMap<string, PageFile>> | undefined

@@ -22,37 +22,37 @@ const cluster = (...peers: PeerOverview[]): ClusterOverview => ({
   peers,
 })
 const titles = (overview: ClusterOverview) => findingsOf(overview, NOW).map(({ title }) => title)
-const silent = { error: 'refused', status: undefined, work: undefined, usedBytes: undefined, freeBytes: undefined }
+const unreachable = { error: 'refused', status: undefined, work: undefined, usedBytes: undefined, freeBytes: undefined }
 
-test('a cluster that is well has no findings, also while it works', () => {
+test('a healthy cluster has no findings, even with pins in progress', () => {
   const oldest = BigInt(NOW - 60_000) * 1_000_000n
   const busy = peer('b', { work: { queued: 3, pinning: 2, failed: 0, unpinning: 1, oldest } })
   expect(titles(cluster(peer('a'), busy))).toEqual([])
 })
 
-test('what stops the cluster comes before what only needs a look', () => {
+test('critical findings come before warnings', () => {
   const leaderless = { ready: false, role: 'candidate', leader: undefined } as const
   const status = (of: PeerOverview) => of.status && { ...of.status, ...leaderless }
   const a = peer('a', { status: status(peer('a')), freeBytes: 0n })
-  const found = findingsOf(cluster(a, peer('b', silent), peer('c', silent)), NOW)
-  expect(found[0]?.title).toBe('There is no leader, so that nothing can be changed')
+  const found = findingsOf(cluster(a, peer('b', unreachable), peer('c', unreachable)), NOW)
+  expect(found[0]?.title).toBe('No leader: the cluster cannot accept writes')
   expect(found[0]?.fix).toContain('2 of 3')
   expect(found.map(({ level }) => level)).toEqual(['bad', 'bad', 'bad', 'warn'])
 })
 
 test.each<[string, ClusterOverview]>([
-  ['b does not answer', cluster(peer('a'), peer('b', silent))],
-  ['IPFS of b does not answer', cluster(peer('a'), peer('b', { ipfsError: 'refused' }))],
-  ['b has only 4 B left', cluster(peer('a'), peer('b', { usedBytes: 96n, freeBytes: 4n }))],
+  ['b is unreachable', cluster(peer('a'), peer('b', unreachable))],
+  ['IPFS on b is unreachable', cluster(peer('a'), peer('b', { ipfsError: 'refused' }))],
+  ['b has only 4 B free', cluster(peer('a'), peer('b', { usedBytes: 96n, freeBytes: 4n }))],
   ['b is full', cluster(peer('a'), peer('b', { state: 'full', usedBytes: 96n, freeBytes: 4n }))],
   ['2 pins are under-replicated', { ...cluster(peer('a')), replicas: { underReplicated: 2, unavailable: 0 } }],
   ['3 pins are unavailable', { ...cluster(peer('a')), replicas: { underReplicated: 3, unavailable: 3 } }],
   [
-    '2 copies could not be made',
+    '2 replicas failed to pin',
     cluster(peer('a', { work: { queued: 0, pinning: 0, failed: 2, unpinning: 0, oldest: undefined } })),
   ],
   [
-    'A pin has waited 2 hours for its copy',
+    'A pin has been pending for 2 hours',
     cluster(
       peer('a', { work: { queued: 1, pinning: 0, failed: 0, unpinning: 0, oldest: BigInt(NOW - 7.3e6) * 1_000_000n } }),
     ),
@@ -67,10 +67,10 @@ test('unavailable pins are red, under-replicated ones amber, and each links to i
   ])
 })
 
-test.each([silent, { ipfsError: 'refused' }])('a peer in maintenance is no finding, also with %j', (down) => {
+test.each([unreachable, { ipfsError: 'refused' }])('a peer in maintenance causes no finding, even with %j', (down) => {
   expect(titles(cluster(peer('a'), peer('b', { ...down, state: 'maintenance' })))).toEqual([])
 })
 
-test('a Go peer, which tells nothing of itself, is no finding', () => {
-  expect(titles(cluster(peer('a'), peer('go', { ...silent, error: '' })))).toEqual([])
+test('a Go peer, which reports no details, causes no finding', () => {
+  expect(titles(cluster(peer('a'), peer('go', { ...unreachable, error: '' })))).toEqual([])
 })

@@ -7,17 +7,17 @@ const line = (peer: string, free: (hour: number) => number, hours = 10) => ({
   points: Array.from({ length: hours }, (_, hour) => [hour * HOUR, free(hour)] as const),
 })
 
-test('the peer that is full first counts', () => {
+test('forecasts the peer that fills up first', () => {
   const histories = [line('a', (hour) => 1_000 - 10 * hour), line('b', (hour) => 500 - 10 * hour)]
   expect(fullIn(histories, 9 * HOUR)).toBeCloseTo(41 * HOUR, -3)
   expect(fullIn(histories, 10 * HOUR)).toBeCloseTo(40 * HOUR, -3)
 })
 
-test('peers that get no fuller are never full', () => {
+test('peers whose free space is not shrinking never fill up', () => {
   expect(fullIn([line('a', () => 5), line('b', (hour) => hour)], 9 * HOUR)).toBe(Number.POSITIVE_INFINITY)
 })
 
-test('a few points tell nothing', () => {
+test('makes no forecast from too few points', () => {
   expect(fullIn([], 0)).toBeUndefined()
   expect(fullIn([line('a', (hour) => 9 - hour, 3)], 0)).toBeUndefined()
 })

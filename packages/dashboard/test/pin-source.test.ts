@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { type PinFilter, PinSource } from '../src/page/pin-source.ts'
 
 const ALL: PinFilter = { search: '', holder: '', state: '', isNewestFirst: false }
-/** In the order of the list. */
+/** In list order. */
 const cids = Array.from({ length: 350 }, (_, i) => {
   const digits = [i % 32, Math.floor(i / 32)].map((digit) => 'abcdefghijklmnopqrstuvwxyz234567'[digit] ?? 'a')
   return `bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s${digits.join('')}zy`
@@ -27,7 +27,7 @@ const open = async (filter: PinFilter) => {
 }
 const nameAt = (source: PinSource, row: number) => source.row(row)?.name
 
-test('only the pages are read that are shown, wherever they are', async () => {
+test('loads only the visible pages, at any offset', async () => {
   const { api, source } = await open(ALL)
   source.show(305, 320)
   await eventually(() => expect(nameAt(source, 310)).toBe('pin 310'))
@@ -36,11 +36,11 @@ test('only the pages are read that are shown, wherever they are', async () => {
   expect(api.calls.filter((call) => call.startsWith('pins'))).toHaveLength(1)
 })
 
-test('of a search the pages follow each other, until all are known', async () => {
+test('loads search results page by page until the end', async () => {
   const { source } = await open({ ...ALL, search: 'PIN' })
   expect(source.hasMore).toBe(true)
   source.show(0, 12)
-  // Rows are there as they arrive, so the first row does not show that the page is whole.
+  // Rows appear as they arrive, so having the first row does not mean that the page is complete.
   await eventually(() => expect(source.isLoading).toBe(false))
   expect([nameAt(source, 0), source.count(350), source.hasMore]).toEqual(['pin 0 seventh', 100, true])
   source.show(90, 349)
@@ -48,7 +48,7 @@ test('of a search the pages follow each other, until all are known', async () =>
   expect([source.count(350), nameAt(source, 349)]).toEqual([350, 'pin 349'])
 })
 
-test('what a search has found is there while it goes on', async () => {
+test('shows search results while the search is still running', async () => {
   const { api, source } = await open({ ...ALL, search: 'seventh' })
   const all = api.pins.bind(api)
   const rest = Promise.withResolvers<void>()
@@ -65,7 +65,7 @@ test('what a search has found is there while it goes on', async () => {
   await eventually(() => expect([source.count(0), source.hasMore]).toEqual([50, false]))
 })
 
-test('rows stay while the list is read again, and then are as they are now', async () => {
+test('keeps the old rows during a reload, then replaces them', async () => {
   const { api, source } = await open({ ...ALL, search: 'seventh' })
   source.show(0, 20)
   await eventually(() => expect(source.count(0)).toBe(50))
@@ -74,7 +74,7 @@ test('rows stay while the list is read again, and then are as they are now', asy
   expect([source.count(0), nameAt(source, 0)]).toEqual([49, 'pin 7 seventh'])
 })
 
-test('a list that broke off goes on', async () => {
+test('resumes a listing that failed midway', async () => {
   const { api, source } = await open({ ...ALL, search: 'seventh' })
   api.failNext('pins', new Error('away'))
   source.start()
@@ -83,7 +83,7 @@ test('a list that broke off goes on', async () => {
   expect([source.error, source.count(0)]).toEqual([undefined, 50])
 })
 
-test('how pins are is asked of those that are shown; of those that are done, once', async () => {
+test('fetches statuses only for visible pins, and only once for settled pins', async () => {
   const { api, source } = await open(ALL)
   const [done = '', failed = ''] = cids
   const status: PeerPinStatus = {
@@ -94,9 +94,9 @@ test('how pins are is asked of those that are shown; of those that are done, onc
   source.show(0, 1)
   await eventually(() => expect(source.statuses.size).toBe(2))
   api.calls.length = 0
-  await source.look(false)
+  await source.pollStatuses(false)
   expect(api.calls).toEqual([`status ${failed} false`])
-  await source.look(true)
+  await source.pollStatuses(true)
   expect(api.calls).toContain(`status ${done} false`)
 })
 

@@ -19,7 +19,7 @@ const serve = async (prefix = '') => {
   return app
 }
 
-test('the page may load and ask only what is on its own server', async () => {
+test('the content security policy restricts the page to its own server', async () => {
   const { statusCode, headers } = await (await serve()).inject('/ui/')
   expect(statusCode).toBe(200)
   expect(headers['content-type']).toBe('text/html; charset=utf-8')
@@ -28,14 +28,14 @@ test('the page may load and ask only what is on its own server', async () => {
   expect(headers['cache-control']).toBe('no-cache')
 })
 
-test('only the worker that looks for other peers may ask other servers, and it may do nothing else', async () => {
+test('only the failover worker may contact other servers, and it may do nothing else', async () => {
   const app = await serve()
   const policyOf = async (url: string) => (await app.inject(url)).headers['content-security-policy']
   expect(await policyOf('/ui/reach.js')).toBe("default-src 'none'; connect-src http: https:")
   expect(await policyOf('/ui/main-ABCD2345.js')).toContain("connect-src 'self';")
 })
 
-test('below a path of a proxy all addresses are relative', async () => {
+test('all URLs are relative, so that a path prefix works', async () => {
   const app = await serve('/cluster')
   const { statusCode, headers } = await app.inject('/cluster/ui')
   expect([statusCode, new URL(headers.location ?? '', 'http://host/cluster/ui').pathname]).toEqual([
@@ -44,7 +44,7 @@ test('below a path of a proxy all addresses are relative', async () => {
   ])
 })
 
-test('files are sent as small as the browser can read them, and once', async () => {
+test('serves files with the best accepted compression and with cache headers', async () => {
   const app = await serve()
   const get = (headers: Record<string, string>) => app.inject({ url: '/ui/main-ABCD2345.js', headers })
   expect((await get({})).body).toBe(SCRIPT)

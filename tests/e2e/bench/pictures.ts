@@ -59,7 +59,7 @@ async function photograph(browser: Browser, [own, , last]: readonly Peer[], site
   }
   const see = (text: string | RegExp) => (page: Page) => page.getByText(text).first().waitFor()
   await take('overview', '', async (page) => {
-    await see('All is well')(page)
+    await see('Cluster is healthy')(page)
     await page.locator('.chart').waitFor({ timeout: 60_000 })
   })
   await take('pins', 'pins', see('2 replicas'))
@@ -68,7 +68,7 @@ async function photograph(browser: Browser, [own, , last]: readonly Peer[], site
   await fetch(`${own.restUrl}/pins/${NOBODY_HAS}?name=film`, { method: 'POST' })
   await take('stuck', `pins/${NOBODY_HAS}`, async (page) => {
     await page
-      .getByText(/nobody seems to have/)
+      .getByText(/seems to have/)
       .first()
       .waitFor({ timeout: 90_000 })
   })
@@ -78,9 +78,9 @@ async function photograph(browser: Browser, [own, , last]: readonly Peer[], site
       .getByLabel('Choose files')
       .setInputFiles([photo('entrance.jpg', 1_500_000), photo('shelves.jpg', 1_200_000)])
     await see('Added')(page)
-    await page.getByText('has it').nth(1).waitFor()
+    await page.getByText(/^Pinned$/).nth(1).waitFor()
   })
-  await take('peers', 'peers', see('Every peer reaches every other one.'))
+  await take('peers', 'peers', see('All peers can reach each other.'))
   await take('peer', `peers/${last.id}`, see('Safe to wipe its disk'))
   await last.kill()
   await take('attention', '', see(/pins are under-replicated/))

@@ -9,15 +9,15 @@ import { TestCluster } from '../src/cluster.ts'
 import type { Peer } from '../src/peer.ts'
 
 if (CHROMIUM === undefined)
-  console.log('the dashboard is not tested: no chromium on the PATH (apt-get install chromium)')
+  console.log('skipping the dashboard tests: no chromium on the PATH (apt-get install chromium)')
 
 const USER = { user: 'alice', password: 'correct horse' }
 const AUTH = { authorization: `Basic ${btoa(`${USER.user}:${USER.password}`)}` }
-const EVIL = '<img src=x onerror=document.title=1>'
+const XSS = '<img src=x onerror=document.title=1>'
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 
-/** What axe finds. */
-interface Fault {
+/** An accessibility violation reported by axe. */
+interface Violation {
   readonly id: string
   readonly impact: string
   readonly nodes: readonly { readonly html: string }[]
@@ -28,7 +28,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
   let browser: Browser
   let page: Page
   const errors: string[] = []
-  /** Of what was added. */
+  /** The CID of the uploaded content. */
   let cid = ''
 
   const peerAt = (index: number): Peer => {
@@ -36,24 +36,24 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     if (peer === undefined) throw new Error(`no peer ${index}`)
     return peer
   }
-  const ask = (path: string, method = 'GET') => fetch(`${peerAt(0).restUrl}${path}`, { method, headers: AUTH })
-  const open = (place: string) => page.goto(`${peerAt(0).restUrl}/ui/#/${place}`)
+  const api = (path: string, method = 'GET') => fetch(`${peerAt(0).restUrl}${path}`, { method, headers: AUTH })
+  const open = (path: string) => page.goto(`${peerAt(0).restUrl}/ui/#/${path}`)
   const see = (text: string | RegExp) => page.getByText(text).first().waitFor()
   const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
 
-  /** The state of a pin in the list, once it has this colour and text. */
+  /** Waits until a pin's badge in the list has this level and text. */
   const badgeOf = (name: string, level: string, text: string | RegExp) =>
     page.getByRole('row').filter({ hasText: name }).locator(`.badge.${level}`, { hasText: text }).waitFor()
 
   const login = async (password: string) => {
-    await page.getByLabel('User').fill(USER.user)
+    await page.getByLabel('Username').fill(USER.user)
     await page.getByLabel('Password').fill(password)
     await press('Log in')
   }
 
-  /** Serious faults of the page as it is, for people who cannot see it, or use no mouse. */
-  const faults = async (): Promise<readonly string[]> => {
-    const found = await page.evaluate<Fault[]>(`${AXE}; axe.run().then(({ violations }) => violations)`)
+  /** The serious accessibility violations on the current page. */
+  const violations = async (): Promise<readonly string[]> => {
+    const found = await page.evaluate<Violation[]>(`${AXE}; axe.run().then(({ violations }) => violations)`)
     return found
       .filter(({ impact }) => impact === 'serious' || impact === 'critical')
       .map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`)
@@ -75,9 +75,9 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     page = await browser.newPage({ viewport: { width: 1280, height: 900 } })
     page.setDefaultTimeout(20_000)
     page.on('pageerror', (err) => errors.push(err.message))
-    // The browser itself says of each request that fails that it did.
-    page.on('console', (said) => {
-      if (said.type() === 'error' && !said.text().startsWith('Failed to load resource')) errors.push(said.text())
+    // The browser itself logs every failed request, so ignore those.
+    page.on('console', (entry) => {
+      if (entry.type() === 'error' && !entry.text().startsWith('Failed to load resource')) errors.push(entry.text())
     })
   })
 
@@ -86,61 +86,61 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await cluster?.[Symbol.asyncDispose]()
   })
 
-  it('asks who it is, and keeps no password', async () => {
+  it('requires a login and stores no password', async () => {
     await open('')
     await login('wrong')
-    await see('This user and password do not fit.')
-    expect(await faults()).toEqual([])
+    await see('Wrong username or password.')
+    expect(await violations()).toEqual([])
     await login(USER.password)
-    await see('All is well')
+    await see('Cluster is healthy')
     expect(JSON.stringify(await page.context().storageState())).not.toContain(USER.password)
-    expect(await faults()).toEqual([])
+    expect(await violations()).toEqual([])
   })
 
-  it('adds a file, and shows how its copies are made; HTML in names is text', async () => {
+  it('adds files, shows their replication, and renders HTML in names as text', async () => {
     await open('add')
-    await page.getByLabel('Name of the pin').fill(EVIL)
+    await page.getByLabel('Pin name').fill(XSS)
     const files = [
       { name: 'a file.txt', mimeType: 'text/plain', buffer: Buffer.from('content') },
       { name: '100% ü+.txt', mimeType: 'text/plain', buffer: Buffer.alloc(100_000, 1) },
     ]
     await page.getByLabel('Choose files').setInputFiles(files)
     await see('Added')
-    await see('has it')
-    expect(await faults()).toEqual([])
-    await page.getByRole('link', { name: 'Show the pin' }).click()
-    await page.getByRole('heading', { name: EVIL }).waitFor()
+    await see(/^Pinned$/)
+    expect(await violations()).toEqual([])
+    await page.getByRole('link', { name: 'View pin' }).click()
+    await page.getByRole('heading', { name: XSS }).waitFor()
     expect(await page.locator('img[src=x]').count()).toBe(0)
     const [download] = await Promise.all([
       page.waitForEvent('download'),
       page.getByRole('link', { name: '100% ü+.txt' }).click(),
     ])
     expect(readFileSync(await download.path())).toEqual(Buffer.alloc(100_000, 1))
-    expect(await faults()).toEqual([])
+    expect(await violations()).toEqual([])
   })
 
-  it('keeps what was entered when the login expires', async () => {
+  it('keeps form input when the session expires', async () => {
     cid = new URL(page.url()).hash.split('/').at(-1) ?? ''
-    await press('Change')
+    await press('Edit')
     await page.getByLabel('Name').fill('mine')
     await page.context().clearCookies()
-    await see('This cluster wants to know who you are.')
+    await see('This cluster requires authentication.')
     await login(USER.password)
-    await page.getByText('This cluster wants to know who you are.').waitFor({ state: 'detached' })
+    await page.getByText('This cluster requires authentication.').waitFor({ state: 'detached' })
     expect(await page.getByLabel('Name').inputValue()).toBe('mine')
   })
 
-  it('changes a pin, but not what somebody else has changed meanwhile', async () => {
-    await see(/will hold it/)
-    expect(await faults()).toEqual([])
-    await ask(`/pins/${cid}?name=theirs&meta-html=${encodeURIComponent(EVIL)}`, 'POST')
+  it('edits a pin without overwriting a concurrent change', async () => {
+    await see(/Will be allocated to/)
+    expect(await violations()).toEqual([])
+    await api(`/pins/${cid}?name=theirs&meta-html=${encodeURIComponent(XSS)}`, 'POST')
     await press('Save')
-    await see('Somebody has changed this pin meanwhile.')
+    await see('This pin was changed while you were editing it.')
     expect(await page.getByLabel('Name').inputValue()).toBe('theirs')
     await page.getByLabel('Name').fill('mine')
     await press('Save')
     await page.getByRole('heading', { name: 'mine' }).waitFor()
-    expect(await (await ask(`/allocations/${cid}`)).json()).toMatchObject({ name: 'mine', metadata: { html: EVIL } })
+    expect(await (await api(`/allocations/${cid}`)).json()).toMatchObject({ name: 'mine', metadata: { html: XSS } })
   })
 
   it('pins a new version with the options of the old one', async () => {
@@ -151,43 +151,43 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await page.getByRole('heading', { name: 'mine' }).waitFor()
     await press('Unpin')
     await page.getByRole('dialog').getByRole('button', { name: 'Unpin' }).click()
-    await see('This is not pinned.')
+    await see('This CID is not pinned.')
     await press('Undo')
     // Pinning the CID again would not bring this option back.
     await see('Update of')
     await press('Unpin')
     await page.getByRole('dialog').getByRole('button', { name: 'Unpin' }).click()
-    await see('This is not pinned.')
+    await see('This CID is not pinned.')
   })
 
-  it('finds pins, unpins those that are selected, and brings them back', async () => {
+  it('searches pins, unpins a selection, and undoes the unpin', async () => {
     await open('pins')
     await page.getByLabel('Search pins').fill('ONERROR')
-    // The search begins after a pause, and replaces the list. The list before it has one pin, too.
+    // The search is debounced and replaces the list. The previous list also has one pin, so wait for the URL.
     await page.waitForURL(/search=ONERROR/)
     await page.getByLabel('Select mine').waitFor()
     await see('1 pin')
-    await page.getByLabel('Select all that were read so far').check()
+    await page.getByLabel('Select all loaded pins').check()
     expect(await page.getByLabel('Select mine').isChecked()).toBe(true)
-    expect(await faults()).toEqual([])
+    expect(await violations()).toEqual([])
     await press('Unpin')
     await page.getByRole('dialog').getByRole('button', { name: 'Unpin' }).click()
-    await see('No pin matches.')
-    expect((await ask(`/allocations/${cid}`)).status).toBe(404)
-    const [operation = ''] = (await (await ask('/history/operations')).text()).split('\n')
+    await see('No matching pins.')
+    expect((await api(`/allocations/${cid}`)).status).toBe(404)
+    const [operation = ''] = (await (await api('/history/operations')).text()).split('\n')
     expect(JSON.parse(operation)).toMatchObject({
       command: 'dashboard',
       user: USER.user,
       held_until: expect.any(String),
     })
-    // There is one for the unpin before, too.
+    // The earlier unpin has an Undo button too.
     await page.getByRole('button', { name: 'Undo' }).last().click()
-    await see('1 pin is back.')
+    await see('Restored 1 pin.')
     await page.getByRole('link', { name: 'mine' }).waitFor()
-    expect(await (await ask(`/allocations/${cid}`)).json()).toMatchObject({ name: 'mine', metadata: { html: EVIL } })
+    expect(await (await api(`/allocations/${cid}`)).json()).toMatchObject({ name: 'mine', metadata: { html: XSS } })
   })
 
-  it('keeps the structure of a folder that is dropped or chosen', async () => {
+  it('preserves the structure of a dropped or selected directory', async () => {
     const folder = join(cluster.folder, 'photos')
     await mkdir(join(folder, 'summer'), { recursive: true })
     await writeFile(join(folder, 'all.txt'), 'all')
@@ -195,23 +195,23 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     const added = async () => {
       await see('Added')
       await see('photos/summer/sea.txt')
-      await page.getByRole('link', { name: 'Show the pin' }).click()
+      await page.getByRole('link', { name: 'View pin' }).click()
       await page.getByRole('heading', { name: 'photos' }).waitFor()
       return page.url()
     }
-    const begin = async () => {
+    const openAddPage = async () => {
       await open('add')
-      // What was added before is not shown any more.
+      // Reload to clear the previous upload.
       await page.reload()
     }
-    await begin()
-    await page.getByLabel('Choose a folder').setInputFiles(folder)
+    await openAddPage()
+    await page.getByLabel('Choose a directory').setInputFiles(folder)
     const chosen = await added()
     await press('summer')
     await page.getByRole('link', { name: 'sea.txt' }).waitFor()
 
-    await begin()
-    const { x, y } = (await page.getByText('Drop files or folders here').boundingBox()) ?? { x: 0, y: 0 }
+    await openAddPage()
+    const { x, y } = (await page.getByText('Drop files or directories here').boundingBox()) ?? { x: 0, y: 0 }
     const devtools = await page.context().newCDPSession(page)
     const data = { items: [], files: [folder], dragOperationsMask: 1 }
     for (const type of ['dragEnter', 'dragOver', 'drop'] as const)
@@ -219,9 +219,9 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     expect(await added()).toBe(chosen)
   })
 
-  it('pins a CID, and says why that does not come to an end', async () => {
+  it('pins a CID and explains why it is stuck', async () => {
     await open('pins')
-    // Without a mouse.
+    // Keyboard only.
     const entry = page.locator('dialog input:focus')
     await page.getByRole('button', { name: 'Pin', exact: true }).press('Enter')
     await entry.waitFor()
@@ -233,83 +233,83 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await page.keyboard.type('https://gateway.example/ipfs/bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy')
     await page.keyboard.press('Tab')
     await page.keyboard.type('lost')
-    await see(/will hold it/)
+    await see(/Will be allocated to/)
     await page.getByRole('dialog').getByRole('button', { name: 'Pin' }).press('Enter')
     await page.getByRole('heading', { name: 'lost' }).waitFor()
     await see(/blocks so far/)
-    await press('Try again')
-    await see('It is tried again.')
+    await press('Recover')
+    await see('Retrying 1 pin.')
     await open('pins')
-    await page.getByLabel('State').selectOption('Being copied')
-    await see('1 pin')
+    await page.getByLabel('Status').selectOption('In progress')
+    await see(/^1 pin$/)
     await page.getByRole('link', { name: 'lost' }).waitFor()
-    await page.getByLabel('State').selectOption('Expire within a week')
-    await see('No pin matches.')
+    await page.getByLabel('Status').selectOption('Expiring within a week')
+    await see('No matching pins.')
   })
 
-  it('counts, lists and colours a pin that nobody has as unavailable, and shows sizes', async () => {
+  it('counts, lists and colours a pin without any replica as unavailable, and shows sizes', async () => {
     await open('')
     await page.getByRole('link', { name: 'Show: 1 pin is unavailable' }).click()
     await badgeOf('lost', 'bad', /^0 of 2 pinned/)
     expect(await page.getByRole('link', { name: 'mine' }).count()).toBe(0)
-    await page.getByLabel('State').selectOption('All pins')
+    await page.getByLabel('Status').selectOption('All pins')
     await page.getByRole('row').filter({ hasText: 'mine' }).getByText('100 kB').waitFor()
-    expect(await faults()).toEqual([])
+    expect(await violations()).toEqual([])
   })
 
-  it('leads from the pin errors to a pin that is being retried', async () => {
+  it('links from the pin errors to a pin that is being retried', async () => {
     await page.route('**/overview', async (route) => {
-      const body = (await (await ask('/overview')).text()).replace('"failed":0', '"failed":1')
+      const body = (await (await api('/overview')).text()).replace('"failed":0', '"failed":1')
       await route.fulfill({ body, contentType: 'application/json' })
     })
     await open('')
-    await page.getByRole('link', { name: 'Show: 1 copy could not be made' }).click()
-    await see('No pin matches.')
-    expect(await faults()).toEqual([])
-    await page.getByRole('link', { name: 'Being copied' }).click()
+    await page.getByRole('link', { name: 'Show: 1 replica failed to pin' }).click()
+    await see('No matching pins.')
+    expect(await violations()).toEqual([])
+    await page.getByRole('link', { name: 'In progress' }).click()
     await page.getByRole('link', { name: 'lost' }).waitFor()
     await page.unrouteAll({ behavior: 'wait' })
   })
 
-  it('claims no health before the peer has counted replicas', async () => {
+  it('does not report a healthy cluster before replicas are counted', async () => {
     await page.route('**/overview', async (route) => {
-      const { replicas: _, ...uncounted } = (await (await ask('/overview')).json()) as Record<string, unknown>
+      const { replicas: _, ...uncounted } = (await (await api('/overview')).json()) as Record<string, unknown>
       await route.fulfill({ json: uncounted })
     })
     await open('')
     await see('Counting replicas…')
     await see('not counted yet')
-    expect(await page.getByText('All is well').count()).toBe(0)
+    expect(await page.getByText('Cluster is healthy').count()).toBe(0)
     await page.unrouteAll({ behavior: 'wait' })
   })
 
-  it('shows the peers and who reaches whom, also on a phone and in the dark', async () => {
+  it('shows peers and their connectivity, also on a phone in dark mode', async () => {
     await page.setViewportSize({ width: 390, height: 844 })
     await page.emulateMedia({ colorScheme: 'dark' })
     await open('peers')
-    await see('Every peer reaches every other one.')
-    expect(await faults()).toEqual([])
+    await see('All peers can reach each other.')
+    expect(await violations()).toEqual([])
     await page.getByRole('row').getByRole('link', { name: 'peer1' }).click()
     await see('entries applied')
     await see(/^Safe to stop$/)
     await see(/IPFS Cluster is READY/)
     await page.getByLabel('Search settings').fill('restapi.basic_auth')
     await see('XXX_hidden_XXX')
-    expect(await faults()).toEqual([])
+    expect(await violations()).toEqual([])
     const widths = await page.evaluate<number[]>('[document.documentElement.scrollWidth, innerWidth]')
     expect(widths[0]).toBe(widths[1])
     await page.setViewportSize({ width: 1280, height: 900 })
   })
 
-  it('drains a peer after it has told what will move, and takes that back', async () => {
+  it('previews a drain, drains the peer, and undrains it', async () => {
     const holders = async () =>
-      ((await (await ask(`/allocations/${cid}`)).json()) as { allocations: string[] }).allocations
+      ((await (await api(`/allocations/${cid}`)).json()) as { allocations: string[] }).allocations
     const [holder = ''] = await holders()
-    const adminStates = async () => (await ask('/peers/admin-state')).text()
+    const adminStates = async () => (await api('/peers/admin-state')).text()
     await open(`peers/${holder}`)
     await press('Drain')
-    await see(/pins? moves? to other peers/)
-    expect(await faults()).toEqual([])
+    await see(/pins? will move to other peers/)
+    expect(await violations()).toEqual([])
     expect(await adminStates()).toBe('')
     await page.getByRole('dialog').getByRole('button', { name: 'Drain' }).click()
     await see(/is drained\./)
@@ -317,41 +317,41 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     expect(await holders()).not.toContain(holder)
     await page.getByRole('dialog').locator('footer button').click()
     await open('peers')
-    await page.getByRole('row').filter({ hasText: 'draining' }).getByRole('link').click()
-    await press('Give it pins again')
-    await page.getByRole('button', { name: 'Give it pins again' }).waitFor({ state: 'detached' })
+    await page.getByRole('row').filter({ hasText: 'Draining' }).getByRole('link').click()
+    await press('Undrain')
+    await page.getByRole('button', { name: 'Undrain' }).waitFor({ state: 'detached' })
     expect(await adminStates()).toBe('')
   })
 
-  it('shows stuck pins of a removal, and does not take a broken stream for success', async () => {
+  it('shows the stuck pins of a removal, and does not treat a truncated stream as success', async () => {
     const stuck = { count: 3, examples: [{ cid, name: 'mine', why: 'no peer has room for 100 kB' }] }
     const progress = { removed: false, moved: 1, pending: 3, short: 0, why: '', stuck, waiting_for: 'a quorum' }
     await page.route('**/remove', (route) => route.fulfill({ body: `${JSON.stringify(progress)}\n` }))
     await press('Remove')
     await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()
-    for (const text of ['3 pins cannot move', 'no peer has room', 'Waiting for: a quorum', 'The progress broke off'])
+    for (const text of ['3 pins cannot move', 'no peer has room', 'Waiting for: a quorum', 'updates were interrupted'])
       await see(text)
-    expect(await faults()).toEqual([])
+    expect(await violations()).toEqual([])
     await page.keyboard.press('Escape')
     await page.unrouteAll({ behavior: 'wait' })
   })
 
-  it('waits for its own peer while a window is open, since what was entered would be lost elsewhere', async () => {
+  it('does not fail over while a dialog is open, since its input would be lost', async () => {
     await open('peers')
     await press('Add a peer')
     await see(/--bootstrap .*\/p2p\//)
     await peerAt(0).kill()
-    await see('This peer does not answer.')
+    await see('This peer is unreachable.')
     await page.locator('.banner a', { hasText: 'peer1' }).waitFor()
     peerAt(0).start()
     await peerAt(0).ready()
-    await page.getByText('This peer does not answer.').waitFor({ state: 'detached' })
+    await page.getByText('This peer is unreachable.').waitFor({ state: 'detached' })
     await page.getByRole('dialog').getByRole('button', { name: 'Close' }).click()
   })
 
-  it('goes on at another peer when its own stays away, at the same place and without a login', async () => {
+  it('fails over to another peer when its own stays down, keeping the route and the session', async () => {
     // For the tests that follow: a pin that needs every peer, and one that only this peer holds.
-    await ask(`/pins/${cid}?name=mine&replication=-1`, 'POST')
+    await api(`/pins/${cid}?name=mine&replication=-1`, 'POST')
     const body = new FormData()
     body.append('file', new Blob(['only here']), 'only.txt')
     const add = `${peerAt(0).restUrl}/add?name=only&replication=1&user-allocations=${peerAt(0).id}`
@@ -361,14 +361,14 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
     await badgeOf('only', 'ok', '1 replica')
     await open('peers')
     await peerAt(0).kill()
-    // Whichever of the others answers first.
+    // The page goes to whichever peer responds first.
     await page.waitForURL(({ origin, hash }) => origin !== peerAt(0).restUrl && hash === '#/peers', { timeout: 60_000 })
     await see(/Served by peer[12]/)
-    await see(/peer0 and peer\d do not reach each other|peer\d and peer0 do not reach each other/)
-    expect(await faults()).toEqual([])
+    await see(/peer0 and peer\d cannot reach each other|peer\d and peer0 cannot reach each other/)
+    expect(await violations()).toEqual([])
   })
 
-  it('shows a pin that lacks an unreachable peer in amber, and still serves its content', async () => {
+  it('shows a pin in amber when one of its peers is unreachable, and still serves its content', async () => {
     await page.getByRole('link', { name: 'Overview' }).click()
     await page.getByRole('link', { name: /^Show: \d pins are under-replicated/ }).click()
     await badgeOf('mine', 'warn', '2 of 3 pinned, 1 peer unreachable')
@@ -381,28 +381,28 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard', () => {
       fetch(new URL(`/peers/${peerAt(0).id}/maintenance`, page.url()), { method, headers: AUTH })
     await maintenance('POST')
     await page.getByRole('link', { name: 'Overview' }).click()
-    const row = page.getByRole('row').filter({ hasText: 'in maintenance' })
+    const row = page.getByRole('row').filter({ hasText: 'Maintenance' })
     await row.waitFor()
     expect(await row.locator('.badge.bad').count()).toBe(0)
-    expect(await page.getByText('peer0 does not answer').count()).toBe(0)
+    expect(await page.getByText('peer0 is unreachable').count()).toBe(0)
     await row.getByRole('link').click()
-    await see('It is in maintenance until')
-    expect(await page.getByText('If it is gone for good').count()).toBe(0)
+    await see('This peer is in maintenance until')
+    expect(await page.getByText('If it is permanently lost').count()).toBe(0)
     await maintenance('DELETE')
   })
 
-  it('says it when a peer is gone, warns of its last replicas, and removes it', async () => {
+  it('reports an unreachable peer, warns about its last replicas, and removes it', async () => {
     await page.getByRole('link', { name: 'Overview' }).click()
-    await see('peer0 does not answer')
-    expect(await faults()).toEqual([])
-    await page.getByRole('link', { name: 'Show: peer0 does not answer' }).click()
+    await see('peer0 is unreachable')
+    expect(await violations()).toEqual([])
+    await page.getByRole('link', { name: 'Show: peer0 is unreachable' }).click()
     await press('Remove')
     await see(/may lose (its|their) last replica/)
     await page.getByRole('dialog').getByRole('link', { name: 'only' }).waitFor()
     await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click()
-    await see('peer0 is removed.')
+    await see('peer0 was removed.')
     await page.getByRole('dialog').locator('footer button').click()
-    await see('This peer is no member of the cluster.')
+    await see('This peer is not a member of the cluster.')
   })
 
   it('has no errors in the console', () => expect(errors).toEqual([]))

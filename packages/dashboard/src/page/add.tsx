@@ -1,44 +1,44 @@
 import { STATUS_NAMES } from '@cluster/interface'
 import { useState } from 'preact/hooks'
+import { Badge, Icon, Panel } from './components.tsx'
 import { fileUrl } from './content.tsx'
 import { CopyButton, Field } from './controls.tsx'
-import { levelOf } from './copies.ts'
 import { bytes, peerName } from './format.ts'
 import { attempt } from './notices.tsx'
-import { Badge, Icon, Panel } from './parts.tsx'
 import { usePolled } from './poll.ts'
+import { levelOf } from './replica-status.ts'
 import { to } from './route.ts'
 import { server } from './server.ts'
 import { texts } from './texts.ts'
 import {
-  type Chosen,
   cancelUpload,
   droppedFiles,
   forgetUpload,
+  type SelectedFile,
   startUpload,
   type UploadState,
   upload,
 } from './upload.ts'
 
 const t = texts.add
-/** The most files of an upload that are listed. */
-const SHOWN = 100
+/** Maximum number of files listed for an upload. */
+const MAX_LISTED = 100
 const STATUS_MS = 1_500
 
-const chosenIn = (input: HTMLInputElement): readonly Chosen[] =>
+const selectedIn = (input: HTMLInputElement): readonly SelectedFile[] =>
   [...(input.files ?? [])].map((file) => ({ path: file.webkitRelativePath || file.name, file }))
 
 const DropZone = () => {
   const [isOver, setOver] = useState(false)
   const [name, setName] = useState('')
-  const begin = (files: readonly Chosen[]) => {
+  const start = (files: readonly SelectedFile[]) => {
     if (files.length > 0) startUpload(files, name)
   }
   const drop = (event: DragEvent) => {
     event.preventDefault()
     setOver(false)
     const items = event.dataTransfer?.items
-    if (items !== undefined) void attempt(async () => begin(await droppedFiles(items)))
+    if (items !== undefined) void attempt(async () => start(await droppedFiles(items)))
   }
   return (
     <section
@@ -56,7 +56,7 @@ const DropZone = () => {
       <div class="actions">
         <label class="button main">
           {t.files}
-          <input class="unseen" type="file" multiple onChange={(event) => begin(chosenIn(event.currentTarget))} />
+          <input class="unseen" type="file" multiple onChange={(event) => start(selectedIn(event.currentTarget))} />
         </label>
         <label class="button">
           {t.folder}
@@ -64,7 +64,7 @@ const DropZone = () => {
             class="unseen"
             type="file"
             ref={(input) => input?.setAttribute('webkitdirectory', '')}
-            onChange={(event) => begin(chosenIn(event.currentTarget))}
+            onChange={(event) => start(selectedIn(event.currentTarget))}
           />
         </label>
       </div>
@@ -80,7 +80,7 @@ const Files = ({ files, sent }: UploadState) => {
   let before = 0
   return (
     <ul class="feed files">
-      {files.slice(0, SHOWN).map(({ path, file }) => {
+      {files.slice(0, MAX_LISTED).map(({ path, file }) => {
         const part = file.size === 0 ? 1 : Math.min(1, Math.max(0, (sent - before) / file.size))
         before += file.size
         return (
@@ -94,7 +94,7 @@ const Files = ({ files, sent }: UploadState) => {
           </li>
         )
       })}
-      {files.length > SHOWN && <li>{texts.pins.andMore(files.length - SHOWN)}</li>}
+      {files.length > MAX_LISTED && <li>{texts.pins.andMore(files.length - MAX_LISTED)}</li>}
     </ul>
   )
 }

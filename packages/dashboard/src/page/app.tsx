@@ -1,19 +1,19 @@
 import { type ClusterOverview, errorText, type PeerInfo } from '@cluster/interface'
 import { useEffect } from 'preact/hooks'
 import { AddPage } from './add.tsx'
-import { Elsewhere } from './elsewhere.tsx'
+import { Icon, type IconName } from './components.tsx'
+import { Failover } from './failover.tsx'
 import { peerName } from './format.ts'
 import { Login } from './login.tsx'
 import { attempt, Notices } from './notices.tsx'
 import { OverviewPage } from './overview.tsx'
-import { Icon, type IconName } from './parts.tsx'
 import { PeerPage } from './peer.tsx'
 import { PeersPage } from './peers.tsx'
 import { PinPage } from './pin.tsx'
 import { PinsPage } from './pins.tsx'
 import { usePolled } from './poll.ts'
-import { place, to } from './route.ts'
-import { hasLogin, isAway, needsLogin, server } from './server.ts'
+import { route, to } from './route.ts'
+import { hasLogin, isUnreachable, needsLogin, server } from './server.ts'
 import { texts } from './texts.ts'
 import { ThemeChoice } from './theme.tsx'
 
@@ -28,7 +28,7 @@ const PAGES: readonly { name: PageName; icon: IconName; path: readonly string[] 
 ]
 
 const Navigation = () => {
-  const [current = ''] = place.value.path
+  const [current = ''] = route.value.path
   return (
     <nav aria-label={texts.nav.label}>
       {PAGES.map(({ name, icon, path }) => (
@@ -42,7 +42,7 @@ const Navigation = () => {
 }
 
 const Page = ({ overview, self }: { overview: ClusterOverview; self: PeerInfo | undefined }) => {
-  const [page, item] = place.value.path
+  const [page, item] = route.value.path
   switch (page) {
     case undefined:
       return <OverviewPage overview={overview} />
@@ -65,13 +65,13 @@ const logout = () =>
   attempt(async () => {
     await server.logout()
     hasLogin.value = false
-    // Reloading clears all data of the cluster from the page.
+    // Reloading clears all cluster data from the page.
     location.reload()
   })
 
-/** Each place begins at its top, and the browser has its name for the list of visited ones. */
-const useOwnTop = (): void => {
-  const [page = '', item] = place.value.path
+/** On navigation, scrolls to the top and sets the title for the browser history. */
+const useRouteChange = (): void => {
+  const [page = '', item] = route.value.path
   useEffect(() => {
     const found = PAGES.find(({ path }) => (path[0] ?? '') === page)
     document.title = found === undefined ? texts.product : `${texts.nav[found.name]} – ${texts.product}`
@@ -80,7 +80,7 @@ const useOwnTop = (): void => {
 }
 
 const Frame = () => {
-  useOwnTop()
+  useRouteChange()
   const { value: overview, error } = usePolled((signal) => server.overview({ signal }), OVERVIEW_MS)
   const { value: self } = usePolled((signal) => server.id({ signal }), 60_000)
   return (
@@ -95,28 +95,28 @@ const Frame = () => {
         </a>
         <Navigation />
         <footer>
-          {self && <small>{texts.connection.talksTo(peerName(self.id, self.peername))}</small>}
+          {self && <small>{texts.connection.servedBy(peerName(self.id, self.peername))}</small>}
           {hasLogin.value && (
             <button type="button" class="button" onClick={logout}>
-              {texts.login.leave}
+              {texts.login.logout}
             </button>
           )}
           <ThemeChoice />
         </footer>
       </aside>
       <main id="content" tabIndex={-1}>
-        <div class="said" role="status">
-          {isAway.value && (
+        <div class="announcements" role="status">
+          {isUnreachable.value && (
             <p class="banner">
-              {texts.connection.away}
-              {overview && <Elsewhere overview={overview} self={self?.id} />}
+              {texts.connection.unreachable}
+              {overview && <Failover overview={overview} self={self?.id} />}
             </p>
           )}
         </div>
         {overview !== undefined ? (
           <Page overview={overview} self={self} />
         ) : (
-          <p class="empty">{error === undefined || isAway.value ? texts.loading : errorText(error)}</p>
+          <p class="empty">{error === undefined || isUnreachable.value ? texts.loading : errorText(error)}</p>
         )}
       </main>
       <Notices />
@@ -124,7 +124,7 @@ const Frame = () => {
   )
 }
 
-/** When a login expires, the page stays behind the login dialog, and keeps the input of the user. */
+/** When the session expires, the page stays mounted behind the login dialog, which preserves the user's input. */
 export const App = () => (
   <>
     <Frame />
@@ -132,5 +132,5 @@ export const App = () => (
   </>
 )
 
-/** A button and no link: the part behind the `#` is the place in this page. */
+/** The skip link is a button because the URL fragment is used for routing. */
 const skip = (): void => document.querySelector<HTMLElement>('#content')?.focus()

@@ -13,28 +13,31 @@ export interface SeenChange {
 export const timeOf = ({ change, seenAt }: SeenChange): number | undefined =>
   change.type === 'pin' && change.pin.timestamp !== undefined ? millisOf(change.pin.timestamp) : seenAt
 
-const KEPT = 50
-/** How many changes from before the page was opened are shown, too. */
-const BEFORE = 12
-const AGAIN_MS = 2_000
+const MAX_CHANGES = 50
+/** Number of changes from before the page was opened that are also shown. */
+const BACKFILL = 12
+const RETRY_MS = 2_000
 
 /** The latest changes of the pinset, newest first. */
 export const changes = signal<readonly SeenChange[]>([])
 
 const listeners = new Set<(change: StateChange) => void>()
 
-/** Calls a function with each change. Gives the function that removes the listener. */
+/** Calls the listener for each change. Returns a function that removes the listener. */
 export const onChange = (listener: (change: StateChange) => void): (() => void) => {
   listeners.add(listener)
   return () => listeners.delete(listener)
 }
 
-/** Follows the pinset as long as the page can be seen: a browser has only six connections for all pages of a server. */
+/**
+ * Follows pinset changes only while the page is visible: browsers allow just six connections per server across all
+ * tabs.
+ */
 export async function followChanges(): Promise<never> {
   let since: number | undefined
   let openedAt: number | undefined
   for (;;) {
-    await shown()
+    await whenVisible()
     const hidden = new AbortController()
     const onHidden = () => document.hidden && hidden.abort()
     document.addEventListener('visibilitychange', onHidden)
@@ -43,42 +46,42 @@ export async function followChanges(): Promise<never> {
         const { appliedIndex } = await server.ready({ signal: hidden.signal })
         const before = await latestPins(hidden.signal)
         openedAt = appliedIndex
-        since = before === undefined ? Math.max(1, appliedIndex - BEFORE) : appliedIndex
+        since = before === undefined ? Math.max(1, appliedIndex - BACKFILL) : appliedIndex
         changes.value = before ?? []
       }
       for await (const change of server.changes({ since, signal: hidden.signal })) {
         since = change.index
         const seenAt = change.index > openedAt ? Date.now() : undefined
-        // A `replaced` from before the page was opened only means that older changes are not known any more.
+        // A `replaced` event from before the page was opened only means that older changes are no longer available.
         if (change.type !== 'replaced' || seenAt !== undefined)
-          changes.value = [{ change, seenAt }, ...changes.value].slice(0, KEPT)
+          changes.value = [{ change, seenAt }, ...changes.value].slice(0, MAX_CHANGES)
         if (seenAt !== undefined) for (const listener of listeners) listener(change)
       }
     } catch {
-      // The error is ignored: the banner already shows that the peer is away.
+      // Ignored: the banner already shows that the peer is unreachable.
     }
     document.removeEventListener('visibilitychange', onHidden)
-    await new Promise((resolve) => setTimeout(resolve, AGAIN_MS))
+    await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
   }
 }
 
-/** The newest pins, of a pinset that can be sorted quickly. */
+/** The newest pins, or undefined if the pinset is too large to sort quickly. */
 async function latestPins(signal: AbortSignal): Promise<readonly SeenChange[] | undefined> {
   if ((await server.overview({ signal })).pins > SORTED_MAX) return undefined
-  const pins = await Array.fromAsync(server.allocations(PinType.all, { limit: BEFORE, isNewestFirst: true, signal }))
+  const pins = await Array.fromAsync(server.allocations(PinType.all, { limit: BACKFILL, isNewestFirst: true, signal }))
   return pins.map((pin) => ({ change: { type: 'pin', index: 0, pin }, seenAt: undefined }))
 }
 
-/** Resolves when the page is visible, and no login is needed. */
-const shown = (): Promise<void> =>
+/** Resolves when the page is visible and no login is needed. */
+const whenVisible = (): Promise<void> =>
   new Promise((resolve) => {
     let stop = () => {}
-    const look = () => {
+    const check = () => {
       if (document.hidden || needsLogin.value) return
-      document.removeEventListener('visibilitychange', look)
+      document.removeEventListener('visibilitychange', check)
       queueMicrotask(() => stop())
       resolve()
     }
-    document.addEventListener('visibilitychange', look)
-    stop = effect(look)
+    document.addEventListener('visibilitychange', check)
+    stop = effect(check)
   })

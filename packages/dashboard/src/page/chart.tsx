@@ -4,7 +4,7 @@ import { bytes, dateTime } from './format.ts'
 const WIDTH = 600
 const HEIGHT = 140
 
-/** Lines over time, one for each peer, from zero up. */
+/** A time series chart with one line per peer. The y-axis starts at zero. */
 export const Chart = ({
   histories,
   nameOf,

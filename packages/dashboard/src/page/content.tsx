@@ -1,30 +1,30 @@
 import { type ContentEntry, errorText } from '@cluster/interface'
 import { useState } from 'preact/hooks'
+import { Empty, Icon, Panel } from './components.tsx'
 import { bytes } from './format.ts'
 import { useOnce } from './once.ts'
-import { Empty, Icon, Panel } from './parts.tsx'
 import { API, server } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.content
-/** A folder may have a million files. */
-const SHOWN = 500
+/** Maximum entries listed, since a directory may have a million files. */
+const MAX_LISTED = 500
 
-/** Where a file can be had from this peer. */
+/** The URL for downloading a file from this peer. */
 export const fileUrl = (path: readonly string[]): string =>
   new URL(`content/ipfs/${path.map(encodeURIComponent).join('/')}`, API).href
 
-/** The entries of a folder, or the file itself. */
+/** The entries of a directory, or the file itself. */
 async function listingOf(path: string, signal: AbortSignal) {
   const entries: ContentEntry[] = []
   for await (const entry of server.folder(path, { signal })) {
-    if (entries.length === SHOWN) return { entries, hasMore: true }
+    if (entries.length === MAX_LISTED) return { entries, hasMore: true }
     entries.push(entry)
   }
   return { entries, hasMore: false }
 }
 
-/** The content of a pin: folders to look into, and files to save. */
+/** A file browser for a pin's content, with download links. */
 export const Content = ({ cid, name }: { cid: string; name: string }) => {
   const [path, setPath] = useState<readonly string[]>([cid])
   const key = `/ipfs/${path.join('/')}`
@@ -66,7 +66,7 @@ export const Content = ({ cid, name }: { cid: string; name: string }) => {
             )
           })}
           {listing.entries.length === 0 && <li>{t.empty}</li>}
-          {listing.hasMore && <li>{t.more(SHOWN)}</li>}
+          {listing.hasMore && <li>{t.truncated(MAX_LISTED)}</li>}
         </ul>
       )}
     </Panel>

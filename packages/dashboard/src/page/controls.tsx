@@ -1,10 +1,10 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
+import { Icon, type IconName } from './components.tsx'
 import { attempt, notify } from './notices.tsx'
-import { Icon, type IconName } from './parts.tsx'
 import { texts } from './texts.ts'
 
-/** A button that cannot be pressed again until its work is done. */
+/** A button that is disabled while its action runs. */
 export const ActionButton = ({
   run,
   children,
@@ -32,7 +32,7 @@ export const ActionButton = ({
   )
 }
 
-/** Copies a text that is too long to type. */
+/** A button that copies a value to the clipboard. */
 export const CopyButton = ({ text, name }: { text: string; name: string }) => (
   <button
     type="button"
@@ -45,7 +45,7 @@ export const CopyButton = ({ text, name }: { text: string; name: string }) => (
   </button>
 )
 
-/** Without TLS, browsers let only pages of this machine use the clipboard. */
+/** Browsers only expose the clipboard in secure contexts: over HTTPS or on localhost. */
 async function copy(text: string): Promise<void> {
   if (navigator.clipboard === undefined) throw new Error(texts.noClipboard)
   await navigator.clipboard.writeText(text)

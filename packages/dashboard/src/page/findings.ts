@@ -7,14 +7,14 @@ export interface Finding {
   readonly level: 'bad' | 'warn'
   readonly title: string
   readonly fix: string
-  /** Where more is to be seen. */
+  /** The route with more details. */
   readonly path?: readonly string[]
   readonly query?: Readonly<Record<string, string>>
 }
 
 /** A pin that has waited for this long counts as stuck. */
-const LONG_MS = 3_600_000
-/** A peer with less than this part of its space left is nearly full. */
+const STUCK_MS = 3_600_000
+/** A peer with less than this fraction of its space free is nearly full. */
 const NEARLY_FULL = 0.05
 
 const t = texts.finding
@@ -24,18 +24,18 @@ export const workOf = ({ peers }: ClusterOverview) => {
     peers.reduce((total, { work }) => total + (work === undefined ? 0 : of(work)), 0)
   const oldest = peers.flatMap(({ work }) => (work?.oldest === undefined ? [] : [millisOf(work.oldest)]))
   return {
-    making: sum(({ queued, pinning }) => queued + pinning),
+    inProgress: sum(({ queued, pinning }) => queued + pinning),
     failed: sum(({ failed }) => failed),
     oldest: oldest.length === 0 ? undefined : Math.min(...oldest),
   }
 }
 
-/** The problems of the cluster, the worst first. */
+/** The cluster's problems, most severe first. */
 export function findingsOf(overview: ClusterOverview, now: number): readonly Finding[] {
   const { peers, replicas } = overview
   const found: Finding[] = []
-  const answering = peers.filter(({ status }) => status !== undefined)
-  const isLeaderless = answering.length > 0 && answering.every(({ status }) => status?.leader === undefined)
+  const reachable = peers.filter(({ status }) => status !== undefined)
+  const isLeaderless = reachable.length > 0 && reachable.every(({ status }) => status?.leader === undefined)
   if (isLeaderless)
     found.push({ level: 'bad', title: t.noLeader, fix: t.noLeaderFix(Math.floor(peers.length / 2) + 1, peers.length) })
   for (const peer of peers) found.push(...ofPeer(peer, peers, isLeaderless))
@@ -57,9 +57,9 @@ export function findingsOf(overview: ClusterOverview, now: number): readonly Fin
       ...{ level: 'warn', title: t.failed(failed), fix: t.failedFix },
       ...{ path: ['pins'], query: { state: 'error' } },
     })
-  if (oldest !== undefined && now - oldest > LONG_MS)
+  if (oldest !== undefined && now - oldest > STUCK_MS)
     found.push({
-      ...{ level: 'warn', title: t.waits(span(now - oldest)), fix: t.waitsFix },
+      ...{ level: 'warn', title: t.pending(span(now - oldest)), fix: t.pendingFix },
       ...{ path: ['pins'], query: { state: 'waiting' } },
     })
   return found.sort((a, b) => Number(b.level === 'bad') - Number(a.level === 'bad'))
@@ -70,14 +70,15 @@ function ofPeer(peer: PeerOverview, all: readonly PeerOverview[], isLeaderless: 
   const name = peerName(peer.peer, peer.peername)
   const path = ['peers', peer.peer]
   const mayBeDown = peer.state === 'maintenance'
-  if (error !== '') return mayBeDown ? [] : [{ level: 'bad', title: t.peerAway(name), fix: t.peerAwayFix, path }]
+  if (error !== '')
+    return mayBeDown ? [] : [{ level: 'bad', title: t.peerUnreachable(name), fix: t.peerUnreachableFix, path }]
   const found: Finding[] = []
-  // With two histories, each side reports the other. One report is enough.
+  // In a split brain, each side reports the other. One report is enough.
   for (const { peer: other } of all[0] === peer ? (status?.differsFrom ?? []) : []) {
     const peername = all.find((each) => each.peer === other)?.peername ?? ''
-    found.push({ level: 'bad', title: t.histories(peerName(other, peername)), fix: t.historiesFix })
+    found.push({ level: 'bad', title: t.splitBrain(peerName(other, peername)), fix: t.splitBrainFix })
   }
-  // Without a leader no peer is ready, and the missing leader is a finding already.
+  // Without a leader no peer is ready, and the missing leader is already reported.
   if (status !== undefined && !status.ready && !isLeaderless && !mayBeDown)
     found.push({ level: 'warn', title: t.notReady(name), fix: t.notReadyFix, path })
   if (ipfsError !== '' && !mayBeDown) found.push({ level: 'bad', title: t.ipfs(name), fix: t.ipfsFix, path })
@@ -90,6 +91,6 @@ function ofPeer(peer: PeerOverview, all: readonly PeerOverview[], isLeaderless: 
 export const isNearlyFull = (used: bigint, free: bigint): boolean =>
   Number(free) < NEARLY_FULL * (Number(used) + Number(free))
 
-/** A peer that does not answer, as the operator has announced. That is no alarm. */
+/** Whether a peer is unreachable during its maintenance window, which is not a problem. */
 export const isOfflineForMaintenance = ({ state, error }: PeerOverview): boolean =>
   state === 'maintenance' && error !== ''

@@ -1,25 +1,25 @@
 import type { MetricHistory } from '@cluster/interface'
 
 /** The shortest history that allows a forecast. */
-const LEAST_MS = 600_000
-const LEAST_POINTS = 5
+const MIN_SPAN_MS = 600_000
+const MIN_POINTS = 5
 
 /**
- * Milliseconds until the first peer has no space left, if its free space goes on to change as it did. Infinite if it does not
- * shrink. Undefined while too little is known.
+ * Milliseconds until the first peer runs out of space, by linear extrapolation. Infinity if free space is not
+ * shrinking, and undefined if there is too little data.
  */
 export function fullIn(histories: readonly MetricHistory[], now: number): number | undefined {
   const times = histories.flatMap(({ points }) => {
     const [first, last] = [points[0], points.at(-1)]
     if (first === undefined || last === undefined) return []
-    if (points.length < LEAST_POINTS || last[0] - first[0] < LEAST_MS) return []
+    if (points.length < MIN_POINTS || last[0] - first[0] < MIN_SPAN_MS) return []
     const slope = slopeOf(points)
     return [slope >= 0 ? Number.POSITIVE_INFINITY : Math.max(0, last[1] / -slope - (now - last[0]))]
   })
   return times.length === 0 ? undefined : Math.min(...times)
 }
 
-/** The slope of the straight line that is closest to all points. */
+/** The slope of the least-squares regression line. */
 function slopeOf(points: MetricHistory['points']): number {
   const mean = (of: (point: readonly [number, number]) => number) =>
     points.reduce((sum, point) => sum + of(point), 0) / points.length

@@ -1,6 +1,6 @@
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB']
 
-/** Bytes in the unit that people would use. */
+/** Formats a byte count with a human-readable unit. */
 export const bytes = (value: bigint | number): string => {
   let amount = Number(value)
   let unit = 0
@@ -32,16 +32,16 @@ export const span = (ms: number): string => {
   return 'a moment'
 }
 
-/** How long ago something was, or when it will be. */
+/** A relative time, past or future. */
 export const ago = (time: number, now = Date.now()): string =>
   time <= now ? (now - time < 60_000 ? 'just now' : `${span(now - time)} ago`) : `in ${span(time - now)}`
 
 export const dateTime = (time: number): string =>
   new Date(time).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'short' })
 
-/** The beginning and the end of a CID or peer id, which are enough to recognize it. */
+/** Abbreviates a CID or peer ID to its start and end, which are enough to recognize it. */
 export const short = (id: string, start = 8, end = 6): string =>
   id.length <= start + end + 1 ? id : `${id.slice(0, start)}…${id.slice(-end)}`
 
-/** Peers without a name go by their id. */
+/** The peer's name, or its abbreviated ID if it has none. */
 export const peerName = (peer: string, peername: string): string => peername || short(peer, 6, 6)

@@ -2,13 +2,13 @@ import { errorText } from '@cluster/interface'
 import { createClient, isTransportError, RestError } from '@cluster/rest-api/client'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { Field } from './controls.tsx'
-import { API, loggedIn, quietly } from './server.ts'
+import { API, loggedIn, withoutAuthPrompt } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.login
 
 const failureOf = (err: unknown): string => {
-  if (isTransportError(err)) return texts.connection.away
+  if (isTransportError(err)) return texts.connection.unreachable
   return err instanceof RestError && err.status === 401 ? t.wrong : errorText(err)
 }
 
@@ -22,7 +22,7 @@ export const Login = () => {
     const auth = { user: String(entered.get('user')), password: String(entered.get('password')) }
     setBusy(true)
     try {
-      await createClient({ host: API.href, auth, transport: quietly }).login()
+      await createClient({ host: API.href, auth, transport: withoutAuthPrompt }).login()
       loggedIn()
     } catch (err) {
       setError(failureOf(err))
@@ -33,7 +33,7 @@ export const Login = () => {
   const show = () => element.current?.showModal()
   useEffect(show, [])
   return (
-    <dialog ref={element} class="login" aria-label={t.enter} onClose={show}>
+    <dialog ref={element} class="login" aria-label={t.login} onClose={show}>
       <form onSubmit={submit}>
         <img src="icon.svg" alt="" width="44" height="44" />
         <h1>{texts.product}</h1>
@@ -46,7 +46,7 @@ export const Login = () => {
         </Field>
         <div role="alert">{error !== '' && <p class="banner">{error}</p>}</div>
         <button type="submit" class="button main" disabled={isBusy}>
-          {t.enter}
+          {t.login}
         </button>
       </form>
     </dialog>

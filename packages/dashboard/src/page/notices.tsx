@@ -1,6 +1,6 @@
 import { errorText } from '@cluster/interface'
 import { signal } from '@preact/signals'
-import { Icon } from './parts.tsx'
+import { Icon } from './components.tsx'
 import { texts } from './texts.ts'
 
 export interface Notice {
@@ -11,9 +11,9 @@ export interface Notice {
 }
 
 const PLAIN_MS = 6_000
-/** How long a notice with a button stays: long enough to read it, and to reach the button with a keyboard. */
+/** How long a notice with a button stays: long enough to read it and reach the button by keyboard. */
 const ACTION_MS = 120_000
-const KEPT = 4
+const MAX_NOTICES = 4
 
 const notices = signal<readonly (Notice & { id: number })[]>([])
 let last = 0
@@ -25,11 +25,11 @@ const remove = (id: number): void => {
 /** Shows a notice in the corner. Errors stay until they are closed. */
 export function notify(notice: Notice): void {
   const id = ++last
-  notices.value = [...notices.value, { ...notice, id }].slice(-KEPT)
+  notices.value = [...notices.value, { ...notice, id }].slice(-MAX_NOTICES)
   if (!notice.isError) setTimeout(remove, notice.action === undefined ? PLAIN_MS : ACTION_MS, id)
 }
 
-/** Runs an action, and shows its error as a notice. Gives true if the action has succeeded. */
+/** Runs an action and shows any error as a notice. Returns true on success. */
 export async function attempt(run: () => Promise<unknown>): Promise<boolean> {
   try {
     await run()

@@ -1,30 +1,30 @@
 import { useEffect, useState } from 'preact/hooks'
 import { needsLogin } from './server.ts'
 
-export interface Asked<T> {
+export interface Outcome<T> {
   readonly value?: T
   readonly error?: unknown
 }
 
 /**
- * Makes one request for each `key`, and again after a login. Neither field is set while it runs, so that the answer for
- * another key is never shown.
+ * Makes one request per `key`, and repeats it after a login. Neither field is set while the request is in flight, so a
+ * response for another key is never shown.
  */
-export function useOnce<T>(ask: (signal: AbortSignal) => Promise<T>, key: string): Asked<T> {
-  const [answer, setAnswer] = useState<Asked<T> & { key?: string }>({})
-  const isOut = needsLogin.value
+export function useOnce<T>(request: (signal: AbortSignal) => Promise<T>, key: string): Outcome<T> {
+  const [outcome, setOutcome] = useState<Outcome<T> & { key?: string }>({})
+  const isLoggedOut = needsLogin.value
   useEffect(() => {
-    if (isOut) return
+    if (isLoggedOut) return
     const control = new AbortController()
-    const show = (asked: Asked<T>) => control.signal.aborted || setAnswer({ ...asked, key })
-    ask(control.signal).then(
+    const show = (result: Outcome<T>) => control.signal.aborted || setOutcome({ ...result, key })
+    request(control.signal).then(
       (value) => show({ value }),
       (error: unknown) => show({ error }),
     )
     return () => {
       control.abort()
-      setAnswer({})
+      setOutcome({})
     }
-  }, [key, isOut])
-  return answer.key === key ? answer : {}
+  }, [key, isLoggedOut])
+  return outcome.key === key ? outcome : {}
 }

@@ -3,10 +3,10 @@ import type { ComponentChildren } from 'preact'
 import { Alerts } from './alerts.tsx'
 import { changes, timeOf } from './changes.ts'
 import { Chart } from './chart.tsx'
+import { Badge, Empty, Icon, Panel } from './components.tsx'
 import { type Finding, findingsOf, workOf } from './findings.ts'
 import { fullIn } from './forecast.ts'
 import { ago, bytes, number, peerName, short, span } from './format.ts'
-import { Badge, Empty, Icon, Panel } from './parts.tsx'
 import { PeerTable } from './peer-table.tsx'
 import type { PinState } from './pin-source.ts'
 import { usePolled } from './poll.ts'
@@ -18,24 +18,24 @@ const t = texts.overview
 const YEAR_MS = 31_536_000_000
 const SHOWN_CHANGES = 10
 
-function wellText(overview: ClusterOverview): string {
-  const { making } = workOf(overview)
-  const answering = overview.peers.filter(({ error }) => error === '').length
+function healthyText(overview: ClusterOverview): string {
+  const { inProgress } = workOf(overview)
+  const online = overview.peers.filter(({ error }) => error === '').length
   const inMaintenance = overview.peers.filter(({ state }) => state === 'maintenance').length
-  const text = making > 0 ? t.busy(making) : t.wellMore(answering)
+  const text = inProgress > 0 ? t.busy(inProgress) : t.healthyDetail(online)
   return inMaintenance === 0 ? text : `${text} ${t.inMaintenance(inMaintenance)}`
 }
 
 const Health = ({ overview }: { overview: ClusterOverview }) => {
   const findings = findingsOf(overview, Date.now())
-  // Without a count, the absence of findings says nothing about the pins.
+  // Until replicas have been counted, having no findings does not mean that the pins are healthy.
   if (findings.length === 0 && overview.replicas === undefined)
     return (
       <section class="health unknown">
         <Icon name="overview" />
         <div>
           <h2>{t.counting}</h2>
-          <p>{t.countingMore}</p>
+          <p>{t.countingDetail}</p>
         </div>
       </section>
     )
@@ -44,8 +44,8 @@ const Health = ({ overview }: { overview: ClusterOverview }) => {
       <section class="health ok">
         <Icon name="check" />
         <div>
-          <h2>{t.well}</h2>
-          <p>{wellText(overview)}</p>
+          <h2>{t.healthy}</h2>
+          <p>{healthyText(overview)}</p>
         </div>
       </section>
     )
@@ -76,7 +76,7 @@ const FindingRow = ({ title, fix, path, query }: Finding) => (
   </li>
 )
 
-const Figure = ({
+const Stat = ({
   name,
   value,
   more,
@@ -89,7 +89,7 @@ const Figure = ({
   level?: string
   href?: string
 }) => (
-  <div class={`figure ${level}`}>
+  <div class={`stat ${level}`}>
     <dt>{href === undefined ? name : <a href={href}>{name}</a>}</dt>
     <dd>
       <b>{value}</b>
@@ -98,70 +98,67 @@ const Figure = ({
   </div>
 )
 
-const ReplicaFigure = ({
-  words,
+const ReplicaStat = ({
+  labels,
   count,
   level,
   state,
 }: {
-  words: { name: string; none: string; some: string }
+  labels: { name: string; none: string; some: string }
   count: number | undefined
   level: string
   state: PinState
 }) => (
-  <Figure
-    name={words.name}
+  <Stat
+    name={labels.name}
     value={count === undefined ? '–' : number(count)}
-    more={count === undefined ? t.notCounted : count === 0 ? words.none : words.some}
+    more={count === undefined ? t.notCounted : count === 0 ? labels.none : labels.some}
     level={count ? level : ''}
     href={to(['pins'], { state })}
   />
 )
 
-const Figures = ({ overview }: { overview: ClusterOverview }) => {
-  const { making, failed, oldest } = workOf(overview)
+const Stats = ({ overview }: { overview: ClusterOverview }) => {
+  const { inProgress, failed, oldest } = workOf(overview)
   const { pins, replicas, peers } = overview
   const sum = (values: readonly (bigint | undefined)[]) =>
     values.reduce<bigint>((total, each) => total + (each ?? 0n), 0n)
   const used = peers.some(({ usedBytes }) => usedBytes !== undefined)
   return (
-    <dl class="figures">
-      <Figure name={t.pins} value={number(pins)} more={texts.counts.peers(peers.length)} href={to(['pins'])} />
-      <Figure
-        name={t.making}
-        value={number(making)}
-        more={making === 0 || oldest === undefined ? t.makingNone : t.makingOldest(span(Date.now() - oldest))}
+    <dl class="stats">
+      <Stat name={t.pins} value={number(pins)} more={texts.counts.peers(peers.length)} href={to(['pins'])} />
+      <Stat
+        name={t.inProgress}
+        value={number(inProgress)}
+        more={
+          inProgress === 0 || oldest === undefined ? t.inProgressNone : t.inProgressOldest(span(Date.now() - oldest))
+        }
         href={to(['pins'], { state: 'waiting' })}
       />
-      <Figure
+      <Stat
         name={t.failed}
         value={number(failed)}
-        more={failed === 0 ? t.failedNone : t.failedMore}
+        more={failed === 0 ? t.failedNone : t.failedDetail}
         level={failed > 0 ? 'warn' : ''}
         href={to(['pins'], { state: 'error' })}
       />
-      <ReplicaFigure
-        words={t.underReplicated}
-        count={replicas?.underReplicated}
-        level="warn"
-        state="under-replicated"
-      />
-      <ReplicaFigure words={t.unavailable} count={replicas?.unavailable} level="bad" state="unavailable" />
-      <Figure
+      <ReplicaStat labels={t.underReplicated} count={replicas?.underReplicated} level="warn" state="under-replicated" />
+      <ReplicaStat labels={t.unavailable} count={replicas?.unavailable} level="bad" state="unavailable" />
+      <Stat
         name={t.storage}
         value={used ? bytes(sum(peers.map(({ usedBytes }) => usedBytes))) : '–'}
-        more={used ? t.storageMore(bytes(sum(peers.map(({ freeBytes }) => freeBytes)))) : t.unknown}
+        more={used ? t.storageDetail(bytes(sum(peers.map(({ freeBytes }) => freeBytes)))) : t.unknown}
       />
     </dl>
   )
 }
 
 const Storage = ({ overview }: { overview: ClusterOverview }) => {
-  const { value: told = [] } = usePolled((signal) => server.metricHistory('freespace', { signal }), 30_000)
-  // In the order of the table above.
-  const placeOf = (peer: string) => overview.peers.findIndex((each) => each.peer === peer)
-  const value = told.toSorted((a, b) => placeOf(a.peer) - placeOf(b.peer))
-  const nameOf = (peer: string) => peerName(peer, overview.peers[placeOf(peer)]?.peername ?? '')
+  const { value: histories = [] } = usePolled((signal) => server.metricHistory('freespace', { signal }), 30_000)
+  // Use the same order as the peer table.
+  const indexOf = (peer: string) => overview.peers.findIndex((each) => each.peer === peer)
+  const value = histories.toSorted((a, b) => indexOf(a.peer) - indexOf(b.peer))
+  const nameOf = (peer: string) => peerName(peer, overview.peers[indexOf(peer)]?.peername ?? '')
   const left = fullIn(value, Date.now())
   const isDrawable = value.some(({ points }) => points.length > 1)
   return (
@@ -169,7 +166,7 @@ const Storage = ({ overview }: { overview: ClusterOverview }) => {
       {isDrawable ? (
         <Chart histories={value} nameOf={nameOf} label={t.storageOverTime} />
       ) : (
-        <Empty>{t.storageSoon}</Empty>
+        <Empty>{t.storageNoData}</Empty>
       )}
       {left !== undefined && <p class="note">{left > YEAR_MS ? t.notFull : t.full(span(left))}</p>}
     </Panel>
@@ -177,9 +174,9 @@ const Storage = ({ overview }: { overview: ClusterOverview }) => {
 }
 
 const Changes = () => (
-  <Panel title={t.now}>
+  <Panel title={t.changes}>
     {changes.value.length === 0 ? (
-      <Empty>{t.nothingNow}</Empty>
+      <Empty>{t.noChanges}</Empty>
     ) : (
       <ul class="feed">
         {changes.value.slice(0, SHOWN_CHANGES).map((seen) => {
@@ -209,7 +206,7 @@ export const OverviewPage = ({ overview }: { overview: ClusterOverview }) => (
   <>
     <h1>{t.title}</h1>
     <Health overview={overview} />
-    <Figures overview={overview} />
+    <Stats overview={overview} />
     <Panel title={t.peers}>
       <PeerTable {...overview} />
     </Panel>

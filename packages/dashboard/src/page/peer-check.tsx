@@ -1,17 +1,17 @@
 import { type ClusterOverview, errorText, type Verdict } from '@cluster/interface'
 import { useState } from 'preact/hooks'
+import { Badge, Empty, Panel } from './components.tsx'
 import { ago } from './format.ts'
 import { useOnce } from './once.ts'
-import { Badge, Empty, Panel } from './parts.tsx'
 import { PinExamples } from './replicas.tsx'
-import { patientServer } from './server.ts'
+import { longRunningClient } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.check
-/** A check makes every peer list the pins of its IPFS. With more pins than this, it runs only when the user asks. */
+/** A check makes every peer list all of its IPFS pins, so above this pinset size it runs only on request. */
 const AUTOMATIC_MAX = 20_000
 
-const Answer = ({ question, isSafe, reasons, pins }: Verdict & { question: string }) => (
+const VerdictRow = ({ question, isSafe, reasons, pins }: Verdict & { question: string }) => (
   <>
     <dt>{question}</dt>
     <dd>
@@ -24,36 +24,38 @@ const Answer = ({ question, isSafe, reasons, pins }: Verdict & { question: strin
   </>
 )
 
-const Answers = ({ peer }: { peer: string }) => {
+const Verdicts = ({ peer }: { peer: string }) => {
   const { value, error } = useOnce(
-    async (signal) => ({ ...(await patientServer.peerCheck(peer, { signal })), at: Date.now() }),
+    async (signal) => ({ ...(await longRunningClient.peerCheck(peer, { signal })), at: Date.now() }),
     peer,
   )
   if (value === undefined) return <Empty>{error === undefined ? t.running : t.failed(errorText(error))}</Empty>
   return (
     <dl class="facts">
-      <Answer question={t.stop} {...value.stop} />
-      <Answer question={t.wipe} {...value.wipe} />
+      <VerdictRow question={t.stop} {...value.stop} />
+      <VerdictRow question={t.wipe} {...value.wipe} />
       <dt>{t.checked}</dt>
       <dd>{ago(value.at)}</dd>
     </dl>
   )
 }
 
-/** Whether a peer can be stopped, and its disk wiped. An answer is dropped when any peer fails, returns or changes its state. */
+/**
+ * Shows whether a peer is safe to stop or wipe. The result is discarded when any peer fails, recovers or changes state.
+ */
 export const PeerCheckPanel = ({ peer, overview }: { peer: string; overview: ClusterOverview }) => {
   const peers = overview.peers.map((each) => [each.peer, each.state, each.error === '', each.ipfsError === ''])
   const situation = `${peer} ${peers.join()}`
-  const [asked, setAsked] = useState({ situation: '', times: 0 })
-  const isShown = overview.pins <= AUTOMATIC_MAX || asked.situation === situation
+  const [requested, setRequested] = useState({ situation: '', times: 0 })
+  const isShown = overview.pins <= AUTOMATIC_MAX || requested.situation === situation
   const button = (
-    <button type="button" class="button" onClick={() => setAsked({ situation, times: asked.times + 1 })}>
+    <button type="button" class="button" onClick={() => setRequested({ situation, times: requested.times + 1 })}>
       {isShown ? t.again : t.run}
     </button>
   )
   return (
     <Panel title={t.title} more={button}>
-      {isShown ? <Answers key={`${situation} ${asked.times}`} peer={peer} /> : <Empty>{t.onRequest}</Empty>}
+      {isShown ? <Verdicts key={`${situation} ${requested.times}`} peer={peer} /> : <Empty>{t.onRequest}</Empty>}
     </Panel>
   )
 }

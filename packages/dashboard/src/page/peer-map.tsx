@@ -1,34 +1,47 @@
 import type { ClusterOverview, ConnectGraph } from '@cluster/interface'
+import { Badge } from './components.tsx'
 import { isOfflineForMaintenance } from './findings.ts'
 import { peerName } from './format.ts'
 import { type Link, linksOf } from './links.ts'
-import { Badge } from './parts.tsx'
 import { go, to } from './route.ts'
 import { texts } from './texts.ts'
 
-const t = texts.map
+const t = texts.connectivity
 const WIDTH = 420
 const HEIGHT = 270
 /** Room for the peer names above and below the drawing. */
 const MARGIN = 46
-/** With more peers the drawing would be unreadable. The list below it names the broken connections. */
+/** With more peers the graph would be unreadable. The list of broken connections is always shown. */
 const DRAWN_MAX = 24
 
 const stateOf = ({ isSeen, isSeenBack }: Link): 'good' | 'half' | 'broken' =>
   isSeen && isSeenBack ? 'good' : isSeen || isSeenBack ? 'half' : 'broken'
 
-/** The connections between the peers, as a picture and in words. */
+const Legend = () => (
+  <ul class="map-legend" aria-label={t.legend.label}>
+    {(['leader', 'online', 'bad', 'offline'] as const).map((kind) => (
+      <li key={kind}>
+        <svg class={`node ${kind}`} viewBox="0 0 24 24" aria-hidden="true">
+          <circle cx="12" cy="12" r="10" />
+        </svg>
+        {t.legend[kind]}
+      </li>
+    ))}
+  </ul>
+)
+
+/** The connectivity between peers, as a graph and as text. */
 export const PeerMap = ({ graph, overview }: { graph: ConnectGraph; overview: ClusterOverview }) => {
-  const resting = new Set(overview.peers.filter(isOfflineForMaintenance).map(({ peer }) => peer))
-  const links = linksOf(graph).filter((link) => !resting.has(link.from) && !resting.has(link.to))
-  const good = resting.size === 0 ? t.good : t.goodButMaintenance
+  const offline = new Set(overview.peers.filter(isOfflineForMaintenance).map(({ peer }) => peer))
+  const links = linksOf(graph).filter((link) => !offline.has(link.from) && !offline.has(link.to))
+  const good = offline.size === 0 ? t.good : t.goodExceptMaintenance
   const peers = overview.peers.map(({ peer }) => peer)
   const nameOf = (peer: string) => peerName(peer, overview.peers.find((each) => each.peer === peer)?.peername ?? '')
-  const placeOf = (peer: string) => {
+  const positionOf = (peer: string) => {
     const angle = (peers.indexOf(peer) / peers.length) * 2 * Math.PI - Math.PI / 2
     return { x: WIDTH / 2 + Math.cos(angle) * 140, y: HEIGHT / 2 + Math.sin(angle) * 92 }
   }
-  const rows = peers.map((peer) => placeOf(peer).y)
+  const rows = peers.map((peer) => positionOf(peer).y)
   const [top, bottom] = [Math.min(...rows) - MARGIN, Math.max(...rows) + MARGIN]
   const bad = links.filter((link) => stateOf(link) !== 'good')
   return (
@@ -40,7 +53,7 @@ export const PeerMap = ({ graph, overview }: { graph: ConnectGraph; overview: Cl
           aria-label={bad.length === 0 ? good : t.bad(bad.length)}
         >
           {links.map((link) => {
-            const [a, b] = [placeOf(link.from), placeOf(link.to)]
+            const [a, b] = [positionOf(link.from), positionOf(link.to)]
             const isHalf = stateOf(link) === 'half'
             return (
               <line
@@ -52,16 +65,16 @@ export const PeerMap = ({ graph, overview }: { graph: ConnectGraph; overview: Cl
             )
           })}
           {overview.peers.map(({ peer, error, status }) => {
-            const { x, y } = placeOf(peer)
-            const kind = resting.has(peer)
-              ? 'resting'
+            const { x, y } = positionOf(peer)
+            const kind = offline.has(peer)
+              ? 'offline'
               : error !== ''
                 ? 'bad'
                 : status?.role === 'leader'
                   ? 'leader'
                   : ''
             return (
-              // The table below has the same as links, for the keyboard.
+              // Keyboard users have the same links in the table below.
               // biome-ignore lint/a11y/noStaticElementInteractions: see above
               <g key={peer} class={`node ${kind}`} onClick={() => go(to(['peers', peer]))}>
                 <circle cx={x} cy={y} r="15" />
@@ -84,13 +97,14 @@ export const PeerMap = ({ graph, overview }: { graph: ConnectGraph; overview: Cl
                   {isSeen || isSeenBack ? t.oneWay : t.broken}
                 </Badge>{' '}
                 {isSeen || isSeenBack
-                  ? t.half(nameOf(isSeen ? from : other), nameOf(isSeen ? other : from))
-                  : t.none(nameOf(from), nameOf(other))}
+                  ? t.oneWayDetail(nameOf(isSeen ? from : other), nameOf(isSeen ? other : from))
+                  : t.brokenDetail(nameOf(from), nameOf(other))}
               </li>
             ))}
           </ul>
         )}
-        <small>{t.asked}</small>
+        {peers.length <= DRAWN_MAX && <Legend />}
+        <small>{t.source}</small>
       </div>
     </div>
   )

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { Empty, Panel } from './parts.tsx'
+import { Empty, Panel } from './components.tsx'
 import { usePolled } from './poll.ts'
 import { server } from './server.ts'
 import { texts } from './texts.ts'
@@ -8,11 +8,11 @@ const t = texts.settings
 
 /** The settings of a peer, with a search field. */
 export const PeerSettings = ({ peer }: { peer: string }) => {
-  // The request fails for a Go peer, and for a peer that is away. Then no settings are shown.
+  // The request fails for Go peers and unreachable peers. No settings are shown for them.
   const { value } = usePolled((signal) => server.peerConfig(peer, { signal }).catch(() => []), 30_000, peer)
   const [search, setSearch] = useState('')
-  const words = search.toLowerCase().split(/\s+/)
-  const found = value?.filter((each) => words.every((word) => `${each.key} ${each.value}`.toLowerCase().includes(word)))
+  const terms = search.toLowerCase().split(/\s+/)
+  const found = value?.filter((each) => terms.every((word) => `${each.key} ${each.value}`.toLowerCase().includes(word)))
   return (
     <Panel
       title={t.title}
@@ -30,9 +30,9 @@ export const PeerSettings = ({ peer }: { peer: string }) => {
       }
     >
       {found === undefined || found.length === 0 ? (
-        <Empty>{value === undefined ? texts.loading : value.length === 0 ? t.none : t.noneSuch}</Empty>
+        <Empty>{value === undefined ? texts.loading : value.length === 0 ? t.none : t.noMatch}</Empty>
       ) : (
-        // biome-ignore lint/a11y/noNoninteractiveTabindex: without a mouse it can only be scrolled when it has the focus.
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users can only scroll a focusable element.
         <section class="settings" tabIndex={0} aria-label={t.title}>
           <dl>
             {found.map(({ key, value: text, origin }) => (

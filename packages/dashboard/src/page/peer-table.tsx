@@ -1,7 +1,7 @@
 import type { ClusterOverview, PeerOverview } from '@cluster/interface'
+import { Badge } from './components.tsx'
 import { isNearlyFull, isOfflineForMaintenance } from './findings.ts'
 import { bytes, peerName } from './format.ts'
-import { Badge } from './parts.tsx'
 import { to } from './route.ts'
 import { texts } from './texts.ts'
 
@@ -28,8 +28,8 @@ const StateBadge = ({ state }: PeerOverview) =>
 export const RoleBadge = (peer: PeerOverview) => {
   const { error, status } = peer
   if (isOfflineForMaintenance(peer)) return <Badge level="none">{t.offline}</Badge>
-  if (error !== '') return <Badge level="bad">{t.away}</Badge>
-  if (status === undefined) return <Badge level="none">{t.noDetails}</Badge>
+  if (error !== '') return <Badge level="bad">{t.unreachable}</Badge>
+  if (status === undefined) return <Badge level="none">{t.roleUnknown}</Badge>
   const { role, ready } = status
   return (
     <Badge level={!ready || role === 'candidate' ? 'warn' : role === 'leader' ? 'ok' : 'none'}>{t.roles[role]}</Badge>
@@ -39,10 +39,10 @@ export const RoleBadge = (peer: PeerOverview) => {
 const workText = ({ work }: PeerOverview): string | undefined => {
   if (work === undefined) return undefined
   const left = work.queued + work.pinning + work.failed + work.unpinning
-  return left === 0 ? t.nothingToDo : texts.counts.copies(left)
+  return left === 0 ? t.queueEmpty : texts.counts.replicas(left)
 }
 
-/** The table of all peers, with the main figures of each. */
+/** The table of all peers, with their key metrics. */
 export const PeerTable = ({ peers }: ClusterOverview) => {
   const newest = Math.max(0, ...peers.map(({ status }) => status?.commitIndex ?? 0))
   const lagOf = ({ status }: PeerOverview) => (status === undefined ? undefined : newest - status.appliedIndex)
@@ -54,7 +54,7 @@ export const PeerTable = ({ peers }: ClusterOverview) => {
           <th scope="col">{t.role}</th>
           <th scope="col">{t.ipfs}</th>
           <th scope="col">{t.space}</th>
-          <th scope="col">{t.work}</th>
+          <th scope="col">{t.queue}</th>
           <th scope="col">{t.version}</th>
         </tr>
       </thead>
@@ -73,9 +73,9 @@ export const PeerTable = ({ peers }: ClusterOverview) => {
               <td data-label={t.ipfs}>
                 {peer.error === '' &&
                   (peer.ipfsError === '' ? (
-                    t.ipfsWell
+                    t.ipfsOnline
                   ) : (
-                    <Badge level={peer.state === 'maintenance' ? 'none' : 'bad'}>{t.ipfsAway}</Badge>
+                    <Badge level={peer.state === 'maintenance' ? 'none' : 'bad'}>{t.ipfsUnreachable}</Badge>
                   ))}
               </td>
               <td data-label={t.space}>
@@ -83,7 +83,7 @@ export const PeerTable = ({ peers }: ClusterOverview) => {
                   <SpaceBar used={peer.usedBytes} free={peer.freeBytes} />
                 )}
               </td>
-              <td data-label={t.work}>{workText(peer)}</td>
+              <td data-label={t.queue}>{workText(peer)}</td>
               <td data-label={t.version}>{peer.version || undefined}</td>
             </tr>
           )

@@ -1,10 +1,10 @@
 import { type ClusterOverview, millisOf, type PeerOverview } from '@cluster/interface'
 import { useState } from 'preact/hooks'
 import { Chart } from './chart.tsx'
+import { Badge, Empty, Icon, Panel } from './components.tsx'
 import { ActionButton, CopyButton } from './controls.tsx'
-import { Drain, Removal } from './departure.tsx'
+import { Drain, Removal } from './drain.tsx'
 import { ago, dateTime, number, peerName } from './format.ts'
-import { Badge, Empty, Icon, Panel } from './parts.tsx'
 import { PeerCheckPanel } from './peer-check.tsx'
 import { PeerSettings } from './peer-settings.tsx'
 import { RoleBadge, SpaceBar } from './peer-table.tsx'
@@ -16,18 +16,18 @@ import { texts } from './texts.ts'
 const t = texts.peerPage
 
 const Log = ({ peer }: { peer: string }) => {
-  // The request fails for a peer of an older release, and for a peer that is away. Then no log is shown.
+  // The request fails for unreachable peers and for peers running an older release. No log is shown for them.
   const { value } = usePolled((signal) => server.peerLog(peer, { signal }).catch(() => []), 5_000, peer)
   if (value === undefined || value.length === 0) return <Empty>{value === undefined ? texts.loading : t.noLog}</Empty>
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: without a mouse it can only be scrolled when it has the focus.
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users can only scroll a focusable element.
     <section class="log" tabIndex={0} aria-label={t.logTail}>
       {value.toReversed().join('\n')}
     </section>
   )
 }
 
-/** Formats the value of a metric. JSON is meant for programs, and is not shown. */
+/** Formats a metric value. JSON values are meant for programs and are hidden. */
 const metricText = (value: string): string =>
   /^\d+$/.test(value) ? number(Number(value)) : value.startsWith('{') ? '' : value
 
@@ -59,13 +59,13 @@ const Metrics = ({ peer }: { peer: string }) => {
 }
 
 const State = (peer: PeerOverview) => (
-  <Panel title={t.state} more={<RoleBadge {...peer} />}>
+  <Panel title={t.status} more={<RoleBadge {...peer} />}>
     <dl class="facts">
       <dt>{texts.peer.version}</dt>
       <dd>{peer.version || '–'}</dd>
       {peer.work && (
         <>
-          <dt>{t.waiting}</dt>
+          <dt>{t.queued}</dt>
           <dd>{number(peer.work.queued)}</dd>
           <dt>{t.pinning}</dt>
           <dd>{number(peer.work.pinning)}</dd>
@@ -134,7 +134,7 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
     </a>
   )
   const name = peerName(peer, found?.peername ?? '')
-  const isAway = (found?.error ?? '') !== ''
+  const isUnreachable = (found?.error ?? '') !== ''
   const close = () => {
     setOpen(undefined)
     refresh()
@@ -156,7 +156,7 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
             </a>
             {isDrained && (
               <ActionButton run={() => server.peerUndrain(peer).then(refresh)}>
-                {isLeaving ? t.stay : t.undrain}
+                {isLeaving ? t.cancelRemoval : t.undrain}
               </ActionButton>
             )}
             {!isLeaving && (
@@ -171,37 +171,37 @@ export const PeerPage = ({ peer, overview }: { peer: string; overview: ClusterOv
         )}
       </div>
       {found === undefined ? (
-        <p class="banner">{t.noMember}</p>
+        <p class="banner">{t.notMember}</p>
       ) : (
         <>
           {isDrained && <p class="banner">{isLeaving ? t.isLeaving : t.isDrained}</p>}
           {maintenanceUntil !== undefined && <p class="banner calm">{t.inMaintenance(dateTime(maintenanceUntil))}</p>}
           {found.state === 'full' && <p class="banner">{t.isFull}</p>}
-          {isAway && found.state !== 'maintenance' && (
+          {isUnreachable && found.state !== 'maintenance' && (
             <p class="banner">
-              {t.away(found.error)}. {texts.finding.peerAwayFix}
+              {t.unreachable(found.error)}. {texts.finding.peerUnreachableFix}
             </p>
           )}
           {found.ipfsError !== '' && <p class="banner">{t.ipfs(found.ipfsError)}</p>}
           <div class="columns">
-            {isAway || <State {...found} />}
+            {isUnreachable || <State {...found} />}
             <Panel title={texts.overview.storageOverTime}>
               {own.length === 0 ? (
-                <Empty>{texts.overview.storageSoon}</Empty>
+                <Empty>{texts.overview.storageNoData}</Empty>
               ) : (
                 <Chart histories={own} nameOf={() => name} label={texts.overview.storageOverTime} />
               )}
             </Panel>
           </div>
           <PeerCheckPanel peer={peer} overview={overview} />
-          {isAway || <Details peer={peer} />}
+          {isUnreachable || <Details peer={peer} />}
           <Panel title={t.metrics}>
             <Metrics peer={peer} />
           </Panel>
         </>
       )}
       {open === 'drain' && <Drain peer={peer} name={name} onClose={close} />}
-      {open === 'removal' && <Removal peer={peer} name={name} isAway={isAway} onClose={close} />}
+      {open === 'removal' && <Removal peer={peer} name={name} isUnreachable={isUnreachable} onClose={close} />}
     </>
   )
 }

@@ -1,7 +1,7 @@
 import { type ClusterOverview, errorText, type PeerInfo } from '@cluster/interface'
 import { useState } from 'preact/hooks'
+import { Empty, Icon, Panel } from './components.tsx'
 import { CopyButton, Dialog } from './controls.tsx'
-import { Empty, Icon, Panel } from './parts.tsx'
 import { PeerMap } from './peer-map.tsx'
 import { PeerTable } from './peer-table.tsx'
 import { usePolled } from './poll.ts'
@@ -9,12 +9,12 @@ import { server } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.peers
-/** The graph is polled rarely, because for it every peer asks every other peer. */
+/** The graph is polled rarely, because building it makes every peer contact every other peer. */
 const GRAPH_MS = 20_000
 
 const isLocal = (address: string): boolean => /^\/(ip4\/127\.|ip6\/::1\/)/.test(address)
 
-/** An address at which others reach this peer. A loopback address is only used if there is no other. */
+/** An address at which other peers can reach this one. Loopback is the last resort. */
 const reachable = ({ addresses }: PeerInfo): string =>
   addresses.find((address) => !isLocal(address)) ?? addresses[0] ?? '/ip4/…/tcp/9096/p2p/…'
 
@@ -45,7 +45,7 @@ export const PeersPage = ({ overview, self }: { overview: ClusterOverview; self:
           {t.add}
         </button>
       </div>
-      <Panel title={texts.map.title}>
+      <Panel title={texts.connectivity.title}>
         {graph === undefined ? (
           <Empty>{error === undefined ? texts.loading : errorText(error)}</Empty>
         ) : (

@@ -1,14 +1,14 @@
 import { errorText, millisOf, type Pin, type PinOptions, type RestoredPin } from '@cluster/interface'
 import { short } from './format.ts'
 import { notify } from './notices.tsx'
-import { patientServer, server } from './server.ts'
+import { longRunningClient, server } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.pinActions
-/** How many requests run at the same time. */
-const AT_ONCE = 8
+/** Maximum number of concurrent requests. */
+const CONCURRENCY = 8
 
-/** The options of a request that makes the same pin again. The peers that hold it are preferred again. */
+/** The request options that recreate a pin. Its current allocations are preferred. */
 export const optionsOf = (pin: Pin): Partial<PinOptions> => ({
   name: pin.name,
   mode: pin.mode,
@@ -20,7 +20,7 @@ export const optionsOf = (pin: Pin): Partial<PinOptions> => ({
   ...(pin.expireAt !== undefined && millisOf(pin.expireAt) > Date.now() && { expireAt: pin.expireAt }),
 })
 
-/** Runs a request for each item. Gives the results of the successful requests, and shows a notice about the failures. */
+/** Runs a request for each item. Returns the successful results and shows a notice about any failures. */
 async function forEach<T, R>(items: readonly T[], run: (item: T) => Promise<R>): Promise<readonly R[]> {
   const done: R[] = []
   const failures: unknown[] = []
@@ -34,12 +34,12 @@ async function forEach<T, R>(items: readonly T[], run: (item: T) => Promise<R>):
       }
     }
   }
-  await Promise.all(Array.from({ length: AT_ONCE }, work))
+  await Promise.all(Array.from({ length: CONCURRENCY }, work))
   if (failures.length > 0) notify({ text: t.failed(failures.length, errorText(failures[0])), isError: true })
   return done
 }
 
-/** Passes the steps of a bulk change that have changed a pin to `onDone`, and shows a notice about the failures. */
+/** Calls `onDone` for each step of a bulk change that changed a pin, and shows a notice about any failures. */
 async function applySteps(steps: AsyncIterable<RestoredPin>, onDone: (step: RestoredPin) => void): Promise<void> {
   const errors: string[] = []
   for await (const step of steps) {
@@ -51,8 +51,8 @@ async function applySteps(steps: AsyncIterable<RestoredPin>, onDone: (step: Rest
 
 async function undo(operation: string): Promise<void> {
   let count = 0
-  await applySteps(patientServer.undo(operation), () => count++)
-  notify({ text: t.pinnedAgain(count) })
+  await applySteps(longRunningClient.undo(operation), () => count++)
+  notify({ text: t.restored(count) })
 }
 
 function notifyUnpinned(first: Pick<Pin, 'cid' | 'name'>, count: number, operation: string | undefined): void {
@@ -60,7 +60,7 @@ function notifyUnpinned(first: Pick<Pin, 'cid' | 'name'>, count: number, operati
   notify({ text, ...(operation !== undefined && { action: { name: t.undo, run: () => undo(operation) } }) })
 }
 
-/** Unpins one pin, whose content is then free for garbage collection, and offers to undo it. */
+/** Unpins one pin and offers an undo. Its content becomes eligible for garbage collection. */
 export async function unpin(cid: string): Promise<void> {
   const pin = await server.unpin(cid)
   let operation: string | undefined
@@ -75,12 +75,12 @@ export async function unpin(cid: string): Promise<void> {
   }
 }
 
-/** Unpins a selection as one operation, and offers to undo it, also if it breaks off. */
+/** Unpins a selection as one operation and offers an undo, even if the operation fails midway. */
 export async function unpinSelection(cids: readonly string[]): Promise<void> {
   const changes = cids.map((cid) => ({ type: 'unpin', cid }) as const)
   const removed: RestoredPin[] = []
   try {
-    await applySteps(patientServer.bulk(changes, { command: 'dashboard' }), (step) => removed.push(step))
+    await applySteps(longRunningClient.bulk(changes, { command: 'dashboard' }), (step) => removed.push(step))
   } finally {
     const [first] = removed
     if (first !== undefined) notifyUnpinned(first, removed.length, first.operation)

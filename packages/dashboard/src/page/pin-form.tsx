@@ -17,13 +17,13 @@ import { needsLogin, server } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.form
-/** The plan is asked for when nothing was typed for so long. */
-const PAUSE_MS = 400
+/** Debounce delay for the allocation preview. */
+const DEBOUNCE_MS = 400
 
-interface Entries {
+interface FormValues {
   readonly content: string
   readonly name: string
-  readonly copies: 'default' | 'all' | 'some'
+  readonly replication: 'default' | 'all' | 'some'
   readonly min: string
   readonly max: string
   readonly expires: string
@@ -31,15 +31,15 @@ interface Entries {
   readonly origins: string
 }
 
-const EMPTY: Entries = {
-  ...{ content: '', name: '', copies: 'default', min: '2', max: '3' },
+const EMPTY: FormValues = {
+  ...{ content: '', name: '', replication: 'default', min: '2', max: '3' },
   ...{ expires: '', metadata: '', origins: '' },
 }
 
-const entriesOf = (pin: Pin): Entries => ({
+const valuesOf = (pin: Pin): FormValues => ({
   content: pin.cid,
   name: pin.name,
-  copies: pin.replicationFactorMin < 0 ? 'all' : 'some',
+  replication: pin.replicationFactorMin < 0 ? 'all' : 'some',
   min: String(Math.max(1, pin.replicationFactorMin)),
   max: String(Math.max(1, pin.replicationFactorMax)),
   expires: pin.expireAt === undefined ? '' : localTime(millisOf(pin.expireAt)),
@@ -55,9 +55,10 @@ const localTime = (time: number): string =>
 
 const FACTORS = { default: 0, all: -1 } as const
 
-function optionsIn(entries: Entries, before: Pin | undefined): Partial<PinOptions> {
-  const { name, copies, min, max, expires, metadata } = entries
-  const [least, most] = copies === 'some' ? [Number(min), Number(max)] : [FACTORS[copies], FACTORS[copies]]
+function optionsIn(values: FormValues, before: Pin | undefined): Partial<PinOptions> {
+  const { name, replication, min, max, expires, metadata } = values
+  const [factorMin, factorMax] =
+    replication === 'some' ? [Number(min), Number(max)] : [FACTORS[replication], FACTORS[replication]]
   const pairs = metadata.split('\n').flatMap((line) => {
     const [, key = '', value = ''] = /^\s*([^=]+?)\s*=(.*)$/.exec(line) ?? []
     return key === '' ? [] : [[key, value] as const]
@@ -66,15 +67,15 @@ function optionsIn(entries: Entries, before: Pin | undefined): Partial<PinOption
   return {
     ...kept,
     name: name.trim(),
-    replicationFactorMin: least,
-    replicationFactorMax: Math.max(least, most),
+    replicationFactorMin: factorMin,
+    replicationFactorMax: Math.max(factorMin, factorMax),
     metadata: Object.fromEntries(pairs),
-    origins: entries.origins.split(/\s+/).filter(Boolean),
+    origins: values.origins.split(/\s+/).filter(Boolean),
     ...(expires !== '' && { expireAt: nanosOf(new Date(expires).getTime()) }),
   }
 }
 
-/** Reads the input of the user: a CID, a path, or the URL of a gateway. */
+/** Parses the user's input: a CID, a path, or a gateway URL. */
 function contentIn(text: string): { cid: string } | { path: string } | undefined {
   const path = text.trim() === '' ? undefined : contentPath(text)
   const cid = /^\/ipfs\/([^/]+)\/?$/.exec(path ?? '')?.[1]
@@ -83,22 +84,22 @@ function contentIn(text: string): { cid: string } | { path: string } | undefined
 
 type Plan = { readonly pin: Pin } | { readonly error: string } | undefined
 
-/** Requests the plan for the entries of the form, a moment after the last change. */
-function usePlan(entries: Entries, before: Pin | undefined): Plan {
+/** Requests a dry run for the form's current values, debounced. */
+function usePlan(values: FormValues, before: Pin | undefined): Plan {
   const [plan, setPlan] = useState<Plan>(undefined)
-  const planned = useRef(entries.content)
-  const isOut = needsLogin.value
+  const planned = useRef(values.content)
+  const isLoggedOut = needsLogin.value
   useEffect(() => {
-    const content = contentIn(entries.content)
-    // For the same content the last plan stays until the next plan comes. Otherwise a click right after typing would be
-    // lost.
-    if (planned.current !== entries.content) setPlan(undefined)
-    planned.current = entries.content
-    if (content === undefined || isOut) return
+    const content = contentIn(values.content)
+    // While the content is unchanged, keep the previous plan until the new one arrives. Otherwise the submit button
+    // would be disabled and a click right after typing would be lost.
+    if (planned.current !== values.content) setPlan(undefined)
+    planned.current = values.content
+    if (content === undefined || isLoggedOut) return
     const control = new AbortController()
     const { signal } = control
-    const ask = async () => {
-      const options = optionsIn(entries, before)
+    const request = async () => {
+      const options = optionsIn(values, before)
       try {
         const pin =
           'cid' in content
@@ -109,17 +110,17 @@ function usePlan(entries: Entries, before: Pin | undefined): Plan {
         if (!signal.aborted) setPlan({ error: errorText(err) })
       }
     }
-    const timer = setTimeout(ask, PAUSE_MS)
+    const timer = setTimeout(request, DEBOUNCE_MS)
     return () => {
       clearTimeout(timer)
       control.abort()
     }
-  }, [entries, before, isOut])
+  }, [values, before, isLoggedOut])
   return plan
 }
 
-const PlanText = ({ plan, isAsked, overview }: { plan: Plan; isAsked: boolean; overview: ClusterOverview }) => {
-  if (plan === undefined) return <p class="plan">{isAsked ? t.planPending : t.planNone}</p>
+const PlanText = ({ plan, hasContent, overview }: { plan: Plan; hasContent: boolean; overview: ClusterOverview }) => {
+  if (plan === undefined) return <p class="plan">{hasContent ? t.planPending : t.planNone}</p>
   if ('error' in plan) return <p class="plan bad">{plan.error}</p>
   const { allocations } = plan.pin
   const nameOf = (peer: string) => peerName(peer, overview.peers.find((each) => each.peer === peer)?.peername ?? '')
@@ -132,78 +133,79 @@ const asText = (_: string, value: unknown) => (typeof value === 'bigint' ? Strin
 
 /** The form that creates or changes a pin. It shows the planned result first. */
 export const PinForm = ({ pin, overview, onClose }: { pin?: Pin; overview: ClusterOverview; onClose: () => void }) => {
-  // The pin may change while the form is open. To notice that, the form keeps the pin that it began with.
+  // The form keeps the pin it was opened with, to detect concurrent changes.
   const [before, setBefore] = useState(pin)
-  const [entries, setEntries] = useState(pin === undefined ? EMPTY : entriesOf(pin))
+  const [values, setValues] = useState(pin === undefined ? EMPTY : valuesOf(pin))
   const [hasChanged, setChanged] = useState(false)
-  const [hasMore] = useState(entries.metadata + entries.origins !== '')
-  const plan = usePlan(entries, before)
-  const enter = (key: keyof Entries) => (event: { currentTarget: { value: string } }) =>
-    setEntries({ ...entries, [key]: event.currentTarget.value })
+  const [hasMore] = useState(values.metadata + values.origins !== '')
+  const plan = usePlan(values, before)
+  const enter = (key: keyof FormValues) => (event: { currentTarget: { value: string } }) =>
+    setValues({ ...values, [key]: event.currentTarget.value })
 
   const save = async () => {
-    const content = contentIn(entries.content)
+    const content = contentIn(values.content)
     if (content === undefined) throw new Error(t.noContent)
     if (before !== undefined) {
       const now = await server.allocation(before.cid)
       if (!isSame(now, before)) {
         setBefore(now)
-        setEntries(entriesOf(now))
+        setValues(valuesOf(now))
         setChanged(true)
         return
       }
     }
-    const options = optionsIn(entries, before)
-    const made = 'cid' in content ? await server.pin(content.cid, options) : await server.pinPath(content.path, options)
-    notify({ text: (before === undefined ? t.pinned : t.saved)(made.name || short(made.cid)) })
+    const options = optionsIn(values, before)
+    const result =
+      'cid' in content ? await server.pin(content.cid, options) : await server.pinPath(content.path, options)
+    notify({ text: (before === undefined ? t.pinned : t.saved)(result.name || short(result.cid)) })
     onClose()
-    if (before === undefined) go(to(['pins', made.cid]))
+    if (before === undefined) go(to(['pins', result.cid]))
   }
 
   return (
-    <Dialog title={before === undefined ? t.title : t.titleChange} onClose={onClose}>
+    <Dialog title={before === undefined ? t.title : t.titleEdit} onClose={onClose}>
       <form onSubmit={(event) => event.preventDefault()}>
         {hasChanged && <p class="banner">{t.changed}</p>}
         {before === undefined && (
           <Field name={t.content} hint={t.contentHint}>
-            <input value={entries.content} onInput={enter('content')} spellcheck={false} autocomplete="off" />
+            <input value={values.content} onInput={enter('content')} spellcheck={false} autocomplete="off" />
           </Field>
         )}
         <Field name={t.name}>
-          <input value={entries.name} onInput={enter('name')} autocomplete="off" />
+          <input value={values.name} onInput={enter('name')} autocomplete="off" />
         </Field>
         <div class="row">
-          <Field name={t.copies}>
-            <select value={entries.copies} onChange={enter('copies')}>
-              <option value="default">{t.copiesDefault}</option>
-              <option value="all">{t.copiesAll}</option>
-              <option value="some">{t.copiesSome}</option>
+          <Field name={t.replicationFactor}>
+            <select value={values.replication} onChange={enter('replication')}>
+              <option value="default">{t.replicationDefault}</option>
+              <option value="all">{t.replicationAll}</option>
+              <option value="some">{t.replicationCustom}</option>
             </select>
           </Field>
-          {entries.copies === 'some' && (
+          {values.replication === 'some' && (
             <>
               <Field name={t.min}>
-                <input type="number" min="1" value={entries.min} onInput={enter('min')} />
+                <input type="number" min="1" value={values.min} onInput={enter('min')} />
               </Field>
               <Field name={t.max}>
-                <input type="number" min="1" value={entries.max} onInput={enter('max')} />
+                <input type="number" min="1" value={values.max} onInput={enter('max')} />
               </Field>
             </>
           )}
         </div>
         <Field name={t.expires} hint={t.expiresHint}>
-          <input type="datetime-local" value={entries.expires} onInput={enter('expires')} />
+          <input type="datetime-local" value={values.expires} onInput={enter('expires')} />
         </Field>
         <details open={hasMore}>
           <summary>{t.more}</summary>
           <Field name={t.metadata} hint={t.metadataHint}>
-            <textarea rows={2} value={entries.metadata} onInput={enter('metadata')} spellcheck={false} />
+            <textarea rows={2} value={values.metadata} onInput={enter('metadata')} spellcheck={false} />
           </Field>
           <Field name={t.origins} hint={t.originsHint}>
-            <textarea rows={2} value={entries.origins} onInput={enter('origins')} spellcheck={false} />
+            <textarea rows={2} value={values.origins} onInput={enter('origins')} spellcheck={false} />
           </Field>
         </details>
-        <PlanText plan={plan} isAsked={contentIn(entries.content) !== undefined} overview={overview} />
+        <PlanText plan={plan} hasContent={contentIn(values.content) !== undefined} overview={overview} />
         <footer>
           <button type="button" class="button" onClick={onClose}>
             {texts.cancel}

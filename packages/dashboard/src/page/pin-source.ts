@@ -1,7 +1,7 @@
 import { type GlobalPinInfo, nanosOf, PinType, type SizedPin, TrackerStatus } from '@cluster/interface'
 import type { RestClient } from '@cluster/rest-api/client'
 import { signal } from '@preact/signals'
-import { copiesOf, FAILED } from './copies.ts'
+import { FAILED, replicaStatusOf } from './replica-status.ts'
 
 export const PIN_STATES = ['', 'waiting', 'error', 'under-replicated', 'unavailable', 'expiring'] as const
 export type PinState = (typeof PIN_STATES)[number]
@@ -10,7 +10,7 @@ export interface PinFilter {
   readonly search: string
   readonly holder: string
   readonly state: PinState
-  /** Otherwise in the order of the CIDs, in which a list can begin anywhere. */
+  /** If false, pins are ordered by CID, which allows random access. */
   readonly isNewestFirst: boolean
 }
 
@@ -25,29 +25,29 @@ export interface PinRow {
 type PinLists = Pick<RestClient, 'allocations' | 'statusAll' | 'statusCids'>
 
 const PAGE = 100
-/** The most pins that are sorted by age by default. Sorting more takes the peer long, so the user has to ask for it. */
+/** Largest pinset that is sorted by age by default. Sorting more is slow on the peer, so the user has to request it. */
 export const SORTED_MAX = 20_000
-/** A peer gives no more at a time. */
+/** The peer's maximum number of rows per request. */
 const ROWS_MAX = 10_000
-const SOON_MS = 200
-/** So many pages are kept beside the visible pages. */
-const PAGES_KEPT = 200
+const RENDER_DELAY_MS = 200
+/** Maximum number of cached pages. */
+const MAX_CACHED_PAGES = 200
 const EXPIRING_MS = 7 * 86_400_000
 const WAITING = TrackerStatus.pinning | TrackerStatus.pinQueued
 
 /**
- * The pins that match a filter. Only the visible pages are read. Without a filter the list can begin anywhere. With a
- * filter each page follows the page before, and the number of pins is unknown until the last page.
+ * The pins that match a filter, loaded lazily as pages become visible. An unfiltered list allows random access. A
+ * filtered list is paged with a cursor, so its length is unknown until the last page.
  */
 export class PinSource {
-  /** Changes whenever the list has to be drawn again. */
+  /** Incremented whenever the list needs to be re-rendered. */
   readonly version = signal(0)
   readonly statuses = new Map<string, GlobalPinInfo>()
   error: unknown
   isLoading = false
   readonly #server: PinLists
   readonly #filter: PinFilter
-  /** Is replaced when all is read anew. */
+  /** Replaced by a new map on reload. */
   #pages = new Map<number, readonly PinRow[]>()
   /** The rows of the next page that have arrived so far. Among a million pins, each match can take seconds to find. */
   #found: readonly PinRow[] = []
@@ -55,14 +55,14 @@ export class PinSource {
   #range: readonly [number, number] = [0, 0]
   #control = new AbortController()
   #isStopped = false
-  #drawing: ReturnType<typeof setTimeout> | undefined
+  #renderTimer: ReturnType<typeof setTimeout> | undefined
 
   constructor(server: PinLists, filter: PinFilter) {
     this.#server = server
     this.#filter = filter
   }
 
-  get isWhole(): boolean {
+  get isUnfiltered(): boolean {
     const { search, holder, state } = this.#filter
     return search === '' && holder === '' && state === ''
   }
@@ -72,37 +72,37 @@ export class PinSource {
     return this.#filter.state !== '' && this.#filter.state !== 'expiring'
   }
 
-  /** How many rows there are, as far as that is known. `inPinset` is the number of all pins. */
+  /** The number of rows known so far. `inPinset` is the size of the pinset. */
   count(inPinset: number): number {
-    return this.#total ?? (this.isWhole ? inPinset : this.#pages.size * PAGE + this.#found.length)
+    return this.#total ?? (this.isUnfiltered ? inPinset : this.#pages.size * PAGE + this.#found.length)
   }
 
-  /** Whether a page can be read without those before it. */
-  get #isFree(): boolean {
-    return this.isWhole && !this.#filter.isNewestFirst
+  /** Whether a page can be loaded without loading the preceding pages. */
+  get #isRandomAccess(): boolean {
+    return this.isUnfiltered && !this.#filter.isNewestFirst
   }
 
-  /** Whether there are more than `count` says. */
+  /** Whether there may be more rows than `count` returns. */
   get hasMore(): boolean {
-    return !this.isWhole && this.#total === undefined
+    return !this.isUnfiltered && this.#total === undefined
   }
 
   row(index: number): PinRow | undefined {
     const page = Math.floor(index / PAGE)
-    return (page === this.#pages.size && !this.#isFree ? this.#found : this.#pages.get(page))?.[index % PAGE]
+    return (page === this.#pages.size && !this.#isRandomAccess ? this.#found : this.#pages.get(page))?.[index % PAGE]
   }
 
-  /** All rows that were read. */
+  /** All rows loaded so far. */
   get loaded(): readonly PinRow[] {
     return [...[...this.#pages.values()].flat(), ...this.#found]
   }
 
-  /** Reads the beginning: a list without rows would never ask for any. */
+  /** Loads the first page. An empty list has no visible rows and would otherwise never request any. */
   start(): void {
     void this.#load()
   }
 
-  /** Rows from `first` up to `last` are shown. */
+  /** Sets the range of visible rows. */
   show(first: number, last: number): void {
     this.#range = [first, last]
     void this.#load()
@@ -110,10 +110,10 @@ export class PinSource {
 
   /** Call this when the pinset has changed. The old rows stay visible until the new rows have arrived. */
   async reload(): Promise<void> {
-    const shown = this.#shownPages()
-    const first = this.#isFree ? (shown[0] ?? 0) : 0
+    const shown = this.#visiblePages()
+    const first = this.#isRandomAccess ? (shown[0] ?? 0) : 0
     const wanted = ((shown.at(-1) ?? 0) - first + 1) * PAGE
-    // Too many rows to read again. A user who has scrolled so far sees new pins after scrolling back.
+    // Too many rows to reload. A user who has scrolled this far sees new pins after scrolling back.
     if (wanted > ROWS_MAX) return
     try {
       const rows = await Array.fromAsync(this.#rows(first, undefined, wanted))
@@ -137,22 +137,22 @@ export class PinSource {
 
   stop(): void {
     this.#isStopped = true
-    clearTimeout(this.#drawing)
+    clearTimeout(this.#renderTimer)
     this.#control.abort()
   }
 
-  #shownPages(): readonly number[] {
+  #visiblePages(): readonly number[] {
     const [first, last] = this.#range.map((row) => Math.floor(row / PAGE))
     return Array.from({ length: (last ?? 0) - (first ?? 0) + 1 }, (_, i) => (first ?? 0) + i)
   }
 
   #missing(): number | undefined {
-    if (this.#isFree) return this.#shownPages().find((page) => !this.#pages.has(page))
+    if (this.#isRandomAccess) return this.#visiblePages().find((page) => !this.#pages.has(page))
     const next = this.#pages.size
-    return this.#total === undefined && this.#shownPages().some((page) => page >= next) ? next : undefined
+    return this.#total === undefined && this.#visiblePages().some((page) => page >= next) ? next : undefined
   }
 
-  /** Loads one page after the other. Pages that the user has scrolled past meanwhile are left out. */
+  /** Loads pages one at a time, skipping any that the user has scrolled past in the meantime. */
   async #load(): Promise<void> {
     if (this.isLoading) return
     this.isLoading = true
@@ -161,7 +161,7 @@ export class PinSource {
     }
     this.isLoading = false
     this.#changed()
-    await this.look(false).catch(() => undefined)
+    await this.pollStatuses(false).catch(() => undefined)
   }
 
   async #read(page: number): Promise<boolean> {
@@ -175,13 +175,13 @@ export class PinSource {
       }
       this.#found = []
       if (this.#isStopped) return false
-      // All was read anew meanwhile.
+      // The list was reloaded in the meantime.
       if (pages !== this.#pages) return true
       this.error = undefined
       pages.set(page, rows)
       if (rows.length < PAGE) this.#total = page * PAGE + rows.length
       const [oldest] = pages.keys()
-      if (this.#isFree && pages.size > PAGES_KEPT && oldest !== undefined) pages.delete(oldest)
+      if (this.#isRandomAccess && pages.size > MAX_CACHED_PAGES && oldest !== undefined) pages.delete(oldest)
     } catch (err) {
       if (this.#isStopped) return false
       this.error = err
@@ -192,7 +192,7 @@ export class PinSource {
     return true
   }
 
-  /** Rows from a page on. `last` is the one before them, if it is known. */
+  /** Yields rows starting at `page`. `last` is the preceding row, if known. */
   async *#rows(page: number, last: PinRow | undefined, limit: number): AsyncIterable<PinRow> {
     const { search, holder, state } = this.#filter
     const cursor = last?.cid
@@ -221,20 +221,20 @@ export class PinSource {
     const replicas = { isUnderReplicated: state === 'under-replicated', isUnavailable: state === 'unavailable' }
     const filter = state === 'error' ? FAILED : state === 'waiting' ? WAITING : 0
     for await (const info of this.#server.statusAll(filter, { ...options, ...replicas })) {
-      // Of a filtered list this has only the peers that match.
+      // With a status filter, `info` only includes the matching peers, so it is not cached.
       if (filter === 0) this.statuses.set(info.cid, info)
       yield { cid: info.cid, name: info.name, created: info.created, expireAt: undefined, size: info.size }
     }
   }
 
-  /** Reads the statuses of the visible pins. Finished pins are skipped, unless `all` is set. */
-  async look(all: boolean): Promise<void> {
+  /** Fetches the statuses of the visible pins. Settled pins are skipped unless `all` is set. */
+  async pollStatuses(all: boolean): Promise<void> {
     const [first, last] = this.#range
     const cids: string[] = []
     for (let i = first; i <= last; i++) {
       const cid = this.row(i)?.cid
       const known = cid === undefined ? undefined : this.statuses.get(cid)
-      if (cid !== undefined && (all || known === undefined || !copiesOf(known).isSettled)) cids.push(cid)
+      if (cid !== undefined && (all || known === undefined || !replicaStatusOf(known).isSettled)) cids.push(cid)
     }
     if (cids.length === 0) return
     for await (const info of this.#server.statusCids(cids, { signal: this.#control.signal }))
@@ -246,12 +246,12 @@ export class PinSource {
     this.version.value++
   }
 
-  /** Delays the redraw, so that rows that arrive one by one are drawn together. */
+  /** Delays the re-render, so that rows arriving one by one are rendered together. */
   #changedSoon(): void {
-    this.#drawing ??= setTimeout(() => {
-      this.#drawing = undefined
+    this.#renderTimer ??= setTimeout(() => {
+      this.#renderTimer = undefined
       this.#changed()
-    }, SOON_MS)
+    }, RENDER_DELAY_MS)
   }
 }
 

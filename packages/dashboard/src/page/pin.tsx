@@ -8,15 +8,15 @@ import {
 } from '@cluster/interface'
 import { useEffect, useState } from 'preact/hooks'
 import { changes, onChange, type SeenChange, timeOf } from './changes.ts'
+import { Badge, Empty, Icon, Panel } from './components.tsx'
 import { Content } from './content.tsx'
 import { ActionButton, CopyButton, Dialog } from './controls.tsx'
-import { copiesOf, levelOf } from './copies.ts'
 import { ago, bytes, dateTime, number, peerName, short } from './format.ts'
-import { Badge, Empty, Icon, Panel } from './parts.tsx'
 import { recover, unpin } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
 import { usePolled } from './poll.ts'
-import { CopiesBadge } from './replicas.tsx'
+import { levelOf, replicaStatusOf } from './replica-status.ts'
+import { ReplicaBadge } from './replicas.tsx'
 import { to } from './route.ts'
 import { server } from './server.ts'
 import { texts } from './texts.ts'
@@ -48,15 +48,15 @@ const PeerRow = (peer: PeerExplanation) => (
 const byName = (peers: readonly PeerExplanation[]): readonly PeerExplanation[] =>
   peers.toSorted((a, b) => a.peername.localeCompare(b.peername, 'en', { numeric: true }))
 
-const copiesText = ({ replicationFactorMin: min, replicationFactorMax: max }: Pin): string =>
-  min < 0 ? t.everywhere : min === max ? texts.counts.copies(min) : t.between(min, max)
+const replicationText = ({ replicationFactorMin: min, replicationFactorMax: max }: Pin): string =>
+  min < 0 ? t.everywhere : min === max ? texts.counts.replicas(min) : t.between(min, max)
 
 const Options = ({ pin, size }: { pin: Pin; size: number | undefined }) => (
   <dl class="facts">
     <dt>{t.size}</dt>
     <dd>{size === undefined ? t.sizeUnknown : bytes(size)}</dd>
-    <dt>{t.copies}</dt>
-    <dd>{copiesText(pin)}</dd>
+    <dt>{t.replicationFactor}</dt>
+    <dd>{replicationText(pin)}</dd>
     <dt>{t.mode}</dt>
     <dd>{t.modes[pin.mode]}</dd>
     <dt>{t.created}</dt>
@@ -84,7 +84,7 @@ const Options = ({ pin, size }: { pin: Pin; size: number | undefined }) => (
   </dl>
 )
 
-/** The changes of a pin that the page has seen, and the change at the timestamp of the pin. */
+/** The changes to a pin seen since the page was opened, plus the change implied by the pin's timestamp. */
 function historyOf(cid: string, pin: Pin | undefined): readonly SeenChange[] {
   const seen = changes.value.filter(
     ({ change }) => change.type !== 'replaced' && (change.type === 'pin' ? change.pin.cid : change.cid) === cid,
@@ -117,8 +117,9 @@ const History = ({ cid, pin }: { cid: string; pin: Pin | undefined }) => {
 }
 
 export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverview }) => {
-  const ask = (signal: AbortSignal) => Promise.all([server.explain(cid, { signal }), server.status(cid, { signal })])
-  const { value, error, refresh } = usePolled(ask, EXPLAIN_MS, cid)
+  const request = (signal: AbortSignal) =>
+    Promise.all([server.explain(cid, { signal }), server.status(cid, { signal })])
+  const { value, error, refresh } = usePolled(request, EXPLAIN_MS, cid)
   const [dialog, setDialog] = useState<'change' | 'version' | 'unpin' | undefined>(undefined)
   useEffect(() => onChange(refresh), [refresh])
   const back = (
@@ -135,7 +136,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
       </>
     )
   const [{ pin, peers }, status] = value
-  const copies = copiesOf(status)
+  const summary = replicaStatusOf(status)
   const name = pin?.name || short(cid, 14, 8)
   return (
     <>
@@ -152,7 +153,7 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
             <>
               <ActionButton run={() => recover([cid]).then(refresh)}>{texts.pins.recover}</ActionButton>
               <button type="button" class="button" onClick={() => setDialog('change')}>
-                {t.change}
+                {t.edit}
               </button>
               <button type="button" class="button" onClick={() => setDialog('version')}>
                 {texts.version.open}
@@ -165,14 +166,14 @@ export const PinPage = ({ cid, overview }: { cid: string; overview: ClusterOverv
         </div>
       </div>
       {pin === undefined && <p class="banner">{t.notPinned}</p>}
-      <Panel title={t.where} more={pin && <CopiesBadge {...copies} />}>
+      <Panel title={t.statusByPeer} more={pin && <ReplicaBadge {...summary} />}>
         <ul class="holders">
           {byName(peers).map((peer) => (
             <PeerRow key={peer.peer} {...peer} />
           ))}
         </ul>
       </Panel>
-      {copies.isAvailable && pin && <Content key={cid} cid={cid} name={pin.name} />}
+      {summary.isAvailable && pin && <Content key={cid} cid={cid} name={pin.name} />}
       <div class="columns">
         {pin && (
           <Panel title={t.options}>

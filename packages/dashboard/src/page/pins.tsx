@@ -2,37 +2,37 @@ import { type ClusterOverview, errorText, millisOf } from '@cluster/interface'
 import { useSignal } from '@preact/signals'
 import { useCallback, useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { onChange } from './changes.ts'
+import { Icon } from './components.tsx'
 import { ActionButton, Dialog } from './controls.tsx'
-import { copiesOf } from './copies.ts'
 import { workOf } from './findings.ts'
 import { ago, bytes, peerName, short } from './format.ts'
-import { Icon } from './parts.tsx'
 import { recover, unpinSelection } from './pin-actions.ts'
 import { PinForm } from './pin-form.tsx'
 import { PIN_STATES, type PinFilter, type PinRow, PinSource, SORTED_MAX } from './pin-source.ts'
-import { CopiesBadge } from './replicas.tsx'
-import { go, place, to } from './route.ts'
-import { isAway, needsLogin, server } from './server.ts'
+import { replicaStatusOf } from './replica-status.ts'
+import { ReplicaBadge } from './replicas.tsx'
+import { go, route, to } from './route.ts'
+import { isUnreachable, needsLogin, server } from './server.ts'
 import { texts } from './texts.ts'
 import { VirtualList } from './virtual-list.tsx'
 
 const t = texts.pins
 const ROW = 58
-/** A search begins when nothing was typed for so long. */
-const PAUSE_MS = 300
-/** A busy cluster changes many times a second. */
+/** Debounce delay for the search field. */
+const DEBOUNCE_MS = 300
+/** Minimum interval between reloads, since a busy cluster changes many times a second. */
 const RELOAD_MS = 2_000
-const LOOK_MS = 4_000
-/** The statuses of finished pins are only read in one of this many polls. */
-const LOOK_AT_ALL = 5
-/** How many pins the confirmation of an unpin names. */
-const NAMED = 8
+const STATUS_POLL_MS = 4_000
+/** The statuses of settled pins are refreshed only every this many polls. */
+const FULL_POLL_EVERY = 5
+/** Maximum number of pins listed in the unpin confirmation. */
+const MAX_LISTED = 8
 
 const filterIn = (query: URLSearchParams, pins: number): PinFilter => ({
   isNewestFirst: (query.get('order') ?? (pins > SORTED_MAX ? 'cid' : 'newest')) === 'newest',
   search: query.get('search') ?? '',
   holder: query.get('peer') ?? '',
-  // Bookmarks may have the former name.
+  // Bookmarks may still use the old name.
   state: PIN_STATES.find((state) => state === query.get('state')?.replace('scarce', 'under-replicated')) ?? '',
 })
 
@@ -40,12 +40,12 @@ const Toolbar = ({ filter, overview, onPin }: { filter: PinFilter; overview: Clu
   const [search, setSearch] = useState(filter.search)
   const change = (changes: Partial<PinFilter>) => {
     const { search: text, holder: peer, state } = { ...filter, ...changes }
-    const order = place.value.query.get('order') ?? undefined
+    const order = route.value.query.get('order') ?? undefined
     go(to(['pins'], { search: text, peer, state, order }), { replace: true })
   }
   useEffect(() => {
     if (search === filter.search) return
-    const timer = setTimeout(change, PAUSE_MS, { search })
+    const timer = setTimeout(change, DEBOUNCE_MS, { search })
     return () => clearTimeout(timer)
   }, [search])
   return (
@@ -61,7 +61,7 @@ const Toolbar = ({ filter, overview, onPin }: { filter: PinFilter; overview: Clu
         />
       </label>
       <select
-        aria-label={t.state}
+        aria-label={t.status}
         value={filter.state}
         onChange={(event) => change({ state: PIN_STATES.find((state) => state === event.currentTarget.value) ?? '' })}
       >
@@ -94,28 +94,28 @@ const Toolbar = ({ filter, overview, onPin }: { filter: PinFilter; overview: Clu
 const Cells = ({
   row,
   source,
-  isChosen,
-  choose,
+  isSelected,
+  select,
 }: {
   row: PinRow
   source: PinSource
-  isChosen: boolean
-  choose: () => void
+  isSelected: boolean
+  select: () => void
 }) => {
   const info = source.statuses.get(row.cid)
-  const copies = info && copiesOf(info)
+  const summary = info && replicaStatusOf(info)
   const size = info?.size ?? row.size
   const name = row.name || short(row.cid, 14, 8)
   return (
     <>
       <span role="cell" class="check">
-        <input type="checkbox" checked={isChosen} aria-label={t.choose(name)} onChange={choose} />
+        <input type="checkbox" checked={isSelected} aria-label={t.select(name)} onChange={select} />
       </span>
       <span role="cell" class="what">
         <a href={to(['pins', row.cid])}>{name}</a>
         {row.name !== '' && <small class="mono">{short(row.cid, 14, 8)}</small>}
       </span>
-      <span role="cell">{copies ? <CopiesBadge {...copies} /> : <small>…</small>}</span>
+      <span role="cell">{summary ? <ReplicaBadge {...summary} /> : <small>…</small>}</span>
       <span role="cell" class="wide">
         <small>{size === undefined ? '–' : bytes(size)}</small>
       </span>
@@ -130,8 +130,8 @@ const Cells = ({
 }
 
 /**
- * Asks again and again how the shown pins are, and reads the list again when the pinset changes. When the counts of the
- * overview change, it does both, so that rows and counts agree.
+ * Polls the statuses of the visible pins, and reloads the list when the pinset changes. When the overview's counts
+ * change it does both, so that rows and counts agree.
  */
 const useLiveRows = (source: PinSource, overview: ClusterOverview): void => {
   const counts = useRef('')
@@ -140,17 +140,17 @@ const useLiveRows = (source: PinSource, overview: ClusterOverview): void => {
     source.start()
     let seenCounts = counts.current
     let round = 0
-    let isLooking = false
-    const look = async () => {
-      if (document.hidden || needsLogin.value || isLooking) return
-      isLooking = true
+    let isPolling = false
+    const pollStatuses = async () => {
+      if (document.hidden || needsLogin.value || isPolling) return
+      isPolling = true
       const isChanged = seenCounts !== counts.current
       seenCounts = counts.current
-      // After an error, the peer may answer again.
+      // After an error, retry in case the peer is back.
       if (source.error !== undefined || (isChanged && source.isByStatus)) await source.reload()
-      // The error is ignored: the banner already shows that the peer is away.
-      await source.look(round++ % LOOK_AT_ALL === 0 || isChanged).catch(() => undefined)
-      isLooking = false
+      // Ignored: the banner already shows that the peer is unreachable.
+      await source.pollStatuses(round++ % FULL_POLL_EVERY === 0 || isChanged).catch(() => undefined)
+      isPolling = false
     }
     let reloading: ReturnType<typeof setTimeout> | undefined
     let isStale = false
@@ -162,11 +162,11 @@ const useLiveRows = (source: PinSource, overview: ClusterOverview): void => {
         reloading = undefined
         // The reload may have missed a change that arrived meanwhile.
         if (isStale) reloadSoon()
-        await look()
+        await pollStatuses()
       }, RELOAD_MS)
     }
     const stopListening = onChange(reloadSoon)
-    const timer = setInterval(look, LOOK_MS)
+    const timer = setInterval(pollStatuses, STATUS_POLL_MS)
     return () => {
       stopListening()
       isStale = false
@@ -178,41 +178,43 @@ const useLiveRows = (source: PinSource, overview: ClusterOverview): void => {
 }
 
 export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
-  const filter = filterIn(place.value.query, overview.pins)
+  const filter = filterIn(route.value.query, overview.pins)
   const key = JSON.stringify(filter)
   const source = useMemo(() => new PinSource(server, filter), [key])
-  const chosen = useSignal<ReadonlyMap<string, string>>(new Map())
+  const selected = useSignal<ReadonlyMap<string, string>>(new Map())
   const [dialog, setDialog] = useState<'pin' | 'unpin' | undefined>(undefined)
   useLiveRows(source, overview)
   const onRange = useCallback(
     (first: number, last: number) => {
       source.show(first, last)
-      void source.look(false).catch(() => undefined)
+      void source.pollStatuses(false).catch(() => undefined)
     },
     [source],
   )
   void source.version.value
   const count = source.count(overview.pins)
-  const choose = (cid: string, name: string) => {
-    const next = new Map(chosen.value)
+  const select = (cid: string, name: string) => {
+    const next = new Map(selected.value)
     if (!next.delete(cid)) next.set(cid, name)
-    chosen.value = next
+    selected.value = next
   }
   const { loaded } = source
-  const isAllChosen = loaded.length > 0 && loaded.every(({ cid }) => chosen.value.has(cid))
-  const chooseLoaded = () => {
-    chosen.value = new Map(isAllChosen ? [] : [...chosen.value, ...loaded.map(({ cid, name }) => [cid, name] as const)])
+  const isAllSelected = loaded.length > 0 && loaded.every(({ cid }) => selected.value.has(cid))
+  const selectLoaded = () => {
+    selected.value = new Map(
+      isAllSelected ? [] : [...selected.value, ...loaded.map(({ cid, name }) => [cid, name] as const)],
+    )
   }
-  // Lists of statuses always are in the order of the CIDs.
+  // Status listings are always ordered by CID.
   const canSort = !source.isByStatus
   const sort = () => {
     const { search, holder: peer, state, isNewestFirst } = filter
     go(to(['pins'], { search, peer, state, order: isNewestFirst ? 'cid' : 'newest' }), { replace: true })
   }
-  const cids = [...chosen.value.keys()]
-  const unpinChosen = async () => {
+  const cids = [...selected.value.keys()]
+  const unpinSelected = async () => {
     await unpinSelection(cids)
-    chosen.value = new Map()
+    selected.value = new Map()
     setDialog(undefined)
   }
 
@@ -232,17 +234,22 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
       />
       {cids.length > 0 && (
         <div class="selection">
-          <button type="button" class="plain" aria-label={t.chooseNone} onClick={() => (chosen.value = new Map())}>
+          <button
+            type="button"
+            class="plain"
+            aria-label={t.clearSelection}
+            onClick={() => (selected.value = new Map())}
+          >
             <Icon name="close" />
           </button>
-          <b>{t.chosen(cids.length)}</b>
+          <b>{t.selected(cids.length)}</b>
           <ActionButton run={() => recover(cids)}>{t.recover}</ActionButton>
           <button type="button" class="button danger" onClick={() => setDialog('unpin')}>
             {t.unpin}
           </button>
         </div>
       )}
-      {source.error !== undefined && !isAway.value && <p class="banner">{errorText(source.error)}</p>}
+      {source.error !== undefined && !isUnreachable.value && <p class="banner">{errorText(source.error)}</p>}
       {filter.state === 'error' && workOf(overview).failed > 0 && (
         <p class="note">
           {t.retrying}{' '}
@@ -258,14 +265,14 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
             <span role="columnheader" class="check">
               <input
                 type="checkbox"
-                checked={isAllChosen}
-                aria-label={t.chooseLoaded}
-                title={t.chooseLoaded}
-                onChange={chooseLoaded}
+                checked={isAllSelected}
+                aria-label={t.selectLoaded}
+                title={t.selectLoaded}
+                onChange={selectLoaded}
               />
             </span>
             <span role="columnheader">{t.name}</span>
-            <span role="columnheader">{t.copies}</span>
+            <span role="columnheader">{t.replicas}</span>
             <span role="columnheader" class="wide">
               {t.size}
             </span>
@@ -285,7 +292,7 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
           </div>
         </div>
         {count === 0 && !source.hasMore ? (
-          <p class="empty">{source.isWhole ? t.none : t.noneSuch}</p>
+          <p class="empty">{source.isUnfiltered ? t.none : t.noMatch}</p>
         ) : (
           <VirtualList key={key} name={key} count={count + (source.hasMore ? 1 : 0)} rowHeight={ROW} onRange={onRange}>
             {(index) => {
@@ -296,8 +303,10 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
                     <i class="ghost" />
                   </span>
                 )
-              const isChosen = chosen.value.has(row.cid)
-              return <Cells row={row} source={source} isChosen={isChosen} choose={() => choose(row.cid, row.name)} />
+              const isSelected = selected.value.has(row.cid)
+              return (
+                <Cells row={row} source={source} isSelected={isSelected} select={() => select(row.cid, row.name)} />
+              )
             }}
           </VirtualList>
         )}
@@ -307,16 +316,16 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
         <Dialog title={t.unpinTitle(cids.length)} onClose={() => setDialog(undefined)}>
           <p>{t.unpinSelectionText}</p>
           <ul class="plain-list">
-            {[...chosen.value].slice(0, NAMED).map(([cid, name]) => (
+            {[...selected.value].slice(0, MAX_LISTED).map(([cid, name]) => (
               <li key={cid}>{name || short(cid, 14, 8)}</li>
             ))}
-            {cids.length > NAMED && <li>{t.andMore(cids.length - NAMED)}</li>}
+            {cids.length > MAX_LISTED && <li>{t.andMore(cids.length - MAX_LISTED)}</li>}
           </ul>
           <footer>
             <button type="button" class="button" onClick={() => setDialog(undefined)}>
               {texts.cancel}
             </button>
-            <ActionButton kind="danger" run={unpinChosen}>
+            <ActionButton kind="danger" run={unpinSelected}>
               {t.unpin}
             </ActionButton>
           </footer>

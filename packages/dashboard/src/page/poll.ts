@@ -3,55 +3,55 @@ import { useEffect, useMemo } from 'preact/hooks'
 import { needsLogin } from './server.ts'
 
 export interface Polled<T> {
-  /** The last answer. It stays when a later request fails. */
+  /** The latest response. It is kept when a later request fails. */
   readonly value: T | undefined
   readonly error: unknown
-  /** Asks again at once. */
+  /** Polls again immediately. */
   refresh(): void
 }
 
-/** After a failure the next question comes sooner: the peer may just have started again. */
+/** Retry sooner after a failure, since the peer may just have restarted. */
 const AFTER_FAILURE_MS = 2_000
 
 /**
- * Polls as long as the page is visible and no login is needed. Each request waits for the last answer, so that a slow
- * line is never filled. `key` identifies the request: when it changes, the old answer is dropped.
+ * Polls while the page is visible and no login is needed. Requests never overlap, so they cannot pile up on a slow
+ * link. `key` identifies the request: when it changes, the previous response is dropped.
  */
-export function usePolled<T>(ask: (signal: AbortSignal) => Promise<T>, everyMs: number, key = ''): Polled<T> {
-  const poll = useMemo(() => startPolling(ask, everyMs), [key])
+export function usePolled<T>(request: (signal: AbortSignal) => Promise<T>, everyMs: number, key = ''): Polled<T> {
+  const poll = useMemo(() => startPolling(request, everyMs), [key])
   useEffect(() => poll.run(), [poll])
   const { value, error } = poll.state.value
   return { value, error, refresh: poll.refresh }
 }
 
-function startPolling<T>(ask: (signal: AbortSignal) => Promise<T>, everyMs: number) {
+function startPolling<T>(request: (signal: AbortSignal) => Promise<T>, everyMs: number) {
   const state = signal<{ value: T | undefined; error: unknown }>({ value: undefined, error: undefined })
   let timer: ReturnType<typeof setTimeout> | undefined
   let control: AbortController | undefined
-  let isAsking = false
+  let isInFlight = false
   let isDue = false
 
   const next = async (): Promise<void> => {
     clearTimeout(timer)
     isDue = true
-    if (isAsking || control === undefined || document.hidden || needsLogin.value) return
+    if (isInFlight || control === undefined || document.hidden || needsLogin.value) return
     const { signal: ended } = control
-    isAsking = true
+    isInFlight = true
     isDue = false
     let waitMs = everyMs
     try {
-      const value = await ask(ended)
+      const value = await request(ended)
       if (!ended.aborted) state.value = { value, error: undefined }
     } catch (error) {
       if (!ended.aborted) state.value = { value: state.value.value, error }
       waitMs = Math.min(everyMs, AFTER_FAILURE_MS)
     }
-    isAsking = false
+    isInFlight = false
     if (control === undefined) return
     if (isDue) void next()
     else timer = setTimeout(next, waitMs)
   }
-  const onShown = () => {
+  const onVisible = () => {
     if (isDue) void next()
   }
 
@@ -60,15 +60,15 @@ function startPolling<T>(ask: (signal: AbortSignal) => Promise<T>, everyMs: numb
     refresh: () => void next(),
     run: () => {
       control = new AbortController()
-      document.addEventListener('visibilitychange', onShown)
-      const stopListening = needsLogin.subscribe(onShown)
+      document.addEventListener('visibilitychange', onVisible)
+      const stopListening = needsLogin.subscribe(onVisible)
       void next()
       return () => {
         stopListening()
         control?.abort()
         control = undefined
         clearTimeout(timer)
-        document.removeEventListener('visibilitychange', onShown)
+        document.removeEventListener('visibilitychange', onVisible)
       }
     },
   }

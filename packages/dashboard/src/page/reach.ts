@@ -1,19 +1,18 @@
 /**
- * A worker that reports the first of several dashboards that the browser can reach. The content security policy of the
- * page only allows requests to its own peer. The worker has a policy of its own, and gets no data of the page but these
- * URLs.
+ * A worker that reports the first reachable dashboard from a list. The page's content security policy only allows
+ * requests to its own peer. The worker has its own policy and receives nothing from the page except these URLs.
  */
 
-const LIMIT_MS = 5_000
+const TIMEOUT_MS = 5_000
 
-const ask = async (page: string): Promise<string> => {
-  // With `no-cors` the answer cannot be read, but any answer shows that the peer is reachable.
-  const how = { mode: 'no-cors', credentials: 'omit', cache: 'no-store' } as const
-  await fetch(new URL('icon.svg', page), { ...how, signal: AbortSignal.timeout(LIMIT_MS) })
+const probe = async (page: string): Promise<string> => {
+  // With `no-cors` the response is opaque, but any response shows that the peer is reachable.
+  const options = { mode: 'no-cors', credentials: 'omit', cache: 'no-store' } as const
+  await fetch(new URL('icon.svg', page), { ...options, signal: AbortSignal.timeout(TIMEOUT_MS) })
   return page
 }
 
 addEventListener('message', async ({ data }: MessageEvent<readonly string[]>) => {
-  // If no page can be reached, the answer is undefined.
-  postMessage(await Promise.any(data.map(ask)).catch(() => undefined))
+  // Replies with undefined if no dashboard is reachable.
+  postMessage(await Promise.any(data.map(probe)).catch(() => undefined))
 })

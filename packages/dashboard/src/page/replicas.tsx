@@ -1,18 +1,18 @@
 import type { BlockedPins } from '@cluster/interface'
-import type { Copies } from './copies.ts'
+import { Badge } from './components.tsx'
 import { short } from './format.ts'
-import { Badge } from './parts.tsx'
+import type { ReplicaStatus } from './replica-status.ts'
 import { to } from './route.ts'
 import { texts } from './texts.ts'
 
-export const CopiesBadge = ({ level, text, detail }: Copies) => (
+export const ReplicaBadge = ({ level, text, detail }: ReplicaStatus) => (
   <Badge level={level}>
     {text}
     {detail !== '' && <span class="detail">, {detail}</span>}
   </Badge>
 )
 
-/** The first few pins that hold up an operation, each with its reason. */
+/** The first few pins that block an operation, each with its reason. */
 export const PinExamples = ({ count, examples }: BlockedPins) =>
   examples.length === 0 ? null : (
     <ul class="plain-list">

@@ -1,18 +1,18 @@
 import { signal } from '@preact/signals'
 
-export interface Place {
-  /** The parts of the path, such as `pins` and a CID. */
+export interface Route {
+  /** The path segments, such as `pins` and a CID. */
   readonly path: readonly string[]
   readonly query: URLSearchParams
 }
 
-/** The place is behind the `#`, so that a server or a proxy need not know it. */
-const read = (): Place => {
+/** The route is in the URL fragment, so servers and proxies need no routing rules. */
+const read = (): Route => {
   const [path = '', query = ''] = location.hash.replace(/^#\/?/, '').split('?')
   return { path: path.split('/').filter(Boolean).map(decode), query: new URLSearchParams(query) }
 }
 
-/** A part with invalid percent-encoding is taken literally, so that a damaged link causes no error. */
+/** A segment with invalid percent-encoding is taken literally, so a mangled link causes no error. */
 const decode = (part: string): string => {
   try {
     return decodeURIComponent(part)
@@ -21,23 +21,23 @@ const decode = (part: string): string => {
   }
 }
 
-export const place = signal(read())
+export const route = signal(read())
 addEventListener('hashchange', () => {
-  place.value = read()
+  route.value = read()
 })
 
-/** The address of a place, for links. Empty values are left out. */
+/** Builds the URL of a route, for links. Empty query values are omitted. */
 export const to = (path: readonly string[], query: Readonly<Record<string, string | undefined>> = {}): string => {
   const set = Object.entries(query).flatMap(([key, value]) => (value ? [[key, value]] : []))
   const text = new URLSearchParams(set).toString()
   return `#/${path.map(encodeURIComponent).join('/')}${text && `?${text}`}`
 }
 
-/** Goes to a place. With `replace` the current place is removed from the history of the browser. */
+/** Navigates to a route. With `replace`, it replaces the current entry in the browser history. */
 export const go = (address: string, { replace = false } = {}): void => {
   if (!replace) location.hash = address
   else {
     history.replaceState(null, '', address)
-    place.value = read()
+    route.value = read()
   }
 }

@@ -1,6 +1,6 @@
-/** Stores preferences in the browser, never secrets. If the browser forbids storage, they only last for this visit. */
+/** Stores preferences (never secrets) in localStorage. If storage is blocked, they last only for this visit. */
 
-export const recall = (name: string): string | undefined => {
+export const loadPreference = (name: string): string | undefined => {
   try {
     return localStorage.getItem(`cluster-${name}`) ?? undefined
   } catch {
@@ -8,7 +8,7 @@ export const recall = (name: string): string | undefined => {
   }
 }
 
-export const remember = (name: string, value: string): void => {
+export const savePreference = (name: string, value: string): void => {
   try {
     localStorage.setItem(`cluster-${name}`, value)
   } catch {

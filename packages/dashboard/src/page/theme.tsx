@@ -1,25 +1,25 @@
 import { signal } from '@preact/signals'
-import { recall, remember } from './storage.ts'
+import { loadPreference, savePreference } from './storage.ts'
 import { texts } from './texts.ts'
 
 const THEMES = ['auto', 'light', 'dark'] as const
 type Theme = (typeof THEMES)[number]
 
 const themeOf = (name: string | undefined): Theme => THEMES.find((theme) => theme === name) ?? 'auto'
-const theme = signal<Theme>(themeOf(recall('theme')))
+const theme = signal<Theme>(themeOf(loadPreference('theme')))
 
 export const applyTheme = (): void => {
   document.documentElement.dataset.theme = theme.value
 }
 
-const choose = (name: string): void => {
+const select = (name: string): void => {
   theme.value = themeOf(name)
   applyTheme()
-  remember('theme', theme.value)
+  savePreference('theme', theme.value)
 }
 
 export const ThemeChoice = () => (
-  <select aria-label={texts.theme.label} value={theme.value} onChange={(event) => choose(event.currentTarget.value)}>
+  <select aria-label={texts.theme.label} value={theme.value} onChange={(event) => select(event.currentTarget.value)}>
     {THEMES.map((name) => (
       <option key={name} value={name}>
         {texts.theme[name]}

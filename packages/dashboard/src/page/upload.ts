@@ -1,17 +1,17 @@
 import type { AddedOutput } from '@cluster/interface'
 import { parseJson, ROUTES } from '@cluster/rest-api/contract'
 import { signal } from '@preact/signals'
-import { API, isAway, needsLogin } from './server.ts'
+import { API, isUnreachable, needsLogin } from './server.ts'
 import { texts } from './texts.ts'
 
-export interface Chosen {
-  /** The name of the file, with its folders. */
+export interface SelectedFile {
+  /** The file's relative path, including its directories. */
   readonly path: string
   readonly file: File
 }
 
 export interface UploadState {
-  readonly files: readonly Chosen[]
+  readonly files: readonly SelectedFile[]
   readonly size: number
   /** Bytes that have left the browser. */
   readonly sent: number
@@ -20,7 +20,7 @@ export interface UploadState {
   readonly error?: string
 }
 
-/** The upload that runs, or the last one. It goes on while other places of the page are looked at. */
+/** The current or most recent upload. It continues while the user navigates to other views. */
 export const upload = signal<UploadState | undefined>(undefined)
 let request: XMLHttpRequest | undefined
 
@@ -29,13 +29,13 @@ export const forgetUpload = (): void => {
   upload.value = undefined
 }
 
-const pathOf = (chosen: Chosen): string => chosen.path.split('/')[0] ?? ''
+const pathOf = (selected: SelectedFile): string => selected.path.split('/')[0] ?? ''
 
 /**
- * Uploads files with XMLHttpRequest, because `fetch` reports no progress. The browser streams the files from the disk,
- * so they may be of any size.
+ * Uploads files with XMLHttpRequest, because `fetch` reports no upload progress. The browser streams the files from
+ * disk, so they may be of any size.
  */
-export function startUpload(files: readonly Chosen[], name: string): void {
+export function startUpload(files: readonly SelectedFile[], name: string): void {
   const size = files.reduce((sum, { file }) => sum + file.size, 0)
   const tops = new Set(files.map(pathOf))
   const form = new FormData()
@@ -46,21 +46,21 @@ export function startUpload(files: readonly Chosen[], name: string): void {
   query.set('name', name.trim() || (tops.size === 1 ? top : texts.add.defaultName(files.length)))
   const xhr = new XMLHttpRequest()
   request = xhr
-  const tell = (changes: Partial<UploadState>) => {
+  const update = (changes: Partial<UploadState>) => {
     if (upload.value !== undefined) upload.value = { ...upload.value, ...changes }
   }
   upload.value = { files, size, sent: 0, phase: 'sending' }
-  // With the parts' headers the body is a little longer than the files.
-  xhr.upload.onprogress = ({ loaded, total }) => tell({ sent: total === 0 ? 0 : (loaded / total) * size })
-  xhr.upload.onload = () => tell({ sent: size, phase: 'storing' })
-  xhr.onabort = () => tell({ phase: 'failed', error: texts.add.cancelled })
+  // The multipart headers make the body slightly larger than the files, so scale the progress.
+  xhr.upload.onprogress = ({ loaded, total }) => update({ sent: total === 0 ? 0 : (loaded / total) * size })
+  xhr.upload.onload = () => update({ sent: size, phase: 'storing' })
+  xhr.onabort = () => update({ phase: 'failed', error: texts.add.cancelled })
   xhr.onerror = () => {
-    isAway.value = true
-    tell({ phase: 'failed', error: texts.add.lost })
+    isUnreachable.value = true
+    update({ phase: 'failed', error: texts.add.connectionLost })
   }
   xhr.onload = () => {
     if (xhr.status === 401) needsLogin.value = true
-    tell(outcomeOf(xhr.responseText))
+    update(outcomeOf(xhr.responseText))
   }
   xhr.open('POST', new URL(`add?${query}`, API))
   xhr.setRequestHeader('accept', 'application/x-ndjson')
@@ -68,7 +68,7 @@ export function startUpload(files: readonly Chosen[], name: string): void {
   xhr.send(form)
 }
 
-/** The last line is that of the root, or an error. */
+/** The last line of the response is either the root or an error. */
 function outcomeOf(answer: string): Partial<UploadState> {
   try {
     const json = parseJson(answer.trimEnd().split('\n').at(-1) ?? '')
@@ -76,28 +76,28 @@ function outcomeOf(answer: string): Partial<UploadState> {
     if (error !== undefined) return { phase: 'failed', error }
     return { phase: 'done', root: ROUTES.add.answer.codec.decode(json) }
   } catch {
-    return { phase: 'failed', error: texts.add.lost }
+    return { phase: 'failed', error: texts.add.connectionLost }
   }
 }
 
 function messageIn(json: unknown): string | undefined {
-  if (typeof json !== 'object' || json === null) return texts.add.lost
+  if (typeof json !== 'object' || json === null) return texts.add.connectionLost
   if ('stream_error' in json) return messageIn(json.stream_error)
   return 'message' in json && typeof json.message === 'string' ? json.message : undefined
 }
 
 /**
- * The dropped files, with all files in dropped folders. Call this during the event: afterwards the browser clears
- * `items`.
+ * Collects the dropped files, recursing into directories. Call this during the drop event: the browser clears `items`
+ * afterwards.
  */
-export async function droppedFiles(items: DataTransferItemList): Promise<readonly Chosen[]> {
+export async function droppedFiles(items: DataTransferItemList): Promise<readonly SelectedFile[]> {
   const entries = [...items].flatMap((item) => item.webkitGetAsEntry() ?? [])
-  const found: Chosen[] = []
+  const found: SelectedFile[] = []
   for (const entry of entries) await collect(entry, '', found)
   return found
 }
 
-async function collect(entry: FileSystemEntry, folder: string, found: Chosen[]): Promise<void> {
+async function collect(entry: FileSystemEntry, folder: string, found: SelectedFile[]): Promise<void> {
   const path = `${folder}${entry.name}`
   if (isFile(entry)) {
     found.push({ path, file: await new Promise<File>((resolve, reject) => entry.file(resolve, reject)) })
@@ -106,10 +106,10 @@ async function collect(entry: FileSystemEntry, folder: string, found: Chosen[]):
   if (!isFolder(entry)) return
   const reader = entry.createReader()
   for (;;) {
-    // `readEntries` gives a hundred entries at a time, and none at the end.
-    const some = await new Promise<FileSystemEntry[]>((resolve, reject) => reader.readEntries(resolve, reject))
-    if (some.length === 0) return
-    for (const each of some) await collect(each, `${path}/`, found)
+    // `readEntries` returns up to a hundred entries at a time, and none at the end.
+    const batch = await new Promise<FileSystemEntry[]>((resolve, reject) => reader.readEntries(resolve, reject))
+    if (batch.length === 0) return
+    for (const each of batch) await collect(each, `${path}/`, found)
   }
 }
 

@@ -1,15 +1,15 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 
-/** Browsers cannot make anything higher. A longer list moves faster than the scroll bar. */
+/** The maximum element height that browsers support. In a taller list, the scroll position is scaled. */
 const HEIGHT_MAX = 16_000_000
-const BESIDE = 4
+const OVERSCAN = 4
 
-/** The scroll position of the list that was left last. It is restored when the user comes back to that list. */
-let left = { name: '', top: 0 }
+/** The scroll position of the most recently scrolled list, restored when the user returns to it. */
+let lastScroll = { name: '', top: 0 }
 
 export interface VirtualListProps {
-  /** Differs for each list. */
+  /** Identifies the list, for restoring its scroll position. */
   readonly name: string
   readonly count: number
   readonly rowHeight: number
@@ -28,19 +28,19 @@ export const VirtualList = ({ name, count, rowHeight, onRange, children }: Virtu
   useLayoutEffect(() => {
     const element = box.current
     if (element === null) return
-    if (left.name === name) element.scrollTop = left.top
+    if (lastScroll.name === name) element.scrollTop = lastScroll.top
     const measure = () => setView({ top: element.scrollTop, height: element.clientHeight })
     measure()
     const observer = new ResizeObserver(measure)
     observer.observe(element)
     return () => observer.disconnect()
   }, [])
-  const whole = count * rowHeight
-  const shown = Math.min(whole, HEIGHT_MAX)
-  // The offset of the upper edge in the whole list, which may be higher than the element that scrolls.
-  const at = shown <= height ? top : Math.min(top / (shown - height), 1) * (whole - height)
-  const first = Math.max(0, Math.floor(at / rowHeight) - BESIDE)
-  const last = Math.min(count - 1, Math.ceil((at + height) / rowHeight) + BESIDE)
+  const fullHeight = count * rowHeight
+  const scrollHeight = Math.min(fullHeight, HEIGHT_MAX)
+  // The viewport's offset in the full list, which may be taller than the scrolling element.
+  const at = scrollHeight <= height ? top : Math.min(top / (scrollHeight - height), 1) * (fullHeight - height)
+  const first = Math.max(0, Math.floor(at / rowHeight) - OVERSCAN)
+  const last = Math.min(count - 1, Math.ceil((at + height) / rowHeight) + OVERSCAN)
   useEffect(() => {
     if (last >= first) onRange(first, last)
   }, [first, last, onRange])
@@ -51,11 +51,11 @@ export const VirtualList = ({ name, count, rowHeight, onRange, children }: Virtu
       role="rowgroup"
       ref={box}
       onScroll={({ currentTarget: { scrollTop, clientHeight } }) => {
-        left = { name, top: scrollTop }
+        lastScroll = { name, top: scrollTop }
         setView({ top: scrollTop, height: clientHeight })
       }}
     >
-      <div role="presentation" style={{ height: `${shown}px` }}>
+      <div role="presentation" style={{ height: `${scrollHeight}px` }}>
         {rows.map((index) => (
           <div
             key={index}

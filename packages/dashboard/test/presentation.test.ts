@@ -1,10 +1,10 @@
 import { TrackerStatus } from '@cluster/interface'
 import { describe, expect, test } from 'vitest'
-import { copiesOf } from '../src/page/copies.ts'
 import { dashboardsOf } from '../src/page/dashboards.ts'
-import { drainText, planText, removalText } from '../src/page/departure-text.ts'
+import { drainText, planText, removalText } from '../src/page/drain-text.ts'
 import { ago, bytes, short, span } from '../src/page/format.ts'
 import { linksOf } from '../src/page/links.ts'
+import { replicaStatusOf } from '../src/page/replica-status.ts'
 
 const { pinned, remote, pinning, pinError, unpinned, clusterError, sharded, unexpectedlyUnpinned } = TrackerStatus
 const peerMapOf = (statuses: readonly TrackerStatus[]) => new Map(statuses.map((status, i) => [String(i), { status }]))
@@ -21,46 +21,46 @@ test.each([
   [[clusterError, remote], [0, 1], 'bad', '0 of 1 pinned, 1 peer unreachable', false],
   // During a retry no peer reports an error.
   [[pinning, pinning], [0, 2], 'bad', '0 of 2 pinned, 2 in progress', false],
-  [[sharded, clusterError], undefined, 'none', 'in shards', true],
+  [[sharded, clusterError], undefined, 'none', 'sharded', true],
   [[unpinned], undefined, 'none', 'no replicas', false],
-] as const)('a pin that is %j with replicas %j is %s: %s', (statuses, counts, level, words, isAvailable) => {
+] as const)('a pin with statuses %j and replicas %j has level %s: %s', (statuses, counts, level, text, isAvailable) => {
   const replicas = counts && { replicas: { confirmed: counts[0], required: counts[1] } }
-  const copies = copiesOf({ allocations: [], peerMap: peerMapOf(statuses), ...replicas })
-  expect(copies).toMatchObject({ level, isAvailable })
-  expect([copies.text, copies.detail].filter(Boolean).join(', ')).toBe(words)
+  const summary = replicaStatusOf({ allocations: [], peerMap: peerMapOf(statuses), ...replicas })
+  expect(summary).toMatchObject({ level, isAvailable })
+  expect([summary.text, summary.detail].filter(Boolean).join(', ')).toBe(text)
 })
 
 test('an unreachable peer does not count for a pin that is not allocated to it', () => {
   const status = { allocations: ['0'], peerMap: peerMapOf([pinned, clusterError]) }
-  const copies = copiesOf({ ...status, replicas: { confirmed: 1, required: 1 } })
-  expect(copies).toMatchObject({ level: 'ok', text: '1 replica', detail: '', isSettled: true })
+  const summary = replicaStatusOf({ ...status, replicas: { confirmed: 1, required: 1 } })
+  expect(summary).toMatchObject({ level: 'ok', text: '1 replica', detail: '', isSettled: true })
 })
 
-describe('the texts of a drain and a removal', () => {
+describe('drain and removal messages', () => {
   const nothing = { moved: 0, pending: 0, short: 0, why: '', everywhere: 0 }
   const short = { short: 509, why: 'only 2 peers are left' }
 
-  test('name the same counts before and afterwards, with the reason', () => {
+  test('report the same counts before and after, with the reason', () => {
     const stay = 'No other peer can take 509 pins. Only 2 peers are left.'
-    expect(planText({ ...nothing, ...short, pending: 664 })).toBe(`664 pins move to other peers. ${stay}`)
+    expect(planText({ ...nothing, ...short, pending: 664 })).toBe(`664 pins will move to other peers. ${stay}`)
     expect(drainText('b', { ...nothing, ...short, moved: 664 }, true)).toBe(
-      `b is drained. 664 pins were given to other peers. ${stay}`,
+      `b is drained. 664 pins were reallocated to other peers. ${stay}`,
     )
   })
 
-  test('are whole sentences without a reason, too', () => {
-    expect(planText(nothing)).toBe('No pin has to move.')
+  test('are complete sentences even without a reason', () => {
+    expect(planText(nothing)).toBe('No pins need to move.')
     expect(planText({ ...nothing, short: 1 })).toBe('No other peer can take 1 pin.')
   })
 
-  test('say what is waited for', () => {
+  test('say what the operation is waiting for', () => {
     expect(removalText('b', { ...nothing, isRemoved: false, moved: 1, pending: 2, waitingFor: 'a quorum' })).toBe(
-      '1 pin was given to other peers. It must still keep 2 pins, until other peers have confirmed theirs. Waiting for: a quorum.',
+      '1 pin was reallocated to other peers. This peer must keep 2 pins until other peers have confirmed their replicas. Waiting for: a quorum.',
     )
   })
 })
 
-test('a link counts in each direction', () => {
+test('tracks both directions of a link', () => {
   const clusterLinks = new Map([
     ['a', ['b', 'c']],
     ['b', ['a']],
@@ -85,12 +85,12 @@ describe('other dashboards', () => {
   test.each([
     ['http://127.0.0.1:1/ui/', ['http://localhost:2/ui/']],
     ['http://10.0.0.1/ui/', ['http://10.0.0.2:2/ui/']],
-  ])('that a page of %s can go to are %j', (own, urls) => {
+  ])('reachable from a page at %s are %j', (own, urls) => {
     expect(dashboardsOf(overview, 'a', new URL(own)).map(({ url }) => url)).toEqual(urls)
   })
 })
 
-test('figures are short', () => {
+test('formats sizes, durations and IDs compactly', () => {
   expect([0, 999, 1000, 1_550_000n, 99_960, 2n ** 63n].map(bytes)).toEqual([
     '0 B',
     '999 B',

@@ -1,7 +1,7 @@
 import type { PeerDrain, PeerRemoval } from '@cluster/interface'
 import { texts } from './texts.ts'
 
-const t = texts.departure
+const t = texts.drain
 
 const sentences = (...all: readonly (string | false | undefined)[]): string => all.filter(Boolean).join(' ')
 
@@ -25,7 +25,7 @@ export const removalText = (name: string, { isRemoved, moved, pending, short, wh
   sentences(
     isRemoved && t.removed(name),
     t.moved(moved),
-    pending > 0 && (isRemoved ? t.copying(pending) : t.pending(pending)),
+    pending > 0 && (isRemoved ? t.replicating(pending) : t.pending(pending)),
     short > 0 && t.short(short, why),
     waitingFor && t.waitingFor(waitingFor),
   )

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import type { Level } from './copies.ts'
+import type { Level } from './replica-status.ts'
 
 const PATHS = {
   overview: 'M3 12h4l3-8 4 16 3-8h4',
@@ -20,7 +20,7 @@ const PATHS = {
 } as const
 export type IconName = keyof typeof PATHS
 
-/** A picture beside a text, which says everything. */
+/** A decorative icon. The adjacent text carries the meaning, so it is hidden from screen readers. */
 export const Icon = ({ name }: { name: IconName }) => (
   <svg class="icon" viewBox="0 0 24 24" aria-hidden="true">
     <path d={PATHS[name]} />

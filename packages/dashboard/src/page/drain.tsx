@@ -1,22 +1,22 @@
 import { type BlockedPins, errorText, type PeerDrain, type PeerRemoval } from '@cluster/interface'
 import { useEffect, useState } from 'preact/hooks'
 import { ActionButton, Dialog } from './controls.tsx'
-import { drainText, planText, removalText } from './departure-text.ts'
+import { drainText, planText, removalText } from './drain-text.ts'
 import { notify } from './notices.tsx'
 import { useOnce } from './once.ts'
 import { PinExamples } from './replicas.tsx'
-import { patientServer } from './server.ts'
+import { longRunningClient } from './server.ts'
 import { texts } from './texts.ts'
 
-const t = texts.departure
+const t = texts.drain
 
-interface Asked {
+interface PeerDialogProps {
   readonly peer: string
   readonly name: string
   readonly onClose: () => void
 }
 
-/** Follows a stream of progress until its dialog is closed, which ends the watching but not the work. */
+/** Follows a progress stream until the dialog is closed. Closing it stops watching, but the operation continues. */
 function useProgress<T>(open: (signal: AbortSignal) => AsyncIterable<T>, isFinal: (item: T) => boolean, done: string) {
   const [control] = useState(() => new AbortController())
   const [progress, setProgress] = useState<T | undefined>(undefined)
@@ -27,7 +27,7 @@ function useProgress<T>(open: (signal: AbortSignal) => AsyncIterable<T>, isFinal
     let last: T | undefined
     try {
       for await (last of open(control.signal)) setProgress(last)
-      if (last === undefined || !isFinal(last)) throw new Error(t.cut)
+      if (last === undefined || !isFinal(last)) throw new Error(t.interrupted)
       setPhase('done')
       notify({ text: done })
     } catch (err) {
@@ -38,10 +38,11 @@ function useProgress<T>(open: (signal: AbortSignal) => AsyncIterable<T>, isFinal
   return { progress, phase, start }
 }
 
-/** Says what happens to the pins of a peer, before anything is done. */
+/** Previews what will happen to a peer's pins (a dry run). */
 const Plan = ({ peer }: { peer: string }) => {
-  const ask = (signal: AbortSignal) => Array.fromAsync(patientServer.peerDrain(peer, { isDryRun: true, signal }))
-  const { value, error } = useOnce(ask, peer)
+  const request = (signal: AbortSignal) =>
+    Array.fromAsync(longRunningClient.peerDrain(peer, { isDryRun: true, signal }))
+  const { value, error } = useOnce(request, peer)
   const plan = value?.at(-1)
   return (
     <p class="plan" role="status">
@@ -60,7 +61,7 @@ const Blocked = ({ pins, title }: { pins: BlockedPins | undefined; title: (n: nu
 
 /** Warns before a removal that does not wait for replicas. */
 const LastReplicas = ({ peer }: { peer: string }) => {
-  const { value, error } = useOnce((signal) => patientServer.peerCheck(peer, { signal }), peer)
+  const { value, error } = useOnce((signal) => longRunningClient.peerCheck(peer, { signal }), peer)
   if (value !== undefined && value.stop.pins.count > 0) return <Blocked pins={value.stop.pins} title={t.lastReplicas} />
   const unknown = error === undefined ? texts.check.running : texts.check.failed(errorText(error))
   return (
@@ -77,11 +78,11 @@ const Force = ({ text, isForced, onChange }: { text: string; isForced: boolean; 
   </label>
 )
 
-/** Moves the pins of a peer to others, and shows the progress. The peer stays a member. */
-export const Drain = ({ peer, name, onClose }: Asked) => {
+/** Moves a peer's pins to other peers and shows the progress. The peer stays a member. */
+export const Drain = ({ peer, name, onClose }: PeerDialogProps) => {
   const [isForced, setForced] = useState(false)
   const { progress, phase, start } = useProgress<PeerDrain>(
-    (signal) => patientServer.peerDrain(peer, { isForced, signal }),
+    (signal) => longRunningClient.peerDrain(peer, { isForced, signal }),
     ({ pending }) => pending === 0,
     t.drained(name),
   )
@@ -111,19 +112,19 @@ export const Drain = ({ peer, name, onClose }: Asked) => {
   )
 }
 
-/** Removes a peer, and shows how its pins move to others. */
-export const Removal = ({ peer, name, isAway, onClose }: Asked & { isAway: boolean }) => {
+/** Removes a peer and shows the progress of moving its pins. */
+export const Removal = ({ peer, name, isUnreachable, onClose }: PeerDialogProps & { isUnreachable: boolean }) => {
   const [isForced, setForced] = useState(false)
   const { progress, phase, start } = useProgress<PeerRemoval>(
-    (signal) => patientServer.peerRemoval(peer, { isForced, signal }),
+    (signal) => longRunningClient.peerRemoval(peer, { isForced, signal }),
     ({ isRemoved }) => isRemoved,
     t.removed(name),
   )
-  // An unreachable peer is removed first, and the stream goes on until its pins have other peers.
+  // An unreachable peer is removed first; the stream then continues until its pins are reallocated.
   const isRemoved = progress?.isRemoved ?? false
   return (
     <Dialog title={t.removeTitle(name)} onClose={onClose}>
-      {!isRemoved && <p>{isAway ? t.removeAway : t.removeText}</p>}
+      {!isRemoved && <p>{isUnreachable ? t.removeUnreachable : t.removeText}</p>}
       {progress === undefined ? (
         <Plan peer={peer} />
       ) : (
@@ -131,13 +132,15 @@ export const Removal = ({ peer, name, isAway, onClose }: Asked & { isAway: boole
           {removalText(name, progress)}
         </p>
       )}
-      {phase === 'idle' && !isRemoved && (isAway || isForced) ? (
+      {phase === 'idle' && !isRemoved && (isUnreachable || isForced) ? (
         <LastReplicas peer={peer} />
       ) : (
         <Blocked pins={progress?.lastReplicas} title={t.lastReplicas} />
       )}
       <Blocked pins={progress?.stuck} title={t.stuck} />
-      {phase === 'idle' && !isAway && !isRemoved && <Force text={t.force} isForced={isForced} onChange={setForced} />}
+      {phase === 'idle' && !isUnreachable && !isRemoved && (
+        <Force text={t.force} isForced={isForced} onChange={setForced} />
+      )}
       <footer>
         <button type="button" class="button" onClick={onClose}>
           {phase === 'idle' && progress === undefined ? texts.cancel : texts.close}

@@ -1,0 +1,48 @@
+import type { ClusterOverview, PeerId } from '@cluster/interface'
+import { useEffect } from 'preact/hooks'
+import { dashboardsOf } from './dashboards.ts'
+import { texts } from './texts.ts'
+import { upload } from './upload.ts'
+
+/** Delay before failing over to another peer, long enough to ride out a restart. */
+const FAILOVER_DELAY_MS = 6_000
+
+/** Loaded eagerly: by the time the worker is needed, the peer that serves it is unreachable. */
+const probe = new Worker('reach.js')
+
+/** Whether navigating away would lose something: an upload, an open dialog, a selection or a pending undo. */
+const hasUnsavedWork = (): boolean =>
+  (upload.value !== undefined && upload.value.phase !== 'done') ||
+  document.querySelector('dialog[open], .selection, .notice .action') !== null
+
+/** Links to the current view on other peers, and redirects automatically once the browser can reach one of them. */
+export const Failover = ({ overview, self }: { overview: ClusterOverview; self: PeerId | undefined }) => {
+  const others = dashboardsOf(overview, self, new URL(location.href))
+  const urls = others.map(({ url }) => url).join(' ')
+  useEffect(() => {
+    if (urls === '') return
+    probe.onmessage = ({ data }: MessageEvent<string | undefined>) => {
+      if (data !== undefined && !hasUnsavedWork()) location.replace(`${data}${location.hash}`)
+    }
+    const timer = setInterval(() => hasUnsavedWork() || probe.postMessage(urls.split(' ')), FAILOVER_DELAY_MS)
+    return () => {
+      clearInterval(timer)
+      probe.onmessage = null
+    }
+  }, [urls])
+  if (others.length === 0) return null
+  return (
+    <>
+      {' '}
+      {texts.connection.failover}{' '}
+      {others.map(({ name, url }, i) => (
+        <>
+          {i > 0 && ', '}
+          <a key={url} href={`${url}${location.hash}`}>
+            {name}
+          </a>
+        </>
+      ))}
+    </>
+  )
+}
