@@ -1,6 +1,6 @@
 /**
- * How long `ipfs-cluster-ctl --version` and `id` take from start to end, beside Node with nothing to do. The runs of
- * all take turns. Run after a build: `node apps/ctl/bench/start.ts [--runs N]`.
+ * Measures the wall time of `ipfs-cluster-ctl --version` and `id`, relative to an empty Node process. The runs are
+ * interleaved. Run after a build: `node apps/ctl/bench/start.ts [--runs N]`.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -12,29 +12,29 @@ import { parseArgs } from 'node:util'
 const { values } = parseArgs({ options: { runs: { type: 'string', default: '25' } }, strict: false })
 const RUNS = Number(values.runs)
 const LIMIT_MS = 100
-/** Node alone on the machine that the limit was set for. A slower machine, or a busy one, gets as much more time. */
+/** Node's bare startup time on the reference machine. The limit scales proportionally on a slower or busier machine. */
 const NODE_MS = 30
 
-const ANSWER =
+const RESPONSE =
   '{"id":"12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN","addresses":[],"cluster_peers":[],"ipfs":{"addresses":[],"error":""},"peername":"bench"}'
-const server = createServer((_, res) => res.end(ANSWER))
+const server = createServer((_, res) => res.end(RESPONSE))
 await once(server.listen(0, '127.0.0.1'), 'listening')
-// A server on a port has such an address.
+// A server listening on a TCP port always has an AddressInfo.
 const { port } = server.address() as AddressInfo
 
 const bin = join(import.meta.dirname, '../bin/ipfs-cluster-ctl.cjs')
-const lines: Readonly<Record<string, readonly string[]>> = {
+const commands: Readonly<Record<string, readonly string[]>> = {
   'node -e 0': ['-e', '0'],
   'ctl --version': [bin, '--version'],
   'ctl id': [bin, '--host', `/ip4/127.0.0.1/tcp/${port}`, 'id'],
 }
-const times = new Map<string, number[]>(Object.keys(lines).map((name) => [name, []]))
+const times = new Map<string, number[]>(Object.keys(commands).map((name) => [name, []]))
 // The first round fills the compile cache.
 for (let round = 0; round <= RUNS; round++) {
-  for (const [name, words] of Object.entries(lines)) {
+  for (const [name, args] of Object.entries(commands)) {
     const start = performance.now()
-    const [code] = await once(spawn(process.execPath, words, { stdio: 'ignore' }), 'close')
-    if (code !== 0) throw new Error(`${name} ended with ${code}`)
+    const [code] = await once(spawn(process.execPath, args, { stdio: 'ignore' }), 'close')
+    if (code !== 0) throw new Error(`${name} exited with ${code}`)
     if (round > 0) times.get(name)?.push(performance.now() - start)
   }
 }
@@ -47,7 +47,7 @@ for (const [name, values] of times) {
   const isOk = own / node <= LIMIT_MS / NODE_MS
   if (!isOk) process.exitCode = 1
   console.log(
-    `${name.padEnd(14)} median ${own.toFixed(0)} ms, least ${values[0]?.toFixed(0)} ms, ${(own / node).toFixed(2)} times a bare ` +
+    `${name.padEnd(14)} median ${own.toFixed(0)} ms, min ${values[0]?.toFixed(0)} ms, ${(own / node).toFixed(2)} times a bare ` +
       `Node (goal ${(LIMIT_MS / NODE_MS).toFixed(2)}: ${LIMIT_MS} ms where Node takes ${NODE_MS}): ${isOk ? 'ok' : 'TOO SLOW'}`,
   )
 }

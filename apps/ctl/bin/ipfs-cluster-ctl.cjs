@@ -5,7 +5,7 @@ if (Number(process.versions.node.split('.')[0]) < 24) {
   process.stderr.write(`error: ipfs-cluster-ctl needs Node 24 or newer, this is ${process.version}\n`)
   process.exit(1)
 }
-// A user whom the system does not know, as containers have them, may have no home, which oclif asks for as it is loaded.
+// oclif looks up the home directory on load, which fails for a UID without a passwd entry, as is common in containers.
 if (!process.env.HOME) {
   try {
     require('node:os').userInfo()
@@ -13,14 +13,14 @@ if (!process.env.HOME) {
     process.env.HOME = '/'
   }
 }
-const words = process.argv.slice(2)
-if (words.length === 1 && /^--?v(ersion)?$/.test(words[0])) {
-  // Answered before anything is loaded.
+const args = process.argv.slice(2)
+if (args.length === 1 && /^--?v(ersion)?$/.test(args[0])) {
+  // Fast path: print the version without loading the program.
   process.stdout.write(`ipfs-cluster-ctl version ${require('../package.json').version}\n`)
 } else {
   const { main } = require('../dist/index.cjs')
-  main(words).then((code) => {
-    // When all is written. By itself Node would take apart the whole heap first.
+  main(args).then((code) => {
+    // Exit as soon as stdout is flushed. A normal exit would first tear down the whole heap.
     process.stdout.write('', () => process.exit(code))
   })
 }

@@ -16,75 +16,74 @@ import type { SelectionOptions } from '@cluster/rest-api/client'
 import { parseTime } from '@cluster/rest-api/contract'
 import { ClientError } from './client-error.ts'
 
-/** CIDs of version 1 in all common bases. The first letter names the base. */
+/** CIDv1 in all common bases. The first character is the multibase prefix. */
 const V1 =
   /^(b[a-z2-7]{20,}|B[A-Z2-7]{20,}|k[a-z0-9]{20,}|z[1-9A-HJ-NP-Za-km-z]{20,}|f[0-9a-f]{20,}|F[0-9A-F]{20,}|[mMuU][A-Za-z0-9+/_-]{20,}=*)$/
-/** Ids of peers that contain their key, and ids that are written as a CID. */
+/** Peer IDs with an inlined key, and peer IDs written as a CID. */
 const PEER = /^(1[1-9A-HJ-NP-Za-km-z]{40,}|[bkz][a-zA-Z0-9]{40,})$/
 
-/** The first letters of all bases. For any other letter the error is the same as in Go. */
+/** All multibase prefixes. Any other first character produces the same error as in Go. */
 const MULTIBASE = /^[079fFvVtTbBcChkKzZmMuU]/
-function whyNoCid(text: string): string {
+function cidError(text: string): string {
   if (text.length < 2) return 'invalid cid: cid too short'
-  const slip = cidTypoHint(text)
-  if (slip !== undefined) return `invalid cid: ${slip}`
+  const hint = cidTypoHint(text)
+  if (hint !== undefined) return `invalid cid: ${hint}`
   if (!MULTIBASE.test(text)) return 'invalid cid: selected encoding not supported'
-  return `invalid cid: ${JSON.stringify(text)} is not the text of a CID`
+  return `invalid cid: ${JSON.stringify(text)} is not a CID`
 }
 
 const isCid = (text: string): boolean => hasV0Form(text) || V1.test(text)
 const isPeer = (text: string): boolean => hasV0Form(text) || PEER.test(text)
 
-/** Checks only the form of a CID. The server checks the rest. Throws `error <doing>: …`. */
-export function cidArgument(written: string | undefined, doing = 'parsing cid'): CidText {
-  const text = cidIn(written ?? '')
+/** Checks only the syntax of a CID; the server validates the rest. Throws `error <doing>: …`. */
+export function cidArgument(input: string | undefined, doing = 'parsing cid'): CidText {
+  const text = cidIn(input ?? '')
   if (isCid(text)) return text
-  throw new ClientError(doing, whyNoCid(text))
+  throw new ClientError(doing, cidError(text))
 }
 
-export function peerArgument(written: string | undefined): PeerId {
-  const text = written?.trim() ?? ''
+export function peerArgument(input: string | undefined): PeerId {
+  const text = input?.trim() ?? ''
   if (isPeer(text)) return text
-  throw new ClientError('parsing peer ID', `failed to parse peer ID: ${whyNoCid(text)}`)
+  throw new ClientError('parsing peer ID', `failed to parse peer ID: ${cidError(text)}`)
 }
 
-/** Reads a path, a CID, which stands for `/ipfs/CID`, or the URL of a gateway. */
+/** Parses a path, a CID (short for `/ipfs/CID`), or a gateway URL. */
 export function pathArgument(text = ''): string {
   const path = contentPath(text)?.replace(/(?<=^\/[^/]+\/[^/]+)\/$/, '')
-  if (path === undefined)
-    throw new ClientError('', `${JSON.stringify(text)} is neither a CID, nor a path, nor the URL of a gateway`)
+  if (path === undefined) throw new ClientError('', `${JSON.stringify(text)} is not a CID, a path or a gateway URL`)
   const [, namespace = '', root = ''] = path.split('/')
   if (!isPathNamespace(namespace) || root === '')
     throw new ClientError('', `invalid path ${JSON.stringify(path)}: path does not have enough components`)
   if (namespace !== 'ipns' && !isCid(root))
-    throw new ClientError('', `invalid path ${JSON.stringify(path)}: ${whyNoCid(root)}`)
+    throw new ClientError('', `invalid path ${JSON.stringify(path)}: ${cidError(root)}`)
   return path
 }
 
-/** Checks all arguments of a command. Without any, it checks an empty text, so that there is an error. */
-export const eachArgument = (words: readonly unknown[], check: (text: string) => string): readonly string[] =>
-  (words.length === 0 ? [''] : words).map((word) => check(String(word)))
+/** Validates every argument of a command. With no arguments, validates an empty string so that the command fails. */
+export const eachArgument = (args: readonly unknown[], check: (text: string) => string): readonly string[] =>
+  (args.length === 0 ? [''] : args).map((arg) => check(String(arg)))
 
-/** Reads a comma-separated list. */
+/** Parses a comma-separated list. */
 export const listArgument = (text: string): readonly string[] =>
   text
     .split(',')
     .map((item) => item.trim())
     .filter((item) => item !== '')
 
-/** Reads comma-separated peer ids. */
+/** Parses comma-separated peer IDs. */
 export function allocationsArgument(text: string): readonly PeerId[] {
   const peers = listArgument(text)
-  const wrong = peers.filter((peer) => !isPeer(peer))
-  if (wrong.length > 0)
+  const invalid = peers.filter((peer) => !isPeer(peer))
+  if (invalid.length > 0)
     throw new ClientError(
       'decoding allocations',
-      `some peer IDs could not be decoded: ${wrong.join()}: \`peers ls\` lists them`,
+      `some peer IDs could not be decoded: ${invalid.join()}: \`peers ls\` lists them`,
     )
   return peers
 }
 
-/** Reads pairs in the form `key=value`. A key without `=` is an error, as in Go. */
+/** Parses `key=value` pairs. A key without `=` is an error, as in Go. */
 export function metadataArgument(pairs: readonly string[]): Readonly<Record<string, string>> {
   return Object.fromEntries(
     pairs.map((pair) => {
@@ -95,7 +94,7 @@ export function metadataArgument(pairs: readonly string[]): Readonly<Record<stri
   )
 }
 
-/** As in Go, an unknown mode means recursive. A misspelt "direct" is refused, since it would pin all blocks. */
+/** As in Go, an unknown mode means recursive. A misspelt "direct" is rejected, since it would pin all blocks. */
 export function modeArgument(text: string): PinMode {
   const mode = text.trim().toLowerCase()
   if (mode === 'direct') return mode
@@ -103,12 +102,15 @@ export function modeArgument(text: string): PinMode {
   throw new ClientError('parsing mode', `${JSON.stringify(text)}: did you mean direct?`)
 }
 
-/** Reads a time in the format of RFC 3339. Undefined for an empty text. */
+/** Parses an RFC 3339 time. Returns undefined for an empty string. */
 function timeArgument(flag: string, text: string): UnixNanos | undefined {
   if (text === '') return undefined
   const time = parseTime(text)
   if (typeof time === 'bigint') return time
-  throw new ClientError(`parsing ${flag}`, `${JSON.stringify(text)} is no RFC 3339 time, as 2026-01-02T15:04:05Z`)
+  throw new ClientError(
+    `parsing ${flag}`,
+    `${JSON.stringify(text)} is not an RFC 3339 time, such as 2026-01-02T15:04:05Z`,
+  )
 }
 
 export interface SelectionFlagValues {
@@ -120,10 +122,10 @@ export interface SelectionFlagValues {
   cursor: string
 }
 
-/** Reads the flags that select pins for a list. */
+/** Parses the flags that filter a pin listing. */
 export function selectionArgument(flags: SelectionFlagValues): SelectionOptions {
   const [after, before] = [timeArgument('after', flags.after), timeArgument('before', flags.before)]
-  if (flags.limit < 0) throw new ClientError('parsing limit', 'it is a number above 0')
+  if (flags.limit < 0) throw new ClientError('parsing limit', 'must be a positive number')
   return {
     ...(flags.name === '' ? {} : { name: flags.name }),
     metadata: metadataArgument(flags.metadata),
@@ -134,7 +136,7 @@ export function selectionArgument(flags: SelectionFlagValues): SelectionOptions 
   }
 }
 
-/** Adds a duration to the current time. Undefined for an empty text. */
+/** Adds a duration to the current time. Returns undefined for an empty string. */
 export function expireArgument(text: string, nowMs: number): UnixNanos | undefined {
   if (text === '') return undefined
   const ms = parseGoDuration(text)

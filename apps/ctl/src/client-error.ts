@@ -11,9 +11,9 @@ export class ClientError extends Error {
   }
 }
 
-/** Ends a command with an exit code. The command has already printed the error. */
-export class Ended extends Error {
-  override readonly name = 'Ended'
+/** Exits a command with an exit code. The command has already printed the error. */
+export class SilentExit extends Error {
+  override readonly name = 'SilentExit'
   readonly exitCode: number
 
   constructor(exitCode: number) {
@@ -22,5 +22,5 @@ export class Ended extends Error {
   }
 }
 
-/** Go's exit codes (docs/go/cli.md#exit-codes-of-ipfs-cluster-ctl), and `unsafe`, the "no" of `peers check`. */
-export const EXIT = { ok: 0, client: 1, api: 2, unknownCommand: 3, unsafe: 4, waitedTooLong: 62 } as const
+/** Go's exit codes (docs/go/cli.md#exit-codes-of-ipfs-cluster-ctl), plus `unsafe` for a negative `peers check`. */
+export const EXIT = { ok: 0, client: 1, api: 2, unknownCommand: 3, unsafe: 4, waitTimeout: 62 } as const

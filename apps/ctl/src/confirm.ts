@@ -2,12 +2,12 @@ import { closeSync, openSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { ReadStream } from 'node:tty'
 
-/** Asks a question on stderr. Resolves to true only for "y" or "yes". */
+/** Prompts on stderr. Resolves to true only for "y" or "yes". */
 export type Confirm = (question: string) => Promise<boolean>
 
 async function ask(question: string, input: NodeJS.ReadableStream): Promise<boolean> {
   process.stderr.write(`${question} [y/N] `)
-  // The terminal itself edits the line, and turns Ctrl-C into a signal.
+  // Leave line editing, and turning Ctrl-C into a signal, to the terminal.
   const lines = createInterface({ input, terminal: false })
   try {
     for await (const line of lines) return /^y(es)?$/i.test(line.trim())
@@ -23,14 +23,14 @@ function hasTerminal(): boolean {
     closeSync(openSync('/dev/tty', 'r'))
     return true
   } catch {
-    // The process has no controlling terminal, so nobody can answer.
+    // The process has no controlling terminal, so it cannot prompt.
     return false
   }
 }
 
 /**
- * Returns the way to ask the user, or undefined if nobody would see the question or could answer it, as in a script.
- * If stdin carries the input of the command, the answer is read from the controlling terminal.
+ * Returns a function that prompts the user, or undefined if the session is not interactive, as in a script. If stdin
+ * carries the command's input, the answer is read from the controlling terminal.
  */
 export function terminalConfirm({ readsStdin = false }: { readonly readsStdin?: boolean } = {}): Confirm | undefined {
   if (!process.stderr.isTTY) return undefined

@@ -3,19 +3,19 @@ import type { Endpoint, Transport } from '@cluster/rest-api/client'
 const urlOf = ({ protocol, hostname, port, socketPath, base }: Endpoint, path: string): string =>
   socketPath === undefined ? `${protocol}//${hostname}:${port}${base}${path}` : `unix:${socketPath}:${path}`
 
-/** A transport that logs each request and answer. */
+/** A transport that logs each request and response. */
 export const debugTransport =
   (transport: Transport, log: (text: string) => void): Transport =>
   async (request) => {
     log(`${request.method}: ${urlOf(request.endpoint, request.path)}`)
-    const answer = await transport(request)
-    log(`Response status: ${answer.status}`)
+    const response = await transport(request)
+    log(`Response status: ${response.status}`)
     const decoder = new TextDecoder()
     const body = async function* (): AsyncIterable<Uint8Array> {
-      for await (const chunk of answer.body) {
+      for await (const chunk of response.body) {
         log(`Response body: ${decoder.decode(chunk, { stream: true })}`)
         yield chunk
       }
     }
-    return { ...answer, body: body() }
+    return { ...response, body: body() }
   }

@@ -4,7 +4,7 @@ import { parseGoDuration } from '@cluster/interface'
 const duration = Flags.custom<number>({
   parse: async (text) => {
     const ms = parseGoDuration(text)
-    if (ms === undefined || ms < 0) throw new Error('no duration')
+    if (ms === undefined || ms < 0) throw new Error('invalid duration')
     return ms
   },
 })
@@ -12,29 +12,29 @@ const duration = Flags.custom<number>({
 const waitTimeout = duration({
   aliases: ['wt'],
   default: 0,
-  description: 'How long to --wait, as 10s or 5m. Default: forever',
+  description: 'How long to --wait, such as 10s or 5m. Default: forever',
 })
 
 /** The flag of commands that read the pinset. */
 export const consistentFlag = {
-  consistent: Flags.boolean({ description: 'Wait until the contacted peer has all that any peer has acknowledged' }),
+  consistent: Flags.boolean({ description: 'Wait until the contacted peer has applied every acknowledged write' }),
 }
 
-/** Flags that select pins for a list. */
+/** Flags that filter a pin listing. */
 export const selectionFlags = {
-  name: Flags.string({ char: 'n', default: '', description: 'Only pins of this name' }),
+  name: Flags.string({ char: 'n', default: '', description: 'Only pins with this name' }),
   metadata: Flags.string({
     multiple: true,
     default: [],
     description: 'Only pins with this key=value. Can be repeated',
   }),
-  after: Flags.string({ default: '', description: 'Only pins made at this RFC 3339 time or later' }),
-  before: Flags.string({ default: '', description: 'Only pins made at this RFC 3339 time or earlier' }),
-  limit: Flags.integer({ default: 0, description: 'How many to show. Default: all' }),
-  cursor: Flags.string({ default: '', description: 'Go on behind this CID, the last one of the page before' }),
+  after: Flags.string({ default: '', description: 'Only pins created at this RFC 3339 time or later' }),
+  before: Flags.string({ default: '', description: 'Only pins created at this RFC 3339 time or earlier' }),
+  limit: Flags.integer({ default: 0, description: 'Maximum number of pins to show. Default: all' }),
+  cursor: Flags.string({ default: '', description: 'Start after this CID (the last one of the previous page)' }),
 }
 
-/** Flags of commands that print a status at their end. */
+/** Flags of commands that finish by printing a status. */
 export const statusFlags = {
   'no-status': Flags.boolean({
     aliases: ['ns'],

@@ -8,8 +8,8 @@ const DNS = /^\/dns([46]?)\/([^/]+)(\/.*)?$/
 export const isLibp2p = (host: string): boolean => /^\/(dnsaddr|p2p)\/|^\/.*\/p2p\//.test(host)
 
 /**
- * Replaces each DNS name by all its addresses, so that they can be tried one after the other. With TLS the name stays,
- * because the certificate is for the name. Throws ClientError.
+ * Expands each hostname to all of its addresses, so that they can be tried in turn. With TLS the hostname is kept,
+ * because the certificate is issued for it. Throws ClientError.
  */
 export async function resolveHosts(hosts: readonly string[], tls: boolean): Promise<readonly string[]> {
   const resolved: string[] = []

@@ -3,12 +3,12 @@ import { errorText } from '@cluster/interface'
 import ignore from 'ignore'
 import { ClientError } from './client-error.ts'
 
-/** Whether a file is ignored. The path is relative to the folder that is added. Folders end with a slash. */
+/** Whether a file is ignored. The path is relative to the added directory, and directories end with a slash. */
 export type Ignores = (path: string) => boolean
 
-/** Reads rules in the format of .gitignore: first those of the file, if there is one, then `rules`. Throws ClientError. */
+/** Loads .gitignore-style rules: first from the file, if given, then from `rules`. Throws ClientError. */
 export function ignoresOf(rulesPath: string | undefined, rules: readonly string[]): Ignores {
-  // Without rules the library is not used, because it keeps every path in memory.
+  // Skip the library when there are no rules, because it caches every path in memory.
   if (rulesPath === undefined && rules.length === 0) return () => false
   const all = ignore({ ignorecase: false })
   if (rulesPath !== undefined) all.add(readRules(rulesPath))

@@ -1,15 +1,15 @@
 import { once } from 'node:events'
 import type { RestError } from '@cluster/rest-api/client'
 import { type Codec, jsonString } from '@cluster/rest-api/contract'
+import { escapeError, escapeStrings } from './format/escape.ts'
 import { indentJson } from './format/json.ts'
-import { allVisible, visibleError } from './format/visible.ts'
 
 export type Encoding = 'text' | 'json'
 
 /** Prints results on stdout, as text or as Go's JSON. */
 export class Output {
   readonly #encoding: Encoding
-  /** Set while stdout is full. All callers wait for the same promise. */
+  /** Set while stdout applies backpressure. All callers await the same promise. */
   #drained: Promise<unknown> | undefined
 
   constructor(encoding: Encoding) {
@@ -20,7 +20,7 @@ export class Output {
     return this.#encoding === 'json'
   }
 
-  /** Prints a text without a line break. */
+  /** Prints a string without a trailing newline. */
   raw(text: string): void {
     process.stdout.write(text)
   }
@@ -33,16 +33,16 @@ export class Output {
     this.line(indentJson(compact))
   }
 
-  /** Prints a value. Texts in it are made safe for a terminal. Prints nothing for an empty text. */
+  /** Prints a value, with its strings escaped for the terminal. Prints nothing if `text` returns an empty string. */
   value<T>(value: T, codec: Codec<T>, text: (value: T) => string): void {
     if (this.isJson) this.json(codec.encode(value))
     else {
-      const shown = text(allVisible(value))
+      const shown = text(escapeStrings(value))
       if (shown !== '') this.line(shown)
     }
   }
 
-  /** Prints one of many values. Waits if the reader of the output is slower. */
+  /** Prints one item of a stream, respecting backpressure on stdout. */
   async item<T>(value: T, codec: Codec<T>, text: (value: T) => string): Promise<void> {
     this.value(value, codec, text)
     if (!process.stdout.writableNeedDrain) return
@@ -52,14 +52,14 @@ export class Output {
     await this.#drained
   }
 
-  /** Prints values as they come. */
+  /** Prints values as they arrive. */
   async stream<T>(values: AsyncIterable<T>, codec: Codec<T>, text: (value: T) => string): Promise<void> {
     for await (const value of values) await this.item(value, codec, text)
   }
 
-  /** Prints an error of the API. It goes to stdout, where scripts expect it. */
+  /** Prints an API error. It goes to stdout, where scripts expect it. */
   apiError({ status, message }: Pick<RestError, 'status' | 'message'>): void {
     if (this.isJson) this.json(`{"code":${status},"message":${jsonString(message)}}`)
-    else this.line(`An error occurred:\n  Code: ${status}\n  Message: ${visibleError(message)}`)
+    else this.line(`An error occurred:\n  Code: ${status}\n  Message: ${escapeError(message)}`)
   }
 }

@@ -1,4 +1,4 @@
-/** The module `@cluster/ctl/plugin` for plugins. They share these parts with the program. */
+/** The `@cluster/ctl/plugin` module: the API that the program shares with its plugins. */
 export { Args, Flags } from '@cluster/cli'
 export { defaultPinOptions, PinType, parseGoDuration, TrackerStatus } from '@cluster/interface'
 export { createClient, RestError } from '@cluster/rest-api/client'

@@ -16,7 +16,7 @@ import {
 } from '@cluster/cli'
 import { errorText } from '@cluster/interface'
 import pjson from '../package.json' with { type: 'json' }
-import { ClientError, Ended, EXIT } from './client-error.ts'
+import { ClientError, EXIT, SilentExit } from './client-error.ts'
 import { BaseCommand } from './commands/base-command.ts'
 import { COMMANDS } from './commands/index.ts'
 import { pluginHost } from './plugin-host.ts'
@@ -27,14 +27,14 @@ Use "ipfs-cluster-ctl help" to list all available commands and
 "ipfs-cluster-ctl help <command>" to get usage information for a
 specific one.
 
-It speaks to the REST API of a peer, by default the one on this machine
-(/ip4/127.0.0.1/tcp/9094); --host names another. Of several addresses
-(comma-separated, or those that a DNS name stands for), the next is tried when
-one does not answer.
+It connects to the REST API of a peer, by default the local one
+(/ip4/127.0.0.1/tcp/9094); use --host to select another. If there are several
+addresses (comma-separated, or resolved from a DNS name), they are tried in turn
+until one responds.
 
-Global options may stand before or after the command.`
+Global options can be given before or after the command.`
 
-/** The commands and the texts for the help. */
+/** The commands and their help texts. */
 export const PROGRAM: Program = {
   name: 'ipfs-cluster-ctl',
   title: 'CLI for IPFS Cluster',
@@ -45,7 +45,7 @@ export const PROGRAM: Program = {
     pin: 'Pin and unpin and list items in IPFS Cluster',
     health: 'Cluster monitoring information',
     ipfs: 'Manage IPFS daemon',
-    log: 'What the peer logs',
+    log: 'Manage log levels',
     config: 'Configuration of the contacted peer',
     ...PLUGINS_TOPIC,
   },
@@ -53,13 +53,13 @@ export const PROGRAM: Program = {
   globals: BaseCommand.baseFlags,
 }
 
-/** Commands of older releases, which are still in many scripts and guides, and the commands that have replaced them. */
-const FORMER: Readonly<Record<string, string>> = {
-  sync: 'Use "recover": IPFS is asked anew, and what has failed is tried again.',
+/** Advice for commands that older releases had, and that many scripts and guides still use. */
+const REMOVED_COMMANDS: Readonly<Record<string, string>> = {
+  sync: 'Use "recover": it queries IPFS again and retries failed operations.',
   'peers add': 'A new peer adds itself: start it with "ipfs-cluster-service daemon --bootstrap ADDRESS".',
 }
 
-/** Runs a command line, and gives the exit code. */
+/** Runs a command line and returns the exit code. */
 export async function main(words: readonly string[]): Promise<number> {
   watchOutput(EXIT.client)
   hideSecrets(PROGRAM.name, words, ['secret', 'basic-auth'])
@@ -89,9 +89,9 @@ async function execute(asked: Invocation, program: Program): Promise<void> {
   }
 }
 
-/** Prints an error as in Go (docs/go/cli.md#flags), and gives the exit code. */
+/** Prints an error as in Go (docs/go/cli.md#flags) and returns the exit code. */
 async function report(err: unknown, program: Program, topic: string | undefined): Promise<number> {
-  if (err instanceof Ended) return err.exitCode
+  if (err instanceof SilentExit) return err.exitCode
   if (err instanceof PluginExit) {
     if (err.message !== '') process.stderr.write(`error: ${err.message}\n`)
     return err.exitCode
@@ -106,7 +106,7 @@ async function report(err: unknown, program: Program, topic: string | undefined)
     return EXIT.client
   }
   if (err instanceof UnknownCommand) {
-    const hint = FORMER[err.command] ?? (err.like === undefined ? undefined : `Did you mean "${err.like}"?`)
+    const hint = REMOVED_COMMANDS[err.command] ?? (err.like === undefined ? undefined : `Did you mean "${err.like}"?`)
     process.stderr.write(`No help topic for '${err.word}'\n${hint === undefined ? '' : `${hint}\n`}`)
     return EXIT.unknownCommand
   }

@@ -7,8 +7,7 @@ import { ClientError } from './client-error.ts'
 import type { Ignores } from './ignore-rules.ts'
 
 /**
- * Files are read in pieces of so many bytes. Smaller files are read at once, because opening a stream takes ten times
- * as long.
+ * Chunk size for reading files. Smaller files are read in one call, because opening a stream takes ten times as long.
  */
 const READ_BYTES = 1024 * 1024
 
@@ -21,7 +20,7 @@ export interface SourceOptions {
 export const isUrl = (path: string): boolean => /^https?:\/\//.test(path)
 
 /**
- * Checks the paths before anything is sent. Throws ClientError if one does not exist, or is a folder without
+ * Validates the paths before anything is sent. Throws ClientError for a missing path, or a directory without
  * `--recursive`.
  */
 export async function checkSources(paths: readonly string[], { recursive }: Pick<SourceOptions, 'recursive'>) {
@@ -32,7 +31,7 @@ export async function checkSources(paths: readonly string[], { recursive }: Pick
   }
 }
 
-/** Yields the files at paths and URLs. Folders are read in the order of names, as `ipfs add` does. */
+/** Yields the files at the given paths and URLs. Directory entries are sorted by name, as in `ipfs add`. */
 export async function* sourcesOf(paths: readonly string[], options: SourceOptions): AsyncIterable<AddSource> {
   for (const path of paths) {
     if (isUrl(path)) yield { type: 'file', path: nameOf(path), content: download(path) }
@@ -40,10 +39,10 @@ export async function* sourcesOf(paths: readonly string[], options: SourceOption
   }
 }
 
-/** Removes a slash at the end. With it, the system would follow a symbolic link, which must be added as a link. */
+/** Removes a trailing slash, which would make the OS follow a symbolic link that must be added as a link. */
 const withoutSlash = (path: string): string => join(dirname(path), basename(path))
 
-/** `below` is the path for ignore rules. It starts after the folder that the user has named. */
+/** `below` is the path that ignore rules match, relative to the directory named on the command line. */
 async function* walk(path: string, name: string, below: string, options: SourceOptions): AsyncIterable<AddSource> {
   const found = statOf(path)
   if (found.isSymbolicLink()) yield { type: 'symlink', path: name, target: await readlink(path) }
@@ -64,8 +63,8 @@ async function* walk(path: string, name: string, below: string, options: SourceO
 export const contentOf = (path: string): AsyncIterable<Uint8Array> => (isUrl(path) ? download(path) : readLarge(path))
 
 /**
- * Reads all pieces of a file into the same buffer. A stream would make a new one for each, which takes half of the time
- * of a large upload.
+ * Reads all chunks of a file into one reused buffer. A stream would allocate a buffer per chunk, which accounts for
+ * half the time of a large upload.
  */
 async function* readLarge(path: string): AsyncIterable<Uint8Array> {
   await using file = await open(path)
@@ -90,16 +89,16 @@ export const nameOf = (path: string): string => {
 
 async function* download(url: string): AsyncIterable<Uint8Array> {
   try {
-    const answer = await fetch(url)
-    if (!answer.ok || answer.body === null) throw new Error(`HTTP status ${answer.status}`)
-    yield* answer.body
+    const response = await fetch(url)
+    if (!response.ok || response.body === null) throw new Error(`HTTP status ${response.status}`)
+    yield* response.body
   } catch (err) {
     const cause = err instanceof Error && err.cause instanceof Error ? err.cause : err
     throw new RestError(0, `Get "${url}": ${errorText(cause)}`)
   }
 }
 
-/** This is synchronous, because for thousands of small files it takes a tenth of the time. */
+/** Synchronous, because that is ten times faster for thousands of small files. */
 function statOf(path: string): Stats {
   try {
     return lstatSync(path)

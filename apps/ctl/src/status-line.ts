@@ -1,4 +1,4 @@
-import { visible } from './format/visible.ts'
+import { escapeForTerminal } from './format/escape.ts'
 
 /** A line on a terminal that is updated in place. If the output is not a terminal, nothing is written. */
 export class StatusLine {
@@ -9,13 +9,13 @@ export class StatusLine {
     this.#terminal = terminal
   }
 
-  get isSeen(): boolean {
+  get isVisible(): boolean {
     return this.#terminal.isTTY
   }
 
   show(text: string): void {
-    if (!this.isSeen) return
-    this.#terminal.write(`\r${visible(text).slice(0, (this.#terminal.columns || 80) - 1)}\x1b[K`)
+    if (!this.isVisible) return
+    this.#terminal.write(`\r${escapeForTerminal(text).slice(0, (this.#terminal.columns || 80) - 1)}\x1b[K`)
     this.#isShown = true
   }
 

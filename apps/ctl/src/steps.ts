@@ -1,6 +1,6 @@
 import type { RestoredPin } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
-import { Ended, EXIT } from './client-error.ts'
+import { EXIT, SilentExit } from './client-error.ts'
 import { adviceLines, NOT_RECORDED, restoredText, type StepCounts, undoHint, unheldWarning } from './format/restored.ts'
 import type { Output } from './output.ts'
 
@@ -30,7 +30,7 @@ export class Tally {
   }
 }
 
-/** Calls `report` if a signal ends the process before the result is disposed. */
+/** Calls `report` if a signal terminates the process before the returned handle is disposed. */
 function beforeSignal(report: () => void): Disposable {
   const stop = () => {
     for (const signal of SIGNALS) process.off(signal, onSignal)
@@ -38,7 +38,7 @@ function beforeSignal(report: () => void): Disposable {
   const onSignal = (signal: NodeJS.Signals) => {
     stop()
     report()
-    // The shell must see that the signal has ended the process.
+    // Re-raise the signal so that the shell sees it as the cause of the exit.
     process.kill(process.pid, signal)
   }
   for (const signal of SIGNALS) process.on(signal, onSignal)
@@ -51,8 +51,8 @@ export interface StepsOptions {
 }
 
 /**
- * Runs a bulk change, and prints its failed steps (all steps in a dry run), a summary, and how to undo it. If it breaks
- * off, stderr says how to undo what was done. Ends with exit code 1 if a step has failed.
+ * Runs a bulk change and prints its failed steps (all steps in a dry run), a summary, and the undo command. If it is
+ * interrupted, prints on stderr how to undo the completed steps. Exits with code 1 if any step failed.
  */
 export async function printSteps(
   steps: AsyncIterable<RestoredPin>,
@@ -75,7 +75,7 @@ export async function printSteps(
       if (isDryRun || step.error !== '') await out.item(step, ROUTES.restore.answer.codec, restoredText)
     }
   } catch (err) {
-    // Without a step, the peer has refused the request, or could not be reached.
+    // With no steps, the peer rejected the request or was unreachable, so there is nothing to undo.
     if (tally.hasSteps) reportIncomplete()
     throw err
   }
@@ -86,5 +86,5 @@ export async function printSteps(
   if (tally.unheld > 0) process.stderr.write(`${unheldWarning(tally.unheld)}\n`)
   if (out.isJson) out.json(JSON.stringify({ ...counts, operation }))
   else out.line([summary(counts), ...adviceLines(counts), ...(operation ? [undoHint(operation)] : [])].join('\n'))
-  if (counts.failed > 0) throw new Ended(EXIT.client)
+  if (counts.failed > 0) throw new SilentExit(EXIT.client)
 }

@@ -4,7 +4,7 @@ import type { StatusLine } from './status-line.ts'
 
 const EVERY_MS = 100
 
-/** Shows on a terminal how much of an upload was read. */
+/** Shows the progress of an upload on a terminal. */
 export class UploadProgress {
   readonly #line: StatusLine
   readonly #now: () => number

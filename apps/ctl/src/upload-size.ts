@@ -2,14 +2,14 @@ import { statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { isUrl, type SourceOptions, sourcesOf } from './sources.ts'
 
-/** Smaller uploads fit into the reserve of any peer. */
+/** Smaller uploads need no hint, since they fit in any peer's reserved space. */
 const HINT_FROM = 1_000_000
-/** Counting stops after so many entries, so that the upload of a huge tree starts at once. */
+/** Maximum number of entries to count, so that uploading a huge tree starts promptly. */
 const ENTRIES_MAX = 20_000
 
 /**
- * A lower bound for the bytes of an upload, by which the cluster chooses peers with room. URLs are not counted. Undefined
- * if it is too small to matter, or a file cannot be read: the upload itself reports that.
+ * A lower bound on the upload size in bytes, which the cluster uses to choose peers with enough space. URLs are not
+ * counted. Undefined if the size is negligible or a file is unreadable; the upload itself reports that error.
  */
 export async function sizeHintOf(paths: readonly string[], options: SourceOptions): Promise<number | undefined> {
   let bytes = 0

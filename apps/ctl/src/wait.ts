@@ -4,13 +4,13 @@ import { Deadline, systemClock } from '@cluster/runtime'
 import { ClientError, EXIT } from './client-error.ts'
 
 const POLL_MS = 250
-/** Milliseconds. Without `--wait`, the status is shown after this time at the latest. */
+/** Without `--wait`, the maximum time to wait for the status to settle before printing it. */
 const SETTLE_MS = 1_000
 const SETTLE_POLL_MS = 50
-/** Each request gets at least so many milliseconds, so that there can still be an answer when the time is nearly over. */
-const LOOK_MS = 1_000
+/** Minimum timeout per request, so that a request made just before the deadline can still complete. */
+const MIN_REQUEST_MS = 1_000
 
-/** The passing of time, in milliseconds. */
+/** A time source in milliseconds, which tests replace. */
 export interface Stopwatch {
   elapsed(): number
   pause(ms: number): Promise<void>
@@ -42,8 +42,8 @@ const FAILED: ReadonlySet<TrackerStatus> = new Set([
 ])
 
 /**
- * Waits until enough peers have the status (docs/go/cli.md#waiting-for-a-status). Throws ClientError if a peer has
- * failed, or if the time is over.
+ * Waits until enough peers have the status (docs/go/cli.md#waiting-for-a-status). Throws ClientError if a peer reports
+ * an error, or on timeout.
  */
 export async function waitForStatus(
   client: Status,
@@ -52,18 +52,18 @@ export async function waitForStatus(
 ): Promise<GlobalPinInfo> {
   const { cid, timeoutMs, onProgress } = options
   const end = timeoutMs > 0 ? watch.elapsed() + timeoutMs : Number.POSITIVE_INFINITY
-  const late = () => new ClientError('waiting for pin status', 'context deadline exceeded', EXIT.waitedTooLong)
+  const timedOut = () => new ClientError('waiting for pin status', 'context deadline exceeded', EXIT.waitTimeout)
   for (;;) {
-    // The contacted peer may hang, so each request has a limit.
-    using limit = new Deadline(systemClock, timeoutMs > 0 ? Math.max(end - watch.elapsed(), LOOK_MS) : 0)
+    // The contacted peer may hang, so each request has a timeout.
+    using limit = new Deadline(systemClock, timeoutMs > 0 ? Math.max(end - watch.elapsed(), MIN_REQUEST_MS) : 0)
     const info = await client.status(cid, { signal: limit.signal }).catch((err: unknown) => {
-      throw limit.hasPassed ? late() : err
+      throw limit.hasPassed ? timedOut() : err
     })
     const { reached, wanted } = progressOf(info, options)
     if (reached >= wanted) return info
     onProgress?.(reached, wanted)
     const left = end - watch.elapsed()
-    if (left <= 0) throw late()
+    if (left <= 0) throw timedOut()
     await watch.pause(Math.min(POLL_MS, left))
   }
 }
@@ -72,10 +72,10 @@ function progressOf({ peerMap }: GlobalPinInfo, { target, limit }: WaitOptions):
   const statuses = [...peerMap.values()].map(({ status }) => status)
   if (statuses.some((status) => FAILED.has(status)))
     throw new ClientError('waiting for pin status', `error has occurred while attempting to reach status: ${target}`)
-  const there = statuses.filter((status) => status === TrackerStatus[target]).length
-  if (limit > 0) return { reached: there, wanted: Math.min(limit, statuses.length) }
-  const others = statuses.filter((status) => target === 'pinned' && status === TrackerStatus.remote).length
-  return { reached: there + others, wanted: statuses.length }
+  const atTarget = statuses.filter((status) => status === TrackerStatus[target]).length
+  if (limit > 0) return { reached: atTarget, wanted: Math.min(limit, statuses.length) }
+  const remote = statuses.filter((status) => target === 'pinned' && status === TrackerStatus.remote).length
+  return { reached: atTarget + remote, wanted: statuses.length }
 }
 
 /** Statuses of peers that have nothing more to do for the command. */
@@ -85,8 +85,8 @@ const SETTLED: Readonly<Record<WaitOptions['target'], ReadonlySet<TrackerStatus>
 }
 
 /**
- * Gives the status when all peers have done their part, or after a second. The wait is necessary because the contacted
- * peer may receive the change a moment after the leader. Until then it would show the old status.
+ * Returns the status once all peers have settled, or after a second. The contacted peer may apply the change slightly
+ * later than the leader, and would report the old status until then.
  */
 export async function settledStatus(
   client: Status,

@@ -27,9 +27,9 @@ describe('a CID', () => {
     ['x', 'invalid cid: cid too short'],
     ['notacid', 'invalid cid: selected encoding not supported'],
     ['Qmshort', 'invalid cid: selected encoding not supported'],
-    ['bafk', 'invalid cid: "bafk" is not the text of a CID'],
-    [`${V0}/a`, 'it has "/" at 47, which no such CID has'],
-    [V0.slice(0, -1), 'invalid cid: it is cut short: 45 characters of 46'],
+    ['bafk', 'invalid cid: "bafk" is not a CID'],
+    [`${V0}/a`, 'invalid character "/" at position 47'],
+    [V0.slice(0, -1), 'invalid cid: too short: 45 characters, expected 46'],
   ])('is not %o', (text, why) => {
     expect(() => cidArgument(text)).toThrow(why)
   })
@@ -51,7 +51,7 @@ describe('a path', () => {
   it.each([
     [undefined, 'invalid path "/ipfs/": path does not have enough components'],
     ['/ipfs', 'path does not have enough components'],
-    ['https://example.com/', 'is neither a CID, nor a path, nor the URL of a gateway'],
+    ['https://example.com/', 'is not a CID, a path or a gateway URL'],
     ['/x/y', 'path does not have enough components'],
     ['notacid', 'invalid path "/ipfs/notacid": invalid cid: selected encoding not supported'],
   ])('is not %o', (text, why) => {
@@ -59,7 +59,7 @@ describe('a path', () => {
   })
 })
 
-it('peer ids are checked', () => {
+it('validates peer IDs', () => {
   expect(peerArgument(PEER)).toBe(PEER)
   expect(allocationsArgument(` ${PEER} ,,${V0}`)).toEqual([PEER, V0])
   expect(allocationsArgument('')).toEqual([])
@@ -78,7 +78,7 @@ it('an expiry is a duration from now', () => {
   expect(() => expireArgument('soon', 0)).toThrow('time: invalid duration "soon"')
 })
 
-it('a mode that is nearly direct is refused: it would pin more than is meant', () => {
+it('rejects a misspelt "direct", which would otherwise pin recursively', () => {
   expect(['direct', ' Direct', 'recursive', 'bogus', ''].map(modeArgument)).toEqual([
     ...['direct', 'direct', 'recursive', 'recursive', 'recursive'],
   ])

@@ -43,7 +43,7 @@ async function clusterWithBackups() {
   }
 }
 
-it('backup writes a whole file, or none, and restore gives it to the cluster', async () => {
+it('backup writes a complete file or none, and restore sends it to the cluster', async () => {
   const { api, got, folder, file, run } = await clusterWithBackups()
   expect(await run('backup', file)).toMatchObject({ code: 0, stdout: `1 pin as of log entry 7: ${file}\n` })
   const text = readFileSync(file, 'utf8')
@@ -55,7 +55,7 @@ it('backup writes a whole file, or none, and restore gives it to the cluster', a
     `add    ${A} | a`,
     `change ${A} | a (name)`,
     `keep   ${A} | a`,
-    '1 pin in the backup of 2026-12-20T10:00:00.000Z: 1 to be added, 1 to be changed, 0 to be removed, 1 that it does not have stay',
+    '1 pin in the backup of 2026-12-20T10:00:00.000Z: 1 to be added, 1 to be changed, 0 to be removed, 1 kept (not in the backup)',
     '',
   ])
   expect(got).toEqual({ text, options: { isDryRun: true, removesOthers: false } })
@@ -63,7 +63,7 @@ it('backup writes a whole file, or none, and restore gives it to the cluster', a
   const restored = await run('restore', '--remove', file)
   expect(restored.code).toBe(1)
   expect(restored.stdout).toContain(`change ${A} | a (name): ERROR: no\n`)
-  expect(restored.stdout).toContain(': 1 added, 0 changed, 0 removed, 1 that it does not have stay, 1 failed\n')
+  expect(restored.stdout).toContain(': 1 added, 0 changed, 0 removed, 1 kept (not in the backup), 1 failed\n')
   expect(got.options).toEqual({ isDryRun: false, removesOthers: true })
 
   Object.assign(api, {
@@ -78,13 +78,13 @@ it('backup writes a whole file, or none, and restore gives it to the cluster', a
   expect(readdirSync(folder)).toEqual(['pins'])
 })
 
-it('a file that is no whole backup never reaches the cluster', async () => {
+it('restore never sends an incomplete backup to the cluster', async () => {
   const { got, file, run } = await clusterWithBackups()
   writeFileSync(file, LINE)
   const { code, stderr } = await run('restore', file)
   expect(code).toBe(1)
   expect(stderr).toBe(
-    `error reading the backup: ${file} is no whole backup: its last line is missing, which has the checksum\n`,
+    `error reading the backup: ${file} is not an intact backup: the last line, which holds the checksum, is missing\n`,
   )
   expect(got.text).toBe('')
   expect((await run('pin', 'import', file)).stdout).toMatch(/^1 read: 1 pinned/)

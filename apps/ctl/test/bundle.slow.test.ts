@@ -10,43 +10,43 @@ import { startCluster } from './server.ts'
 import { written } from './written.ts'
 
 const APP = join(import.meta.dirname, '..')
-const place = mkdtempSync(join(tmpdir(), 'ctl-bundle-'))
-const bin = join(place, 'bin/ipfs-cluster-ctl.cjs')
+const root = mkdtempSync(join(tmpdir(), 'ctl-bundle-'))
+const bin = join(root, 'bin/ipfs-cluster-ctl.cjs')
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
 beforeAll(() => {
-  execFileSync(process.execPath, ['build.ts', join(place, 'dist')], { cwd: APP })
-  for (const name of ['bin', 'package.json']) cpSync(join(APP, name), join(place, name), { recursive: true })
+  execFileSync(process.execPath, ['build.ts', join(root, 'dist')], { cwd: APP })
+  for (const name of ['bin', 'package.json']) cpSync(join(APP, name), join(root, name), { recursive: true })
 })
-afterAll(() => rmSync(place, { recursive: true }))
+afterAll(() => rmSync(root, { recursive: true }))
 
-/** Nothing of this process's environment that would change it. */
-const env = { PATH: process.env.PATH, HOME: place, XDG_CACHE_HOME: join(place, 'cache') }
-const start = (words: readonly string[]) => spawn(process.execPath, [bin, ...words], { cwd: place, env })
+/** A minimal environment, so that this process's variables cannot affect the program. */
+const env = { PATH: process.env.PATH, HOME: root, XDG_CACHE_HOME: join(root, 'cache') }
+const start = (args: readonly string[]) => spawn(process.execPath, [bin, ...args], { cwd: root, env })
 
-const run = (...words: string[]) => written(start(words))
+const run = (...args: string[]) => written(start(args))
 
-describe('the program as it is shipped', () => {
-  it('has nothing of libp2p and zod, which would double the time that a start takes', () => {
-    const { sources }: { sources: string[] } = JSON.parse(readFileSync(join(place, 'dist/program.cjs.map'), 'utf8'))
+describe('the bundled program', () => {
+  it('does not include libp2p or zod, which would double the startup time', () => {
+    const { sources }: { sources: string[] } = JSON.parse(readFileSync(join(root, 'dist/program.cjs.map'), 'utf8'))
     expect(sources.length).toBeGreaterThan(100)
     expect(sources.filter((source) => /node_modules\/(@?libp2p|@chainsafe|zod)\b/.test(source))).toEqual([])
   })
 
-  it('needs no package beside it', async () => {
+  it('needs no other packages installed', async () => {
     const { host } = await startCluster()
     expect(await run('-l', host, 'version')).toEqual({ code: 0, stdout: '1.1.6\n', stderr: '' })
     const id = await run('-l', host, '--enc=json', 'id')
     expect(JSON.parse(id.stdout)).toMatchObject({ peername: 'one', version: '1.1.6' })
-    writeFileSync(join(place, 'file'), 'content')
+    writeFileSync(join(root, 'file'), 'content')
     expect(await run('-l', host, 'add', 'file')).toEqual({ code: 0, stdout: '', stderr: '' })
     expect(await run('-l', host, 'health', 'graph', '-f', 'g.dot')).toEqual({ code: 0, stdout: '', stderr: '' })
-    expect(readFileSync(join(place, 'g.dot'), 'utf8')).toContain('C0 -> I0')
+    expect(readFileSync(join(root, 'g.dot'), 'utf8')).toContain('C0 -> I0')
   })
 
-  it('starts whatever its code cache is', async () => {
+  it('starts regardless of the state of its code cache', async () => {
     const { host } = await startCluster()
-    const cache = join(place, `dist/program.${process.arch}.cache`)
+    const cache = join(root, `dist/program.${process.arch}.cache`)
     for (const content of [
       '',
       'damaged',
@@ -63,11 +63,11 @@ describe('the program as it is shipped', () => {
     [['-d', '-v'], 0, `ipfs-cluster-ctl version ${pjson.version}\n`, ''],
     [['peers', 'remove'], 3, '', "No help topic for 'remove'\n"],
     [['pin', 'ls', 'x'], 1, '', 'error parsing cid: invalid cid: cid too short\n'],
-  ])('%o ends with %d', async (words, code, stdout, stderr) => {
-    expect(await run(...words)).toEqual({ code, stdout, stderr })
+  ])('%o exits with %d', async (args, code, stdout, stderr) => {
+    expect(await run(...args)).toEqual({ code, stdout, stderr })
   })
 
-  it('ends with the status of the API', async () => {
+  it('exits with the code for an API error', async () => {
     const { host } = await startCluster()
     expect(await run('-l', host, 'pin', 'rm', CID)).toEqual({
       code: 2,
@@ -76,7 +76,7 @@ describe('the program as it is shipped', () => {
     })
   })
 
-  it('ends when nobody reads the rest of a list', async () => {
+  it('exits when the reader closes stdout during a listing', async () => {
     const { api, host } = await startCluster()
     const alphabet = '123456789ABCDEFGHJKLMNPQRSTUVWXYZ'
     for (const a of alphabet)

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { graphDot } from '../src/format/dot.ts'
 import { humanBytes, relativeTime } from '../src/format/human.ts'
 import { indentJson } from '../src/format/json.ts'
-import { statusWord } from '../src/format/status-word.ts'
+import { statusLabel } from '../src/format/status-label.ts'
 import { gcText, peerText, pinText, statusText } from '../src/format/text.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
@@ -37,7 +37,7 @@ describe('sizes', () => {
   })
 })
 
-describe('times from now', () => {
+describe('relative times', () => {
   const SECOND = 1000
   const DAY = 86_400 * SECOND
   it.each([
@@ -70,7 +70,7 @@ describe('indented JSON', () => {
     ['[{"a":{"b":null}}]', '[\n    {\n        "a": {\n            "b": null\n        }\n    }\n]'],
     ['{"a":"{[:,]}\\"\\\\"}', '{\n    "a": "{[:,]}\\"\\\\"\n}'],
     ['{"expire":1795501749073189943}', '{\n    "expire": 1795501749073189943\n}'],
-  ])('of %s has four spaces a level and the same numbers', (compact, text) => {
+  ])('of %s has four spaces per level and preserves numbers', (compact, text) => {
     expect(indentJson(compact)).toBe(text)
   })
 })
@@ -156,7 +156,7 @@ describe('a status', () => {
     )
   })
 
-  it('of no peer is its CID', () => {
+  it('without peers is just the CID', () => {
     expect(statusText(info(new Map()))).toBe(`${CID}:`)
   })
 })
@@ -169,7 +169,7 @@ it('a peer without a list of peers sees -1 others', () => {
   )
 })
 
-it('collected garbage shows the keys that failed', () => {
+it('gc output lists the keys that failed', () => {
   const keys = [
     { key: CID, error: '' },
     { key: undefined, error: 'busy' },
@@ -193,7 +193,7 @@ describe('the graph', () => {
     clusterToIpfs: new Map([[B, '12D3IPFS000001']]),
   }
 
-  it('shows peers that are not trusted, and IPFS daemons that do not answer', () => {
+  it('shows untrusted peers and unreachable IPFS daemons', () => {
     const dot = graphDot(graph)
     expect(dot).toMatch(/^C0 \[label=< <B> a&lt;b&gt;&amp;c <\/B> .* color="darkorange3" /m)
     expect(dot).toMatch(/^C1 \[.* color="orange" .* peripheries="2" \]$/m)
@@ -205,7 +205,7 @@ describe('the graph', () => {
     ])
   })
 
-  it('shows other IPFS peers when they are asked for', () => {
+  it('shows other IPFS peers on request', () => {
     const edges = graphDot(graph, { allIpfsPeers: true })
       .split('\n')
       .filter((line) => line.includes('->'))
@@ -213,17 +213,17 @@ describe('the graph', () => {
   })
 })
 
-describe('the word of a status', () => {
+describe('the status label', () => {
   const terminal = { isTTY: true }
 
-  it('has a colour on a terminal', () => {
-    expect(statusWord(TrackerStatus.pinned, terminal, {})).toBe('\x1b[32mPINNED\x1b[39m')
-    expect(statusWord(TrackerStatus.pinError, terminal, {})).toBe('\x1b[31mPIN_ERROR\x1b[39m')
-    expect(statusWord(TrackerStatus.remote, terminal, {})).toBe('REMOTE')
+  it('is coloured on a terminal', () => {
+    expect(statusLabel(TrackerStatus.pinned, terminal, {})).toBe('\x1b[32mPINNED\x1b[39m')
+    expect(statusLabel(TrackerStatus.pinError, terminal, {})).toBe('\x1b[31mPIN_ERROR\x1b[39m')
+    expect(statusLabel(TrackerStatus.remote, terminal, {})).toBe('REMOTE')
   })
 
-  it('has none where a program reads it, or where none is wanted', () => {
-    expect(statusWord(TrackerStatus.pinned, { isTTY: false }, { FORCE_COLOR: '1' })).toBe('PINNED')
-    expect(statusWord(TrackerStatus.pinned, terminal, { NO_COLOR: '1' })).toBe('PINNED')
+  it('is not coloured in a pipe or with NO_COLOR', () => {
+    expect(statusLabel(TrackerStatus.pinned, { isTTY: false }, { FORCE_COLOR: '1' })).toBe('PINNED')
+    expect(statusLabel(TrackerStatus.pinned, terminal, { NO_COLOR: '1' })).toBe('PINNED')
   })
 })

@@ -14,7 +14,7 @@ const before = process.cwd()
 const plain = new ReplayServer()
 const secure = new ReplayServer({ tls: true })
 let ports: { plain: number; secure: number }
-/** Nothing listens there. */
+/** A port on which nothing listens. */
 const CLOSED_PORT = 1
 
 beforeAll(async () => {
@@ -54,8 +54,8 @@ const VALUE_FLAGS = [
 const MORE_VALUE_FLAGS = ['--metadata', '--wait-timeout', '--wait-limit', '--format', '--chunker', '--layout', '--hash']
 const takesValue = (word = '') => [...VALUE_FLAGS, ...MORE_VALUE_FLAGS, '--cid-version', '--mode', '-f'].includes(word)
 
-/** The words of a command line without its flags. */
-const wordsOf = (argv: readonly string[]): string[] =>
+/** The positional arguments of a command line. */
+const positionalsOf = (argv: readonly string[]): string[] =>
   argv.filter((word, i) => !word.startsWith('-') && !takesValue(argv[i - 1]))
 
 /** The recorded command line, pointed at the servers of this test. */
@@ -74,33 +74,33 @@ function commandLine({ name, argv }: Recording): string[] {
   if (argv[at + 1] === '127.0.0.1:9094')
     return argv.map((word, i) => (i === at + 1 ? `127.0.0.1:${CLOSED_PORT}` : word))
   const isMultiaddr = argv[at + 1]?.startsWith('/ip4/')
-  const words = argv.map((word, i) => {
+  const args = argv.map((word, i) => {
     if (at >= 0 && i === at + 1 && isMultiaddr) return word.split(',').map(here).join()
     return word === '/mnt/three.txt' ? join(folder, 'three.txt') : word
   })
-  return at < 0 ? ['--host', `/ip4/127.0.0.1/tcp/${port}`, ...words] : words
+  return at < 0 ? ['--host', `/ip4/127.0.0.1/tcp/${port}`, ...args] : args
 }
 
 /** Lines that Go's client library logs. */
 const LOG_LINES = /^\d{4}-\d\d-\d\dT\S+\t(DEBUG|ERROR)\t.*\n+/gm
 const EMPTY_FORMS = /: (?:null|\[\]|\{\})(?=,?$)/gm
-/** What a network library says of a request that got no answer, and of a name without address. */
-const NO_ANSWER = /(Code: 0\n {2}Message: |"code": 0,\n {4}"message": ).*(?:\n {2}\* .*)?/
+/** Library-specific messages for a request without a response, and for a hostname that does not resolve. */
+const NO_RESPONSE = /(Code: 0\n {2}Message: |"code": 0,\n {4}"message": ).*(?:\n {2}\* .*)?/
 
 const NO_ADDRESS = /(lookup [a-z.]+).*/
 
 const comparable = ({ code, stdout, stderr }: RunResult): RunResult => ({
   code,
-  stdout: (stdout.includes('"peer_map"') ? stdout.replace(EMPTY_FORMS, ': empty') : stdout).replace(NO_ANSWER, '$1…'),
+  stdout: (stdout.includes('"peer_map"') ? stdout.replace(EMPTY_FORMS, ': empty') : stdout).replace(NO_RESPONSE, '$1…'),
   stderr: stderr.replace(LOG_LINES, '').replace(NO_ADDRESS, '$1…'),
 })
 
 const isHelp = ({ name, stdout }: Recording) => /^NAME:$/m.test(stdout) && !DIFFERENCES.has(name)
 
-describe('the Go program, command by command', () => {
+describe('matches the recordings of the Go program', () => {
   for (const recording of recordings.filter((each) => !isHelp(each))) {
     test(recording.name, async () => {
-      plain.script = secure.script = scriptOf(recording, wordsOf(recording.argv), Date.now())
+      plain.script = secure.script = scriptOf(recording, positionalsOf(recording.argv), Date.now())
       const result = await runProgram(commandLine(recording), recording.env)
       const { exit, stdout, stderr } = { ...recording, ...DIFFERENCES.get(recording.name) }
       const isOwnVersion = /^ctl-version-flag/.test(recording.name)
@@ -112,7 +112,7 @@ describe('the Go program, command by command', () => {
   }
 })
 
-/** What a help text consists of, apart from its prose. */
+/** The structure of a help text, without its prose. */
 const outlineOf = (help: string) => ({
   error: /^Incorrect Usage.*$/m.exec(help)?.[0],
   name: /^NAME:\n {3}(\S.*?) - /m.exec(help)?.[1],
@@ -127,7 +127,7 @@ const outlineOf = (help: string) => ({
   ),
 })
 
-describe('help has at least what that of Go has', () => {
+describe('help lists at least the commands and flags that Go lists', () => {
   for (const recording of recordings.filter(isHelp)) {
     test(recording.name, async () => {
       const { code, stdout, stderr } = await runProgram(recording.argv)

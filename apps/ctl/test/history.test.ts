@@ -9,7 +9,7 @@ import { sealed } from '@cluster/runtime/backup'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
-import { answering } from './terminal.ts'
+import { fakeTerminal } from './terminal.ts'
 
 const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const TIME = Date.parse('2026-12-20T10:00:00Z')
@@ -49,14 +49,14 @@ async function peer(steps: readonly RestoredPin[] = [], failure?: Error) {
     purge: vi.fn(async (): Promise<Purged[]> => [{ peer: OTHER, pins: 12, error: '' }]),
   }
   Object.assign(api, mocks)
-  const run = (...words: string[]) => runProgram(['-l', host, ...words])
+  const run = (...args: string[]) => runProgram(['-l', host, ...args])
   return { ...mocks, restores, run, file: await backupFile('here') }
 }
 
 describe('restore', () => {
   const REMOVALS = Array(12).fill(step('remove'))
 
-  it('in a script removes without asking, and says how to undo it', async () => {
+  it('removes without prompting in a script, and prints how to undo it', async () => {
     const { run, file, restores } = await peer(REMOVALS)
     const result = await run('restore', '--remove', '--purge', '--rmin', '1', '--rmax', '2', file)
     expect(result).toEqual({ code: 0, stderr: '', stdout: expect.stringContaining(HINT) })
@@ -65,24 +65,24 @@ describe('restore', () => {
 
   it('on a terminal removes at most what was confirmed', async () => {
     const { run, file, restores } = await peer(REMOVALS)
-    answering('y')
+    fakeTerminal('y')
     const { stderr } = await run('restore', '--remove', file)
     expect(stderr).toContain(`remove ${A} | a\nand 2 more`)
     expect(stderr).toContain('Remove 12 pins? [y/N] ')
     expect(restores).toMatchObject([{ isDryRun: true }, { isDryRun: false, maxRemovals: 12 }])
   })
 
-  it('changes nothing if the user declines, and does not ask with --yes', async () => {
+  it('changes nothing if the user declines, and does not prompt with --yes', async () => {
     const { run, file, restores } = await peer(REMOVALS)
-    answering('')
+    fakeTerminal('')
     expect(await run('restore', '--remove', file)).toMatchObject({ code: 1, stdout: '' })
     expect(restores).toMatchObject([{ isDryRun: true }])
     expect((await run('restore', '--remove', '--yes', file)).code).toBe(0)
   })
 
-  it('allows no removal if the plan had none to ask about', async () => {
+  it('allows no removals if the previewed plan had none', async () => {
     const { run, file, restores } = await peer([step('add')])
-    answering('')
+    fakeTerminal('')
     expect(await run('restore', '--remove', file)).toEqual({
       code: 0,
       stderr: '',
@@ -100,13 +100,13 @@ describe('restore', () => {
     })
   })
 
-  it('warns of the backup of another cluster', async () => {
+  it('warns about a backup from another cluster', async () => {
     const { run } = await peer()
     const { stderr } = await run('restore', await backupFile('there'))
     expect(stderr).toBe('warning: the backup is from another cluster (there); this is here\n')
   })
 
-  it('says how to undo it if it fails midway', async () => {
+  it('prints how to undo it if it fails midway', async () => {
     const { run, file } = await peer(REMOVALS, new ClusterError('STOPPED', {}))
     expect(await run('restore', '--remove', file)).toMatchObject({ code: 2, stderr: expect.stringContaining(HINT) })
   })
@@ -124,10 +124,10 @@ it('history lists operations, or the pins of a CID or an operation', async () =>
   expect(history.mock.calls).toMatchObject([[{ cid: A }], [{ operation: 'op1' }]])
 })
 
-it('a purge needs a clear request, and the confirmation of every peer', async () => {
+it('a purge needs an unambiguous request and a confirmation from every peer', async () => {
   const { run, purge } = await peer()
-  for (const words of [['op1'], ['--operation', '']]) expect((await run('history', '--purge', ...words)).code).toBe(1)
-  answering('')
+  for (const args of [['op1'], ['--operation', '']]) expect((await run('history', '--purge', ...args)).code).toBe(1)
+  fakeTerminal('')
   expect((await run('history', '--purge')).code).toBe(1)
   expect(purge).not.toHaveBeenCalled()
   expect((await run('history', '--purge', '--yes', '--operation', 'op1')).code).toBe(0)
@@ -141,7 +141,7 @@ it('undo lists its plan in a dry run, and fails if a pin does', async () => {
   expect((await run('undo', 'op1', '--dry-run')).stdout).toContain(`add    ${A} | a\n`)
   expect(await run('undo', 'op1')).toMatchObject({
     code: 1,
-    stdout: `add    ${A} | a: ERROR: no\n1 pin brought back, 0 changed back, 1 failed\n`,
+    stdout: `add    ${A} | a: ERROR: no\n1 pin restored, 0 reverted, 1 failed\n`,
   })
   expect(undo.mock.calls).toMatchObject([
     ['op1', { isDryRun: true }],
@@ -149,17 +149,17 @@ it('undo lists its plan in a dry run, and fails if a pin does', async () => {
   ])
 })
 
-it('a peer without a history says so, and still restores', async () => {
+it('reports that a peer keeps no history, and still restores', async () => {
   const older = createServer((req, res) => {
     const line = `${JSON.stringify(step('remove'))}\n`
     req.resume().on('end', () => (req.url?.startsWith('/restore') ? res.end(line) : res.writeHead(404).end()))
   })
   await once(older.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void older.close())
-  const run = (...words: string[]) => runProgram(['-l', `127.0.0.1:${(older.address() as AddressInfo).port}`, ...words])
-  for (const words of [['history'], ['history', '--purge'], ['undo', 'op1']])
-    expect(await run(...words)).toMatchObject({ code: 2, stdout: expect.stringContaining('keeps no history') })
-  answering('y')
+  const run = (...args: string[]) => runProgram(['-l', `127.0.0.1:${(older.address() as AddressInfo).port}`, ...args])
+  for (const args of [['history'], ['history', '--purge'], ['undo', 'op1']])
+    expect(await run(...args)).toMatchObject({ code: 2, stdout: expect.stringContaining('keeps no history') })
+  fakeTerminal('y')
   expect(await run('restore', '--remove', await backupFile('here'))).toMatchObject({
     code: 0,
     stderr: expect.stringContaining('this cannot be undone'),

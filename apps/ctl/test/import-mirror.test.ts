@@ -10,7 +10,7 @@ import { sealed } from '@cluster/runtime/backup'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'
-import { answering } from './terminal.ts'
+import { fakeTerminal } from './terminal.ts'
 
 const cidOf = (n: number): string => cidFromBytes(Buffer.from([1, 0x55, 0x12, 32, ...Buffer.alloc(31), n]))
 const CIDS = Array.from({ length: 50 }, (_, n) => cidOf(n))
@@ -19,7 +19,7 @@ const ONE = { replicationFactorMin: 1, replicationFactorMax: 1 }
 const lines = (values: readonly object[]) => values.map((value) => `${JSON.stringify(value)}\n`).join('')
 const listOf = (cids: readonly string[]) => lines(cids.map((cid) => ({ cid })))
 
-/** A cluster with these pins. Without `bulk` and `operations`, it answers as an older release does. */
+/** A cluster with these pins. Without `bulk` and `operations`, it behaves like an older release. */
 async function startTarget(cids: readonly string[]) {
   const { api, host } = await startCluster()
   for (const cid of cids) api.pinset.set(cid, { ...pinOf(cid), ...ONE })
@@ -61,7 +61,7 @@ const kubo = (listed: readonly string[], held: readonly string[]) =>
     return isRecursive && held.includes(cid) ? [200, '{"Keys":{}}'] : [500, `{"Message":"path '${cid}' is not pinned"}`]
   })
 
-/** Its times are whole seconds, and it compares them as such, so that the next page skips pins of the same second. */
+/** A service with whole-second timestamps, so the next page skips pins created in the same second. */
 const service = (held: readonly string[], page: number) =>
   startSource(({ searchParams }) => {
     const found = held
@@ -74,20 +74,25 @@ describe('--mirror removes nothing', () => {
   const some = CIDS.slice(0, 42)
   it.each([
     [
-      'Go ends a cut list like a whole one',
+      'Go ends a truncated listing without an error',
       'cluster',
       () => goPeer(some, () => [200, '{}']),
-      'its list of 42 pins lacks',
+      'missing from the listing of 42 pins',
     ],
-    ['Go has stopped during its list', 'cluster', () => goPeer(some, () => [502, '']), 'HTTP status 502'],
-    ['a proxy answers for Go', 'cluster', () => goPeer(some, () => [404, 'no route']), 'HTTP status 404'],
-    ['the source denies every pin', 'cluster', () => goPeer(some, () => NOT_FOUND), 'which is in its list'],
-    ['Kubo ends a cut list without an error', 'kubo', () => kubo(some, CIDS), 'its list of 42 pins lacks'],
+    ['Go stops during its listing', 'cluster', () => goPeer(some, () => [502, '']), 'HTTP status 502'],
+    ['a proxy responds instead of Go', 'cluster', () => goPeer(some, () => [404, 'no route']), 'HTTP status 404'],
+    ['the source denies every pin', 'cluster', () => goPeer(some, () => NOT_FOUND), 'which is in the listing'],
     [
-      'a service lists fewer than it counts',
+      'Kubo ends a truncated listing without an error',
+      'kubo',
+      () => kubo(some, CIDS),
+      'missing from the listing of 42 pins',
+    ],
+    [
+      'a service lists fewer pins than it reports',
       'service',
       () => service(CIDS, 42),
-      'counts 50 pins, but has listed only 42',
+      'reports 50 pins, but listed only 42',
     ],
   ])('if %s', async (_, from, start, why) => {
     const { mirror, pinned } = await startTarget(CIDS)
@@ -97,11 +102,11 @@ describe('--mirror removes nothing', () => {
   })
 
   it.each([
-    ['within a CID', `${A}\n${B.slice(0, 30)}`, 'not all is readable'],
+    ['within a CID', `${A}\n${B.slice(0, 30)}`, 'some items are unreadable'],
     ['within a name', `${A},first\n${B},sec`, 'no line break'],
-    ['within an object', listOf([A, B]).slice(0, -5), 'not all is readable'],
-    ['between the objects of an array', `[{"cid":"${A}"},{"cid":"${B}"}`, 'array has no end'],
-  ])('if a file is cut %s', async (_, text, why) => {
+    ['within an object', listOf([A, B]).slice(0, -5), 'some items are unreadable'],
+    ['between the objects of an array', `[{"cid":"${A}"},{"cid":"${B}"}`, 'array is not terminated'],
+  ])('if a file is truncated %s', async (_, text, why) => {
     const { mirror, pinned } = await startTarget([A, B, C])
     expect(await mirror(fileWith(text))).toMatchObject({ code: 1, stderr: expect.stringContaining(why) })
     expect(pinned()).toEqual([A, B, C])
@@ -123,7 +128,10 @@ describe('--mirror removes nothing', () => {
   it('if a pin fails', async () => {
     const { api, mirror, pinned } = await startTarget([C])
     api.failNext('pin', new ClusterError('PIN_INVALID', { why: 'no' }))
-    expect(await mirror(fileWith(`${A}\n`))).toMatchObject({ code: 1, stderr: expect.stringContaining('stay pinned') })
+    expect(await mirror(fileWith(`${A}\n`))).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('are left pinned'),
+    })
     expect(pinned()).toEqual([C])
   })
 })
@@ -138,7 +146,7 @@ it.each([
   const { api, mirror, pinned } = await startTarget([B, C])
   expect(await mirror(`--from=${from}`, await start())).toEqual({
     code: 0,
-    stdout: '2 read: 1 pinned, 1 there already and left as they are, 1 unpinned, 0 failed\n',
+    stdout: '2 read: 1 pinned, 1 unchanged, 1 unpinned, 0 failed\n',
     stderr: expect.stringMatching(/^warning: .*no undo.*\n$/),
   })
   expect(pinned()).toEqual([B, A])
@@ -155,7 +163,7 @@ it('--mirror keeps sharded content whose cluster DAG a Kubo lists, since Kubo ne
   expect(pinned()).toEqual([A, C])
 })
 
-it('--mirror sends its plan as one operation, and says how to undo it', async () => {
+it('--mirror sends its plan as one operation, and prints how to undo it', async () => {
   const { api, mirror } = await startTarget([B, C])
   const got: { changes?: readonly BulkChange[]; options?: unknown } = {}
   const history: HistoryApi = {
@@ -176,9 +184,8 @@ it('--mirror sends its plan as one operation, and says how to undo it', async ()
   Object.assign(api, history)
   expect(await mirror('--purge', fileWith(`${A},new\n${B},renamed\n`))).toEqual({
     code: 0,
-    stdout:
-      '2 read: 1 pinned, 0 there already and left as they are, 1 there already and changed, 1 unpinned, 0 failed\n',
-    stderr: 'To bring back the removed and changed pins: ipfs-cluster-ctl undo op7\n',
+    stdout: '2 read: 1 pinned, 0 unchanged, 1 changed, 1 unpinned, 0 failed\n',
+    stderr: 'To restore the removed and changed pins: ipfs-cluster-ctl undo op7\n',
   })
   expect(got).toMatchObject({
     changes: [{ pin: { cid: A } }, { pin: { cid: B, name: 'renamed', ...ONE } }, { type: 'unpin', cid: C }],
@@ -186,8 +193,8 @@ it('--mirror sends its plan as one operation, and says how to undo it', async ()
   })
 })
 
-it('on a terminal, --mirror asks before a plan with removals', async () => {
-  answering('n', 'y')
+it('on a terminal, --mirror prompts before applying removals', async () => {
+  fakeTerminal('n', 'y')
   const { mirror, pinned } = await startTarget([C])
   const declined = await mirror(fileWith(`${A}\n`))
   expect(declined).toMatchObject({ code: 1, stderr: expect.stringContaining(`- ${C}`) })

@@ -8,13 +8,13 @@ import { type Pin, pinOf } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
 import { FAKE_PEER_ID, FakeKubo, fakePeer } from '@cluster/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { Place } from '../src/import/place.ts'
+import { RemoteSource } from '../src/import/remote-source.ts'
 import { servicePins } from '../src/import/service-pins.ts'
 import { startPinningService } from './pinning-service.ts'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
 
-/** Answers of peers of Go 1.1.6. */
+/** Recorded responses of Go 1.1.6 peers. */
 const GOLDEN = new URL('../../../packages/rest-api/test/golden/rest.json', import.meta.url)
 interface Recorded {
   name: string
@@ -29,7 +29,7 @@ const linesOf = (text = '') =>
 const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const B = 'QmaRBkAqVsxHs1MnLUBeD7onrWyNnKYctSpBh4mkau5PFg'
 const C = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
-/** The same as C. */
+/** The CID `C` in base58. */
 const C_BASE58 = 'zb2rhk6GMPQF3hfzwXTaNYFLKomMeC6UXdUt6jZKPpeVirLtV'
 const SOON = 4_000_000_000_000_000_000n
 const ONE = { replicationFactorMin: 1, replicationFactorMax: 1 }
@@ -37,7 +37,7 @@ const ONE = { replicationFactorMin: 1, replicationFactorMax: 1 }
 const cidOf = (n: number): string =>
   cidFromBytes(Buffer.from([1, 0x55, 0x12, 32, ...Buffer.alloc(28), 0, 0, n >> 8, n & 255]))
 
-/** A cluster that gets pins. */
+/** The cluster to import into. */
 async function startTarget() {
   const target = await startCluster()
   const run = (...words: string[]) => runProgram(['-l', target.host, 'pin', 'import', ...words])
@@ -50,7 +50,7 @@ describe('pin import --from cluster', () => {
     origins: [`/ip4/192.0.2.1/tcp/4001/p2p/${OTHER}`],
   }
 
-  it('takes over all that the pins of another cluster say, and says so before', async () => {
+  it('previews and imports the pins of another cluster with all their options', async () => {
     const source = await startCluster()
     source.api.pinset.set(A, { ...pinOf(A), ...full })
     source.api.pinset.set(B, { ...pinOf(B, { mode: 'direct' }), ...ONE })
@@ -59,7 +59,7 @@ describe('pin import --from cluster', () => {
     const plan = await run('--from=cluster', '--dry-run', source.host)
     expect(plan.stdout.split('\n')).toEqual([
       expect.stringMatching(`^\\+ ${A} \\| films \\|`),
-      '2 read: 1 to be pinned, 1 there already and left as they are, 0 failed',
+      '2 read: 1 to be pinned, 1 unchanged, 0 failed',
       '',
     ])
     expect([...api.pinset.keys()]).toEqual([B])
@@ -88,7 +88,7 @@ describe('pin import --from cluster', () => {
     expect(pin.mock.calls).toMatchObject([[{ cid: A, userAllocations: [here] }, {}]])
   })
 
-  it('takes over what a cluster of Go has, as it was recorded', async () => {
+  it('imports the recorded pinset of a Go cluster', async () => {
     const golden: readonly Recorded[] = JSON.parse(readFileSync(GOLDEN, 'utf8'))
     const recorded = new Map([
       ['/allocations?filter=all', golden.find(({ name }) => name === 'alloc-filter-all')?.response],
@@ -117,28 +117,27 @@ describe('pin import --from cluster', () => {
     api.pinset.set(B, { ...pinOf(B), ...ONE })
     const plan = await run('--from=cluster', '--mirror', '--dry-run', source.host)
     expect(plan.stdout).toMatch(new RegExp(`^~ ${A} \\| new name .*\n- ${B} `))
-    expect(plan.stdout).toContain('1 there already and to be changed, 1 to be unpinned')
+    expect(plan.stdout).toContain('1 to be changed, 1 to be unpinned')
     expect(api.pinset.size).toBe(2)
     expect(await run('--from=cluster', '--mirror', source.host)).toMatchObject({
-      stdout:
-        '1 read: 0 pinned, 0 there already and left as they are, 1 there already and changed, 1 unpinned, 0 failed\n',
+      stdout: '1 read: 0 pinned, 0 unchanged, 1 changed, 1 unpinned, 0 failed\n',
     })
     expect([...api.pinset.values()]).toMatchObject([{ cid: A, name: 'new name', metadata: {}, expireAt: undefined }])
-    expect((await run('--from=cluster', '--mirror', source.host)).stdout).toContain('1 there already and left')
+    expect((await run('--from=cluster', '--mirror', source.host)).stdout).toContain('1 unchanged')
   })
 
-  it('--mirror unpins nothing where the source has no pins at all', async () => {
+  it('--mirror unpins nothing if the source is empty', async () => {
     const source = await startCluster()
     const { api, run } = await startTarget()
     api.pinset.set(B, pinOf(B))
     expect(await run('--from=cluster', '--mirror', source.host)).toMatchObject({
       code: 1,
-      stderr: 'error on the source: it has no pins, so that none is removed here\n',
+      stderr: 'error on the source: the listing is empty, so no pins are removed\n',
     })
     expect(api.pinset.size).toBe(1)
   })
 
-  it('says what is wrong with the address or the credentials', async () => {
+  it('reports a wrong address or wrong credentials', async () => {
     const source = await startCluster({ basic_auth_credentials: { ada: 'secret' } })
     source.api.pinset.set(A, pinOf(A))
     const { api, run } = await startTarget()
@@ -157,7 +156,7 @@ describe('pin import --from cluster', () => {
 })
 
 describe('pin import --from kubo', () => {
-  it('takes over names and modes', async () => {
+  it('imports names and modes', async () => {
     await using kubo = await FakeKubo.start()
     kubo.repo.pins.set(A, 'recursive').set(B, 'direct')
     kubo.repo.pinNames.set(A, 'films')
@@ -169,14 +168,14 @@ describe('pin import --from kubo', () => {
     ])
   })
 
-  it('pins are not taken for whole when Kubo breaks off', async () => {
+  it('reports a listing that Kubo aborts as incomplete', async () => {
     await using kubo = await FakeKubo.start()
     kubo.repo.pins.set(A, 'recursive').set(B, 'recursive')
     kubo.fail('pin/ls', { type: 'cut', after: 1, how: { trailer: 'the disk is gone' } })
     const { run } = await startTarget()
     expect(await run('--from=kubo', '--mirror', kubo.api)).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('the list is not whole: the disk is gone'),
+      stderr: expect.stringContaining('the listing is incomplete: the disk is gone'),
     })
   })
 })
@@ -190,13 +189,13 @@ describe('pin import --from service', () => {
       pin: { cid: cidOf(n), name: `n${n}`, meta: { app: 'x' } },
     }))
 
-  it('takes over names and metadata, with a token', async () => {
+  it('imports names and metadata, using a token', async () => {
     const address = await startPinningService(pinsOf(10), 'a-token')
     const { api, run } = await startTarget()
     vi.stubEnv('IMPORT_CREDENTIALS', 'a-token')
     expect(await run('--from=service', address)).toMatchObject({
       code: 0,
-      stdout: '9 read: 9 pinned, 0 there already and left as they are, 0 failed\n',
+      stdout: '9 read: 9 pinned, 0 unchanged, 0 failed\n',
     })
     expect(api.pinset.get(cidOf(9))).toMatchObject({ name: 'n9', metadata: { app: 'x' } })
     expect(await run('--from=service', '--from-auth=other', address)).toMatchObject({
@@ -205,9 +204,9 @@ describe('pin import --from service', () => {
     })
   })
 
-  it('reads page after page, also where many pins have the same time', async () => {
+  it('paginates, even if many pins have the same timestamp', async () => {
     const address = await startPinningService(pinsOf(2_500), 'a-token')
-    const found = await Array.fromAsync(servicePins(new Place(address, 'a-token')))
+    const found = await Array.fromAsync(servicePins(new RemoteSource(address, 'a-token')))
     const cids = found.map((next) => ('value' in next ? next.value.cid : next.why))
     expect(cids).toHaveLength(2_499)
     expect(new Set(cids).size).toBe(2_499)
@@ -227,7 +226,7 @@ describe('pin import of a list', () => {
   it.each<[string, string, readonly Partial<Pin>[]]>([
     ['a CID in each line', `${A}\n\n# later\n  ${B}\r\n${C}`, [{ cid: A, name: '' }, { cid: B }, { cid: C }]],
     [
-      'CIDs as people copy them',
+      'pasted CIDs and URLs',
       `ipfs://${A}\nhttps://gateway.example/ipfs/${B}\n${C_BASE58}\n`,
       [{ cid: A }, { cid: B }, { cid: C }],
     ],
@@ -248,34 +247,34 @@ describe('pin import of a list', () => {
       ],
     ],
     [
-      'a table of a spreadsheet',
+      'a spreadsheet export',
       `\ufeffName;CID;Expire_At;metadata.a;replication-factor-min;replication-factor-max\r\nx;${A};2096-10-02 07:06:40Z;1;1;2\r\n;${B}\r\n`,
       [
         { cid: A, name: 'x', expireAt: SOON, metadata: { a: '1' }, replicationFactorMax: 2 },
         { cid: B, name: '', metadata: {} },
       ],
     ],
-    ['a table with other titles', `\tipfs_pin_hash\n\t${A}\n`, [{ cid: A }]],
+    ['a table with unknown headers', `\tipfs_pin_hash\n\t${A}\n`, [{ cid: A }]],
   ])('%s', async (_what, text, expected) => {
     const { code, stderr, pins } = await importing(text)
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
     expect(pins).toHaveLength(expected.length)
-    // They are sent at the same time.
+    // The pins are sent concurrently, so their order varies.
     for (const pin of expected) expect(pins).toContainEqual(expect.objectContaining(pin))
   })
 
-  it('tells each line without a CID', async () => {
+  it('reports each line without a valid CID', async () => {
     const { code, stderr, pins } = await importing(`${A}\n${B.slice(0, 30)}\nwords\n${C}\n`)
     expect(code).toBe(1)
-    expect(stderr).toMatch(/^error on line 2, .*cut short.*\nerror on line 3, words: /)
+    expect(stderr).toMatch(/^error on line 2, .*too short.*\nerror on line 3, words: /)
     expect(pins).toHaveLength(2)
   })
 })
 
-it('options that contradict each other are refused', async () => {
+it('rejects conflicting options', async () => {
   expect(await runProgram(['pin', 'import', '--from=web', 'x'])).toMatchObject({
     code: 1,
-    stderr: 'error : --from is file, cluster, kubo or service\n',
+    stderr: 'error : --from must be file, cluster, kubo or service\n',
   })
   expect(await runProgram(['pin', 'import', '--follow', 'x'])).toMatchObject({ code: 1 })
 })

@@ -24,7 +24,7 @@ beforeEach(() => {
   path = join(folder, 'pins.json')
 })
 
-/** A line of an export, as the pinset has it. */
+/** An export line for a stored pin. */
 const lineOf = (cid: string, pin: Partial<Pin> = {}): string =>
   ROUTES.allocations.answer.codec.encode({ ...pinOf(cid), replicationFactorMin: 1, replicationFactorMax: 1, ...pin })
 
@@ -38,7 +38,7 @@ async function importing(content: string | Uint8Array, ...flags: string[]) {
 }
 
 describe('pin import', () => {
-  it('pins each line with all that it says', async () => {
+  it('pins each line with all of its options', async () => {
     const known = {
       name: 'with “name”, and more',
       metadata: { key: 'a=b&c', empty: '' },
@@ -52,16 +52,16 @@ describe('pin import', () => {
     const pin = vi.spyOn(api, 'pin')
     expect(await run()).toEqual({
       code: 0,
-      stdout: '2 read: 2 pinned, 0 there already and left as they are, 0 failed\n',
+      stdout: '2 read: 2 pinned, 0 unchanged, 0 failed\n',
       stderr: '',
     })
     expect(api.pinset.get(A)).toMatchObject(known)
     expect(api.pinset.get(B)).toMatchObject(direct)
-    // The peers that had the pin are asked for it again: their IPFS nodes have the content.
+    // The previous allocations are requested again, since their IPFS nodes have the content.
     expect(pin.mock.calls.map(([{ cid, userAllocations }]) => [cid, userAllocations])).toContainEqual([A, [OTHER]])
   })
 
-  it('changes nothing when it is repeated', async () => {
+  it('is idempotent', async () => {
     const { api, run } = await importing(
       [
         lineOf(A, { name: 'a', expireAt: SOON + 1n }),
@@ -70,7 +70,7 @@ describe('pin import', () => {
     )
     await run()
     api.calls.length = 0
-    expect((await run()).stdout).toBe('2 read: 0 pinned, 2 there already and left as they are, 0 failed\n')
+    expect((await run()).stdout).toBe('2 read: 0 pinned, 2 unchanged, 0 failed\n')
     expect(api.calls.filter((call) => call.startsWith('pin '))).toEqual([])
   })
 
@@ -88,56 +88,56 @@ describe('pin import', () => {
       { name: 'x', metadata: { b: '2' } },
     ],
     ['does not expire sooner', { expireAt: LATE }, { expireAt: SOON }, undefined],
-    ['does not begin to expire', {}, { expireAt: SOON }, undefined],
+    ['gains no expiry', {}, { expireAt: SOON }, undefined],
     ['expires later', { expireAt: SOON, name: 'n' }, { expireAt: LATE }, { expireAt: LATE, name: 'n' }],
-    ['expires no more', { expireAt: SOON }, {}, { expireAt: undefined }],
+    ['loses its expiry', { expireAt: SOON }, {}, { expireAt: undefined }],
     ['stays recursive', {}, { mode: 'direct', maxDepth: 0 }, undefined],
     ['becomes recursive', { mode: 'direct', maxDepth: 0 }, {}, { mode: 'recursive', maxDepth: -1 }],
-    ['keeps its copies', { replicationFactorMin: 2, replicationFactorMax: 2 }, {}, undefined],
+    ['keeps its replication factors', { replicationFactorMin: 2, replicationFactorMax: 2 }, {}, undefined],
     ['stays everywhere', { replicationFactorMin: -1, replicationFactorMax: -1 }, {}, undefined],
     [
-      'keeps its copies where the export names none',
+      'keeps its replication factors if the export has none',
       {},
       { replicationFactorMin: 0, replicationFactorMax: 0 },
       undefined,
     ],
     [
-      'gets more copies',
+      'gets higher replication factors',
       { replicationFactorMin: 1, replicationFactorMax: 2 },
       { replicationFactorMin: 2, replicationFactorMax: 2 },
       { replicationFactorMin: 2, replicationFactorMax: 2 },
     ],
     [
-      'gets a copy everywhere',
+      'becomes pinned everywhere',
       {},
       { replicationFactorMin: -1, replicationFactorMax: -1 },
       { replicationFactorMin: -1, replicationFactorMax: -1 },
     ],
     ['stays sharded', { type: PinType.meta, reference: B }, { name: 'n' }, undefined],
-  ])('a pin that is there %s', async (_what, there, exported, expected) => {
+  ])('an existing pin %s', async (_what, there, exported, expected) => {
     const { api, run } = await importing(lineOf(A, exported))
     const before = { ...pinOf(A), replicationFactorMin: 1, replicationFactorMax: 1, ...there }
     api.pinset.set(A, before)
     const { code, stdout } = await run()
     expect(code).toBe(0)
     if (expected === undefined) {
-      expect(stdout).toContain('0 pinned, 1 there already and left as they are')
+      expect(stdout).toContain('0 pinned, 1 unchanged')
       expect(api.pinset.get(A)).toEqual(before)
     } else {
-      expect(stdout).toContain('0 there already and left as they are, 1 there already and changed')
+      expect(stdout).toContain('0 unchanged, 1 changed')
       expect(api.pinset.get(A)).toMatchObject(expected)
     }
   })
 
-  it('joins two lines of one CID', async () => {
+  it('merges two lines with the same CID', async () => {
     const { api, run } = await importing(
       `${lineOf(A, { name: 'first' })}\n${lineOf(A, { name: 'second', expireAt: SOON })}`,
     )
-    expect((await run()).stdout).toContain('1 pinned, 1 there already')
+    expect((await run()).stdout).toContain('1 pinned, 1 unchanged')
     expect(api.pinset.get(A)).toMatchObject({ name: 'first', expireAt: undefined })
   })
 
-  it('reads the array of old releases, and what was laid out anew', async () => {
+  it('reads the JSON array of old releases, and reformatted JSON', async () => {
     const old = `{"cid":"${A}","name":"a","type":"pin","allocations":[],"max_depth":0,"reference":""}`
     const { api, run } = await importing(`[${old},\n{"cid":"${B}"}]`)
     expect((await run()).code).toBe(0)
@@ -146,9 +146,9 @@ describe('pin import', () => {
     expect([...api.pinset.keys()].sort()).toEqual([A, B, C].sort())
   })
 
-  it('tells each line that fails, and goes on', async () => {
+  it('reports each failed line and continues', async () => {
     const { api, run } = await importing('')
-    // The pins of the first and the last line are sent together, and arrive in any order.
+    // The pins of the first and last lines are sent concurrently and arrive in any order.
     const pin = api.pin.bind(api)
     api.pin = async (request) => {
       if (request.cid === A) throw new ClusterError('PIN_INVALID', { why: 'not this one' })
@@ -164,11 +164,11 @@ describe('pin import', () => {
     ]
     const { code, stdout, stderr } = await run(lines.join('\n'))
     expect(code).toBe(1)
-    expect(stdout).toBe('6 read: 1 pinned, 0 there already and left as they are, 5 failed\n')
+    expect(stdout).toBe('6 read: 1 pinned, 0 unchanged, 5 failed\n')
     const errors = stderr.trimEnd().split('\n').sort()
     expect(errors).toEqual([
       `error on line 1, ${A}: not this one`,
-      expect.stringMatching(/^error on line 2: no JSON: it does not begin with \{$/),
+      expect.stringMatching(/^error on line 2: invalid JSON: the input does not start with \{$/),
       `error on line 3, ${B}: unknown key "nmae"`,
       expect.stringMatching(/^error on line 4, nothing: cid: "nothing": invalid cid: /),
       expect.stringMatching(/^error on line 5: .*JSON/),
@@ -176,16 +176,16 @@ describe('pin import', () => {
   })
 
   it.each<[string, string | Uint8Array, RegExp]>([
-    ['an empty file', '', /^there are no pins in it$/],
-    ['an empty list', '[]\n', /^there are no pins in it$/],
+    ['an empty file', '', /^no pins found$/],
+    ['an empty list', '[]\n', /^no pins found$/],
     [
-      'an older encoding',
+      'a legacy encoding',
       Buffer.from(`${lineOf(A, { name: 'café' })}\n`, 'latin1'),
-      /^line 1: the text is not UTF-8 but an older encoding, such as Windows-1252: save it as UTF-8\. This is no list of pins$/,
+      /^line 1: the text is in a legacy encoding such as Windows-1252: save it as UTF-8\. This is not a list of pins$/,
     ],
-    ['an archive', gzipSync(lineOf(A)), /^it is compressed: unpack it first$/],
-    ['another file', 'CLUSTER_SECRET=1\nA=2\n', /^there are no pins in it$/],
-    ['JSON of something else', '{"name":"x"}\n', /^line 1: no cid\. This is no list of pins$/],
+    ['an archive', gzipSync(lineOf(A)), /^the input is compressed: unpack it first$/],
+    ['another file', 'CLUSTER_SECRET=1\nA=2\n', /^no pins found$/],
+    ['JSON of something else', '{"name":"x"}\n', /^line 1: missing cid\. This is not a list of pins$/],
   ])('%s is one error, and nothing is pinned', async (_what, content, why) => {
     const { api, run } = await importing(content)
     const { code, stdout, stderr } = await run()
@@ -202,12 +202,12 @@ describe('pin import', () => {
     expect(api.pinset.get(A)?.name).toBe('café')
   })
 
-  it('a name in another encoding is not changed on the way', async () => {
+  it('rejects a name in a legacy encoding instead of mangling it', async () => {
     const { api, run } = await importing('')
     const latin = Buffer.from(`${lineOf(A)}\n${lineOf(B, { name: 'café' })}\n`, 'latin1')
     expect(await run(latin)).toMatchObject({
       code: 1,
-      stderr: 'error on line 2: the text is not UTF-8 but an older encoding, such as Windows-1252: save it as UTF-8\n',
+      stderr: 'error on line 2: the text is in a legacy encoding such as Windows-1252: save it as UTF-8\n',
     })
     expect([...api.pinset.keys()]).toEqual([A])
   })
@@ -220,7 +220,7 @@ describe('pin import', () => {
     expect(api.pinset.has(A)).toBe(true)
   })
 
-  it('a file that is not there, and none, are errors', async () => {
+  it('fails for a nonexistent file or a missing argument', async () => {
     expect(await runProgram(['pin', 'import', path])).toMatchObject({
       code: 1,
       stderr: expect.stringMatching(/^error reading .*ENOENT/),
@@ -231,7 +231,7 @@ describe('pin import', () => {
     })
   })
 
-  it('ends at the first error that the next pin would meet as well', async () => {
+  it('stops at the first error that would affect all pins', async () => {
     const { api, run } = await importing(Array.from({ length: 1_000 }, () => lineOf(A)).join('\n'))
     api.failNext('pin', new ClusterError('FOLLOWER_MODE', {}))
     const { code, stdout } = await run()
@@ -241,7 +241,7 @@ describe('pin import', () => {
     expect(closed).toMatchObject({ code: 1, stderr: '', stdout: expect.stringContaining('Code: 0') })
   })
 
-  it('pins what has more metadata than fits beside its peers, and says where the limit is', async () => {
+  it('drops the allocations to fit large metadata, and names the limit if it still does not fit', async () => {
     const allocations = Array.from({ length: 40 }, () => OTHER)
     const long = { allocations, metadata: { text: 'x'.repeat(7_000) } }
     const { api, run } = await importing(
@@ -250,24 +250,24 @@ describe('pin import', () => {
     const pin = vi.spyOn(api, 'pin')
     const { code, stderr } = await run()
     expect(code).toBe(1)
-    expect(stderr).toMatch(new RegExp(`^error on line 2, ${B}: its metadata is longer .*max_header_bytes`))
+    expect(stderr).toMatch(new RegExp(`^error on line 2, ${B}: the metadata exceeds .*max_header_bytes`))
     expect(pin.mock.calls).toMatchObject([[{ cid: A, metadata: long.metadata, userAllocations: [] }, {}]])
   })
 
-  it('does without the newest state where a Go peer leads', async () => {
+  it('falls back to local reads with a Go leader', async () => {
     const { api, run } = await importing(lineOf(A))
     api.failNext('readBarrier', new ClusterError('NO_CONSISTENT_READ', { leader: OTHER }))
     expect(await run()).toMatchObject({ code: 0, stderr: '' })
     expect(api.pinset.has(A)).toBe(true)
   })
 
-  it('leaves out what has expired', async () => {
+  it('skips expired pins', async () => {
     const { api, run } = await importing(lineOf(A, { expireAt: SECOND }))
-    expect(await run()).toMatchObject({ code: 0, stdout: expect.stringContaining('0 pinned, 0 there already') })
+    expect(await run()).toMatchObject({ code: 0, stdout: expect.stringContaining('0 pinned, 0 unchanged') })
     expect(api.pinset.size).toBe(0)
   })
 
-  it('says what to do about sharded content', async () => {
+  it('explains how to import sharded content', async () => {
     const sharded = [
       lineOf(A, { name: 'films', type: PinType.meta, reference: B }),
       lineOf(B, { type: PinType.clusterDag, maxDepth: 0, reference: A }),
@@ -277,7 +277,7 @@ describe('pin import', () => {
     const { code, stdout, stderr } = await run()
     expect({ code, stdout }).toEqual({
       code: 1,
-      stdout: '3 read: 0 pinned, 0 there already and left as they are, 2 parts of sharded content, 1 failed\n',
+      stdout: '3 read: 0 pinned, 0 unchanged, 2 parts of sharded content, 1 failed\n',
     })
     expect(stderr).toMatch(new RegExp(`^error on line 1, ${A}: "films" is sharded.* pin add ${A}\``))
     api.pinset.set(A, { ...pinOf(A), replicationFactorMin: 1, replicationFactorMax: 1 })
@@ -285,7 +285,7 @@ describe('pin import', () => {
     expect(api.pinset.get(A)).toMatchObject({ name: 'films', type: PinType.data, mode: 'recursive' })
   })
 
-  it('--dry-run prints the pins that it would make', async () => {
+  it('--dry-run prints the pins that it would create', async () => {
     const { api, run } = await importing(`${lineOf(A, { name: 'planned' })}\n${lineOf(B)}\n`, '--dry-run')
     api.pinset.set(B, { ...pinOf(B), replicationFactorMin: 1, replicationFactorMax: 1 })
     const { code, stdout } = await run()
@@ -294,11 +294,11 @@ describe('pin import', () => {
     expect(pin).toMatch(
       new RegExp(`^\\+ ${A} \\| planned \\| PIN \\| Repl\\. Factor: 1--1 \\| Allocations: \\[${FAKE_PEER_ID}\\]`),
     )
-    expect(summary).toBe('2 read: 1 to be pinned, 1 there already and left as they are, 0 failed')
+    expect(summary).toBe('2 read: 1 to be pinned, 1 unchanged, 0 failed')
     expect([...api.pinset.keys()]).toEqual([B])
   })
 
-  it('--enc=json gives the counts as an object', async () => {
+  it('--enc=json prints the counts as an object', async () => {
     const { run } = await importing(lineOf(A), '--enc=json')
     expect(JSON.parse((await run()).stdout)).toEqual({
       ...{ read: 1, pinned: 1, improved: 0, unchanged: 0, expired: 0, sharded: 0, failed: 0, unpinned: 0 },

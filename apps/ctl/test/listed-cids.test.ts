@@ -18,7 +18,7 @@ async function read(text: string) {
   return { found, warnings, pins: found.flatMap((next) => ('value' in next ? [next.value] : [])) }
 }
 
-it('a table is read as it was written, with any names, separators and line ends', async () => {
+it('tables round-trip with any names, delimiters and line endings', async () => {
   const cid = fc
     .uint8Array({ minLength: 32, maxLength: 32 })
     .map((hash) => cidFromBytes(Buffer.from([1, 0x55, 18, 32, ...hash])))
@@ -43,16 +43,16 @@ it('a table is read as it was written, with any names, separators and line ends'
   )
 })
 
-it('lines above and below the titles are left out, and other columns are named', async () => {
+it('skips lines around the header, and reports unknown columns', async () => {
   const { pins, warnings } = await read(`sep=;\nExported pins\n\nCID;Name;Size\n;;MB\n${A};a;1\n;;\n${B};b;2\n`)
   expect(pins).toMatchObject([
     { cid: A, name: 'a' },
     { cid: B, name: 'b' },
   ])
-  expect(warnings).toEqual(['these columns are not read: size'])
+  expect(warnings).toEqual(['ignoring unknown columns: size'])
 })
 
-it('a damaged CID in the first line is no title', async () => {
+it('does not mistake a mistyped CID in the first line for a header', async () => {
   const { found } = await read(`${A.slice(0, 40)}\n${B}\n`)
-  expect(found).toMatchObject([{ at: 'line 1', why: expect.stringContaining('cut short') }, { value: { cid: B } }])
+  expect(found).toMatchObject([{ at: 'line 1', why: expect.stringContaining('too short') }, { value: { cid: B } }])
 })

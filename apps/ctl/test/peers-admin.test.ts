@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
 
-it('peers drain says what has moved and what stays, and --undo takes it back', async () => {
+it('peers drain reports moved and remaining pins, and --undo undrains', async () => {
   const { api, host } = await startCluster()
   const calls: unknown[] = []
   Object.assign(api, {
@@ -16,8 +16,8 @@ it('peers drain says what has moved and what stays, and --undo takes it back', a
   const { code, stderr } = await runProgram(['-l', host, 'peers', 'drain', '--force', OTHER])
   expect(code).toBe(0)
   expect(stderr).toBe(
-    'given to other peers: 3 pins\nstay, since all peers hold them: 1 pin\n' +
-      'stay, since no other peer can take them: 2 pins. not enough peers\n',
+    'reallocated to other peers: 3 pins\nnot moved (allocated to all peers): 1 pin\n' +
+      'not moved (no other peer can take them): 2 pins. not enough peers\n',
   )
   expect(await runProgram(['-l', host, 'peers', 'drain', '--undo', OTHER])).toMatchObject({ code: 0, stderr: '' })
   expect(calls).toEqual([
@@ -26,7 +26,7 @@ it('peers drain says what has moved and what stays, and --undo takes it back', a
   ])
 })
 
-it('peers maintenance says for how long; what is no time is refused', async () => {
+it('peers maintenance sends the duration and rejects an invalid one', async () => {
   const { api, host } = await startCluster()
   const calls: unknown[] = []
   Object.assign(api, {
@@ -85,7 +85,7 @@ it('peers drain --dry-run prints the plan', async () => {
   })
   expect(await runProgram(['-l', host, 'peers', 'drain', '--dry-run', OTHER])).toMatchObject({
     code: 0,
-    stdout: 'would move to other peers: 664 pins\nstay, since no other peer can take them: 509 pins. too few peers\n',
+    stdout: 'would move to other peers: 664 pins\nnot moved (no other peer can take them): 509 pins. too few peers\n',
   })
 })
 

@@ -10,19 +10,19 @@ export interface ServicePin {
   pin: { cid: string; name?: string; origins?: readonly string[]; meta?: Readonly<Record<string, string>> }
 }
 
-/** A pinning service that follows the specification, for the length of one test. Gives the address of its API. */
+/** Starts a spec-compliant pinning service for the duration of one test. Returns its API URL. */
 export async function startPinningService(
   pins: readonly ServicePin[],
   token: string,
   pageMax = 1_000,
 ): Promise<string> {
   const server = createServer((request, response) => {
-    const answer = (status: number, value: unknown) =>
+    const respond = (status: number, value: unknown) =>
       response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(value))
     const { pathname, searchParams } = new URL(request.url ?? '', 'http://service')
     if (request.headers.authorization !== `Bearer ${token}`)
-      return answer(401, { error: { reason: 'UNAUTHORIZED', details: 'no such token' } })
-    if (request.method !== 'GET' || pathname !== '/psa/pins') return answer(404, { error: { reason: 'NOT_FOUND' } })
+      return respond(401, { error: { reason: 'UNAUTHORIZED', details: 'no such token' } })
+    if (request.method !== 'GET' || pathname !== '/psa/pins') return respond(404, { error: { reason: 'NOT_FOUND' } })
     const wanted = (searchParams.get('status') ?? 'pinned').split(',')
     const before = searchParams.get('before')
     const found = pins
@@ -31,7 +31,7 @@ export async function startPinningService(
       .filter(({ pin }) => searchParams.get('cid')?.split(',').includes(pin.cid) ?? true)
       .sort((a, b) => Date.parse(b.created) - Date.parse(a.created))
     const limit = Math.min(Number(searchParams.get('limit') ?? 10), pageMax)
-    return answer(200, { count: found.length, results: found.slice(0, limit) })
+    return respond(200, { count: found.length, results: found.slice(0, limit) })
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   onTestFinished(() => void server.close())

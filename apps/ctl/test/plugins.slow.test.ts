@@ -11,23 +11,23 @@ import { written } from './written.ts'
 const APP = join(import.meta.dirname, '..')
 const PLUGIN = join(APP, '../../examples/ctl-plugin-expiring')
 const NAME = '@cluster/example-ctl-plugin-expiring'
-const place = mkdtempSync(join(tmpdir(), 'ctl-plugins-'))
-const bin = join(place, 'bin/ipfs-cluster-ctl.cjs')
+const root = mkdtempSync(join(tmpdir(), 'ctl-plugins-'))
+const bin = join(root, 'bin/ipfs-cluster-ctl.cjs')
 
 beforeAll(() => {
-  execFileSync(process.execPath, ['build.ts', join(place, 'dist')], { cwd: APP })
-  for (const name of ['bin', 'package.json']) cpSync(join(APP, name), join(place, name), { recursive: true })
+  execFileSync(process.execPath, ['build.ts', join(root, 'dist')], { cwd: APP })
+  for (const name of ['bin', 'package.json']) cpSync(join(APP, name), join(root, name), { recursive: true })
 }, 120_000)
-afterAll(() => rmSync(place, { recursive: true }))
+afterAll(() => rmSync(root, { recursive: true }))
 
 const env = {
   PATH: process.env.PATH,
-  HOME: place,
-  IPFS_CLUSTER_CTL_DATA_DIR: join(place, 'data'),
+  HOME: root,
+  IPFS_CLUSTER_CTL_DATA_DIR: join(root, 'data'),
   npm_config_offline: 'true',
 }
 
-const run = (...words: string[]) => written(spawn(process.execPath, [bin, ...words], { cwd: place, env }))
+const run = (...words: string[]) => written(spawn(process.execPath, [bin, ...words], { cwd: root, env }))
 
 const HOUR = 3_600_000
 const inHours = (hours: number): bigint => BigInt(Date.now() + hours * HOUR) * 1_000_000n
@@ -45,7 +45,7 @@ describe('a plugin', () => {
     expect((await run('plugins', 'ls')).stdout).toBe(`${NAME} 0.1.0: pin expiring\n`)
   })
 
-  it('has the connection, the client and the output of the program', async () => {
+  it("can use the program's connection, client and output", async () => {
     const { api, host } = await startCluster()
     for (const [cid, name, hours] of [
       ['QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6', 'second', 20],
@@ -80,7 +80,7 @@ describe('a plugin', () => {
     expect(await run('plugins', 'uninstall', NAME)).toMatchObject({ code: 1 })
   })
 
-  it('is refused when it has no commands', async () => {
+  it('is rejected if it has no commands', async () => {
     const { code, stderr } = await run('plugins', 'install', join(APP, '../../examples/rest-api'))
     expect(code).toBe(1)
     expect(stderr).toMatch(/is no plugin that can be used|npm ended with/)
@@ -90,10 +90,10 @@ describe('a plugin', () => {
 
 describe('a plugin as oclif generates it', () => {
   const runHello = (...words: string[]) => {
-    const data = { IPFS_CLUSTER_CTL_DATA_DIR: join(place, 'generated') }
-    return written(spawn(process.execPath, [bin, ...words], { cwd: place, env: { ...env, ...data } }))
+    const data = { IPFS_CLUSTER_CTL_DATA_DIR: join(root, 'generated') }
+    return written(spawn(process.execPath, [bin, ...words], { cwd: root, env: { ...env, ...data } }))
   }
-  beforeAll(() => installGeneratedPlugin(join(place, 'generated')))
+  beforeAll(() => installGeneratedPlugin(join(root, 'generated')))
 
   it('runs with its arguments, flags and hooks', async () => {
     expect(await runHello('hello', 'friend', '--from', 'oclif')).toMatchObject({
@@ -107,14 +107,14 @@ describe('a plugin as oclif generates it', () => {
     })
   })
 
-  it('has the longest command that fits, and its hooks run for all commands', async () => {
+  it('matches the longest command, and its hooks run for all commands', async () => {
     expect((await runHello('hello', 'world')).stdout).toContain('hello world!')
     expect((await runHello('plugins', 'ls')).stdout).toMatch(
       /^example hook .*\ncluster-plugin-hello 0\.0\.0: hello, hello world\n$/,
     )
   })
 
-  it('is in the help, with its topic and what it requires', async () => {
+  it('appears in the help, with its topic and required arguments', async () => {
     expect((await runHello('help')).stdout).toContain('hello       Say hello to the world and others')
     expect((await runHello('hello', '--help')).stdout).toContain('$ ipfs-cluster-ctl hello PERSON -f <value>')
   })

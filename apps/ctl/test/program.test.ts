@@ -27,12 +27,12 @@ function folder(): string {
   return path
 }
 
-describe('names that others chose', () => {
+describe('untrusted names', () => {
   const NAME = 'a\n\u001b[31mb\u202e | \u009bc'
   const SHOWN = 'a\\n\\u001b[31mb\\u202e | \\u009bc'
 
   it.each([['pin ls'], ['status'], [`pin explain ${A}`], [`pin add -ns ${A}`]])(
-    '%s shows control characters, and does not send them to the terminal',
+    '%s escapes control characters',
     async (line) => {
       const { api, host } = await startCluster()
       api.pinset.set(A, pinOf(A, { name: NAME }))
@@ -47,7 +47,7 @@ describe('names that others chose', () => {
     },
   )
 
-  it('are in JSON as they are', async () => {
+  it('are unchanged in JSON', async () => {
     const { api, host } = await startCluster()
     api.pinset.set(A, pinOf(A, { name: NAME }))
     const { stdout } = await runProgram(['-l', host, '--enc', 'json', 'pin', 'ls', A])
@@ -69,10 +69,10 @@ describe('pin add', () => {
     [`--origins ${ORIGIN},${ORIGIN}`, { origins: [ORIGIN, ORIGIN] }],
   ])('%s sends the options, before and after the CID', async (line, options) => {
     const { api, host } = await startCluster()
-    const words = line === '' ? [] : line.split(' ')
+    const args = line === '' ? [] : line.split(' ')
     for (const order of [
-      [...words, A],
-      [A, ...words],
+      [...args, A],
+      [A, ...args],
     ]) {
       const { code, stderr } = await runProgram(['-l', host, 'pin', 'add', '-ns', ...order])
       expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
@@ -98,12 +98,12 @@ describe('pin add', () => {
     expect(pin.stdout).toMatch(new RegExp(`^${A} \\|  \\| PIN \\| Repl\\. Factor: -1 .*\n$`))
   })
 
-  it('waits for as many peers as asked for, and no longer than allowed', async () => {
+  it('waits for the requested number of peers, up to the timeout', async () => {
     const { api, host } = await startCluster()
     const pinning = { ...(await api.status(A)).peerMap.get(OTHER), status: TrackerStatus.pinning }
     // The status of the fake has all the fields.
     api.statuses.set(A, new Map([[OTHER, pinning as never]]))
-    const add = (...words: string[]) => runProgram(['-l', host, 'pin', 'add', ...words, A])
+    const add = (...args: string[]) => runProgram(['-l', host, 'pin', 'add', ...args, A])
     expect(await add('--wait', '-wl', '1')).toMatchObject({ code: 0, stderr: '' })
     expect(await add('-w', '-wt', '20ms')).toEqual({
       code: 62,
@@ -113,9 +113,9 @@ describe('pin add', () => {
   })
 })
 
-it('pin add --dry-run prints the pin as it would be, and pins nothing', async () => {
+it('pin add --dry-run prints the resulting pin and pins nothing', async () => {
   const { api, host } = await startCluster()
-  const add = (...words: string[]) => runProgram(['-l', host, 'pin', 'add', '--dry-run', ...words])
+  const add = (...args: string[]) => runProgram(['-l', host, 'pin', 'add', '--dry-run', ...args])
   const { code, stdout } = await add('-r', '2', '-n', 'planned', A)
   expect(code).toBe(0)
   expect(stdout).toMatch(
@@ -126,7 +126,7 @@ it('pin add --dry-run prints the pin as it would be, and pins nothing', async ()
   expect(api.pinset.size).toBe(0)
 })
 
-it('pin explain says per peer what is the matter', async () => {
+it('pin explain shows the cause for each peer', async () => {
   const { api, host } = await startCluster()
   const explain = () => runProgram(['-l', host, 'pin', 'explain', A])
   expect((await explain()).stdout).toBe(
@@ -161,7 +161,7 @@ it('pin explain says per peer what is the matter', async () => {
     inPinset: false,
     ipfs: 'unpinned',
   }
-  // Both are there: the fake has two members.
+  // Both are defined, since the fake has two members.
   api.explanations.set(A, { cid: A, pin, peers: [{ ...one, ...stuck }, two] } as PinExplanation)
   const [, ...lines] = (await explain()).stdout.trimEnd().split('\n')
   expect(lines).toEqual([
@@ -169,9 +169,9 @@ it('pin explain says per peer what is the matter', async () => {
     '      Allocated:  yes, it was chosen',
     '      In pinset:  no',
     '      IPFS:       unpinned',
-    '      Work:       pin, attempts: 2, normal queue, 3 before it, started 1 minute ago, 12 blocks (0.1/s), 4.1 kB, ' +
+    '      Work:       pin, attempts: 2, normal queue, 3 ahead, started 1 minute ago, 12 blocks (0.1/s), 4.1 kB, ' +
       'last block 1 minute ago, stalled, last error: no luck, next attempt 5 seconds from now, ' +
-      'IPFS away since 2 seconds ago (refused), paused by a garbage collection',
+      'IPFS unreachable since 2 seconds ago (refused), paused by a garbage collection',
     '      Cause:      nobody has it',
     '      Fix:        find somebody',
     '  > two                  : PINNING',
@@ -196,12 +196,12 @@ it('pin rm unpins', async () => {
   expect(api.pinset.size).toBe(0)
 })
 
-it('lists take filters and CIDs', async () => {
+it('listings accept filters and CIDs', async () => {
   const { api, host } = await startCluster()
   const pins = [pinOf(A), { ...pinOf(B), type: PinType.meta }]
   for (const pin of pins) await api.pin(pin)
-  const cids = async (...words: string[]) =>
-    [...(await runProgram(['-l', host, ...words])).stdout.matchAll(/^(Qm\w+)/gm)].map(([, cid]) => cid)
+  const cids = async (...args: string[]) =>
+    [...(await runProgram(['-l', host, ...args])).stdout.matchAll(/^(Qm\w+)/gm)].map(([, cid]) => cid)
   expect(await cids('pin', 'ls')).toEqual([A, B])
   expect(await cids('pin', 'ls', '--filter', 'meta-pin,bogus')).toEqual([B])
   expect(await cids('pin', 'ls', B)).toEqual([B])
@@ -215,10 +215,10 @@ it('lists take filters and CIDs', async () => {
   })
 })
 
-it('reads see what any peer has acknowledged, if they are asked to', async () => {
+it('--consistent reads see every acknowledged write', async () => {
   const { api, host } = await startCluster()
   await api.pin(pinOf(A))
-  for (const words of [
+  for (const args of [
     ['pin', 'ls'],
     ['pin', 'ls', A],
     ['status'],
@@ -231,18 +231,18 @@ it('reads see what any peer has acknowledged, if they are asked to', async () =>
       [['--consistent'], 1],
     ] as const) {
       api.calls.length = 0
-      expect(await runProgram(['-l', host, ...words, ...flags])).toMatchObject({ code: 0, stderr: '' })
+      expect(await runProgram(['-l', host, ...args, ...flags])).toMatchObject({ code: 0, stderr: '' })
       expect(api.calls.filter((call) => call === 'readBarrier')).toHaveLength(barriers)
     }
   }
 })
 
-it('lists are narrowed down, and come in pages', async () => {
+it('listings are filtered and paginated', async () => {
   const { api, host } = await startCluster()
   await api.pin(pinOf(A, { name: 'a', metadata: { k: 'v' } }))
   await api.pin(pinOf(B, { name: 'b' }))
-  const cids = async (...words: string[]) =>
-    [...(await runProgram(['-l', host, ...words])).stdout.matchAll(/^(Qm\w+)/gm)].map(([, cid]) => cid)
+  const cids = async (...args: string[]) =>
+    [...(await runProgram(['-l', host, ...args])).stdout.matchAll(/^(Qm\w+)/gm)].map(([, cid]) => cid)
   for (const list of [['pin', 'ls'], ['status']]) {
     expect(await cids(...list, '--name', 'b')).toEqual([B])
     expect(await cids(...list, '--metadata', 'k=v')).toEqual([A])
@@ -254,9 +254,9 @@ it('lists are narrowed down, and come in pages', async () => {
   }
 })
 
-it('peers rm, recover and gc say which peer they mean', async () => {
+it('peers rm, recover and gc target the right peers', async () => {
   const { api, host } = await startCluster()
-  const run = (...words: string[]) => runProgram(['-l', host, ...words])
+  const run = (...args: string[]) => runProgram(['-l', host, ...args])
   expect((await run('ipfs', 'gc', '--local')).stdout).toBe('one            \n  > CIDs:\n')
   expect((await run('ipfs', 'gc')).stdout).toBe('one            \n  > CIDs:\ntwo            \n  > CIDs:\n')
   await run('recover', '--local')
@@ -277,14 +277,14 @@ it('items before an error at the end of a list are printed', async () => {
 })
 
 describe('add', () => {
-  it('sends files, folders and links with the options', async () => {
+  it('sends files, directories and links with the options', async () => {
     const { api, host } = await startCluster()
-    const place = folder()
-    mkdirSync(join(place, 'd/sub'), { recursive: true })
-    writeFileSync(join(place, 'd/b'), 'bee')
-    writeFileSync(join(place, 'd/.h'), 'hidden')
-    writeFileSync(join(place, 'd/sub/a'), 'ay')
-    symlinkSync('../b', join(place, 'd/sub/link'))
+    const root = folder()
+    mkdirSync(join(root, 'd/sub'), { recursive: true })
+    writeFileSync(join(root, 'd/b'), 'bee')
+    writeFileSync(join(root, 'd/.h'), 'hidden')
+    writeFileSync(join(root, 'd/sub/a'), 'ay')
+    symlinkSync('../b', join(root, 'd/sub/link'))
     const options = [
       '-n',
       'x',
@@ -298,8 +298,8 @@ describe('add', () => {
       '-w',
       '--local',
     ]
-    await runProgram(['-l', host, 'add', ...options, '-r', join(place, 'd')])
-    await runProgram(['-l', host, 'add', '-r', '-H', join(place, 'd')])
+    await runProgram(['-l', host, 'add', ...options, '-r', join(root, 'd')])
+    await runProgram(['-l', host, 'add', '-r', '-H', join(root, 'd')])
     expect(api.adds[0]?.entries.map(({ type, path, content }) => `${type} ${path} ${content}`)).toEqual([
       'directory d ',
       'file d/b bee',
@@ -321,10 +321,10 @@ describe('add', () => {
     expect(api.adds[1]?.options).toMatchObject({ cidVersion: 0, rawLeaves: false, hidden: true, wrap: false })
   })
 
-  it('leaves out what ignore rules match below each folder, but nothing that was named', async () => {
+  it('applies ignore rules inside each directory, but not to named paths', async () => {
     const { api, host } = await startCluster()
-    const place = folder()
-    for (const name of ['d/build/sub', 'd/src/build', 'd/src/docs']) mkdirSync(join(place, name), { recursive: true })
+    const root = folder()
+    for (const name of ['d/build/sub', 'd/src/build', 'd/src/docs']) mkdirSync(join(root, name), { recursive: true })
     const files = [
       'd/a.log',
       'd/keep.log',
@@ -335,10 +335,10 @@ describe('add', () => {
       'd/src/notes',
       'e.log',
     ]
-    for (const name of files) writeFileSync(join(place, name), '')
-    writeFileSync(join(place, 'rules'), '# what is made\r\n*.log\r\n\n/build/\nnotes/\n')
-    const add = ['-l', host, 'add', '-r', '--ignore-rules-path', join(place, 'rules')]
-    const named = [join(place, 'd'), join(place, 'e.log')]
+    for (const name of files) writeFileSync(join(root, name), '')
+    writeFileSync(join(root, 'rules'), '# what is made\r\n*.log\r\n\n/build/\nnotes/\n')
+    const add = ['-l', host, 'add', '-r', '--ignore-rules-path', join(root, 'rules')]
+    const named = [join(root, 'd'), join(root, 'e.log')]
     const result = await runProgram([...add, '--ignore', '!keep.log', '--ignore', 'src/docs', ...named])
     expect(result).toMatchObject({ code: 0, stderr: '' })
     expect(api.adds[0]?.entries.map(({ path }) => path)).toEqual([
@@ -348,35 +348,35 @@ describe('add', () => {
 
   it('sends nothing when its ignore rules cannot be read', async () => {
     const { api, host } = await startCluster()
-    const place = folder()
-    const add = ['-l', host, 'add', '-r', place, '--ignore-rules-path']
-    const missing = join(place, 'rules')
+    const root = folder()
+    const add = ['-l', host, 'add', '-r', root, '--ignore-rules-path']
+    const missing = join(root, 'rules')
     expect(await runProgram([...add, missing])).toEqual({
       code: 1,
       stdout: '',
       stderr: `error reading ignore rules of ${missing}: ENOENT: no such file or directory, open '${missing}'\n`,
     })
-    const notFile = await runProgram([...add, place])
-    expect(notFile).toMatchObject({ code: 1, stderr: expect.stringContaining(`rules of ${place}: EISDIR`) })
+    const notFile = await runProgram([...add, root])
+    expect(notFile).toMatchObject({ code: 1, stderr: expect.stringContaining(`rules of ${root}: EISDIR`) })
     expect(api.adds).toEqual([])
   })
 
-  it('wraps several, and takes another hash function for CID version 1', async () => {
+  it('wraps several paths, and uses CIDv1 for another hash function', async () => {
     const { api, host } = await startCluster()
-    const place = folder()
-    for (const name of ['a', 'b']) writeFileSync(join(place, name), name)
-    await runProgram(['-l', host, 'add', '--hash', 'sha3-512', join(place, 'b'), join(place, 'a'), join(place, 'b')])
+    const root = folder()
+    for (const name of ['a', 'b']) writeFileSync(join(root, name), name)
+    await runProgram(['-l', host, 'add', '--hash', 'sha3-512', join(root, 'b'), join(root, 'a'), join(root, 'b')])
     expect(api.adds[0]?.entries.map(({ path }) => path)).toEqual(['b', 'a', 'b'])
     expect(api.adds[0]?.options).toMatchObject({ wrap: true, cidVersion: 1, hashFunction: 'sha3-512' })
   })
 
-  it('sends a link that is named as a link, wherever it leads, as ipfs add does', async () => {
+  it('sends a named symbolic link as a link regardless of its target, as ipfs add does', async () => {
     const { api, host } = await startCluster()
-    const place = folder()
-    mkdirSync(join(place, 'd'))
-    symlinkSync('d', join(place, 'to-folder'))
-    symlinkSync('gone', join(place, 'to-nothing'))
-    const paths = [join(place, 'to-folder'), `${join(place, 'to-folder')}/`, join(place, 'to-nothing')]
+    const root = folder()
+    mkdirSync(join(root, 'd'))
+    symlinkSync('d', join(root, 'to-folder'))
+    symlinkSync('gone', join(root, 'to-nothing'))
+    const paths = [join(root, 'to-folder'), `${join(root, 'to-folder')}/`, join(root, 'to-nothing')]
     expect(await runProgram(['-l', host, 'add', ...paths])).toMatchObject({ code: 0, stderr: '' })
     expect(api.adds[0]?.entries.map(({ type, path, content }) => `${type} ${path} ${content}`)).toEqual([
       'symlink to-folder d',
@@ -385,19 +385,19 @@ describe('add', () => {
     ])
   })
 
-  it('sends a CAR, and what is behind a URL', async () => {
+  it('sends a CAR file and the content of a URL', async () => {
     const { api, host } = await startCluster()
-    const place = folder()
-    writeFileSync(join(place, 'x.car'), 'carcar')
+    const root = folder()
+    writeFileSync(join(root, 'x.car'), 'carcar')
     const item = { name: '', cid: A, bytes: undefined, size: undefined, allocations: undefined }
     api.added = () => [item]
-    const car = await runProgram(['-l', host, 'add', '--format', 'car', '-n', 'pin', join(place, 'x.car')])
+    const car = await runProgram(['-l', host, 'add', '--format', 'car', '-n', 'pin', join(root, 'x.car')])
     expect(car.stdout).toBe(`added ${A} x.car\n`)
     expect(api.adds[0]?.options.name).toBe('pin')
     const web = createServer((_, res) => res.end('from the web'))
     await new Promise<void>((resolve) => web.listen(0, '127.0.0.1', resolve))
     onTestFinished(() => void web.close())
-    // A server on a port has such an address.
+    // A server listening on a TCP port always has an AddressInfo.
     const { port } = web.address() as AddressInfo
     await runProgram(['-l', host, 'add', `http://127.0.0.1:${port}/dir/a%20file?x=1`])
     expect(api.adds.map(({ entries }) => entries)).toEqual([
@@ -413,13 +413,13 @@ describe('add', () => {
     ['--format car -w x', 1, 'only a single CAR file'],
     ['--nocopy http://127.0.0.1:1/x', 1, 'nocopy is not supported'],
     ['--allocations bad x', 1, 'some peer IDs could not be decoded'],
-  ])('%s is refused', async (line, code, text) => {
+  ])('rejects %s', async (line, code, text) => {
     const result = await runProgram(['-l', CLOSED, 'add', ...line.split(' ')])
     expect(result.code).toBe(code)
     expect(result.stdout + result.stderr).toContain(text)
   })
 
-  it('gives one list without streaming', async () => {
+  it('prints a single list with --no-stream', async () => {
     const { api, host } = await startCluster()
     const item = { bytes: undefined, size: undefined, allocations: undefined }
     api.added = () => [
@@ -428,7 +428,7 @@ describe('add', () => {
     ]
     const path = join(folder(), 'a')
     writeFileSync(path, 'a')
-    const add = async (...words: string[]) => (await runProgram(['-l', host, ...words, path])).stdout
+    const add = async (...args: string[]) => (await runProgram(['-l', host, ...args, path])).stdout
     expect(await add('--enc=json', 'add', '--no-stream')).toBe(
       `[\n    {\n        "name": "a",\n        "cid": "${A}"\n    },\n    {\n        "name": "",\n        "cid": "${B}"\n    }\n]\n`,
     )
@@ -441,7 +441,7 @@ describe('add', () => {
 })
 
 describe('the connection', () => {
-  it('goes to the next of several hosts, and to each address of a name', async () => {
+  it('fails over to the next host, and to each address of a hostname', async () => {
     const { host } = await startCluster()
     const port = host.split('/').at(-1)
     for (const hosts of [
@@ -453,15 +453,15 @@ describe('the connection', () => {
       expect(await runProgram(['--host', hosts, 'version'])).toMatchObject({ code: 0, stdout: '1.1.6\n' })
   })
 
-  it('goes through a unix socket', async () => {
+  it('works over a unix socket', async () => {
     const socket = join(folder(), 'api.sock')
     await startCluster({ http_listen_multiaddress: `/unix${socket}` })
     expect((await runProgram(['-l', `/unix${socket}`, 'version'])).stdout).toBe('1.1.6\n')
   })
 
-  it('uses credentials, over https unless told otherwise', async () => {
+  it('sends credentials, over https by default', async () => {
     const { host } = await startCluster({ basic_auth_credentials: { alice: 'pass:word' } })
-    const run = (words: string[], env = {}) => runProgram(['-l', host, ...words], env)
+    const run = (args: string[], env = {}) => runProgram(['-l', host, ...args], env)
     expect(await run(['--basic-auth', 'alice:pass:word', '-f', 'version'])).toMatchObject({ code: 0 })
     expect(await run(['--force-http', 'version'], { CLUSTER_CREDENTIALS: 'alice:pass:word' })).toMatchObject({
       code: 0,
@@ -472,19 +472,19 @@ describe('the connection', () => {
     expect((await run(['version'])).stdout).toContain('Code: 401\n  Message: unauthorized: no auth provided')
   })
 
-  it('ends when time is up', async () => {
+  it('times out', async () => {
     const silent = createServer(() => undefined)
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve))
     onTestFinished(() => silent.closeAllConnections())
     onTestFinished(() => void silent.close())
-    // A server on a port has such an address.
+    // A server listening on a TCP port always has an AddressInfo.
     const { port } = silent.address() as AddressInfo
     const { code, stdout } = await runProgram(['-l', `/ip4/127.0.0.1/tcp/${port}`, '-t', '1', 'version'])
     expect(code).toBe(1)
     expect(stdout).toMatch(/^An error occurred:\n {2}Code: 0\n {2}Message: .*timeout: the answer took too long/)
   })
 
-  it('shows requests and answers with --debug', async () => {
+  it('logs requests and responses with --debug', async () => {
     const { host } = await startCluster()
     const { stdout, stderr } = await runProgram(['-d', '-l', host, 'version'])
     expect(stdout).toBe('1.1.6\n')
@@ -494,7 +494,7 @@ describe('the connection', () => {
   })
 })
 
-describe('mistakes', () => {
+describe('usage errors', () => {
   it.each([
     [['--enc', 'xml', 'id'], 'error : unsupported encoding\n'],
     [['--secret', 'abc', 'id'], 'error parsing secret: encoding/hex: odd length hex string\n'],
@@ -503,11 +503,11 @@ describe('mistakes', () => {
       ['--host', '/ip4/1.2.3.4/udp/1', 'id'],
       'error parsing host multiaddress: "/ip4/1.2.3.4/udp/1" is no address of a REST API: use /tcp\n',
     ],
-  ])('%o', async (words, stderr) => {
-    expect(await runProgram(words)).toEqual({ code: 1, stdout: '', stderr })
+  ])('%o', async (args, stderr) => {
+    expect(await runProgram(args)).toEqual({ code: 1, stdout: '', stderr })
   })
 
-  it('of commands lead to the command that may be meant', async () => {
+  it('suggest a similar command for an unknown one', async () => {
     expect(await runProgram(['pin', 'lst'])).toEqual({
       code: 3,
       stdout: '',
@@ -517,14 +517,14 @@ describe('mistakes', () => {
     expect((await runProgram(['peers', 'add', '/ip4/127.0.0.1/tcp/1'])).stderr).toContain('daemon --bootstrap')
   })
 
-  it('of flags show the help of the command', async () => {
+  it("show the command's help for an invalid flag", async () => {
     const { code, stdout } = await runProgram(['pin', 'add', '--wait-timeout', '-1s', A])
     expect(code).toBe(1)
     expect(stdout).toMatch(/^Incorrect Usage: invalid value "-1s" for flag -wait-timeout: parse error\n\nNAME:\n/)
   })
 })
 
-it('commands lists them all', async () => {
+it('commands lists all commands', async () => {
   const { stdout } = await runProgram(['commands'])
   expect(stdout.split('\n')).toEqual(
     [

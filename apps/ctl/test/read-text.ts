@@ -14,12 +14,12 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 
-/** Reads what ctl printed for people back into the values that it was printed from: what the recorded server answered. */
+/** Parses ctl's text output back into values, to reconstruct the responses of the recorded server. */
 
 /** Peer ids by name. */
 export type PeerIds = Readonly<Record<string, string>>
 
-/** Lines that start an item, each with the lines that belong to it. */
+/** Splits the text into items: each starts at a line matching `start` and includes the following lines. */
 function blocks(text: string, start: RegExp): string[] {
   const found: string[] = []
   for (const line of text.split('\n')) {
@@ -29,7 +29,7 @@ function blocks(text: string, start: RegExp): string[] {
   return found.map((block) => block.replace(/\n$/, ''))
 }
 
-/** The groups of a match. Throws when there is none. */
+/** The capture groups of a match. Throws if there is no match. */
 function groups(pattern: RegExp, text: string): string[] {
   const match = pattern.exec(text)
   if (match === null) throw new Error(`${JSON.stringify(text)} does not match ${pattern}`)
@@ -137,7 +137,7 @@ const bytesOf = (text: string): bigint => {
 
 const METRIC = { valid: true, partitionable: false, receivedAt: 0n }
 
-/** A moment later than the text says, so that it still says so when it is printed. */
+/** Adds half a second, so that the time still formats to the same text when it is printed. */
 const fromNow = (seconds: string, nowMs: number): bigint => BigInt(nowMs + Number(seconds) * 1000 + 500) * 1_000_000n
 const ago = (seconds: string, nowMs: number): bigint => BigInt(nowMs - Number(seconds) * 1000) * 1_000_000n
 

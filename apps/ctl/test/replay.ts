@@ -28,16 +28,16 @@ export interface Recording {
   filesAfter?: Record<string, string>
 }
 
-export interface Answer {
+export interface Reply {
   status: number
   body: string
 }
-/** What a server answers, by method and path. */
-export type Script = ReadonlyMap<string, Answer>
+/** The server's responses, by method and path. */
+export type Script = ReadonlyMap<string, Reply>
 
 const STRING_OR_SPACE = /("(?:\\.|[^"\\])*")|\s+/g
 
-/** The JSON values of an output, compact, one a line. Numbers stay as they are. */
+/** The JSON values in an output, compacted to one per line. Numbers are preserved exactly. */
 const compactLines = (json: string): string =>
   json
     .split(/(?<=^[\]}]$)\n|(?<=^(?:\[\]|\{\})$)\n/m)
@@ -45,8 +45,8 @@ const compactLines = (json: string): string =>
     .filter((value) => value !== '')
     .join('\n')
 
-/** The error that the server answered, if the output has one. */
-function errorOf({ stdout }: Recording): Answer | undefined {
+/** The server's error response, if the output shows one. */
+function errorOf({ stdout }: Recording): Reply | undefined {
   const text = /^An error occurred:\n {2}Code: (\d+)\n {2}Message: ([\s\S]*)\n$/m.exec(stdout)
   const json = /^\{\n {4}"code": (\d+),\n {4}"message": (".*")\n\}$/m.exec(stdout)
   const status = Number(text?.[1] ?? json?.[1] ?? 0)
@@ -73,13 +73,13 @@ const FAILED_STATUS =
   'CID:\n    > one                  : PIN_ERROR: x | 2026-11-24T06:30:12Z | Attempts: 2 | Priority: true'
 const PINNING_SERVICE = '{"count":0,"results":[]}'
 
-/** What the server must have answered for the recorded output. Words are those of the command, without flags. */
-export function scriptOf(recording: Recording, words: readonly string[], nowMs: number): Script {
+/** Reconstructs the responses that produced the recorded output. `args` are the positional arguments. */
+export function scriptOf(recording: Recording, args: readonly string[], nowMs: number): Script {
   const { stdout, argv } = recording
-  const [command = '', verb = '', subject = ''] = words
+  const [command = '', verb = '', subject = ''] = args
   const isJson = argv.includes('--enc=json')
-  const answer = (text: () => string): string => (isJson ? compactLines(stdout) : stdout === '' ? '' : text())
-  const script = new Map<string, Answer>()
+  const reply = (text: () => string): string => (isJson ? compactLines(stdout) : stdout === '' ? '' : text())
+  const script = new Map<string, Reply>()
   const error = errorOf(recording)
   const on = (route: string, body: string) => {
     script.set(route, error ?? { status: body === '' ? 204 : 200, body })
@@ -88,16 +88,16 @@ export function scriptOf(recording: Recording, words: readonly string[], nowMs: 
   const cidOfOutput = /Qm\w{44}|bafk\w+/.exec(stdout)?.[0] ?? subject
   const pinCommand = (route: string, cid: string) => {
     const isPin = argv.some((word) => /^--?(no-status|ns)$/.test(word))
-    on(route, isPin ? answer(() => lines(CODEC.pin, readPins(stdout))) : CODEC.pin.encode(pinOf(cid)))
-    on(`GET /pins/${cid}`, isPin ? CODEC.status.encode(statusOf(cid)) : answer(statuses))
+    on(route, isPin ? reply(() => lines(CODEC.pin, readPins(stdout))) : CODEC.pin.encode(pinOf(cid)))
+    on(`GET /pins/${cid}`, isPin ? CODEC.status.encode(statusOf(cid)) : reply(statuses))
   }
-  // The pin is made, and fails.
+  // The pin is accepted, and then fails.
   if (/while attempting to reach status/.test(recording.stderr)) {
     on(`POST /pins/ipfs/${subject}`, CODEC.pin.encode(pinOf(subject)))
     on(`GET /pins/${subject}`, lines(CODEC.status, readStatuses(FAILED_STATUS.replace('CID', subject), {})))
     return script
   }
-  // The pinning service API, whose lists are at the same path.
+  // The pinning service API, which serves its listing at the same path.
   if (recording.name.startsWith('ctl1-wrong-api'))
     return new Map([['GET /pins', { status: 200, body: PINNING_SERVICE }]])
   const path = (text: string) => (text.startsWith('/') ? text : `/ipfs/${text}`)
@@ -105,19 +105,19 @@ export function scriptOf(recording: Recording, words: readonly string[], nowMs: 
     case 'id':
       on(
         'GET /id',
-        answer(() => lines(ROUTES.id.answer.codec, readPeers(stdout))),
+        reply(() => lines(ROUTES.id.answer.codec, readPeers(stdout))),
       )
       break
     case 'version':
       on(
         'GET /version',
-        answer(() => JSON.stringify({ version: stdout.trim() })),
+        reply(() => JSON.stringify({ version: stdout.trim() })),
       )
       break
     case 'peers ls':
       on(
         'GET /peers',
-        answer(() => lines(ROUTES.peers.answer.codec, readPeers(stdout))),
+        reply(() => lines(ROUTES.peers.answer.codec, readPeers(stdout))),
       )
       break
     case 'peers rm':
@@ -126,7 +126,7 @@ export function scriptOf(recording: Recording, words: readonly string[], nowMs: 
     case 'pin ls':
       on(
         subject === '' ? 'GET /allocations' : `GET /allocations/${subject}`,
-        answer(() => lines(CODEC.pin, readPins(stdout))),
+        reply(() => lines(CODEC.pin, readPins(stdout))),
       )
       break
     case 'pin add':
@@ -136,18 +136,18 @@ export function scriptOf(recording: Recording, words: readonly string[], nowMs: 
       pinCommand(`DELETE /pins${path(subject)}`, cidOfOutput)
       break
     case 'pin update':
-      pinCommand(`POST /pins${path(words[3] ?? '')}`, cidOfOutput)
+      pinCommand(`POST /pins${path(args[3] ?? '')}`, cidOfOutput)
       break
     case 'status':
-      on(words.length === 2 ? `GET /pins/${verb}` : 'GET /pins', answer(statuses))
+      on(args.length === 2 ? `GET /pins/${verb}` : 'GET /pins', reply(statuses))
       break
     case 'recover':
-      on(verb === '' ? 'POST /pins/recover' : `POST /pins/${verb}/recover`, answer(statuses))
+      on(verb === '' ? 'POST /pins/recover' : `POST /pins/${verb}/recover`, reply(statuses))
       break
     case 'add':
       on(
         'POST /add',
-        answer(() => lines(ROUTES.add.answer.codec, readAdded(stdout))),
+        reply(() => lines(ROUTES.add.answer.codec, readAdded(stdout))),
       )
       on(`GET /allocations/${cidOfOutput}`, CODEC.pin.encode(pinOf(cidOfOutput)))
       on(`GET /pins/${cidOfOutput}`, CODEC.status.encode(statusOf(cidOfOutput)))
@@ -161,31 +161,31 @@ export function scriptOf(recording: Recording, words: readonly string[], nowMs: 
       if (subject === '')
         on(
           'GET /monitor/metrics',
-          answer(() => JSON.stringify(stdout.trimEnd().split('\n'))),
+          reply(() => JSON.stringify(stdout.trimEnd().split('\n'))),
         )
       else
         on(
           `GET /monitor/metrics/${subject}`,
-          answer(() => ROUTES.metrics.answer.codec.encode(readMetrics(stdout, nowMs))) || '[]',
+          reply(() => ROUTES.metrics.answer.codec.encode(readMetrics(stdout, nowMs))) || '[]',
         )
       break
     case 'health alerts':
-      on('GET /health/alerts', answer(() => ROUTES.alerts.answer.codec.encode(readAlerts(stdout, nowMs))) || '[]')
+      on('GET /health/alerts', reply(() => ROUTES.alerts.answer.codec.encode(readAlerts(stdout, nowMs))) || '[]')
       break
     case 'health bandwidth':
-      on('GET /health/bandwidth', answer(() => ROUTES.bandwidth.answer.codec.encode(readBandwidth(stdout))) || '{}')
+      on('GET /health/bandwidth', reply(() => ROUTES.bandwidth.answer.codec.encode(readBandwidth(stdout))) || '{}')
       break
     case 'ipfs':
       on(
         'POST /ipfs/gc',
-        answer(() => ROUTES.repoGc.answer.codec.encode(readGc(stdout, recording.peerIds))),
+        reply(() => ROUTES.repoGc.answer.codec.encode(readGc(stdout, recording.peerIds))),
       )
       break
   }
   return script
 }
 
-/** A server that answers by `script`, and with 404 what is not in it. */
+/** A server that responds according to `script`, and with 404 to anything else. */
 export class ReplayServer {
   script: Script = new Map()
   readonly #server: Server
@@ -196,12 +196,12 @@ export class ReplayServer {
     this.#server.on('request', (req, res) => {
       const route = `${req.method} ${decodeURIComponent((req.url ?? '').split('?', 1)[0] ?? '')}`
       const { status, body } = this.script.get(route) ?? { status: 404, body: `{"code":404,"message":"no ${route}"}` }
-      // An answer before the upload has been read would cut it off.
+      // Read the whole upload first, since an early response would abort it.
       req.resume().on('end', () => res.writeHead(status).end(body))
     })
   }
 
-  /** Gives the port. */
+  /** Returns the port. */
   async start(): Promise<number> {
     await once(this.#server.listen(0, '127.0.0.1'), 'listening')
     // Always an AddressInfo for a server that listens on a port.

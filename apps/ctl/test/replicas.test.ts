@@ -25,7 +25,7 @@ describe('peers check', () => {
     return (...args: string[]) => runProgram(['-l', host, 'peers', 'check', ...args])
   }
 
-  it('prints both answers with reasons and example pins, as text and as JSON', async () => {
+  it('prints both verdicts with reasons and example pins, as text and as JSON', async () => {
     const check = await checking(() => ({ stop: SAFE, wipe: UNSAFE }))
     expect((await check(OTHER)).stdout).toBe(
       `${OTHER}:\n  > Safe to stop: yes\n  > Safe to wipe: NO\n    3 pins would be under-replicated\n` +
@@ -40,7 +40,7 @@ describe('peers check', () => {
     [SAFE, SAFE, [0, 0]],
     [SAFE, UNSAFE, [0, 4]],
     [UNSAFE, UNSAFE, [4, 4]],
-  ])('exits with the answer about stopping, and with --wipe about wiping (%#)', async (stop, wipe, codes) => {
+  ])('bases the exit code on the stop verdict, or with --wipe on the wipe verdict (%#)', async (stop, wipe, codes) => {
     const check = await checking(() => ({ stop, wipe }))
     expect([(await check(OTHER)).code, (await check('--wipe', OTHER)).code]).toEqual(codes)
   })
@@ -92,7 +92,7 @@ describe('status and pin ls', () => {
     expect((await run('status', flag)).stdout.match(/^\w+/gm)).toEqual(cids)
   })
 
-  it('status refuses a replica filter together with CIDs, which it would not apply', async () => {
+  it('status rejects a replica filter combined with CIDs, which would be ignored', async () => {
     const { run } = await degraded()
     expect(await run('status', '--unavailable', HEALTHY)).toMatchObject({ code: 1, stdout: '' })
   })
@@ -112,7 +112,7 @@ describe('status and pin ls', () => {
     expect((await run('pin', 'ls', LOST)).stdout).not.toContain('Size')
   })
 
-  it('status of all pins gives the counts on stderr, also those of an older peer', async () => {
+  it('status of all pins prints the counts on stderr, also for an older peer', async () => {
     const { api, run } = await degraded()
     expect((await run('status')).stderr).toBe('')
     api.standing = { ...api.standing, scarcePins: 2 }

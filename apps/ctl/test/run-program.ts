@@ -7,7 +7,7 @@ export interface RunResult {
   stderr: string
 }
 
-/** Runs a command line in this process, and gives what it wrote. */
+/** Runs a command line in this process and returns its exit code and output. */
 export async function runProgram(
   words: readonly string[],
   env: Readonly<Record<string, string>> = {},

@@ -4,7 +4,7 @@ import { onTestFinished } from 'vitest'
 
 export const OTHER = '12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN'
 
-/** A cluster of two peers in memory, behind a real REST server for the length of one test. */
+/** Starts a fake two-peer cluster behind a real REST server, for the duration of one test. */
 export async function startCluster(section: Record<string, unknown> = {}) {
   const clock = new VirtualClock()
   const api = new FakeClusterApi({ clock, others: [fakePeer(OTHER, 'two')] })

@@ -8,7 +8,7 @@ const B = 'QmaRBkAqVsxHs1MnLUBeD7onrWyNnKYctSpBh4mkau5PFg'
 const C = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 
 describe('a command with several CIDs', () => {
-  it('does what it does for each', async () => {
+  it('runs for each CID', async () => {
     const { api, host } = await startCluster()
     const run = (...words: string[]) => runProgram(['-l', host, ...words])
     expect(await run('pin', 'add', '-n', 'both', A, `/ipfs/${B}`)).toMatchObject({ code: 0 })
@@ -26,7 +26,7 @@ describe('a command with several CIDs', () => {
     expect(api.pinset.size).toBe(0)
   })
 
-  it('goes on after one that is refused, names it, and fails', async () => {
+  it('continues after a rejected CID, names it, and fails', async () => {
     const { api, host } = await startCluster()
     for (const cid of [A, C]) await api.pin(pinOf(cid))
     const { code, stdout } = await runProgram(['-l', host, 'pin', 'rm', '-ns', A, B, C])
@@ -35,10 +35,10 @@ describe('a command with several CIDs', () => {
     expect(api.pinset.size).toBe(0)
   })
 
-  it('does nothing when one of them is none', async () => {
+  it('does nothing if any CID is invalid', async () => {
     const { api, host } = await startCluster()
     const { code, stderr } = await runProgram(['-l', host, 'pin', 'add', A, B.slice(0, -1)])
-    expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining('it is cut short') })
+    expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining('too short') })
     expect(api.pinset.size).toBe(0)
   })
 })

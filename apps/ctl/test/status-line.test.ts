@@ -11,8 +11,8 @@ async function* chunks(count: number): AsyncIterable<Uint8Array> {
   for (let i = 0; i < count; i++) yield new Uint8Array(1_000_000)
 }
 
-describe('the line of a terminal', () => {
-  it('is written over, cut to the width, and cleared once', () => {
+describe('the status line', () => {
+  it('is overwritten, truncated to the terminal width, and cleared once', () => {
     const to = terminal(true)
     const line = new StatusLine(to)
     line.show('pinned on 1 of 3 peers')
@@ -21,7 +21,7 @@ describe('the line of a terminal', () => {
     expect(to.written).toEqual(['\rpinned on 1 of 3 pe\x1b[K', '\r\x1b[K'])
   })
 
-  it('is not there elsewhere', () => {
+  it('is not written outside a terminal', () => {
     const to = terminal(false)
     const line = new StatusLine(to)
     line.show('text')
@@ -29,7 +29,7 @@ describe('the line of a terminal', () => {
     expect(to.written).toEqual([])
   })
 
-  it('says how much of an upload was read, ten times a second', async () => {
+  it('shows upload progress ten times a second', async () => {
     const to = terminal(true)
     let now = 1_000
     const progress = new UploadProgress(new StatusLine(to), () => now)

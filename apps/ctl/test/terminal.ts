@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream'
 import { onTestFinished, vi } from 'vitest'
 
-/** Runs the commands of this test on a terminal whose user gives these answers in turn, and then repeats the last. */
-export function answering(...answers: string[]): void {
+/** Runs this test's commands on a fake terminal that gives these answers in order, then repeats the last. */
+export function fakeTerminal(...answers: string[]): void {
   const typed = () =>
     Object.assign(
       new Readable({

@@ -5,10 +5,10 @@ import { OTHER, startCluster } from './server.ts'
 
 const A = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
-it('verify says per peer what is wrong, and ends with an error then', async () => {
+it('verify reports the faults of each peer and exits with an error', async () => {
   const { api, host } = await startCluster()
-  const well = { ...{ peer: OTHER, peername: 'two', pins: 1_200, pending: 0, blocks: 1, bytes: 262_144 }, more: 0 }
-  const checks: PinsetCheck[] = [{ ...well, faults: [], error: '' }]
+  const intact = { ...{ peer: OTHER, peername: 'two', pins: 1_200, pending: 0, blocks: 1, bytes: 262_144 }, more: 0 }
+  const checks: PinsetCheck[] = [{ ...intact, faults: [], error: '' }]
   Object.assign(api, {
     async *verify() {
       yield checks
@@ -16,17 +16,17 @@ it('verify says per peer what is wrong, and ends with an error then', async () =
   })
   expect(await runProgram(['-l', host, 'verify'])).toMatchObject({
     code: 0,
-    stdout: 'two: 1,200 pins, 1 block read back (262 kB): all well\n',
+    stdout: 'two: 1,200 pins, 1 block read back (262 kB): OK\n',
   })
   const faults = [{ cid: A, name: 'a', why: 'a block is missing' }]
   checks.push(
-    { ...well, peername: 'one', pending: 3, faults, more: 5, error: '' },
-    { ...well, faults: [], error: 'no' },
+    { ...intact, peername: 'one', pending: 3, faults, more: 5, error: '' },
+    { ...intact, faults: [], error: 'no' },
   )
   const { code, stdout } = await runProgram(['-l', host, 'verify', '--full'])
   expect(code).toBe(1)
   expect(stdout.split('\n').slice(1)).toEqual([
-    'one: 1,200 pins (3 still being pinned), 1 block read back (262 kB): 6 faults, being mended; 3 pins not checked',
+    'one: 1,200 pins (3 still being pinned), 1 block read back (262 kB): 6 faults, being repaired; 3 pins not checked',
     `  > ${A} | a: a block is missing`,
     '  > and 5 more',
     'two: 1,200 pins, 1 block read back (262 kB): ERROR: no',
@@ -34,11 +34,11 @@ it('verify says per peer what is wrong, and ends with an error then', async () =
   ])
 })
 
-const WELL: PinsetCheck = {
+const INTACT: PinsetCheck = {
   ...{ peer: OTHER, peername: 'two', pins: 20, pending: 0, blocks: 1, bytes: 5 },
   ...{ faults: [], more: 0, error: '' },
 }
-const ALL_WELL = 'two: 20 pins, 1 block read back (5 B): all well\n'
+const OK_OUTPUT = 'two: 20 pins, 1 block read back (5 B): OK\n'
 
 async function clusterThatFinds(check: PinsetCheck) {
   const { api, host } = await startCluster()
@@ -50,18 +50,18 @@ async function clusterThatFinds(check: PinsetCheck) {
   return { api, ctl: (...args: string[]) => runProgram(['-l', host, ...args]) }
 }
 
-describe('verify does not say "all well"', () => {
+describe('verify does not report OK', () => {
   it('while a pin is still being pinned', async () => {
-    const { ctl } = await clusterThatFinds({ ...WELL, pending: 1 })
+    const { ctl } = await clusterThatFinds({ ...INTACT, pending: 1 })
     expect(await ctl('verify')).toMatchObject({
       code: 1,
       stdout: 'two: 20 pins (1 still being pinned), 1 block read back (5 B): no fault found; 1 pin not checked\n',
     })
   })
 
-  it('of pins that it could not check, and names some', async () => {
+  it('for pins that it could not check, and lists examples', async () => {
     const examples = [{ cid: A, name: 'git', why: 'codec 0x78 is not supported' }]
-    const { ctl } = await clusterThatFinds({ ...WELL, notChecked: { count: 12, examples } })
+    const { ctl } = await clusterThatFinds({ ...INTACT, notChecked: { count: 12, examples } })
     const { code, stdout } = await ctl('verify')
     expect(code).toBe(1)
     expect(stdout.split('\n')).toEqual([
@@ -81,30 +81,30 @@ describe('verify reads the replica counts of the cluster', () => {
     [{ confirmed: 2, required: 2 }, 0, undefined],
     [undefined, 0, undefined],
   ])('for a CID with %j', async (replicas, code, text) => {
-    const { api, ctl } = await clusterThatFinds(WELL)
+    const { api, ctl } = await clusterThatFinds(INTACT)
     await api.pin(pinOf(A))
     const { replicas: _, ...status } = await api.status(A)
     Object.assign(api, { status: async () => ({ ...status, ...(replicas && { replicas }) }) })
-    const stdout = ALL_WELL + (text === undefined ? '' : `${A} ${text}. See "pin explain ${A}"\n`)
+    const stdout = OK_OUTPUT + (text === undefined ? '' : `${A} ${text}. See "pin explain ${A}"\n`)
     expect(await ctl('verify', A)).toMatchObject({ code, stdout })
-    expect(await ctl('verify', '--local', A)).toMatchObject({ code: 0, stdout: ALL_WELL })
+    expect(await ctl('verify', '--local', A)).toMatchObject({ code: 0, stdout: OK_OUTPUT })
   })
 
   it('for all pins', async () => {
-    const { api, ctl } = await clusterThatFinds(WELL)
+    const { api, ctl } = await clusterThatFinds(INTACT)
     Object.assign(api, { replicaHealth: async () => ({ underReplicated: 3, unavailable: 1 }) })
     const text = '3 pins under-replicated, 1 of them unavailable. See "status --under-replicated"\n'
-    expect(await ctl('verify')).toMatchObject({ code: 1, stdout: ALL_WELL + text })
+    expect(await ctl('verify')).toMatchObject({ code: 1, stdout: OK_OUTPUT + text })
     const json = await ctl('--enc', 'json', 'verify')
     expect(json).toMatchObject({ code: 1, stderr: text })
     expect(JSON.parse(json.stdout)).toMatchObject({ peername: 'two' })
-    expect(await ctl('verify', '--local')).toMatchObject({ code: 0, stdout: ALL_WELL })
+    expect(await ctl('verify', '--local')).toMatchObject({ code: 0, stdout: OK_OUTPUT })
   })
 
   it('unless the peer has none, but fails if it cannot count them', async () => {
-    const { api, ctl } = await clusterThatFinds(WELL)
+    const { api, ctl } = await clusterThatFinds(INTACT)
     Object.assign(api, { replicaHealth: undefined })
-    expect(await ctl('verify')).toMatchObject({ code: 0, stdout: ALL_WELL })
+    expect(await ctl('verify')).toMatchObject({ code: 0, stdout: OK_OUTPUT })
     Object.assign(api, { replicaHealth: () => Promise.reject(new Error('no survey')) })
     expect(await ctl('verify')).toMatchObject({ code: 2 })
   })

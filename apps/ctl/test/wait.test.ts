@@ -5,9 +5,9 @@ import { ClientError } from '../src/client-error.ts'
 import { type Stopwatch, settledStatus, type WaitOptions, waitForStatus } from '../src/wait.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
-type Word = keyof typeof TrackerStatus
+type StatusName = keyof typeof TrackerStatus
 
-const infoOf = (words: readonly Word[]): GlobalPinInfo => ({
+const infoOf = (words: readonly StatusName[]): GlobalPinInfo => ({
   cid: CID,
   name: '',
   allocations: [],
@@ -15,13 +15,13 @@ const infoOf = (words: readonly Word[]): GlobalPinInfo => ({
   created: undefined,
   metadata: {},
   peerMap: new Map(
-    words.map((word, i) => [
+    words.map((name, i) => [
       `P${i}`,
       {
         peername: '',
         ipfsPeerId: undefined,
         ipfsPeerAddresses: [],
-        status: TrackerStatus[word],
+        status: TrackerStatus[name],
         timestamp: undefined,
         error: '',
         attemptCount: 0,
@@ -31,19 +31,22 @@ const infoOf = (words: readonly Word[]): GlobalPinInfo => ({
   ),
 })
 
-/** A cluster that answers one look after the other, the last for ever, and time that only pauses move. */
+/**
+ * A fake cluster that returns one scripted status per poll and then repeats the last, with a clock that only pauses
+ * advance.
+ */
 class Script {
-  looks = 0
+  polls = 0
   ms = 0
-  readonly #answers: readonly (readonly Word[])[]
+  readonly #answers: readonly (readonly StatusName[])[]
 
   constructor(...answers: readonly string[]) {
-    // Only words of the table are written below.
-    this.#answers = answers.map((line) => line.split(' ').filter((word) => word !== '') as Word[])
+    // The scripts below use only valid status names.
+    this.#answers = answers.map((line) => line.split(' ').filter((name) => name !== '') as StatusName[])
   }
 
   readonly client = {
-    status: async () => infoOf(this.#answers[Math.min(this.looks++, this.#answers.length - 1)] ?? []),
+    status: async () => infoOf(this.#answers[Math.min(this.polls++, this.#answers.length - 1)] ?? []),
   }
   readonly watch: Stopwatch = {
     elapsed: () => this.ms,
@@ -60,26 +63,29 @@ class Script {
 describe('waiting for a status', () => {
   it.each<[string, Partial<WaitOptions>, string[], number]>([
     ['all pinned', {}, ['pinning pinning', 'pinned pinQueued', 'pinned pinned'], 3],
-    ['remote counts as fine', {}, ['pinned remote'], 1],
+    ['remote counts as done', {}, ['pinned remote'], 1],
     ['no peer at all', {}, [''], 1],
     ['as many as asked for', { limit: 2 }, ['pinned pinning pinning', 'pinned pinned pinning'], 2],
     ['remote does not count against a limit', { limit: 2 }, ['pinned remote', 'pinned pinned'], 2],
-    ['a limit beyond the peers is all of them', { limit: 5 }, ['pinned pinning', 'pinned pinned'], 2],
+    ['a limit above the peer count means all', { limit: 5 }, ['pinned pinning', 'pinned pinned'], 2],
     ['a negative limit is all', { limit: -1 }, ['pinned pinning', 'pinned pinned'], 2],
     ['all unpinned', { target: 'unpinned' }, ['unpinning unpinned', 'unpinned unpinned'], 2],
     ['remote is not unpinned', { target: 'unpinned' }, ['remote unpinned', 'unpinned unpinned'], 2],
-  ])('ends with %s', async (_, options, answers, looks) => {
+  ])('ends with %s', async (_, options, answers, polls) => {
     const script = new Script(...answers)
     await script.wait(options)
-    expect(script.looks).toBe(looks)
+    expect(script.polls).toBe(polls)
   })
 
-  it.each(['undefined', 'clusterError', 'pinError', 'unpinError'])('ends at once with a peer in %s', async (word) => {
-    const wait = new Script(`pinned ${word}`).wait({ limit: 1 })
-    await expect(wait).rejects.toThrow('error has occurred while attempting to reach status: pinned')
-  })
+  it.each(['undefined', 'clusterError', 'pinError', 'unpinError'])(
+    'fails immediately with a peer in %s',
+    async (name) => {
+      const wait = new Script(`pinned ${name}`).wait({ limit: 1 })
+      await expect(wait).rejects.toThrow('error has occurred while attempting to reach status: pinned')
+    },
+  )
 
-  it.each([100, 1_000, 2_600])('ends after %d ms with exit code 62', async (timeoutMs) => {
+  it.each([100, 1_000, 2_600])('times out after %d ms with exit code 62', async (timeoutMs) => {
     const script = new Script('pinning')
     const err = await script.wait({ timeoutMs }).catch((thrown) => thrown)
     expect(err).toBeInstanceOf(ClientError)
@@ -87,14 +93,14 @@ describe('waiting for a status', () => {
     expect(script.ms).toBe(timeoutMs)
   })
 
-  it('ends in time although the contacted peer gives no answer', async () => {
+  it('times out even if the contacted peer hangs', async () => {
     const status: RestClient['status'] = (_cid, { signal } = {}) =>
       new Promise((_, reject) => signal?.addEventListener('abort', () => reject(new RestError(0, 'aborted'))))
     const wait = waitForStatus({ status }, { cid: CID, target: 'pinned', limit: 0, timeoutMs: 1 })
     await expect(wait).rejects.toMatchObject({ message: 'context deadline exceeded', exitCode: 62 })
   })
 
-  it('goes on for hours, and says how far it is', async () => {
+  it('keeps waiting for hours and reports progress', async () => {
     const script = new Script(...Array<string>(50_000).fill('pinned pinning'), 'pinned pinned')
     const seen = new Set<string>()
     await script.wait({ onProgress: (reached, wanted) => seen.add(`${reached}/${wanted}`) })
@@ -105,8 +111,8 @@ describe('waiting for a status', () => {
 
 describe('the status after a command', () => {
   it.each<[string, WaitOptions['target'], string[], number]>([
-    ['at once when nobody is busy', 'pinned', ['pinned remote'], 0],
-    ['when the last one is done', 'pinned', ['pinning pinQueued', 'pinned pinning', 'pinned pinError'], 100],
+    ['immediately when all peers have settled', 'pinned', ['pinned remote'], 0],
+    ['when the last peer has settled', 'pinned', ['pinning pinQueued', 'pinned pinning', 'pinned pinError'], 100],
     [
       'when the contacted peer knows of the pin',
       'pinned',

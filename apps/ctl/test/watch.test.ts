@@ -6,7 +6,7 @@ import { OTHER, startCluster } from './server.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const blocked = (why: string): BlockedPins => ({ count: 1, examples: [{ cid: CID, name: 'big', why }] })
-/** What the running command has written so far. */
+/** The running command's stderr so far. */
 const stderrSoFar = () =>
   vi
     .mocked(process.stderr.write)
@@ -14,7 +14,7 @@ const stderrSoFar = () =>
     .join('')
 
 const NOTHING = { moved: 0, pending: 0, short: 0, why: '', everywhere: 0, left: 0, peers: [] }
-/** Each has the fields of all three kinds of progress. */
+/** These fixtures have the fields of all three progress types. */
 const WAITING = { ...NOTHING, isRemoved: false, pending: 1, left: 1 }
 const DONE = { ...NOTHING, isRemoved: true, moved: 1 }
 
@@ -22,15 +22,15 @@ describe.each([
   ['peerRemoval', ['peers', 'rm', OTHER]],
   ['peerDrain', ['peers', 'drain', OTHER]],
   ['rebalance', ['rebalance']],
-])('watching %s', (method, words) => {
+])('watching %s', (method, args) => {
   type Cluster = Awaited<ReturnType<typeof startCluster>>
   const watching = async (progress: (cluster: Cluster) => AsyncIterable<readonly object[]>) => {
     const cluster = await startCluster()
     Object.assign(cluster.api, { [method]: () => progress(cluster) })
-    return runProgram(['-l', cluster.host, ...words])
+    return runProgram(['-l', cluster.host, ...args])
   }
 
-  it('prints stuck pins at once and when they change, without a terminal, and waits for hours', async () => {
+  it('prints stuck pins immediately and on change, without a terminal, and keeps waiting', async () => {
     const { code, stderr } = await watching(async function* ({ clock }) {
       yield [{ ...WAITING, stuck: blocked('no room') }]
       await eventually(() => expect(stderrSoFar()).toContain(`1 pin cannot move\n    - ${CID} | big: no room\n`))
@@ -51,7 +51,7 @@ describe.each([
     expect(stderr).toContain('run the command again')
   })
 
-  it('fails if the peer stops, and says that the work goes on', async () => {
+  it('fails if the peer stops, and says that the operation may continue', async () => {
     const { code, stdout } = await watching(async function* () {
       yield [WAITING]
       throw new ClusterError('STOPPED', {})
@@ -73,7 +73,7 @@ describe.each([
   })
 })
 
-it('peers rm warns of last replicas before the removal, and says what it waits for', async () => {
+it('peers rm warns about last replicas before the removal, and reports what it is waiting for', async () => {
   const { api, host } = await startCluster()
   const lastReplicas = blocked('only this peer holds it')
   Object.assign(api, {

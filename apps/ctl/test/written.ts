@@ -2,7 +2,7 @@ import type { ChildProcessByStdio } from 'node:child_process'
 import { once } from 'node:events'
 import type { Readable, Writable } from 'node:stream'
 
-/** What a program ends with, and what it wrote until then. */
+/** Collects a child process's exit code and output. */
 export async function written(child: ChildProcessByStdio<Writable, Readable, Readable>) {
   const output = { stdout: '', stderr: '' }
   for (const name of ['stdout', 'stderr'] as const)

@@ -14,7 +14,7 @@ import { UploadProgress } from '../upload-progress.ts'
 import { sizeHintOf } from '../upload-size.ts'
 import { pinnedLimit } from '../wait.ts'
 import { BaseCommand } from './base-command.ts'
-import { waitVisibly } from './pin/status-after.ts'
+import { waitWithProgress } from './pin/status-after.ts'
 
 const FORMATS = ['unixfs', 'car'] as const
 const LAYOUTS = ['balanced', 'trickle'] as const
@@ -29,13 +29,13 @@ well as from web URLs (accessed with a GET request). Several arguments are
 wrapped in a directory, as with --wrap-with-directory.
 
 The options for DAG layout, chunker and hash function are those of "ipfs add".
-CAR files with a single root are added with --format car; they are taken as
-they are.
+CAR files with a single root are added with --format car; they are imported
+unchanged.
 
-Content is sent block by block to the peers that it is allocated to (the
-contacted one may not be among them), and pinned when all of it has arrived.
-With --local it goes to the IPFS daemon of the contacted peer only, from which
-the others fetch it after they were told to pin it.
+Content is sent block by block to the allocated peers (which may not include the
+contacted peer), and is pinned once all of it has arrived. With --local it is
+sent only to the contacted peer's IPFS daemon, and the allocated peers fetch it
+from there when they pin it.
 
 Optional replication-min and replication-max factors can be provided: -1 means
 "pin everywhere" and 0 means use cluster's default setting (i.e., replication
@@ -62,9 +62,9 @@ content.`
     ignore: Flags.string({
       multiple: true,
       default: [],
-      description: 'Leave out what this .gitignore rule matches below an added directory. Can be repeated',
+      description: 'Skip files in added directories that match this .gitignore rule. Can be repeated',
     }),
-    'ignore-rules-path': Flags.string({ description: 'A file with such rules, one per line' }),
+    'ignore-rules-path': Flags.string({ description: 'File with .gitignore rules, one per line' }),
     chunker: Flags.string({
       char: 's',
       default: 'size-262144',
@@ -73,7 +73,7 @@ content.`
     'raw-leaves': Flags.boolean({ description: 'Use raw blocks for leaves' }),
     'cid-version': Flags.integer({ default: 0, description: 'CID version. Non default implies raw-leaves' }),
     hash: Flags.string({ default: DEFAULT_HASH, description: 'Hash function to use. Implies cid-version=1' }),
-    nocopy: Flags.boolean({ description: 'accepted for old scripts, and refused: see docs/compatibility.md' }),
+    nocopy: Flags.boolean({ description: 'Not supported, and fails with an error: see docs/compatibility.md' }),
   }
 
   async run(): Promise<void> {
@@ -105,7 +105,7 @@ content.`
 
   async #wait(client: RestClient, cid: CidText, flags: { 'replication-min': number; 'wait-timeout': number }) {
     const limit = await client.allocation(cid).then(pinnedLimit, () => flags['replication-min'])
-    await waitVisibly(client, { cid, target: 'pinned', limit, timeoutMs: flags['wait-timeout'] })
+    await waitWithProgress(client, { cid, target: 'pinned', limit, timeoutMs: flags['wait-timeout'] })
   }
 }
 
@@ -129,7 +129,7 @@ interface AddFlags {
   'cid-version': number
 }
 
-/** Reads the flags of an add. Throws ClientError, or the same error as the API. */
+/** Converts the flags to add options. Throws ClientError, or the same error as the API. */
 function addOptions(flags: AddFlags, nowMs: number, hasSeveral: boolean) {
   const version = flags.hash === DEFAULT_HASH ? flags['cid-version'] : 1
   return {
@@ -162,10 +162,10 @@ function oneOf<T>(known: readonly T[], value: unknown, parameter: string): T {
 
 const noCopyError = (paths: readonly string[]): ClientError =>
   paths.every(isUrl)
-    ? new ClientError('', 'nocopy is not supported: blocks go to peers whose IPFS daemons do not see the URL')
+    ? new ClientError('', 'nocopy is not supported: blocks are sent to peers whose IPFS daemons cannot access the URL')
     : new ClientError('', 'nocopy option is only valid for URLs')
 
-/** Prints the items that were added, as they come or at the end. Gives the last one, which is the root. */
+/** Prints the added items, streamed or buffered. Returns the last item, which is the root. */
 async function printAdded(
   added: AsyncIterable<AddedOutput>,
   out: Output,
@@ -174,19 +174,19 @@ async function printAdded(
 ): Promise<AddedOutput | undefined> {
   const { codec } = ROUTES.add.answer
   const text = (item: AddedOutput) => (quiet || quieter ? (item.cid ?? '') : addedText(item))
-  const kept: AddedOutput[] = []
+  const buffered: AddedOutput[] = []
   let last: AddedOutput | undefined
   for await (const item of added) {
     last = item
-    if (noStream && !quieter) kept.push(item)
+    if (noStream && !quieter) buffered.push(item)
     else if (!quieter) {
       line.clear()
       await out.item(item, codec, text)
     }
   }
   line.clear()
-  if (quieter && last !== undefined) kept.push(last)
-  if (noStream && out.isJson) out.json(`[${kept.map((item) => codec.encode(item)).join()}]`)
-  else for (const item of kept) await out.item(item, codec, text)
+  if (quieter && last !== undefined) buffered.push(last)
+  if (noStream && out.isJson) out.json(`[${buffered.map((item) => codec.encode(item)).join()}]`)
+  else for (const item of buffered) await out.item(item, codec, text)
   return last
 }

@@ -10,13 +10,13 @@ import { BaseCommand } from './base-command.ts'
 export class Backup extends BaseCommand {
   static override summary = 'Save the pinset of the running cluster to a file'
   static override description = `
-This command writes all pins, with their names and options, as they were at one
-moment: a JSON object in each line, and a checksum in the last one. The file
-appears when it is complete. For "-" it goes to the standard output.
+This command writes a consistent snapshot of all pins, with their names and
+options: one JSON object per line, and a checksum in the last line. The file is
+created only once it is complete. Use "-" to write to standard output.
 
-It does not contain the content: that stays in IPFS.
+A backup does not include the content, which stays in IPFS.
 
-"ipfs-cluster-ctl restore" brings the pins back, in this cluster or a new one.`
+"ipfs-cluster-ctl restore" restores the pins, in this cluster or a new one.`
   static override argsUsage = '<file|->'
   static override args = { file: Args.string() }
 
@@ -25,9 +25,9 @@ It does not contain the content: that stays in IPFS.
     const { file } = args
     if (file === undefined) throw new ClientError('', 'need a file, or - for the standard output')
     const { client, out } = await this.session(flags)
-    let facts: BackupTrailer | undefined
+    let trailer: BackupTrailer | undefined
     const content = async function* () {
-      facts = yield* checked(client.backup(), 'what the peer has sent')
+      trailer = yield* checked(client.backup(), 'the response from the peer')
     }
     if (file === '-') return pipeline(Readable.from(content()), process.stdout, { end: false })
     try {
@@ -35,8 +35,8 @@ It does not contain the content: that stays in IPFS.
     } catch (err) {
       throw isClusterError(err) ? new ClientError(`writing ${file}`, errorText(err)) : err
     }
-    if (facts === undefined) return
-    if (out.isJson) out.json(JSON.stringify(facts))
-    else out.line(`${facts.pins} ${facts.pins === 1 ? 'pin' : 'pins'} as of log entry ${facts.index}: ${file}`)
+    if (trailer === undefined) return
+    if (out.isJson) out.json(JSON.stringify(trailer))
+    else out.line(`${trailer.pins} ${trailer.pins === 1 ? 'pin' : 'pins'} as of log entry ${trailer.index}: ${file}`)
   }
 }

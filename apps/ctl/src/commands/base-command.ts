@@ -7,7 +7,7 @@ import {
   type RestClient,
   RestError,
 } from '@cluster/rest-api/client'
-import { ClientError, Ended, EXIT } from '../client-error.ts'
+import { ClientError, EXIT, SilentExit } from '../client-error.ts'
 import { debugTransport } from '../debug-transport.ts'
 import { isLibp2p, resolveHosts } from '../hosts.ts'
 import { Libp2pConnections, parseSecret, secretOf } from '../libp2p/connections.ts'
@@ -42,8 +42,8 @@ export abstract class BaseCommand extends GoCommand {
     }),
     secret: Flags.string({
       description:
-        'secret of the cluster, 64 hex digits, for a host that is asked over libp2p. Other users of the machine see ' +
-        'what is typed, and not the variable [$CLUSTER_SECRET]',
+        'cluster secret (64 hex digits), for connecting over libp2p. Prefer the environment variable: command-line ' +
+        'arguments are visible to other users of the machine [$CLUSTER_SECRET]',
     }),
     https: Flags.boolean({ char: 's', description: 'use https to connect to the API' }),
     'no-check-certificate': Flags.boolean({
@@ -55,7 +55,7 @@ export abstract class BaseCommand extends GoCommand {
       default: 0,
       description: 'number of seconds to wait before timing out a request',
     }),
-    debug: Flags.boolean({ char: 'd', description: 'write requests and answers to stderr' }),
+    debug: Flags.boolean({ char: 'd', description: 'log requests and responses to stderr' }),
     'basic-auth': Flags.string({
       env: 'CLUSTER_CREDENTIALS',
       description:
@@ -67,7 +67,7 @@ export abstract class BaseCommand extends GoCommand {
 
   #out: Output | undefined
   #libp2p: Libp2pConnections | undefined
-  /** Whether https is used only because a password is sent, and not because of a flag. */
+  /** Whether https was implied by credentials rather than requested with --https. */
   #isHttpsForPassword = false
 
   /** Creates the session for the global flags. Throws ClientError. */
@@ -76,7 +76,7 @@ export abstract class BaseCommand extends GoCommand {
     this.#out = out
     const hosts = flags.host.split(',')
     const overLibp2p = hosts.some(isLibp2p)
-    // The variable is only used for libp2p: in a container it is always set, for the peer.
+    // CLUSTER_SECRET is read only for libp2p hosts, since a container always has it set for the peer.
     const secret = parseSecret(flags.secret ?? (overLibp2p ? secretOf(process.env) : undefined))
     if (overLibp2p) this.#libp2p = new Libp2pConnections(secret)
     const options = clientOptions(flags, this.#libp2p)
@@ -90,21 +90,21 @@ export abstract class BaseCommand extends GoCommand {
   }
 
   /**
-   * Runs a function for each item, one after the other. If the API refuses one of several, its error is printed with
-   * its name, and the next ones are still done.
+   * Runs a function for each item in sequence. If the API rejects one of several items, its error is printed with the
+   * item's name and the remaining items still run.
    */
   protected async forEach(items: readonly string[], run: (item: string) => Promise<void>): Promise<void> {
-    let refused = false
+    let hasFailed = false
     for (const item of items) {
       try {
         await run(item)
       } catch (err) {
         if (items.length === 1 || !(err instanceof RestError) || err.status === 0) throw err
         this.#out?.apiError({ status: err.status, message: `${item}: ${err.message}` })
-        refused = true
+        hasFailed = true
       }
     }
-    if (refused) throw new Ended(EXIT.api)
+    if (hasFailed) throw new SilentExit(EXIT.api)
   }
 
   protected override async finally(err: Error | undefined): Promise<void> {
@@ -112,12 +112,13 @@ export abstract class BaseCommand extends GoCommand {
     await super.finally(err)
   }
 
-  /** Errors of the API are printed like results, on stdout. */
+  /** API errors are printed on stdout, like results. */
   protected override async catch(err: Error): Promise<void> {
     if (!(err instanceof RestError) || this.#out === undefined) throw err
-    const way = this.#isHttpsForPassword && err.status === 0 ? ' (for a password over http, add --force-http)' : ''
-    this.#out.apiError({ status: err.status, message: `${err.message}${way}` })
-    throw new Ended(err.status === 0 ? EXIT.client : EXIT.api)
+    const hint =
+      this.#isHttpsForPassword && err.status === 0 ? ' (to send credentials over http, add --force-http)' : ''
+    this.#out.apiError({ status: err.status, message: `${err.message}${hint}` })
+    throw new SilentExit(err.status === 0 ? EXIT.client : EXIT.api)
   }
 
   /** Milliseconds since the unix epoch. */

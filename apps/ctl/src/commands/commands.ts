@@ -9,8 +9,8 @@ export class Commands extends BaseCommand {
     await this.parse(Commands)
     const paths = new Set<string>()
     for (const id of Object.keys(this.program.commands)) {
-      const words = id.split(':')
-      for (let n = 1; n <= words.length; n++) paths.add(words.slice(0, n).join(' '))
+      const segments = id.split(':')
+      for (let n = 1; n <= segments.length; n++) paths.add(segments.slice(0, n).join(' '))
     }
     for (const path of [...paths, 'help']) process.stdout.write(`ipfs-cluster-ctl ${path}\n`)
   }

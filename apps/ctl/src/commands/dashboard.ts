@@ -2,10 +2,10 @@ import { ClientError } from '../client-error.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Dashboard extends BaseCommand {
-  static override summary = 'Print where the web page of the peer is'
+  static override summary = 'Print the URL of the dashboard'
   static override description = `
-Every peer has a web page that shows the cluster. This command prints its
-address, to be opened in a browser.`
+Every peer serves a web dashboard for the cluster. This command prints the
+dashboard URL of the contacted peer.`
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Dashboard)
@@ -13,7 +13,10 @@ address, to be opened in a browser.`
     const [{ id }, { peers }] = await Promise.all([client.id(), client.overview()])
     const [url] = peers.find(({ peer }) => peer === id)?.dashboards ?? []
     if (url === undefined)
-      throw new ClientError('dashboard', 'this peer has none: see api.restapi.dashboard in its service.json')
+      throw new ClientError(
+        'dashboard',
+        'this peer does not serve a dashboard: see api.restapi.dashboard in its service.json',
+      )
     this.log(url)
   }
 }

@@ -2,36 +2,36 @@ import { Args, Flags } from '@cluster/cli'
 import type { HistoryFilter } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { cidArgument } from '../arguments.ts'
-import { ClientError, Ended, EXIT } from '../client-error.ts'
+import { ClientError, EXIT, SilentExit } from '../client-error.ts'
 import { terminalConfirm } from '../confirm.ts'
 import { entryText, operationText, purgedText } from '../format/history.ts'
 import { countOf } from '../format/human.ts'
-import { NO_HISTORY, needingRoute } from '../unknown-route.ts'
+import { NO_HISTORY, requireRoute } from '../unknown-route.ts'
 import { BaseCommand, type Session } from './base-command.ts'
 
 export class History extends BaseCommand {
-  static override summary = 'List what was unpinned or overwritten'
+  static override summary = 'List operations that unpinned or overwrote pins'
   static override description = `
 Without a CID, this command lists the operations that unpinned pins or overwrote their
-options, newest first. With a CID or --operation it lists the pins; with --enc=json
-also their former options. "ipfs-cluster-ctl undo OPERATION" brings them back.
+options, newest first. With a CID or --operation it lists the affected pins, and with
+--enc=json also their previous options. "ipfs-cluster-ctl undo OPERATION" restores them.
 
 The content of a bulk removal is protected from garbage collection for a grace period.
---purge ends that now, for one operation or for all. On a terminal it asks first. Its
-exit code is 0 only if every peer has confirmed.`
+--purge ends the grace period now, for one operation or for all. On a terminal it asks
+for confirmation. Its exit code is 0 only if every peer has confirmed the purge.`
   static override argsUsage = '[CID]'
   static override args = { cid: Args.string() }
   static override flags = {
-    operation: Flags.string({ description: 'Only the pins of this operation' }),
-    limit: Flags.integer({ default: 100, description: 'How many operations to list' }),
-    purge: Flags.boolean({ description: 'Let garbage collection delete the held content now' }),
+    operation: Flags.string({ description: 'List only the pins of this operation' }),
+    limit: Flags.integer({ default: 100, description: 'Maximum number of operations to list' }),
+    purge: Flags.boolean({ description: 'End the grace period, so garbage collection can delete the content' }),
     yes: Flags.boolean({ char: 'y', description: 'Purge without asking' }),
   }
 
   async run(): Promise<void> {
     const { args, argv, flags } = await this.parse(History)
     const { operation } = flags
-    // Neither mistake may turn into a purge of everything.
+    // Neither of these mistakes must be allowed to purge everything.
     if (operation === '') throw new ClientError('', '--operation is empty')
     if (flags.purge && argv.length > 0)
       throw new ClientError('', '--purge takes no argument: name an operation with --operation, or none for all')
@@ -39,9 +39,9 @@ exit code is 0 only if every peer has confirmed.`
     const doing = 'parsing cid (for an operation, use --operation)'
     const cid = args.cid === undefined ? undefined : cidArgument(args.cid, doing)
     const session = await this.session(flags)
-    if (flags.purge) return needingRoute(NO_HISTORY, purge(session, operation, flags.yes))
+    if (flags.purge) return requireRoute(NO_HISTORY, purge(session, operation, flags.yes))
     const isFiltered = cid !== undefined || operation !== undefined
-    await needingRoute(
+    await requireRoute(
       NO_HISTORY,
       isFiltered ? listPins(session, { cid, operation }) : listOperations(session, flags.limit),
     )
@@ -55,7 +55,7 @@ async function listOperations({ client, out }: Session, limit: number): Promise<
     count++
   }
   if (count === 0) process.stderr.write('The history is empty.\n')
-  if (count === limit) process.stderr.write('There may be older operations: raise --limit to list them.\n')
+  if (count === limit) process.stderr.write('There may be older operations: increase --limit to list them.\n')
 }
 
 async function listPins({ client, out }: Session, filter: HistoryFilter): Promise<void> {
@@ -64,14 +64,14 @@ async function listPins({ client, out }: Session, filter: HistoryFilter): Promis
     await out.item(entry, ROUTES.history.answer.codec, entryText)
     isEmpty = false
   }
-  if (isEmpty) process.stderr.write('The history has no such entry.\n')
+  if (isEmpty) process.stderr.write('No matching history entries.\n')
 }
 
 async function purge({ client, out }: Session, operation: string | undefined, isConfirmed: boolean): Promise<void> {
   const confirm = isConfirmed ? undefined : terminalConfirm()
   const question =
     `Release the held content of ${operation === undefined ? 'ALL operations' : `operation ${operation}`}? ` +
-    'Garbage collection then deletes it, and "undo" cannot bring it back.'
+    'Garbage collection will then delete it, and "undo" cannot recover it.'
   if (confirm !== undefined && !(await confirm(question))) throw new ClientError('', 'cancelled: nothing was changed')
   const peers = await client.purge({ operation })
   for (const peer of peers) await out.item(peer, ROUTES.purge.answer.codec, purgedText)
@@ -80,5 +80,5 @@ async function purge({ client, out }: Session, operation: string | undefined, is
   process.stderr.write(
     `${failed === 0 ? 'The peers' : countOf(failed, 'peer')} did not confirm, and may hold the content until its grace period ends. Run the command again later.\n`,
   )
-  throw new Ended(EXIT.client)
+  throw new SilentExit(EXIT.client)
 }

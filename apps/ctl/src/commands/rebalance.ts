@@ -8,17 +8,17 @@ import { WATCH_HELP, watch } from '../watch.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Rebalance extends BaseCommand {
-  static override summary = 'move pins to peers that have few, such as new ones'
+  static override summary = 'move pins to underloaded peers, such as new ones'
   static override description = `
-Each peer gets as many pins as fits its share of all space. A peer drops its replica only
-when others hold the pin. Pins for all peers do not count. Look at the plan with --dry-run
-first.
+Each peer gets a share of the pins in proportion to its storage capacity. A peer drops its
+replica only once other peers hold the pin. Pins with replication factor -1 are not
+counted. Use --dry-run first to review the plan.
 
 ${WATCH_HELP}`
   static override flags = {
-    'dry-run': Flags.boolean({ description: 'only print how many pins each peer has, and would have' }),
-    rate: Flags.integer({ default: 32, description: 'pins that get another peer in a second, at most' }),
-    stop: Flags.boolean({ description: 'end a running rebalance; moves that have begun are completed' }),
+    'dry-run': Flags.boolean({ description: 'only print the current and planned pin count of each peer' }),
+    rate: Flags.integer({ default: 32, description: 'maximum pins moved per second' }),
+    stop: Flags.boolean({ description: 'stop a running rebalance; moves in progress are completed' }),
   }
 
   async run(): Promise<void> {
@@ -27,7 +27,7 @@ ${WATCH_HELP}`
     if (flags.stop && !flags['dry-run']) return client.rebalanceStop()
     const isDryRun = flags['dry-run']
     const last = await watch<Progress>(client.rebalance({ isDryRun, perSecond: flags.rate }), {
-      line: ({ moved, left }) => `${countOf(moved, 'pin')} moved, ${left} to go`,
+      line: ({ moved, left }) => `${countOf(moved, 'pin')} moved, ${left} remaining`,
       notices: ({ stuck }) => [stuckText(stuck)],
       isFinal: ({ left }) => isDryRun || left === 0,
     })

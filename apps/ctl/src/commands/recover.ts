@@ -14,7 +14,7 @@ The command will wait for any operations to succeed and will return the status
 of the item upon completion. Note that, when running on the full sets of tracked
 CIDs (without argument), it may take a considerable long time.
 
-With the --local flag only the peer that is contacted recovers its items.`
+With --local, only the contacted peer recovers its items.`
   static override argsUsage = '[CID1] [CID2]...'
   static override args = { cid: Args.string() }
   static override flags = { local: Flags.boolean({ description: 'recover only on the contacted peer' }) }

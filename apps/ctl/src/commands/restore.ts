@@ -5,47 +5,48 @@ import { checkBackup } from '@cluster/runtime/backup'
 import { openRereadable, type Rereadable } from '@cluster/runtime/rereadable'
 import { ClientError } from '../client-error.ts'
 import { type Confirm, terminalConfirm } from '../confirm.ts'
+import { escapeForTerminal, escapeStrings } from '../format/escape.ts'
 import { countOf } from '../format/human.ts'
 import { adviceLines, restoredText, restoreSummary, unheldWarning } from '../format/restored.ts'
-import { allVisible, visible } from '../format/visible.ts'
 import { printSteps, Tally } from '../steps.ts'
-import { isUnknownRoute, needingRoute } from '../unknown-route.ts'
+import { isUnknownRoute, requireRoute } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 
-/** How many removals the question lists. */
-const LISTED = 10
+/** Maximum number of removals listed in the confirmation prompt. */
+const MAX_LISTED = 10
 
 export class Restore extends BaseCommand {
-  static override summary = 'Make the pinset of the running cluster what a backup says'
+  static override summary = 'Restore the pinset of the running cluster from a backup'
   static override description = `
-This command reads a backup of "ipfs-cluster-ctl backup" from a file, a pipe, or the
-standard input ("-"), and verifies all of it first. Pins that are missing are added,
-and those with other options are changed back.
+This command reads a backup made by "ipfs-cluster-ctl backup" from a file, a pipe, or
+standard input ("-"), and verifies it completely first. Missing pins are added, and
+pins whose options differ are reverted.
 
-Pins that the backup does not have stay, unless --remove is given. On a terminal, the
-command then shows the plan and asks. "ipfs-cluster-ctl undo" brings removed and
-changed pins back; their content is held for a grace period, unless --purge is given.
+Pins that are not in the backup are kept, unless --remove is given. On a terminal, the
+command then shows the plan and asks for confirmation. "ipfs-cluster-ctl undo" restores
+removed and changed pins; their content is held for a grace period, unless --purge is
+given.
 
-Try --dry-run first, which lists all of this and changes nothing. The command may
-be repeated at any time, and goes on where it was interrupted.
+Try --dry-run first, which lists the changes without applying them. The command is
+idempotent: if it is interrupted, run it again to resume.
 
-In a new cluster, pins go to its own peers. Their IPFS fetches the content, so
-some IPFS node must still have it. For a smaller cluster, --rmin and --rmax replace
-the replication factors.`
+In a new cluster, pins are allocated to the new peers. They fetch the content through
+IPFS, so some IPFS node must still have it. For a smaller cluster, --rmin and --rmax
+override the replication factors.`
   static override argsUsage = '<file|->'
   static override args = { file: Args.string() }
   static override flags = {
-    'dry-run': Flags.boolean({ description: 'List what would be added, changed and removed, and change nothing' }),
-    remove: Flags.boolean({ description: 'Unpin what is not in the backup' }),
-    purge: Flags.boolean({ description: 'Free the content of removed pins at once, without the grace period' }),
+    'dry-run': Flags.boolean({ description: 'List the changes without applying them' }),
+    remove: Flags.boolean({ description: 'Unpin the pins that are not in the backup' }),
+    purge: Flags.boolean({ description: 'Release the content of removed pins now, without the grace period' }),
     yes: Flags.boolean({ char: 'y', description: 'Remove pins without asking' }),
     'replication-min': Flags.integer({
       aliases: ['rmin'],
-      description: 'Replaces the minimum replication factor of every pin of the backup',
+      description: 'Override the minimum replication factor of every restored pin',
     }),
     'replication-max': Flags.integer({
       aliases: ['rmax'],
-      description: 'Replaces the maximum replication factor of every pin of the backup',
+      description: 'Override the maximum replication factor of every restored pin',
     }),
   }
 
@@ -54,9 +55,9 @@ the replication factors.`
     if (args.file === undefined) throw new ClientError('', 'need a file, or - for the standard input')
     const { client, out } = await this.session(flags)
     await using input = await openRereadable(args.file).catch(unreadable)
-    // An older peer applies a backup while it reads it, so it must get only a verified one.
-    const facts = await checkBackup(input.read(), input.name).catch(unreadable)
-    await warnOfOtherCluster(client, facts)
+    // Older peers apply a backup while reading it, so verify it before sending.
+    const trailer = await checkBackup(input.read(), input.name).catch(unreadable)
+    await warnIfOtherCluster(client, trailer)
     const isDryRun = flags['dry-run']
     const options: RestoreOptions = {
       isDryRun,
@@ -67,11 +68,11 @@ the replication factors.`
     }
     const confirm = flags.remove && !isDryRun && !flags.yes ? terminalConfirm({ readsStdin: input.isStdin }) : undefined
     const restore = async () => {
-      const maxRemovals = confirm && (await confirmRemovals({ client, input, facts, options }, confirm))
+      const maxRemovals = confirm && (await confirmRemovals({ client, input, trailer, options }, confirm))
       const steps = client.restore(input.read(), { ...options, maxRemovals })
-      await printSteps(steps, out, { isDryRun, summary: (counts) => restoreSummary(facts, counts, isDryRun) })
+      await printSteps(steps, out, { isDryRun, summary: (counts) => restoreSummary(trailer, counts, isDryRun) })
     }
-    await needingRoute('restores no backups', restore())
+    await requireRoute('does not support restore', restore())
   }
 }
 
@@ -79,17 +80,18 @@ function unreadable(err: unknown): never {
   throw new ClientError('reading the backup', errorText(err))
 }
 
-async function warnOfOtherCluster(client: RestClient, facts: BackupTrailer): Promise<void> {
+async function warnIfOtherCluster(client: RestClient, trailer: BackupTrailer): Promise<void> {
   const status = await client.ready().catch((err: unknown) => {
     if (isUnknownRoute(err)) return undefined
     throw err
   })
   // A peer that is not ready may not know its cluster yet.
   if (status === undefined || (status.cluster === undefined && !status.ready)) return
-  if ((status.cluster ?? null) === facts.cluster) return
-  const nameOf = (cluster: string | null | undefined) => visible(cluster ?? 'one that Go peers founded')
+  if ((status.cluster ?? null) === trailer.cluster) return
+  const nameOf = (cluster: string | null | undefined) =>
+    escapeForTerminal(cluster ?? 'a cluster bootstrapped by Go peers')
   process.stderr.write(
-    `warning: the backup is from another cluster (${nameOf(facts.cluster)}); this is ${nameOf(status.cluster)}\n`,
+    `warning: the backup is from another cluster (${nameOf(trailer.cluster)}); this is ${nameOf(status.cluster)}\n`,
   )
 }
 
@@ -98,7 +100,7 @@ async function keepsHistory(client: RestClient): Promise<boolean> {
     await Array.fromAsync(client.operations({ limit: 1 }))
     return true
   } catch (err) {
-    // A server whose cluster lacks the method has the route, and answers 400.
+    // A server whose `ClusterApi` lacks the method still has the route, and responds with 400.
     if (isUnknownRoute(err) || (err instanceof RestError && err.status === 400)) return false
     throw err
   }
@@ -107,16 +109,16 @@ async function keepsHistory(client: RestClient): Promise<boolean> {
 interface Request {
   readonly client: RestClient
   readonly input: Rereadable
-  readonly facts: BackupTrailer
+  readonly trailer: BackupTrailer
   readonly options: RestoreOptions
 }
 
 /**
- * Shows the plan, and asks if it has removals. Returns how many were confirmed, or undefined if the peer cannot enforce
- * that number. Throws ClientError if the user declines.
+ * Shows the plan and, if it has removals, asks for confirmation. Returns the number of confirmed removals, or undefined
+ * if the peer cannot enforce that limit. Throws ClientError if the user declines.
  */
 async function confirmRemovals(
-  { client, input, facts, options }: Request,
+  { client, input, trailer, options }: Request,
   confirm: Confirm,
 ): Promise<number | undefined> {
   const tally = new Tally()
@@ -124,15 +126,15 @@ async function confirmRemovals(
   let removals = 0
   for await (const step of client.restore(input.read(), { ...options, isDryRun: true })) {
     tally.add(step)
-    if (step.change === 'remove' && ++removals <= LISTED) lines.push(restoredText(allVisible(step)))
+    if (step.change === 'remove' && ++removals <= MAX_LISTED) lines.push(restoredText(escapeStrings(step)))
   }
   const hasHistory = await keepsHistory(client)
   if (removals > 0) {
-    if (removals > LISTED) lines.push(`and ${removals - LISTED} more: --dry-run lists all`)
-    lines.push(restoreSummary(facts, tally.counts, true), ...adviceLines(tally.counts))
+    if (removals > MAX_LISTED) lines.push(`and ${removals - MAX_LISTED} more: --dry-run lists all`)
+    lines.push(restoreSummary(trailer, tally.counts, true), ...adviceLines(tally.counts))
     if (!hasHistory) lines.push('The contacted peer keeps no history: this cannot be undone.')
     else if (tally.lacksUndo) lines.push('The leader keeps no history: this cannot be undone.')
-    else if (options.purges) lines.push('With --purge, garbage collection may delete their content at once.')
+    else if (options.purges) lines.push('With --purge, garbage collection may delete their content immediately.')
     if (tally.unheld > 0) lines.push(unheldWarning(tally.unheld))
     process.stderr.write(`${lines.join('\n')}\n`)
     if (!(await confirm(`Remove ${countOf(removals, 'pin')}?`)))

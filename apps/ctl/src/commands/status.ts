@@ -6,7 +6,7 @@ import { cidArgument, selectionArgument } from '../arguments.ts'
 import { ClientError } from '../client-error.ts'
 import { consistentFlag, selectionFlags } from '../flags.ts'
 import { statusText } from '../format/text.ts'
-import { needingReplicaCounts } from '../unknown-route.ts'
+import { requireReplicaCounts } from '../unknown-route.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Status extends BaseCommand {
@@ -18,10 +18,10 @@ will be only fetched for a single item. Metadata CIDs are included in the status
 response.
 
 The status of a CID may not be accurate. A manual sync can be triggered with
-"recover". With the --local flag only the peer that is contacted is asked.
+"recover". With --local, only the contacted peer is queried.
 
-A last line shows the size of an item if it is known, and its confirmed replicas
-if there are fewer than required.`
+An additional line shows the size of an item if it is known, and its confirmed
+replicas if it is under-replicated.`
   static override argsUsage = '[CID1] [CID2]...'
 
   static override flags = {
@@ -44,20 +44,23 @@ if there are fewer than required.`
     const filter = filterOf(flags.filter)
     const needsCounts = flags['under-replicated'] || flags.unavailable
     if (needsCounts && cids.length > 0)
-      throw new ClientError('', '--under-replicated and --unavailable select from all pins: leave out the CIDs')
+      throw new ClientError(
+        '',
+        '--under-replicated and --unavailable filter the whole pinset and cannot be combined with CIDs',
+      )
     const { client, out } = await this.session(flags)
     const { local, consistent, unavailable: isUnavailable } = flags
     const isUnderReplicated = flags['under-replicated'] || flags.scarce
     const options = { local, consistent, isUnderReplicated, isUnavailable, ...selectionArgument(flags) }
-    // A peer that does not count replicas would answer with another list, which may be empty and look healthy.
-    if (needsCounts) await needingReplicaCounts(client.replicaHealth())
+    // A peer that does not count replicas would return a different list, which could be empty and look healthy.
+    if (needsCounts) await requireReplicaCounts(client.replicaHealth())
     await out.stream(checked(statuses(client, cids, filter, options)), ROUTES.statusAll.answer.codec, statusText)
-    if (cids.length === 0 && !isUnderReplicated && !isUnavailable) await warnOfReplicas(client)
+    if (cids.length === 0 && !isUnderReplicated && !isUnavailable) await warnAboutReplicas(client)
   }
 }
 
-/** Writes to stderr, so that programs that read the list get the list alone. Go peers have no counts, and no such route. */
-async function warnOfReplicas(client: RestClient): Promise<void> {
+/** Writes to stderr, so that stdout contains only the list. Go peers have neither the counts nor this route. */
+async function warnAboutReplicas(client: RestClient): Promise<void> {
   const { replicas, scarcePins = 0 } = await client.ready().catch((): Partial<PeerStatus> => ({}))
   const warn = (count: number, state: string, flag: string) => {
     const pins = count === 1 ? '1 pin is' : `${count} pins are`
@@ -81,20 +84,23 @@ async function* statuses(
   else yield* client.statusCids(cids, options)
 }
 
-/** Throws if this is not an answer of the REST API. Other servers have the same route, such as the pinning service API. */
+/** Throws if the response is not from the REST API. Other APIs, such as the pinning service, have the same route. */
 async function* checked(infos: AsyncIterable<GlobalPinInfo>): AsyncIterable<GlobalPinInfo> {
   for await (const info of infos) {
     if (info.cid === '')
-      throw new ClientError('', 'the answer is no status of a pin: is the host a REST API of a cluster?')
+      throw new ClientError('', 'the response is not a pin status: does --host point to the REST API of a cluster?')
     yield info
   }
 }
 
-/** The words may be in capitals, as lists show them. Unknown words are ignored if there is also a known one, as in Go. */
+/**
+ * Status names are case-insensitive, since listings show them in uppercase. As in Go, unknown names are ignored if at
+ * least one is known.
+ */
 function filterOf(text: string): number {
   if (text === '') return 0
-  const words = text.replaceAll(' ', '').toLowerCase().split(',')
-  const bits = words.reduce((sum, word) => sum | (filterBitsOf(word) ?? 0), 0)
+  const names = text.replaceAll(' ', '').toLowerCase().split(',')
+  const bits = names.reduce((sum, name) => sum | (filterBitsOf(name) ?? 0), 0)
   if (bits === 0) throw new ClientError('parsing filter flag', 'invalid filter name')
   return bits
 }

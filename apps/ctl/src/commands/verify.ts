@@ -3,25 +3,25 @@ import type { CidText } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { cidArgument } from '../arguments.ts'
-import { Ended, EXIT } from '../client-error.ts'
-import { checkText, isAllWell, replicaShortage, replicaShortages } from '../format/check.ts'
+import { EXIT, SilentExit } from '../client-error.ts'
+import { checkText, isClean, replicaShortage, replicaShortages } from '../format/check.ts'
 import { BaseCommand } from './base-command.ts'
 
 export class Verify extends BaseCommand {
-  static override summary = 'Check that IPFS holds what is pinned'
+  static override summary = 'Check that the pinned content is intact in IPFS'
   static override description = `
-This command has each peer compare the pins that are allocated to it with what its
-IPFS holds, read blocks back from the disk, and compare them with their hashes.
-What is missing or damaged is fetched from other peers: "status" shows how far that is.
+Each peer compares its allocated pins with the pins in its IPFS node, reads blocks
+from disk, and verifies their hashes. Missing and corrupt blocks are fetched from other
+peers; "status" shows the progress.
 
-With a CID, all of that item is read. Without one, some blocks of up to 1,000 items
-are; with --full, every block of every item, which can take hours.
+With a CID, every block of that item is read. Without one, a sample of blocks from up to
+1,000 items is read. With --full, every block of every item is read, which can take hours.
 
 Unless --local is given, it then reports pins that are under-replicated or unavailable.
 
-It ends with exit code 1 when something was wrong, when a pin has too few replicas, or
-when something was not checked: a peer did not answer, a pin is still being pinned, or
-its codec or hash function is not supported.`
+The exit code is 1 if a fault was found, a pin is under-replicated, or something could
+not be checked: a peer was unreachable, a pin is still being pinned, or its codec or hash
+function is not supported.`
   static override argsUsage = '[CID]'
   static override args = { cid: Args.string() }
   static override flags = {
@@ -33,24 +33,24 @@ its codec or hash function is not supported.`
     const { args, flags } = await this.parse(Verify)
     const cid = args.cid === undefined ? undefined : cidArgument(args.cid)
     const { client, out } = await this.session(flags)
-    const wanted = { isWhole: flags.full, local: flags.local, ...(cid !== undefined && { cid }) }
-    let isWell = true
-    for await (const check of client.verify(wanted)) {
-      isWell &&= isAllWell(check)
+    const options = { isWhole: flags.full, local: flags.local, ...(cid !== undefined && { cid }) }
+    let isOk = true
+    for await (const check of client.verify(options)) {
+      isOk &&= isClean(check)
       await out.item(check, ROUTES.verify.answer.codec, checkText)
     }
     const shortage = flags.local ? undefined : await shortageOf(client, cid)
-    // With JSON, stdout has only the results of the peers.
+    // With JSON output, stdout contains only the per-peer results.
     if (shortage !== undefined && out.isJson) process.stderr.write(`${shortage}\n`)
     else if (shortage !== undefined) out.line(shortage)
-    if (!isWell || shortage !== undefined) throw new Ended(EXIT.client)
+    if (!isOk || shortage !== undefined) throw new SilentExit(EXIT.client)
   }
 }
 
-/** Answers of a peer that does not count replicas. */
+/** The HTTP statuses returned by a peer that does not count replicas. */
 const NOT_SUPPORTED = [400, 404, 405]
 
-/** Says which replicas are lacking. Undefined if none is, or if the contacted peer does not count them. */
+/** Describes any under-replication. Undefined if there is none, or if the contacted peer does not count replicas. */
 async function shortageOf(client: RestClient, cid: CidText | undefined): Promise<string | undefined> {
   if (cid !== undefined) {
     const { replicas } = await client.status(cid)

@@ -4,8 +4,8 @@ import { BaseCommand } from './base-command.ts'
 export class Version extends BaseCommand {
   static override summary = 'Retrieve cluster version'
   static override description = `
-This command retrieves the IPFS Cluster version of the peer that is contacted
-(which may be another than that of this tool).`
+This command retrieves the IPFS Cluster version of the contacted peer (which may
+differ from the version of this tool).`
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Version)

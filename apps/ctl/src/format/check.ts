@@ -9,11 +9,11 @@ import { humanBytes } from './human.ts'
 
 const count = (n: number, one: string): string => `${n.toLocaleString('en')} ${one}${n === 1 ? '' : 's'}`
 
-/** Whether the peer has checked all that it was asked to, and found nothing wrong. */
-export const isAllWell = ({ error, faults, pending, notChecked }: PinsetCheck): boolean =>
+/** Whether the peer checked everything that was requested and found no faults. */
+export const isClean = ({ error, faults, pending, notChecked }: PinsetCheck): boolean =>
   error === '' && faults.length === 0 && pending === 0 && notChecked === undefined
 
-/** The result of one peer that has compared its pins with those in its IPFS daemon. */
+/** Formats one peer's `verify` result. */
 export function checkText(check: PinsetCheck): string {
   const { peer, peername, pins, pending, blocks, bytes, faults, more, notChecked } = check
   const waiting = pending === 0 ? '' : ` (${pending.toLocaleString('en')} still being pinned)`
@@ -29,11 +29,11 @@ export function checkText(check: PinsetCheck): string {
 
 function outcomeOf(check: PinsetCheck): string {
   if (check.error !== '') return `ERROR: ${check.error}`
-  if (isAllWell(check)) return 'all well'
+  if (isClean(check)) return 'OK'
   const found = check.faults.length + check.more
-  const open = check.pending + (check.notChecked?.count ?? 0)
-  const faults = found === 0 ? 'no fault found' : `${count(found, 'fault')}, being mended`
-  return open === 0 ? faults : `${faults}; ${count(open, 'pin')} not checked`
+  const unchecked = check.pending + (check.notChecked?.count ?? 0)
+  const faults = found === 0 ? 'no fault found' : `${count(found, 'fault')}, being repaired`
+  return unchecked === 0 ? faults : `${faults}; ${count(unchecked, 'pin')} not checked`
 }
 
 const pinLines = (mark: string, pins: readonly PinFault[], more: number): string[] => [

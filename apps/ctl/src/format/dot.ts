@@ -1,6 +1,6 @@
 import type { ConnectGraph, PeerId } from '@cluster/interface'
 
-/** A node of the graph: its name in the file, and its attributes. */
+/** A graph node: its name in the DOT file, and its attributes. */
 interface Node {
   name: string
   attributes: string
@@ -10,7 +10,7 @@ const escapeHtml = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 const shortOf = (id: PeerId): string => `${id.slice(0, 2)}*${id.slice(-6)}`
 
-interface Look {
+interface NodeStyle {
   title: string
   subtitle: string
   color: string
@@ -18,7 +18,7 @@ interface Look {
   more?: string
 }
 
-function attributesOf(group: PeerId, { title, subtitle, color, shape, more = '' }: Look): string {
+function attributesOf(group: PeerId, { title, subtitle, color, shape, more = '' }: NodeStyle): string {
   const label = `< <B> ${escapeHtml(title)} </B> <BR/> <B> ${escapeHtml(subtitle)} </B> >`
   return (
     `[label=${label} group="${group}" color="${color}" style="filled" colorscheme="x11" ` +
@@ -31,14 +31,14 @@ function clusterNodes({ clusterId, clusterLinks, clusterTrustLinks, idToPeername
   for (const id of [...clusterLinks.keys()].sort()) {
     const isSelf = id === clusterId
     const isTrusted = clusterTrustLinks.get(id) === true
-    const look = {
+    const style = {
       title: idToPeername.get(id) ?? '',
       subtitle: shortOf(id),
       color: isSelf || isTrusted ? 'orange' : 'darkorange3',
       shape: 'box3d',
       more: isSelf ? 'peripheries="2" ' : '',
     }
-    nodes.set(id, { name: `${isTrusted && !isSelf ? 'T' : 'C'}${nodes.size}`, attributes: attributesOf(id, look) })
+    nodes.set(id, { name: `${isTrusted && !isSelf ? 'T' : 'C'}${nodes.size}`, attributes: attributesOf(id, style) })
   }
   return nodes
 }
@@ -70,7 +70,7 @@ const subgraph = (rank: string, nodes: ReadonlyMap<PeerId, Node>): string[] => [
   '}',
 ]
 
-/** The edges, sorted by their start. Edges to nodes that are not in the graph are left out. */
+/** The edges, sorted by source node. Edges to nodes outside the graph are omitted. */
 function edges(
   links: ReadonlyMap<PeerId, readonly PeerId[]>,
   from: ReadonlyMap<PeerId, Node>,

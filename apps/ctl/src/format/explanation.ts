@@ -1,9 +1,9 @@
 import type { OperationExplanation, PeerExplanation, PinExplanation, TrackerExplanation } from '@cluster/interface'
 import { humanBytes, relativeTime } from './human.ts'
-import { statusWord } from './status-word.ts'
+import { statusLabel } from './status-label.ts'
 import { pinText } from './text.ts'
 
-/** The text of `pin explain`, without a line break at the end. */
+/** The output of `pin explain`, without a trailing newline. */
 export function explanationText({ cid, pin, peers }: PinExplanation, nowMs: number): string {
   const head = pin === undefined ? `${cid} | not in the pinset` : pinText(pin)
   const sorted = [...peers].sort((a, b) => (a.peer < b.peer ? -1 : 1))
@@ -11,7 +11,7 @@ export function explanationText({ cid, pin, peers }: PinExplanation, nowMs: numb
 }
 
 function peerLines({ peer, peername, status, error, tracker, ...rest }: PeerExplanation, nowMs: number): string[] {
-  const lines = [`  > ${(peername || peer).padEnd(20)} : ${statusWord(status)}${error === '' ? '' : `: ${error}`}`]
+  const lines = [`  > ${(peername || peer).padEnd(20)} : ${statusLabel(status)}${error === '' ? '' : `: ${error}`}`]
   const add = (name: string, text: string) => {
     if (text !== '') lines.push(`      ${`${name}:`.padEnd(11)} ${text}`)
   }
@@ -24,10 +24,11 @@ function peerLines({ peer, peername, status, error, tracker, ...rest }: PeerExpl
   return lines
 }
 
-/** One line that says what the peer is doing for the pin. Empty if there is nothing to do. */
+/** A one-line summary of the peer's work on the pin. Empty if there is none. */
 function workText({ ledger, ipfsAway, paused, operation }: TrackerExplanation, nowMs: number): string {
   const parts = operation === undefined ? [] : operationParts(operation, nowMs)
-  if (ipfsAway !== undefined) parts.push(`IPFS away since ${relativeTime(ipfsAway.sinceMs, nowMs)} (${ipfsAway.error})`)
+  if (ipfsAway !== undefined)
+    parts.push(`IPFS unreachable since ${relativeTime(ipfsAway.sinceMs, nowMs)} (${ipfsAway.error})`)
   if (paused) parts.push('paused by a garbage collection')
   if (operation === undefined && ledger === 'held') parts.push('pinned here by the cluster')
   return parts.join(', ')
@@ -37,7 +38,7 @@ function operationParts(operation: OperationExplanation, nowMs: number): string[
   const { kind, attempts, queue, position, startedAt, blocks, bytes, blockRate } = operation
   const ago = (ms: number) => relativeTime(ms, nowMs)
   const parts = [`${kind === 'pin' ? 'pin' : 'unpin'}, attempts: ${attempts}`]
-  if (queue !== undefined) parts.push(`${queue} queue, ${position ?? 0} before it`)
+  if (queue !== undefined) parts.push(`${queue} queue, ${position ?? 0} ahead`)
   if (startedAt !== undefined) parts.push(`started ${ago(startedAt)}`)
   if (blocks !== undefined)
     parts.push(`${blocks} blocks${blockRate === undefined ? '' : ` (${blockRate.toFixed(1)}/s)`}`)

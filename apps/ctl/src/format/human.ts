@@ -1,4 +1,4 @@
-/** Formats sizes and times for people, as in Go (docs/go/cli.md#text-output). */
+/** Formats human-readable sizes and times, as in Go (docs/go/cli.md#text-output). */
 
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB']
 
@@ -12,7 +12,7 @@ export function humanBytes(bytes: bigint): string {
   return `${tenths < 100 ? (tenths / 10).toFixed(1) : halfToEven(tenths)} ${UNITS[exponent]}`
 }
 
-/** Rounds tenths to whole numbers. A half is rounded to the even number, as in Go. */
+/** Rounds tenths to an integer, half to even, as in Go. */
 function halfToEven(tenths: number): number {
   const whole = Math.floor(tenths / 10)
   const rest = tenths % 10
@@ -39,7 +39,7 @@ const STEPS: readonly (readonly [limit: number, unit: number, word: string])[] =
   [Number.POSITIVE_INFINITY, YEAR, 'year'],
 ]
 
-/** Gives `14 seconds from now`, `1 minute ago` or `now`. Both times are in milliseconds. */
+/** Returns `14 seconds from now`, `1 minute ago` or `now`. Both times are in milliseconds. */
 export function relativeTime(atMs: number, nowMs: number): string {
   const distance = Math.floor(Math.abs(atMs - nowMs) / 1000)
   if (distance === 0) return 'now'

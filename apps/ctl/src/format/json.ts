@@ -1,9 +1,6 @@
 const INDENT = '    '
 
-/**
- * Indents compact JSON by four spaces, as Go does. It does not parse the JSON, because that would round numbers of 64
- * bits.
- */
+/** Indents compact JSON by four spaces, as Go does. It avoids parsing the JSON, which would round 64-bit integers. */
 export function indentJson(compact: string): string {
   let out = ''
   let depth = 0

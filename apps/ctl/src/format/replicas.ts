@@ -9,7 +9,7 @@ import { countOf, humanBytes } from './human.ts'
 
 export const sizeText = (size: number): string => `Size: ${humanBytes(BigInt(size))}`
 
-/** What a status has beyond Go's: the size, and the replicas if there are too few. Empty if it has neither. */
+/** The status fields that Go lacks: the size, and the replicas if under-replicated. Empty if neither applies. */
 export function sizeAndReplicasText({ size, replicas }: GlobalPinInfo): string {
   const fields = size === undefined ? [] : [sizeText(size)]
   if (replicas !== undefined && isUnderReplicated(replicas)) {

@@ -1,11 +1,11 @@
 import type { BackupTrailer, RestoredPin } from '@cluster/interface'
+import { escapeForTerminal } from './escape.ts'
 import { countOf } from './human.ts'
-import { visible } from './visible.ts'
 
 export const restoredText = ({ cid, name, change, what, error }: RestoredPin): string =>
   `${change.padEnd(6)} ${cid}${name === '' ? '' : ` | ${name}`}${what === '' ? '' : ` (${what})`}${error === '' ? '' : `: ERROR: ${error}`}`
 
-/** The keys are those of the JSON output. `under_replicated` is a part of `add` and `change`. */
+/** The keys are those of the JSON output. `under_replicated` counts a subset of `add` and `change`. */
 export type StepCounts = Record<RestoredPin['change'] | 'failed' | 'expired' | 'under_replicated', number>
 
 const ifAny = (count: number, text: string): readonly string[] => (count === 0 ? [] : [text])
@@ -14,10 +14,10 @@ export function restoreSummary({ time, pins }: BackupTrailer, counts: StepCounts
   const { add, change, remove, keep, failed } = counts
   const toBe = isDryRun ? 'to be ' : ''
   return [
-    `${countOf(pins, 'pin')} in the backup of ${visible(time)}: ${add} ${toBe}added`,
+    `${countOf(pins, 'pin')} in the backup of ${escapeForTerminal(time)}: ${add} ${toBe}added`,
     `${change} ${toBe}changed`,
     `${remove} ${toBe}removed`,
-    ...ifAny(keep, `${keep} that it does not have stay`),
+    ...ifAny(keep, `${keep} kept (not in the backup)`),
     ...ifAny(failed, `${failed} failed`),
   ].join(', ')
 }
@@ -25,9 +25,9 @@ export function restoreSummary({ time, pins }: BackupTrailer, counts: StepCounts
 export function undoSummary({ add, change, keep, failed }: StepCounts, isDryRun: boolean): string {
   const toBe = isDryRun ? 'to be ' : ''
   return [
-    `${countOf(add, 'pin')} ${toBe}brought back`,
-    `${change} ${toBe}changed back`,
-    ...ifAny(keep, `${keep} left as they are`),
+    `${countOf(add, 'pin')} ${toBe}restored`,
+    `${change} ${toBe}reverted`,
+    ...ifAny(keep, `${keep} unchanged`),
     ...ifAny(failed, `${failed} failed`),
   ].join(', ')
 }
@@ -44,7 +44,7 @@ export const NOT_RECORDED =
   'warning: this peer or the leader keeps no history, so there is no undo and no grace period for what is unpinned'
 
 export const unheldWarning = (pins: number): string =>
-  `warning: no grace period for ${countOf(pins, 'pin')}: the content is on Go peers or earlier releases, which free it at once`
+  `warning: no grace period for ${countOf(pins, 'pin')}: the content is on peers running Go or an earlier release, which release it immediately`
 
 export const undoHint = (operation: string): string =>
-  `To bring back the removed and changed pins: ipfs-cluster-ctl undo ${visible(operation)}`
+  `To restore the removed and changed pins: ipfs-cluster-ctl undo ${escapeForTerminal(operation)}`

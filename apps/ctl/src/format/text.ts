@@ -16,10 +16,13 @@ import {
 } from '@cluster/interface'
 import { countOf, humanBytes, relativeTime } from './human.ts'
 import { sizeAndReplicasText, sizeText } from './replicas.ts'
-import { statusWord } from './status-word.ts'
+import { statusLabel } from './status-label.ts'
 import { localTime, rfc3339 } from './time.ts'
 
-/** Texts for people. Apart from colours and appended fields they are those of Go. None has a line break at its end. */
+/**
+ * Human-readable output. It matches Go's, apart from colours and appended fields. None of these strings ends in a
+ * newline.
+ */
 
 export function peerText(peer: PeerInfo): string {
   if (peer.error !== '') return `${peer.id} | ERROR: ${peer.error}`
@@ -40,16 +43,16 @@ export function statusText(info: GlobalPinInfo): string {
     const error = status.error === '' ? '' : `: ${status.error}`
     const attempts = `Attempts: ${status.attemptCount} | Priority: ${status.priorityPin}`
     lines.push(
-      `    > ${(status.peername || peer).padEnd(20)} : ${statusWord(status.status)}${error} | ${rfc3339(status.timestamp)} | ${attempts}`,
+      `    > ${(status.peername || peer).padEnd(20)} : ${statusLabel(status.status)}${error} | ${rfc3339(status.timestamp)} | ${attempts}`,
     )
   }
-  // A line of its own, so that scripts still match each line of Go's format.
+  // Use a separate line, so that scripts still match every line of Go's format.
   const more = sizeAndReplicasText(info)
   if (more !== '') lines.push(`    ${more}`)
   return lines.join('\n')
 }
 
-const depthWord = (depth: number): string => {
+const depthLabel = (depth: number): string => {
   if (depth === 0) return 'Direct'
   return depth < 0 ? 'Recursive' : `Recursive-${depth}`
 }
@@ -64,7 +67,7 @@ export function pinText(pin: SizedPin): string {
   const added = isUnsetTime(pin.timestamp) ? 'unknown' : localTime(pin.timestamp)
   return (
     `${pin.cid} | ${pin.name} | ${type} | Repl. Factor: ${factor} | Allocations: ${allocations} | ` +
-    `${depthWord(pin.maxDepth)} | Metadata: ${Object.keys(pin.metadata).length > 0 ? 'yes' : 'no'} | ` +
+    `${depthLabel(pin.maxDepth)} | Metadata: ${Object.keys(pin.metadata).length > 0 ? 'yes' : 'no'} | ` +
     `Exp: ${expires} | Added: ${added}${pin.size === undefined ? '' : ` | ${sizeText(pin.size)}`}`
   )
 }
@@ -76,7 +79,9 @@ export function metricText({ peer, name, value, weight, expire }: Metric, nowMs:
   return `${peer} | ${name}: ${shown} | Expires in: ${relativeTime(millisOf(expire), nowMs)}`
 }
 
-/** The value of these alerts is a sentence. That of Go's alerts is the last value of a metric, and is not printed. */
+/**
+ * The value of these alerts is an explanation, and is printed. For Go's alerts it is the last metric value, and is not.
+ */
 const EXPLAINED: ReadonlySet<string> = new Set(['too_few_copies', 'pins_unavailable', 'no_space', 'shared_ipfs'])
 
 export function alertText({ peer, name, value, expire, triggeredAt }: Alert, nowMs: number): string {

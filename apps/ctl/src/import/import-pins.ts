@@ -1,30 +1,32 @@
 import { type CidText, type Pin, PinType } from '@cluster/interface'
 import { guarded, inParallel } from './calls.ts'
 import type { Read } from './exported-pins.ts'
-import { improvement, optionsOf } from './merge.ts'
-import { digestOf, type Progress, skipReason, THE_SOURCE, whyNot } from './progress.ts'
+import { mergedOptions, optionsOf } from './merge.ts'
+import { digestOf, type Progress, skipReason, THE_SOURCE, unsupportedReason } from './progress.ts'
 import { Target, type TargetClient } from './target.ts'
 
 export interface ImportDeps {
   readonly client: TargetClient
   readonly source: { pins(): AsyncIterable<Read<Pin>> }
   readonly dryRun: boolean
-  /** The source is read repeatedly. Only pins that have changed in it since the last time are compared. */
+  /** The source is read repeatedly, and only pins that changed since the previous pass are compared. */
   readonly isFollowing: boolean
   /** Milliseconds since the unix epoch. */
   now(): number
 }
 
 /**
- * Imports the pins of a source into a running cluster, and removes nothing. The pins of the source, which may be
- * millions, are never in memory together.
+ * Imports the pins of a source into a running cluster, and removes nothing. The pins are streamed, since there may be
+ * millions.
  */
 export class Importer {
   readonly #deps: ImportDeps
   readonly #target: Target
-  /** The last pin in work for each CID. If a source has a CID twice, the second must wait for the first. */
-  readonly #busy = new Map<CidText, Promise<void>>()
-  /** The CIDs of a followed source. A CID has the digest of its pin if the pin needs no other try. */
+  /**
+   * The latest in-flight request for each CID. If a source lists a CID twice, the second request waits for the first.
+   */
+  readonly #inFlight = new Map<CidText, Promise<void>>()
+  /** The CIDs of a followed source, each with the digest of its pin unless the pin needs to be retried. */
   #seen = new Map<CidText, string | undefined>()
   #seenBefore: ReadonlyMap<CidText, string | undefined> = new Map()
 
@@ -33,35 +35,36 @@ export class Importer {
     this.#target = new Target(deps.client, deps.dryRun)
   }
 
-  /** Rejects with an error of the API if all further pins would fail, too, or with an error of the source. */
+  /** Rejects on a source error, or on an API error that would also fail all remaining pins. */
   async run(progress: Progress): Promise<void> {
     this.#seenBefore = this.#seen
     this.#seen = new Map()
     try {
       await inParallel(this.#deps.source.pins(), async (next) => {
         if (next.at !== THE_SOURCE) progress.count('read')
-        if ('value' in next) await this.#inTurn(next.value.cid, () => this.#look(progress, next.at, next.value))
+        if ('value' in next)
+          await this.#serialized(next.value.cid, () => this.#importPin(progress, next.at, next.value))
         else progress.fail(next.at, next.cid, next.why)
       })
     } catch (err) {
-      // The source was read in part. For the other pins, the next run uses what the run before this one has read.
+      // The source was only partly read. Keep the previous pass's state for the pins that were not reached.
       this.#seen = new Map([...this.#seenBefore, ...this.#seen])
       throw err
     }
   }
 
-  async #inTurn(cid: CidText, work: () => Promise<void>): Promise<void> {
-    const before = this.#busy.get(cid)
-    const turn = before === undefined ? work() : before.then(work, work)
-    this.#busy.set(cid, turn)
+  async #serialized(cid: CidText, work: () => Promise<void>): Promise<void> {
+    const before = this.#inFlight.get(cid)
+    const task = before === undefined ? work() : before.then(work, work)
+    this.#inFlight.set(cid, task)
     try {
-      await turn
+      await task
     } finally {
-      if (this.#busy.get(cid) === turn) this.#busy.delete(cid)
+      if (this.#inFlight.get(cid) === task) this.#inFlight.delete(cid)
     }
   }
 
-  async #look(progress: Progress, at: string, pin: Pin): Promise<void> {
+  async #importPin(progress: Progress, at: string, pin: Pin): Promise<void> {
     const { isFollowing } = this.#deps
     const digest = isFollowing ? digestOf(pin) : undefined
     const isKnown = digest !== undefined && this.#seenBefore.get(pin.cid) === digest
@@ -74,13 +77,13 @@ export class Importer {
   async #pin(progress: Progress, at: string, pin: Pin): Promise<boolean> {
     const { cid, type } = pin
     const before = await this.#target.get(cid)
-    const options = before === undefined ? optionsOf(pin) : improvement(before, pin)
+    const options = before === undefined ? optionsOf(pin) : mergedOptions(before, pin)
     if (options === undefined) progress.count('unchanged')
-    else if (type !== PinType.data && before === undefined) return progress.fail(at, cid, whyNot(pin))
+    else if (type !== PinType.data && before === undefined) return progress.fail(at, cid, unsupportedReason(pin))
     else {
-      const made = await this.#target.pin(cid, options)
+      const result = await this.#target.pin(cid, options)
       progress.count(before === undefined ? 'pinned' : 'improved')
-      await progress.observer.onChange(before === undefined ? 'added' : 'changed', made)
+      await progress.observer.onChange(before === undefined ? 'added' : 'changed', result)
     }
     return true
   }

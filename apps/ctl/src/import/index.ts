@@ -1,6 +1,6 @@
-/** The entry point of `pin import`. Other commands do without the libraries of these modules. */
+/** The entry point of `pin import`, loaded lazily so that other commands do not load its dependencies. */
 export { Importer } from './import-pins.ts'
 export { Mirror } from './mirror.ts'
 export { Progress } from './progress.ts'
 export { Report } from './report.ts'
-export { openSource, placedPins } from './source.ts'
+export { openSource, withLocalAllocations } from './source.ts'

@@ -4,11 +4,11 @@ import { parse } from 'csv-parse'
 import { cidArgument } from '../arguments.ts'
 import { type Read, toPin } from './exported-pins.ts'
 
-/** Characters of a row. A quotation mark without its partner would otherwise take the rest of the file for one cell. */
+/** Maximum row length. Without it, an unmatched quote would turn the rest of the file into one cell. */
 const ROW_MAX = 64 * 1024
 const METADATA = 'metadata.'
-const TEXTS = ['cid', 'name', 'mode', 'expire_at']
-const NUMBERS = ['replication_factor_min', 'replication_factor_max']
+const STRING_COLUMNS = ['cid', 'name', 'mode', 'expire_at']
+const NUMBER_COLUMNS = ['replication_factor_min', 'replication_factor_max']
 /** What `ipfs pin ls` prints after a CID. */
 const KINDS = ['recursive', 'direct', 'indirect']
 
@@ -20,21 +20,21 @@ export const isCid = (cell: string): boolean => {
   }
 }
 
-/** Also true for a row whose CID is damaged: it must not be taken for titles. */
+/** Also true for a row with a mistyped CID, which must not be mistaken for a header. */
 const isPin = (row: readonly string[]): boolean => row.some((cell) => isCid(cell) || cidTypoHint(cell) !== undefined)
 
-/** The character between the cells. Spreadsheets use the delimiter of their locale, and `ipfs pin ls` a space. */
+/** Detects the cell delimiter. Spreadsheets use that of their locale, and `ipfs pin ls` uses a space. */
 function delimiterOf(start: string): string {
   const lines = start.split(/\r?\n|\r/)
   const first = lines.find((line) => isPin(line.split(/[\s,;"]+/))) ?? ''
   return /[,;\t]/.exec(first.replaceAll(/"[^"]*"/g, ''))?.[0] ?? ' '
 }
 
-const titleOf = (cell: string): string => cell.toLowerCase().replaceAll(/[\s-]+/g, '_')
+const headerOf = (cell: string): string => cell.toLowerCase().replaceAll(/[\s-]+/g, '_')
 
 /**
- * Yields the pins of a text with a CID in each line, or of a table. `start` is how the text begins. `warn` is told of
- * columns that are not read.
+ * Yields the pins in a table or in a list with one CID per line. `start` is the beginning of the input. Ignored columns
+ * are reported to `warn`.
  */
 export async function* listedCids(
   chunks: AsyncIterable<Uint8Array>,
@@ -46,53 +46,55 @@ export async function* listedCids(
     ...{ max_record_size: ROW_MAX, record_delimiter: ['\r\n', '\n', '\r'], relax_column_count: true },
     ...{ relax_quotes: true, skip_empty_lines: true, skip_records_with_empty_values: true, trim: true },
   })
-  let titles: readonly string[] = []
+  let headers: readonly string[] = []
   let isTable: boolean | undefined
   for await (const { record, info } of Readable.from(chunks, { objectMode: false }).compose(parser)) {
     const row: readonly string[] = record
     if (isTable === undefined) {
       if (!isPin(row)) {
-        // There may be other lines above and below the titles.
-        if (!titles.includes('cid')) titles = row.map(titleOf)
+        // The header row may have other lines above and below it.
+        if (!headers.includes('cid')) headers = row.map(headerOf)
         continue
       }
-      isTable = titles.length > 0
-      const unread = titles.filter((title, i) => !isRead(title) && !isCid(row[i] ?? ''))
-      if (unread.length > 0) warn(`these columns are not read: ${unread.join(', ')}`)
+      isTable = headers.length > 0
+      const ignored = headers.filter((header, i) => !isKnownColumn(header) && !isCid(row[i] ?? ''))
+      if (ignored.length > 0) warn(`ignoring unknown columns: ${ignored.join(', ')}`)
     }
-    if (row[1] !== 'indirect') yield pinOf(row, isTable ? titles : undefined, `line ${info.lines}`)
+    if (row[1] !== 'indirect') yield pinOf(row, isTable ? headers : undefined, `line ${info.lines}`)
   }
 }
 
-const isRead = (title: string): boolean =>
-  title === '' || TEXTS.includes(title) || NUMBERS.includes(title) || title.startsWith(METADATA)
+const isKnownColumn = (header: string): boolean =>
+  header === '' || STRING_COLUMNS.includes(header) || NUMBER_COLUMNS.includes(header) || header.startsWith(METADATA)
 
-function pinOf(row: readonly string[], titles: readonly string[] | undefined, at: string): Read<Pin> {
-  const named = titles?.indexOf('cid') ?? -1
+function pinOf(row: readonly string[], headers: readonly string[] | undefined, at: string): Read<Pin> {
+  const named = headers?.indexOf('cid') ?? -1
   const cid = row[named < 0 ? Math.max(row.findIndex(isCid), 0) : named]
   try {
     if (row.some((cell) => cell.includes('\ufffd'))) throw notUtf8()
-    const fields = titles === undefined ? plainFields(row) : titledFields(row, titles)
+    const fields = headers === undefined ? plainFields(row) : fieldsByHeader(row, headers)
     return { at, value: toPin({ ...fields, cid }) }
   } catch (err) {
     return { at, cid, why: errorText(err) }
   }
 }
 
-/** Without titles, the name is what follows the CID, or the kind that `ipfs pin ls` has printed. */
+/** Without a header, the name follows the CID, or follows the pin type in the output of `ipfs pin ls`. */
 function plainFields(row: readonly string[]): Record<string, unknown> {
   const [kind = '', ...rest] = row.slice(row.findIndex(isCid) + 1)
   return KINDS.includes(kind) ? { mode: kind, name: rest.join(' ') } : { name: kind }
 }
 
-/** The columns have the names of an export. */
-function titledFields(row: readonly string[], titles: readonly string[]): Record<string, unknown> {
-  const cells = titles.flatMap((title, i): [string, string][] => (row[i] ? [[title, row[i]]] : []))
-  const metadata = cells.filter(([title]) => title.startsWith(METADATA))
+/** The column names are the keys of an export. */
+function fieldsByHeader(row: readonly string[], headers: readonly string[]): Record<string, unknown> {
+  const cells = headers.flatMap((header, i): [string, string][] => (row[i] ? [[header, row[i]]] : []))
+  const metadata = cells.filter(([header]) => header.startsWith(METADATA))
   const numberOf = (text: string) => (/^-?\d+$/.test(text) ? Number(text) : text)
   return {
-    ...Object.fromEntries(cells.filter(([title]) => TEXTS.includes(title))),
-    ...Object.fromEntries(cells.filter(([key]) => NUMBERS.includes(key)).map(([key, text]) => [key, numberOf(text)])),
-    metadata: Object.fromEntries(metadata.map(([title, text]) => [title.slice(METADATA.length), text])),
+    ...Object.fromEntries(cells.filter(([header]) => STRING_COLUMNS.includes(header))),
+    ...Object.fromEntries(
+      cells.filter(([key]) => NUMBER_COLUMNS.includes(key)).map(([key, text]) => [key, numberOf(text)]),
+    ),
+    metadata: Object.fromEntries(metadata.map(([header, text]) => [header.slice(METADATA.length), text])),
   }
 }

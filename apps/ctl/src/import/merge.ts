@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isUnsetTime, modeOfDepth, type Pin, type PinOptions, PinType, type UnixNanos } from '@cluster/interface'
 
-/** The pinset keeps whole seconds. */
+/** The pinset stores times in whole seconds. */
 const wholeSeconds = (time: UnixNanos): UnixNanos => time - (time % 1_000_000_000n)
 
 const later = (a: UnixNanos | undefined, b: UnixNanos | undefined): UnixNanos | undefined => {
@@ -11,7 +11,10 @@ const later = (a: UnixNanos | undefined, b: UnixNanos | undefined): UnixNanos | 
 
 const isEmpty = (metadata: Pin['metadata']): boolean => Object.keys(metadata).length === 0
 
-/** The options of a pin of a source. Its former allocations are preferred, because their IPFS may still have the content. */
+/**
+ * The options for importing a pin. Its previous allocations are preferred, since their IPFS nodes may still have the
+ * content.
+ */
 export const optionsOf = (pin: Pin): PinOptions => ({
   name: pin.name,
   // Old exports have only the depth, and no mode.
@@ -22,15 +25,15 @@ export const optionsOf = (pin: Pin): PinOptions => ({
   userAllocations: pin.userAllocations.length > 0 ? pin.userAllocations : pin.allocations,
   expireAt: isUnsetTime(pin.expireAt) ? undefined : wholeSeconds(pin.expireAt),
   metadata: { ...pin.metadata },
-  // It must not be set: the cluster would copy the options of that other pin.
+  // Must be unset, or the cluster would copy the options of the referenced pin.
   pinUpdate: undefined,
-  // The API refuses an origin without a peer id: no peer can connect to such an address.
+  // The API rejects an origin without a peer ID, since it cannot be dialed.
   origins: pin.origins.filter((origin) => origin.includes('/p2p/')),
 })
 
 /**
- * The options that make a pin of the cluster equal to the pin of the source. Undefined if both are equal already.
- * Replication factors that the source does not know stay, and a recursive pin never becomes a direct one.
+ * The options that make the cluster's pin equal to the source's, or undefined if they are already equal. Replication
+ * factors that the source lacks are kept, and a recursive pin never becomes direct.
  */
 export function replacement(known: Pin, theirs: Pin): PinOptions | undefined {
   if (known.type !== PinType.data) return undefined
@@ -44,11 +47,10 @@ export function replacement(known: Pin, theirs: Pin): PinOptions | undefined {
 }
 
 /**
- * Combines a pin of the cluster with that of a source. The result expires later, is deeper and has more copies,
- * whichever of the two has more. Name, metadata and origins of the cluster's pin are kept, if it has any. Undefined if
- * nothing would change.
+ * Merges the cluster's pin with the source's, taking the later expiry, the greater depth and the higher replication
+ * factors. The cluster's name, metadata and origins are kept if set. Undefined if nothing would change.
  */
-export function improvement(known: Pin, theirs: Pin): PinOptions | undefined {
+export function mergedOptions(known: Pin, theirs: Pin): PinOptions | undefined {
   if (known.type !== PinType.data) return undefined
   const [ours, wanted] = [optionsOf(known), optionsOf(theirs)]
   const everywhere = ours.replicationFactorMin < 0 || wanted.replicationFactorMin < 0
@@ -65,7 +67,7 @@ export function improvement(known: Pin, theirs: Pin): PinOptions | undefined {
   })
 }
 
-/** The new options, or undefined if nothing changes. Which peers are preferred is no change. */
+/** The new options, or undefined if nothing changes. Preferred allocations and shard size are not compared. */
 const changed = (before: PinOptions, after: PinOptions): PinOptions | undefined =>
   isDeepStrictEqual(before, { ...after, userAllocations: before.userAllocations, shardSize: before.shardSize })
     ? undefined

@@ -1,17 +1,20 @@
 import { type BulkChange, type CidText, type Pin, type PinOptions, PinType, pinOf } from '@cluster/interface'
 import type { Read } from './exported-pins.ts'
-import { improvement, optionsOf, replacement } from './merge.ts'
-import { digestOf, type Progress, skipReason, THE_SOURCE, whyNot } from './progress.ts'
+import { mergedOptions, optionsOf, replacement } from './merge.ts'
+import { digestOf, type Progress, skipReason, THE_SOURCE, unsupportedReason } from './progress.ts'
 
-/** How many pins are looked up in the cluster at the same time, and in the source. */
-const LOOKUPS = 64
-const QUESTIONS = 8
-/** How many pins of its list the source is asked about. Some may have been unpinned since. */
-const WITNESSES = 8
+/** Maximum concurrent lookups in the cluster, and in the source. */
+const TARGET_LOOKUPS = 64
+const SOURCE_LOOKUPS = 8
+/**
+ * Number of listed pins to spot-check with the source. More than one, since some may have been unpinned since the
+ * listing.
+ */
+const SPOT_CHECKS = 8
 
 export interface MirrorSource {
   pins(): AsyncIterable<Read<Pin>>
-  /** Asks about one CID. A file cannot be asked. */
+  /** Checks whether the source has a CID. Not available for files. */
   readonly has?: ((cid: CidText) => Promise<boolean>) | undefined
 }
 
@@ -25,27 +28,30 @@ export interface PlanDeps {
   readonly progress: Progress
   /** Unix milliseconds. */
   now(): number
-  /** For a followed source: the digests of the pins that the last run has settled. They are not compared again. */
+  /** For a followed source: the digests of the pins that the previous pass settled. These are not compared again. */
   readonly settled?: ReadonlyMap<CidText, string | undefined> | undefined
 }
 
 export interface PlannedPin {
-  /** Where it is in the source. */
+  /** The pin's location in the source. */
   readonly at: string
   readonly options: PinOptions
   readonly isNew: boolean
-  /** How many later items of the source have the same CID, and add to its options. */
+  /** Number of later items in the source with the same CID that were merged into `options`. */
   readonly merged: number
 }
 
 export interface MirrorPlan {
   readonly pins: ReadonlyMap<CidText, PlannedPin>
   readonly removals: readonly Pin[]
-  /** Every CID of the source. If it is followed, each pin without a failure has its digest. */
+  /** Every CID in the source. When following, each pin that has not failed maps to its digest. */
   readonly listed: Map<CidText, string | undefined>
 }
 
-/** Reads the whole source, and returns what makes the cluster equal to it. Changes nothing. Rejects if reading fails. */
+/**
+ * Reads the whole source and plans the changes that make the cluster equal to it. Changes nothing. Rejects if reading
+ * fails.
+ */
 export async function planMirror(deps: PlanDeps): Promise<MirrorPlan> {
   const { source, target, progress, settled } = deps
   const pins = new Map<CidText, PlannedPin>()
@@ -60,20 +66,20 @@ export async function planMirror(deps: PlanDeps): Promise<MirrorPlan> {
     return { item, digest, skipped, known: skipped ? undefined : await target.get(item.value.cid) }
   }
 
-  /** Returns false if the pin cannot be made. */
+  /** Returns false if the pin cannot be imported. */
   const plan = (at: string, pin: Pin, known: Pin | undefined): boolean => {
     const earlier = pins.get(pin.cid)
     const before = earlier === undefined ? known : pinOf(pin.cid, earlier.options)
-    if (before === undefined && pin.type !== PinType.data) return progress.fail(at, pin.cid, whyNot(pin))
-    // A CID that the source has twice gets the greater of both.
-    const merge = listed.has(pin.cid) ? improvement : replacement
+    if (before === undefined && pin.type !== PinType.data) return progress.fail(at, pin.cid, unsupportedReason(pin))
+    // If the source lists a CID twice, merge the two entries.
+    const merge = listed.has(pin.cid) ? mergedOptions : replacement
     const options = before === undefined ? optionsOf(pin) : merge(before, pin)
     if (options === undefined) progress.count('unchanged')
     else pins.set(pin.cid, { at, options, isNew: known === undefined, merged: earlier ? earlier.merged + 1 : 0 })
     return true
   }
 
-  for await (const items of batches(source.pins(), LOOKUPS)) {
+  for await (const items of batches(source.pins(), TARGET_LOOKUPS)) {
     for (const { item, digest, skipped, known } of await Promise.all(items.map(lookUp))) {
       if (item.at !== THE_SOURCE) progress.count('read')
       if ('value' in item) {
@@ -88,30 +94,31 @@ export async function planMirror(deps: PlanDeps): Promise<MirrorPlan> {
     progress.fail(THE_SOURCE, undefined, why)
     return { pins, removals: [], listed }
   }
-  // The source may have been read before it had loaded its pins.
-  if (listed.size === 0) return keepAll('it has no pins, so that none is removed here')
-  if (!isReadable) return keepAll('not all is readable, so that no pin is removed here')
+  // The source may have been read before it finished loading its pins.
+  if (listed.size === 0) return keepAll('the listing is empty, so no pins are removed')
+  if (!isReadable) return keepAll('some items are unreadable, so no pins are removed')
   // IPFS lists the cluster DAG and the shards of sharded content, but not its root.
   const removals = (await Array.fromAsync(target.others(listed))).filter(({ reference = '' }) => !listed.has(reference))
-  const doubt = removals.length > 0 && source.has ? await contradiction(source.has, removals, listed) : undefined
-  return doubt === undefined ? { pins, removals, listed } : keepAll(`${doubt}. No pin is removed here`)
+  const mismatch = removals.length > 0 && source.has ? await contradiction(source.has, removals, listed) : undefined
+  return mismatch === undefined ? { pins, removals, listed } : keepAll(`${mismatch}, so no pins are removed`)
 }
 
-/** A list that was cut off can look complete. Returns why the answers of the source do not confirm its list. */
+/** A truncated listing can look complete, so confirm it with individual lookups. Returns the contradiction, if any. */
 async function contradiction(
   has: (cid: CidText) => Promise<boolean>,
   removals: readonly Pin[],
   listed: ReadonlyMap<CidText, unknown>,
 ): Promise<string | undefined> {
-  for await (const batch of batches(removals, QUESTIONS)) {
+  for await (const batch of batches(removals, SOURCE_LOOKUPS)) {
     const answers = await Promise.all(batch.map(({ cid }) => has(cid)))
     const omitted = batch[answers.indexOf(true)]
-    if (omitted !== undefined) return `it has ${omitted.cid}, which its list of ${listed.size} pins lacks`
+    if (omitted !== undefined)
+      return `a lookup finds ${omitted.cid}, which is missing from the listing of ${listed.size} pins`
   }
-  // A source that has just restarted may deny every pin.
-  const witnesses = [...listed.keys().take(WITNESSES)]
-  for (const cid of witnesses) if (await has(cid)) return undefined
-  return `it does not have ${witnesses[0]}, which is in its list`
+  // A source that has just restarted may report every pin as missing.
+  const sample = [...listed.keys().take(SPOT_CHECKS)]
+  for (const cid of sample) if (await has(cid)) return undefined
+  return `a lookup does not find ${sample[0]}, which is in the listing`
 }
 
 export function* changesOf({ pins, removals }: MirrorPlan): Generator<BulkChange> {

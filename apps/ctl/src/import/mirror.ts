@@ -9,9 +9,9 @@ import type { Progress } from './progress.ts'
 import { Target, type TargetClient } from './target.ts'
 
 const THE_CLUSTER = 'the cluster'
-/** How many of the pins to be removed the question shows. */
+/** Maximum number of removals listed in the confirmation prompt. */
 const EXAMPLES = 10
-/** The answers to a route of the history from Go, from older releases, and from a `ClusterApi` without one (400). */
+/** The statuses returned for a history route by Go peers, older releases, and a `ClusterApi` without history (400). */
 const NO_ROUTE: ReadonlySet<number> = new Set([400, 404, 405, 501])
 
 export interface MirrorDeps {
@@ -20,15 +20,15 @@ export interface MirrorDeps {
   readonly dryRun: boolean
   readonly purges: boolean
   readonly isFollowing: boolean
-  /** Undefined if nobody is to be asked. Only the first run asks: a follower must not stall on a question. */
+  /** Undefined if no confirmation is needed. Only the first pass prompts, so that `--follow` never blocks later. */
   readonly confirm: Confirm | undefined
   /** Unix milliseconds. */
   now(): number
-  /** Prints a line that is no result. */
-  tell(text: string): void
+  /** Prints a diagnostic line. */
+  log(text: string): void
 }
 
-/** Makes the pinset equal to that of a source: reads all of it, makes a plan, pins, and unpins last. */
+/** Makes the pinset equal to a source: reads the whole source, plans the changes, pins, and unpins last. */
 export class Mirror {
   readonly #deps: MirrorDeps
   readonly #target: Target
@@ -42,14 +42,14 @@ export class Mirror {
     this.#settled = deps.isFollowing ? new Map() : undefined
   }
 
-  /** Rejects with an error of the source, before any change, or with an error of the API that concerns all pins. */
+  /** Rejects on a source error, before any change, or on an API error that affects all pins. */
   async run(progress: Progress): Promise<void> {
     const { source, now, dryRun, isFollowing } = this.#deps
     let plan = await planMirror({ source, now, progress, target: this.#target, settled: this.#settled })
     if (progress.tally.failed > 0) plan = withoutRemovals(plan, progress)
-    if (this.#isFirst && !dryRun) await this.#ask(plan)
+    if (this.#isFirst && !dryRun) await this.#confirm(plan)
     this.#isFirst = false
-    // What this run changes is compared again by the next one, unless the change succeeds.
+    // The next pass compares these pins again unless their change succeeds.
     const digests = new Map(isFollowing ? plan.pins.keys().map((cid) => [cid, plan.listed.get(cid)]) : [])
     for (const cid of digests.keys()) plan.listed.set(cid, undefined)
     if (isFollowing) this.#settled = plan.listed
@@ -59,23 +59,23 @@ export class Mirror {
       plan.listed.set(cid, digests.get(cid))
     }
     if (plan.pins.size + plan.removals.length === 0) return
-    if (!dryRun && (await this.#hasHistory(plan))) await this.#applyAtOnce(plan, progress, onPinned)
+    if (!dryRun && (await this.#hasHistory(plan))) await this.#applyInBulk(plan, progress, onPinned)
     else await this.#applyOneByOne(plan, progress, onPinned)
   }
 
-  async #ask({ pins, removals }: MirrorPlan): Promise<void> {
-    const { confirm, tell, purges, isFollowing } = this.#deps
+  async #confirm({ pins, removals }: MirrorPlan): Promise<void> {
+    const { confirm, log, purges, isFollowing } = this.#deps
     if (confirm === undefined || removals.length === 0) return
-    for (const { cid, name } of removals.slice(0, EXAMPLES)) tell(`- ${cid} ${JSON.stringify(name)}`)
-    if (removals.length > EXAMPLES) tell(`  and ${removals.length - EXAMPLES} more, which --dry-run lists`)
+    for (const { cid, name } of removals.slice(0, EXAMPLES)) log(`- ${cid} ${JSON.stringify(name)}`)
+    if (removals.length > EXAMPLES) log(`  and ${removals.length - EXAMPLES} more, which --dry-run lists`)
     await this.#hasHistory({ pins, removals })
-    if (isFollowing) tell('Later removals in the source are followed without a question.')
+    if (isFollowing) log('Later removals in the source are applied without confirmation.')
     const purge = purges ? ', without a grace period for their content' : ''
     if (!(await confirm(`Pin or change ${pins.size}, and unpin ${removals.length}${purge}?`)))
       throw new ClientError('', 'cancelled: nothing was changed')
   }
 
-  /** Warns once if the plan has something to undo, and the cluster cannot. */
+  /** Whether the cluster keeps a history. If not, warns once about a plan that removes or overwrites pins. */
   async #hasHistory({ pins, removals }: Pick<MirrorPlan, 'pins' | 'removals'>): Promise<boolean> {
     try {
       await Array.fromAsync(this.#deps.client.operations({ limit: 1 }))
@@ -85,15 +85,15 @@ export class Mirror {
     }
     if (!this.#hasWarned && (removals.length > 0 || pins.values().some(({ isNew }) => !isNew))) {
       this.#hasWarned = true
-      this.#deps.tell(
+      this.#deps.log(
         'warning: this peer keeps no history, so there is no undo and no grace period for what is unpinned',
       )
     }
     return false
   }
 
-  async #applyAtOnce(plan: MirrorPlan, progress: Progress, onPinned: OnPinned): Promise<void> {
-    const { client, purges, tell } = this.#deps
+  async #applyInBulk(plan: MirrorPlan, progress: Progress, onPinned: OnPinned): Promise<void> {
+    const { client, purges, log } = this.#deps
     const options = { command: 'mirror', purges, maxRemovals: plan.removals.length }
     let operation: string | undefined
     let [steps, pinSteps, unheld] = [0, 0, 0]
@@ -112,15 +112,16 @@ export class Mirror {
       }
     } catch (err) {
       if (steps > 0 || !(err instanceof RestError) || err.status !== 400) throw err
-      // One invalid pin makes the server refuse the whole plan. Single calls name it, and make the other pins.
+      // One invalid pin makes the server reject the whole plan. Individual requests identify it and still apply the
+      // other pins.
       const { failed } = progress.tally
       await this.#applyOneByOne({ ...plan, removals: [] }, progress, onPinned)
       if (progress.tally.failed === failed) throw err
       return void withoutRemovals(plan, progress)
     } finally {
-      if (operation !== undefined) tell(undoHint(operation))
-      else if (progress.tally.unpinned > 0) tell(NOT_RECORDED)
-      if (unheld > 0) tell(unheldWarning(unheld))
+      if (operation !== undefined) log(undoHint(operation))
+      else if (progress.tally.unpinned > 0) log(NOT_RECORDED)
+      if (unheld > 0) log(unheldWarning(unheld))
     }
     // The server does not report a pin that needed no change.
     progress.count('unchanged', plan.pins.values().reduce((sum, { merged }) => sum + 1 + merged, 0) - pinSteps)
@@ -130,9 +131,9 @@ export class Mirror {
     const { failed } = progress.tally
     await inParallel(plan.pins.entries(), ([cid, planned]) =>
       guarded(progress, planned.at, cid, async () => {
-        const made = await this.#target.pin(cid, planned.options)
+        const result = await this.#target.pin(cid, planned.options)
         onPinned(cid, planned)
-        await progress.observer.onChange(planned.isNew ? 'added' : 'changed', made)
+        await progress.observer.onChange(planned.isNew ? 'added' : 'changed', result)
         return true
       }),
     )
@@ -150,10 +151,14 @@ export class Mirror {
 
 type OnPinned = (cid: CidText, planned: PlannedPin) => void
 
-/** A pin that has failed may be the replacement of one that would be removed. */
+/** Drops the removals, since a failed pin may be the replacement for one that would be removed. */
 function withoutRemovals(plan: MirrorPlan, { observer }: Progress): MirrorPlan {
   const { length } = plan.removals
   if (length > 0)
-    observer.onFailure(THE_CLUSTER, undefined, `a pin has failed, so the ${length} that the source lacks stay pinned`)
+    observer.onFailure(
+      THE_CLUSTER,
+      undefined,
+      `a pin failed, so the CIDs missing from the source (${length}) are left pinned`,
+    )
   return { ...plan, removals: [] }
 }

@@ -2,34 +2,34 @@ import { hash } from 'node:crypto'
 import { nanosOf, type Pin, PinType } from '@cluster/interface'
 import { optionsOf } from './merge.ts'
 
-/** The place of a failure that concerns the source as a whole, and none of its items. */
+/** The `at` of a failure that concerns the whole source rather than one item. */
 export const THE_SOURCE = 'the source'
 
-/** The number of pins for each result. Together they are `read`, except for `unpinned`. */
+/** The number of pins with each outcome. All except `unpinned` add up to `read`. */
 export interface Tally {
   read: number
   pinned: number
-  /** The cluster had the pin, which was changed. */
+  /** The pin existed and was changed. */
   improved: number
-  /** The cluster had the pin already, and there was nothing to change. */
+  /** The pin existed and needed no change. */
   unchanged: number
   expired: number
-  /** Shards and cluster DAGs. They belong to another pin, which is counted itself. */
+  /** Shards and cluster DAGs. They belong to a meta pin, which is counted separately. */
   sharded: number
   failed: number
-  /** The cluster had the pin, and the mirrored source has not. */
+  /** The pin was in the cluster but not in the mirrored source. */
   unpinned: number
 }
 
 export interface Observer {
-  /** Called after each single change, or with what would be changed in a dry run. */
+  /** Called after each change, or for each planned change in a dry run. */
   onChange(what: 'added' | 'changed' | 'removed', pin: Pin): Promise<void>
-  /** `at` says where the pin stands in the source. */
+  /** `at` is the pin's location in the source. */
   onFailure(at: string, cid: string | undefined, why: string): void
   onProgress(tally: Readonly<Tally>): void
 }
 
-/** Counts the results of one reading of a source. */
+/** Counts the outcomes of one pass over a source. */
 export class Progress {
   readonly tally: Tally = {
     ...{ read: 0, pinned: 0, improved: 0, unchanged: 0, expired: 0, sharded: 0, failed: 0, unpinned: 0 },
@@ -52,7 +52,7 @@ export class Progress {
   }
 }
 
-/** Tells two states of a pin apart. It takes less memory than the pin. */
+/** A digest for detecting changes to a pin, which takes less memory than the pin itself. */
 export const digestOf = (pin: Pin): string =>
   hash(
     'sha1',
@@ -60,14 +60,14 @@ export const digestOf = (pin: Pin): string =>
     'base64',
   )
 
-/** Why a pin of a source is not imported. `now` is in unix milliseconds. */
+/** Why a pin is skipped, if it is. `now` is in Unix milliseconds. */
 export function skipReason({ expireAt = 0n, type }: Pin, now: number): 'expired' | 'sharded' | undefined {
   if (expireAt !== 0n && expireAt <= nanosOf(now)) return 'expired'
   return type === PinType.clusterDag || type === PinType.shard ? 'sharded' : undefined
 }
 
-export const whyNot = ({ type, cid, name }: Pin): string =>
+export const unsupportedReason = ({ type, cid, name }: Pin): string =>
   type === PinType.meta
-    ? `${name === '' ? 'this content' : JSON.stringify(name)} is sharded, which only an upload can do. If a peer has room for` +
-      ` all of it, run \`ipfs-cluster-ctl pin add ${cid}\`, then this import again for its name and metadata`
-    : 'its type cannot be pinned'
+    ? `${name === '' ? 'this content' : JSON.stringify(name)} is sharded, and shards can only be created by an upload. If a peer has space for` +
+      ` all of it, run \`ipfs-cluster-ctl pin add ${cid}\`, then repeat this import to set its name and metadata`
+    : 'pins of this type cannot be imported'

@@ -8,15 +8,17 @@ import type { Observer, Tally } from './progress.ts'
 const SHOW_EVERY_MS = 100
 const SIGNS = { added: '+', changed: '~', removed: '-' } as const
 
-/** Prints what an import does. */
+/** Prints the progress and results of an import. */
 export class Report implements Observer {
   readonly #out: Output
   readonly #dryRun: boolean
   readonly #line = new StatusLine()
   #shownAt = 0
-  /** The errors of the last reading, and of this one. A source that is followed has the same ones each time. */
-  #toldBefore: ReadonlySet<string> = new Set()
-  #told = new Set<string>()
+  /**
+   * The messages of the previous and the current pass, for deduplication: a followed source repeats the same errors.
+   */
+  #loggedBefore: ReadonlySet<string> = new Set()
+  #logged = new Set<string>()
 
   constructor(out: Output, dryRun: boolean) {
     this.#out = out
@@ -30,7 +32,7 @@ export class Report implements Observer {
   }
 
   readonly onFailure = (at: string, cid: string | undefined, why: string): void =>
-    this.tell(`error on ${at}${cid === undefined ? '' : `, ${cid}`}: ${why}`)
+    this.log(`error on ${at}${cid === undefined ? '' : `, ${cid}`}: ${why}`)
 
   readonly onProgress = (tally: Readonly<Tally>): void => {
     if (performance.now() - this.#shownAt < SHOW_EVERY_MS) return
@@ -38,17 +40,17 @@ export class Report implements Observer {
     this.#line.show(summary(tally, this.#dryRun))
   }
 
-  tell(text: string): void {
+  log(text: string): void {
     this.#line.clear()
-    if (!this.#toldBefore.has(text)) process.stderr.write(`${text}\n`)
-    this.#told.add(text)
+    if (!this.#loggedBefore.has(text)) process.stderr.write(`${text}\n`)
+    this.#logged.add(text)
   }
 
-  /** Call this when the source was read. The first summary is printed in any case, later ones if there was news. */
+  /** Call this after each pass. The first summary is always printed, later ones only if something changed. */
   end(tally: Readonly<Tally>, isFirst: boolean): void {
     this.#line.clear()
-    this.#toldBefore = this.#told
-    this.#told = new Set()
+    this.#loggedBefore = this.#logged
+    this.#logged = new Set()
     const { read, pinned, improved, unpinned } = tally
     if (isFirst ? read === 0 : pinned + improved + unpinned === 0) return
     if (this.#out.isJson) this.#out.json(JSON.stringify(tally))
@@ -62,8 +64,8 @@ function summary(tally: Readonly<Tally>, dryRun: boolean): string {
   const toBe = dryRun ? 'to be ' : ''
   return `${read} read: ${[
     `${pinned} ${toBe}pinned`,
-    `${unchanged} there already and left as they are`,
-    ...optional(improved, `there already and ${toBe}changed`),
+    `${unchanged} unchanged`,
+    ...optional(improved, `${toBe}changed`),
     ...optional(unpinned, `${toBe}unpinned`),
     ...optional(expired, 'expired'),
     ...optional(sharded, 'parts of sharded content'),

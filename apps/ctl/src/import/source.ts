@@ -3,66 +3,69 @@ import { clusterHas, clusterPins, daemonsOf } from './cluster-pins.ts'
 import type { Read } from './exported-pins.ts'
 import { filePins } from './file-pins.ts'
 import { kuboHas, kuboId, kuboPins } from './kubo-pins.ts'
-import { Place } from './place.ts'
+import { RemoteSource } from './remote-source.ts'
 import { serviceHas, servicePins } from './service-pins.ts'
 
 /** Where pins come from. */
 export interface PinSource {
   pins(): AsyncGenerator<Read<Pin>>
-  /** Asks about one CID. A file cannot be asked. */
+  /** Checks whether the source has a CID. Not available for files. */
   readonly has?: (cid: CidText) => Promise<boolean>
-  /** The IPFS daemons that hold the pins, by the ids that the allocations of the pins have for them. */
+  /** Maps the peer IDs in the pins' allocations to the IDs of the IPFS daemons that hold the content. */
   daemons?(): Promise<ReadonlyMap<PeerId, PeerId>>
 }
 
-interface Where {
+interface SourceOptions {
   /** A path, or an address. */
-  readonly place: string
+  readonly location: string
   readonly credentials: string | undefined
-  /** A file is checked for the signs that it is cut off. */
+  /** Checks a file for signs of truncation. */
   readonly mustBeComplete: boolean
-  /** Receives a warning about data of the source that is not read. */
+  /** Receives warnings about source data that is ignored. */
   warn(text: string): void
 }
-type Open = (where: Where) => PinSource
+type Open = (options: SourceOptions) => PinSource
 
 const KINDS: Readonly<Record<string, Open>> = {
-  file: ({ place, warn, mustBeComplete }) => ({ pins: () => filePins(place, warn, mustBeComplete) }),
-  cluster: ({ place, credentials }) => {
-    const cluster = new Place(place, credentials)
+  file: ({ location, warn, mustBeComplete }) => ({ pins: () => filePins(location, warn, mustBeComplete) }),
+  cluster: ({ location, credentials }) => {
+    const cluster = new RemoteSource(location, credentials)
     return {
       pins: () => clusterPins(cluster),
       has: (cid) => clusterHas(cluster, cid),
       daemons: () => daemonsOf(cluster),
     }
   },
-  kubo: ({ place, credentials }) => {
-    const kubo = new Place(place, credentials)
+  kubo: ({ location, credentials }) => {
+    const kubo = new RemoteSource(location, credentials)
     return {
       pins: () => kuboPins(kubo),
       has: (cid) => kuboHas(kubo, cid),
       daemons: async () => new Map([[await kuboId(kubo), await kuboId(kubo)]]),
     }
   },
-  service: ({ place, credentials }) => {
-    const service = new Place(place, credentials)
+  service: ({ location, credentials }) => {
+    const service = new RemoteSource(location, credentials)
     return { pins: () => servicePins(service), has: (cid) => serviceHas(service, cid) }
   },
 }
 
 /** Undefined if there is no such kind. */
-export const openSource = (kind: string, where: Where): PinSource | undefined =>
-  Object.hasOwn(KINDS, kind) ? KINDS[kind]?.(where) : undefined
+export const openSource = (kind: string, options: SourceOptions): PinSource | undefined =>
+  Object.hasOwn(KINDS, kind) ? KINDS[kind]?.(options) : undefined
 
 /**
- * Yields the pins of a source. Their allocations are replaced by the peers of this cluster that use the same IPFS
- * daemons: these have the content already.
+ * Yields the pins of a source, with their allocations mapped to the peers of this cluster that use the same IPFS
+ * daemons, since those already have the content.
  */
-export async function* placedPins(source: PinSource, peers: AsyncIterable<PeerInfo>): AsyncGenerator<Read<Pin>> {
+export async function* withLocalAllocations(
+  source: PinSource,
+  peers: AsyncIterable<PeerInfo>,
+): AsyncGenerator<Read<Pin>> {
   const daemons = await source.daemons?.()
   if (daemons === undefined) return yield* source.pins()
-  const users = new Map((await Array.fromAsync(peers)).map(({ id, ipfs }) => [ipfs.id, id]))
-  const placed = (ids: readonly PeerId[]) => ids.flatMap((id) => users.get(daemons.get(id)) ?? [])
+  const peerOfDaemon = new Map((await Array.fromAsync(peers)).map(({ id, ipfs }) => [ipfs.id, id]))
+  const placed = (ids: readonly PeerId[]) => ids.flatMap((id) => peerOfDaemon.get(daemons.get(id)) ?? [])
   for await (const next of source.pins()) {
     if ('value' in next) {
       const { value: pin } = next

@@ -1,7 +1,7 @@
 import { type CidText, type Pin, type PinOptions, PinType } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 
-/** How many pins are remembered. A peer that answers is never so many pins behind the leader. */
+/** Number of recent pins to remember. A responsive peer never lags this far behind the leader. */
 const RECENT_MAX = 10_000
 const URL_TOO_LONG = 431
 
@@ -9,13 +9,13 @@ export type TargetClient = Pick<RestClient, 'allocation' | 'allocations' | 'pin'
 
 const isMissing = (err: unknown): boolean => err instanceof RestError && err.code === 'PIN_NOT_FOUND'
 
-/** The cluster that gets the pins. In a dry run nothing in it changes. */
+/** The cluster that pins are imported into. A dry run leaves it unchanged. */
 export class Target {
   readonly #client: TargetClient
   readonly #dryRun: boolean
-  /** The CIDs that were pinned last. If the contacted peer is a follower, it may not have these pins yet. */
+  /** The most recently pinned CIDs. If the contacted peer is a follower, it may not have applied them yet. */
   readonly #recent = new Set<CidText>()
-  /** Whether the contacted peer has everything that was pinned before the import. */
+  /** Whether the contacted peer has applied everything that was pinned before the import. */
   #isCaughtUp = false
 
   constructor(client: TargetClient, dryRun: boolean) {
@@ -24,10 +24,10 @@ export class Target {
   }
 
   async get(cid: CidText): Promise<Pin | undefined> {
-    // A consistent read takes as long as a pin, so that it is only done if necessary.
+    // A consistent read takes as long as a write, so use it only when necessary.
     const consistent = !this.#isCaughtUp || this.#recent.has(cid)
     const pin = await this.#read(cid, consistent).catch((err: unknown) => {
-      // With a Go leader there are no consistent reads.
+      // A Go leader does not support consistent reads.
       if (consistent && err instanceof RestError && err.code === 'NO_CONSISTENT_READ') return this.#read(cid, false)
       throw err
     })
@@ -42,10 +42,10 @@ export class Target {
       return pin
     } catch (err) {
       if (!(err instanceof RestError) || err.status !== URL_TOO_LONG) throw err
-      // The former allocations are only a hint, so that the pin can be sent without them.
+      // The previous allocations are only a hint, so retry without them.
       if (options.userAllocations.length > 0) return this.pin(cid, { ...options, userAllocations: [] })
-      const fix = 'raise `max_header_bytes` of `restapi` in the service.json of the peer that is asked'
-      throw new RestError(err.status, `its metadata is longer than the API takes: ${fix}`, err.code, { cause: err })
+      const fix = 'increase `max_header_bytes` under `restapi` in the service.json of the contacted peer'
+      throw new RestError(err.status, `the metadata exceeds the request size limit: ${fix}`, err.code, { cause: err })
     }
   }
 
@@ -56,7 +56,10 @@ export class Target {
     })
   }
 
-  /** Yields the pins whose CID is not in `known`. The parts of sharded content go with their pin. */
+  /**
+   * Yields the pins whose CID is not in `known`. Shards and cluster DAGs are omitted: they are removed with their meta
+   * pin.
+   */
   async *others(known: ReadonlyMap<CidText, unknown>): AsyncGenerator<Pin> {
     for await (const pin of this.#client.allocations(PinType.data | PinType.meta)) if (!known.has(pin.cid)) yield pin
   }
@@ -70,7 +73,7 @@ export class Target {
     }
   }
 
-  /** The next lookup of this CID is a consistent read. */
+  /** Makes the next lookup of this CID a consistent read. */
   remember(cid: CidText): void {
     this.#recent.add(cid)
     const [oldest = cid] = this.#recent

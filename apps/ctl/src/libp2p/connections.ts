@@ -6,42 +6,44 @@ import { ClientError } from '../client-error.ts'
 
 const SECRET_BYTES = 32
 
-/** Reads the value of `--secret`. Undefined for an empty text. Throws ClientError. */
+/** Parses the value of `--secret`. Returns undefined for an empty string. Throws ClientError. */
 export function parseSecret(text = ''): Uint8Array | undefined {
-  const wrong = /[^0-9a-f]/iu.exec(text)?.[0]
-  if (wrong !== undefined) {
-    const codePoint = (wrong.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')
-    throw new ClientError('parsing secret', `encoding/hex: invalid byte: U+${codePoint} '${wrong}'`)
+  const invalid = /[^0-9a-f]/iu.exec(text)?.[0]
+  if (invalid !== undefined) {
+    const codePoint = (invalid.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')
+    throw new ClientError('parsing secret', `encoding/hex: invalid byte: U+${codePoint} '${invalid}'`)
   }
   if (text.length % 2 === 1) throw new ClientError('parsing secret', 'encoding/hex: odd length hex string')
   return text === '' ? undefined : Buffer.from(text, 'hex')
 }
 
-/** The secret in the environment, without white space and quotation marks, which come from files with variables. */
+/** The secret from the environment, without the whitespace and quotes that env files can leave around it. */
 export const secretOf = ({ CLUSTER_SECRET }: NodeJS.ProcessEnv): string | undefined =>
   CLUSTER_SECRET?.replace(/^["'\s]+|["'\s]+$/g, '')
 
-/** Errors that a wrong secret cannot cause: they come before the encryption, or the host has another id than its address. */
-const NOT_OF_SECRET = /ECONNREFUSED|EHOST|ENET|ENOTFOUND|EAI_|DNS|valid addresses|identity/
+/**
+ * Errors that a wrong secret cannot cause: they occur before the handshake, or the peer ID does not match the address.
+ */
+const UNRELATED_TO_SECRET = /ECONNREFUSED|EHOST|ENET|ENOTFOUND|EAI_|DNS|valid addresses|identity/
 
-/** Without the right secret, libp2p only says that it did not understand the other side, or waits until the time is up. */
+/** Adds a hint about the secret. With a wrong secret, libp2p only reports a protocol error or a timeout. */
 function withHint(err: unknown, hasSecret: boolean): unknown {
   const text = errorText(err)
-  if (NOT_OF_SECRET.test(text)) return err
+  if (UNRELATED_TO_SECRET.test(text)) return err
   const hint = hasSecret
-    ? 'is CLUSTER_SECRET that of its cluster?'
-    : 'does its cluster have a secret? Set CLUSTER_SECRET'
+    ? 'does CLUSTER_SECRET match the secret of the cluster?'
+    : 'if the cluster has a secret, set CLUSTER_SECRET'
   return new Error(`${text}: ${hint}`)
 }
 
-/** Opens streams to peers. The libp2p host is loaded and started only for the first stream. */
+/** Opens streams to peers. The libp2p host is loaded and started lazily, for the first stream. */
 export class Libp2pConnections {
   readonly #secret: Uint8Array | undefined
   #dialer: Promise<Libp2pDialer> | undefined
 
   constructor(secret: Uint8Array | undefined) {
     if (secret !== undefined && secret.length !== SECRET_BYTES)
-      throw new ClientError('parsing secret', `it has ${secret.length} bytes, a cluster secret ${SECRET_BYTES}`)
+      throw new ClientError('parsing secret', `expected ${SECRET_BYTES} bytes, got ${secret.length}`)
     this.#secret = secret
   }
 
@@ -55,7 +57,7 @@ export class Libp2pConnections {
 
   /** Stops the host. Otherwise it would keep the process running. */
   async close(): Promise<void> {
-    // If the host could not start, the caller has already got the error.
+    // If the host failed to start, the caller has already received the error.
     const dialer = await this.#dialer?.catch(() => undefined)
     await dialer?.close()
   }

@@ -3,14 +3,14 @@ import { ROUTES } from '@cluster/rest-api/contract'
 import { BaseCommand } from '../base-command.ts'
 
 export class ConfigReloadCommand extends BaseCommand {
-  static override summary = 'Let the contacted peer read its service.json again'
+  static override summary = 'Reload the service.json of the contacted peer'
   static override description = `
-This command tells what the peer goes on with, and what needs a restart. A file
-with a mistake changes nothing.
+This command prints which changes were applied and which need a restart. If the
+file is invalid, nothing changes.
 
-Users and CORS of the APIs, certificates, replication factors, intervals and tags
-can change while a peer runs. "ipfs-cluster-service config check" looks at a file
-before.`
+API users, CORS settings, certificates, replication factors, intervals and tags can
+be changed at run time. Use "ipfs-cluster-service config check" to validate the
+file first.`
 
   async run(): Promise<void> {
     const { flags } = await this.parse(ConfigReloadCommand)

@@ -6,7 +6,7 @@ import { BaseCommand } from '../base-command.ts'
 export class HealthMetrics extends BaseCommand {
   static override summary = 'List latest metrics logged by this peer'
   static override description = `
-This commands displays the latest valid metrics of the given type logged by this
+This command displays the latest valid metrics of the given type logged by this
 peer for all current cluster peers.
 
 If no argument is provided, the command retrieves all currently existing metric

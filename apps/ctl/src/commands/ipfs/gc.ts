@@ -9,7 +9,7 @@ export class IpfsGc extends BaseCommand {
 This command will instruct current Cluster peers to run "repo gc" on their
 respective IPFS daemons, one after the other.
 
-With the --local flag only the contacted peer does.`
+With --local, it runs only on the contacted peer.`
   static override flags = { local: Flags.boolean({ description: 'run operation only on the contacted peer' }) }
 
   async run(): Promise<void> {

@@ -3,14 +3,14 @@ import { ROUTES } from '@cluster/rest-api/contract'
 import { BaseCommand } from '../base-command.ts'
 
 export class LogLevel extends BaseCommand {
-  static override summary = 'print or change what the peer logs'
+  static override summary = 'print or change the log levels of the contacted peer'
   static override description = `
-Without an argument this command prints from which level on the asked peer writes log
-lines: first for all its parts, then for single ones. With an argument it changes them,
-until the next start of the peer:
+Without an argument, this command prints the log levels of the contacted peer: first
+the global level, then those of individual components. With an argument, it changes
+them until the peer restarts:
 
 $ ipfs-cluster-ctl log level info,pintracker:debug`
-  static override argsUsage = '[LEVEL | PART:LEVEL,...]'
+  static override argsUsage = '[LEVEL | COMPONENT:LEVEL,...]'
   static override args = { levels: Args.string() }
 
   async run(): Promise<void> {

@@ -3,14 +3,14 @@ import type { PeerDrain } from '@cluster/interface'
 import { ROUTES } from '@cluster/rest-api/contract'
 import { eachArgument, peerArgument } from '../../arguments.ts'
 import { ClientError } from '../../client-error.ts'
+import { escapeStrings } from '../../format/escape.ts'
 import { countOf } from '../../format/human.ts'
 import { stuckText } from '../../format/replicas.ts'
-import { allVisible } from '../../format/visible.ts'
 import { type ProgressView, WATCH_HELP, watch } from '../../watch.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class PeersDrain extends BaseCommand {
-  static override summary = 'move the pins of a peer to others'
+  static override summary = 'move the pins of a peer to other peers'
   static override description = `
 This command marks a peer as draining, and waits until other peers hold its pins. The
 peer stays in the cluster, and gets no new pins until --undo. Pins with replication
@@ -20,8 +20,8 @@ ${WATCH_HELP}`
   static override argsUsage = '<peer ID> [peer ID 2]...'
   static override args = { peer: Args.string() }
   static override flags = {
-    undo: Flags.boolean({ description: 'let the peer get new pins again; also cancels a pending "peers rm"' }),
-    force: Flags.boolean({ description: 'drain it even if too few peers are left for some pins, which then stay' }),
+    undo: Flags.boolean({ description: 'allow new allocations to the peer again; also cancels a pending "peers rm"' }),
+    force: Flags.boolean({ description: 'drain even if too few peers remain; the affected pins stay on the peer' }),
     'dry-run': Flags.boolean({ description: 'only print how many pins would move' }),
   }
 
@@ -35,24 +35,24 @@ ${WATCH_HELP}`
       if (undo) return client.peerUndrain(peer)
       const progress = client.peerDrain(peer, { isForced, isDryRun })
       if (isDryRun) return out.stream(progress, ROUTES.drain.answer.codec, planText)
-      process.stderr.write(`${summaryText(allVisible(await watch(progress, VIEW)))}\n`)
+      process.stderr.write(`${summaryText(escapeStrings(await watch(progress, VIEW)))}\n`)
     })
   }
 }
 
 const VIEW: ProgressView<PeerDrain> = {
-  line: ({ moved, pending }) => `${countOf(moved, 'pin')} given to other peers, ${pending} still needed on this one`,
+  line: ({ moved, pending }) => `${countOf(moved, 'pin')} reallocated, ${pending} still needed on this peer`,
   notices: ({ stuck }) => [stuckText(stuck)],
   isFinal: ({ pending }) => pending === 0,
 }
 
 const stayingLines = ({ short, why, everywhere }: PeerDrain): readonly string[] => [
-  ...(everywhere > 0 ? [`stay, since all peers hold them: ${countOf(everywhere, 'pin')}`] : []),
-  ...(short > 0 ? [`stay, since no other peer can take them: ${countOf(short, 'pin')}. ${why}`.trimEnd()] : []),
+  ...(everywhere > 0 ? [`not moved (allocated to all peers): ${countOf(everywhere, 'pin')}`] : []),
+  ...(short > 0 ? [`not moved (no other peer can take them): ${countOf(short, 'pin')}. ${why}`.trimEnd()] : []),
 ]
 
 const planText = (plan: PeerDrain): string =>
   [`would move to other peers: ${countOf(plan.pending, 'pin')}`, ...stayingLines(plan)].join('\n')
 
 const summaryText = (last: PeerDrain): string =>
-  [`given to other peers: ${countOf(last.moved, 'pin')}`, ...stayingLines(last)].join('\n')
+  [`reallocated to other peers: ${countOf(last.moved, 'pin')}`, ...stayingLines(last)].join('\n')

@@ -5,16 +5,16 @@ import { ClientError } from '../../client-error.ts'
 import { BaseCommand } from '../base-command.ts'
 
 export class PeersMaintenance extends BaseCommand {
-  static override summary = 'say that a peer may be away for a while'
+  static override summary = 'start a maintenance window for a peer'
   static override description = `
-For this time the pins of the peer stay with it while it is off, and there are no alerts
-about it. Afterwards a peer that is still off counts as failed. Writes need a majority
-of the peers all the same.`
+During the window, the peer can be offline without its pins being reallocated and
+without raising alerts. A peer that is still offline afterwards counts as failed.
+Writes still need a quorum of the peers.`
   static override argsUsage = '<peer ID>'
   static override args = { peer: Args.string() }
   static override flags = {
-    for: Flags.string({ default: '2h', description: 'how long, such as 30m or 1h30m; up to 720h' }),
-    undo: Flags.boolean({ description: 'end it now' }),
+    for: Flags.string({ default: '2h', description: 'duration, such as 30m or 1h30m (maximum 720h)' }),
+    undo: Flags.boolean({ description: 'end the maintenance window now' }),
   }
 
   async run(): Promise<void> {

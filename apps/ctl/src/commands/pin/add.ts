@@ -20,7 +20,7 @@ export class PinAdd extends BaseCommand {
   static override description = `
 This command tells IPFS Cluster to start managing a CID. Depending on the
 pinning strategy, this will trigger IPFS pin requests. The CID will become part
-of the Cluster's state and will tracked from this point.
+of the Cluster's state and will be tracked from this point.
 
 When the request has succeeded, the command returns the status of the CID in the
 cluster and should be part of the list offered by "pin ls".
@@ -34,8 +34,8 @@ comma-separated list of peer IDs on which we want to pin. Peers in allocations
 are prioritized over automatically-determined ones, but replication factors
 would still be respected.
 
-With --dry-run nothing is pinned: the command prints the pin as it would be, with
-the peers that would be chosen, or the error that it would end with.`
+With --dry-run nothing is pinned: the command prints the resulting pin with its
+allocations, or the error that the request would fail with.`
   static override argsUsage = '<CID|Path> [CID2|Path2]...'
   static override args = { path: Args.string() }
   static override flags = {
@@ -49,7 +49,7 @@ the peers that would be chosen, or the error that it would end with.`
       default: '',
       description: 'Comma-separated multiaddresses, with /p2p/<id>, of IPFS peers that have the content',
     }),
-    'dry-run': Flags.boolean({ description: 'Print the pin that this would make, and pin nothing' }),
+    'dry-run': Flags.boolean({ description: 'Print the resulting pin without pinning anything' }),
     mode: Flags.string({ default: 'recursive', description: 'Select a way to pin: recursive or direct' }),
     ...statusFlags,
   }

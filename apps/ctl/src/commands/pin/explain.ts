@@ -8,10 +8,10 @@ import { BaseCommand } from '../base-command.ts'
 export class PinExplain extends BaseCommand {
   static override summary = 'Explain why an item is, or is not, pinned'
   static override description = `
-This command shows, for every peer, whether the item is allocated to it and why,
-its status, whether that peer has it in its pinset, how its IPFS pins it, how far
-the work on it is (place in the queue, attempts, blocks, last error, next attempt),
-and if something is wrong, the one likely cause and what to do about it.`
+For every peer, this command shows whether and why the item is allocated to it, its
+status, whether it is in that peer's pinset, how it is pinned in IPFS, and the
+progress of pinning (queue position, attempts, blocks, last error, next attempt).
+If something is wrong, it also shows the most likely cause and a fix.`
   static override argsUsage = '<CID> [CID2]...'
   static override args = { cid: Args.string() }
   static override flags = { ...consistentFlag }

@@ -43,11 +43,11 @@ information about the pins, use "status".`
 }
 
 /**
- * The words may be in capitals, as lists show them. Unknown ones are ignored, as in Go, but a filter with only unknown
- * words is an error.
+ * Type names are case-insensitive, since listings show them in uppercase. Unknown names are ignored, as in Go, but a
+ * filter with only unknown names is an error.
  */
 function filterOf(text: string): number {
-  const bits = text.split(',').reduce((sum, word) => sum | (pinTypeOf(word.trim().toLowerCase()) ?? 0), 0)
+  const bits = text.split(',').reduce((sum, name) => sum | (pinTypeOf(name.trim().toLowerCase()) ?? 0), 0)
   if (bits === 0) throw new ClientError('parsing filter flag', `invalid filter name: ${text}`)
   return (bits & PinType.all) === PinType.all ? PinType.all : bits
 }

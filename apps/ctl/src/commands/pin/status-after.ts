@@ -6,10 +6,10 @@ import { settledStatus, type WaitOptions, waitForStatus } from '../../wait.ts'
 import type { Session } from '../base-command.ts'
 
 export interface StatusAfter {
-  /** The codec for the pin in the answer. */
+  /** The codec for the pin in the response. */
   codec: Codec<Pin>
   target: WaitOptions['target']
-  /** The limit if no flag sets one. */
+  /** The default for `--wait-limit`. */
   defaultLimit: number
   flags: { 'no-status': boolean; wait: boolean; 'wait-limit': number; 'wait-timeout': number }
 }
@@ -22,13 +22,13 @@ export async function printAfter(
 ) {
   const limit = flags['wait-limit'] || defaultLimit
   const options = { cid: pin.cid, target, limit, timeoutMs: flags['wait-timeout'] }
-  const waited = flags.wait ? await waitVisibly(client, options) : undefined
+  const waited = flags.wait ? await waitWithProgress(client, options) : undefined
   if (flags['no-status']) out.value(pin, codec, pinText)
   else out.value(waited ?? (await settledStatus(client, options)), ROUTES.statusAll.answer.codec, statusText)
 }
 
 /** Waits, and shows the progress on a terminal. */
-export async function waitVisibly(client: Session['client'], options: WaitOptions) {
+export async function waitWithProgress(client: Session['client'], options: WaitOptions) {
   const line = new StatusLine()
   const onProgress = (reached: number, wanted: number) =>
     line.show(`${options.target} on ${reached} of ${wanted} peers`)

@@ -12,10 +12,10 @@ export class PinUpdate extends BaseCommand {
 This command will add a new pin to the cluster taking all the options from an
 existing one, including name. This means that the new pin will bypass the
 allocation process and will be allocated to the same peers as the existing one.
-The existing pin stays. If the new item is pinned already, its pin keeps what it
-has more of: depth, lifetime and copies.
+The existing pin is kept. If the new item is already pinned, it keeps the greater
+depth, the later expiry and the higher replication factors of the two pins.
 
---name and --expire-in replace those of the existing pin.`
+--name and --expire-in override the options of the existing pin.`
   static override argsUsage = '<existing-CID> <new-CID|Path>'
   static override args = { from: Args.string(), to: Args.string() }
   static override flags = {

@@ -2,16 +2,16 @@ import { errorText } from '@cluster/interface'
 import { createNodeTransport, parseHost, type TransportResponse } from '@cluster/rest-api/client'
 import { ClientError } from '../client-error.ts'
 
-/** Without a limit, a host that has vanished would hold the import forever. */
-const SILENCE_MS = 120_000
+/** Idle timeout. Without it, a host that has disappeared would block the import forever. */
+const IDLE_TIMEOUT_MS = 120_000
 const ERROR_MAX = 500
 
-/** The fields of an unchecked value. Empty if the value is not an object. */
+/** The fields of an unvalidated value. Empty if the value is not an object. */
 export const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null ? { ...value } : {}
 
-/** An answer with an error status. */
-export class Refusal extends ClientError {
+/** A response with an error status. */
+export class HttpStatusError extends ClientError {
   readonly status: number
 
   constructor(address: string, status: number, text: string) {
@@ -20,11 +20,11 @@ export class Refusal extends ClientError {
   }
 }
 
-/** A server that pins come from. Its errors are ClientErrors that name its address. */
-export class Place {
+/** An HTTP server that pins are imported from. Its errors are ClientErrors that include its address. */
+export class RemoteSource {
   readonly #address: string
   readonly #headers: Readonly<Record<string, string>>
-  /** Connections are not kept: much later, a server may close one just as the next request is sent. */
+  /** No keep-alive: after a long pause, the server might close a connection just as the next request is sent. */
   readonly #transport = createNodeTransport({ idleConnections: 0 })
 
   /** `credentials` are `user:password`, or a token, which has no colon. */
@@ -37,44 +37,49 @@ export class Place {
     return new ClientError(`reading ${this.#address}`, why)
   }
 
-  /** Yields the bytes of an answer. Rejects if the answer is an error, or ends too early. */
+  /** Yields the response body. Rejects on an error status or a truncated response. */
   async *read(method: 'GET' | 'POST', path: string): AsyncGenerator<Uint8Array> {
     const stop = new AbortController()
     try {
-      const answer = await inTime(stop, this.#send(method, path, stop.signal))
-      const body = answer.body[Symbol.asyncIterator]()
-      for (let next = await inTime(stop, body.next()); !next.done; next = await inTime(stop, body.next())) {
+      const response = await withIdleTimeout(stop, this.#send(method, path, stop.signal))
+      const body = response.body[Symbol.asyncIterator]()
+      for (
+        let next = await withIdleTimeout(stop, body.next());
+        !next.done;
+        next = await withIdleTimeout(stop, body.next())
+      ) {
         yield next.value
       }
-      const errors = answer.trailer('x-stream-error').filter((text) => text !== '')
-      if (errors.length > 0) throw this.fail(`the list is not whole: ${errors.join('; ')}`)
+      const errors = response.trailer('x-stream-error').filter((text) => text !== '')
+      if (errors.length > 0) throw this.fail(`the listing is incomplete: ${errors.join('; ')}`)
     } catch (err) {
       if (err instanceof ClientError) throw err
-      throw this.fail(stop.signal.aborted ? `nothing came for ${SILENCE_MS / 1_000} s` : errorText(err))
+      throw this.fail(stop.signal.aborted ? `no data received for ${IDLE_TIMEOUT_MS / 1_000} s` : errorText(err))
     } finally {
-      // Ends the request if the caller has stopped reading.
+      // Cancels the request if the caller has stopped reading.
       stop.abort()
     }
   }
 
-  /** A whole answer of one JSON value. */
+  /** Reads a whole response as one JSON value. */
   async json(method: 'GET' | 'POST', path: string): Promise<unknown> {
     const text = Buffer.concat(await Array.fromAsync(this.read(method, path))).toString()
     try {
       return JSON.parse(text)
     } catch {
-      throw this.fail(`the answer is not JSON: ${JSON.stringify(text.slice(0, 100))}`)
+      throw this.fail(`the response is not JSON: ${JSON.stringify(text.slice(0, 100))}`)
     }
   }
 
   async #send(method: string, path: string, signal: AbortSignal): Promise<TransportResponse> {
     const endpoint = parseHost(this.#address)
-    if (endpoint.libp2p !== undefined) throw this.fail('name the address of its HTTP API, without /p2p')
-    const answer = await this.#transport({ endpoint, method, path, headers: this.#headers, signal })
-    if (answer.status < 300) return answer
-    const moved = answer.header('location')
-    if (moved !== undefined) throw this.fail(`HTTP status ${answer.status}: use the address it names, ${moved}`)
-    throw new Refusal(this.#address, answer.status, await startOf(answer.body))
+    if (endpoint.libp2p !== undefined) throw this.fail('use the address of its HTTP API, without /p2p')
+    const response = await this.#transport({ endpoint, method, path, headers: this.#headers, signal })
+    if (response.status < 300) return response
+    const location = response.header('location')
+    if (location !== undefined)
+      throw this.fail(`HTTP status ${response.status}: redirected to ${location}; use that address instead`)
+    throw new HttpStatusError(this.#address, response.status, await startOf(response.body))
   }
 }
 
@@ -91,8 +96,8 @@ async function startOf(body: AsyncIterable<Uint8Array>): Promise<string> {
 }
 
 /** Aborts `stop` if the promise takes too long. */
-async function inTime<T>(stop: AbortController, work: Promise<T>): Promise<T> {
-  const timer = setTimeout(() => stop.abort(), SILENCE_MS)
+async function withIdleTimeout<T>(stop: AbortController, work: Promise<T>): Promise<T> {
+  const timer = setTimeout(() => stop.abort(), IDLE_TIMEOUT_MS)
   try {
     return await work
   } finally {

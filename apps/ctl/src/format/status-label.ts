@@ -13,13 +13,13 @@ const COLOURS: Readonly<Partial<Record<TrackerStatus, 'green' | 'yellow' | 'red'
   [TrackerStatus.unexpectedlyUnpinned]: 'red',
 }
 
-/** The name of a status in capitals. It has a colour only on a terminal, because scripts read it, too. */
-export function statusWord(
+/** The name of a status in uppercase. It is coloured only on a terminal, because scripts also parse it. */
+export function statusLabel(
   status: TrackerStatus,
   { isTTY }: Pick<NodeJS.WriteStream, 'isTTY'> = process.stdout,
   env = process.env,
 ): string {
-  const word = STATUS_NAMES[status].toUpperCase()
+  const label = STATUS_NAMES[status].toUpperCase()
   const colour = isTTY && !env.NO_COLOR ? COLOURS[status] : undefined
-  return colour === undefined ? word : styleText(colour, word, { validateStream: false })
+  return colour === undefined ? label : styleText(colour, label, { validateStream: false })
 }
