@@ -18,7 +18,10 @@ export interface PinsetDivergence {
   readonly file?: string | undefined
 }
 
-/** The state of a peer. A `ready` peer is a member, follows a leader, and has applied all commits from before its start. */
+/**
+ * The state of a peer. A `ready` peer is a member, follows a leader, and has applied everything committed before it
+ * started.
+ */
 export interface PeerStatus {
   ready: boolean
   role: PeerRole

@@ -1,4 +1,6 @@
-/** Text form of a CID: v0 as base58btc (`Qm…`), v1 as base32 (`b…`). Always canonical, so equal CIDs are equal strings. */
+/**
+ * A CID as a string: v0 in base58btc (`Qm…`), v1 in base32 (`b…`). Always canonical, so equal CIDs are equal strings.
+ */
 export type CidText = string
 /** Text form of a libp2p peer id: the base58btc multihash (`12D3KooW…`, `Qm…`), never a CID. */
 export type PeerId = string

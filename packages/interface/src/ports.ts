@@ -74,7 +74,7 @@ export interface Consensus {
   addPeer(peer: PeerId, options?: AbortOptions): Promise<void>
   /** Idempotent: succeeds if the peer is not a member. Throws LAST_PEER, QUORUM_NEEDED. */
   rmPeer(peer: PeerId, options?: AbortOptions): Promise<void>
-  /** Resolves when this peer has applied everything that was acknowledged before the call. Throws NO_LEADER, CATCHING_UP. */
+  /** Resolves when this peer has applied every write acknowledged before the call. Throws NO_LEADER, CATCHING_UP. */
   readBarrier(options?: AbortOptions): Promise<void>
   /** Voters and non-voters of the latest configuration, sorted. */
   peers(): readonly PeerId[]

@@ -6,7 +6,10 @@ import type { PinFault } from './verify.ts'
 export interface ReplicaCount {
   /** Number of reachable members whose IPFS node holds the pin. */
   readonly confirmed: number
-  /** The minimum replication factor; for factor -1, the number of members. Peers offline for maintenance are deducted. */
+  /**
+   * The minimum replication factor, or the number of members for factor -1. Peers that are offline for maintenance are
+   * deducted.
+   */
   readonly required: number
 }
 

@@ -82,7 +82,7 @@ const digitsAt = (text: string, at: number): number => {
 }
 const ZERO = 48
 
-/** Reads the start of a text, such as `2006-01-02T15:04:05`, as seconds since 1970. */
+/** Parses the leading `2006-01-02T15:04:05` of a timestamp into Unix seconds. */
 const secondsOf = (text: string): number | undefined => {
   if (text[10] !== 'T' || text[13] !== ':' || text[16] !== ':') return undefined
   const [hours, minutes, seconds] = [digitsAt(text, 11), digitsAt(text, 14), digitsAt(text, 17)]
