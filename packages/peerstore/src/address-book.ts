@@ -12,18 +12,18 @@ import { silentLogger } from '@cluster/runtime'
 import { makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
 import { formatPeerstore, parsePeerAddress, parsePeerstore } from './file-format.ts'
 
-/** The limits are there so that no peer can fill the memory of this one. */
+/** These limits keep a remote peer from exhausting our memory. */
 const ADDRESSES_PER_PEER_MAX = 32
-/** How many of these may be DNS names that the peer itself does not announce. */
+/** Maximum DNS addresses kept per peer beyond those that the peer announces itself. */
 const NAMES_PER_PEER_MAX = 8
 const PEERS_MAX = 4096
 
 interface Entry {
-  /** Addresses of the configuration. They are always kept. */
+  /** Addresses from the configuration. Never evicted. */
   readonly permanent: Set<MultiaddrText>
   /** Addresses from the file, from other peers, or from the peer itself. */
   learned: MultiaddrText[]
-  /** The address that has worked last. */
+  /** The address of the last successful dial. */
   preferred?: MultiaddrText
 }
 
@@ -36,8 +36,8 @@ export interface AddressBookOptions {
 }
 
 /**
- * The addresses of other peers, in memory and in the peerstore file. The file is written whenever its content would
- * change, so that a peer that is killed right after joining finds the others again.
+ * The addresses of other peers, in memory and in the peerstore file. Every change is written immediately, so a peer
+ * that is killed right after joining can still find the cluster.
  */
 export class AddressBook implements PeerAddresses {
   readonly #options: AddressBookOptions & { readonly logger: Logger }
@@ -51,7 +51,7 @@ export class AddressBook implements PeerAddresses {
     this.#options = { logger: silentLogger, ...options }
   }
 
-  /** Reads the file. A missing file counts as empty. Lines that are not valid are ignored with a warning. */
+  /** Reads the peerstore file. A missing file counts as empty. Invalid lines are skipped with a warning. */
   async load(permanent: readonly MultiaddrText[] = []): Promise<void> {
     for (const text of permanent) {
       const { peer, address } = parsePeerAddress(text)
@@ -66,7 +66,7 @@ export class AddressBook implements PeerAddresses {
     this.#written = content.toString()
     const { addresses, problems } = parsePeerstore(content)
     for (const { line, text: bad, why } of problems)
-      logger.warn(`${file}:${line}: not an address of a peer, left out: ${bad}`, { why })
+      logger.warn(`${file}:${line}: skipping invalid peer address: ${bad}`, { why })
     for (const { peer, address } of addresses) if (peer !== self) this.#add(peer, address)
   }
 
@@ -79,7 +79,7 @@ export class AddressBook implements PeerAddresses {
       : [...all]
   }
 
-  /** The peers with at least one address, in the order in which they became known. */
+  /** The peers with at least one address, in order of discovery. */
   peers(): readonly PeerId[] {
     return [...this.#peers.keys()]
   }
@@ -88,7 +88,7 @@ export class AddressBook implements PeerAddresses {
     this.#listeners.add(listener)
   }
 
-  /** Adds addresses that others have sent. Invalid addresses are ignored. */
+  /** Adds addresses received from other peers. Invalid addresses are ignored. */
   async learn(addresses: readonly MultiaddrText[]): Promise<void> {
     const { self, logger } = this.#options
     const changed = new Set<PeerId>()
@@ -97,16 +97,13 @@ export class AddressBook implements PeerAddresses {
         const { peer, address } = parsePeerAddress(text)
         if (peer !== self && this.#add(peer, address)) changed.add(peer)
       } catch (err) {
-        logger.debug(`not an address of a peer, left out: ${text}`, { err: errorText(err) })
+        logger.debug(`skipping invalid peer address: ${text}`, { err: errorText(err) })
       }
     }
     await this.#changed(changed)
   }
 
-  /**
-   * Sets the addresses that a peer tells about itself. They replace all addresses that were learned before, except DNS
-   * names.
-   */
+  /** Sets the addresses that a peer announces for itself. They replace all learned addresses except DNS names. */
   async replace(peer: PeerId, addresses: readonly MultiaddrText[]): Promise<void> {
     if (peer === this.#options.self || addresses.length === 0) return
     const entry = this.#entry(peer)
@@ -118,7 +115,7 @@ export class AddressBook implements PeerAddresses {
     await this.#changed(new Set([peer]))
   }
 
-  /** Remembers the address that has worked, so that it is tried first next time. */
+  /** Records the address of a successful dial, so that it is tried first next time. */
   prefer(peer: PeerId, address: MultiaddrText): void {
     const entry = this.#peers.get(peer)
     if (entry !== undefined) entry.preferred = address
@@ -132,13 +129,13 @@ export class AddressBook implements PeerAddresses {
     await this.save()
   }
 
-  /** Sets the members of the cluster. From then on the file has only their addresses. */
+  /** Sets the members of the cluster. From then on, only their addresses are written to the file. */
   async setMembers(members: readonly PeerId[]): Promise<void> {
     this.#members = new Set(members)
     await this.save()
   }
 
-  /** Writes the file if it would change. Each call waits for the ones before it. */
+  /** Writes the file if its content has changed. Calls are serialized. */
   async save(): Promise<void> {
     const write = this.#writing.then(() => this.#write())
     this.#writing = write.catch(() => undefined)
@@ -148,17 +145,17 @@ export class AddressBook implements PeerAddresses {
   #entry(peer: PeerId): Entry | undefined {
     const known = this.#peers.get(peer)
     if (known !== undefined) return known
-    if (this.#peers.size >= PEERS_MAX && !this.#dropStranger()) return undefined
+    if (this.#peers.size >= PEERS_MAX && !this.#evictNonMember()) return undefined
     const entry: Entry = { permanent: new Set(), learned: [] }
     this.#peers.set(peer, entry)
     return entry
   }
 
   /**
-   * Removes a peer that is not a member. In the local network, anybody can announce any number of peers without the
-   * secret, so that the list may be full. False if all peers are members.
+   * Evicts one non-member to make room. The book can fill up because any host on the LAN can announce any number of
+   * peers without the secret. Returns false if no peer can be evicted.
    */
-  #dropStranger(): boolean {
+  #evictNonMember(): boolean {
     const members = this.#members
     if (members === undefined) return false
     for (const [peer, { permanent }] of this.#peers) {

@@ -28,9 +28,9 @@ export interface DialAttempt {
 }
 
 export interface ConnectionsConfig {
-  /** Milliseconds for one address. */
+  /** Dial timeout per address. */
   dialTimeoutMs: number
-  /** The shortest and the longest pause between two attempts to connect to a member that cannot be reached. */
+  /** Minimum and maximum backoff between attempts to reconnect to an unreachable member. */
   retryMinMs: number
   retryMaxMs: number
 }
@@ -45,38 +45,38 @@ export interface ConnectionsDeps {
   logger: Logger
 }
 
-interface Kept {
-  /** How many attempts have failed, or led to a connection that ended soon, one after the other. */
+interface ReconnectState {
+  /** Consecutive attempts that failed or produced a short-lived connection. */
   failures: number
-  /** How many of these connections ended soon. */
-  shortOnes: number
-  /** When the connection was opened, if this was noticed. */
+  /** How many of those were short-lived connections. */
+  shortLived: number
+  /** When the connection was opened, if the event was observed. */
   sinceMs: number
   timer: Timer | undefined
-  /** Since when all attempts fail. Undefined if there is a connection. */
-  awaySinceMs: number | undefined
-  isWarnedOf: boolean
+  /** When dials started failing. Undefined while connected. */
+  unreachableSinceMs: number | undefined
+  hasWarned: boolean
 }
 
-/** A `/dnsaddr` stands for several addresses, which are tried one after the other. So it gets the time of this many. */
-const ADDRESSES_OF_NAME = 5
+/** A `/dnsaddr` resolves to several addresses that are dialed in sequence, so it gets this many dial timeouts. */
+const DNSADDR_TIMEOUT_FACTOR = 5
 
-/** After so many short connections, a warning is logged. A single one may be due to a restart of the peer. */
-const SHORT_ONES_TOLD = 3
+/** Number of short-lived connections that triggers a warning. A single one may just be a restart of the peer. */
+const WARN_AFTER_SHORT_LIVED = 3
 
-/** Milliseconds. A warning is only logged after this time. Before that, the peer may just be restarting. */
+/** How long a peer must be unreachable before a warning is logged. Until then it may just be restarting. */
 const WARN_AFTER_MS = 10_000
 
 /**
- * Keeps a connection to every member, and opens streams to any peer. For a stream it uses an existing connection, or
- * dials the known addresses, or asks the DHT for addresses. It remembers why the last attempt has failed.
+ * Keeps a connection to every member, and opens streams to any peer. A stream reuses an existing connection; otherwise
+ * the known addresses are dialed, then those found in the DHT. The errors of the last failed dial are recorded.
  */
 export class PeerConnections implements Startable {
   readonly #deps: ConnectionsDeps
   readonly #config: ConnectionsConfig
-  readonly #kept = new Map<PeerId, Kept>()
+  readonly #state = new Map<PeerId, ReconnectState>()
   readonly #dialing = new Map<PeerId, Promise<Connection>>()
-  /** Callers that wait until a peer is connected. They also accept a connection that the peer opens. */
+  /** Pending dials, which an inbound connection from the peer also resolves. */
   readonly #awaited = new Map<PeerId, (connection: Connection) => void>()
   readonly #failures = new Map<PeerId, readonly DialAttempt[]>()
   #started = false
@@ -95,7 +95,7 @@ export class PeerConnections implements Startable {
     const { libp2p } = this.#deps
     libp2p.addEventListener('peer:disconnect', this.#onDisconnect)
     libp2p.addEventListener('peer:connect', this.#onConnect)
-    for (const peer of this.#kept.keys()) this.#retryNow(peer)
+    for (const peer of this.#state.keys()) this.#retryNow(peer)
   }
 
   async stop(): Promise<void> {
@@ -103,30 +103,30 @@ export class PeerConnections implements Startable {
     const { libp2p } = this.#deps
     libp2p.removeEventListener('peer:disconnect', this.#onDisconnect)
     libp2p.removeEventListener('peer:connect', this.#onConnect)
-    for (const { timer } of this.#kept.values()) timer?.cancel()
-    this.#kept.clear()
+    for (const { timer } of this.#state.values()) timer?.cancel()
+    this.#state.clear()
     this.#stopping.abort()
     await Promise.allSettled(this.#dialing.values())
   }
 
-  /** Sets the peers that are kept connected. */
+  /** Sets the peers to stay connected to. */
   keep(peers: readonly PeerId[]): void {
     const wanted = new Set(peers.filter((peer) => peer !== this.#deps.libp2p.peerId.toString()))
-    for (const [peer, { timer }] of this.#kept) {
+    for (const [peer, { timer }] of this.#state) {
       if (wanted.has(peer)) continue
       timer?.cancel()
-      this.#kept.delete(peer)
+      this.#state.delete(peer)
       this.#failures.delete(peer)
     }
     for (const peer of wanted) {
-      if (this.#kept.has(peer)) continue
-      this.#kept.set(peer, {
+      if (this.#state.has(peer)) continue
+      this.#state.set(peer, {
         failures: 0,
-        shortOnes: 0,
+        shortLived: 0,
         sinceMs: Number.NEGATIVE_INFINITY,
         timer: undefined,
-        awaySinceMs: undefined,
-        isWarnedOf: false,
+        unreachableSinceMs: undefined,
+        hasWarned: false,
       })
       if (this.#started) this.#retryNow(peer)
     }
@@ -136,22 +136,16 @@ export class PeerConnections implements Startable {
     return this.#connection(peer) !== undefined
   }
 
-  /**
-   * Why the last attempt to connect has failed, for each address. Empty if no address is known. Undefined if no attempt
-   * has failed.
-   */
+  /** The error for each address in the last failed dial. Empty if no address is known, undefined if no dial failed. */
   lastFailure(peer: PeerId): readonly DialAttempt[] | undefined {
     return this.isConnected(peer) ? undefined : this.#failures.get(peer)
   }
 
-  /**
-   * Gives a connection to the peer, and opens one if needed. Throws PEER_UNREACHABLE with an error for each address.
-   */
+  /** Returns a connection to the peer, dialing if needed. Throws PEER_UNREACHABLE with an error for each address. */
   async connect(peer: PeerId, options: AbortOptions = {}): Promise<Connection> {
     const existing = this.#connection(peer)
     if (existing !== undefined) return existing
-    // If the caller has given up already, do not dial: no caller would handle the error, and Node would end the
-    // process.
+    // Do not dial if the caller has already aborted: a failure would be an unhandled rejection and crash the process.
     options.signal?.throwIfAborted()
     let dialing = this.#dialing.get(peer)
     if (dialing === undefined) {
@@ -169,19 +163,18 @@ export class PeerConnections implements Startable {
         ...(options.signal ? { signal: options.signal } : {}),
         maxOutboundStreams: 10_000,
       })
-      this.#foreign.spoke(peer, protocol)
+      this.#foreign.supported(peer, protocol)
       return stream
     } catch (err) {
       if (!(err instanceof Error && err.name === 'UnsupportedProtocolError')) throw err
-      const error = await this.#foreign.refused(peer, protocol)
+      const error = await this.#foreign.unsupported(peer, protocol)
       const attempts = [{ address: connection.remoteAddr.toString(), error }]
       throw new ClusterError('PEER_UNREACHABLE', { peer, attempts }, { cause: err })
     }
   }
 
   /**
-   * Gives the latest connection. If the address of a peer has changed, its earlier connection is dead, but still looks
-   * open.
+   * Returns the newest connection. After a peer changes its address, the old connection is dead but still looks open.
    */
   #connection(peer: PeerId): Connection | undefined {
     return this.#deps.libp2p.getConnections(peerIdFromString(peer)).findLast(({ status }) => status === 'open')
@@ -207,12 +200,12 @@ export class PeerConnections implements Startable {
       return connection
     }
     const own = [...this.#deps.book.addressesOf(peer), ...found].filter((address) => this.#isOwn(address))
-    if (attempts.length === 0) attempts.push(...own.map((address) => ({ address, error: IS_OWN })))
+    if (attempts.length === 0) attempts.push(...own.map((address) => ({ address, error: OWN_ADDRESS_ERROR })))
     this.#failures.set(peer, attempts)
     throw new ClusterError('PEER_UNREACHABLE', { peer, attempts: [...attempts] })
   }
 
-  /** Reads the list of addresses again before each attempt, because new ones may come while an old one hangs. */
+  /** Re-reads the address list before each attempt, because new addresses may arrive while a dial hangs. */
   async #dialEach(
     peer: PeerId,
     addresses: () => readonly MultiaddrText[],
@@ -224,7 +217,7 @@ export class PeerConnections implements Startable {
       // The peer may have opened a connection meanwhile.
       const arrived = this.#connection(peer)
       if (arrived !== undefined) return arrived
-      const timeoutMs = this.#config.dialTimeoutMs * (address.startsWith('/dnsaddr/') ? ADDRESSES_OF_NAME : 1)
+      const timeoutMs = this.#config.dialTimeoutMs * (address.startsWith('/dnsaddr/') ? DNSADDR_TIMEOUT_FACTOR : 1)
       const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(timeoutMs)])
       try {
         const connection = await this.#deps.libp2p.dial(multiaddr(address), { signal })
@@ -238,12 +231,12 @@ export class PeerConnections implements Startable {
     return undefined
   }
 
-  /** libp2p refuses own addresses, too, but its error does not say why. */
+  /** libp2p also refuses to dial our own addresses, but its error does not explain why. */
   #isOwn(address: MultiaddrText): boolean {
     return isAmong(this.#deps.libp2p.getMultiaddrs(), address)
   }
 
-  /** Asks only peers that are connected already. */
+  /** Queries only peers that are already connected. */
   async #findInDht(peer: PeerId): Promise<readonly MultiaddrText[]> {
     const { libp2p, logger } = this.#deps
     if (libp2p.getConnections().length === 0) return []
@@ -252,10 +245,10 @@ export class PeerConnections implements Startable {
       const found = await libp2p.peerRouting.findPeer(peerIdFromString(peer), { signal })
       const addresses = found.multiaddrs.map((address) => withPeerId(address.toString(), peer))
       // A peer on another machine also sends its loopback address, which does not work here.
-      const isTold = libp2p.getConnections().some(({ remoteAddr }) => isLoopback(remoteAddr.toString()))
-      return isTold ? addresses : addresses.filter((address) => !isLoopback(address))
+      const hasLoopbackPeer = libp2p.getConnections().some(({ remoteAddr }) => isLoopback(remoteAddr.toString()))
+      return hasLoopbackPeer ? addresses : addresses.filter((address) => !isLoopback(address))
     } catch (err) {
-      logger.debug(`the DHT does not know ${peer}`, { err: errorText(err) })
+      logger.debug(`${peer} not found in the DHT`, { err: errorText(err) })
       return []
     }
   }
@@ -264,71 +257,71 @@ export class PeerConnections implements Startable {
     const peer = event.detail.toString()
     const connection = this.#connection(peer)
     if (connection?.direction === 'inbound') this.#awaited.get(peer)?.(connection)
-    const kept = this.#kept.get(peer)
-    if (kept === undefined) return
-    kept.sinceMs = this.#deps.clock.monotonic()
-    kept.timer?.cancel()
-    kept.timer = undefined
-    if (kept.awaySinceMs === undefined) return
-    const after = formatGoDuration(Math.round(kept.sinceMs - kept.awaySinceMs))
-    kept.awaySinceMs = undefined
-    kept.isWarnedOf = false
+    const state = this.#state.get(peer)
+    if (state === undefined) return
+    state.sinceMs = this.#deps.clock.monotonic()
+    state.timer?.cancel()
+    state.timer = undefined
+    if (state.unreachableSinceMs === undefined) return
+    const after = formatGoDuration(Math.round(state.sinceMs - state.unreachableSinceMs))
+    state.unreachableSinceMs = undefined
+    state.hasWarned = false
     this.#deps.logger.info(`connected to ${peer}`, { after })
   }
 
   readonly #onDisconnect = (event: CustomEvent<Libp2pPeerId>): void => {
     const peer = event.detail.toString()
-    const kept = this.#kept.get(peer)
-    if (kept === undefined || !this.#started) return
+    const state = this.#state.get(peer)
+    if (state === undefined || !this.#started) return
     const { clock, logger } = this.#deps
-    if (clock.monotonic() - kept.sinceMs >= this.#config.retryMaxMs) {
+    if (clock.monotonic() - state.sinceMs >= this.#config.retryMaxMs) {
       this.#retryNow(peer)
       return
     }
-    this.#retryLater(peer, kept)
-    if (++kept.shortOnes === SHORT_ONES_TOLD)
-      logger.warn(`each connection to ${peer} ends soon after it is made; its log may say why. Trying again`)
+    this.#retryLater(peer, state)
+    if (++state.shortLived === WARN_AFTER_SHORT_LIVED)
+      logger.warn(`connections to ${peer} keep closing right after they open; check that peer's log. Retrying`)
   }
 
   #retryNow(peer: PeerId): void {
-    const kept = this.#kept.get(peer)
-    if (kept === undefined || !this.#started) return
-    kept.failures = 0
-    kept.shortOnes = 0
-    this.#schedule(peer, kept, 0)
+    const state = this.#state.get(peer)
+    if (state === undefined || !this.#started) return
+    state.failures = 0
+    state.shortLived = 0
+    this.#schedule(peer, state, 0)
   }
 
-  #schedule(peer: PeerId, kept: Kept, delayMs: number): void {
-    kept.timer?.cancel()
-    kept.timer = this.#deps.clock.schedule(delayMs, () => {
-      kept.timer = undefined
-      if (this.#kept.get(peer) !== kept || this.isConnected(peer)) return
-      this.connect(peer).catch((err: unknown) => this.#failed(peer, kept, err))
+  #schedule(peer: PeerId, state: ReconnectState, delayMs: number): void {
+    state.timer?.cancel()
+    state.timer = this.#deps.clock.schedule(delayMs, () => {
+      state.timer = undefined
+      if (this.#state.get(peer) !== state || this.isConnected(peer)) return
+      this.connect(peer).catch((err: unknown) => this.#failed(peer, state, err))
     })
   }
 
-  #failed(peer: PeerId, kept: Kept, err: unknown): void {
-    if (!this.#started || this.#kept.get(peer) !== kept) return
-    this.#retryLater(peer, kept)
+  #failed(peer: PeerId, state: ReconnectState, err: unknown): void {
+    if (!this.#started || this.#state.get(peer) !== state) return
+    this.#retryLater(peer, state)
     const { clock, logger } = this.#deps
     const now = clock.monotonic()
-    if (kept.awaySinceMs === undefined) {
-      kept.awaySinceMs = now
-      logger.info(`${errorText(err)}; trying again`)
-    } else if (!kept.isWarnedOf && now - kept.awaySinceMs >= WARN_AFTER_MS) {
-      kept.isWarnedOf = true
-      logger.warn(`${errorText(err)}; trying again`)
+    if (state.unreachableSinceMs === undefined) {
+      state.unreachableSinceMs = now
+      logger.info(`${errorText(err)}; retrying`)
+    } else if (!state.hasWarned && now - state.unreachableSinceMs >= WARN_AFTER_MS) {
+      state.hasWarned = true
+      logger.warn(`${errorText(err)}; retrying`)
     }
   }
 
-  #retryLater(peer: PeerId, kept: Kept): void {
-    kept.failures++
+  #retryLater(peer: PeerId, state: ReconnectState): void {
+    state.failures++
     const { retryMinMs, retryMaxMs } = this.#config
-    const wait = Math.min(retryMaxMs, retryMinMs * 2 ** Math.min(kept.failures - 1, 16))
-    // The random part keeps two peers from dialing each other at the same moments again and again.
-    this.#schedule(peer, kept, wait * (0.75 + this.#deps.random.next() / 2))
+    const wait = Math.min(retryMaxMs, retryMinMs * 2 ** Math.min(state.failures - 1, 16))
+    // Jitter keeps two peers from repeatedly dialing each other at the same moment.
+    this.#schedule(peer, state, wait * (0.75 + this.#deps.random.next() / 2))
   }
 }
 
-const IS_OWN =
-  'this peer itself has that address; if the other one is behind a port mapping, set cluster.announce_multiaddress there'
+const OWN_ADDRESS_ERROR =
+  'this is our own address; if the remote peer is behind a port mapping, set its cluster.announce_multiaddress'

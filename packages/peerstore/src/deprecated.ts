@@ -1,4 +1,4 @@
-/** Former names that the first release exported. They stay importable, but should not be used. */
+/** Deprecated aliases of released names. */
 
 export type {
   /** @deprecated Use `ConnectionsDeps`. */

@@ -5,33 +5,33 @@ import { multiaddr } from '@multiformats/multiaddr'
 
 const PROBE_TIMEOUT_MS = 1_000
 
-/** The reason why a connection failed. A name may have several addresses: then it is the reason of the first one. */
+/** The cause of a failed dial. If a hostname resolved to several addresses, this is the error of the first. */
 export const dialCause = (err: unknown): unknown =>
   err instanceof AggregateError && err.errors.length > 0 ? err.errors[0] : err
 
 /**
- * Explains an error of libp2p so that an operator knows what to do. TypeScript peers tell each other that their secrets
- * differ. With a Go peer, a wrong secret can only be guessed: the port accepts connections, but the encryption fails.
+ * Turns a libp2p dial error into an actionable message. TypeScript peers report a secret mismatch to each other. With a
+ * Go peer it can only be inferred: the port accepts connections, but the encryption handshake fails.
  */
 export async function explainDialError(err: unknown, address: MultiaddrText, timeoutMs: number): Promise<string> {
   const first = dialCause(err)
   if (isClusterError(first, 'SECRET_MISMATCH')) return errorText(first)
   const name = first instanceof Error ? first.name : ''
   const text = errorText(first)
-  if (/ECONNREFUSED/.test(text)) return 'connection refused: nothing listens there'
-  if (/ENOTFOUND|EAI_AGAIN|DNSQueryFailed/.test(text + name)) return `the name does not resolve (${text})`
+  if (/ECONNREFUSED/.test(text)) return 'connection refused: nothing is listening at that address'
+  if (/ENOTFOUND|EAI_AGAIN|DNSQueryFailed/.test(text + name)) return `the hostname does not resolve (${text})`
   if (/EHOSTUNREACH|ENETUNREACH/.test(text)) return 'no route to that host'
   if (name === 'UnexpectedPeerError' || /does not match expected remote identity/.test(text))
-    return 'another peer answers there: its identity has changed, or the address is old'
+    return 'peer ID mismatch: the identity of the peer has changed, or the address is stale'
   if (name === 'NoValidAddressesError' && address.startsWith('/dnsaddr/'))
-    return 'the name has no dnsaddr record of this peer with a TCP address'
-  if (name === 'NoValidAddressesError') return 'no address that can be dialled (only TCP is)'
-  const isLate = name === 'TimeoutError' || name === 'AbortError'
+    return 'the hostname has no dnsaddr record with a TCP address for this peer'
+  if (name === 'NoValidAddressesError') return 'no dialable address (only TCP is supported)'
+  const isTimeout = name === 'TimeoutError' || name === 'AbortError'
   if (await acceptsConnections(address))
-    return isLate
-      ? `it accepts connections, but has not answered within ${timeoutMs} ms: it is busy, or no peer with the same cluster.secret`
-      : 'it accepts connections but not ours: is cluster.secret the same on both peers, and is it a cluster peer?'
-  if (isLate) return `no answer within ${timeoutMs} ms`
+    return isTimeout
+      ? `the port is open, but the handshake timed out after ${timeoutMs} ms: the remote is busy, or is not a peer with the same cluster.secret`
+      : 'the port is open, but the handshake failed: check that it is a cluster peer with the same cluster.secret'
+  if (isTimeout) return `timed out after ${timeoutMs} ms`
   return text
 }
 

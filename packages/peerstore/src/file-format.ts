@@ -9,14 +9,14 @@ export interface PeerAddress {
 }
 
 /**
- * The canonical text of a peer id that libp2p can dial. Throws if it is not the id of a key. `parsePeerId` of
- * `@cluster/interface/forms` takes any multihash, as Go does, and so lets more typing errors pass.
+ * Returns the canonical form of a peer id that libp2p can dial. Throws if the id is not derived from a key. This
+ * catches more typos than `parsePeerId` in `@cluster/interface/forms`, which accepts any multihash, as Go does.
  */
 export const dialablePeerId = (text: string): PeerId => {
   try {
     return peerIdFromString(text).toString()
   } catch (err) {
-    throw new Error(`${JSON.stringify(text)} is no peer ID`, { cause: err })
+    throw new Error(`${JSON.stringify(text)} is not a valid peer ID`, { cause: err })
   }
 }
 
@@ -29,24 +29,24 @@ const addressOf = (text: string): Multiaddr => {
 }
 
 export interface BadLine {
-  /** Counted from 1. */
+  /** 1-based. */
   readonly line: number
   readonly text: string
   readonly why: string
 }
 
-/** Reads a multiaddress with a peer id. The older form `/ipfs/<id>` becomes `/p2p/<id>`. Throws if it is not valid. */
+/** Parses a multiaddress with a peer id. The legacy form `/ipfs/<id>` becomes `/p2p/<id>`. Throws if it is invalid. */
 export function parsePeerAddress(written: string): PeerAddress {
   const text = written.trim().replace('/ipfs/', '/p2p/')
   const parsed = addressOf(text)
   const last = parsed.getComponents().at(-1)
   const peer = last?.name === 'p2p' ? last.value : undefined
   if (peer === undefined) throw new Error('it does not end in /p2p/<peer id>')
-  // `multiaddr` only checks the characters of the id. This checks that it is the id of a key.
+  // `multiaddr` only checks the characters of the id, not that it is derived from a key.
   return { peer: dialablePeerId(peer), address: parsed.toString() }
 }
 
-/** Decodes the file. Gives the problem if the file is not text. */
+/** Decodes the file. Returns a `BadLine` if the file is not text. */
 const textOf = (content: string | Uint8Array): string | BadLine => {
   if (typeof content === 'string') return content
   try {
@@ -56,9 +56,11 @@ const textOf = (content: string | Uint8Array): string | BadLine => {
   }
 }
 
-/** A comment: from `#`, `//` or `;` to the end of the line. The sign begins the line, or follows a space. */
+/** A comment runs from `#`, `//` or `;` to the end of the line. The marker must start the line or follow a space. */
 const COMMENT = /(^|\s)(#|\/\/|;).*$/
-/** The addresses of a line, mostly one. Control characters, such as the zeros that a power cut leaves, are no text. */
+/**
+ * Splits a line into addresses, usually one. Control characters, such as zeros left by a power loss, count as spaces.
+ */
 const itemsOf = (line: string): readonly string[] =>
   line
     .replace(/\p{Cc}/gu, ' ')
@@ -68,8 +70,8 @@ const itemsOf = (line: string): readonly string[] =>
     .filter((item) => item !== '')
 
 /**
- * Reads the peerstore file (docs/go/files.md#peerstore), in any encoding that editors use. Lines that are not valid are
- * in `problems`, and all others in `addresses`.
+ * Parses the peerstore file (docs/go/files.md#peerstore), in any encoding that editors commonly write. Invalid lines
+ * are returned in `problems`.
  */
 export function parsePeerstore(content: string | Uint8Array): { addresses: PeerAddress[]; problems: BadLine[] } {
   const text = textOf(content)
@@ -80,7 +82,7 @@ export function parsePeerstore(content: string | Uint8Array): { addresses: PeerA
   for (const [index, line] of items) {
     try {
       if (!line.startsWith('/')) throw new Error(addressTypoHint(line, 'it does not begin with /'))
-      if (line.includes('\ufffd')) throw new Error('it is not in UTF-8')
+      if (line.includes('\ufffd')) throw new Error('it is not valid UTF-8')
       addresses.push(parsePeerAddress(line))
     } catch (err) {
       problems.push({ line: index + 1, text: line, why: errorText(err) })
@@ -91,7 +93,9 @@ export function parsePeerstore(content: string | Uint8Array): { addresses: PeerA
 
 const isDns = (address: MultiaddrText): boolean => /^\/dns(4|6|addr)?\//.test(address)
 
-/** If a peer has DNS names, only these are kept, since they stay valid longer. Otherwise its IP addresses, sorted. */
+/**
+ * Returns only the DNS addresses if there are any, since they stay valid longer. Otherwise the IP addresses, sorted.
+ */
 export function addressesToKeep(addresses: readonly MultiaddrText[]): readonly MultiaddrText[] {
   const names = addresses.filter(isDns)
   return names.length > 0 ? names : [...addresses].sort()

@@ -2,8 +2,8 @@ import type { Clock, Logger, PeerId } from '@cluster/interface'
 import type { Libp2p } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 
-/** Milliseconds. A peer that is starting may be reachable before it supports all protocols. */
-const START_MS = 5_000
+/** Grace period before warning: a starting peer may be reachable before it has registered all protocols. */
+const STARTUP_GRACE_MS = 5_000
 const PEERS_MAX = 1_000
 
 export interface ForeignProtocolsDeps {
@@ -12,31 +12,33 @@ export interface ForeignProtocolsDeps {
   logger: Logger
 }
 
-/** Finds peers that answer but do not support a protocol: they have another mode or version, or are no cluster peers. */
+/**
+ * Diagnoses reachable peers that lack a protocol: they run another consensus mode or version, or are not cluster peers.
+ */
 export class ForeignProtocols {
   readonly #deps: ForeignProtocolsDeps
-  readonly #since = new Map<string, { startedMs: number; isSaid: boolean }>()
+  readonly #since = new Map<string, { startedMs: number; isLogged: boolean }>()
 
   constructor(deps: ForeignProtocolsDeps) {
     this.#deps = deps
   }
 
-  spoke(peer: PeerId, protocol: string): void {
+  supported(peer: PeerId, protocol: string): void {
     this.#since.delete(`${peer} ${protocol}`)
   }
 
-  /** Gives the text for the error of a call. If the problem lasts, logs it once, too. */
-  async refused(peer: PeerId, protocol: string): Promise<string> {
+  /** Returns the error message for the failed call. Also logs it once if the problem persists. */
+  async unsupported(peer: PeerId, protocol: string): Promise<string> {
     const { clock, logger } = this.#deps
     const agent = await this.#agentOf(peer)
     const text =
-      `it answers, but does not speak ${protocol}: it is still starting, or is no peer ` +
-      `of a raft cluster (a crdt one, another version, or no cluster peer)${agent === undefined ? '' : `; it runs ${agent}`}`
+      `the peer does not support ${protocol}: it is still starting, or is not ` +
+      `a raft cluster peer (crdt mode, another version, or another program)${agent === undefined ? '' : `; it runs ${agent}`}`
     const key = `${peer} ${protocol}`
-    const since = this.#since.get(key) ?? { startedMs: clock.monotonic(), isSaid: false }
+    const since = this.#since.get(key) ?? { startedMs: clock.monotonic(), isLogged: false }
     if (this.#since.size < PEERS_MAX) this.#since.set(key, since)
-    if (!since.isSaid && clock.monotonic() - since.startedMs >= START_MS) {
-      since.isSaid = true
+    if (!since.isLogged && clock.monotonic() - since.startedMs >= STARTUP_GRACE_MS) {
+      since.isLogged = true
       logger.warn(`${peer}: ${text}`)
     }
     return text

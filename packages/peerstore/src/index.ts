@@ -1,5 +1,5 @@
 /**
- * Which peers belong to a group, and where they are: the addresses in memory and in a file, and connections that are kept.
+ * An address book backed by the peerstore file, and persistent connections to the members of a group.
  *
  * @example
  * ```ts

@@ -1,12 +1,14 @@
 import { isLoopback, type MultiaddrText, type PeerId } from '@cluster/interface'
 
-/** Adds the id of the peer to its address. The address may already have the id of another peer: that of a relay. */
+/**
+ * Appends the peer id to an address, unless it ends with that id. The address may already contain the id of a relay.
+ */
 export const withPeerId = (address: MultiaddrText, peer: PeerId): MultiaddrText =>
   address.endsWith(`/p2p/${peer}`) ? address : `${address}/p2p/${peer}`
 
 /**
- * Removes addresses of another peer that cannot work from here. Its loopback addresses work only on the same machine,
- * that is if the connection to it is over loopback. Go's identify does the same.
+ * Drops the loopback addresses of a remote peer unless we are connected to it over loopback, since they only work on
+ * the same machine. Go's identify does the same.
  */
 export const usableFrom = (
   addresses: readonly MultiaddrText[],
@@ -14,42 +16,44 @@ export const usableFrom = (
 ): readonly MultiaddrText[] =>
   isLoopback(connectedAt) ? addresses : addresses.filter((address) => !isLoopback(address))
 
-/** The addresses of a peer without loopback ones. If it has only these, they are kept. */
+/** Drops loopback addresses, unless there are no others. */
 export function withoutLoopback(addresses: readonly MultiaddrText[]): readonly MultiaddrText[] {
   const others = addresses.filter((address) => !isLoopback(address))
   return others.length > 0 ? others : addresses
 }
 
-const machineOf = (address: MultiaddrText): string | undefined => /^\/ip[46]\/[^/]+/.exec(address)?.[0]
+const ipOf = (address: MultiaddrText): string | undefined => /^\/ip[46]\/[^/]+/.exec(address)?.[0]
 
 /**
- * Guesses addresses of a peer behind NAT or a port mapping. Such a peer knows only its private addresses (`told`), and
- * others see it at another IP address (`seen`). This combines that address with the ports of the peer, since mostly the
- * port is the same outside.
+ * Guesses the public addresses of a peer behind NAT or a port mapping. The peer announces only private addresses, while
+ * other peers observe it at a different IP. Combines each observed IP with the announced ports, since a mapping usually
+ * keeps the port.
  */
 export function withPortMapping(
-  told: readonly MultiaddrText[],
-  seen: readonly MultiaddrText[],
+  announced: readonly MultiaddrText[],
+  observed: readonly MultiaddrText[],
 ): readonly MultiaddrText[] {
-  const named = new Set(told.map(machineOf))
-  const machines = new Set(seen.filter((address) => !isLoopback(address)).map(machineOf))
-  const ports = new Set(told.flatMap((address) => /^\/ip[46]\/[^/]+(\/tcp\/\d+\/p2p\/[^/]+)$/.exec(address)?.[1] ?? []))
-  return [...machines].flatMap((machine) =>
-    machine === undefined || named.has(machine) ? [] : [...ports].map((port) => machine + port),
+  const announcedIps = new Set(announced.map(ipOf))
+  const observedIps = new Set(observed.filter((address) => !isLoopback(address)).map(ipOf))
+  const ports = new Set(
+    announced.flatMap((address) => /^\/ip[46]\/[^/]+(\/tcp\/\d+\/p2p\/[^/]+)$/.exec(address)?.[1] ?? []),
+  )
+  return [...observedIps].flatMap((ip) =>
+    ip === undefined || announcedIps.has(ip) ? [] : [...ports].map((port) => ip + port),
   )
 }
 
 /**
- * The known addresses of a peer that have the IP address at which it is connected. Empty if the peer itself tells an
- * address with this IP. It is needed for peers behind a router or in a cloud: they do not know their public address,
- * and the ones that they tell cannot be reached from outside.
+ * Returns the known addresses of a peer that share the IP of its current connection, or none if the peer announces that
+ * IP itself. Peers behind a router or in a cloud need this: they do not know their public address, and the ones they
+ * announce are unreachable from outside.
  */
 export const seenAt = (
   known: readonly MultiaddrText[],
-  told: readonly MultiaddrText[],
+  announced: readonly MultiaddrText[],
   connectedAt: MultiaddrText,
 ): readonly MultiaddrText[] => {
-  const machine = machineOf(connectedAt)
-  if (machine === undefined || told.some((address) => machineOf(address) === machine)) return []
-  return known.filter((address) => machineOf(address) === machine)
+  const ip = ipOf(connectedAt)
+  if (ip === undefined || announced.some((address) => ipOf(address) === ip)) return []
+  return known.filter((address) => ipOf(address) === ip)
 }

@@ -11,7 +11,7 @@ const P2 = '12D3KooWFBFCDQzAkQSwPZLV883pKdsmb6urQ3sMjfJHUxn5GCVv'
 const P3 = '12D3KooWKGW964eG4fAwsNMFdckbHnZ3b2Sb2bDLbGyZgtVDHkYr'
 const at = (peer: string, port: number) => `/ip4/127.0.0.1/tcp/${port}/p2p/${peer}`
 
-/** Linux, where users may have a view of the file system of their own. */
+/** True on Linux with unprivileged mount namespaces. */
 const canMount = spawnSync('unshare', ['-rm', 'true']).status === 0
 
 let folder: string
@@ -24,7 +24,7 @@ const file = () => join(folder, 'peerstore')
 const book = (logger = new MemoryLogger()) => new AddressBook({ file: file(), self: SELF, logger })
 
 describe('the address book', () => {
-  it('remembers on disk what it learns, at once', async () => {
+  it('persists learned addresses immediately', async () => {
     const first = book()
     await first.load()
     await first.learn([at(P2, 1), at(SELF, 9)])
@@ -34,7 +34,7 @@ describe('the address book', () => {
     expect(second.addressesOf(P2)).toEqual([at(P2, 1)])
   })
 
-  it('leaves a file behind a link where it is', async () => {
+  it('writes through a symlink without replacing it', async () => {
     await writeFile(join(folder, 'elsewhere'), '')
     await symlink('elsewhere', file())
     const addresses = book()
@@ -44,7 +44,7 @@ describe('the address book', () => {
     expect((await readdir(folder)).sort()).toEqual(['elsewhere', 'peerstore'])
   })
 
-  it('takes what it can read of what others say, and leaves the rest out', async () => {
+  it('learns valid addresses and skips invalid ones', async () => {
     const addresses = book()
     await addresses.load()
     await addresses.learn([
@@ -59,7 +59,7 @@ describe('the address book', () => {
     expect(await readFile(file(), 'utf8')).toBe(`${at(P2, 1)}\n${at(P3, 1)}\n`)
   })
 
-  it('tries the address that worked last first', async () => {
+  it('lists the last working address first', async () => {
     const addresses = book()
     await addresses.load()
     await addresses.learn([at(P2, 1), at(P2, 2)])
@@ -67,7 +67,7 @@ describe('the address book', () => {
     expect(addresses.addressesOf(P2)).toEqual([at(P2, 2), at(P2, 1)])
   })
 
-  it('replaces what it knew by what the peer says of itself, but keeps names and configured addresses', async () => {
+  it('replaces learned addresses with announced ones, but keeps DNS names and configured addresses', async () => {
     const addresses = book()
     await addresses.load([at(P2, 7)])
     await addresses.learn([at(P2, 1), `/dns4/a.example/tcp/9096/p2p/${P2}`])
@@ -75,7 +75,7 @@ describe('the address book', () => {
     expect(addresses.addressesOf(P2)).toEqual([at(P2, 7), `/dns4/a.example/tcp/9096/p2p/${P2}`, at(P2, 2)])
   })
 
-  it('still tries the address that worked first when the peer has told of others', async () => {
+  it('keeps the last working address first after the peer announces others', async () => {
     const addresses = book()
     await addresses.load()
     await addresses.learn([at(P2, 1), at(P2, 2)])
@@ -84,7 +84,7 @@ describe('the address book', () => {
     expect(addresses.addressesOf(P2)).toEqual([at(P2, 2), at(P2, 3), at(P2, 1)])
   })
 
-  it('tries the address that worked last even before a configured one, which may be out of date', async () => {
+  it('prefers the last working address to a configured one, which may be stale', async () => {
     const addresses = book()
     await addresses.load([at(P2, 7), at(P2, 8)])
     await addresses.learn([at(P2, 1), at(P2, 2)])
@@ -96,7 +96,7 @@ describe('the address book', () => {
     expect(addresses.addressesOf(P2)).toEqual([at(P2, 8), at(P2, 7)])
   })
 
-  it('has room for what a peer says of itself, however many names others have told', async () => {
+  it('keeps room for announced addresses, however many DNS names it has learned', async () => {
     const addresses = book()
     await addresses.load()
     await addresses.learn(Array.from({ length: 100 }, (_, n) => `/dns4/n${n}.example/tcp/9096/p2p/${P2}`))
@@ -112,29 +112,29 @@ describe('the address book', () => {
     expect(await readFile(file(), 'utf8')).toBe(`${at(P3, 1)}\n`)
   })
 
-  it('warns of a bad line with its number and keeps the rest', async () => {
+  it('skips an invalid line with a warning that has its number', async () => {
     await writeFile(file(), `/ip4/1.2.3/tcp/1\n${at(P2, 1)}\n`)
     const logger = new MemoryLogger()
     const addresses = book(logger)
     await addresses.load()
     expect(addresses.addressesOf(P2)).toEqual([at(P2, 1)])
     expect(logger.lines.map(({ text }) => text)).toEqual([
-      `${file()}:1: not an address of a peer, left out: /ip4/1.2.3/tcp/1`,
+      `${file()}:1: skipping invalid peer address: /ip4/1.2.3/tcp/1`,
     ])
   })
 
-  it('bounds what one peer can make it remember', async () => {
+  it('limits the number of addresses per peer', async () => {
     const addresses = book()
     await addresses.load()
     await addresses.learn(Array.from({ length: 100 }, (_, port) => at(P2, port + 1)))
     expect(addresses.addressesOf(P2)).toHaveLength(32)
   })
 
-  it('has room for a peer that comes, however many strangers the network has told of', async () => {
+  it('evicts a non-member to make room for a new peer', async () => {
     const addresses = new AddressBook({ file: undefined, self: SELF, logger: new MemoryLogger() })
     await addresses.learn([at(P2, 1)])
     await addresses.setMembers([SELF, P2])
-    // A hash in base58, which has no 0.
+    // Base58 has no digit 0.
     const stranger = (n: number) => `QmX${String(n).replaceAll('0', 'z').padStart(43, 'a')}`
     await addresses.learn(Array.from({ length: 5_000 }, (_, n) => at(stranger(n), 1)))
     await addresses.replace(P3, [at(P3, 1)])
@@ -143,7 +143,7 @@ describe('the address book', () => {
     expect(addresses.peers()).toHaveLength(4_096)
   })
 
-  it('tells who listens of new addresses', async () => {
+  it('notifies listeners of new addresses', async () => {
     const addresses = book()
     await addresses.load()
     const learned: string[] = []
@@ -153,7 +153,7 @@ describe('the address book', () => {
     expect(learned).toEqual([P2])
   })
 
-  it.skipIf(!canMount)('writes a file that is mounted by itself, as into a container', async () => {
+  it.skipIf(!canMount)('writes a bind-mounted file, as in a container', async () => {
     const [outside, inside] = [join(folder, 'outside'), file()]
     for (const path of [outside, inside]) await writeFile(path, '')
     const program = `
@@ -167,7 +167,7 @@ describe('the address book', () => {
     expect(await readdir(folder)).toEqual(['outside', 'peerstore'])
   })
 
-  it('says which file cannot be written', async () => {
+  it('names the file in a write error', async () => {
     await writeFile(file(), '')
     const below = join(file(), 'peerstore')
     const addresses = new AddressBook({ file: below, self: SELF, logger: new MemoryLogger() })

@@ -6,7 +6,7 @@ const P1 = '12D3KooWGHTKzeT4KaLGLrbKKyT8zKrBPXAUBRzCAN6ZMDMo4M6M'
 const P2 = '12D3KooWFBFCDQzAkQSwPZLV883pKdsmb6urQ3sMjfJHUxn5GCVv'
 
 describe('reading the peerstore file', () => {
-  it('takes one address a line, in order, and skips comments and empty lines', () => {
+  it('reads one address per line, in order, and skips comments and empty lines', () => {
     const { addresses, problems } = parsePeerstore(
       `# first\n/ip4/10.0.0.1/tcp/9096/p2p/${P1}\n\n  /ip4/1.1.1.1/tcp/1/p2p/${P1}\n/dns4/b.example/tcp/9096/p2p/${P2}\n`,
     )
@@ -18,7 +18,7 @@ describe('reading the peerstore file', () => {
     ])
   })
 
-  it('tolerates CRLF and the older /ipfs/ form, which it writes as /p2p/', () => {
+  it('accepts CRLF, and converts the legacy /ipfs/ form to /p2p/', () => {
     const { addresses } = parsePeerstore(`/ip4/10.0.0.1/tcp/9096/ipfs/${P1}\r\n`)
     expect(addresses).toEqual([{ peer: P1, address: `/ip4/10.0.0.1/tcp/9096/p2p/${P1}` }])
   })
@@ -26,48 +26,48 @@ describe('reading the peerstore file', () => {
   const file = `# café\r\n/ip4/10.0.0.1/tcp/9096/p2p/${P1}\r\n/dns4/b.example/tcp/9096/p2p/${P2}\r\n`
   const bigEndian = Buffer.from(`\ufeff${file}`, 'utf16le').swap16()
   it.each([
-    ['UTF-8 with a mark', Buffer.from(`\ufeff${file}`)],
+    ['UTF-8 with a BOM', Buffer.from(`\ufeff${file}`)],
     ['UTF-16', Buffer.from(`\ufeff${file}`, 'utf16le')],
-    ['UTF-16 without a mark', Buffer.from(file, 'utf16le')],
+    ['UTF-16 without a BOM', Buffer.from(file, 'utf16le')],
     ['UTF-16, big-endian', bigEndian],
     ['Windows-1252', Buffer.from(file, 'latin1')],
-    ['the line ends of old Macs', Buffer.from(file.replaceAll('\n', ''))],
-    ['text that was decoded before', `\ufeff${file}`],
+    ['classic Mac line endings', Buffer.from(file.replaceAll('\n', ''))],
+    ['an already decoded string', `\ufeff${file}`],
   ])('reads %s', (_name, content) => {
     expect(parsePeerstore(content)).toEqual(parsePeerstore(file))
     expect(parsePeerstore(content).addresses).toHaveLength(2)
   })
 
-  it('says what is no comment and no address', () => {
+  it('reports lines that are neither a comment nor an address', () => {
     const { problems } = parsePeerstore(Buffer.from('192.0.2.9:9096\n/dns4/caf\xe9/tcp/9096\n', 'latin1'))
     expect(problems.map(({ why }) => why)).toEqual([
       'it does not begin with /: write it as /ip4/192.0.2.9/tcp/9096',
-      'it is not in UTF-8',
+      'it is not valid UTF-8',
     ])
   })
 
-  it('says how an address is written, if that can be seen', () => {
+  it('suggests the correct form of a mistyped address', () => {
     const wrong = [`/ip4/cluster0/tcp/9096/p2p/${P1}`, '/ip4/10.0.0.1/tcp/9096/p2p/<PEER_ID>']
     expect(parsePeerstore(wrong.join('\n')).problems.map(({ why }) => why)).toEqual([
       expect.stringContaining(`write it as /dns4/cluster0/tcp/9096/p2p/${P1}`),
-      '"<PEER_ID>" is no peer ID',
+      '"<PEER_ID>" is not a valid peer ID',
     ])
   })
 
-  it('says it of a whole file that is no text', () => {
+  it('reports a file that cannot be decoded', () => {
     expect(parsePeerstore(Buffer.from('fffe00002f000000', 'hex'))).toEqual({
       addresses: [],
       problems: [{ line: 1, text: 'the whole file', why: 'the text is UTF-32: save it as UTF-8' }],
     })
   })
 
-  it('takes several addresses in a line, and a remark behind them', () => {
+  it('accepts several addresses on a line, and a trailing comment', () => {
     const [a, b] = [`/ip4/10.0.0.1/tcp/9096/p2p/${P1}`, `/ip4/10.0.0.2/tcp/9096/p2p/${P2}`]
     for (const line of [`${a} ${b}`, `${a}, ${b} # both`, `${a}\t${b} // both`, `${a}\u2028${b}\n\0\0\x1a`])
       expect(parsePeerstore(line)).toEqual(parsePeerstore(`${a}\n${b}`))
   })
 
-  it('names each bad line and goes on', () => {
+  it('reports each invalid line and continues', () => {
     const { addresses, problems } = parsePeerstore(
       `/ip4/10.0.0.300/tcp/9096/p2p/${P1}\n/ip4/10.0.0.1/tcp/9096\n/ip4/10.0.0.1/tcp/9096/p2p/${P1}/p2p-circuit\n/ip4/10.0.0.2/tcp/9096/p2p/${P2}\n`,
     )
@@ -76,12 +76,12 @@ describe('reading the peerstore file', () => {
     for (const { why } of problems.slice(1)) expect(why).toBe('it does not end in /p2p/<peer id>')
   })
 
-  it('refuses an address whose peer id is none', () => {
+  it('rejects an address with an invalid peer id', () => {
     expect(() => parsePeerAddress('/ip4/10.0.0.1/tcp/9096/p2p/nonsense')).toThrow()
   })
 })
 
-it('every address is found, whatever is between them and however the file was saved', () => {
+it('finds every address, for any separator and encoding', () => {
   const address = fc.integer({ min: 1, max: 65_535 }).map((port) => `/ip4/10.0.0.1/tcp/${port}/p2p/${P1}`)
   const between = fc.constantFrom('\n', '\r\n', '\r', '\n\n', '\n# ü\n', ' \n\t')
   const save = fc.constantFrom<(text: string) => Uint8Array>(
@@ -98,7 +98,7 @@ it('every address is found, whatever is between them and however the file was sa
 })
 
 describe('writing the peerstore file', () => {
-  it('writes only the names of a peer that has any, and sorts addresses', () => {
+  it('writes only the DNS addresses of a peer that has any, and sorts IP addresses', () => {
     const named = [`/ip4/10.0.0.1/tcp/9096/p2p/${P1}`, `/dns4/a.example/tcp/9096/p2p/${P1}`]
     const plain = [`/ip4/10.0.0.9/tcp/9096/p2p/${P2}`, `/ip4/10.0.0.2/tcp/9096/p2p/${P2}`]
     expect(formatPeerstore([named, plain])).toBe(

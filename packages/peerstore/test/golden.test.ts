@@ -10,7 +10,7 @@ interface Vector {
 const vectors: Vector[] = JSON.parse(readFileSync(new URL('golden/peerstore.json', import.meta.url), 'utf8'))
 
 describe('peerstore files of Go peers', () => {
-  it.each(vectors)('$name: is read, and written the same', ({ hex, value }) => {
+  it.each(vectors)('$name round-trips', ({ hex, value }) => {
     const text = Buffer.from(hex, 'hex').toString()
     const { addresses, problems } = parsePeerstore(text)
     expect(problems).toEqual([])
