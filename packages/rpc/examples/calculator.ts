@@ -22,7 +22,7 @@ const logger: Logger = {
   child: () => logger,
 }
 
-/** One table gives names, types and access to both sides. A Go peer with the same methods can be either of them. */
+/** One table defines names, types and access for both sides. Either side can be a Go peer with the same methods. */
 const methods = defineMethods({
   'Calculator.Sum': unary({ arg: array(int()), reply: int(), access: 'open' }),
   'Calculator.Squares': streaming({ arg: int(), reply: int(), access: 'open' }),
@@ -39,10 +39,10 @@ const node = () =>
   })
 
 export const run = async (print: (line: string) => void): Promise<void> => {
-  const [near, far] = await Promise.all([node(), node()])
+  const [local, remote] = await Promise.all([node(), node()])
   const server = new RpcServer({
     ...common,
-    libp2p: far,
+    libp2p: remote,
     logger,
     isTrusted: () => false,
     handlers: {
@@ -55,14 +55,14 @@ export const run = async (print: (line: string) => void): Promise<void> => {
   })
   await server.start()
 
-  const peer = far.peerId.toString()
-  const addresses = far.getMultiaddrs().map((address) => address.toString())
-  const client = new RpcClient({ ...common, openStream: streamOpener({ libp2p: near, addressesOf: () => addresses }) })
+  const peer = remote.peerId.toString()
+  const addresses = remote.getMultiaddrs().map((address) => address.toString())
+  const client = new RpcClient({ ...common, openStream: streamOpener({ libp2p: local, addressesOf: () => addresses }) })
 
   print(`sum: ${await client.call(peer, 'Calculator.Sum', [1, 2, 3], { timeoutMs: 5_000 })}`)
   for await (const square of client.stream(peer, 'Calculator.Squares', [2, 3])) print(`square: ${square}`)
   await client.call(peer, 'Calculator.Name', 'hello').catch((err: Error) => print(err.message))
 
   await server.stop()
-  await Promise.all([near.stop(), far.stop()])
+  await Promise.all([local.stop(), remote.stop()])
 }

@@ -5,8 +5,8 @@ import type { UnaryMethod } from './methods.ts'
 import type { OutgoingCall } from './outgoing-call.ts'
 import { NOT_FOUND, remoteError } from './remote-error.ts'
 
-/** A peer of an earlier release knows no batches. After so many milliseconds it may have been upgraded. */
-const REFUSED_MS = 60_000
+/** How long to send single calls to a peer of an earlier release that rejected a batch. It may be upgraded later. */
+const RETRY_BATCHES_MS = 60_000
 
 interface Target<A = unknown, R = unknown> {
   readonly peer: PeerId
@@ -16,11 +16,11 @@ interface Target<A = unknown, R = unknown> {
 type Call = BatchedCall<unknown, unknown>
 type Open = (peer: PeerId, name: string, options: AbortOptions) => Promise<OutgoingCall>
 
-/** Sends calls of one method to one peer together. */
+/** Batches calls that share a peer and a method. */
 export class BatchSender {
   readonly #clock: Clock
   readonly #open: Open
-  /** By peer and name of the method. */
+  /** Keyed by peer, then by method name. */
   readonly #batches = new Map<PeerId, Map<string, Batches<unknown, unknown>>>()
   readonly #refusedUntil = new Map<PeerId, number>()
 
@@ -30,7 +30,7 @@ export class BatchSender {
   }
 
   call<A, R>(target: Target<A, R>, arg: A, options: AbortOptions): Promise<R> {
-    // The reply is read by the codec of this method.
+    // The reply is decoded with this method's codec, so it has type R.
     return this.#batchesOf(target).call(arg, options) as Promise<R>
   }
 
@@ -46,20 +46,20 @@ export class BatchSender {
 
   async #send(target: Target, calls: readonly Call[], options: AbortOptions): Promise<void> {
     const { peer, method } = target
-    const mayShare = calls.length > 1 && (this.#refusedUntil.get(peer) ?? 0) <= this.#clock.monotonic()
-    const together = new Map<Call, Uint8Array>()
+    const canBatch = calls.length > 1 && (this.#refusedUntil.get(peer) ?? 0) <= this.#clock.monotonic()
+    const batch = new Map<Call, Uint8Array>()
     for (const call of calls) {
-      const encoded = mayShare ? encodedIfSmall(method, call.arg) : undefined
+      const encoded = canBatch ? encodedIfSmall(method, call.arg) : undefined
       if (encoded === undefined) void this.#sendAlone(target, call, options)
-      else together.set(call, encoded)
+      else batch.set(call, encoded)
     }
-    if (together.size === 0) return
+    if (batch.size === 0) return
     try {
-      await this.#sendTogether(target, together, options)
+      await this.#sendTogether(target, batch, options)
     } catch (err) {
       const isRefused = isClusterError(err, 'RPC_FAILED') && err.data.why.startsWith(NOT_FOUND)
-      if (isRefused) this.#refusedUntil.set(peer, this.#clock.monotonic() + REFUSED_MS)
-      for (const call of together.keys()) {
+      if (isRefused) this.#refusedUntil.set(peer, this.#clock.monotonic() + RETRY_BATCHES_MS)
+      for (const call of batch.keys()) {
         if (isRefused) void this.#sendAlone(target, call, options)
         else call.reject(err)
       }
@@ -84,7 +84,7 @@ export class BatchSender {
     await outgoing.unary(batchMethod, [...calls.values()], (outcomes) => {
       for (const { index, reply, failure } of outcomes) {
         const call = open.get(index)
-        if (call === undefined) throw new RangeError(`a reply to call ${index} of a batch, which waits for none`)
+        if (call === undefined) throw new RangeError(`unexpected reply to call ${index} of a batch`)
         if (failure === undefined) call.resolve(method.reply.decode(reply))
         else call.reject(remoteError(name, failure))
         open.delete(index)
@@ -99,7 +99,7 @@ function encodedIfSmall(method: Target['method'], arg: unknown): Uint8Array | un
     const encoded = method.arg.encode(arg)
     return encoded.length <= BATCHED_BYTES_MAX ? encoded : undefined
   } catch {
-    // The call is sent alone, and gets its error there.
+    // The call is then sent alone, which reports the encoding error.
     return undefined
   }
 }

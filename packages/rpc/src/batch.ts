@@ -4,9 +4,9 @@ import { yieldToEventLoop } from '@cluster/runtime'
 import { type UnaryMethod, unary } from './methods.ts'
 import { type Failure, failureOf, serverFailure } from './remote-error.ts'
 
-/** Several calls of one method in one message, and how they are answered (packages/rpc/README.md#batches). */
+/** The wire format of batches: several calls of one method in one message (packages/rpc/README.md#batches). */
 
-/** Appended to the name of a method to mark a batch. No Go method can have such a name. */
+/** Appended to a method name to mark a batch. No Go method can have such a name. */
 export const BATCH_MARK = '[]'
 export const BATCH_CALLS_MAX = 64
 /** A call with a larger argument is sent alone. */
@@ -26,11 +26,11 @@ const outcome = struct('ugorji', {
 })
 export type Outcome = CodecOf<typeof outcome>
 
-/** Arguments and replies are encoded one by one, so that a wrong one fails only its own call. */
+/** Arguments and replies are encoded individually, so that an invalid one only fails its own call. */
 export const batchMethod = unary({
   arg: array(bytes(), { maxLength: BATCH_CALLS_MAX }),
   reply: array(outcome, { maxLength: BATCH_CALLS_MAX }),
-  // The server checks the access of the method that is called.
+  // Unused: the server checks access to the batched method instead.
   access: 'closed',
   replyBytesMax: 64 << 20,
 })
@@ -38,7 +38,7 @@ export const batchMethod = unary({
 type Method = UnaryMethod<unknown, unknown>
 type Handle = (arg: unknown) => Promise<unknown>
 
-/** Runs all calls at once. Yields the outcomes of each turn of the event loop: a slow call does not hold up the others. */
+/** Runs all calls concurrently, and yields the outcomes of each event-loop iteration to avoid head-of-line blocking. */
 export async function* outcomesOf(
   method: Method,
   args: readonly Uint8Array[],

@@ -11,22 +11,21 @@ import {
 import { closed, defineMethods, streaming, unary } from './methods.ts'
 import { requiredCid, requiredPeerId } from './scalars.ts'
 
-/** The protocol between cluster peers. Its version has nothing to do with that of the program. */
+/** The protocol between cluster peers. Its version is independent of the program's. */
 export const CLUSTER_RPC_PROTOCOL = '/ipfscluster/1.0/rpc'
 
-/** A block has up to 2 MiB. A pin with much metadata can be as large. */
+/** Blocks are up to 2 MiB, and a pin with a lot of metadata can be just as large. */
 const BLOCK_BYTES_MAX = 8 << 20
 /** A Go peer lists all blocks that it has removed in a single reply. */
 const GC_BYTES_MAX = 64 << 20
 
-/** The argument is an id, a CID, a number, or nothing. The limit keeps a peer from filling the memory of this one. */
+/** For methods that take an id, a CID, a number or nothing. The limit keeps a peer from exhausting our memory. */
 const small = { argBytesMax: 1_024 }
 const nothing = { arg: empty(), reply: empty(), ...small }
 
 /**
- * All calls between cluster peers, with the names of Go (docs/go/rpc.md#methods). `as` is the name of the function that
- * calls a method, and of the one that answers it. `closed` methods are those that Go calls only within one process. A call
- * from another peer is refused.
+ * All RPC methods between cluster peers, under Go's names (docs/go/rpc.md#methods). `as` names the functions that call
+ * and handle a method. `closed` methods are those that Go only calls in-process; remote calls are rejected.
  */
 export const clusterMethods = defineMethods({
   'Cluster.ID': unary({ as: 'id', ...nothing, reply: peerInfoCodec, access: 'open' }),
@@ -52,7 +51,7 @@ export const clusterMethods = defineMethods({
     reply: pinInfoCodec,
     access: 'trusted',
   }),
-  /** The argument is a filter: a sum of TrackerStatus bits. Without an argument, all statuses are sent. */
+  /** The argument is a bitmask of TrackerStatus values. Without an argument, all statuses are sent. */
   'PinTracker.StatusAll': streaming({ ...small, arg: int(), reply: pinInfoCodec, access: 'trusted' }),
   'PinTracker.Recover': unary({ as: 'recover', ...small, arg: requiredCid(), reply: pinInfoCodec, access: 'trusted' }),
   'IPFSConnector.BlockStream': streaming({

@@ -35,9 +35,9 @@ import {
 } from '@cluster/msgpack'
 import { cid, maybeCid, maybePeerId, multiaddr, peerId, requiredCid, time } from './scalars.ts'
 
-/** The types that peers send each other. The keys have the order of docs/go/rpc.md#types. */
+/** Codecs for the types that peers exchange. Keys are in the order of docs/go/rpc.md#types. */
 
-/** One field for each property. */
+/** One codec field for each property of `T`. */
 export type FieldsFor<T> = { readonly [K in keyof T]-?: Field<T[K]> }
 
 const MODES: readonly PinMode[] = ['recursive', 'direct']
@@ -84,9 +84,9 @@ export const pinOptionsFields: FieldsFor<PinOptions> = {
 }
 
 /**
- * All 16 keys of a pin. `allocations` is always written. Otherwise a Go peer would use those of the pin before
- * (docs/go/raft.md#fields-that-a-command-leaves-out). For the same reason, a log entry must have all keys:
- * `struct('ugorji', pinFields, { explicit: true })`.
+ * All 16 keys of a pin. `allocations` is always written, because a Go peer would otherwise reuse those of the
+ * previously decoded pin (docs/go/raft.md#fields-that-a-command-leaves-out). For the same reason, a log entry must have
+ * all keys: `struct('ugorji', pinFields, { explicit: true })`.
  */
 export const pinFields: FieldsFor<Pin> = {
   ...pinOptionsFields,
@@ -121,7 +121,7 @@ const pinInfoFields: FieldsFor<PinInfo> = {
   ...pinStatusFields,
 }
 export const pinInfoCodec: Codec<PinInfo> = struct('ugorji', pinInfoFields)
-/** The statuses of one peer have nearly the same values. */
+/** A delta-encoded list, which is compact because the statuses of one peer share most of their values. */
 export const pinInfoListCodec: Codec<readonly PinInfo[]> = alike(pinInfoFields)
 
 const ipfsIdFields: FieldsFor<IpfsId> = {
@@ -155,7 +155,7 @@ export const metricFields: FieldsFor<Metric> = {
   partitionable: optional('o', bool()),
   receivedAt: optional('t', int64()),
 }
-/** A message with a metric (docs/go/network.md#metrics). */
+/** A published metric (docs/go/network.md#metrics). */
 export const metricCodec: Codec<Metric> = struct('ugorji', metricFields)
 
 export const versionCodec = struct('ugorji', { version: field('v', text()) })
@@ -174,7 +174,7 @@ export const blockCodec: Codec<SentBlock> = struct('ugorji', blockFields)
 
 const repoStatFields: FieldsFor<RepoStat> = {
   repoSize: optional('r', uint64()),
-  // In Go, its tag has a space too much, so that `omitempty` has no effect.
+  // Go's struct tag has a stray space, which disables `omitempty`.
   storageMax: field('s', uint64()),
 }
 export const repoStatCodec: Codec<RepoStat> = struct('ugorji', repoStatFields)

@@ -1,4 +1,4 @@
-/** Internals and former names that the first release exported. They stay importable, but should not be used. */
+/** Internals and former names that the first release exported. Kept for compatibility only. */
 
 export {
   /** @deprecated Import it from `@cluster/interface/forms`. */
@@ -25,29 +25,29 @@ export type {
   RpcClientDeps as RpcClientParts,
 } from './client.ts'
 export {
-  /** @deprecated An internal. */
+  /** @deprecated Internal; not part of the public API. */
   blockCodec,
-  /** @deprecated An internal. */
+  /** @deprecated Internal; not part of the public API. */
   type FieldsFor,
-  /** @deprecated An internal. */
+  /** @deprecated Internal; not part of the public API. */
   ipfsIdCodec,
-  /** @deprecated An internal. */
+  /** @deprecated Internal; not part of the public API. */
   metricFields,
-  /** @deprecated An internal. */
+  /** @deprecated Internal; not part of the public API. */
   peerInfoCodec,
-  /** @deprecated An internal. */
+  /** @deprecated Internal; not part of the public API. */
   pinInfoCodec,
-  /** @deprecated An internal. */
+  /** @deprecated Internal; not part of the public API. */
   pinOptionsFields,
-  /** @deprecated An internal. */
+  /** @deprecated Internal; not part of the public API. */
   pinStatusFields,
-  /** @deprecated An internal. */
+  /** @deprecated Internal; not part of the public API. */
   repoGcCodec,
-  /** @deprecated An internal. */
+  /** @deprecated Internal; not part of the public API. */
   repoStatCodec,
-  /** @deprecated An internal. */
+  /** @deprecated Internal; not part of the public API. */
   type SentBlock,
-  /** @deprecated An internal. */
+  /** @deprecated Internal; not part of the public API. */
   versionCodec,
 } from './cluster-types.ts'
 export type {

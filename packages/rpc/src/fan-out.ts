@@ -3,16 +3,16 @@ import type { RpcClient } from './client.ts'
 import type { ArgOf, Methods, ReplyOf, StreamingName, UnaryName } from './methods.ts'
 
 export interface FanOutOptions extends AbortOptions {
-  /** Milliseconds for the answer of each peer, or for each reply of a streaming call. */
+  /** Timeout per peer, or per reply of a streaming call. */
   timeoutMs: number
 }
 
-/** An answer of a peer, or its error. After an error nothing more comes from this peer. */
+/** A peer's reply or error. An error is the last item from that peer. */
 export type Answer<R> =
   | { readonly peer: PeerId; readonly value: R; readonly error?: undefined }
   | { readonly peer: PeerId; readonly error: unknown }
 
-/** Asks all peers at the same time. The answers have the order of `peers`. If a peer fails, its answer has the error. */
+/** Calls all peers concurrently. Returns each peer's reply or error, in the order of `peers`. */
 export const callAll = <M extends Methods, K extends UnaryName<M>>(
   client: RpcClient<M>,
   peers: readonly PeerId[],
@@ -32,8 +32,8 @@ export const callAll = <M extends Methods, K extends UnaryName<M>>(
   )
 
 /**
- * Reads from all peers at the same time, and yields replies in the order in which they arrive. A peer is read only as
- * fast as its replies are consumed. If the iteration ends early, all calls are cancelled.
+ * Streams from all peers concurrently, with backpressure, and yields replies as they arrive. Ending the iteration early
+ * cancels all calls.
  */
 export async function* streamAll<M extends Methods, K extends StreamingName<M>>(
   client: RpcClient<M>,
@@ -46,21 +46,21 @@ export async function* streamAll<M extends Methods, K extends StreamingName<M>>(
   const ended = new AbortController()
   const signal = options.signal === undefined ? ended.signal : AbortSignal.any([options.signal, ended.signal])
   const calls = peers.map((peer) => ({ peer, replies: client.stream(peer, name, args, { ...options, signal }) }))
-  const ready: { item: Item; goOn: () => void }[] = []
+  const ready: { item: Item; resume: () => void }[] = []
   let wake = (): void => {}
-  /** Continues with the peer whose reply was consumed last. */
-  let goOn = (): void => {}
+  /** Resumes the call whose reply was yielded last. */
+  let resume = (): void => {}
   let running = calls.length
-  const hand = (item: Item): Promise<void> =>
+  const handOver = (item: Item): Promise<void> =>
     new Promise((resolve) => {
-      ready.push({ item, goOn: resolve })
+      ready.push({ item, resume: resolve })
       wake()
     })
   const run = async ({ peer, replies }: (typeof calls)[number]): Promise<void> => {
     try {
-      for await (const value of replies) await hand({ peer, value })
+      for await (const value of replies) await handOver({ peer, value })
     } catch (error) {
-      void hand({ peer, error })
+      void handOver({ peer, error })
     } finally {
       running--
       wake()
@@ -76,15 +76,15 @@ export async function* streamAll<M extends Methods, K extends StreamingName<M>>(
         })
         continue
       }
-      goOn = next.goOn
+      resume = next.resume
       yield next.item
-      goOn()
+      resume()
     }
     options.signal?.throwIfAborted()
   } finally {
-    // A call may wait to hand over a reply. It continues, and then finds that it was cancelled.
-    ended.abort(new Error('nobody wants the replies any more'))
-    goOn()
-    for (const waiting of ready) waiting.goOn()
+    // Resume the calls that are blocked on handing over a reply, so that they notice the cancellation.
+    ended.abort(new Error('the caller stopped reading replies'))
+    resume()
+    for (const waiting of ready) waiting.resume()
   }
 }

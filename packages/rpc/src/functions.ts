@@ -4,20 +4,20 @@ import type { RpcClient } from './client.ts'
 import type { ArgOf, CallContext, Methods, ReplyOf } from './methods.ts'
 import type { CallOptions } from './outgoing-call.ts'
 
-/** Who asks, and the signal that fires when it no longer waits. */
+/** The calling peer, and a signal that aborts when it stops waiting. */
 export type CallerOptions = Pick<CallContext, 'from'> & AbortOptions
 
-/** Only methods with `as` become functions. Without it, TypeScript infers any string. */
+/** Only methods with `as` become functions. Without `as`, TypeScript infers `string`, which is filtered out here. */
 type FunctionName<T> = T extends { readonly kind: 'unary'; readonly as?: infer N extends string }
   ? string extends N
     ? never
     : N
   : never
-/** A method whose argument is `empty()` becomes a function without one. */
+/** A method whose argument is `empty()` becomes a function without an argument. */
 type Arguments<T> = [ArgOf<T>] extends [undefined] ? [] : [arg: ArgOf<T>]
 type Result<T> = Promise<[ReplyOf<T>] extends [undefined] ? void : ReplyOf<T>>
 
-/** A function for each method that has a name for it (`as`). It calls the method of another peer. */
+/** Client stubs: for each method with `as`, a function that calls it on a remote peer. */
 export type Callers<M> = {
   readonly [K in keyof M as FunctionName<M[K]>]: (
     peer: PeerId,
@@ -25,7 +25,7 @@ export type Callers<M> = {
   ) => Result<M[K]>
 }
 
-/** The functions behind the same methods at the peer that is called. */
+/** The server-side implementations of the methods with `as`. */
 export type Answers<M> = {
   readonly [K in keyof M as FunctionName<M[K]>]: (...rest: [...Arguments<M[K]>, options: CallerOptions]) => Result<M[K]>
 }
@@ -45,7 +45,7 @@ const named = (methods: Methods): Named[] =>
   )
 
 export function callers<M extends Methods>(client: Pick<RpcClient<M>, 'call'>, methods: M): Callers<M> {
-  // The types above say which arguments fit. TypeScript cannot follow them through a loop.
+  // The types above guarantee that the arguments match, but TypeScript cannot track that through a loop.
   const call = client.call.bind(client) as (
     ...call: [peer: PeerId, name: string, arg: unknown, options: unknown]
   ) => Promise<unknown>
@@ -58,7 +58,7 @@ export function callers<M extends Methods>(client: Pick<RpcClient<M>, 'call'>, m
   return Object.fromEntries(functions) as Callers<M>
 }
 
-/** Handlers that call the functions of `local`. It is called anew each time, and may throw. */
+/** Creates handlers that delegate to the object returned by `local`, which is called per request and may throw. */
 export function answers<M extends Methods>(methods: M, local: () => Answers<NoInfer<M>>): AnswerHandlers<M> {
   const handlers = named(methods).map(([name, as, hasArgument]) => [
     name,

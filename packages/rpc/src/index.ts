@@ -1,5 +1,5 @@
 /**
- * Calls between peers over libp2p, as go-libp2p-gorpc has them, and the methods and types of IPFS Cluster.
+ * RPC over libp2p, compatible with go-libp2p-gorpc, and the methods and types of IPFS Cluster.
  *
  * @example
  * ```ts
@@ -10,20 +10,20 @@
  * import { tcp } from '@libp2p/tcp'
  * import { createLibp2p } from 'libp2p'
  *
- * const links = () => ({ transports: [tcp()], connectionEncrypters: [noise()], streamMuxers: [yamux()] })
- * const near = await createLibp2p(links())
- * const far = await createLibp2p({ ...links(), addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] } })
- * await near.dial(far.getMultiaddrs())
+ * const options = () => ({ transports: [tcp()], connectionEncrypters: [noise()], streamMuxers: [yamux()] })
+ * const local = await createLibp2p(options())
+ * const remote = await createLibp2p({ ...options(), addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] } })
+ * await local.dial(remote.getMultiaddrs())
  *
  * const methods = defineMethods({ 'Math.Double': unary({ arg: int(), reply: int(), access: 'open' }) })
  * const common = { methods, protocol: '/math/1.0.0' }
- * const server = new RpcServer({ ...common, libp2p: far, handlers: { 'Math.Double': async (n) => 2 * n } })
+ * const server = new RpcServer({ ...common, libp2p: remote, handlers: { 'Math.Double': async (n) => 2 * n } })
  * await server.start()
- * const client = new RpcClient({ ...common, openStream: streamOpener({ libp2p: near }) })
- * console.log(await client.call(far.peerId.toString(), 'Math.Double', 21)) // 42
+ * const client = new RpcClient({ ...common, openStream: streamOpener({ libp2p: local }) })
+ * console.log(await client.call(remote.peerId.toString(), 'Math.Double', 21)) // 42
  *
  * await server.stop()
- * await Promise.all([near.stop(), far.stop()])
+ * await Promise.all([local.stop(), remote.stop()])
  * ```
  */
 

@@ -2,27 +2,27 @@ import type { PeerId } from '@cluster/interface'
 import type { Codec } from '@cluster/msgpack'
 
 /**
- * Who may call a method. `open`: every peer that is connected. `trusted`: peers for which `isTrusted` is true.
- * `closed`: no other peer.
+ * Who may call a method. `open`: any connected peer. `trusted`: peers for which `isTrusted` is true. `closed`: no
+ * remote peer.
  */
 export type Access = 'open' | 'trusted' | 'closed'
 
 /** A method with one argument and one reply. */
 export interface UnaryMethod<A, R> {
   readonly kind: 'unary'
-  /** The name of the function that calls it (`callers`), and of the one that answers it (`answers`). */
+  /** The function name for this method in `callers` and `answers`. */
   readonly as?: string
-  /** Calls to a TypeScript peer in one turn of the event loop share a message. Each has its own reply or error. */
+  /** Batches calls to a TypeScript peer made in one event-loop iteration. Each call gets its own reply or error. */
   readonly isBatched?: boolean
   readonly access: Access
   readonly arg: Codec<A>
   readonly reply: Codec<R>
-  /** The most bytes of an argument and of a reply. Default 1 MiB and 16 MiB. */
+  /** Maximum argument and reply sizes. Default 1 MiB and 16 MiB. */
   readonly argBytesMax: number
   readonly replyBytesMax: number
 }
 
-/** A method with any number of arguments and replies, which are sent at the same time. */
+/** A bidirectional streaming method, with any number of arguments and replies. */
 export interface StreamingMethod<A, R> {
   readonly kind: 'streaming'
   readonly access: Access
@@ -32,7 +32,7 @@ export interface StreamingMethod<A, R> {
   readonly replyBytesMax: number
 }
 
-/** A method of Go that no peer may call. It is in the table so that the error is "not allowed" and not "does not exist". */
+/** A Go method that no peer may call. It is listed so that callers get "not allowed" rather than "does not exist". */
 export interface ClosedMethod {
   readonly kind: 'closed'
   readonly access: 'closed'
@@ -73,9 +73,9 @@ export type ArgOf<T> = T extends { arg: Codec<infer A> } ? A : never
 export type ReplyOf<T> = T extends { reply: Codec<infer R> } ? R : never
 
 export interface CallContext {
-  /** The caller. The connection proves its id. */
+  /** The calling peer, as authenticated by the connection. */
   readonly from: PeerId
-  /** Fires when the caller cancels the call or is gone. */
+  /** Aborts when the caller cancels the call or disconnects. */
   readonly signal: AbortSignal
 }
 
@@ -86,5 +86,5 @@ export type Handler<T> =
       ? (args: AsyncIterable<A>, context: CallContext) => AsyncIterable<R>
       : never
 
-/** The functions that serve the methods. If one throws, the caller gets the error. */
+/** The functions that serve the methods. An error that a handler throws is sent to the caller. */
 export type Handlers<M> = { readonly [K in UnaryName<M> | StreamingName<M>]: Handler<M[K]> }

@@ -7,7 +7,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 
 export interface StreamOpenerDeps {
   readonly libp2p: Pick<Libp2p, 'dialProtocol' | 'getConnections' | 'peerStore'>
-  /** Further addresses, which libp2p may not know. */
+  /** Additional addresses that libp2p may not know. */
   readonly addressesOf?: (peer: PeerId) => readonly MultiaddrText[]
 }
 
@@ -20,9 +20,8 @@ interface Attempt {
 export const streamOpener = (deps: StreamOpenerDeps): OpenStream => {
   const { libp2p } = deps
   /**
-   * Until the other side is ready, a new connection accepts only ten streams, and resets all others. So the first
-   * stream to a peer is opened alone, and the others wait for it. `first` has that attempt, which resolves with its
-   * error if it fails.
+   * Until the remote is ready, a new connection accepts only ten streams and resets the rest. So the first stream to a
+   * peer is opened alone, while the others wait. `first` holds that attempt, which resolves with its error if it fails.
    */
   const proven = new WeakSet<Connection>()
   const first = new Map<PeerId, Promise<unknown>>()
@@ -33,7 +32,7 @@ export const streamOpener = (deps: StreamOpenerDeps): OpenStream => {
       const before = first.get(peer)
       if (before === undefined) break
       const failure = await unlessAborted(before, signal)
-      // The peer cannot be reached. If all calls that waited tried again one after the other, the last would wait very long.
+      // Share the failure. If the waiting calls each retried in sequence, the last one would wait a very long time.
       if (isClusterError(failure, 'PEER_UNREACHABLE') && libp2p.getConnections(id).length === 0) throw failure
     }
     if (isProven()) return open(deps, id, protocol, signal)
@@ -59,7 +58,7 @@ const idOf = (peer: PeerId): LibP2PPeerId => {
   try {
     return peerIdFromString(peer)
   } catch (cause) {
-    throw new ClusterError('BAD_REQUEST', { why: `${JSON.stringify(peer)} is no peer id` }, { cause })
+    throw new ClusterError('BAD_REQUEST', { why: `${JSON.stringify(peer)} is not a valid peer id` }, { cause })
   }
 }
 
@@ -88,7 +87,7 @@ const open = async (
   }
 }
 
-/** Combines the addresses with their errors. libp2p tries one address after the other, and has the errors in that order. */
+/** Pairs each address with its error. libp2p dials the addresses in sequence, and lists the errors in that order. */
 const attemptsOf = (peer: PeerId, dialed: readonly MultiaddrText[], err: unknown): Attempt[] => {
   const errors: readonly unknown[] = err instanceof AggregateError ? err.errors : [err]
   if (dialed.length === 0) return errors.map((error) => ({ address: `/p2p/${peer}`, error: errorText(error) }))

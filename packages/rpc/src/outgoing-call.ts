@@ -12,82 +12,82 @@ import type { FrameWriter, OpenStream, StreamReader } from '@cluster/msgpack/str
 import { asError, withinOrAbort } from '@cluster/runtime'
 import type { Stream } from '@libp2p/interface'
 import { keptProtocol, type ResponseHeader, responseCodec, serviceIdCodec } from './header.ts'
-import { Channel, type KeptStreams } from './kept-streams.ts'
 import type { StreamingMethod, UnaryMethod } from './methods.ts'
 import { remoteError } from './remote-error.ts'
 import type { Slots } from './slots.ts'
+import { Channel, type StreamPool } from './stream-pool.ts'
 import { finish, type StreamTimeouts } from './timeouts.ts'
 
 export interface CallOptions extends AbortOptions {
-  /** Milliseconds for the whole call, or for each reply of a streaming call. Default: no limit. */
+  /** Timeout for the whole call, or for each reply of a streaming call. Default: no limit. */
   timeoutMs?: number
 }
 
-/** What a call needs from its client. */
-export interface CallMeans {
+/** The dependencies that a call gets from its client. */
+export interface CallDeps {
   readonly protocol: string
   readonly openStream: OpenStream
-  /** Whether a peer accepts many calls over one stream. */
+  /** Whether a peer supports stream reuse. */
   readonly isOurs: (peer: PeerId) => boolean
   readonly clock: Clock
   readonly slots: Slots
-  readonly patience: StreamTimeouts
-  /** Set for unary calls, whose stream can be used again. */
-  readonly kept: KeptStreams | undefined
+  readonly timeouts: StreamTimeouts
+  /** The stream pool. Only set for unary calls, whose streams can be reused. */
+  readonly pool: StreamPool | undefined
 }
 
-/** One call on its stream, from the name of the method to the last reply. */
+/** One outgoing call on its stream, from the request header to the last reply. */
 export class OutgoingCall {
   readonly #channel: Channel
-  readonly #means: CallMeans
+  readonly #deps: CallDeps
   readonly #peer: PeerId
   readonly #name: string
   readonly #options: CallOptions
-  readonly #giveBack: () => void
+  readonly #release: () => void
   #sourceFailure: unknown
-  /** The header of a reply whose body was not read yet. */
+  /** The header of a reply whose body has not been read yet. */
   #header: ResponseHeader | undefined
 
-  static async open(means: CallMeans, peer: PeerId, name: string, options: CallOptions): Promise<OutgoingCall> {
-    const { slots, isOurs, kept } = means
+  static async open(deps: CallDeps, peer: PeerId, name: string, options: CallOptions): Promise<OutgoingCall> {
+    const { slots, isOurs, pool } = deps
     options.signal?.throwIfAborted()
-    const canLast = kept !== undefined && isOurs(peer)
+    const isReusable = pool !== undefined && isOurs(peer)
     const free = slots.takeFree(peer)
-    // Mostly there is a stream from an earlier call, so that nothing must be awaited.
-    const idle = free === undefined ? undefined : kept?.take(peer)
-    if (free !== undefined && idle !== undefined) return new OutgoingCall(idle, means, peer, name, options, free)
-    return OutgoingCall.#connect(means, peer, name, options, canLast, free)
+    // Fast path: an idle stream from an earlier call is usually available, so nothing needs to be awaited.
+    const idle = free === undefined ? undefined : pool?.take(peer)
+    if (free !== undefined && idle !== undefined) return new OutgoingCall(idle, deps, peer, name, options, free)
+    return OutgoingCall.#connect(deps, peer, name, options, isReusable, free)
   }
 
-  /** Waits for a slot, unless `free` is one, and opens a stream. */
+  /** Waits for a slot, unless `free` already holds one, and opens a stream. */
   static async #connect(
-    means: CallMeans,
+    deps: CallDeps,
     peer: PeerId,
     name: string,
     options: CallOptions,
-    canLast: boolean,
+    isReusable: boolean,
     free: (() => void) | undefined,
   ): Promise<OutgoingCall> {
-    const { clock, slots, patience, protocol, kept } = means
+    const { clock, slots, timeouts, protocol, pool } = deps
     const { signal, timeoutMs } = options
-    const late = new AbortController()
-    const endAfter = (ms: number): Timer =>
-      clock.schedule(ms, () => late.abort(new Error(`no connection within ${ms} ms`)))
-    let timer = timeoutMs === undefined ? undefined : endAfter(timeoutMs)
-    let giveBack = free ?? (() => {})
+    const timeout = new AbortController()
+    const abortAfter = (ms: number): Timer =>
+      clock.schedule(ms, () => timeout.abort(new Error(`no connection within ${ms} ms`)))
+    let timer = timeoutMs === undefined ? undefined : abortAfter(timeoutMs)
+    let release = free ?? (() => {})
     try {
-      const both = signal === undefined ? late.signal : AbortSignal.any([signal, late.signal])
-      if (free === undefined) giveBack = await slots.take(peer, both)
-      // The time starts here: until now the call may have waited for other calls, and not for the peer.
-      timer ??= endAfter(patience.stallMs)
-      const open = () => means.openStream(peer, canLast ? keptProtocol(protocol) : protocol, { signal: both })
-      const channel = kept?.take(peer) ?? new Channel(await open())
-      return new OutgoingCall(channel, means, peer, name, options, giveBack)
+      const combined = signal === undefined ? timeout.signal : AbortSignal.any([signal, timeout.signal])
+      if (free === undefined) release = await slots.take(peer, combined)
+      // The default timeout only starts here, so that time spent queuing behind other calls does not count.
+      timer ??= abortAfter(timeouts.stallMs)
+      const open = () => deps.openStream(peer, isReusable ? keptProtocol(protocol) : protocol, { signal: combined })
+      const channel = pool?.take(peer) ?? new Channel(await open())
+      return new OutgoingCall(channel, deps, peer, name, options, release)
     } catch (err) {
-      giveBack()
+      release()
       signal?.throwIfAborted()
       if (isClusterError(err)) throw err
-      const error = late.signal.aborted ? errorText(late.signal.reason) : errorText(err)
+      const error = timeout.signal.aborted ? errorText(timeout.signal.reason) : errorText(err)
       throw new ClusterError(
         'PEER_UNREACHABLE',
         { peer, attempts: [{ address: `/p2p/${peer}`, error }] },
@@ -100,21 +100,21 @@ export class OutgoingCall {
 
   private constructor(
     channel: Channel,
-    means: CallMeans,
+    deps: CallDeps,
     peer: PeerId,
     name: string,
     options: CallOptions,
-    giveBack: () => void,
+    release: () => void,
   ) {
     this.#channel = channel
-    this.#means = means
+    this.#deps = deps
     this.#peer = peer
     this.#name = name
     this.#options = options
-    this.#giveBack = giveBack
+    this.#release = release
     const { stream } = channel
     stream.addEventListener('close', this.#detach)
-    if (stream.status !== 'open') giveBack()
+    if (stream.status !== 'open') release()
     options.signal?.addEventListener('abort', this.#cancel)
     if (options.signal?.aborted) this.#cancel()
   }
@@ -133,25 +133,25 @@ export class OutgoingCall {
 
   readonly #cancel = (): void => this.#stream.abort(new Error('the call was cancelled'))
 
-  /** The call does not need the stream any more. */
+  /** Releases the slot and the listeners once the call no longer needs the stream. */
   readonly #detach = (): void => {
-    this.#giveBack()
+    this.#release()
     this.#stream.removeEventListener('close', this.#detach)
     this.#options.signal?.removeEventListener('abort', this.#cancel)
   }
 
-  /** A batch has several replies: `isLast` gets each of them. */
+  /** Reads replies until `isLast` returns true. Only a batch has more than one. */
   unary<A, R>(method: UnaryMethod<A, R>, arg: A, isLast: (reply: R) => boolean = () => true): Promise<R> {
     return this.#guarded(async () => {
       this.#writer.send((writer) => {
         serviceIdCodec.write(writer, this.#service())
         method.arg.write(writer, arg)
       })
-      // Do not close this side before the reply has come: a Go peer would cancel the call.
+      // Do not half-close before the reply arrives: a Go peer would cancel the call.
       const { timeoutMs } = this.#options
       const read = (): Promise<R> => this.#reply(method.reply, method.replyBytesMax)
       let reply: R
-      do reply = await (timeoutMs === undefined ? read() : this.#patiently(timeoutMs, 'no answer', read))
+      do reply = await (timeoutMs === undefined ? read() : this.#withTimeout(timeoutMs, 'no reply', read))
       while (!isLast(reply))
       if (!this.#keep()) this.#done()
       return reply
@@ -165,7 +165,7 @@ export class OutgoingCall {
   ): AsyncGenerator<R, void, undefined> {
     const call = await open()
     const sending = call.#sendAll(method, args)
-    // It is awaited at the end. If it fails before, reading the replies fails, too.
+    // Awaited below. An earlier failure also makes reading the replies fail.
     sending.catch(() => {})
     let isComplete = false
     try {
@@ -182,7 +182,7 @@ export class OutgoingCall {
     }
   }
 
-  /** Waits for the next reply, and gives it with all others that have arrived. Empty at the end. */
+  /** Waits for the next reply, and returns it with any others already received. Empty at the end of the stream. */
   async #nextReplies<A, R>(method: StreamingMethod<A, R>): Promise<readonly R[]> {
     const reader = this.#reader
     const read = async (): Promise<R[]> => {
@@ -190,7 +190,7 @@ export class OutgoingCall {
       return [await this.#reply(method.reply, method.replyBytesMax, false)]
     }
     const { timeoutMs } = this.#options
-    const replies = await (timeoutMs === undefined ? read() : this.#patiently(timeoutMs, 'no reply', read))
+    const replies = await (timeoutMs === undefined ? read() : this.#withTimeout(timeoutMs, 'no reply', read))
     if (replies.length === 0) return replies
     while (reader.isReady(method.replyBytesMax)) {
       const header = reader.readNow(responseCodec)
@@ -207,16 +207,16 @@ export class OutgoingCall {
     const header = this.#header ?? (await this.#reader.read(responseCodec, maxBytes))
     this.#header = undefined
     if (header.error === '') return this.#reader.read(codec, maxBytes)
-    if (hasBodyOnError) await this.#passBody(maxBytes)
+    if (hasBodyOnError) await this.#skipBody(maxBytes)
     throw new RemoteFailure(header)
   }
 
-  /** Skips what follows an error: a reply that is not complete, nil, or nothing at all. */
-  async #passBody(maxBytes: number): Promise<void> {
+  /** Skips the body that follows an error: a partial reply, nil, or nothing at all. */
+  async #skipBody(maxBytes: number): Promise<void> {
     try {
       await this.#reader.read(ignored(), maxBytes)
     } catch {
-      // The error is known already, and the body is not needed.
+      // The error is already known, and the body is not needed.
     }
   }
 
@@ -226,13 +226,13 @@ export class OutgoingCall {
       for await (const arg of args) {
         if (this.#stream.writeStatus !== 'writable') return
         if (this.#writer.send((writer) => method.arg.write(writer, arg))) continue
-        // There is no time limit: the other peer may have to wait until its IPFS daemon has collected garbage. If the
-        // peer is gone, the pings of libp2p end the connection.
+        // No timeout: the remote peer may be waiting for its IPFS daemon to finish garbage collection. If the peer is
+        // down, libp2p's pings close the connection.
         await this.#writer.drained()
       }
       await this.#writer.close()
     } catch (err) {
-      // If the stream is still open, the error came from `args`. The caller gets it back.
+      // If the stream is still open, the error came from `args`, and is rethrown to the caller.
       if (this.#stream.status === 'open') this.#sourceFailure = err
       this.#stream.abort(asError(err))
       throw err
@@ -244,7 +244,7 @@ export class OutgoingCall {
     return { service: this.#name.slice(0, dot), method: this.#name.slice(dot + 1) }
   }
 
-  /** Runs one step of the call. Turns any error into one of those that `RpcClient` names. */
+  /** Runs one step of the call, and maps any error to one of those documented on `RpcClient`. */
   async #guarded<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work()
@@ -260,28 +260,28 @@ export class OutgoingCall {
     }
   }
 
-  /** Keeps the stream for the next call to this peer. False if the other side does not support that. */
+  /** Returns the stream to the pool. False if it cannot be reused. */
   #keep(): boolean {
-    const { kept, protocol } = this.#means
-    if (kept === undefined || this.#stream.protocol !== keptProtocol(protocol)) return false
+    const { pool, protocol } = this.#deps
+    if (pool === undefined || this.#stream.protocol !== keptProtocol(protocol)) return false
     this.#detach()
-    return kept.put(this.#peer, this.#channel)
+    return pool.put(this.#peer, this.#channel)
   }
 
-  /** Closes the stream. The caller need not wait for that. */
+  /** Closes the stream in the background. */
   #done(): void {
     this.#writer
       .close()
-      .then(() => finish(this.#means.clock, this.#means.patience.lingerMs, this.#stream))
+      .then(() => finish(this.#deps.clock, this.#deps.timeouts.lingerMs, this.#stream))
       .catch((err: unknown) => this.#stream.abort(asError(err)))
   }
 
-  #patiently<T>(ms: number, what: string, work: () => Promise<T>): Promise<T> {
-    return withinOrAbort(this.#means.clock, ms, this.#stream, what, work)
+  #withTimeout<T>(ms: number, what: string, work: () => Promise<T>): Promise<T> {
+    return withinOrAbort(this.#deps.clock, ms, this.#stream, what, work)
   }
 }
 
-/** The other peer has answered with an error. */
+/** The remote peer replied with an error. */
 class RemoteFailure extends Error {
   readonly header: ResponseHeader
 

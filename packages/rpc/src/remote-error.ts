@@ -1,23 +1,23 @@
 import { ClusterError, ERROR_DATA, errorText, isClusterError, isErrorCode } from '@cluster/interface'
 import { ErrorType, type ResponseHeader } from './header.ts'
 
-/** The part of the header that tells the caller about an error. */
+/** The error fields of a response header. */
 export type Failure = Pick<ResponseHeader, 'error' | 'errorType' | 'code' | 'data'>
 
 export const serverFailure = (error: string): Failure => ({ error, errorType: ErrorType.server, code: '', data: '' })
 
-/** How the error for an unknown service or method begins, as in Go. */
+/** The prefix of the error for an unknown service or method, as in Go. */
 export const NOT_FOUND = "rpc: can't find"
 
 export const notAuthorized = (method: string): Failure => ({
-  // This is the text of Go. Callers in Go look only at the type.
+  // Go's message. Go callers only check the error type.
   error: `client does not have permissions to call ${method}`,
   errorType: ErrorType.authorization,
   code: '',
   data: '',
 })
 
-/** An empty text would mean success. */
+/** An empty error message would signal success. */
 const FALLBACK_TEXT = 'unknown error'
 
 export const failureOf = (err: unknown): Failure => {
@@ -26,7 +26,7 @@ export const failureOf = (err: unknown): Failure => {
   return { error, errorType: ErrorType.method, code: err.code, data: JSON.stringify(err.data) }
 }
 
-/** Errors of Go peers by their text. Go's own clients compare these texts, so that they will not change. */
+/** Maps the error messages of Go peers to errors. The messages are stable, because Go's own clients match on them. */
 const GO_TEXTS: Readonly<Record<string, () => ClusterError>> = {
   'not found': () => new ClusterError('PIN_NOT_FOUND', { cid: '' }),
   'pin is not part of the pinset': () => new ClusterError('PIN_NOT_FOUND', { cid: '' }),
@@ -36,8 +36,8 @@ const GO_TEXTS: Readonly<Record<string, () => ClusterError>> = {
 }
 
 /**
- * Errors of Go's methods `Consensus.*` when raft has not confirmed a write. Go tries several times and gives only the
- * last error. An earlier attempt may have succeeded, so that the outcome is unknown.
+ * Errors of Go's `Consensus.*` methods for a write that raft did not confirm. Go retries and only returns the last
+ * error, so an earlier attempt may have succeeded and the outcome is unknown.
  */
 const GO_UNKNOWN_OUTCOMES: ReadonlySet<string> = new Set([
   'this actor is not the leader',
@@ -52,9 +52,9 @@ const GO_UNKNOWN_OUTCOMES: ReadonlySet<string> = new Set([
 ])
 const GO_NO_LEADER = 'timed out waiting for leader: '
 
-const ofGo = (method: string, text: string): ClusterError | undefined => {
-  const isOpen = GO_UNKNOWN_OUTCOMES.has(text) || text.startsWith(GO_NO_LEADER)
-  if (isOpen && method.startsWith('Consensus.')) {
+const fromGoMessage = (method: string, text: string): ClusterError | undefined => {
+  const isUnconfirmed = GO_UNKNOWN_OUTCOMES.has(text) || text.startsWith(GO_NO_LEADER)
+  if (isUnconfirmed && method.startsWith('Consensus.')) {
     return new ClusterError('UNKNOWN_OUTCOME', {}, { cause: new Error(text) })
   }
   return Object.hasOwn(GO_TEXTS, text) ? GO_TEXTS[text]?.() : undefined
@@ -64,14 +64,14 @@ const ofGo = (method: string, text: string): ClusterError | undefined => {
 export const remoteError = (method: string, header: Failure): ClusterError => {
   if (header.errorType === ErrorType.authorization) return new ClusterError('RPC_NOT_AUTHORIZED', { method })
   if (header.errorType === ErrorType.method) {
-    const known = header.code === '' ? ofGo(method, header.error) : carried(header)
+    const known = header.code === '' ? fromGoMessage(method, header.error) : decodeClusterError(header)
     if (known !== undefined) return known
   }
   return new ClusterError('RPC_FAILED', { why: header.error })
 }
 
-/** The ClusterError that a TypeScript peer has sent. Undefined if this version does not know its code. */
-const carried = ({ code, data }: Failure): ClusterError | undefined => {
+/** Decodes the ClusterError that a TypeScript peer sent. Undefined if this version does not know its code. */
+const decodeClusterError = ({ code, data }: Failure): ClusterError | undefined => {
   if (!isErrorCode(code)) return undefined
   try {
     return new ClusterError(code, ERROR_DATA[code].parse(JSON.parse(data)))

@@ -10,11 +10,11 @@ import {
 import { bytesView, type Codec, compactTime, mapped, nullable } from '@cluster/msgpack'
 
 /**
- * Codecs for peer ids, CIDs, multiaddresses and times. Peers send them as bytes (docs/go/rpc.md#types); the program
- * uses text. Nil means undefined. Empty bytes are an error, as in Go.
+ * Codecs for peer ids, CIDs, multiaddresses and times. They are binary on the wire (docs/go/rpc.md#types) and strings
+ * in the program. Nil means undefined. Empty bytes are an error, as in Go.
  */
 
-/** Real CIDs have a few dozen bytes. Their text is longer, so that large ones would take much memory. */
+/** Real CIDs have a few dozen bytes. The limit bounds memory use, since the string form is even longer. */
 const CID_BYTES_MAX = 1_024
 
 const cidText = (bytes: Uint8Array): CidText => {
@@ -30,7 +30,7 @@ const scalar = (text: (bytes: Uint8Array) => string, binary: (text: string) => U
     (value) => value === undefined,
   )
 
-/** Uses the empty text in place of `undefined`. */
+/** Uses the empty string in place of `undefined`. */
 const orEmpty = (inner: Codec<string | undefined>): Codec<string> =>
   mapped(
     inner,

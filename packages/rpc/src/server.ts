@@ -7,7 +7,7 @@ import { BATCH_MARK, batchMethod, outcomesOf } from './batch.ts'
 import { keptProtocol, type ResponseHeader, responseCodec, SERVICE_ID_BYTES_MAX, serviceIdCodec } from './header.ts'
 import type { CallContext, Handlers, Method, Methods, StreamingMethod, UnaryMethod } from './methods.ts'
 import { type Failure, failureOf, NOT_FOUND, notAuthorized, serverFailure } from './remote-error.ts'
-import { finish, patienceOf, type StreamTimeouts } from './timeouts.ts'
+import { finish, type StreamTimeouts, withDefaultTimeouts } from './timeouts.ts'
 
 export interface RpcServerDeps<M extends Methods> {
   readonly libp2p: Pick<Libp2p, 'handle' | 'unhandle'>
@@ -15,8 +15,8 @@ export interface RpcServerDeps<M extends Methods> {
   readonly methods: M
   readonly handlers: Handlers<NoInfer<M>>
   /**
-   * Whether a peer may call trusted methods. It is called before the argument is read. If it throws, the caller gets
-   * the error. By default no peer is trusted.
+   * Whether a peer may call trusted methods. Checked before the argument is read; an error that it throws is sent to
+   * the caller. By default no peer is trusted.
    */
   readonly isTrusted?: (peer: PeerId) => boolean | Promise<boolean>
   readonly clock?: Clock
@@ -27,21 +27,21 @@ export interface RpcServerDeps<M extends Methods> {
 type UnaryHandler = (arg: unknown, context: CallContext) => Promise<unknown>
 type StreamingHandler = (args: AsyncIterable<unknown>, context: CallContext) => AsyncIterable<unknown>
 
-/** Serves one call on each stream (docs/go/rpc.md#streams), or with `keptProtocol` many, one after the other. */
+/** Serves one call per stream (docs/go/rpc.md#streams), or consecutive calls on a `keptProtocol` stream. */
 export class RpcServer<M extends Methods> {
   readonly #deps: Required<RpcServerDeps<M>>
-  readonly #patience: StreamTimeouts
+  readonly #timeouts: StreamTimeouts
   readonly #services: ReadonlySet<string>
   readonly #streams = new Map<Stream, Promise<void>>()
   #openCalls = 0
 
-  constructor(deps: RpcServerDeps<M>, patience: Partial<StreamTimeouts> = {}) {
+  constructor(deps: RpcServerDeps<M>, timeouts: Partial<StreamTimeouts> = {}) {
     this.#deps = { isTrusted: () => false, clock: systemClock, logger: silentLogger, ...deps }
-    this.#patience = patienceOf(patience)
+    this.#timeouts = withDefaultTimeouts(timeouts)
     this.#services = new Set(Object.keys(deps.methods).map((name) => name.slice(0, name.indexOf('.'))))
   }
 
-  /** The number of calls that are being served. */
+  /** The number of calls in progress. */
   get openCalls(): number {
     return this.#openCalls
   }
@@ -63,7 +63,7 @@ export class RpcServer<M extends Methods> {
     const from = connection.remotePeer.toString()
     const calls = this.#serveStream(stream, from).catch((err: unknown) => {
       stream.abort(asError(err))
-      this.#deps.logger.debug('a call was broken off', { peer: from, why: errorText(err) })
+      this.#deps.logger.debug('call aborted', { peer: from, why: errorText(err) })
     })
     this.#streams.set(stream, calls)
     void calls.finally(() => this.#streams.delete(stream))
@@ -74,29 +74,29 @@ export class RpcServer<M extends Methods> {
     const reader = new StreamReader(stream, { maxValueBytes: SERVICE_ID_BYTES_MAX * 2 })
     const writer = new FrameWriter(stream)
     const isKept = stream.protocol === keptProtocol(protocol)
-    let canGoOn: boolean
+    let canReuse: boolean
     do {
       if (isKept && (await reader.ended())) break
       this.#openCalls++
       try {
-        canGoOn = await this.#answer({ stream, reader, writer, isKept }, from)
+        canReuse = await this.#serveCall({ stream, reader, writer, isKept }, from)
       } finally {
         this.#openCalls--
       }
-    } while (canGoOn)
+    } while (canReuse)
     if (isKept)
-      await withinOrAbort(clock, this.#patience.stallMs, stream, 'the caller takes no reply', () => writer.close())
-    await finish(clock, this.#patience.lingerMs, stream)
+      await withinOrAbort(clock, this.#timeouts.stallMs, stream, 'the caller has read no reply', () => writer.close())
+    await finish(clock, this.#timeouts.lingerMs, stream)
   }
 
-  /** Serves the next call. True if the stream can be used for another one. */
-  async #answer(ends: Ends, from: PeerId): Promise<boolean> {
+  /** Serves the next call. Returns true if the stream can be reused. */
+  async #serveCall(io: CallStream, from: PeerId): Promise<boolean> {
     const { clock } = this.#deps
-    const { stream, reader } = ends
+    const { stream, reader } = io
     const id = reader.isReady()
       ? reader.readNow(serviceIdCodec)
-      : await withinOrAbort(clock, this.#patience.argMs, stream, 'no call', () => reader.read(serviceIdCodec))
-    const call = new Call(ends, id, this.#patience, clock)
+      : await withinOrAbort(clock, this.#timeouts.argMs, stream, 'no call', () => reader.read(serviceIdCodec))
+    const call = new Call(io, id, this.#timeouts, clock)
     const isBatch = id.method.endsWith(BATCH_MARK)
     const name = `${id.service}.${isBatch ? id.method.slice(0, -BATCH_MARK.length) : id.method}`
     const method = Object.hasOwn(this.#deps.methods, name) ? this.#deps.methods[name] : undefined
@@ -110,7 +110,7 @@ export class RpcServer<M extends Methods> {
       const refusal = await this.#refusalOf(name, method, from)
       if (refusal !== undefined) return await call.fail(refusal)
       const context = { from, signal: call.signal }
-      // `Handlers<M>` ensures that there is a handler of the right type for each method. TypeScript cannot infer it here.
+      // `Handlers<M>` guarantees a handler of the right type for each method, but TypeScript cannot infer that here.
       const handler = (this.#deps.handlers as Record<string, unknown>)[name]
       if (method.kind === 'unary')
         return await call[isBatch ? 'batch' : 'unary'](method, handler as UnaryHandler, context)
@@ -131,7 +131,7 @@ export class RpcServer<M extends Methods> {
 }
 
 /** A stream with its reader and writer. */
-interface Ends {
+interface CallStream {
   readonly stream: Stream
   readonly reader: StreamReader
   readonly writer: FrameWriter
@@ -139,28 +139,31 @@ interface Ends {
   readonly isKept: boolean
 }
 
-/** One call whose name was read. `unary`, `batch` and `streaming` give true if the stream can be used for another call. */
+/**
+ * An incoming call whose header has been read. `unary`, `batch` and `streaming` return true if the stream can be
+ * reused.
+ */
 class Call {
-  readonly #ends: Ends
+  readonly #io: CallStream
   readonly #service: ResponseHeader['service']
-  /** The encoded header of replies without an error. */
+  /** The pre-encoded header of successful replies. */
   readonly #success: Uint8Array
-  readonly #patience: StreamTimeouts
+  readonly #timeouts: StreamTimeouts
   readonly #clock: Clock
   readonly #cancelled = new AbortController()
-  /** Milliseconds that the caller may take to receive a reply. */
+  /** How long the caller may take to read a reply. */
   #replyMs: number
   #onGone: (reason: Error) => void = () => {}
 
-  constructor(ends: Ends, service: ResponseHeader['service'], patience: StreamTimeouts, clock: Clock) {
-    this.#ends = ends
+  constructor(io: CallStream, service: ResponseHeader['service'], timeouts: StreamTimeouts, clock: Clock) {
+    this.#io = io
     this.#service = service
     this.#success = responseCodec.encode({ service, ...SUCCESS })
-    this.#patience = patience
-    this.#replyMs = patience.stallMs
+    this.#timeouts = timeouts
+    this.#replyMs = timeouts.stallMs
     this.#clock = clock
-    ends.stream.addEventListener('close', this.#gone)
-    if (ends.stream.status !== 'open') this.#gone()
+    io.stream.addEventListener('close', this.#gone)
+    if (io.stream.status !== 'open') this.#gone()
   }
 
   readonly #gone = (): void => {
@@ -169,9 +172,9 @@ class Call {
     this.#onGone(reason)
   }
 
-  /** Call this at the end of the call: the stream may be used for another one. */
+  /** Must be called when the call ends, because the stream may be reused. */
   detach(): void {
-    this.#ends.stream.removeEventListener('close', this.#gone)
+    this.#io.stream.removeEventListener('close', this.#gone)
   }
 
   get signal(): AbortSignal {
@@ -191,15 +194,15 @@ class Call {
     })
   }
 
-  /** Reads the one argument of a call, and lets `answer` send the replies. */
-  async #withArg<A>(method: UnaryMethod<A, unknown>, answer: (arg: A) => Promise<void>): Promise<boolean> {
+  /** Reads the single argument of a call, and lets `respond` send the replies. */
+  async #withArg<A>(method: UnaryMethod<A, unknown>, respond: (arg: A) => Promise<void>): Promise<boolean> {
     let arg: A
     try {
-      const { stream, reader } = this.#ends
-      // Mostly the argument has come with the name, and needs no timer.
+      const { stream, reader } = this.#io
+      // The argument usually arrives with the header, in which case no timer is needed.
       arg = reader.isReady(method.argBytesMax)
         ? reader.readNow(method.arg)
-        : await withinOrAbort(this.#clock, this.#patience.argMs, stream, 'no argument', () =>
+        : await withinOrAbort(this.#clock, this.#timeouts.argMs, stream, 'no argument', () =>
             reader.read(method.arg, method.argBytesMax),
           )
     } catch (err) {
@@ -207,12 +210,12 @@ class Call {
       return this.fail(serverFailure(`msgpack decode error: ${err.message}`))
     }
     try {
-      await answer(arg)
+      await respond(arg)
     } catch (err) {
       this.signal.throwIfAborted()
       return this.fail(failureOf(err))
     }
-    if (this.#ends.isKept) return true
+    if (this.#io.isKept) return true
     return this.#close()
   }
 
@@ -221,13 +224,13 @@ class Call {
     handler: StreamingHandler,
     context: CallContext,
   ): Promise<boolean> {
-    this.#replyMs = this.#patience.pauseMs
-    const args = new Arguments(this.#ends.reader, method)
+    this.#replyMs = this.#timeouts.pauseMs
+    const args = new Arguments(this.#io.reader, method)
     const replies = handler(args.read(), context)[Symbol.asyncIterator]()
     try {
       await this.#unlessGone(this.#sendAll(method.reply, replies))
     } catch (err) {
-      // This is not awaited: the handler may hang, and the caller need not wait for it.
+      // Not awaited: the handler may hang, and the caller should not wait for it.
       replies.return?.().catch(() => {})
       this.signal.throwIfAborted()
       return this.fail(args.failure === undefined ? failureOf(err) : serverFailure(args.failure))
@@ -235,13 +238,13 @@ class Call {
     return this.#close()
   }
 
-  /** Answers with an error and a nil body. */
+  /** Replies with an error and a nil body. */
   async fail(failure: Failure): Promise<false> {
     await this.#send(failure, ignored(), undefined)
     return this.#close()
   }
 
-  /** Waits for the work of a handler, but not longer than the caller is there. Only one at a time. */
+  /** Awaits a handler, but rejects as soon as the caller disconnects. Must not be called concurrently. */
   #unlessGone<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#onGone = reject
@@ -254,40 +257,40 @@ class Call {
     while (!this.signal.aborted) {
       const { done, value } = await replies.next()
       if (done) return
-      if (!this.signal.aborted && !this.#write(SUCCESS, codec, value)) await this.#room()
+      if (!this.signal.aborted && !this.#write(SUCCESS, codec, value)) await this.#drained()
     }
   }
 
   async #send<T>(outcome: Failure, codec: Codec<T>, body: T): Promise<void> {
-    if (!this.#write(outcome, codec, body)) await this.#room()
+    if (!this.#write(outcome, codec, body)) await this.#drained()
   }
 
-  /** If it gives false, await `#room` before the next reply. */
+  /** If this returns false, await `#drained` before the next reply. */
   #write<T>(outcome: Failure, codec: Codec<T>, body: T): boolean {
-    return this.#ends.writer.send((writer) => {
+    return this.#io.writer.send((writer) => {
       if (outcome === SUCCESS) writer.verbatim(this.#success)
       else responseCodec.write(writer, { service: this.#service, ...outcome })
       codec.write(writer, body)
     })
   }
 
-  async #room(): Promise<void> {
-    await this.#patiently('the caller takes no reply', () => this.#ends.writer.drained())
+  async #drained(): Promise<void> {
+    await this.#withTimeout('the caller has read no reply', () => this.#io.writer.drained())
   }
 
   async #close(): Promise<false> {
-    await this.#patiently('the caller takes no reply', () => this.#ends.writer.close())
+    await this.#withTimeout('the caller has read no reply', () => this.#io.writer.close())
     return false
   }
 
-  #patiently<T>(what: string, work: () => Promise<T>): Promise<T> {
-    return withinOrAbort(this.#clock, this.#replyMs, this.#ends.stream, what, work)
+  #withTimeout<T>(what: string, work: () => Promise<T>): Promise<T> {
+    return withinOrAbort(this.#clock, this.#replyMs, this.#io.stream, what, work)
   }
 }
 
 const SUCCESS: Failure = { error: '', errorType: 0, code: '', data: '' }
 
-/** The arguments of a streaming call. `failure` is set if they cannot be read, even if the handler hides the error. */
+/** The arguments of a streaming call. `failure` records a decode error, even if the handler swallows it. */
 class Arguments {
   readonly #reader: StreamReader
   readonly #method: StreamingMethod<unknown, unknown>

@@ -1,70 +1,69 @@
 import { ClusterError, type PeerId } from '@cluster/interface'
 
 /**
- * How many calls of each kind may run at the same time to one Go peer. Go's resource manager allows 64 streams of a
- * protocol from one peer, or a few more on machines with much memory, and resets all others. So the sum must not be
- * larger.
+ * Maximum concurrent calls of each kind to one Go peer. The sum must not exceed 64: Go's resource manager allows that
+ * many streams per protocol and peer (a few more on machines with lots of memory), and resets the rest.
  */
-export const AT_ONCE = { unary: 24, list: 16, upload: 24 } as const
+export const GO_CONCURRENCY = { unary: 24, list: 16, upload: 24 } as const
 /**
- * The same for TypeScript peers, which allow many more. The leader commits all writes that wait together, and gets at
- * most so many at a time from a follower: more of them make writing faster.
+ * Maximum concurrent calls of each kind to one TypeScript peer. The leader commits pending writes in one batch, and
+ * this caps how many a follower can contribute, so a high limit improves write throughput.
  */
-export const OURS_AT_ONCE = 256
+export const TS_CONCURRENCY = 256
 const WAITING_MAX = 4_096
 
-interface Line {
+interface Queue {
   running: number
   readonly waiting: (() => void)[]
 }
 
-/** Limits how many calls to each peer run at the same time. The others wait for their turn. */
+/** A semaphore per peer that limits concurrent calls. Excess calls wait in a FIFO queue. */
 export class Slots {
-  readonly #lines = new Map<PeerId, Line>()
-  readonly #atOnce: number
+  readonly #queues = new Map<PeerId, Queue>()
+  readonly #concurrency: number
   readonly #isOurs: (peer: PeerId) => boolean
 
-  constructor(atOnce: number, isOurs: (peer: PeerId) => boolean) {
-    this.#atOnce = atOnce
+  constructor(concurrency: number, isOurs: (peer: PeerId) => boolean) {
+    this.#concurrency = concurrency
     this.#isOurs = isOurs
   }
 
-  /** Takes a slot if one is free. Gives the function that returns it. */
+  /** Takes a slot if one is free, and returns the function that releases it. */
   takeFree(peer: PeerId): (() => void) | undefined {
-    const line = this.#lineOf(peer)
-    if (line.running >= (this.#isOurs(peer) ? OURS_AT_ONCE : this.#atOnce)) return undefined
-    line.running++
-    return this.#returnOf(peer, line)
+    const queue = this.#queueOf(peer)
+    if (queue.running >= (this.#isOurs(peer) ? TS_CONCURRENCY : this.#concurrency)) return undefined
+    queue.running++
+    return this.#releaserOf(peer, queue)
   }
 
   /**
-   * Waits for a slot. Gives the function that returns it. Throws BUSY if too many calls wait, or the reason of the
-   * signal.
+   * Waits for a slot, and returns the function that releases it. Throws BUSY if the queue is full, or the signal's
+   * reason.
    */
   async take(peer: PeerId, signal: AbortSignal): Promise<() => void> {
     signal.throwIfAborted()
     const free = this.takeFree(peer)
     if (free !== undefined) return free
-    const line = this.#lineOf(peer)
-    await this.#wait(peer, line.waiting, signal)
-    return this.#returnOf(peer, line)
+    const queue = this.#queueOf(peer)
+    await this.#wait(peer, queue.waiting, signal)
+    return this.#releaserOf(peer, queue)
   }
 
-  #lineOf(peer: PeerId): Line {
-    const line = this.#lines.get(peer) ?? { running: 0, waiting: [] }
-    this.#lines.set(peer, line)
-    return line
+  #queueOf(peer: PeerId): Queue {
+    const queue = this.#queues.get(peer) ?? { running: 0, waiting: [] }
+    this.#queues.set(peer, queue)
+    return queue
   }
 
-  #returnOf(peer: PeerId, line: Line): () => void {
+  #releaserOf(peer: PeerId, queue: Queue): () => void {
     let isHeld = true
     return () => {
       if (!isHeld) return
       isHeld = false
-      const next = line.waiting.shift()
-      // The slot goes directly to the next call that waits, so that no later call can take it.
+      const next = queue.waiting.shift()
+      // Hand the slot directly to the next waiter, so that a later call cannot jump the queue.
       if (next !== undefined) next()
-      else if (--line.running === 0) this.#lines.delete(peer)
+      else if (--queue.running === 0) this.#queues.delete(peer)
     }
   }
 
@@ -73,16 +72,16 @@ export class Slots {
       throw new ClusterError('BUSY', { queue: `calls to ${peer}`, limit: WAITING_MAX })
     }
     return new Promise((resolve, reject) => {
-      const go = (): void => {
-        signal.removeEventListener('abort', leave)
+      const grant = (): void => {
+        signal.removeEventListener('abort', onAbort)
         resolve()
       }
-      const leave = (): void => {
-        waiting.splice(waiting.indexOf(go), 1)
+      const onAbort = (): void => {
+        waiting.splice(waiting.indexOf(grant), 1)
         reject(signal.reason)
       }
-      waiting.push(go)
-      signal.addEventListener('abort', leave, { once: true })
+      waiting.push(grant)
+      signal.addEventListener('abort', onAbort, { once: true })
     })
   }
 }

@@ -1,28 +1,28 @@
 import type { Clock } from '@cluster/interface'
 import type { Stream } from '@libp2p/interface'
 
-/** How long to wait for the other side, in milliseconds. */
+/** Timeouts for the remote side of a stream, in milliseconds. */
 export interface StreamTimeouts {
-  /** For the name of the method, and for the argument of a unary call. */
+  /** Timeout for receiving the request header, and the argument of a unary call. */
   readonly argMs: number
-  /** For the other side to receive some of what was sent. */
+  /** Timeout for the remote to read any of the data sent to it. */
   readonly stallMs: number
   /**
-   * For the caller of a streaming method to receive a reply. This is long, since somebody may be paging through a long
-   * list. Go waits for ever. When the caller is gone, the connection ends, and with it the call.
+   * Timeout for the caller of a streaming method to read a reply. It is long because a user may be paging through a
+   * list; Go waits forever. If the caller disconnects, the call ends anyway.
    */
   readonly pauseMs: number
-  /** For the other side to close a stream after the call. */
+  /** Timeout for the remote to close the stream after the call. */
   readonly lingerMs: number
 }
 
 const DEFAULT: StreamTimeouts = { argMs: 10_000, stallMs: 30_000, pauseMs: 3_600_000, lingerMs: 5_000 }
 
-export const patienceOf = (given: Partial<StreamTimeouts>): StreamTimeouts => ({ ...DEFAULT, ...given })
+export const withDefaultTimeouts = (given: Partial<StreamTimeouts>): StreamTimeouts => ({ ...DEFAULT, ...given })
 
 /**
- * Waits until the other side has closed the stream, after this side has. If that takes too long, resets the stream.
- * js-libp2p limits the streams of a connection, and counts each one until both sides are closed.
+ * Waits for the remote to close a stream that we have closed, and resets it on timeout. js-libp2p counts a stream
+ * against the connection's limit until both sides have closed it.
  */
 export function finish(clock: Clock, ms: number, stream: Stream): Promise<void> {
   if (stream.status !== 'open' && stream.status !== 'closing') return Promise.resolve()

@@ -12,12 +12,12 @@ const upper = (isBatched: boolean) =>
   unary({ arg: text(), reply: text(), access: 'trusted', isBatched, argBytesMax: 20_000 })
 
 async function pair({ knowsBatches = true, isOurs = true, isTrusted = true } = {}) {
-  const [near, far] = await nodes(2)
-  if (near === undefined || far === undefined) throw new Error('two nodes are needed')
+  const [local, remote] = await nodes(2)
+  if (local === undefined || remote === undefined) throw new Error('two nodes are needed')
   const seen = { messages: 0, args: [] as string[], hanging: [] as AbortSignal[] }
   const methods = { 'Echo.Upper': upper(knowsBatches) }
   const server = new RpcServer({
-    libp2p: far,
+    libp2p: remote,
     protocol: PROTOCOL,
     methods,
     // Access is checked once for each message.
@@ -34,23 +34,23 @@ async function pair({ knowsBatches = true, isOurs = true, isTrusted = true } = {
   await server.start()
   onTestFinished(async () => {
     await server.stop()
-    await Promise.all([near.stop(), far.stop()])
+    await Promise.all([local.stop(), remote.stop()])
   })
   const clock = new VirtualClock()
   const client = new RpcClient({
     methods: { 'Echo.Upper': upper(true) },
     protocol: PROTOCOL,
-    openStream: streamOpener({ libp2p: near }),
+    openStream: streamOpener({ libp2p: local }),
     speaks: () => isOurs,
     clock,
   })
-  const call = (arg: string, options?: CallOptions) => client.call(far.peerId.toString(), 'Echo.Upper', arg, options)
+  const call = (arg: string, options?: CallOptions) => client.call(remote.peerId.toString(), 'Echo.Upper', arg, options)
   const all = (...args: string[]) => Promise.all(args.map((arg) => call(arg).catch((err: ClusterError) => err.code)))
   const upgrade = () => Object.assign(methods, { 'Echo.Upper': upper(true) })
   return { call, all, seen, server, clock, upgrade }
 }
 
-test('a hundred calls of one turn take two messages, and each gets its own reply', async () => {
+test('a hundred calls in one event-loop iteration need two messages, and each gets its own reply', async () => {
   const { all, seen } = await pair()
   const args = Array.from({ length: 100 }, (_, n) => `a${n}`)
   expect(await all(...args)).toEqual(args.map((arg) => arg.toUpperCase()))
@@ -63,7 +63,7 @@ test('an error, or an argument that is too large, fails only its own call', asyn
   expect(outcomes).toEqual(['A', 'BUSY', 'X'.repeat(10_000), 'RPC_FAILED', 'B'])
 })
 
-test('a call that hangs does not hold up the others, and is cancelled when its caller leaves', async () => {
+test('a hanging call does not block the others, and is cancelled when its caller aborts', async () => {
   const { call, seen, server } = await pair()
   const control = new AbortController()
   const hanging = call('hang', control)
@@ -73,7 +73,7 @@ test('a call that hangs does not hold up the others, and is cancelled when its c
   await eventually(() => expect([seen.hanging[0]?.aborted, server.openCalls]).toEqual([true, 0]))
 })
 
-test('when the stream breaks, the calls without a reply are lost, and not sent again', async () => {
+test('when the stream breaks, calls without a reply fail as lost and are not resent', async () => {
   const { all, call, seen, server } = await pair()
   const hanging = all('hang', 'hang')
   await call('a')
@@ -82,7 +82,7 @@ test('when the stream breaks, the calls without a reply are lost, and not sent a
   expect(seen.args).toHaveLength(3)
 })
 
-test('a batch needs the access of its method', async () => {
+test('a batch requires access to its method', async () => {
   const { all, seen } = await pair({ isTrusted: false })
   expect(await all('a', 'b')).toEqual(['RPC_NOT_AUTHORIZED', 'RPC_NOT_AUTHORIZED'])
   expect(seen.args).toEqual([])
@@ -106,7 +106,7 @@ test('a peer of an earlier release gets each call once, and batches again after 
   expect(seen.messages).toBe(5)
 })
 
-test('whatever bytes the arguments are, each call has exactly one outcome', async () => {
+test('each call has exactly one outcome, for any argument bytes', async () => {
   const arg = fc.oneof(
     fc.uint8Array(),
     fc.string().map((value) => text().encode(value)),

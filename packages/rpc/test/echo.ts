@@ -30,16 +30,16 @@ export const methods = defineMethods({
   'Echo.Local': closed(),
 })
 
-/** Methods whose callers gave up. */
+/** The methods whose calls were cancelled. */
 export const cancelled: string[] = []
-/** The slow methods that have begun to run. */
-export const begun: string[] = []
+/** The slow methods that have started. */
+export const started: string[] = []
 const handlers: Handlers<typeof methods> = {
   'Echo.Upper': async (arg) => arg.toUpperCase(),
   'Echo.Secret': async (_, { from }) => from,
   'Echo.Slow': (_, { signal }) =>
     new Promise((_, reject) => {
-      begun.push('Slow')
+      started.push('Slow')
       signal.addEventListener('abort', () => {
         cancelled.push('Slow')
         reject(signal.reason)
@@ -74,21 +74,21 @@ export interface Echo {
   readonly hosts: readonly Libp2p[]
   readonly peers: readonly string[]
   readonly servers: readonly RpcServer<typeof methods>[]
-  /** Calls from the first node. */
+  /** The client on the first node. */
   readonly client: RpcClient<typeof methods>
-  /** The second node. */
+  /** The server on the second node. */
   readonly server: RpcServer<typeof methods>
   readonly peer: string
-  /** Passes when no stream of the protocol is open anywhere. */
+  /** Resolves once no node has an open stream of the protocol. */
   noStreams(): Promise<unknown>
   noCalls(): Promise<unknown>
   stop(): Promise<void>
 }
 
 export interface EchoOptions {
-  patience?: Partial<StreamTimeouts>
+  timeouts?: Partial<StreamTimeouts>
   isTrusted?: boolean
-  /** One unary call after the other goes over a stream. */
+  /** Whether unary calls reuse streams. */
   isKept?: boolean
   clock?: Clock
 }
@@ -96,14 +96,14 @@ export interface EchoOptions {
 /** Nodes that serve the methods above, and a client on the first. */
 export const echoes = async (
   count: number,
-  { patience = {}, isTrusted = true, isKept = false, clock = systemClock }: EchoOptions = {},
+  { timeouts = {}, isTrusted = true, isKept = false, clock = systemClock }: EchoOptions = {},
 ): Promise<Echo> => {
   const hosts = await nodes(count)
   const peers = hosts.map((libp2p) => libp2p.peerId.toString())
   const common = { methods, protocol: PROTOCOL, clock }
   const servers = hosts.map(
     (libp2p) =>
-      new RpcServer({ ...common, libp2p, handlers, logger: new MemoryLogger(), isTrusted: () => isTrusted }, patience),
+      new RpcServer({ ...common, libp2p, handlers, logger: new MemoryLogger(), isTrusted: () => isTrusted }, timeouts),
   )
   for (const server of servers) await server.start()
   const [host] = hosts
@@ -112,7 +112,7 @@ export const echoes = async (
   if (host === undefined || server === undefined || peer === undefined) throw new Error('two nodes are needed')
   return {
     ...{ hosts, peers, servers, server, peer },
-    client: new RpcClient({ ...common, openStream: streamOpener({ libp2p: host }), speaks: () => isKept }, patience),
+    client: new RpcClient({ ...common, openStream: streamOpener({ libp2p: host }), speaks: () => isKept }, timeouts),
     noStreams: () => eventually(() => expect(hosts.map((one) => streamsOf(one, PROTOCOL))).toEqual(hosts.map(() => 0))),
     noCalls: () => eventually(() => expect(servers.map(({ openCalls }) => openCalls)).toEqual(servers.map(() => 0))),
     stop: async () => {

@@ -22,7 +22,7 @@ describe('fan-out', () => {
     const others = peers.slice(1)
     const answers = await callAll(client, others, 'Echo.Upper', 'x', { timeoutMs: 2_000 })
     expect(answers.map(({ peer }) => peer)).toEqual(others)
-    expect(answers.map((answer) => ('value' in answer ? answer.value : 'failed'))).toEqual(['X', 'X', 'failed'])
+    expect(answers.map((response) => ('value' in response ? response.value : 'failed'))).toEqual(['X', 'X', 'failed'])
     const slow = await callAll(client, others.slice(0, 2), 'Echo.Slow', undefined, { timeoutMs: 400 })
     expect(slow.map(({ error }) => error)).toEqual([
       expect.objectContaining({ code: 'RPC_LOST' }),
@@ -38,7 +38,7 @@ describe('fan-out', () => {
     expect(answers.length).toBe(200)
     await hosts[2]?.stop()
     const others = await collect(streamAll(client, peers.slice(1), 'Echo.Count', [3], { timeoutMs: 2_000 }))
-    expect(others.filter((answer) => 'value' in answer).length).toBe(3)
+    expect(others.filter((response) => 'value' in response).length).toBe(3)
     expect(others.find(({ error }) => error !== undefined)).toMatchObject({
       ...{ peer: peers[2], error: { code: 'PEER_UNREACHABLE' } },
     })

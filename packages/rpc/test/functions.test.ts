@@ -9,14 +9,14 @@ const methods = defineMethods({
 })
 const { signal } = new AbortController()
 
-describe('a method with a name', () => {
-  test('is called by a function, which takes an argument only if the method does', async () => {
+describe('a method with a function name', () => {
+  test('has a stub that takes an argument only if the method does', async () => {
     const calls: unknown[] = []
     const remote = callers<typeof methods>(
       {
         call: async (...call) => {
           calls.push(call)
-          return undefined as never // the replies are not looked at
+          return undefined as never // the replies are not used
         },
       },
       methods,
@@ -30,7 +30,7 @@ describe('a method with a name', () => {
     ])
   })
 
-  test('is answered by a function that knows who asks', async () => {
+  test('is handled by a function that receives the caller', async () => {
     const local = {
       factor: 2,
       async double(n: number) {
@@ -45,7 +45,7 @@ describe('a method with a name', () => {
     expect(await handlers['Math.Name'](undefined, context)).toBe('for peer')
   })
 
-  test('fails as long as there is nobody to answer', async () => {
+  test('fails while the local implementation is unavailable', async () => {
     const handlers = answers(methods, () => {
       throw new Error('starting')
     })

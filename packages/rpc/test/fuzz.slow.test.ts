@@ -5,9 +5,9 @@ import { keptProtocol, serviceIdCodec } from '../src/header.ts'
 import { collect, echoes, PROTOCOL } from './echo.ts'
 
 const ROUNDS = 80
-/** Calls that one caller damages at once. */
+/** Number of concurrent corrupt calls from one caller. */
 const STREAMS = 12
-const PATIENCE = { argMs: 2_000, stallMs: 2_000, pauseMs: 2_000, lingerMs: 1_000 }
+const TIMEOUTS = { argMs: 2_000, stallMs: 2_000, pauseMs: 2_000, lingerMs: 1_000 }
 const MEMORY_MORE_MAX = 32 << 20
 
 const call = (service: string, method: string, ...args: Uint8Array[]): Uint8Array =>
@@ -25,8 +25,8 @@ const valid = [
   call('Echo', 'Nope', text().encode('x')),
 ]
 
-test('whoever damages calls in every way crashes nothing, fills no memory, and keeps no other caller waiting', async () => {
-  const echo = await echoes(3, { patience: PATIENCE })
+test('corrupt calls do not crash the server, exhaust its memory or block other callers', async () => {
+  const echo = await echoes(3, { timeouts: TIMEOUTS })
   onTestFinished(() => echo.stop())
   const [, target, rogue] = echo.hosts
   if (target === undefined || rogue === undefined) throw new Error('three nodes')
@@ -35,12 +35,12 @@ test('whoever damages calls in every way crashes nothing, fills no memory, and k
     const attack = async (n: number): Promise<void> => {
       const random = new SeededRandom(round * 1_000 + n)
       const message = random.pick(valid)
-      const damaged = random.chance(0.2) ? message : withDamagedTail(random, message, valid)
+      const corrupt = random.chance(0.2) ? message : withDamagedTail(random, message, valid)
       const protocol = random.chance(0.5) ? PROTOCOL : keptProtocol(PROTOCOL)
-      const bytes = random.chance(0.2) ? Buffer.concat([random.pick(valid), damaged]) : damaged
+      const bytes = random.chance(0.2) ? Buffer.concat([random.pick(valid), corrupt]) : corrupt
       await misuse(await rogue.dialProtocol(target.peerId, protocol), bytes, random, { mayPause: true })
     }
-    // A stream that the other side has ended already may not open, or not take anything.
+    // A stream that the server has already reset may fail to open or to accept writes.
     const attacks = Array.from({ length: STREAMS }, (_, n) => attack(n).catch(() => {}))
     const others = [
       echo.client.call(echo.peer, 'Echo.Upper', `${round}`, { timeoutMs: 2_000 }),
@@ -50,7 +50,7 @@ test('whoever damages calls in every way crashes nothing, fills no memory, and k
     await Promise.all(attacks)
   }
   expect((await usedMemory()) - before).toBeLessThan(MEMORY_MORE_MAX)
-  // Calls that take as long as their caller wants end with that one.
+  // Calls without a timeout end when their caller disconnects.
   await rogue.stop()
   await echo.noCalls()
 })

@@ -29,7 +29,7 @@ const canRead = (codec: Codec<unknown>, bytes: Uint8Array): boolean => {
   }
 }
 
-/** Everything that is read off a wire, by its name. */
+/** Every codec that decodes network input, by name. */
 const codecs: [name: string, Codec<unknown>][] = [
   ['the header of a call', serviceIdCodec],
   ['the header of a reply', responseCodec],
@@ -45,13 +45,13 @@ const codecs: [name: string, Codec<unknown>][] = [
 ]
 
 const SEEDS = 150
-/** Bytes of one value at most, in these tests. */
+/** Maximum size of one value in these tests. */
 const VALUE_MAX = 100_000
-/** A key that is left out, or a time of 4 bytes, becomes a field with a name. */
+/** Allowance for growth on decoding: an omitted key, or a 4-byte time, becomes a named field. */
 const ROOM = 1_000
 const BUFFERS_MAX = 64 << 20
 
-describe('damaged messages of Go peers are errors of the codec, or values no larger than what came', () => {
+describe('corrupt messages of Go peers either fail to decode or decode to bounded values', () => {
   test.each(codecs)('%s', (_, codec) => {
     const valid = recorded.filter((bytes) => canRead(codec, bytes))
     expect(valid.length).toBeGreaterThan(0)
@@ -78,11 +78,11 @@ describe('damaged messages of Go peers are errors of the codec, or values no lar
   })
 })
 
-describe('ids and addresses that are well formed and of any length', () => {
+describe('well-formed but oversized ids and addresses', () => {
   const varint = (n: number): number[] => (n < 128 ? [n] : [(n & 127) | 128, ...varint(n >>> 7)])
   const raw = (bytes: Uint8Array): Uint8Array =>
     Buffer.concat([Uint8Array.of(0xdb, 0, bytes.length >> 16, (bytes.length >> 8) & 255, bytes.length & 255), bytes])
-  /** The "hash" of a peer id may be its content: any number of bytes. */
+  /** A peer id may inline its key with the identity multihash, which allows any length. */
   const multihash = (length: number) => Buffer.concat([Uint8Array.of(0, ...varint(length)), Buffer.alloc(length, 7)])
   const forms: [name: string, Codec<unknown>, (length: number) => Uint8Array, longest: number][] = [
     ['peer id', peerId(), multihash, 120],
@@ -98,7 +98,7 @@ describe('ids and addresses that are well formed and of any length', () => {
     ],
   ]
 
-  test.each(forms)('a %s is refused beyond what any real one has, before it takes time', (_, codec, make, longest) => {
+  test.each(forms)('an oversized %s is rejected quickly', (_, codec, make, longest) => {
     expect(codec.decode(raw(make(40)))).toBeTypeOf('string')
     expect(codec.decode(raw(make(longest)))).toBeTypeOf('string')
     for (const length of [longest + 100, 60_000, 900_000]) {

@@ -78,7 +78,7 @@ const nanos = (time: string): bigint => {
   return BigInt(Date.parse(`${whole}Z`)) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))
 }
 
-/** A recorded value as its texts and numbers, whatever the names of its keys; what is empty is left out. */
+/** The non-empty strings and numbers of a recorded value, ignoring key names. */
 const leavesOf = (value: unknown): unknown[] => {
   if (value === null || value === undefined || value === '' || value === 0 || value === false || value === '0')
     return []
@@ -91,7 +91,7 @@ const leavesOf = (value: unknown): unknown[] => {
   return Object.values(value).flatMap(leavesOf)
 }
 
-/** The same of a decoded value. */
+/** Like `leavesOf`, for a decoded value. */
 const leavesOfOurs = (value: unknown): unknown[] => {
   if (value === undefined || value === '' || value === '0' || value === 0 || value === 0n || value === false) return []
   if (value instanceof Uint8Array) return value.length === 0 ? [] : [Buffer.from(value).toString('hex')]
@@ -103,7 +103,7 @@ const leavesOfOurs = (value: unknown): unknown[] => {
   return Object.values(value).flatMap(leavesOfOurs)
 }
 
-/** A recorded value without the empty strings, lists and maps that Go writes where it could leave them out. */
+/** Whether a recorded value is free of the empty strings, lists and maps that Go writes but could omit. */
 const isSparse = (value: unknown): boolean => {
   if (value === '' || (Array.isArray(value) && value.length === 0)) return false
   if (typeof value !== 'object' || value === null) return true

@@ -6,20 +6,20 @@ import { responseCodec, serviceIdCodec } from '../src/header.ts'
 import { type Echo, echoes, PROTOCOL } from './echo.ts'
 
 let echo: Echo
-/** The same with a server and a client that have short time limits. */
-let hasty: Echo
+/** A server and a client with short timeouts. */
+let shortTimeouts: Echo
 beforeAll(async () => {
   echo = await echoes(2)
-  hasty = await echoes(3, { patience: { argMs: 100, stallMs: 100, pauseMs: 100, lingerMs: 100 } })
+  shortTimeouts = await echoes(3, { timeouts: { argMs: 100, stallMs: 100, pauseMs: 100, lingerMs: 100 } })
 })
 afterAll(async () => {
   await echo.stop()
-  await hasty.stop()
+  await shortTimeouts.stop()
 })
 afterEach(async () => {
   await echo.noStreams()
-  await hasty.noStreams()
-  expect(echo.server.openCalls + hasty.server.openCalls).toBe(0)
+  await shortTimeouts.noStreams()
+  expect(echo.server.openCalls + shortTimeouts.server.openCalls).toBe(0)
 })
 
 const open = async (to = echo): Promise<Stream> => {
@@ -28,7 +28,7 @@ const open = async (to = echo): Promise<Stream> => {
   return host.dialProtocol(other.peerId, PROTOCOL)
 }
 
-/** Sends bytes as they are, and gives what comes back until the end. */
+/** Sends raw bytes, and returns everything received until the stream ends. */
 const exchange = async (bytes: Uint8Array, closes = true): Promise<Uint8Array> => {
   const stream = await open()
   const pieces: Uint8Array[] = []
@@ -45,22 +45,22 @@ const exchange = async (bytes: Uint8Array, closes = true): Promise<Uint8Array> =
 const requestOf = (service: string, method: string, arg: Uint8Array = new Uint8Array(0)): Uint8Array =>
   Buffer.concat([serviceIdCodec.encode({ service, method }), arg])
 
-const headerOf = (answer: Uint8Array) => responseCodec.read(new Reader(answer))
+const headerOf = (response: Uint8Array) => responseCodec.read(new Reader(response))
 
 describe("what Go's callers see", () => {
-  test('a service that is not there', async () => {
+  test('an unknown service', async () => {
     const header = headerOf(await exchange(requestOf('Nope', 'ID')))
     expect(header).toMatchObject({ error: "rpc: can't find service Nope", errorType: 1 })
     expect(header.service).toEqual({ service: 'Nope', method: 'ID' })
   })
 
-  test('a method that is not there', async () => {
-    const answer = await exchange(requestOf('Echo', 'Nope'))
-    expect(headerOf(answer)).toMatchObject({ error: "rpc: can't find method Nope", errorType: 1 })
-    expect(answer.at(-1), 'a nil body').toBe(0xc0)
+  test('an unknown method', async () => {
+    const response = await exchange(requestOf('Echo', 'Nope'))
+    expect(headerOf(response)).toMatchObject({ error: "rpc: can't find method Nope", errorType: 1 })
+    expect(response.at(-1), 'a nil body').toBe(0xc0)
   })
 
-  test('a method that is known and closed', async () => {
+  test('a closed method', async () => {
     const header = headerOf(await exchange(requestOf('Echo', 'Local')))
     expect(header).toMatchObject({ error: 'client does not have permissions to call Echo.Local', errorType: 3 })
   })
@@ -75,55 +75,55 @@ describe("what Go's callers see", () => {
     expect(header).toMatchObject({ error: expect.stringContaining('msgpack decode error'), errorType: 1 })
   })
 
-  test('a name that is a property of every object', async () => {
+  test('a method name from Object.prototype', async () => {
     const header = headerOf(await exchange(requestOf('constructor', 'name')))
     expect(header).toMatchObject({ errorType: 1 })
   })
 
-  test('a reply, even if they close their side at once', async () => {
-    const answer = await exchange(requestOf('Echo', 'Upper', text().encode('abc')))
-    expect(Buffer.from(answer).toString('latin1')).toMatch(/ABC$/)
+  test('a reply, even if they half-close immediately', async () => {
+    const response = await exchange(requestOf('Echo', 'Upper', text().encode('abc')))
+    expect(Buffer.from(response).toString('latin1')).toMatch(/ABC$/)
   })
 })
 
-describe('callers that break the rules', () => {
-  test('one that says nothing is dropped', async () => {
-    const stream = await open(hasty)
+describe('misbehaving callers', () => {
+  test('a caller that sends nothing is dropped', async () => {
+    const stream = await open(shortTimeouts)
     await eventually(() => stream.status === 'reset')
   })
 
-  test('one that sends half an argument is dropped', async () => {
-    const stream = await open(hasty)
+  test('a caller that sends half an argument is dropped', async () => {
+    const stream = await open(shortTimeouts)
     stream.send(requestOf('Echo', 'Upper', text().encode('a long text').subarray(0, 4)))
     await eventually(() => stream.status === 'reset')
   })
 
-  test('one that never closes its side is dropped', async () => {
-    const stream = await open(hasty)
+  test('a caller that never closes its side is dropped', async () => {
+    const stream = await open(shortTimeouts)
     stream.send(requestOf('Echo', 'Upper', text().encode('abc')))
     await eventually(() => stream.status === 'reset')
   })
 
-  test('one that takes no replies is dropped, and the handler told', async () => {
-    const stream = await open(hasty)
+  test('a caller that reads no replies is dropped, and its handler is cancelled', async () => {
+    const stream = await open(shortTimeouts)
     stream.addEventListener('message', () => {})
     stream.pause()
     stream.send(requestOf('Echo', 'Flood', new Uint8Array([0xce, 0, 1, 0, 0])))
-    await eventually(() => expect(hasty.server.openCalls).toBe(0))
+    await eventually(() => expect(shortTimeouts.server.openCalls).toBe(0))
   })
 
-  test('an argument beyond the bound is refused before it came', async () => {
+  test('an oversized argument is rejected before it arrives', async () => {
     const claim = new Uint8Array([0xdb, 0x7f, 0xff, 0xff, 0xff])
     expect(headerOf(await exchange(requestOf('Echo', 'Upper', claim), false))).toMatchObject({ errorType: 1 })
   })
 
-  test('a name beyond the bound is refused', async () => {
+  test('an oversized name is rejected', async () => {
     const stream = await open()
     stream.send(requestOf('x'.repeat(600), 'y'))
     await eventually(() => stream.status === 'reset')
   })
 
-  test('damaged calls harm nobody else', async () => {
+  test('corrupt calls do not affect other callers', async () => {
     const valid = [
       requestOf('Echo', 'Upper', text().encode('hello')),
       requestOf('Echo', 'Count', new Uint8Array([5, 3])),
@@ -144,35 +144,35 @@ describe('callers that break the rules', () => {
   })
 })
 
-describe('callees that break the rules', () => {
+describe('misbehaving servers', () => {
   const answering = async (respond: (stream: Stream) => void): Promise<unknown> => {
-    const [, , rogue] = hasty.hosts
-    const [, , peer] = hasty.peers
+    const [, , rogue] = shortTimeouts.hosts
+    const [, , peer] = shortTimeouts.peers
     if (rogue === undefined || peer === undefined) throw new Error('three nodes are needed')
     await rogue.handle(PROTOCOL, respond, { force: true })
-    return hasty.client.call(peer, 'Echo.Upper', 'x', { timeoutMs: 300 }).catch((err: unknown) => err)
+    return shortTimeouts.client.call(peer, 'Echo.Upper', 'x', { timeoutMs: 300 }).catch((err: unknown) => err)
   }
   const ok = responseCodec.encode({ service: { service: '', method: '' }, error: '', errorType: 0, code: '', data: '' })
 
   test.each<[string, (stream: Stream) => void]>([
     ['says nothing', () => {}],
-    ['closes without an answer', (stream) => void stream.close()],
+    ['closes without a reply', (stream) => void stream.close()],
     ['resets', (stream) => stream.abort(new Error('no'))],
     ['answers nonsense', (stream) => void stream.send(new Uint8Array([0xc1, 0xc1]))],
     ['sends a header only', (stream) => void stream.send(ok)],
     ['claims 2 GB', (stream) => void stream.send(Buffer.concat([ok, Buffer.from([0xdb, 0x7f, 0xff, 0xff, 0xff])]))],
-  ])('one that %s is lost', async (_, respond) => {
+  ])('the call is lost if the server %s', async (_, respond) => {
     expect(await answering(respond)).toMatchObject({ code: 'RPC_LOST' })
   })
 
-  test('one that sends too much after the reply has answered', async () => {
+  test('the call succeeds if the server sends extra bytes after the reply', async () => {
     const reply = await answering((stream) => {
       stream.send(Buffer.concat([ok, text().encode('X'), new Uint8Array(1_000)]))
     })
     expect(reply).toBe('X')
   })
 
-  test('one that sends an error and nothing else has failed', async () => {
+  test('the call fails if the server sends an error without a body', async () => {
     const error = responseCodec.encode({
       ...{ service: { service: 'Echo', method: 'Upper' }, error: 'no luck', errorType: 0, code: '', data: '' },
     })
@@ -183,7 +183,7 @@ describe('callees that break the rules', () => {
     expect(failure).toMatchObject({ code: 'RPC_FAILED', message: 'no luck' })
   })
 
-  test('an unknown code in an error is not believed', async () => {
+  test('an unknown error code is ignored', async () => {
     const error = responseCodec.encode({
       ...{ service: { service: 'Echo', method: 'Upper' }, error: 'odd', errorType: 0, code: 'toString', data: '{}' },
     })

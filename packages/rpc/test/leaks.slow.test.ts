@@ -49,10 +49,10 @@ const raw = async (bytes: Uint8Array): Promise<void> => {
 }
 
 test.each([
-  ['with a stream each', false],
-  ['over streams that are kept', true],
-])('thousands of calls %s, ended in every way, leave nothing open', async (_, isKept) => {
-  echo = await echoes(2, { isKept, patience: { argMs: 500, stallMs: 500, pauseMs: 500, lingerMs: 500 } })
+  ['with one stream each', false],
+  ['over pooled streams', true],
+])('thousands of calls %s leak nothing, however they end', async (_, isKept) => {
+  echo = await echoes(2, { isKept, timeouts: { argMs: 500, stallMs: 500, pauseMs: 500, lingerMs: 500 } })
   onTestFinished(() => echo.stop())
   for (let round = 0; round < 250; round++) {
     await Promise.all(Object.values(ways).map((way) => way().catch(() => {})))

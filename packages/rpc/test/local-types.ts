@@ -24,10 +24,10 @@ import {
   time,
 } from '../src/index.ts'
 
-/** Peer ids are text where they are keys of a map. */
+/** Peer ids are encoded as strings when they are map keys. */
 const byPeer = <T>(value: Codec<T>): Codec<ReadonlyMap<string, T>> => map(text(), value)
 
-/** Types of methods that no peer calls over the network: only the recordings have them. */
+/** Types of methods that are never called over the network, and only appear in the recordings. */
 export const localTypes = {
   'api.GlobalPinInfo': struct('ugorji', {
     cid: field('c', cid()),

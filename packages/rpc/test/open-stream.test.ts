@@ -12,7 +12,7 @@ beforeAll(async () => {
 })
 afterAll(async () => void (await Promise.all(hosts.map((host) => host.stop()))))
 
-/** Dials end when the test says so. */
+/** An opener whose dials are settled by the test. */
 const dialing = () => {
   const [host] = hosts
   if (host === undefined) throw new Error('a node is needed')
@@ -27,8 +27,8 @@ const dialing = () => {
   return { dials, open }
 }
 
-describe('whoever waits for the first stream to a peer', () => {
-  test('gives up when its own time is over', async () => {
+describe('a call that waits for the first stream to a peer', () => {
+  test('gives up on its own timeout', async () => {
     const { dials, open } = dialing()
     const first = open()
     const late = new AbortController()
@@ -39,7 +39,7 @@ describe('whoever waits for the first stream to a peer', () => {
     await expect(first).rejects.toThrow(ClusterError)
   })
 
-  test('is told with it that nobody is there, and does not try the same again', async () => {
+  test('shares its failure instead of dialing again', async () => {
     const { dials, open } = dialing()
     const all = [open(), open(), open()]
     dials[0]?.reject(new Error('nobody there'))

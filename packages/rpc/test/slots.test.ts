@@ -1,17 +1,17 @@
 import { settle } from '@cluster/testkit'
 import { describe, expect, test } from 'vitest'
-import { AT_ONCE, Slots } from '../src/slots.ts'
+import { GO_CONCURRENCY, Slots } from '../src/slots.ts'
 
 const never = new AbortController().signal
 const toGo = (): Slots => new Slots(32, () => false)
 
-describe('calls to one peer at once', () => {
-  test('are no more of all kinds than the 64 streams that Go allows', () => {
-    const { unary, list, upload } = AT_ONCE
+describe('concurrent calls to one peer', () => {
+  test('total at most the 64 streams that Go allows', () => {
+    const { unary, list, upload } = GO_CONCURRENCY
     expect(unary + list + upload).toBeLessThanOrEqual(64)
   })
 
-  test('are as many as may be, and the others follow in order', async () => {
+  test('run up to the limit, and the rest follow in order', async () => {
     const slots = toGo()
     const held: (() => void)[] = []
     const order: number[] = []
@@ -30,7 +30,7 @@ describe('calls to one peer at once', () => {
     expect(order).toEqual(Array.from({ length: 100 }, (_, i) => i))
   })
 
-  test('are more to peers with this program', async () => {
+  test('have a higher limit for TypeScript peers', async () => {
     const slots = new Slots(32, (peer) => peer === 'a')
     for (let i = 0; i < 256; i++) await slots.take('a', never)
     let isNext = false
@@ -41,13 +41,13 @@ describe('calls to one peer at once', () => {
     expect(isNext).toBe(false)
   })
 
-  test('do not wait for those to another peer', async () => {
+  test('do not wait for calls to another peer', async () => {
     const slots = toGo()
     for (let i = 0; i < 40; i++) void slots.take('a', never)
     await expect(slots.take('b', never)).resolves.toBeTypeOf('function')
   })
 
-  test('leave the line when their signal fires', async () => {
+  test('leave the queue when their signal aborts', async () => {
     const slots = toGo()
     const first = await slots.take('a', never)
     for (let i = 1; i < 32; i++) await slots.take('a', never)
@@ -60,7 +60,7 @@ describe('calls to one peer at once', () => {
     await expect(next).resolves.toBeTypeOf('function')
   })
 
-  test('a slot that is given back twice counts once', async () => {
+  test('release a slot only once', async () => {
     const slots = toGo()
     const held = await Promise.all(Array.from({ length: 32 }, () => slots.take('a', never)))
     let more = 0
@@ -71,7 +71,7 @@ describe('calls to one peer at once', () => {
     expect(more).toBe(1)
   })
 
-  test('are refused when thousands wait already', async () => {
+  test('are rejected when the queue is full', async () => {
     const slots = toGo()
     for (let i = 0; i < 32 + 4_096; i++) void slots.take('a', never)
     await expect(slots.take('a', never)).rejects.toMatchObject({ code: 'BUSY' })

@@ -2,7 +2,7 @@ import type { Clock } from '@cluster/interface'
 import { eventually, VirtualClock } from '@cluster/testkit'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { RpcClient, streamOpener } from '../src/index.ts'
-import { AT_ONCE } from '../src/slots.ts'
+import { GO_CONCURRENCY } from '../src/slots.ts'
 import { cancelled, collect, type Echo, echoes, methods, PROTOCOL } from './echo.ts'
 
 let echo: Echo
@@ -21,7 +21,7 @@ const clientAt = (clock: Clock): RpcClient<typeof methods> => {
   return new RpcClient({ methods, protocol: PROTOCOL, clock, openStream: streamOpener({ libp2p }) })
 }
 
-/** What waits to be sent, once that is something and does not change any more. */
+/** Waits until the send buffers are non-empty and stable, and returns their sizes. */
 const whenStill = async ({ hosts }: Echo): Promise<readonly number[]> => {
   const buffered = (): number[] =>
     hosts.flatMap((host) => host.getConnections().flatMap((c) => c.streams.map((s) => s.writeBufferLength)))
@@ -36,7 +36,7 @@ const whenStill = async ({ hosts }: Echo): Promise<readonly number[]> => {
 }
 
 describe('streaming calls', () => {
-  test('arguments and replies flow at the same time', async () => {
+  test('arguments and replies flow concurrently', async () => {
     const { client, peer } = echo
     const next = [Promise.withResolvers<number>(), Promise.withResolvers<number>()]
     const args = async function* () {
@@ -50,7 +50,7 @@ describe('streaming calls', () => {
     expect((await replies.next()).done).toBe(true)
   })
 
-  test('one that waits for its turn behind long ones does not take the peer for dead', async () => {
+  test('a call queued behind long ones does not report the peer as unreachable', async () => {
     const { peer } = echo
     const clock = new VirtualClock()
     const client = clientAt(clock)
@@ -62,7 +62,7 @@ describe('streaming calls', () => {
     const three = async function* () {
       yield 3
     }
-    const long = Array.from({ length: AT_ONCE.upload }, () => client.stream(peer, 'Echo.Double', args()))
+    const long = Array.from({ length: GO_CONCURRENCY.upload }, () => client.stream(peer, 'Echo.Double', args()))
     for (const replies of long) await replies.next()
     const waiting = collect(client.stream(peer, 'Echo.Double', three()))
     const inTime = collect(client.stream(peer, 'Echo.Double', three(), { timeoutMs: 60_000 }))
@@ -74,7 +74,7 @@ describe('streaming calls', () => {
     expect(await waiting).toEqual([6])
   })
 
-  test('uploads do not keep lists waiting, however many there are and however slow', async () => {
+  test('slow uploads do not block lists', async () => {
     const { client, peer } = echo
     const end = Promise.withResolvers<number>()
     const slowly = async function* () {
@@ -91,7 +91,7 @@ describe('streaming calls', () => {
     expect(await collect(client.stream(peer, 'Echo.Double', []))).toEqual([])
   })
 
-  test('an error in the middle comes after the replies before it', async () => {
+  test('a mid-stream error is thrown after the preceding replies', async () => {
     const { client, peer } = echo
     const seen: number[] = []
     const reading = (async () => {
@@ -107,7 +107,7 @@ describe('streaming calls', () => {
     await eventually(() => expect(cancelled).toEqual(['Flood']))
   })
 
-  test('a failure of the arguments ends the call', async () => {
+  test('an error in the argument source ends the call', async () => {
     const { client, peer } = echo
     const args = async function* () {
       yield 1
@@ -117,7 +117,7 @@ describe('streaming calls', () => {
     await expect(failure).rejects.toMatchObject({ name: 'Error', message: 'the source is broken' })
   })
 
-  test('the replies of a fast server wait for a slow reader', async () => {
+  test('a slow reader applies backpressure to a fast server', async () => {
     const { client, peer } = echo
     const replies = client.stream(peer, 'Echo.Flood', [100_000])
     await replies.next()
@@ -125,7 +125,7 @@ describe('streaming calls', () => {
     await replies.return(undefined)
   })
 
-  test('a reader may pause for many minutes, as whoever pages through a long list does', async () => {
+  test('a reader may pause for many minutes, as when paging through a long list', async () => {
     const clock = new VirtualClock()
     const slow = await echoes(2, { clock })
     onTestFinished(() => slow.stop())
@@ -137,13 +137,13 @@ describe('streaming calls', () => {
     await replies.return(undefined)
   })
 
-  describe('a peer that takes no argument', () => {
-    /** The server takes the first, and floods us. */
+  describe('a peer that does not read its arguments', () => {
+    /** The server reads only the first argument, then floods us with replies. */
     const sizes = async function* () {
       for (let i = 0; i < 1_000_000; i++) yield 100_000
     }
 
-    test('is waited for as long as the caller likes', async () => {
+    test('is waited for without a timeout', async () => {
       const clock = new VirtualClock()
       const replies = clientAt(clock).stream(echo.peer, 'Echo.Flood', sizes())
       await replies.next()
@@ -153,7 +153,7 @@ describe('streaming calls', () => {
       await replies.return(undefined)
     })
 
-    test('is lost when its connection is', async () => {
+    test('fails the call as lost when the connection closes', async () => {
       const replies = echo.client.stream(echo.peer, 'Echo.Flood', sizes())
       await replies.next()
       await whenStill(echo)
@@ -162,7 +162,7 @@ describe('streaming calls', () => {
     })
   })
 
-  test('20 MB of arguments are taken', async () => {
+  test('20 MB of arguments are accepted', async () => {
     const { client, peer } = echo
     const block = new Uint8Array(256 * 1024)
     const [reply] = await collect(

@@ -1,10 +1,10 @@
 import { eventually } from '@cluster/testkit'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
-import { begun, cancelled, type Echo, echoes } from './echo.ts'
+import { cancelled, type Echo, echoes, started } from './echo.ts'
 
 describe.each([
-  ['with a stream each', false],
-  ['over streams that are kept', true],
+  ['with one stream each', false],
+  ['over pooled streams', true],
 ])('unary calls %s', (_, isKept) => {
   let echo: Echo
   beforeAll(async () => {
@@ -13,7 +13,7 @@ describe.each([
   afterAll(() => echo.stop())
   beforeEach(() => {
     cancelled.length = 0
-    begun.length = 0
+    started.length = 0
   })
   afterEach(async () => {
     await echo.noStreams()
@@ -25,30 +25,30 @@ describe.each([
     expect(await client.call(peer, 'Echo.Upper', 'abc')).toBe('ABC')
   })
 
-  test('tell the callee who calls, as the connection proves', async () => {
+  test('pass the authenticated caller to the handler', async () => {
     const { client, peer, peers } = echo
     expect(await client.call(peer, 'Echo.Secret', '')).toBe(peers[0])
   })
 
-  test('an error of the method is thrown with its text', async () => {
+  test('a handler error is thrown with its message', async () => {
     const { client, peer } = echo
     await expect(client.call(peer, 'Echo.Fail', 'no such thing')).rejects.toMatchObject({
       ...{ code: 'RPC_FAILED', message: 'no such thing' },
     })
   })
 
-  test('a ClusterError arrives whole', async () => {
+  test('a ClusterError arrives intact', async () => {
     const { client, peer } = echo
     const failure = client.call(peer, 'Echo.Fail', 'cluster')
     await expect(failure).rejects.toMatchObject({ code: 'BUSY', data: { queue: 'pin', limit: 7 } })
   })
 
-  test("the texts of Go's state become the error that they mean", async () => {
+  test('known Go messages become the matching errors', async () => {
     const { client, peer } = echo
     await expect(client.call(peer, 'Echo.Fail', 'not found')).rejects.toMatchObject({ code: 'PIN_NOT_FOUND' })
   })
 
-  test('are refused to those who are not trusted', async () => {
+  test('are rejected for untrusted peers', async () => {
     const distrustful = await echoes(2, { isKept, isTrusted: false })
     onTestFinished(distrustful.stop)
     const { client, peer } = distrustful
@@ -57,23 +57,23 @@ describe.each([
     await expect(failure).rejects.toMatchObject({ code: 'RPC_NOT_AUTHORIZED', data: { method: 'Echo.Secret' } })
   })
 
-  test('a signal ends the call, here and there', async () => {
+  test('a signal cancels the call on both sides', async () => {
     const { client, peer } = echo
     const abort = new AbortController()
     const call = client.call(peer, 'Echo.Slow', undefined, { signal: abort.signal })
-    await eventually(() => expect(begun).toEqual(['Slow']))
+    await eventually(() => expect(started).toEqual(['Slow']))
     abort.abort(new Error('changed my mind'))
     await expect(call).rejects.toThrow('changed my mind')
     await eventually(() => expect(cancelled).toEqual(['Slow']))
   })
 
-  test('a peer that gives no answer in time is given up, as lost', async () => {
+  test('a call that times out is lost', async () => {
     const { client, peer } = echo
     const call = client.call(peer, 'Echo.Slow', undefined, { timeoutMs: 400 })
     await expect(call).rejects.toMatchObject({ code: 'RPC_LOST', data: { method: 'Echo.Slow' } })
   })
 
-  test('a peer that stops in the middle of a call is lost', async () => {
+  test('a call is lost if the peer stops while serving it', async () => {
     const other = await echoes(3, { isKept })
     onTestFinished(other.stop)
     const { client, peer, server } = other
@@ -84,7 +84,7 @@ describe.each([
     await failure
   })
 
-  test('a peer that is away is unreachable, with the error of each address', async () => {
+  test('an offline peer is unreachable, with the error of each address', async () => {
     const other = await echoes(3, { isKept })
     onTestFinished(other.stop)
     const { client, peer, hosts } = other
@@ -95,7 +95,7 @@ describe.each([
     expect(failure).toMatchObject({ data: { attempts: [{ address, error: expect.stringContaining('ECONNREFUSED') }] } })
   })
 
-  test('hundreds at once succeed, on a connection that is not there yet', async () => {
+  test('hundreds of concurrent calls succeed before a connection exists', async () => {
     const other = await echoes(2, { isKept })
     onTestFinished(other.stop)
     const { client, peer } = other

@@ -2,11 +2,11 @@ import type { Clock, PeerId, Timer } from '@cluster/interface'
 import { FrameWriter, StreamReader } from '@cluster/msgpack/stream'
 import { asError } from '@cluster/runtime'
 import type { Stream } from '@libp2p/interface'
-import { OURS_AT_ONCE } from './slots.ts'
+import { TS_CONCURRENCY } from './slots.ts'
 
 const IDLE_MS = 30_000
 
-/** A stream with its reader and writer. They stay together from call to call, since the reader may hold some bytes. */
+/** A stream with its reader and writer. They are reused together, since the reader may have buffered bytes. */
 export class Channel {
   readonly stream: Stream
   readonly reader: StreamReader
@@ -20,7 +20,7 @@ export class Channel {
     this.writer = new FrameWriter(stream)
   }
 
-  /** Not usable if there are bytes after the last reply: they would be read as the next one. */
+  /** False if bytes follow the last reply, since they would be mistaken for the next one. */
   get isUsable(): boolean {
     const { status, writeStatus, remoteWriteStatus, readBufferLength } = this.stream
     const isOpen = status === 'open' && writeStatus === 'writable' && remoteWriteStatus === 'writable'
@@ -28,8 +28,8 @@ export class Channel {
   }
 }
 
-/** Streams that can be used for another call. They are closed when they were not needed for a while. */
-export class KeptStreams {
+/** A pool of idle streams for reuse by later calls. Streams are closed after `IDLE_MS` without use. */
+export class StreamPool {
   readonly #clock: Clock
   readonly #idle = new Map<PeerId, Channel[]>()
   #timer: Timer | undefined
@@ -42,16 +42,16 @@ export class KeptStreams {
     const channels = this.#idle.get(peer)
     for (let channel = channels?.pop(); channel !== undefined; channel = channels?.pop()) {
       if (channel.isUsable) return channel
-      channel.stream.abort(new Error('it cannot take another call'))
+      channel.stream.abort(new Error('the stream cannot be reused'))
     }
     this.#idle.delete(peer)
     return undefined
   }
 
-  /** Keeps a stream. If it gives false, the caller must close the stream. */
+  /** Returns a stream to the pool. If the result is false, the caller must close the stream. */
   put(peer: PeerId, channel: Channel): boolean {
     const channels = this.#idle.get(peer) ?? []
-    if (!channel.isUsable || channels.length >= OURS_AT_ONCE) return false
+    if (!channel.isUsable || channels.length >= TS_CONCURRENCY) return false
     channel.idleSince = this.#clock.monotonic()
     channels.push(channel)
     this.#idle.set(peer, channels)
@@ -63,9 +63,9 @@ export class KeptStreams {
     this.#timer = undefined
     const limit = this.#clock.monotonic() - IDLE_MS
     for (const [peer, channels] of this.#idle) {
-      // `take` uses the stream that was put last, so that those at the start have waited longest.
-      const firstOfUse = channels.findIndex(({ idleSince }) => idleSince > limit)
-      for (const { stream } of channels.splice(0, firstOfUse < 0 ? channels.length : firstOfUse)) close(stream)
+      // The pool is LIFO, so the streams at the start have been idle the longest.
+      const firstFresh = channels.findIndex(({ idleSince }) => idleSince > limit)
+      for (const { stream } of channels.splice(0, firstFresh < 0 ? channels.length : firstFresh)) close(stream)
       if (channels.length === 0) this.#idle.delete(peer)
     }
     if (this.#idle.size > 0) this.#timer = this.#clock.schedule(IDLE_MS, () => this.#closeIdle())

@@ -7,7 +7,7 @@ import { RpcClient, streamOpener } from '../src/index.ts'
 import { type Echo, echoes, methods, PROTOCOL } from './echo.ts'
 import { streamsOf } from './nodes.ts'
 
-describe('kept streams', () => {
+describe('pooled streams', () => {
   let echo: Echo
   const kept = (): number => streamsOf(hostOf(echo), keptProtocol(PROTOCOL))
   beforeAll(async () => {
@@ -15,7 +15,7 @@ describe('kept streams', () => {
   })
   afterAll(() => echo.stop())
 
-  test('carry call after call, and as many as run at once', async () => {
+  test('are reused, with one stream per concurrent call', async () => {
     const { client, peer } = echo
     for (let i = 0; i < 20; i++) expect(await client.call(peer, 'Echo.Upper', `a${i}`)).toBe(`A${i}`)
     expect(kept()).toBe(1)
@@ -24,7 +24,7 @@ describe('kept streams', () => {
     expect(kept()).toBe(10)
   })
 
-  test('end with a call that fails, is cancelled or is late', async () => {
+  test('are closed after a call that fails, is cancelled or times out', async () => {
     const { client, peer } = echo
     const before = kept()
     await client.call(peer, 'Echo.Fail', 'no').catch(() => {})
@@ -34,7 +34,7 @@ describe('kept streams', () => {
     expect(await client.call(peer, 'Echo.Upper', 'still')).toBe('STILL')
   })
 
-  test('a call over one that the other side has closed meanwhile takes a new one', async () => {
+  test('are replaced if the remote has closed them', async () => {
     const other = await echoes(2, { isKept: true })
     onTestFinished(other.stop)
     const { client, peer, server } = other
@@ -45,14 +45,14 @@ describe('kept streams', () => {
     expect(await client.call(peer, 'Echo.Upper', 'again')).toBe('AGAIN')
   })
 
-  test('what a peer sends beyond its reply is never taken for the next one', async () => {
+  test('never deliver extra bytes as the next reply', async () => {
     const other = await echoes(2, { isKept: true })
     onTestFinished(other.stop)
     const { client, peer, hosts } = other
     const success = responseCodec.encode({
       ...{ service: { service: 'Echo', method: 'Upper' }, error: '', errorType: 0, code: '', data: '' },
     })
-    const reply = (answer: string) => Buffer.concat([success, text().encode(answer)])
+    const reply = (response: string) => Buffer.concat([success, text().encode(response)])
     let served = 0
     const respond = (stream: Stream) => {
       const n = ++served
@@ -62,7 +62,7 @@ describe('kept streams', () => {
     for (const n of ['1', '2', '3']) expect(await client.call(peer, 'Echo.Upper', 'x')).toBe(n)
   })
 
-  test('are closed when nobody has needed them for a while', async () => {
+  test('are closed when idle', async () => {
     const clock = new VirtualClock()
     const openStream = streamOpener({ libp2p: hostOf(echo) })
     const client = new RpcClient({ methods, protocol: PROTOCOL, clock, openStream, speaks: () => true })
@@ -77,7 +77,7 @@ describe('kept streams', () => {
     await eventually(() => expect(kept()).toBe(before))
   })
 
-  test('are not asked of peers that are not known to speak the protocol', async () => {
+  test('are only used with peers known to support them', async () => {
     const openStream = streamOpener({ libp2p: hostOf(echo) })
     const client = new RpcClient({ methods, protocol: PROTOCOL, clock: systemClock, openStream })
     const before = kept()
