@@ -1,5 +1,5 @@
 /**
- * What the REST server costs beside a bare fastify handler that sends the same bytes, and how fast a long list is.
+ * Measures the REST server's overhead over a bare fastify handler with the same output, and long-list throughput.
  * Run: `node --conditions=@cluster/source packages/rest-api/bench/rest.ts [--seconds N]`. Servers and load are separate processes.
  */
 import { fork } from 'node:child_process'
@@ -12,14 +12,14 @@ import { parseArgs } from 'node:util'
 const { values } = parseArgs({ options: { seconds: { type: 'string', default: '2' } }, strict: false })
 const SECONDS = Number(values.seconds)
 const RECORDS = 100_000
-/** Servers take so many turns each, and the median of their ratios counts: what else runs on the machine meets both alike. */
-const TURNS = 9
-/** The most that the server may cost, times a bare handler. */
+/** The servers alternate for this many rounds, and the median ratio counts, so background load affects both alike. */
+const ROUNDS = 9
+/** Maximum allowed cost, as a multiple of the bare handler's. */
 const LIMIT = 1.5
 
 interface Server {
   port: number
-  /** Microseconds of processor time so far. */
+  /** CPU time so far, in microseconds. */
   cpu(): Promise<number>
   stop(): void
 }
@@ -43,23 +43,23 @@ const startServer = async (kind: string): Promise<Server> => {
   throw new Error(`the ${kind} server did not start`)
 }
 
-/** Sends the same request over and over on one connection; `answerBytes` is the length of its answer. */
-const hammer = async (port: number, request: string, answerBytes: number, until: number): Promise<number> => {
+/** Repeats one request on one connection. `responseBytes` is the length of its response. */
+const hammer = async (port: number, request: string, responseBytes: number, until: number): Promise<number> => {
   const socket = connect(port, '127.0.0.1').setNoDelay()
   await once(socket, 'connect')
   let received = 0
   socket.on('data', (bytes) => {
     received += bytes.length
-    if (received % answerBytes !== 0) return
+    if (received % responseBytes !== 0) return
     if (performance.now() > until) socket.destroy()
     else socket.write(request)
   })
   socket.write(request)
   await once(socket, 'close')
-  return received / answerBytes
+  return received / responseBytes
 }
 
-const lengthOfAnswer = async (port: number, request: string): Promise<number> => {
+const responseLength = async (port: number, request: string): Promise<number> => {
   const socket = connect(port, '127.0.0.1')
   socket.write(request)
   const [bytes] = await once(socket, 'data')
@@ -74,7 +74,7 @@ interface Load {
 
 const load = async (server: Server, route: string, connections: number, seconds = SECONDS): Promise<Load> => {
   const request = `${route} HTTP/1.1\r\nHost: bench\r\nContent-Length: 0\r\n\r\n`
-  const length = await lengthOfAnswer(server.port, request)
+  const length = await responseLength(server.port, request)
   const cpu = await server.cpu()
   const start = performance.now()
   const until = start + seconds * 1000
@@ -87,17 +87,17 @@ const load = async (server: Server, route: string, connections: number, seconds 
 }
 
 const compare = async (route: string, connections: number): Promise<void> => {
-  const turns: { base: Load; own: Load; cost: number }[] = []
-  for (let turn = 0; turn < TURNS; turn++) {
-    const base = await load(bare, route, connections, SECONDS / TURNS)
-    const own = await load(ours, route, connections, SECONDS / TURNS)
-    turns.push({ base, own, cost: own.cpuMicros / base.cpuMicros })
+  const rounds: { base: Load; own: Load; cost: number }[] = []
+  for (let round = 0; round < ROUNDS; round++) {
+    const base = await load(bare, route, connections, SECONDS / ROUNDS)
+    const own = await load(ours, route, connections, SECONDS / ROUNDS)
+    rounds.push({ base, own, cost: own.cpuMicros / base.cpuMicros })
   }
-  const median = turns.sort((a, b) => a.cost - b.cost)[TURNS >> 1]
+  const median = rounds.sort((a, b) => a.cost - b.cost)[ROUNDS >> 1]
   if (median === undefined) return
   const { base, own, cost } = median
   console.log(
-    `${route}, ${connections} connections: ${own.perSecond.toFixed(0)}/s and ${own.cpuMicros.toFixed(0)} us of processor each; ` +
+    `${route}, ${connections} connections: ${own.perSecond.toFixed(0)}/s and ${own.cpuMicros.toFixed(0)} us of CPU each; ` +
       `bare ${base.perSecond.toFixed(0)}/s, ${base.cpuMicros.toFixed(0)} us: ${cost.toFixed(2)} times (limit ${LIMIT}) ${cost <= LIMIT ? 'ok' : 'TOO SLOW'}`,
   )
 }
@@ -126,7 +126,7 @@ for (const route of ['GET /id', `GET /allocations/${CID}`, `POST /pins/${CID}`])
 }
 for (const [name, server] of [
   ['ours', ours],
-  ['bare, with strings made before', bare],
+  ['bare, with precomputed strings', bare],
 ] as const) {
   await listing(server.port)
   const cpu = await server.cpu()

@@ -1,4 +1,4 @@
-/** A server of the bench: `rest` is ours over a ClusterApi in memory, `bare` fastify with the same bytes. */
+/** A benchmark server: `rest` is ours over an in-memory ClusterApi, `bare` is plain fastify with the same output. */
 import { Readable } from 'node:stream'
 import { type Logger, pinOf } from '@cluster/interface'
 import { FakeClusterApi, systemClock } from '@cluster/testkit'
@@ -67,7 +67,7 @@ const startBare = async (): Promise<string> => {
 
 const address = await (kind === 'rest' ? startRest() : startBare())
 console.log(/\d+$/.exec(address)?.[0])
-/** Microseconds of processor time so far: a busy machine disturbs it less than the clock on the wall. */
+/** Reports CPU time in microseconds, which background load distorts less than wall-clock time. */
 process.on('message', () => {
   const { user, system } = process.cpuUsage()
   process.send?.(user + system)

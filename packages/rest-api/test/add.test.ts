@@ -22,7 +22,7 @@ const file = (path: string, content: string): AddSource => ({
 })
 
 describe('an upload', () => {
-  test('keeps order, folders, links and names', async () => {
+  test('preserves order, directories, symlinks and names', async () => {
     const api = fakeApi()
     const { port } = await startServer(api)
     const body =
@@ -32,8 +32,8 @@ describe('an upload', () => {
       filePart('d%2Fln', '../target', 'application/symlink') +
       filePart('100%', 'three') +
       '--b--\r\n'
-    const answer = await rawRequest(port, { method: 'POST', path: '/add', headers: HEADERS, body })
-    expect(answer.status).toBe(200)
+    const response = await rawRequest(port, { method: 'POST', path: '/add', headers: HEADERS, body })
+    expect(response.status).toBe(200)
     expect(api.adds[0]?.entries).toEqual([
       { type: 'directory', path: 'd', content: '' },
       { type: 'file', path: 'd/a b%.txt', content: 'one' },
@@ -47,7 +47,7 @@ describe('an upload', () => {
     `filename*=utf-8''na%C3%AFve.txt`,
     `filename="naive.txt"; filename*=UTF-8'en'na%C3%AFve.txt`,
     `filename*=utf-8''na%C3%AFve.txt; filename="naive.txt"`,
-  ])('has the name that is meant by %s', async (parameters) => {
+  ])('decodes the file name in %s', async (parameters) => {
     const api = fakeApi()
     const { port } = await startServer(api)
     const body = `--b\r\nContent-Disposition: form-data; name="file"; ${parameters}\r\n\r\nx\r\n--b--\r\n`
@@ -55,7 +55,7 @@ describe('an upload', () => {
     expect(api.adds[0]?.entries.map(({ path }) => path)).toEqual(['naïve.txt'])
   })
 
-  test('of the typed client arrives as it was', async () => {
+  test('from the typed client arrives unchanged', async () => {
     const api = fakeApi()
     api.added = () => [line('d/ü "x"'), line('d')]
     const { url } = await startServer(api)
@@ -75,7 +75,7 @@ describe('an upload', () => {
     ])
   })
 
-  test('has a size hint: the one that the client sends, or else its length', async () => {
+  test('takes its size hint from the query, or else from Content-Length', async () => {
     const api = fakeApi()
     const { url } = await startServer(api)
     await Array.fromAsync(createClient({ host: url }).add([file('a', 'a')], { sizeHint: 20_000_000 }))
@@ -85,7 +85,7 @@ describe('an upload', () => {
     expect(api.adds.map(({ options }) => options.sizeHint)).toEqual([20_000_000, body.length, body.length])
   })
 
-  test('answers each line at once, while more is still being uploaded', async () => {
+  test('streams each result while the upload continues', async () => {
     const api = fakeApi()
     api.add = async function* (sources) {
       for await (const source of sources) {
@@ -98,7 +98,7 @@ describe('an upload', () => {
     const next = Promise.withResolvers<void>()
     async function* sources(): AsyncIterable<AddSource> {
       yield file('first', 'x')
-      // The head of this part tells the server that the first one is complete.
+      // The headers of this part show the server that the first part is complete.
       yield { type: 'file', path: 'second', content: waiting() }
     }
     async function* waiting() {
@@ -112,7 +112,7 @@ describe('an upload', () => {
     expect(seen).toEqual(['first', 'second'])
   })
 
-  test('without files is an error, and not a cut connection', async () => {
+  test('without files gets an error response, not a dropped connection', async () => {
     const { port } = await startServer(fakeApi())
     const request = { method: 'POST', headers: HEADERS, body: '--b--\r\n' }
     const streamed = await rawRequest(port, { ...request, path: '/add' })
@@ -123,7 +123,7 @@ describe('an upload', () => {
     expect(wrapped.trailers).toEqual([])
   })
 
-  test('that fails before its first line has the status of its error, later ones come behind the lines', async () => {
+  test('gets an error status if it fails before the first line, and a trailing error otherwise', async () => {
     const api = fakeApi()
     const { port } = await startServer(api)
     const request = { method: 'POST', path: '/add', headers: HEADERS, body: `${filePart('f', 'x')}--b--\r\n` }
@@ -138,7 +138,7 @@ describe('an upload', () => {
     expect(JSON.parse(late.body).name).toBe('f')
   })
 
-  test('that takes long to its first line is answered meanwhile', async () => {
+  test('gets its headers early if the first line takes long', async () => {
     const api = fakeApi()
     const [asked, goOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     api.add = async function* () {
@@ -151,12 +151,12 @@ describe('an upload', () => {
     const answering = fetch(`${url}/add`, { method: 'POST', headers: HEADERS, body })
     await asked.promise
     await clock.advance(10_000)
-    const answer = await answering
+    const response = await answering
     goOn.resolve()
-    expect(JSON.parse(await answer.text()).name).toBe('f')
+    expect(JSON.parse(await response.text()).name).toBe('f')
   })
 
-  test('that fails early is read on a little, so that its sender sees why', async () => {
+  test('is drained after an early failure, so that the client sees the error', async () => {
     const api = fakeApi()
     api.add = async function* () {
       yield line('partial')
@@ -167,7 +167,7 @@ describe('an upload', () => {
     await expect(adding).rejects.toThrow('follower mode')
   })
 
-  test('whose source cannot be read fails with that reason', async () => {
+  test('fails with the error of an unreadable source', async () => {
     const { url } = await startServer(fakeApi())
     const content = (async function* (): AsyncIterable<Uint8Array> {
       yield Buffer.from('some')
@@ -177,7 +177,7 @@ describe('an upload', () => {
     await expect(adding).rejects.toThrow('disk on fire')
   })
 
-  test('without stream-channels answers one list', async () => {
+  test('returns a single list without stream-channels', async () => {
     const api = fakeApi()
     api.added = () => [line('a'), line('b')]
     const { url } = await startServer(api)
@@ -191,7 +191,7 @@ describe('an upload', () => {
 })
 
 describe('a CAR', () => {
-  test('goes to the cluster as it is, and its line has the name of its part', async () => {
+  test('is passed to the cluster unchanged, and reported under the name of its part', async () => {
     const api = fakeApi()
     api.added = () => [line('')]
     const { url } = await startServer(api)
@@ -207,7 +207,7 @@ describe('a CAR', () => {
 describe('parameters', () => {
   const parse = (query: string) => parseAddOptions(parseQuery(query), new VirtualClock())
 
-  test('have the defaults of Go', () => {
+  test('default to the same values as in Go', () => {
     expect(parse('').options).toMatchObject({
       format: 'unixfs',
       layout: 'balanced',
@@ -221,7 +221,7 @@ describe('parameters', () => {
     })
   })
 
-  test('follow from each other', () => {
+  test('derive dependent defaults', () => {
     expect(parse('cid-version=1').options.rawLeaves).toBe(true)
     expect(parse('cid-version=1&raw-leaves=F').options.rawLeaves).toBe(false)
     expect(parse('shard=1').options.shardSize).toBe(104_857_600n)
@@ -238,14 +238,14 @@ describe('parameters', () => {
     ['layout=tower', 'layout parameter is invalid: "tower" is neither balanced nor trickle'],
     ['cid-version=x', 'parameter cid-version invalid: "x" is neither 0 nor 1'],
     ['progress=maybe', 'parameter progress invalid: "maybe" is neither true nor false'],
-    ['replication=x', 'parameter replication-min invalid: "x" is no number of peers, such as 2, or -1 for all'],
+    ['replication=x', 'parameter replication-min invalid: "x" is not a number of peers, such as 2, or -1 for all'],
     ['pin-update=x', 'error decoding update option parameter: invalid cid: cid too short'],
-  ])('%s is refused', (query, message) => {
+  ])('%s is rejected', (query, message) => {
     expect(() => parse(query)).toThrow(message)
   })
 
   test.each([
-    ['cid-version=2', 'bad CID Version: unknown CID version: 2: it is 0 or 1'],
+    ['cid-version=2', 'bad CID Version: unknown CID version: 2: must be 0 or 1'],
     ['format=car&wrap-with-directory=true', 'cannot wrap a CAR file upload'],
   ])('%s fails while adding', (query, message) => {
     expect(parse(query).lateError?.message).toBe(message)

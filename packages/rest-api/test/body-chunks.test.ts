@@ -11,7 +11,7 @@ const textOf = async (chunks: BodyChunks) => {
   return text
 }
 
-test('hands on a body in order, and says when it has ended, as often as it is asked', async () => {
+test('yields a body in order, and keeps reporting its end', async () => {
   const stream = new PassThrough()
   const chunks = new BodyChunks(stream)
   for (const text of ['a', 'b', 'c']) stream.write(text)
@@ -21,7 +21,7 @@ test('hands on a body in order, and says when it has ended, as often as it is as
   expect((await chunks.next()).done).toBe(true)
 })
 
-test('takes no more than 1 MiB ahead of its reader, and goes on once that is read', async () => {
+test('reads at most 1 MiB ahead, and resumes once that is consumed', async () => {
   const stream = new PassThrough({ highWaterMark: 1 })
   const chunks = new BodyChunks(stream)
   let written = 0
@@ -40,7 +40,7 @@ test('takes no more than 1 MiB ahead of its reader, and goes on once that is rea
   expect(read).toBe(8 * MIB)
 })
 
-test('gives what came before the connection was lost, then its error', async () => {
+test('yields the data received before a disconnect, then throws', async () => {
   const stream = new PassThrough()
   const chunks = new BodyChunks(stream)
   stream.write('a')
@@ -50,7 +50,7 @@ test('gives what came before the connection was lost, then its error', async () 
   await expect(chunks.next()).rejects.toThrow('connection reset')
 })
 
-test('lets the rest go by when it is discarded', async () => {
+test('drains the rest after discard', async () => {
   const stream = new PassThrough({ highWaterMark: 1 })
   const chunks = new BodyChunks(stream)
   stream.write('a')

@@ -9,7 +9,7 @@ import { startServer } from './server-for-test.ts'
 
 const open = (port: number): Socket => {
   const socket = connect(port, '127.0.0.1')
-  // What the server does with the connection is looked at elsewhere.
+  // Other tests check what the server does with the connection.
   socket.on('error', () => undefined)
   onTestFinished(() => void socket.destroy())
   return socket
@@ -17,30 +17,30 @@ const open = (port: number): Socket => {
 
 const CHUNK = `10000\r\n${' '.repeat(0x10000)}\r\n`
 
-/** Sends chunks for as long as the server takes them. */
+/** Sends chunks for as long as the server accepts them. */
 const sendWithoutEnd = async (socket: Socket): Promise<void> => {
   while (!socket.destroyed && socket.writable) {
-    // The server may close the connection once it has answered.
+    // The server may close the connection once it has responded.
     if (!socket.write(CHUNK)) await Promise.race([once(socket, 'drain'), once(socket, 'close')]).catch(() => undefined)
   }
 }
 
-describe('a body without end does not hold the answer back', () => {
-  // An upload and a backup are read for as long as they come: they are not kept in memory.
+describe('an endless request body does not block the response', () => {
+  // Uploads and backups are streamed rather than buffered, so they have no size limit.
   for (const [name, route] of Object.entries<Route>(ROUTES).filter(([name]) => name !== 'add' && name !== 'restore')) {
     test(name, async () => {
       const { port } = await startServer(await busyCluster())
       const socket = open(port)
       const { method, path } = requestOf(route)
-      let answer = ''
+      let response = ''
       socket.on('data', (bytes) => {
-        answer += bytes
+        response += bytes
       })
       socket.write(`${method} ${path} HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n`)
       const sending = sendWithoutEnd(socket)
-      await eventually(() => answer.includes('\r\n\r\n'), { intervalMs: 5 })
-      // A write must not overlook an option in its body, so it refuses one that is too long to check.
-      expect(answer).toMatch(
+      await eventually(() => response.includes('\r\n\r\n'), { intervalMs: 5 })
+      // A write must not ignore an option in its body, so it rejects a body that is too long to check.
+      expect(response).toMatch(
         route.method !== 'GET' || name.startsWith('plan') ? /^HTTP\/1.1 40[01] / : /^HTTP\/1.1 20[04] /,
       )
       socket.destroy()
@@ -49,20 +49,20 @@ describe('a body without end does not hold the answer back', () => {
   }
 })
 
-describe('a client that asks and does not read', () => {
-  // Small answers disappear in the buffers of the system for a long time.
+describe('a client that sends requests but never reads', () => {
+  // Socket buffers can absorb small responses for a long time.
   test.each(['/allocations', '/pins', '/health/bandwidth', '/openapi.json', '/events'])(
-    'GET %s is not answered without end',
+    'gets a bounded number of responses to GET %s',
     async (path) => {
       const api = await busyCluster()
       api.protocols.set('x'.repeat(20_000), { totalIn: 0n, totalOut: 0n, rateIn: 0, rateOut: 0 })
       const { port } = await startServer(api)
       const socket = open(port)
       socket.pause()
-      // A long head, so that the client soon notices that the server has stopped reading.
+      // Long headers, so that the client soon notices that the server has stopped reading.
       const request = `GET ${path} HTTP/1.1\r\nHost: x\r\nX: ${'x'.repeat(2_000)}\r\n\r\n`.repeat(30)
       let isTaken = true
-      // The connection may end, too.
+      // The server may also close the connection.
       const isDrained = () => Promise.race([once(socket, 'drain').catch(() => undefined), quiet()])
       for (let n = 0; isTaken && n < 1_000; n++) isTaken = socket.write(request) || (await isDrained()) !== undefined
       expect(isTaken).toBe(false)
@@ -71,5 +71,5 @@ describe('a client that asks and does not read', () => {
   )
 })
 
-/** Long enough for a server that reads. */
+/** Waits long enough that a server that is still reading would have drained the socket. */
 const quiet = (): Promise<undefined> => new Promise((resolve) => setTimeout(() => resolve(undefined), 1_000))

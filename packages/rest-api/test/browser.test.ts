@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import type { createClient } from '../src/client/browser.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
-/** What browsers have of what programs use. There is nothing of Node. */
+/** The web globals that the client uses. No Node globals are provided. */
 const WEB = {
   AbortController,
   AbortSignal,
@@ -22,7 +22,7 @@ const WEB = {
   setTimeout,
 }
 
-/** The client as a bundler makes it for a browser from the name of the package. Fails on modules of Node. */
+/** Bundles the client for browsers, by package name. Fails if it imports a Node module. */
 const bundled = async (): Promise<typeof createClient> => {
   const { outputFiles } = await build({
     stdin: {
@@ -41,7 +41,7 @@ const bundled = async (): Promise<typeof createClient> => {
   return runInContext('cluster.createClient', browser)
 }
 
-test('the client runs from a bundle for browsers', async () => {
+test('the client works in a browser bundle', async () => {
   const api = fakeApi()
   const { url } = await startServer(api)
   const create = await bundled()

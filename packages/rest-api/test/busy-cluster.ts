@@ -38,7 +38,7 @@ export const STEP: RestoredPin = {
   isUnderReplicated: true,
 }
 
-/** A request of each route that goes well. */
+/** A valid request for a route. */
 export const requestOf = ({ method, path, body }: Route): RawRequest => ({
   method,
   path: path
@@ -92,7 +92,7 @@ export const OVERVIEW: ClusterOverview = {
   ],
 }
 
-/** A cluster in which every route has something to say. */
+/** A fake cluster that returns non-empty data on every route. */
 type BusyCluster = FakeClusterApi & Required<Pick<ClusterApi, 'restore' | 'history' | 'operations' | 'undo' | 'purge'>>
 
 export const busyCluster = async (): Promise<BusyCluster> => {

@@ -8,8 +8,8 @@ import { fakeApi, startServer } from './server-for-test.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
-/** A server that answers as it likes. */
-const strange = async (listener: RequestListener): Promise<string> => {
+/** Starts a server with a custom, possibly misbehaving, listener. */
+const customServer = async (listener: RequestListener): Promise<string> => {
   const server = createServer(listener).listen(0, '127.0.0.1')
   await once(server, 'listening')
   onTestFinished(() => {
@@ -20,7 +20,7 @@ const strange = async (listener: RequestListener): Promise<string> => {
   return `http://127.0.0.1:${typeof address === 'object' && address !== null ? address.port : 0}`
 }
 
-test('a call ends when it is aborted, at the server, too', async () => {
+test('aborting a call also cancels it on the server', async () => {
   const api: ClusterApi = fakeApi()
   const state = { began: false, aborted: false }
   api.status = (_cid, { signal } = {}) => {
@@ -40,17 +40,17 @@ test('a call ends when it is aborted, at the server, too', async () => {
   controller.abort()
   await failed
   await eventually(() => state.aborted, { intervalMs: 1 })
-  // Nothing has failed here that anybody should be told of.
+  // An aborted call is not a failure that should be logged.
   expect(await createClient({ host: url }).version()).toBe('1.1.6')
   expect(logger.lines.filter(({ level }) => level === 'error')).toEqual([])
 })
 
-test('a call ends when its time is up', async () => {
-  const host = await strange(() => {})
+test('a call times out', async () => {
+  const host = await customServer(() => {})
   await expect(createClient({ host, timeoutMs: 20 }).id()).rejects.toMatchObject({ status: 0 })
 })
 
-test('a stream ends when its time is up', async () => {
+test('a stream times out', async () => {
   const api: ClusterApi = fakeApi()
   api.pins = async function* (_filter, { signal } = {}) {
     yield [pinOf(CID)]
@@ -61,8 +61,8 @@ test('a stream ends when its time is up', async () => {
   await expect(listing).rejects.toMatchObject({ status: 0 })
 })
 
-test('a stream that breaks off is an error, not a short list', async () => {
-  const host = await strange((_req, res) => {
+test('a truncated stream is an error, not a short list', async () => {
+  const host = await customServer((_req, res) => {
     res.writeHead(200)
     res.write(`{"cid":"${CID}"}\n`, () => res.destroy())
   })
@@ -75,7 +75,7 @@ test('a stream that breaks off is an error, not a short list', async () => {
 })
 
 test('an error in the trailers of a Go peer is thrown after the items', async () => {
-  const host = await strange((_req, res) => {
+  const host = await customServer((_req, res) => {
     res.writeHead(200, { Trailer: 'X-Stream-Error' })
     res.write(`{"cid":"${CID}"}\n`)
     res.addTrailers([
@@ -93,9 +93,9 @@ test('an error in the trailers of a Go peer is thrown after the items', async ()
   expect(seen).toEqual([CID])
 })
 
-test('records may come in any pieces', async () => {
+test('records may be split across chunks at any point', async () => {
   const bytes = Buffer.from(`{"cid":"${CID}","name":"ü"}\n{"cid":"${CID}","name":"😀"}`)
-  const host = await strange(async (_req, res) => {
+  const host = await customServer(async (_req, res) => {
     for (let at = 0; at < bytes.length; at += 3) {
       res.write(bytes.subarray(at, at + 3))
       await new Promise((resolve) => setImmediate(resolve))
@@ -110,19 +110,19 @@ test.each([
   [200, 'no JSON'],
   [200, '"no object"'],
   [200, ''],
-])('an answer %i with %j is an error that names the host', async (status, body) => {
-  const host = await strange((_req, res) => res.writeHead(status).end(body))
+])('a response %i with %j is an error that names the host', async (status, body) => {
+  const host = await customServer((_req, res) => res.writeHead(status).end(body))
   await expect(createClient({ host }).id()).rejects.toThrow(host)
 })
 
-test('an error without JSON is shown as it came', async () => {
-  const host = await strange((_req, res) => res.writeHead(502).end('Bad Gateway\n'))
+test('an error body that is not JSON becomes the message', async () => {
+  const host = await customServer((_req, res) => res.writeHead(502).end('Bad Gateway\n'))
   await expect(createClient({ host }).id()).rejects.toMatchObject({ status: 502, message: 'Bad Gateway' })
 })
 
-test('an error that another host would give, too, is not asked for twice', async () => {
+test('an error response is not retried on another host', async () => {
   let asked = 0
-  const refusing = await strange((_req, res) => {
+  const refusing = await customServer((_req, res) => {
     asked++
     res.writeHead(500).end('{"code":500,"message":"no"}')
   })
@@ -131,9 +131,9 @@ test('an error that another host would give, too, is not asked for twice', async
   expect(asked).toBe(1)
 })
 
-test('the host that answered is asked first the next time', async () => {
+test('the host that responded last is tried first', async () => {
   let asked = 0
-  const broken = await strange((_req, res) => {
+  const broken = await customServer((_req, res) => {
     asked++
     res.destroy()
   })
@@ -144,7 +144,7 @@ test('the host that answered is asked first the next time', async () => {
   expect(asked).toBe(1)
 })
 
-test('an answer for a client that has gone away harms nobody', async () => {
+test('the server survives responding to a disconnected client', async () => {
   const api = fakeApi()
   const { promise, resolve } = Promise.withResolvers<void>()
   let began = false

@@ -16,9 +16,9 @@ test.each<object>([
   { allocations: ['a'] },
   { replicas: 2 },
   { ...pinOf(CID), rmin: 1 },
-])('the client refuses unknown pin options, case %#', async (options) => {
+])('the client rejects unknown pin options, case %#', async (options) => {
   const { api, client } = await start()
-  const error = `option: ${Object.keys(options).at(-1)}. There are name, mode, replicationFactorMin`
+  const error = `option: ${Object.keys(options).at(-1)}. Valid options: name, mode, replicationFactorMin`
   await expect(client.pin(CID, options)).rejects.toThrow(error)
   await expect(client.pinPath(`/ipfs/${CID}`, options)).rejects.toThrow(error)
   await expect(client.pinDryRun(CID, options)).rejects.toThrow(error)
@@ -28,7 +28,7 @@ test.each<object>([
   await expect(api.pinGet(CID)).rejects.toThrow()
 })
 
-test('the client takes its own answers as pin options', async () => {
+test('the client accepts its own results as pin options', async () => {
   const { client } = await start()
   const pin = await client.pin(CID, { name: 'a', metadata: { k: 'v' } })
   const { cid, ...rest } = await client.allocation(CID)
@@ -43,11 +43,11 @@ test('the client takes its own answers as pin options', async () => {
     expect(await client.pin(CID, options)).toMatchObject({ name: 'a', metadata: { k: 'v' } })
 })
 
-test('the client refuses a dry run that it would ignore', async () => {
+test('the client rejects a dry-run option that it would ignore', async () => {
   const { api, client } = await start()
   await client.pin(CID)
   const [misspelled, right]: object[] = [{ dryRun: true }, { isDryRun: true }]
-  expect(() => client.unpin(CID, right)).toThrow('unknown option isDryRun: unpin has no dry run')
+  expect(() => client.unpin(CID, right)).toThrow('unknown option isDryRun: unpin does not support dry runs')
   expect(() => client.rebalance(misspelled)).toThrow('did you mean isDryRun?')
   expect(() => client.rebalance(right)).not.toThrow()
   expect(await api.pinGet(CID)).toMatchObject({ cid: CID })

@@ -8,7 +8,7 @@ import { fakeApi, startServer } from './server-for-test.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
-test('values come back as they were given', async () => {
+test('values round-trip', async () => {
   const api = fakeApi()
   const { url } = await startServer(api)
   const client = createClient({ host: url })
@@ -28,7 +28,7 @@ test('values come back as they were given', async () => {
   await client.health()
 })
 
-test('an error is known by code and status', async () => {
+test('an error has a code and a status', async () => {
   const api = fakeApi()
   const { url } = await startServer(api)
   const client = createClient({ host: url })
@@ -58,14 +58,14 @@ test.each([`/ipfs/${CID}/`, `/ipfs//${CID}`, `/ipfs/${CID}/a/../.`])('%s is pinn
   expect((await client.unpinPath(path)).cid).toBe(CID)
 })
 
-test('the next host is asked when one does not answer', async () => {
+test('fails over to the next host when one is unreachable', async () => {
   const { url } = await startServer(fakeApi())
   const client = createClient({ host: ['http://127.0.0.1:1', url] })
   expect(await client.version()).toBe('1.1.6')
   await expect(createClient({ host: 'http://127.0.0.1:1' }).version()).rejects.toMatchObject({ status: 0 })
 })
 
-test('an upload goes to a host that answers', async () => {
+test('an upload goes to a reachable host', async () => {
   const api = fakeApi()
   const added = { name: 'a', cid: CID, bytes: undefined, size: undefined, allocations: undefined }
   api.added = () => [added]
@@ -75,22 +75,22 @@ test('an upload goes to a host that answers', async () => {
   expect(await Array.fromAsync(client.add([{ type: 'file', path: 'a', content }]))).toMatchObject([{ cid: CID }])
 })
 
-test('a metric is asked for by its whole name', async () => {
+test('a metric name is sent intact', async () => {
   const api = fakeApi()
   const { url } = await startServer(api)
   await createClient({ host: url }).metrics('tag:a*b c')
   expect(api.calls).toEqual(['metrics tag:a*b c'])
 })
 
-test('options that do not exist are refused, and so is an empty CID', async () => {
+test('rejects unknown options and an empty CID', async () => {
   const misspelt: object = { url: 'http://peer.example' }
-  expect(() => createClient(misspelt)).toThrow('unknown option of the client: url. There are host, tls')
+  expect(() => createClient(misspelt)).toThrow('unknown client option: url. Valid options: host, tls')
   const asText: object = Object('http://peer.example')
   expect(() => createClient(asText)).toThrow(TypeError)
   await expect(createClient().status('')).rejects.toThrow('the hash of GET /pins/:hash is empty')
 })
 
-test('a page that may not use the API is told so', async () => {
+test('a CORS rejection is reported as such', async () => {
   const opaque = new Response()
   const browser = vi.fn(async (_: string, { mode }: RequestInit) => {
     if (mode !== 'no-cors') throw new TypeError('Failed to fetch')
@@ -100,7 +100,9 @@ test('a page that may not use the API is told so', async () => {
   vi.stubGlobal('location', { origin: 'http://page.example' })
   try {
     const client = createRestClient({ transport: createFetchTransport() })
-    await expect(client.pin(CID)).rejects.toThrow('CORS: the peer does not allow this to pages of http://page.example')
+    await expect(client.pin(CID)).rejects.toThrow(
+      'CORS: the peer does not allow this request from origin http://page.example',
+    )
   } finally {
     vi.unstubAllGlobals()
   }

@@ -19,7 +19,7 @@ const HTTP = {
   cors_max_age: 0,
 }
 
-it('lets web pages read from a server of a program, unless it says otherwise', () => {
+it('lets any origin read from an embedded server by default', () => {
   const cors = {
     cors_allowed_origins: ['*'],
     cors_allowed_methods: ['GET'],
@@ -31,7 +31,7 @@ it('lets web pages read from a server of a program, unless it says otherwise', (
   expect(restApiConfig.parse(none)).toEqual({ ...HTTP, ...cors, ...none })
 })
 
-it('takes what a section of service.json leaves out as Go does', () => {
+it('uses the defaults of Go for keys missing from service.json', () => {
   expect(httpApiSection.parse({})).toEqual({
     ...HTTP,
     libp2p_listen_multiaddress: [],

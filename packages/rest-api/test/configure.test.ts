@@ -17,13 +17,13 @@ const certificateOf = (port: number): Promise<string> =>
     socket.once('error', reject)
   })
 
-test('users, headers and CORS change while the server runs, also on connections that are open', async () => {
+test('changes to users, headers and CORS apply at run time, even to open connections', async () => {
   const { server, url } = await startServer(fakeApi())
   const ask = async (password?: string) => {
     const authorization = password === undefined ? undefined : `Basic ${btoa(`alice:${password}`)}`
     const headers = { origin: 'https://one.example', ...(authorization && { authorization }) }
-    const answer = await fetch(`${url}/id`, { headers })
-    return [answer.status, answer.headers.get('access-control-allow-origin'), answer.headers.get('x-by')]
+    const response = await fetch(`${url}/id`, { headers })
+    return [response.status, response.headers.get('access-control-allow-origin'), response.headers.get('x-by')]
   }
   expect(await ask()).toEqual([200, '*', null])
   const section = { cors_allowed_origins: ['https://one.example'], headers: { 'X-By': ['us'] } }
@@ -37,7 +37,7 @@ test('users, headers and CORS change while the server runs, also on connections 
   ])
 })
 
-test('new connections get a renewed certificate, and the old one while the new one cannot be read', async () => {
+test('new connections get a renewed certificate, or the old one if the new one is unreadable', async () => {
   const { server, port } = await startServer(fakeApi(), OLD)
   const textOf = (path: string) => readFileSync(path, 'utf8').trim()
   expect(await server.configure(restApiConfig.parse(OLD))).toBe(false)

@@ -2,9 +2,9 @@ import * as z from 'zod'
 import { openApiDocument } from '../src/contract/openapi.ts'
 import type { Route } from '../src/contract/route.ts'
 import { ROUTES, type RouteName } from '../src/contract/routes.ts'
-import type { RawAnswer } from './raw-request.ts'
+import type { RawResponse } from './raw-request.ts'
 
-/** The parts of an OpenAPI document that answers are held against. */
+/** The parts of an OpenAPI document that responses are validated against. */
 interface Response {
   headers?: Record<string, { schema: { type: string } }>
   content?: Record<string, { schema: object }>
@@ -25,20 +25,20 @@ const operations = new Map(
     .map((operation) => [operation.operationId, operation]),
 )
 
-/** The schema with what it refers to in the place of the reference. */
+/** Inlines the `$ref`s of a schema. */
 const inlined = (schema: unknown): unknown => {
   if (Array.isArray(schema)) return schema.map(inlined)
   if (typeof schema !== 'object' || schema === null) return schema
   if ('$ref' in schema && typeof schema.$ref === 'string')
     return inlined(document.components.schemas[schema.$ref.replace('#/components/schemas/', '')])
-  // `JSON.parse` rounds what is beyond 53 bits.
+  // `JSON.parse` rounds integers beyond 53 bits.
   if ('format' in schema && schema.format === 'int64') return { type: 'number' }
   return Object.fromEntries(Object.entries(schema).map(([key, value]) => [key, inlined(value)]))
 }
 
 const validators = new Map<object, z.ZodType>()
 const validatorOf = (schema: object): z.ZodType => {
-  // What is inlined is a schema again.
+  // Inlining yields a valid schema again.
   const made = validators.get(schema) ?? z.fromJSONSchema(inlined(schema) as Parameters<typeof z.fromJSONSchema>[0])
   validators.set(schema, made)
   return made
@@ -59,27 +59,27 @@ const valuesOf = (name: string, type: string, body: string): unknown[] => {
   return texts.map((text) => JSON.parse(text))
 }
 
-const checkHeaders = (response: Response, { headers }: RawAnswer): void => {
+const checkHeaders = (response: Response, { headers }: RawResponse): void => {
   for (const [name, { schema }] of Object.entries(response.headers ?? {})) {
     const value = headers.find(([key]) => key === name)?.[1]
     if (value !== undefined) validatorOf(schema).parse(schema.type === 'string' ? value : Number(value))
   }
 }
 
-/** Throws when an answer is not what the OpenAPI document says of its route. */
-export const checkDocumented = (name: RouteName, answer: RawAnswer): void => {
+/** Throws if a response does not match the OpenAPI description of its route. */
+export const checkDocumented = (name: RouteName, res: RawResponse): void => {
   const responses = operations.get(name)?.responses ?? {}
-  const response = responses[answer.status] ?? (answer.status >= 400 ? responses.default : undefined)
-  if (response === undefined) throw new Error(`status ${answer.status} is not documented`)
-  checkHeaders(response, answer)
+  const response = responses[res.status] ?? (res.status >= 400 ? responses.default : undefined)
+  if (response === undefined) throw new Error(`status ${res.status} is not documented`)
+  checkHeaders(response, res)
   if (response.content === undefined) {
-    if (answer.body !== '') throw new Error(`a body is not documented: ${answer.body}`)
+    if (res.body !== '') throw new Error(`a body is not documented: ${res.body}`)
     return
   }
-  const type = answer.headers.find(([key]) => key === 'Content-Type')?.[1] ?? ''
+  const type = res.headers.find(([key]) => key === 'Content-Type')?.[1] ?? ''
   const content = response.content[type]
   if (content === undefined) throw new Error(`content type ${type} is not documented`)
-  // Events are text to OpenAPI; their data is the same as a line of the other form.
+  // OpenAPI describes events as plain text. Their data has the same schema as an NDJSON line.
   const { schema } = type === 'text/event-stream' ? (response.content['application/x-ndjson'] ?? content) : content
-  for (const value of valuesOf(name, type, answer.body)) validatorOf(schema).parse(value)
+  for (const value of valuesOf(name, type, res.body)) validatorOf(schema).parse(value)
 }

@@ -22,16 +22,16 @@ const four = Buffer.from('<b>a')
 const headerOf = ({ headers }: { headers: readonly (readonly [string, string])[] }, name: string) =>
   headers.find(([key]) => key.toLowerCase() === name)?.[1]
 
-test('a file is saved, and never shown as a page of the API', async () => {
+test('a file is sent as a download, never rendered in the origin of the API', async () => {
   const { port } = await serve([four, four], {}, 'ü "1"\n.html')
-  const answer = await rawRequest(port, { path: PATH })
-  expect([answer.status, answer.body]).toEqual([200, '<b>a<b>a'])
-  expect(headerOf(answer, 'content-type')).toBe('application/octet-stream')
-  expect(headerOf(answer, 'content-disposition')).toBe("attachment; filename*=UTF-8''%C3%BC%20%221%22%0A.html")
-  expect(headerOf(answer, 'content-security-policy')).toContain('sandbox')
+  const response = await rawRequest(port, { path: PATH })
+  expect([response.status, response.body]).toEqual([200, '<b>a<b>a'])
+  expect(headerOf(response, 'content-type')).toBe('application/octet-stream')
+  expect(headerOf(response, 'content-disposition')).toBe("attachment; filename*=UTF-8''%C3%BC%20%221%22%0A.html")
+  expect(headerOf(response, 'content-security-policy')).toContain('sandbox')
 })
 
-test('pages of other sites read it only if the API names them', async () => {
+test('only explicitly listed origins may read a file', async () => {
   const allowed = async (config: object) => {
     const { port } = await serve([four, four], config)
     const headers: [string, string][] = [['Origin', 'https://app.example']]
@@ -41,9 +41,9 @@ test('pages of other sites read it only if the API names them', async () => {
   expect(await allowed({ cors_allowed_origins: ['https://app.example'] })).toBe('https://app.example')
 })
 
-test('what fails at once is an error, and what fails later breaks the connection', async () => {
+test('an early failure is an error response, and a later one closes the connection', async () => {
   const first = await serve([new Error('nobody has it')])
   expect((await rawRequest(first.port, { path: PATH })).status).toBe(500)
   const later = await serve([four, new Error('nobody has the rest')])
-  await expect(fetch(`${later.url}${PATH}`).then((answer) => answer.text())).rejects.toThrow()
+  await expect(fetch(`${later.url}${PATH}`).then((response) => response.text())).rejects.toThrow()
 })

@@ -8,7 +8,7 @@ import { fakeApi, startServer } from './server-for-test.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
-/** A reader of the events; what came so far is in `text`. */
+/** Subscribes to the events. `text` holds everything received so far. */
 const listen = async (port: number, path = '/events', headers: Readonly<Record<string, string>> = {}) => {
   const res = await new Promise<IncomingMessage>((resolve, reject) =>
     get({ port, path, headers, agent: false }, resolve).on('error', reject),
@@ -31,7 +31,7 @@ const eventsOf = ({ text }: { text: string }) =>
     .map((block) => Object.fromEntries(block.split('\n').map((line) => line.split(/: (.*)/s, 2))))
 const until = (condition: () => boolean) => eventually(condition, { intervalMs: 1 })
 
-test('changes come as server-sent events, each with its index', async () => {
+test('changes are sent as server-sent events, each with its index', async () => {
   const api = fakeApi()
   const { port } = await startServer(api)
   const reader = await listen(port)
@@ -52,7 +52,7 @@ test('changes come as server-sent events, each with its index', async () => {
   expect(JSON.parse(eventsOf(reader)[2]?.data ?? '')).toEqual({ index: 9, type: 'replaced' })
 })
 
-test('a browser that comes back goes on behind the last event that it saw', async () => {
+test('a reconnecting browser resumes after its last event', async () => {
   const api = fakeApi()
   for (let n = 0; n < 4; n++) await api.pin(pinOf(CID))
   const { port } = await startServer(api)
@@ -63,7 +63,7 @@ test('a browser that comes back goes on behind the last event that it saw', asyn
   expect(eventsOf(back).map(({ id }) => id)).toEqual(['5'])
 })
 
-test('while nothing happens, something is sent from time to time', async () => {
+test('sends heartbeats while idle', async () => {
   const { port, clock } = await startServer(fakeApi())
   const [events, lines] = [await listen(port), await listen(port, '/events', { Accept: 'application/x-ndjson' })]
   await clock.advance(45_000)
@@ -84,21 +84,21 @@ test('an error is the last event', async () => {
   expect(reader.text.split('\n\n').slice(-2)).toEqual([`event: stream_error\ndata: ${json}`, ''])
 })
 
-test('a server that stops does not wait for those who follow it, and says why it leaves', async () => {
+test('a stopping server ends subscriptions immediately, with the reason', async () => {
   const api = fakeApi()
   const { server, port, url } = await startServer(api)
   const reader = await listen(port)
   const following = Array.fromAsync(createClient({ host: url, timeoutMs: 1 }).changes())
   const failed = expect(following).rejects.toMatchObject({ code: 'STOPPED', status: 503 })
   await until(() => reader.text !== '' && api.calls.length === 2)
-  // In virtual time: no grace passes.
+  // The clock is virtual, so the grace period never elapses.
   await server.stop()
   await failed
   await until(() => reader.isOver)
   expect(reader.text).toContain('"error":"STOPPED"')
 })
 
-test('a client that reads slowly is not read for, and none is remembered for it', async () => {
+test('a slow subscriber causes backpressure instead of buffering', async () => {
   const api = fakeApi()
   const state = { given: 0, left: false }
   const change: StateChange = { type: 'pin', index: 1, pin: pinOf(CID, { name: 'x'.repeat(500) }) }
@@ -116,9 +116,9 @@ test('a client that reads slowly is not read for, and none is remembered for it'
   let before = -1
   await eventually(
     () => {
-      const standing = state.given > 0 && state.given === before
+      const stalled = state.given > 0 && state.given === before
       before = state.given
-      return standing
+      return stalled
     },
     { intervalMs: 100 },
   )
@@ -128,7 +128,7 @@ test('a client that reads slowly is not read for, and none is remembered for it'
   await until(() => state.left)
 })
 
-test('a client that goes away is not followed for any longer', async () => {
+test('a disconnect ends the subscription', async () => {
   const api = fakeApi()
   let ended = false
   const { changes } = api
@@ -145,7 +145,7 @@ test('a client that goes away is not followed for any longer', async () => {
   await until(() => ended)
 })
 
-test('the client goes on with another peer from where it was', async () => {
+test('the client resumes from its last index on another peer', async () => {
   const [one, two] = [fakeApi(), fakeApi()]
   for (const api of [one, two]) for (let n = 0; n < 5; n++) await api.pin(pinOf(CID))
   const first = await startServer(one)

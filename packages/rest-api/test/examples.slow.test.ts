@@ -23,7 +23,7 @@ beforeAll(async () => {
 })
 afterAll(() => void toy.kill())
 
-test('the typed client of the example does what its comments say', async () => {
+test('the typed client example prints the expected output', async () => {
   const { stdout } = await run(process.execPath, [...NODE_OPTIONS, join(FOLDER, 'client.ts'), url])
   expect(stdout.split('\n')).toEqual([
     'version 0.0.1-toy',
@@ -35,7 +35,7 @@ test('the typed client of the example does what its comments say', async () => {
   ])
 })
 
-test('curl does the same', async () => {
+test('the curl example prints the expected output', async () => {
   const { stdout } = await run('sh', [join(FOLDER, 'curl.sh'), url])
   const [version, pinned, listed, selected, index, age, missing, status] = stdout.split(/\r?\n/)
   expect(version).toBe('{"version":"0.0.1-toy"}')
@@ -48,18 +48,18 @@ test('curl does the same', async () => {
   expect(status).toBe('status 204')
 })
 
-test('an application of fastify has the REST API beside its own pages', async () => {
+test('the plugin example serves the REST API next to its own routes', async () => {
   const app = spawn(process.execPath, [...NODE_OPTIONS, join(FOLDER, 'plugin.ts'), '0'], {
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   onTestFinished(() => void app.kill())
   const { value: line } = await createInterface(app.stdout)[Symbol.asyncIterator]().next()
-  const place = String(line).replace('listening at ', '')
-  expect(await (await fetch(place)).text()).toContain('no part of the cluster')
-  expect(await (await fetch(`${place}/cluster/version`)).json()).toEqual({ version: '0.0.1-toy' })
+  const url = String(line).replace('listening at ', '')
+  expect(await (await fetch(url)).text()).toContain('not part of the cluster')
+  expect(await (await fetch(`${url}/cluster/version`)).json()).toEqual({ version: '0.0.1-toy' })
 })
 
-test('a mirror follows what the others do', async () => {
+test('the mirror example follows changes made by other clients', async () => {
   const mirror = spawn(process.execPath, [...NODE_OPTIONS, join(FOLDER, 'follow.ts'), url], {
     stdio: ['ignore', 'pipe', 'inherit'],
   })
@@ -72,7 +72,7 @@ test('a mirror follows what the others do', async () => {
   expect(await next()).toMatch(/^unpin at index \d+: 0 pins$/)
 })
 
-test('what the README shows is what the examples are', () => {
+test('the README snippets match the examples', () => {
   const readme = readFileSync(join(ROOT, 'packages/rest-api/README.md'), 'utf8')
   const shown = [...readme.matchAll(/```ts\n([\s\S]*?)```/g)].map(([, code = '']) => code.trim().split('\n'))
   const sources = ['embed.ts', 'plugin.ts', 'client.ts']

@@ -50,10 +50,10 @@ const PIECES = [
     '[]',
   ],
 ]
-/** Redirects, methods that a path does not take, unknown expectations: answers of the server itself, not of a route. */
-const OF_THE_SERVER = new Set([301, 307, 405, 417])
+/** Statuses that come from the server rather than a route: redirects, wrong methods and unknown `Expect` headers. */
+const SERVER_STATUSES = new Set([301, 307, 405, 417])
 
-/** Answers that a careless request may get: never one that blames the server. */
+/** A malformed request may get any status but a server error. */
 const isProper = (status: number): boolean => status >= 200 && status < 500
 
 const anything = (random: SeededRandom): string =>
@@ -115,7 +115,7 @@ const headersOf = (random: SeededRandom): [string, string][] =>
     random.chance(0.7) ? random.pick(HEADER_VALUES) : anything(random).replace(/[^\x20-\x7e]/g, ''),
   ])
 
-/** In the fake no pin path can be resolved, which is reported as an error of the IPFS daemon. */
+/** The fake cannot resolve paths, and reports that as an error of the IPFS daemon. */
 const blamesIpfs = (body: string): boolean => /no link named/.test(body)
 
 describe('no request makes the server fail or hang', () => {
@@ -128,11 +128,11 @@ describe('no request makes the server fail or hang', () => {
         const path = target.startsWith('/') ? target : `/${target}`
         const { body, headers } = bodyOf(route, random)
         const request = { method: route.method, path, body, headers: [...headers, ...headersOf(random)] }
-        const answer = await rawRequest(port, request)
-        const proper = isProper(answer.status) || blamesIpfs(answer.body) || lateAddError(name, answer.body)
+        const response = await rawRequest(port, request)
+        const proper = isProper(response.status) || blamesIpfs(response.body) || lateAddError(name, response.body)
         const matched = routeNameOf({ method: route.method, path, headers: [] })
-        if (matched !== undefined && !OF_THE_SERVER.has(answer.status)) checkDocumented(matched, answer)
-        expect(proper, `${route.method} ${path}: ${answer.status} ${answer.body}`).toBe(true)
+        if (matched !== undefined && !SERVER_STATUSES.has(response.status)) checkDocumented(matched, response)
+        expect(proper, `${route.method} ${path}: ${response.status} ${response.body}`).toBe(true)
       }
       expect(logger.lines.filter(({ level }) => level === 'error')).toEqual([])
     })

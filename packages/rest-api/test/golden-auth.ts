@@ -1,4 +1,4 @@
-/** What the sections of the recorded peer with credentials have in common. */
+/** The settings shared by the API sections of the recorded peer that has credentials. */
 export const RECORDED_AUTH = {
   basic_auth_credentials: { alice: 'secret1', bob: 'secret2', empty: '' },
   headers: { 'X-Golden': ['v1', 'v2'] },

@@ -1,22 +1,22 @@
 import type { Recording } from './recorded-api.ts'
 
 export interface Difference {
-  /** First column of the row of docs/compatibility.md that tells why. */
+  /** The first column of the row in docs/compatibility.md that explains the difference. */
   row: string
   response: Partial<Recording['response']>
 }
 
-/** How an empty list or map of a status is printed; clients accept each (docs/go/rest.md#json). */
+/** The encodings of an empty list or map in a status. Clients accept all of them (docs/go/rest.md#json). */
 export const EMPTY_FORMS = /:(?:null|\[\]|\{\})(?=[,}])/g
 
-const refusedOption = (message: string): Difference => ({
+const rejectedOption = (message: string): Difference => ({
   row: 'Bad pin option',
   response: { body: `${JSON.stringify({ code: 400, message })}\n` },
 })
 
-/** An answer that goes on behind Go's text. */
+/** An error whose message adds an explanation to Go's. */
 const explained = (message: string): Difference => ({
-  ...refusedOption(message),
+  ...rejectedOption(message),
   row: 'Invalid value of a parameter',
 })
 
@@ -36,26 +36,32 @@ const failedAdd = (status: number, message: string, row = 'Add that fails before
 })
 
 const NOT_A_TIME =
-  'parsing time "tomorrow" as "2006-01-02T15:04:05Z07:00": cannot parse "tomorrow" as "2006": it is written as 2030-12-31T23:59:59Z'
-const NO_PEERS = 'is no number of peers, such as 2, or -1 for all'
+  'parsing time "tomorrow" as "2006-01-02T15:04:05Z07:00": cannot parse "tomorrow" as "2006": expected a time such as 2030-12-31T23:59:59Z'
+const NO_PEERS = 'is not a number of peers, such as 2, or -1 for all'
 
-/** Recordings that are answered otherwise on purpose. */
+/** Recordings that we deliberately respond to differently. */
 export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Difference>([
-  ['badopt-expire-at', refusedOption(`expire-at cannot be parsed: ${NOT_A_TIME}`)],
+  ['badopt-expire-at', rejectedOption(`expire-at cannot be parsed: ${NOT_A_TIME}`)],
   [
     'badopt-expire-in',
-    refusedOption('expire-in cannot be parsed: time: invalid duration "soon": it is written as 1h30m'),
+    rejectedOption('expire-in cannot be parsed: time: invalid duration "soon": expected a duration such as 1h30m'),
   ],
-  ['badopt-expire-in-negative', refusedOption('expire-in duration too short: -1h is less than 1s')],
-  ['badopt-expire-in-short', refusedOption('expire-in duration too short: 10ms is less than 1s')],
-  ['badopt-on-allocation-get', refusedOption(`parameter replication-min invalid: "x" ${NO_PEERS}`)],
-  ['badopt-on-status', refusedOption(`parameter replication-min invalid: "x" ${NO_PEERS}`)],
-  ['badopt-on-unpin', refusedOption('expire-in cannot be parsed: time: invalid duration "x": it is written as 1h30m')],
-  ['badopt-origins', refusedOption('error decoding multiaddress: failed to parse multiaddr "foo": must begin with /')],
-  ['badopt-path-replication', refusedOption(`parameter replication-min invalid: "x" ${NO_PEERS}`)],
-  ['badopt-replication', refusedOption(`parameter replication-min invalid: "x" ${NO_PEERS}`)],
-  ['badopt-replication-max', refusedOption(`parameter replication-max invalid: "1.5" ${NO_PEERS}`)],
-  ['badopt-shard-size', refusedOption('parameter shard_size is invalid: "x" is no number of bytes, such as 104857600')],
+  ['badopt-expire-in-negative', rejectedOption('expire-in duration too short: -1h is less than 1s')],
+  ['badopt-expire-in-short', rejectedOption('expire-in duration too short: 10ms is less than 1s')],
+  ['badopt-on-allocation-get', rejectedOption(`parameter replication-min invalid: "x" ${NO_PEERS}`)],
+  ['badopt-on-status', rejectedOption(`parameter replication-min invalid: "x" ${NO_PEERS}`)],
+  [
+    'badopt-on-unpin',
+    rejectedOption('expire-in cannot be parsed: time: invalid duration "x": expected a duration such as 1h30m'),
+  ],
+  ['badopt-origins', rejectedOption('error decoding multiaddress: failed to parse multiaddr "foo": must begin with /')],
+  ['badopt-path-replication', rejectedOption(`parameter replication-min invalid: "x" ${NO_PEERS}`)],
+  ['badopt-replication', rejectedOption(`parameter replication-min invalid: "x" ${NO_PEERS}`)],
+  ['badopt-replication-max', rejectedOption(`parameter replication-max invalid: "1.5" ${NO_PEERS}`)],
+  [
+    'badopt-shard-size',
+    rejectedOption('parameter shard_size is invalid: "x" is not a number of bytes, such as 104857600'),
+  ],
   [
     'cors-post',
     {
@@ -66,7 +72,7 @@ export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Diff
           ['Content-Type', 'application/json'],
           ['Vary', 'Origin'],
         ],
-        body: '{"code":403,"message":"a web page of http://example.com may change nothing here, unless cors_allowed_origins of this API names it"}\n',
+        body: '{"code":403,"message":"a web page of http://example.com may change nothing here, unless the origin is listed in cors_allowed_origins of this API"}\n',
         trailers: [],
       },
     },
@@ -93,12 +99,12 @@ export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Diff
   ]),
   ...['bogus', 'PIN'].map((filter): [string, Difference] => [
     `alloc-filter-${filter === 'PIN' ? 'upper' : filter}`,
-    explained(`invalid filter value: "${filter}" is none of pin, meta-pin, clusterdag-pin, shard-pin, all`),
+    explained(`invalid filter value: "${filter}" must be one of pin, meta-pin, clusterdag-pin, shard-pin, all`),
   ]),
   [
     'filter-undefined',
     explained(
-      'invalid filter value: "undefined" is none of cluster_error, pin_error, unpin_error, pinned, pinning, unpinning, unpinned, remote, pin_queued, unpin_queued, sharded, unexpectedly_unpinned, error, queued',
+      'invalid filter value: "undefined" must be one of cluster_error, pin_error, unpin_error, pinned, pinning, unpinning, unpinned, remote, pin_queued, unpin_queued, sharded, unexpectedly_unpinned, error, queued',
     ),
   ],
   ['add-local-bad', explained('parameter local invalid: "maybe" is neither true nor false')],
@@ -110,7 +116,7 @@ export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Diff
   ['add-car-dir', failedAdd(400, 'expected CAR file is not of type file')],
   ['add-car-notcar', failedAdd(500, 'unexpected EOF')],
   ['add-car-truncated', failedAdd(500, 'unexpected EOF')],
-  ['add-cid-version-9', failedAdd(400, 'bad CID Version: unknown CID version: 9: it is 0 or 1')],
+  ['add-cid-version-9', failedAdd(400, 'bad CID Version: unknown CID version: 9: must be 0 or 1')],
   ['add-nocopy', failedAdd(400, "missing file path or URL, can't create filestore reference")],
   ['add-shard-toosmall', failedAdd(500, "block doesn't fit in empty shard: shard size too small?")],
   ['follower-add', failedAdd(500, 'this peer is configured to be in follower mode. Write operations are disabled')],

@@ -77,7 +77,7 @@ const lines = (headers: readonly (readonly [string, string])[]) =>
     .map(([name, value]) => `${name}: ${value}`)
     .sort()
 
-/** Without times, which have a fraction of their own here, and lists in one order. */
+/** Normalizes a body: drops timestamps, to which we add milliseconds, and sorts lists. */
 const comparable = (body: string): string => {
   const text = body.replaceAll(/"created":"[^"]+"/g, '"created":""')
   if (!text.includes('"results":[{')) return text
@@ -85,16 +85,16 @@ const comparable = (body: string): string => {
   return JSON.stringify({ count, results: results.map((pin: object) => JSON.stringify(pin)).sort() })
 }
 
-describe('answers of the Go cluster', () => {
+describe('recorded responses of the Go cluster', () => {
   for (const recording of recordings) {
     test(recording.name, async () => {
       cluster = clusterBehindService(recording)
       const service = recording.cluster === 'auth' ? withCredentials : plain
-      const answer = await rawRequest(portOf(service.addresses[0] ?? ''), recording.request)
+      const res = await rawRequest(portOf(service.addresses[0] ?? ''), recording.request)
       const { status, headers, body } = { ...recording.response, ...DIFFERENCES.get(recording.name)?.response }
-      expect(answer.status).toBe(status)
-      expect(comparable(answer.body)).toBe(comparable(body))
-      expect(lines(answer.headers)).toEqual(lines(headers))
+      expect(res.status).toBe(status)
+      expect(comparable(res.body)).toBe(comparable(body))
+      expect(lines(res.headers)).toEqual(lines(headers))
     })
   }
 })

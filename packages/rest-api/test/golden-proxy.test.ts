@@ -132,18 +132,18 @@ const proxyTo = (port: number): IpfsProxy =>
   )
 let proxy: IpfsProxy
 /** A proxy whose daemon is not running. */
-let lonely: IpfsProxy
+let withoutDaemon: IpfsProxy
 
 beforeAll(async () => {
   await once(daemon.listen(0, '127.0.0.1'), 'listening')
   proxy = proxyTo((daemon.address() as AddressInfo).port)
-  lonely = proxyTo(1)
+  withoutDaemon = proxyTo(1)
   await proxy.start()
-  await lonely.start()
+  await withoutDaemon.start()
 })
 afterAll(async () => {
   await proxy.stop()
-  await lonely.stop()
+  await withoutDaemon.stop()
   daemon.close()
 })
 
@@ -152,27 +152,27 @@ const bodyOf = ({ body, body_base64, body_gzip_base64 }: Recording['request']): 
   return body_gzip_base64 === undefined ? body : gunzipSync(Buffer.from(body_gzip_base64, 'base64'))
 }
 
-const lines = (headers: readonly (readonly [string, string])[], leftOut: readonly string[]) =>
+const lines = (headers: readonly (readonly [string, string])[], ignored: readonly string[]) =>
   headers
-    .filter(([name]) => !['date', ...leftOut].includes(name.toLowerCase()))
+    .filter(([name]) => !['date', ...ignored].includes(name.toLowerCase()))
     .map(([name, value]) => `${name}: ${value}`)
     .sort()
 
-describe('answers of the Go cluster', () => {
+describe('recorded responses of the Go cluster', () => {
   for (const recording of recordings) {
     test(recording.name, async () => {
       current = recording
       cluster = clusterBehind(recording)
       const { request } = recording
-      const target = (recording.name.startsWith('px-down') ? lonely : proxy).addresses[0] ?? ''
-      const answer = await rawRequest(portOf(target), { ...request, body: bodyOf(request) })
+      const target = (recording.name.startsWith('px-down') ? withoutDaemon : proxy).addresses[0] ?? ''
+      const res = await rawRequest(portOf(target), { ...request, body: bodyOf(request) })
       const difference = DIFFERENCES.get(recording.name)
       const { status, headers, body, trailers } = { ...recording.response, ...difference?.response }
-      const leftOut = difference === undefined ? [] : ['content-length']
-      expect(answer.status).toBe(status)
-      expect(answer.body).toBe(body)
-      expect(lines(answer.headers, leftOut)).toEqual(lines(headers, leftOut))
-      expect(answer.trailers).toEqual(trailers)
+      const ignored = difference === undefined ? [] : ['content-length']
+      expect(res.status).toBe(status)
+      expect(res.body).toBe(body)
+      expect(lines(res.headers, ignored)).toEqual(lines(headers, ignored))
+      expect(res.trailers).toEqual(trailers)
     })
   }
 })

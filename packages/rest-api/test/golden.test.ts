@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createRestServer, type RestServer, restApiConfig } from '../src/index.ts'
 import { RECORDED_AUTH } from './golden-auth.ts'
 import { DIFFERENCES, EMPTY_FORMS } from './golden-differences.ts'
-import { type RawAnswer, rawRequest } from './raw-request.ts'
+import { type RawResponse, rawRequest } from './raw-request.ts'
 import { type Recording, recordedApi } from './recorded-api.ts'
 import { portOf } from './server-for-test.ts'
 
@@ -20,7 +20,7 @@ const LISTEN = { http_listen_multiaddress: ['/ip4/127.0.0.1/tcp/0', `/unix${sock
 /** The section `restapi` of the recorded peer with credentials. */
 const AUTH = { http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0', ...RECORDED_AUTH }
 
-/** What the recording that is played answers with. */
+/** The fake API for the recording that is being replayed. */
 let current: ClusterApi
 const api = new Proxy({} as ClusterApi, { get: (_target, name) => Reflect.get(current, name) })
 const clock = new VirtualClock()
@@ -45,40 +45,40 @@ const bodyOf = ({ body, body_base64, body_gzip_base64 }: Recording['request']): 
   return body
 }
 
-const play = async (recording: Recording): Promise<RawAnswer> => {
+const play = async (recording: Recording): Promise<RawResponse> => {
   const { request, cluster } = recording
   current = recordedApi(recording)
-  // Go has no limit for wrong logins.
+  // Go does not rate-limit failed logins, so let our limit expire.
   if (cluster === 'auth') await clock.advance(60_000)
   const server = cluster === 'auth' ? withCredentials : plain
   const target = request.over === 'unix socket' ? socket : portOf(server.addresses[0] ?? '')
   return rawRequest(target, { ...request, body: bodyOf(request) })
 }
 
-/** Header lines without what must differ. */
-const comparable = (headers: readonly (readonly [string, string])[], leftOut: readonly string[]) =>
+/** Header lines, without those that are expected to differ. */
+const comparable = (headers: readonly (readonly [string, string])[], ignored: readonly string[]) =>
   headers
-    .filter(([name]) => !['date', ...leftOut].includes(name.toLowerCase()))
+    .filter(([name]) => !['date', ...ignored].includes(name.toLowerCase()))
     .map(([name, value]) => `${name}: ${value}`)
     .sort()
 
 const isStatus = (body: string) => body.includes('"peer_map"')
 const comparableBody = (body: string): string => (isStatus(body) ? body.replace(EMPTY_FORMS, ':empty') : body)
 
-describe('answers of the Go cluster', () => {
+describe('recorded responses of the Go cluster', () => {
   for (const recording of recordings) {
     test(recording.name, async () => {
-      const answer = await play(recording)
+      const res = await play(recording)
       const difference = DIFFERENCES.get(recording.name)
       const { status, headers, body, trailers } = { ...recording.response, ...difference?.response }
-      const leftOut = ['x-cluster-error', 'x-cluster-applied-index', 'x-cluster-age-ms']
-      // Lengths follow from bodies, which are compared themselves.
-      if (isStatus(body) || difference !== undefined) leftOut.push('content-length')
-      if (answer.status === 204) leftOut.push('trailer')
-      expect(answer.status).toBe(status)
-      expect(comparableBody(answer.body)).toBe(comparableBody(body))
-      expect(comparable(answer.headers, leftOut)).toEqual(comparable(headers, leftOut))
-      expect(answer.trailers).toEqual(trailers)
+      const ignored = ['x-cluster-error', 'x-cluster-applied-index', 'x-cluster-age-ms']
+      // The length follows from the body, which is compared separately.
+      if (isStatus(body) || difference !== undefined) ignored.push('content-length')
+      if (res.status === 204) ignored.push('trailer')
+      expect(res.status).toBe(status)
+      expect(comparableBody(res.body)).toBe(comparableBody(body))
+      expect(comparable(res.headers, ignored)).toEqual(comparable(headers, ignored))
+      expect(res.trailers).toEqual(trailers)
     })
   }
 })

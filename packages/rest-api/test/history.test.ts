@@ -25,7 +25,7 @@ const UNPIN: BulkChange = { type: 'unpin', cid: CID }
 const UNPIN_LINE = `{"type":"unpin","cid":"${CID}"}\n`
 const end = (changes: unknown) => `${JSON.stringify({ type: 'end', changes })}\n`
 
-/** A peer that applies a bulk change as the port says: only when its input has ended without an error. */
+/** A peer that, as `ClusterApi` requires, applies a bulk change only once its input has ended without an error. */
 async function bulkPeer() {
   const applied: { changes: BulkChange[]; options: unknown }[] = []
   const started = Promise.withResolvers<void>()
@@ -90,7 +90,7 @@ test('the client does not turn sharded content into a plain pin', async () => {
 })
 
 describe('the body of a bulk change', () => {
-  test('changes nothing if it is cut at any byte', async () => {
+  test('changes nothing if it is truncated at any byte', async () => {
     const { post, applied } = await bulkPeer()
     const body = `${UNPIN_LINE}${UNPIN_LINE}${end(2)}`.trimEnd()
     for (let length = 0; length < body.length; length++) expect((await post(body.slice(0, length))).status).toBe(400)
@@ -107,16 +107,16 @@ describe('the body of a bulk change', () => {
   const pinLine = (options: object) => `${JSON.stringify({ type: 'pin', cid: CID, ...options })}\n${end(1)}`
   test.each([
     [`${UNPIN_LINE}${end(2)}`, 'has 1 changes, but its last line says 2'],
-    [`${end(0)}${UNPIN_LINE}`, 'line 2 of the body follows'],
+    [`${end(0)}${UNPIN_LINE}`, 'line 2 of the body comes after the end line'],
     [`[]\n${end(1)}`, 'not a JSON object'],
-    [pinLine({ type: 'remove' }), 'is none of pin, unpin, end'],
+    [pinLine({ type: 'remove' }), 'must be pin, unpin or end'],
     [pinLine({ cid: undefined }), 'has no cid'],
     [pinLine({ type: 'unpin', dry_run: true }), 'an unpin has only type and cid'],
     [pinLine({ expires: '1h' }), 'did you mean expire-in'],
-    [pinLine({ replication_factor_min: 'two' }), 'is no number of peers'],
+    [pinLine({ replication_factor_min: 'two' }), 'is not a number of peers'],
     [pinLine({ origins: ['/ip4/10.10.0.9'] }), 'does not contain peer ID'],
     [pinLine({ name: 'x'.repeat(70_000) }), 'line 1 of the body exceeds 65536 bytes'],
-  ])('is refused (%#)', async (body, why) => {
+  ])('is rejected (%#)', async (body, why) => {
     const { post, applied } = await bulkPeer()
     expect(await post(body)).toMatchObject({ status: 400, body: expect.stringContaining(why) })
     expect(applied).toEqual([])
@@ -124,7 +124,7 @@ describe('the body of a bulk change', () => {
 })
 
 test.each(['max-removals=', 'max-removals=-1', 'max-removals=1.5', 'max-removals=9&max-removals=1', 'command=a%0Ab'])(
-  'a bulk change with ?%s is refused',
+  'a bulk change with ?%s is rejected',
   async (query) => {
     const { post, applied } = await bulkPeer()
     expect((await post(end(0), `?${query}`)).status).toBe(400)
@@ -148,7 +148,7 @@ describe('a restore', () => {
   test.each([
     [new ClusterError('BACKUP_DAMAGED', { file: 'the backup', why: 'it is cut' }), 400],
     [new ClusterError('TOO_MANY_REMOVALS', { removals: 2, max: 1 }), 409],
-  ])('that the cluster refuses before the upload ends gets a status: %s', async (err, status) => {
+  ])('that the cluster rejects mid-upload gets an error status: %s', async (err, status) => {
     const restore = () => {
       throw err
     }
@@ -182,7 +182,7 @@ describe('the history', () => {
   }
   const { operation } = OPERATION
 
-  test('is listed by CID and operation, down to the last value', async () => {
+  test('is listed by CID and operation, with all fields', async () => {
     const { api, client } = await historyPeer()
     const expected = (await Array.fromAsync(api.history())).flat()
     const [history, operations] = [vi.spyOn(api, 'history'), vi.spyOn(api, 'operations')]
@@ -199,7 +199,7 @@ describe('the history', () => {
     expect(undo.mock.calls).toMatchObject([[operation, { isDryRun: true }]])
   })
 
-  test('is purged for all operations only if that is clearly meant', async () => {
+  test('is purged for all operations only on an unambiguous request', async () => {
     const { api, client, port } = await historyPeer()
     const purge = vi.spyOn(api, 'purge')
     for (const path of [

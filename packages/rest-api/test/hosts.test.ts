@@ -28,14 +28,14 @@ describe('a host', () => {
     expect(endpointText(parseHost(host))).toBe(text)
   })
 
-  test('given as multiaddress becomes https where TLS is asked for', () => {
+  test('given as a multiaddress uses https with the tls option', () => {
     expect(parseHost('/ip4/127.0.0.1/tcp/9094', true).protocol).toBe('https:')
     expect(parseHost('example.com:1', true).protocol).toBe('https:')
     expect(parseHost('example.com', true)).toMatchObject({ protocol: 'https:', port: 9094 })
     expect(parseHost('http://example.com', true).protocol).toBe('http:')
   })
 
-  test('may be below a path', () => {
+  test('may have a path prefix', () => {
     expect(parseHost('https://example.com/cluster/').base).toBe('/cluster')
   })
 
@@ -49,5 +49,5 @@ describe('a host', () => {
     '/ip4/127.0.0.1/tcp/1/p2p',
     'ftp://x',
     ':',
-  ])('%j is refused', (host) => expect(() => parseHost(host)).toThrow(TypeError))
+  ])('%j is rejected', (host) => expect(() => parseHost(host)).toThrow(TypeError))
 })

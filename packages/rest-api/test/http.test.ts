@@ -29,7 +29,7 @@ const serverOf = (section: object, folder = '.') =>
     { folder },
   )
 
-/** Everything that the other end sends until it closes. */
+/** Sends raw bytes, and returns everything received until the server closes the connection. */
 const exchange = async (port: number, bytes: string): Promise<string> => {
   const socket = connect(port, '127.0.0.1')
   socket.write(bytes)
@@ -39,7 +39,7 @@ const exchange = async (port: number, bytes: string): Promise<string> => {
 }
 
 describe('listeners', () => {
-  test('all of them answer', async () => {
+  test('all serve requests', async () => {
     const socket = join(temporaryFolder(), 'api.sock')
     const { server } = await startServer(fakeApi(), {
       http_listen_multiaddress: [LOOPBACK, `/unix${socket}`, LOOPBACK, LOOPBACK],
@@ -51,7 +51,7 @@ describe('listeners', () => {
     }
   })
 
-  test('a port that is taken is named, and nothing is left listening', async () => {
+  test('a port in use is reported, and no listener stays open', async () => {
     const { server: first } = await startServer(fakeApi())
     const [taken = ''] = first.addresses
     const free = await freePort()
@@ -60,7 +60,7 @@ describe('listeners', () => {
     await expect(rawRequest(free, { path: '/id' })).rejects.toThrow('ECONNREFUSED')
   })
 
-  test('a unix socket that a killed process left is taken over, and nothing else is', async () => {
+  test('a stale Unix socket is replaced, but a live socket or another file is not', async () => {
     const folder = temporaryFolder()
     const [abandoned, inUse, file] = ['old', 'used', 'file'].map((name) => join(folder, name)) as [
       string,
@@ -85,7 +85,7 @@ describe('listeners', () => {
   })
 
   test.each(['/ip4/127.0.0.1/udp/1', '/ip4/127.0.0.1', '/nonsense', '/ip4/127.0.0.1/tcp/99999', '/ip4/1.2.3/tcp/1'])(
-    '%s is refused with its name',
+    '%s is rejected with an error that names it',
     async (address) => {
       const server = serverOf({ http_listen_multiaddress: address })
       await expect(server.start()).rejects.toMatchObject({
@@ -95,7 +95,7 @@ describe('listeners', () => {
     },
   )
 
-  test('a connection that somebody else accepted is served, too', async () => {
+  test('an attached connection is served', async () => {
     const { server } = await startServer(fakeApi())
     const front = createServer((socket) => server.attach(socket)).listen(0, '127.0.0.1')
     await once(front, 'listening')
@@ -116,7 +116,7 @@ describe('listeners', () => {
 })
 
 test.each(['/peers', `/pins/QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6`])(
-  'a small body that stops coming is answered after a while, and its connection ended: POST %s',
+  'a stalled small body times out and closes the connection: POST %s',
   async (path) => {
     const { port, clock } = await startServer(fakeApi())
     const timers = vi.spyOn(clock, 'schedule')
@@ -141,19 +141,19 @@ describe('TLS', () => {
     await expect(createClient({ host: url }).version()).rejects.toThrow('self-signed')
   })
 
-  test('tells plain HTTP what is wrong', async () => {
+  test('explains the error to a plain HTTP client', async () => {
     const { port } = await startServer(fakeApi(), TLS)
     const text = await exchange(port, 'GET /id HTTP/1.1\r\nHost: x\r\n\r\n')
     expect(text).toBe('HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n')
   })
 
-  test.each(['', '\u0016'])('stops although somebody connected and sent no more than %j', async (bytes) => {
+  test.each(['', '\u0016'])('stops while a client has connected and sent only %j', async (bytes) => {
     const { server, port, clock } = await startServer(fakeApi(), { ...TLS, read_header_timeout: '0s' })
     const silent = connect(port, '127.0.0.1')
     await once(silent, 'connect')
     silent.write(bytes)
     const closed = once(silent, 'close')
-    // The server has accepted what came before this.
+    // Once this succeeds, the server has also accepted the earlier connection.
     await createClient({ host: server.addresses[0] ?? '', tls: true, verifyTls: false }).version()
     const stopped = server.stop()
     await clock.advance(3_000)
@@ -161,7 +161,7 @@ describe('TLS', () => {
     await closed
   })
 
-  test('ends a handshake that does not go on within the time for headers', async () => {
+  test('closes a stalled handshake after read_header_timeout', async () => {
     const { port } = await startServer(fakeApi(), { ...TLS, read_header_timeout: '200ms' })
     const stalled = connect(port, '127.0.0.1')
     stalled.write('\u0016\u0003\u0001')
@@ -169,7 +169,7 @@ describe('TLS', () => {
     await once(stalled, 'close')
   })
 
-  test('is refused with files that cannot be loaded', async () => {
+  test('fails to start if the files cannot be loaded', async () => {
     const server = serverOf({ ssl_cert_file: 'missing.pem', ssl_key_file: 'missing.key' }, temporaryFolder())
     await expect(server.start()).rejects.toMatchObject({
       code: 'CONFIG_INVALID',
@@ -179,7 +179,7 @@ describe('TLS', () => {
 })
 
 describe('limits', () => {
-  test('headers beyond the limit and its slack are refused in words', async () => {
+  test('headers beyond the limit and its slack get 431 with a message', async () => {
     const { port } = await startServer(fakeApi())
     const request = (size: number) => exchange(port, `GET /id HTTP/1.1\r\nHost: x\r\nX: ${'y'.repeat(size)}\r\n\r\n`)
     const refused = await request(9_000)
@@ -197,19 +197,19 @@ describe('limits', () => {
     },
   )
 
-  test('a URL with more than ASCII is refused with the reason', async () => {
+  test('a non-ASCII URL is rejected with an explanation', async () => {
     const { port } = await startServer(fakeApi())
-    const answer = await exchange(port, 'GET /pins?name=café HTTP/1.1\r\nHost: x\r\n\r\n')
-    expect(answer).toMatch(/^HTTP\/1.1 400 Bad Request\r\n.*percent-encoded/s)
+    const response = await exchange(port, 'GET /pins?name=café HTTP/1.1\r\nHost: x\r\n\r\n')
+    expect(response).toMatch(/^HTTP\/1.1 400 Bad Request\r\n.*percent-encoded/s)
   })
 
-  test('an answer that takes longer than write_timeout is cut', async () => {
+  test('a response that exceeds write_timeout is aborted', async () => {
     const api = fakeApi()
     api.id = () => new Promise(() => {})
     const { port, clock } = await startServer(api, { write_timeout: '1s' })
-    const answer = rawRequest(port, { path: '/id' })
-    const failed = expect(answer).rejects.toThrow()
-    // The request is under way when the second one, behind it, is answered.
+    const response = rawRequest(port, { path: '/id' })
+    const failed = expect(response).rejects.toThrow()
+    // Once this second request completes, the first one is in progress.
     await rawRequest(port, { path: '/version' })
     await clock.advance(1_000)
     await failed
@@ -220,7 +220,7 @@ test.each([
   ['PROPFIND', '/id', 405],
   ['TRACE', '/pins', 405],
   ['M-SEARCH', '/nosuch', 404],
-])('%s %s is answered %i, as any method that no route takes', async (method, path, status) => {
+])('%s %s gets %i, like any method without a route', async (method, path, status) => {
   const { port } = await startServer(fakeApi())
   expect((await rawRequest(port, { method, path })).status).toBe(status)
 })
@@ -233,13 +233,13 @@ test.each([
   ['/i%64', 200],
   ['/id?', 200],
   ['/id?a=%zz&;&=&&', 200],
-])('the target %s is answered %i', async (path, status) => {
+])('the target %s gets %i', async (path, status) => {
   const { port } = await startServer(fakeApi())
   expect((await rawRequest(port, { path })).status).toBe(status)
 })
 
 describe('headers', () => {
-  test('configured ones are on JSON answers, errors and empty answers, and nowhere else', async () => {
+  test('configured headers are set on JSON, error and empty responses only', async () => {
     const { port } = await startServer(fakeApi(), { headers: { 'X-One': ['a', 'b'] } })
     const valuesAt = async (method: string, path: string) =>
       (await rawRequest(port, { method, path })).headers.filter(([name]) => name === 'X-One').map(([, value]) => value)
@@ -251,9 +251,9 @@ describe('headers', () => {
   })
 
   test.each([{ 'X One': ['a'] }, { 'X-One': ['a', 'b\nc'] }, { 'X-One': ['5 €'] }])(
-    '%j is refused before it fails every answer',
+    '%j is rejected in the configuration',
     (headers) => {
-      expect(() => restApiConfig.parse({ headers })).toThrow('must have names such as X-Name')
+      expect(() => restApiConfig.parse({ headers })).toThrow('must have valid header names')
     },
   )
 
@@ -290,7 +290,7 @@ describe('headers', () => {
 describe('credentials', () => {
   const section = { basic_auth_credentials: { alice: 'secret', ü: 'pässword' } }
 
-  test('user and password, or a token made for them, open everything', async () => {
+  test('a password, or a token issued for it, grants full access', async () => {
     const { url } = await startServer(fakeApi(), section)
     const withPassword = createClient({ host: url, auth: { user: 'ü', password: 'pässword' } })
     const token = await withPassword.token()
@@ -304,7 +304,7 @@ describe('credentials', () => {
   })
 
   test.each(['/health?x', '/Health', '/health/graph', '//health', '/health/', '/%68ealth'])(
-    '%s does, unless it is exactly the open path',
+    '%s needs them, because it is not exactly an open path',
     async (path) => {
       const { port } = await startServer(fakeApi(), section)
       expect((await rawRequest(port, { path })).status).toBe(path === '/health?x' ? 204 : 401)
@@ -312,8 +312,8 @@ describe('credentials', () => {
   )
 })
 
-describe('the http log', () => {
-  test('has one line a request in the common format', async () => {
+describe('the access log', () => {
+  test('has one line per request, in Common Log Format', async () => {
     const folder = temporaryFolder()
     const server = serverOf({ http_listen_multiaddress: LOOPBACK, http_log_file: 'http.log' }, folder)
     await server.start()
@@ -334,7 +334,7 @@ describe('the http log', () => {
     expect(statSync(join(folder, 'http.log')).mode & 0o777).toBe(0o644 & ~process.umask())
   })
 
-  test('goes on when there is room on the disk again', async () => {
+  test('resumes when disk space is available again', async () => {
     const file = join(temporaryFolder(), 'http.log')
     symlinkSync('/dev/full', file)
     const { port, clock, logger } = await startServer(fakeApi(), { http_log_file: file })
@@ -348,7 +348,7 @@ describe('the http log', () => {
     )
   })
 
-  test('names the user, and goes on in a new file when somebody renames it', async () => {
+  test('records the user, and continues in a new file after rotation', async () => {
     const file = join(temporaryFolder(), 'http.log')
     const section = { http_log_file: file, basic_auth_credentials: { 'ada l': 'secret' } }
     const { port, clock } = await startServer(fakeApi(), section)
@@ -364,7 +364,7 @@ describe('the http log', () => {
     expect(readFileSync(`${file}.1`, 'utf8')).toContain('"GET /old ')
   })
 
-  test('that cannot be opened fails the start', async () => {
+  test('fails the start if it cannot be opened', async () => {
     const server = serverOf({ http_listen_multiaddress: LOOPBACK, http_log_file: '/nonexistent/http.log' })
     await expect(server.start()).rejects.toThrow('/nonexistent/http.log')
   })

@@ -34,7 +34,7 @@ const PIN = {
   type: PinType.meta,
 }
 
-describe('values come back as they were', () => {
+describe('values round-trip', () => {
   test('pins', () => {
     expect(storedPin.decode(parseJson(storedPin.encode(PIN)))).toEqual(PIN)
     expect(submittedPin.decode(parseJson(submittedPin.encode(pinOf(CID))))).toEqual(pinOf(CID))
@@ -83,7 +83,7 @@ describe('values come back as they were', () => {
     expect(alerts.decode(parseJson(alerts.encode([alert])))).toEqual([alert])
   })
 
-  test('lines of an add, without what is empty', () => {
+  test('add output, omitting empty fields', () => {
     const progress = { name: 'f', cid: undefined, bytes: 262_144n, size: undefined, allocations: undefined }
     expect(addedOutput.encode(progress)).toBe('{"name":"f","cid":null,"bytes":262144}')
     expect(addedOutput.decode(parseJson(addedOutput.encode(progress)))).toEqual(progress)
@@ -93,7 +93,7 @@ describe('values come back as they were', () => {
   })
 })
 
-test('a pin of a peer that is older or newer than this one is decoded as far as it goes', () => {
+test('a pin from an older or newer peer is decoded as far as possible', () => {
   expect(storedPin.decode({ cid: CID, mode: 'sideways', type: 'new-pin', later: true })).toMatchObject({
     cid: CID,
     mode: 'recursive',

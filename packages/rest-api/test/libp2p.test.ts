@@ -15,7 +15,7 @@ import { fakeApi } from './server-for-test.ts'
 const SECRET = new Uint8Array(32).fill(7)
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
-/** A REST server that is reached over libp2p only. */
+/** Starts a REST server that is only reachable over libp2p. */
 const startServer = async (section: object = {}, clock: Clock = systemClock) => {
   const api = fakeApi()
   const config = restApiConfig.parse({ http_listen_multiaddress: [], ...section })
@@ -37,7 +37,7 @@ const clientOf = async (host: string, secret = SECRET, timeoutMs = 30_000) => {
 }
 
 describe('the REST API over libp2p', () => {
-  test('answers as over TCP', async () => {
+  test('responds as it does over TCP', async () => {
     const { api, address } = await startServer()
     const { client } = await clientOf(address)
     expect((await client.id()).peername).toBe('one')
@@ -46,7 +46,7 @@ describe('the REST API over libp2p', () => {
     await expect(client.allocation(`${CID.slice(0, -1)}7`)).rejects.toMatchObject({ status: 404 })
   })
 
-  test('takes uploads and sends long lists', async () => {
+  test('accepts uploads and sends long lists', async () => {
     const { api, address } = await startServer()
     const { client } = await clientOf(address)
     for await (const _ of client.add([{ type: 'file', path: 'f', content: inOneBuffer('abcdefgh', 250_000) }]));
@@ -57,7 +57,7 @@ describe('the REST API over libp2p', () => {
     expect(count).toBe(20_000)
   })
 
-  test('gives the whole answer to a client that takes longer than the server waits for it', async () => {
+  test('delivers the whole response to a client that reads after the linger time', async () => {
     const clock = new VirtualClock()
     const { api, host, address } = await startServer({}, clock)
     for (let i = 0; i < 1_000; i++) api.pinset.set(`${CID}${i}`, pinOf(`${CID}${i}`))
@@ -70,13 +70,13 @@ describe('the REST API over libp2p', () => {
     await eventually(() => expect(served()).toMatchObject([{ writeStatus: 'closed' }]))
     await clock.advance(10_000)
     expect(served()).toEqual([])
-    let answer = ''
-    for await (const bytes of socket) answer += bytes
-    expect(answer.match(/"cid"/g)).toHaveLength(1_000)
-    expect(answer).toMatch(/\r\n0\r\n(.+\r\n)*\r\n$/)
+    let response = ''
+    for await (const bytes of socket) response += bytes
+    expect(response.match(/"cid"/g)).toHaveLength(1_000)
+    expect(response).toMatch(/\r\n0\r\n(.+\r\n)*\r\n$/)
   })
 
-  test('serves many requests at once, and ends one that is left', async () => {
+  test('serves concurrent requests, and cancels an abandoned one', async () => {
     const { api, address } = await startServer()
     const { client } = await clientOf(address)
     for (let i = 0; i < 50_000; i++) api.pinset.set(`${CID}${i}`, pinOf(`${CID}${i}`))
@@ -85,7 +85,7 @@ describe('the REST API over libp2p', () => {
     expect(ids).toHaveLength(50)
   })
 
-  test('knows its clients by their peer ids', async () => {
+  test('identifies clients by peer id', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'libp2p-'))
     onTestFinished(() => rmSync(folder, { recursive: true }))
     const file = join(folder, 'log')
@@ -97,7 +97,7 @@ describe('the REST API over libp2p', () => {
     )
   })
 
-  test('asks for credentials', async () => {
+  test('requires credentials', async () => {
     const { address } = await startServer({ basic_auth_credentials: { user: 'word' } })
     const { client, dialer } = await clientOf(address)
     await expect(client.id()).rejects.toMatchObject({ status: 401 })
@@ -105,7 +105,7 @@ describe('the REST API over libp2p', () => {
     expect((await allowed.id()).peername).toBe('one')
   })
 
-  test('is not reached with another secret, and the failure is one of the connection', async () => {
+  test('fails with a transport error if the secret is wrong', async () => {
     const { address } = await startServer()
     const { client } = await clientOf(address, new Uint8Array(32).fill(8), 300)
     await expect(client.id()).rejects.toMatchObject({ status: 0 })

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { createAuthentication } from '../src/http/authentication.ts'
 import { LoginGuard } from '../src/http/login-guard.ts'
 
-/** Logs in as a user. Gives 200, 401, or after how many seconds the next login is looked at. */
+/** A guard with a `login` function that returns 200, 401, or the seconds to wait. */
 function guarded() {
   const clock = new VirtualClock()
   const logger = new MemoryLogger()
@@ -12,7 +12,7 @@ function guarded() {
   const login = (text: string | undefined, remoteAddress = '192.0.2.7') => {
     const authorization = text && `Basic ${Buffer.from(text).toString('base64')}`
     const request = { method: 'GET', headers: { ...(authorization && { authorization }) }, socket: { remoteAddress } }
-    // Nothing else of a request is read.
+    // The guard reads no other fields of the request.
     const identity = guard.check(request as never, () => authentication.identify(request as never, false))
     if (identity.ok) return 200
     return identity.retryAfter === undefined ? 401 : `wait ${identity.retryAfter}`
@@ -21,8 +21,8 @@ function guarded() {
   return { clock, logger, login, fail }
 }
 
-describe('who guesses passwords', () => {
-  it('has to wait after ten, and does not learn which one is right', () => {
+describe('the login rate limit', () => {
+  it('applies after ten failures, and does not reveal the right password', () => {
     const { clock, logger, login, fail } = guarded()
     expect(new Set(fail(11))).toEqual(new Set([401]))
     expect(login('ada:wrong')).toBe('wait 5')
@@ -35,7 +35,7 @@ describe('who guesses passwords', () => {
     expect(login('ada:right')).toBe(200)
   })
 
-  it('does not lock out who has logged in before, nor other addresses', () => {
+  it('does not lock out known credentials or other addresses', () => {
     const { login, fail } = guarded()
     expect(login('bob:too')).toBe(200)
     fail(50)
@@ -43,14 +43,14 @@ describe('who guesses passwords', () => {
     expect(login('ada:right', '192.0.2.8')).toBe(200)
   })
 
-  it('counts with all addresses of an IPv6 network, and not with others', () => {
+  it('treats an IPv6 /64 as one address', () => {
     const { login, fail } = guarded()
     fail(11, '2001:db8:1:2:3::4')
     expect(login('ada:right', '2001:db8:1:2:99::1')).toBe('wait 5')
     expect(login('ada:right', '2001:db8:1:3:3::4')).toBe(200)
   })
 
-  it('is not who sends no login at all', () => {
+  it('does not count requests without credentials', () => {
     const { login } = guarded()
     for (let i = 0; i < 30; i++) expect(login(undefined)).toBe(401)
     expect(login('ada:right')).toBe(200)

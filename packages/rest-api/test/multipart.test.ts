@@ -23,7 +23,7 @@ const read = async (text: string | Uint8Array, boundary = 'b', sizes: () => numb
 
 const part = (body: string, header = 'X: y') => `${header}\r\n\r\n${body}\r\n`
 
-test('parts come in their order with their headers', async () => {
+test('yields parts in order, with their headers', async () => {
   const body = `preamble\r\n--b  \r\n${part('one', 'Content-Type: text/plain\r\nX:  a b ')}--b\r\n${part('')}--b--\r\nepilogue`
   expect(await read(body)).toEqual([
     { headers: { 'content-type': 'text/plain', x: 'a b' }, body: 'one' },
@@ -31,9 +31,9 @@ test('parts come in their order with their headers', async () => {
   ])
 })
 
-test('a body may look nearly like its boundary', async () => {
+test('content may resemble the boundary', async () => {
   const tricky = '\r\n--\r\n--bb\r\n-b\r\n--b\rx\n--b--\r\n\r\n'
-  // `--b` and a carriage return is a boundary; without the line end before it, it is content.
+  // `--b` plus a carriage return is a boundary only after a line break. Otherwise it is content.
   const content = tricky.replace('\r\n--b\rx', '--b\rx')
   expect(await read(`--b\r\n${part(content)}--b--`)).toEqual([{ headers: { x: 'y' }, body: content }])
 })
@@ -45,7 +45,7 @@ test.each([
   '--b\r\nX: y',
   '--b\r\nX: y\r\n\r\nabc',
   '--b\r\nX: y\r\n\r\nabc\r\n--b',
-])('a body that ends early is refused: %j', async (text) => {
+])('rejects a truncated body: %j', async (text) => {
   await expect(read(text)).rejects.toThrow('multipart: NextPart: EOF')
 })
 
@@ -62,7 +62,7 @@ test('headers and preamble are bounded', async () => {
   await expect(read('--b\r\nno colon\r\n\r\n')).rejects.toThrow('malformed MIME header')
 })
 
-test('what is not read of a part is skipped', async () => {
+test('skips the unread rest of a part', async () => {
   const body = `--b\r\n${part('one\r\nlong'.repeat(1000))}--b\r\n${part('two')}--b--\r\n`
   const seen: string[] = []
   for await (const { body: content } of parseMultipart(
@@ -78,7 +78,7 @@ test('what is not read of a part is skipped', async () => {
   expect(seen[1]).toMatch(/^t/)
 })
 
-describe('any content comes back, however it is cut', () => {
+describe('any content round-trips, however it is chunked', () => {
   test.each([1, 2, 3, 4])('seed %i', async (seed) => {
     const random = new SeededRandom(seed)
     const alphabet = ['\r\n', '--', 'b', '\r', '\n', '--b', 'x', '\r\n--', '\u00ff']
@@ -100,7 +100,7 @@ describe('any content comes back, however it is cut', () => {
   })
 })
 
-test('parameters of headers may be quoted', () => {
+test('header parameters may be quoted', () => {
   const value = 'form-data; name="file"; filename="a\\"b;c.txt" ; x=plain;Y=""'
   expect([...headerParameters(value)]).toEqual([
     ['name', 'file'],

@@ -1,4 +1,4 @@
-/** For each letter, a piece that is full of it. A source that reads a file may use the same buffer for all of them. */
+/** Yields one chunk filled with each letter, reusing a single buffer as a file reader may. */
 export async function* inOneBuffer(letters: string, pieceBytes: number): AsyncIterable<Uint8Array> {
   const buffer = Buffer.alloc(pieceBytes)
   for (const letter of letters) yield buffer.fill(letter)

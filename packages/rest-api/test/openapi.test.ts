@@ -9,7 +9,7 @@ import { ROUTES, type RouteName } from '../src/contract/routes.ts'
 import { SCHEMAS } from '../src/contract/schemas.ts'
 import { busyCluster, headersOf, requestOf } from './busy-cluster.ts'
 import { checkDocumented } from './documented.ts'
-import { type RawAnswer, rawRequest } from './raw-request.ts'
+import { type RawResponse, rawRequest } from './raw-request.ts'
 import { type Recording, routeNameOf } from './recorded-api.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
@@ -19,7 +19,7 @@ test('the document is a valid OpenAPI document', async () => {
   expect(result.valid).toBe(true)
 })
 
-test('the server gives it out, with every route in it', async () => {
+test('the server serves it, with every route', async () => {
   const { port } = await startServer(fakeApi())
   const answer = await rawRequest(port, { path: '/openapi.json' })
   const document = JSON.parse(answer.body)
@@ -36,7 +36,7 @@ test('every type of the contract is described', () => {
   }
 })
 
-describe('what Go peers answer is what the document says', () => {
+describe('the recorded responses of Go peers match the document', () => {
   const recordings: Recording[] = JSON.parse(readFileSync(new URL('golden/rest.json', import.meta.url), 'utf8'))
 
   test.each(recordings.filter(({ response }) => response.status === 200))('$name', ({ request, response }) => {
@@ -46,10 +46,10 @@ describe('what Go peers answer is what the document says', () => {
   })
 })
 
-describe('what this server answers is what the document says', () => {
+describe('the responses of this server match the document', () => {
   for (const [name, route] of Object.entries<Route>(ROUTES)) {
     // The key of the table is the name of the route.
-    const check = (answer: RawAnswer) => checkDocumented(name as RouteName, answer)
+    const check = (answer: RawResponse) => checkDocumented(name as RouteName, answer)
 
     test.each(['application/json', 'application/x-ndjson'])(`${name}, as %s`, async (accept) => {
       const { port } = await startServer(await busyCluster(), name === 'token' || name === 'login' ? WITH_USERS : {})

@@ -9,16 +9,22 @@ const IDS = ['one', 'two', 'three']
 
 const SECOND = 1_000_000_000n
 
-/** Three peers, which say of the new pin what the test says; the old one is pinned on the first `copies`, or on all. */
-const start = (copies = -1) => {
+/**
+ * Three peers that report scripted statuses for the new pin. The old pin is on the first `replicas` peers, or on all.
+ */
+const start = (replicas = -1) => {
   const clock = new VirtualClock()
   const api = new FakeClusterApi({ clock })
   api.members = IDS.map((id) => fakePeer(id, id))
-  const factors = { replicationFactorMin: copies, replicationFactorMax: copies }
+  const factors = { replicationFactorMin: replicas, replicationFactorMax: replicas }
   const now = () => BigInt(clock.now()) * 1_000_000n
-  api.pinset.set(OLD, { ...pinOf(OLD, factors), allocations: copies < 0 ? [] : IDS.slice(0, copies), timestamp: now() })
+  api.pinset.set(OLD, {
+    ...pinOf(OLD, factors),
+    allocations: replicas < 0 ? [] : IDS.slice(0, replicas),
+    timestamp: now(),
+  })
   const say = (...statuses: TrackerStatus[]) => {
-    const said = statuses.map((status, i): [string, PeerPinStatus] => [
+    const reported = statuses.map((status, i): [string, PeerPinStatus] => [
       IDS[i] ?? '',
       {
         peername: IDS[i] ?? '',
@@ -31,7 +37,7 @@ const start = (copies = -1) => {
         priorityPin: false,
       },
     ])
-    api.statuses.set(NEW, new Map(said))
+    api.statuses.set(NEW, new Map(reported))
   }
   const control = new AbortController()
   const replace = async () => {
@@ -54,10 +60,10 @@ const { pinned, pinning, pinError, clusterError, remote, unpinned } = TrackerSta
 
 test.each([
   ['on every peer', -1, [pinned, pinned, pinning], [pinned, pinned, pinned]],
-  ['on every peer that answers', -1, [pinned, pinning, clusterError], [pinned, pinned, clusterError]],
+  ['on every reachable peer', -1, [pinned, pinning, clusterError], [pinned, pinned, clusterError]],
   ['on two peers', 2, [pinned, pinning, remote], [pinned, pinned, remote]],
-])('the old version stays until the new one is there %s', async (_, copies, before, after) => {
-  const { api, clock, say, replace } = start(copies)
+])('the old version stays until the new one is pinned %s', async (_, replicas, before, after) => {
+  const { api, clock, say, replace } = start(replicas)
   say(...before)
   const outcome = await replace()
   await clock.advance(3_600_000)
@@ -81,7 +87,7 @@ test.each([
   expect(api.pinset.has(OLD)).toBe(true)
 })
 
-test('what a peer says of a former pin of the new version does not count', async () => {
+test('ignores a stale status from an earlier pin of the new version', async () => {
   const { api, clock, say, replace } = start()
   say(pinned, pinned, pinned)
   await clock.advance(10_000)
@@ -95,7 +101,7 @@ test('what a peer says of a former pin of the new version does not count', async
   expect(outcome.text).toBe('done')
 })
 
-test('both versions stay when nobody waits any more', async () => {
+test('both versions stay if the client disconnects', async () => {
   const { api, clock, say, replace, leave } = start()
   say(pinning, pinning, pinning)
   const outcome = await replace()

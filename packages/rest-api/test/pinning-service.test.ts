@@ -22,9 +22,9 @@ const startService = async (api: FakeClusterApi = fakeApi()) => {
   onTestFinished(() => service.stop())
   const base = `http://127.0.0.1:${portOf(service.addresses[0] ?? '')}`
   const send = async (method: string, path: string, body?: unknown) => {
-    const answer = await fetch(base + path, { method, ...(body === undefined ? {} : { body: JSON.stringify(body) }) })
-    const text = await answer.text()
-    return { status: answer.status, json: text === '' ? undefined : JSON.parse(text) }
+    const response = await fetch(base + path, { method, ...(body === undefined ? {} : { body: JSON.stringify(body) }) })
+    const text = await response.text()
+    return { status: response.status, json: text === '' ? undefined : JSON.parse(text) }
   }
   const list = async (query = '') => {
     const { json } = await send('GET', `/pins${query}`)
@@ -47,14 +47,14 @@ const seen = (status: TrackerStatus): PeerPinStatus => ({
   priorityPin: false,
 })
 
-test('20 delegates are named at most, those first that anybody reaches', () => {
+test('lists at most 20 delegates, public addresses first', () => {
   const at = (ip: string) => `/ip4/${ip}/tcp/4001/p2p/${OTHER.id}`
   const far = Array.from({ length: 15 }, (_, i) => at(`198.51.100.${i}`))
   const near = Array.from({ length: 15 }, (_, i) => at(`10.0.0.${i}`))
   expect(delegatesAmong([at('127.0.0.1'), ...near, ...far, ...far])).toEqual([...far, ...near.slice(0, 5)])
 })
 
-test('a write that asks for a dry run is refused', async () => {
+test('rejects a write that asks for a dry run', async () => {
   const { api, send } = await startService()
   pinned(api, A, 100)
   const answers = [
@@ -63,16 +63,16 @@ test('a write that asks for a dry run is refused', async () => {
     await send('POST', `/pins/${A}?dry_run=1`, { cid: B }),
     await send('POST', '/pins', { cid: B, dry_run: true }),
   ]
-  for (const answer of answers)
-    expect(answer).toMatchObject({
+  for (const response of answers)
+    expect(response).toMatchObject({
       status: 400,
-      json: { error: { reason: expect.stringContaining('has no dry run') } },
+      json: { error: { reason: expect.stringContaining('does not support dry runs') } },
     })
   expect([...api.pinset.keys()]).toEqual([A])
 })
 
 describe('a list', () => {
-  test('has the newest pins first, and says how many there are', async () => {
+  test('has the newest pins first, and the total count', async () => {
     const { api, list } = await startService()
     pinned(api, A, 100)
     pinned(api, B, 300)
@@ -82,7 +82,7 @@ describe('a list', () => {
     expect(await list('?limit=0')).toEqual({ count: 3, cids: [] })
   })
 
-  test('is paged by the time of the last pin, also among pins of the same second', async () => {
+  test('is paginated by timestamp, even among pins of the same second', async () => {
     const { api, send } = await startService()
     for (let i = 0; i < 950; i++) pinned(api, cidOf(String(i)), 100 + Math.floor(i / 400))
     const found = new Set<string>()
@@ -91,7 +91,7 @@ describe('a list', () => {
       const { json } = await send('GET', `/pins?limit=100${before && `&before=${encodeURIComponent(before)}`}`)
       expect(json.count).toBe(950 - found.size)
       for (const { requestid } of json.results) found.add(requestid)
-      // As JavaScript keeps times.
+      // Round-trip through `Date`, as a JavaScript client would.
       before = new Date(json.results.at(-1)?.created ?? before).toISOString()
     }
     expect(found).toEqual(new Set(api.pinset.keys()))
@@ -111,7 +111,7 @@ describe('a list', () => {
     expect(json.results.map((each: { pin: { name: string } }) => each.pin.name).sort()).toEqual(names)
   })
 
-  test('finds metadata, times and CIDs, all together', async () => {
+  test('combines metadata, time and CID filters', async () => {
     const { api, list } = await startService()
     pinned(api, A, 100, { name: 'x', metadata: { k: 'v', l: 'w' } })
     pinned(api, B, 200, { name: 'x', metadata: { k: 'v' } })
@@ -125,7 +125,7 @@ describe('a list', () => {
     expect((await list(`?cid=${A},${C}&name=x`)).cids).toEqual([A])
   })
 
-  test('has pinned ones unless others are asked for', async () => {
+  test('has only pinned items by default', async () => {
     const { api, list } = await startService(fakeApi({ others: [OTHER] }))
     for (const [cid, second] of [
       [A, 3],
@@ -148,7 +148,7 @@ describe('a list', () => {
     ['limit=-1', "error parsing 'limit' query param: -1"],
     ['meta=[]', "error unmarshalling 'meta' query param: []: json: cannot unmarshal array into Go value"],
     ['cid=x', 'error decoding cid x: invalid cid'],
-  ])('refuses %s', async (query, reason) => {
+  ])('rejects %s', async (query, reason) => {
     const { send } = await startService()
     const { status, json } = await send('GET', `/pins?${query}`)
     expect(status).toBe(400)
@@ -157,7 +157,7 @@ describe('a list', () => {
 })
 
 describe('a pin', () => {
-  test('is made, with its place to send the content to, and has the same time ever after', async () => {
+  test('is created with delegates and a stable timestamp', async () => {
     const { api, send } = await startService()
     const addresses = ['/ip4/10.0.0.1/tcp/4001/p2p/12D3KooWLzX5Qmi7uM3NncjSNkvGjZdBZe4hTvgVvHH8EBWwFcqd']
     const value = JSON.stringify({ ipfs_addresses: addresses })
@@ -189,7 +189,7 @@ describe('a pin', () => {
     [{ origins: ['x'] }, 'error decoding request body: failed to parse multiaddr "x": must begin with /'],
     [{ cid: 'x' }, 'invalid cid'],
     [{ cid: '' }, 'cid is missing'],
-  ])('is refused with %o', async (fields, reason) => {
+  ])('is rejected with %o', async (fields, reason) => {
     const { api, send } = await startService()
     const { status, json } = await send('POST', '/pins', { cid: A, ...fields })
     expect(status).toBe(400)
@@ -197,13 +197,13 @@ describe('a pin', () => {
     expect(api.pinset.size).toBe(0)
   })
 
-  test('is refused when it is too long', async () => {
+  test('is rejected if the body is too large', async () => {
     const { send } = await startService()
     const { status, json } = await send('POST', '/pins', { cid: A, meta: { k: 'x'.repeat(300_000) } })
     expect([status, json.error.reason]).toEqual([400, 'request body exceeds 262144 bytes'])
   })
 
-  test('is replaced by another at once, and stays in the pinset until that is held', async () => {
+  test('is hidden as soon as it is replaced, but stays in the pinset until the new one is held', async () => {
     const { api, send, list } = await startService()
     await api.pin(pinOf(A, { name: 'old', metadata: { k: 'old' } }))
     const { status, json } = await send('POST', `/pins/${A}`, { cid: B, name: 'new', meta: { l: 'w' } })
@@ -213,7 +213,7 @@ describe('a pin', () => {
     expect((await send('GET', `/pins/${A}`)).status).toBe(404)
     expect((await send('DELETE', `/pins/${A}`)).status).toBe(404)
     expect([...api.pinset.keys()]).toEqual([A, B])
-    // Whose answer was lost asks again.
+    // A client retries after losing the response.
     expect((await send('POST', `/pins/${A}`, { cid: B })).status).toBe(202)
     expect((await send('POST', '/pins', { cid: A })).status).toBe(202)
     expect((await list()).cids.sort()).toEqual([A, B].sort())
@@ -226,7 +226,7 @@ describe('a pin', () => {
     expect(api.pinset.get(A)).toMatchObject({ name: 'new' })
   })
 
-  test('cannot be replaced when it is one of sharded content', async () => {
+  test('cannot be replaced if it is sharded', async () => {
     const { api, send } = await startService()
     api.pinset.set(A, { ...pinOf(A, { mode: 'direct' }), type: PinType.meta, reference: C })
     const { status, json } = await send('POST', `/pins/${A}`, { cid: B })
@@ -234,7 +234,7 @@ describe('a pin', () => {
     expect([...api.pinset.keys()]).toEqual([A])
   })
 
-  test('cannot be replaced when it is not there, or its ID is no CID', async () => {
+  test('cannot be replaced if it does not exist, or its ID is not a CID', async () => {
     const { api, send } = await startService()
     expect((await send('POST', `/pins/${A}`, { cid: B })).status).toBe(404)
     expect((await send('POST', '/pins/nonsense', { cid: B })).status).toBe(400)

@@ -15,7 +15,7 @@ const application = (): { app: FastifyInstance; cluster: FakeClusterApi } => {
   return { app, cluster: new FakeClusterApi({ clock: systemClock }) }
 }
 
-test('the REST API answers below its prefix, and the rest of the application stays as it is', async () => {
+test('the REST API is served under its prefix, and leaves other routes alone', async () => {
   const { app, cluster } = application()
   app.register(restApi, { cluster, prefix: '/cluster' })
   expect((await app.inject('/')).body).toBe('mine')
@@ -36,7 +36,7 @@ test('without a prefix it leaves unknown paths to the application', async () => 
   expect((await app.inject('/nothing')).body).toBe('nobody knows')
 })
 
-test('hooks of the application apply to every kind of answer', async () => {
+test('hooks of the application apply to every kind of response', async () => {
   const { app, cluster } = application()
   const seen: string[] = []
   app.addHook('onRequest', async (request, reply) => {
@@ -52,7 +52,7 @@ test('hooks of the application apply to every kind of answer', async () => {
   expect(seen).toEqual(['/id 200', '/allocations 200', `/pins/${CID} 200`, '/health 204', '/id 429'])
 })
 
-test('users, headers and CORS are those of its options', async () => {
+test('users, headers and CORS come from the plugin options', async () => {
   const { app, cluster } = application()
   const config = {
     basic_auth_credentials: { me: 'secret' },
@@ -67,7 +67,7 @@ test('users, headers and CORS are those of its options', async () => {
   expect(headers).toMatchObject({ 'x-mine': '1', 'access-control-allow-origin': 'http://a' })
 })
 
-test('a file is added through it', async () => {
+test('a file can be added through the plugin', async () => {
   const { app, cluster } = application()
   cluster.added = () => [{ name: 'a.txt', cid: CID, bytes: 5n, size: 13n, allocations: [] }]
   app.register(restApi, { cluster })
@@ -82,7 +82,7 @@ test('a file is added through it', async () => {
   expect(JSON.parse(body)).toMatchObject({ name: 'a.txt' })
 })
 
-test('the pinning service is a plugin, too', async () => {
+test('the pinning service works as a plugin', async () => {
   const { app, cluster } = application()
   app.register(pinningService, { cluster, prefix: '/psa' })
   const made = await app.inject({ method: 'POST', url: '/psa/pins', payload: { cid: CID, name: 'a' } })
@@ -91,7 +91,7 @@ test('the pinning service is a plugin, too', async () => {
   expect((await app.inject('/psa/nothing')).json()).toEqual({ error: { reason: 'not found' } })
 })
 
-test('and so is the IPFS proxy, which sends on what is not for the cluster', async () => {
+test('the IPFS proxy works as a plugin, and forwards other commands', async () => {
   const { app, cluster } = application()
   const kubo = await FakeKubo.start()
   onTestFinished(() => kubo[Symbol.asyncDispose]())

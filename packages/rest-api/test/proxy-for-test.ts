@@ -18,15 +18,15 @@ interface Settings {
   daemon?: boolean
 }
 
-/** A proxy in front of a daemon that answers what the test says. */
+/** Starts a proxy in front of a fake daemon with scripted responses. */
 export const startProxy = async (
-  answer: (req: IncomingMessage, res: ServerResponse) => void,
+  response: (req: IncomingMessage, res: ServerResponse) => void,
   { api = fakeApi(), daemon: hasDaemon, ...section }: Partial<IpfsProxyConfig> & Settings = {},
 ) => {
   const seen: Seen[] = []
   const daemon = createServer((req, res) => {
     seen.push({ method: req.method ?? '', url: req.url ?? '', headers: req.rawHeaders })
-    answer(req, res)
+    response(req, res)
   })
   await once(daemon.listen(0, '127.0.0.1'), 'listening')
   const clock = new VirtualClock()

@@ -22,18 +22,18 @@ const withPins = async () => {
 }
 
 test.each([
-  ['pin/add?arg=A&recursive=maybe', 'recursive cannot be "maybe": it is true or false'],
+  ['pin/add?arg=A&recursive=maybe', 'recursive cannot be "maybe": must be true or false'],
   ['pin/add?arg=A&recursive=true&r=false', 'recursive is given twice, with different values'],
   ['pin/add?arg=A&offline=true', 'offline is not supported when pinning in the cluster'],
   ['pin/update?arg=A&arg=B&fast-provide-wait=true', 'fast-provide-wait is not supported when pinning in the cluster'],
-  ['pin/rm?arg=A&cid-base=base99', 'cid-base cannot be "base99": it is one of base32, base58btc'],
-  ['pin/ls?type=odd', 'type cannot be "odd": it is direct, recursive or all'],
-  ['pin/ls?type=indirect', 'type cannot be "indirect": the cluster lists only what is pinned itself'],
-  ['pin/ls?timeout=soon', 'timeout cannot be "soon": it is a duration, such as 30s'],
-  ['pin/ls?enc=text', 'encoding cannot be "text": the cluster answers in json only'],
+  ['pin/rm?arg=A&cid-base=base99', 'cid-base cannot be "base99": must be one of base32, base58btc'],
+  ['pin/ls?type=odd', 'type cannot be "odd": must be direct, recursive or all'],
+  ['pin/ls?type=indirect', 'type cannot be "indirect": the cluster does not track indirect pins'],
+  ['pin/ls?timeout=soon', 'timeout cannot be "soon": must be a duration, such as 30s'],
+  ['pin/ls?enc=text', 'encoding cannot be "text": the cluster only supports json'],
   ['pin/add', 'argument "ipfs-path" is required'],
   ['pin/rm', 'argument "ipfs-path" is required'],
-])('%s is refused: %s', async (path, why) => {
+])('%s is rejected: %s', async (path, why) => {
   const { post, api } = await withPins()
   const { status, body } = await post(path.replace('=A', `=${A}`).replace('=B', `=${B}`))
   expect(status).toBe(400)
@@ -41,20 +41,20 @@ test.each([
   expect(api.calls.filter((call) => call !== 'version')).toEqual([])
 })
 
-test('what IPFS does not know either is passed over, as by IPFS', async () => {
+test('unknown parameters are ignored, as in Kubo', async () => {
   const { post } = await startProxy(ok)
   expect((await post(`pin/add?arg=${A}&stream=true&metadata=x&lock=1&offline=false`)).status).toBe(200)
 })
 
 describe('pin/add', () => {
-  test('pins all arguments: in the path, in the query, and piped to the program', async () => {
+  test('pins all arguments: from the path, the query and stdin', async () => {
     const { post, api } = await startProxy(ok)
     const answer = await post(`pin/add/${A}?arg=/ipfs/${B}`, fileOf(`${C}\n`), MULTIPART)
     expect(answer.body).toBe(`{"Pins":["${A}","${B}","${C}"]}`)
     expect(new Set(api.pinset.keys())).toEqual(new Set([A, B, C]))
   })
 
-  test('pins nothing when one of them is no path', async () => {
+  test('pins nothing if any argument is invalid', async () => {
     const { post, api } = await startProxy(ok)
     const { body } = await post(`pin/add?arg=${A}&arg=zz`)
     expect(JSON.parse(body).Message).toContain('invalid path "zz"')
@@ -67,13 +67,13 @@ describe('pin/add', () => {
     `https://gateway.example/ipfs/${A}?filename=x`,
     ` /ipfs/${A}/ `,
     `ipns://name.example`,
-  ])('takes %s', async (written) => {
+  ])('accepts %s', async (written) => {
     const { post, api } = await startProxy(ok)
     api.paths.set('/ipns/name.example', A)
     expect((await post(`pin/add?arg=${encodeURIComponent(written)}`)).body).toBe(`{"Pins":["${A}"]}`)
   })
 
-  test('says which of them failed', async () => {
+  test('names the argument that failed', async () => {
     const { post, api } = await startProxy(ok)
     api.failNext('pin', new ClusterError('PIN_INVALID', { why: 'no' }))
     expect(JSON.parse((await post(`pin/add?arg=${A}&arg=${B}`)).body).Message).toBe(`/ipfs/${A}: no`)
@@ -105,7 +105,7 @@ describe('pin/rm', () => {
     expect(api.pinset.size).toBe(0)
   })
 
-  test.each(['', '&recursive=false'])('says in the words of IPFS that nothing is pinned%s', async (parameters) => {
+  test.each(['', '&recursive=false'])("reports a missing pin with Kubo's message%s", async (parameters) => {
     const { post } = await withPins()
     const { status, body } = await post(`pin/rm?arg=${C}${parameters}`)
     expect([status, JSON.parse(body).Message]).toEqual([
@@ -150,7 +150,7 @@ describe('pin/ls', () => {
   })
 
   test.each([`arg=${A}&type=direct`, `arg=${B}&arg=${C}&stream=true`])(
-    'fails with %s: not all of them are pinned so',
+    'fails with %s, because an argument is not pinned that way',
     async (parameters) => {
       const { post } = await withPins()
       const { status, body } = await post(`pin/ls?${parameters}`)
@@ -161,7 +161,7 @@ describe('pin/ls', () => {
     },
   )
 
-  test('finds what lies below a CID', async () => {
+  test('resolves a path under a CID', async () => {
     const { post, api } = await withPins()
     api.paths.set(`/ipfs/${C}/below`, A)
     expect(JSON.parse((await post(`pin/ls?arg=${C}/below`)).body)).toEqual({ Keys: { [A]: { Type: 'recursive' } } })
@@ -173,14 +173,14 @@ test.each([
   ['cid-base=base58btc', A],
   ['cid-base=base58btc&upgrade-cidv0-in-output=true', 'zdj7WZyRzuaKqcLa9A1tu5C9UTPnFTiShbeei5VyypwTX5v72'],
   ['upgrade-cidv0-in-output=true', 'bafybeicdqk3nzux5scvkguhgnixciomjcvdsirjhujhf4y5qz3a2strdse'],
-])('with %s CIDs are written so', async (parameters, cid) => {
+])('formats CIDs according to %s', async (parameters, cid) => {
   const { post, api } = await startProxy(ok)
   expect(JSON.parse((await post(`pin/add?arg=${A}&${parameters}`)).body)).toEqual({ Pins: [cid] })
   expect([...api.pinset.keys()]).toEqual([A])
   expect(Object.keys(JSON.parse((await post(`pin/ls?${parameters}`)).body).Keys)).toEqual([cid])
 })
 
-test('timeout ends what takes longer, in the words that clients of IPFS know', async () => {
+test("timeout aborts a slow command with Kubo's message", async () => {
   const { post, api, clock, seen } = await startProxy(ok)
   const { promise: asked, resolve } = Promise.withResolvers<void>()
   api.pinPath = (_path, _options, { signal }: AbortOptions = {}) =>
@@ -215,9 +215,9 @@ describe('add', () => {
     ['?hash=blake2b-256', { hashFunction: 'blake2b-256', cidVersion: 1, rawLeaves: true }],
     ['?hash=SHA2-256', { cidVersion: 0, rawLeaves: false }],
     ['?cid-version=1&raw-leaves=false', { cidVersion: 1, rawLeaves: false }],
-    // What the `ipfs` program always sends.
+    // The parameters that the `ipfs` CLI always sends.
     ['?empty-dirs=true&inline-limit=32&pin=true&progress=false&fast-provide-root=true', { noPin: false }],
-    // The cluster's own words.
+    // The cluster's own parameters.
     ['?replication-min=1&replication-max=2&name=own', { replicationFactorMax: 2, name: 'own' }],
   ])('%s', async (parameters, options) => {
     const { status, added } = await add(parameters)
@@ -232,13 +232,13 @@ describe('add', () => {
     ['preserve-mtime=true', 'preserve-mtime is not supported when adding to cluster'],
     ['inline=1', 'inline is not supported when adding to cluster'],
     ['max-file-links=10', 'max-file-links is not supported when adding to cluster'],
-    ['pin=false&pin-name=x', 'pin-name is for what is pinned, and pin is false'],
-  ])('%s is refused before anything is added', async (parameters, why) => {
+    ['pin=false&pin-name=x', 'pin-name cannot be used with pin=false'],
+  ])('%s is rejected before anything is added', async (parameters, why) => {
     const { status, body, added } = await add(`?${parameters}`)
     expect([status, JSON.parse(body).Message, added]).toEqual([400, why, undefined])
   })
 
-  test('leaves out empty directories with empty-dirs=false', async () => {
+  test('omits empty directories with empty-dirs=false', async () => {
     const directory = (path: string) =>
       `--b\r\nContent-Disposition: form-data; filename="${path}"\r\nContent-Type: application/x-directory\r\n\r\n\r\n`
     const upload = directory('d') + directory('d%2Fe') + fileOf('x').replace('="f"', '="d%2Ff"')
@@ -248,7 +248,7 @@ describe('add', () => {
     expect(await pathsOf('?E=false&w=true')).toEqual(['d/f'])
   })
 
-  test('names a file that has no name by its CID, and a directory not', async () => {
+  test('names an unnamed file after its CID, but not an unnamed directory', async () => {
     const { post, api } = await startProxy(ok)
     const line = { name: '', bytes: undefined, size: undefined, allocations: undefined }
     api.added = () => [A, B].map((cid) => ({ ...line, cid }))
@@ -256,7 +256,7 @@ describe('add', () => {
     expect(body).toBe(`{"Name":"${A}","Hash":"${A}"}\n{"Name":"","Hash":"${B}"}\n`)
   })
 
-  test('tells with progress=true of which file', async () => {
+  test('includes the file path in progress lines', async () => {
     const { post, api } = await startProxy(ok)
     const line = { cid: undefined, bytes: undefined, size: undefined, allocations: undefined }
     api.added = () => [
@@ -272,7 +272,7 @@ describe('add', () => {
     expect(lines.map((text) => JSON.parse(text).Name)).toEqual(['d/f', 'd/f', 'g', 'g', 'd'])
   })
 
-  test('answers nothing with silent=true, and CIDs in the base that is wanted', async () => {
+  test('outputs nothing with silent=true, and honours cid-base', async () => {
     expect(await add('?silent=true')).toMatchObject({ status: 200, body: '' })
     expect(JSON.parse((await add('?cid-base=base32')).body).Hash).toMatch(/^bafybei/)
   })
@@ -281,7 +281,7 @@ describe('add', () => {
 describe('repo/stat', () => {
   const theirs = '{"RepoSize":1,"StorageMax":2,"NumObjects":42,"RepoPath":"/data","Version":"fs-repo@18"}'
 
-  test('has what the daemon knows of itself', async () => {
+  test('includes the details of the daemon', async () => {
     const { post, api } = await startProxy((_req, res) => void res.end(theirs))
     const { repoSize, storageMax } = await api.repoStat()
     const sizes = { RepoSize: Number(repoSize), StorageMax: Number(storageMax) }
@@ -291,7 +291,7 @@ describe('repo/stat', () => {
     expect(JSON.parse((await post('repo/stat?s=true')).body)).toEqual({ ...sizes, ...unknown })
   })
 
-  test('waits 5 s for it', async () => {
+  test('waits at most 5 s for the daemon', async () => {
     const { promise: asked, resolve } = Promise.withResolvers<void>()
     const { post, clock } = await startProxy((req, res) =>
       req.url?.endsWith('/stat') && req.method === 'POST' ? resolve() : void res.end(),
@@ -314,20 +314,20 @@ describe('repo/gc', () => {
     return post(`repo/gc${parameters}`)
   }
 
-  test('tells at the end what could not be collected', async () => {
+  test('reports errors in the trailer', async () => {
     const { body, trailers } = await collect()
     expect(body).toBe(`{"Key":{"/":"${A}"}}\n{"Key":null}\n{"Key":null}\n{"Key":null}\n`)
     expect(trailers).toEqual([['X-Stream-Error', 'one; two; second: away;']])
   })
 
-  test('tells of it in the lines with stream-errors=true, and that there was something at the end', async () => {
+  test('reports errors as lines with stream-errors=true, and a summary in the trailer', async () => {
     const { body, trailers } = await collect('?stream-errors=true&silent=true')
     expect(body).toContain('{"Key":null,"Error":"one"}\n')
     expect(body).toContain('{"Key":null,"Error":"second: away"}\n')
     expect(trailers).toEqual([['X-Stream-Error', 'encountered errors during gc run']])
   })
 
-  test('names nothing with silent=true', async () => {
+  test('lists no keys with silent=true', async () => {
     expect(await collect('?silent')).toMatchObject({ body: '', trailers: [['X-Stream-Error', expect.any(String)]] })
   })
 })

@@ -15,8 +15,8 @@ const ok = (_req: IncomingMessage, res: ServerResponse) => void res.end('{}')
 const headerOf = (headers: readonly string[], name: string) =>
   headers[headers.findIndex((word, i) => i % 2 === 0 && word.toLowerCase() === name) + 1]
 
-describe('what is not the cluster’s', () => {
-  test('goes on as it came, with the client’s address', async () => {
+describe('a forwarded request', () => {
+  test('reaches the daemon unchanged, with the address of the client', async () => {
     const { seen, port } = await startProxy(ok)
     await rawRequest(port, {
       method: 'PATCH',
@@ -47,27 +47,30 @@ describe('what is not the cluster’s', () => {
       })
     })
     const body = 'x'.repeat(3_000_000)
-    const answer = await rawRequest(port, { method: 'POST', path: '/api/v0/files/write', body })
-    expect(answer.status).toBe(201)
-    expect(answer.body.length).toBe(body.length)
-    expect(answer.trailers).toEqual([['X-Stream-Error', 'late']])
+    const reply = await rawRequest(port, { method: 'POST', path: '/api/v0/files/write', body })
+    expect(reply.status).toBe(201)
+    expect(reply.body.length).toBe(body.length)
+    expect(reply.trailers).toEqual([['X-Stream-Error', 'late']])
   })
 
-  test.each(['GET', 'DELETE', 'OPTIONS', 'POST'])('%s is one request, whatever its headers say', async (method) => {
-    const bodies: string[] = []
-    const { port, seen } = await startProxy(async (req, res) => {
-      bodies.push(await text(req))
-      res.end()
-    })
-    const body = 'POST /smuggled HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n'
-    await rawRequest(port, { method, path: '/first', body, headers: [['Connection', 'Content-Length']] })
-    await rawRequest(port, { path: '/second' })
-    expect(seen.map(({ url }) => url)).toEqual(['/first', '/second'])
-    expect(bodies).toEqual([body, ''])
-  })
+  test.each(['GET', 'DELETE', 'OPTIONS', 'POST'])(
+    '%s cannot smuggle a second request through its headers',
+    async (method) => {
+      const bodies: string[] = []
+      const { port, seen } = await startProxy(async (req, res) => {
+        bodies.push(await text(req))
+        res.end()
+      })
+      const body = 'POST /smuggled HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n'
+      await rawRequest(port, { method, path: '/first', body, headers: [['Connection', 'Content-Length']] })
+      await rawRequest(port, { path: '/second' })
+      expect(seen.map(({ url }) => url)).toEqual(['/first', '/second'])
+      expect(bodies).toEqual([body, ''])
+    },
+  )
 
-  test('lets a client send all of a body that the daemon does not want', async () => {
-    // Written past Node's server, which would cut the connection with what is still on its way.
+  test('lets the client finish sending a body that the daemon rejects', async () => {
+    // Written to the raw socket, because Node's server would close the connection while the body is in flight.
     const refusal = 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 2\r\n\r\nno'
     const { port, goAway } = await startProxy((req) => void req.socket.write(refusal))
     const body = Buffer.alloc(32 * 1024 * 1024)
@@ -75,13 +78,13 @@ describe('what is not the cluster’s', () => {
     onTestFinished(() => void socket.destroy())
     socket.write(`POST /api/v0/files/write HTTP/1.1\r\nHost: x\r\nContent-Length: ${body.length}\r\n\r\n`)
     const sent = new Promise((resolve) => socket.write(body, resolve))
-    const [answer] = await once(socket, 'data')
-    expect(String(answer)).toMatch(/^HTTP\/1.1 400 /)
+    const [reply] = await once(socket, 'data')
+    expect(String(reply)).toMatch(/^HTTP\/1.1 400 /)
     goAway()
     await sent
   })
 
-  test('is not read ahead of a client that does not read', async () => {
+  test('applies backpressure when the client does not read', async () => {
     let sent = 0
     const { port } = await startProxy((_req, res) => {
       const chunk = Buffer.alloc(64 * 1024)
@@ -92,8 +95,8 @@ describe('what is not the cluster’s', () => {
       more()
     })
     const client = request({ port, host: '127.0.0.1', path: '/endless' }).end()
-    const [answer] = await once(client, 'response')
-    answer.pause()
+    const [reply] = await once(client, 'response')
+    reply.pause()
     let before = -1
     await eventually(() => {
       const settled = sent === before
@@ -104,7 +107,7 @@ describe('what is not the cluster’s', () => {
     client.destroy()
   })
 
-  test('ends at the daemon when the client leaves', async () => {
+  test('is cancelled at the daemon when the client disconnects', async () => {
     let left = false
     const { port, seen } = await startProxy((_req, res) => {
       res.once('close', () => {
@@ -120,7 +123,7 @@ describe('what is not the cluster’s', () => {
     expect(seen).toHaveLength(1)
   })
 
-  test('is 502 while the daemon is away', async () => {
+  test('gets 502 while the daemon is down', async () => {
     const { goAway, post } = await startProxy(ok)
     expect((await post('id')).status).toBe(200)
     goAway()
@@ -132,7 +135,7 @@ describe('what is not the cluster’s', () => {
     ['POST', '/api/v0/dag/put?pin=true'],
     ['OPTIONS', '/api/v0/pin/add'],
     ['GET', '/webui'],
-  ])('%s %s is 501, with the reason, beside an embedded IPFS', async (method, path) => {
+  ])('%s %s gets 501 with the reason if IPFS is embedded', async (method, path) => {
     const { port, seen, post } = await startProxy(ok, { daemon: false })
     const { status, body, headers } = await rawRequest(port, {
       method,
@@ -155,24 +158,24 @@ describe('what is not the cluster’s', () => {
     ['POST', '/api/v0/block/put?pin=false'],
     ['POST', '/api/v0/dag/put'],
     ['POST', '/pin/ls'],
-  ])('%s %s is the daemon’s', async (method, path) => {
+  ])('%s %s goes to the daemon', async (method, path) => {
     const { port, seen, api } = await startProxy(ok)
     await rawRequest(port, { method, path })
     expect(seen).toHaveLength(1)
     expect(api.calls).toEqual([])
   })
 
-  test('has a clean path', async () => {
+  test('is redirected to its normalized path', async () => {
     const { port, seen } = await startProxy(ok)
-    const answer = await rawRequest(port, { method: 'POST', path: '/api//v0/./pin/ls/?arg=x' })
-    expect(answer.status).toBe(301)
-    expect(answer.headers).toContainEqual(['Location', '/api/v0/pin/ls/?arg=x'])
+    const reply = await rawRequest(port, { method: 'POST', path: '/api//v0/./pin/ls/?arg=x' })
+    expect(reply.status).toBe(301)
+    expect(reply.headers).toContainEqual(['Location', '/api/v0/pin/ls/?arg=x'])
     expect(seen).toEqual([])
   })
 })
 
-describe('what the cluster answers', () => {
-  test('a page whose name means this machine for a while changes nothing with a GET', async () => {
+describe('an intercepted request', () => {
+  test('cannot write with a GET through DNS rebinding', async () => {
     const { api, port } = await startProxy((_, res) => res.end())
     const get = (host: string, command: string) =>
       rawRequest(port, { method: 'GET', path: `/api/v0/${command}`, headers: [['Host', host]] })
@@ -183,7 +186,7 @@ describe('what the cluster answers', () => {
       expect((await get(host, `pin/add?arg=${CID}`)).status).toBe(200)
   })
 
-  test('is done for a page of another site only if the daemon allows that page', async () => {
+  test('from another site is only served if the daemon allows the origin', async () => {
     const { post, api } = await startProxy((req, res) => {
       const { origin } = req.headers
       if (origin === 'https://allowed.example') res.setHeader('Access-Control-Allow-Origin', origin)
@@ -198,7 +201,7 @@ describe('what the cluster answers', () => {
     expect(api.pinset.size).toBe(1)
   })
 
-  test('looks to browsers as the daemon’s answers do', async () => {
+  test('gets the CORS headers of the daemon', async () => {
     const { post, seen, clock } = await startProxy(
       (req, res) => {
         if (req.method === 'OPTIONS') res.setHeader('Access-Control-Allow-Origin', req.headers.origin ?? '')
@@ -227,7 +230,7 @@ describe('what the cluster answers', () => {
     expect(seen).toHaveLength(5)
   })
 
-  test('comes without the daemon, too', async () => {
+  test('is served while the daemon is down', async () => {
     const { post, api, goAway } = await startProxy(ok)
     goAway()
     expect(await post(`pin/add/${CID}`)).toMatchObject({ status: 200, body: `{"Pins":["${CID}"]}` })
@@ -246,15 +249,15 @@ describe('what the cluster answers', () => {
     ['/ipfs/', 'path does not have enough components'],
     ['/other/x', 'unknown namespace'],
     ['/ipfs/notacid', 'invalid cid: selected encoding not supported'],
-  ])('refuses %s as a path', async (arg, why) => {
+  ])('rejects %s as a path', async (arg, why) => {
     const { post } = await startProxy(ok)
-    const answer = await post(`pin/add?arg=${arg}`)
-    expect(answer.status).toBe(500)
-    expect(JSON.parse(answer.body).Message).toMatch(`Error parsing IPFS Path: invalid path "${arg}"`)
-    expect(answer.body).toContain(why)
+    const reply = await post(`pin/add?arg=${arg}`)
+    expect(reply.status).toBe(500)
+    expect(JSON.parse(reply.body).Message).toMatch(`Error parsing IPFS Path: invalid path "${arg}"`)
+    expect(reply.body).toContain(why)
   })
 
-  test('updates a pin, and drops the old one unless it is told not to', async () => {
+  test('updates a pin, and unpins the old one unless unpin=false', async () => {
     const { post, api } = await startProxy(ok)
     await api.pin(pinOf(CID, { name: 'kept' }))
     await post(`pin/update?arg=${CID}&arg=${OTHER}&unpin=false`)
@@ -271,11 +274,11 @@ describe('what the cluster answers', () => {
     expect(api.pinset.has(CID)).toBe(true)
   })
 
-  test('refuses only-hash, and adds nothing', async () => {
+  test('rejects only-hash, and adds nothing', async () => {
     const { post, api } = await startProxy(ok)
     const type: [string, string][] = [['Content-Type', 'multipart/form-data; boundary=b']]
-    const answer = await post('add?only-hash=true', '--b--', type)
-    expect(answer.body).toBe('{"Message":"only-hash is not supported when adding to cluster","Code":0,"Type":"error"}')
+    const reply = await post('add?only-hash=true', '--b--', type)
+    expect(reply.body).toBe('{"Message":"only-hash is not supported when adding to cluster","Code":0,"Type":"error"}')
     expect(api.adds).toEqual([])
   })
 
@@ -292,9 +295,9 @@ describe('what the cluster answers', () => {
     const { post, api } = await startProxy(ok)
     const cids = Array.from({ length: 500 }, (_, i) => `${CID.slice(0, -3)}${String(i + 111).padStart(3, '1')}`)
     for (const cid of cids) api.pinset.set(cid, pinOf(cid))
-    const answer = await post('pin/ls')
-    expect(answer.chunked).toBe(true)
-    expect(Object.keys(JSON.parse(answer.body).Keys)).toHaveLength(api.pinset.size)
+    const reply = await post('pin/ls')
+    expect(reply.chunked).toBe(true)
+    expect(Object.keys(JSON.parse(reply.body).Keys)).toHaveLength(api.pinset.size)
   })
 })
 
@@ -310,31 +313,31 @@ describe('blocks and nodes that are put with pin=true', () => {
       })
       req.once('end', () => res.end(lines))
     })
-    const answer = await post('block/put?pin=true&cid-codec=raw', 'the body')
-    expect(answer.body).toBe(lines)
+    const reply = await post('block/put?pin=true&cid-codec=raw', 'the body')
+    expect(reply.body).toBe(lines)
     expect(body).toBe('the body')
     expect([...api.pinset.keys()]).toEqual([CID, OTHER])
     expect(seen.at(-1)?.url).toBe('/api/v0/block/put?pin=false&cid-codec=raw')
   })
 
-  test('tell at the end which could not be pinned', async () => {
+  test('report pin failures in the trailer', async () => {
     const { post, api } = await startProxy((_req, res) => void res.end(lines))
     api.failNext('pin', new ClusterError('PIN_INVALID', { why: 'no' }))
-    const answer = await post('block/put?pin=true', 'x')
-    expect(answer.body).toBe(lines)
-    expect(answer.trailers).toEqual([['X-Stream-Error', 'no']])
+    const reply = await post('block/put?pin=true', 'x')
+    expect(reply.body).toBe(lines)
+    expect(reply.trailers).toEqual([['X-Stream-Error', 'no']])
     expect([...api.pinset.keys()]).toEqual([OTHER])
   })
 
   test('are not pinned by the daemon itself', async () => {
     const { post, api, seen } = await startProxy((_req, res) => void res.end(`{"Cid":{"/":"${CID}"}}\n`))
-    const answer = await post('dag/put?pin=true&store-codec=dag-cbor', 'x')
-    expect(answer.body).toBe(`{"Cid":{"/":"${CID}"}}\n`)
+    const reply = await post('dag/put?pin=true&store-codec=dag-cbor', 'x')
+    expect(reply.body).toBe(`{"Cid":{"/":"${CID}"}}\n`)
     expect(seen.at(-1)?.url).toBe('/api/v0/dag/put?pin=false&store-codec=dag-cbor')
     expect([...api.pinset.keys()]).toEqual([CID])
   })
 
-  test('show what the daemon refuses', async () => {
+  test('relay errors of the daemon', async () => {
     const { post, api } = await startProxy((_req, res) => void res.writeHead(400).end('{"Message":"bad"}'))
     expect(await post('dag/put?pin=true', 'x')).toMatchObject({ status: 400, body: '{"Message":"bad"}' })
     expect(api.pinset.size).toBe(0)

@@ -1,6 +1,6 @@
 import { connect } from 'node:net'
 
-export interface RawAnswer {
+export interface RawResponse {
   status: number
   headers: [string, string][]
   body: string
@@ -13,7 +13,7 @@ export interface RawRequest {
   path: string
   headers?: readonly (readonly [string, string])[]
   body?: string | Uint8Array | undefined
-  /** Left out: Content-Length is set for a body and for POST, PUT and PATCH. */
+  /** Defaults to 1.1. Content-Length is set automatically for a body, and for POST, PUT and PATCH. */
   version?: '1.0' | '1.1'
 }
 
@@ -56,8 +56,8 @@ const unchunk = (text: Buffer): { body: Buffer; trailers: [string, string][] } |
   }
 }
 
-/** The answer in `bytes`, undefined while it is incomplete. */
-const parseAnswer = (bytes: Buffer, method: string, ended: boolean): RawAnswer | undefined => {
+/** Parses the response in `bytes`. Returns undefined while it is incomplete. */
+const parseResponse = (bytes: Buffer, method: string, ended: boolean): RawResponse | undefined => {
   const headEnd = bytes.indexOf('\r\n\r\n')
   if (headEnd < 0) return undefined
   const [first = '', ...lines] = bytes.toString('utf8', 0, headEnd).split('\r\n')
@@ -66,32 +66,32 @@ const parseAnswer = (bytes: Buffer, method: string, ended: boolean): RawAnswer |
   const header = (name: string) => headers.find(([key]) => key.toLowerCase() === name)?.[1]
   const rest = bytes.subarray(headEnd + 4)
   const chunked = header('transfer-encoding') === 'chunked'
-  const answer = (body: Buffer, trailers: [string, string][] = []): RawAnswer => ({
+  const response = (body: Buffer, trailers: [string, string][] = []): RawResponse => ({
     status,
     headers,
     body: body.toString(),
     trailers,
     chunked,
   })
-  if (method === 'HEAD' || status === 204 || status === 304) return answer(Buffer.alloc(0))
+  if (method === 'HEAD' || status === 204 || status === 304) return response(Buffer.alloc(0))
   if (chunked) {
     const whole = unchunk(rest)
-    return whole === undefined ? undefined : answer(whole.body, whole.trailers)
+    return whole === undefined ? undefined : response(whole.body, whole.trailers)
   }
   const length = header('content-length')
-  if (length !== undefined) return rest.length < Number(length) ? undefined : answer(rest.subarray(0, Number(length)))
-  return ended ? answer(rest) : undefined
+  if (length !== undefined) return rest.length < Number(length) ? undefined : response(rest.subarray(0, Number(length)))
+  return ended ? response(rest) : undefined
 }
 
-/** Sends exactly these bytes and reads one answer as it is on the wire. */
-export const rawRequest = (target: number | string, request: RawRequest): Promise<RawAnswer> =>
+/** Sends a request byte for byte, and reads one response as it appears on the wire. */
+export const rawRequest = (target: number | string, request: RawRequest): Promise<RawResponse> =>
   new Promise((resolve, reject) => {
     const socket = typeof target === 'number' ? connect(target, '127.0.0.1') : connect(target)
     let bytes = Buffer.alloc(0)
     const check = (ended: boolean) => {
-      const answer = parseAnswer(bytes, request.method ?? 'GET', ended)
-      if (answer === undefined) return ended ? reject(new Error(`no answer: ${bytes.toString()}`)) : undefined
-      resolve(answer)
+      const response = parseResponse(bytes, request.method ?? 'GET', ended)
+      if (response === undefined) return ended ? reject(new Error(`no answer: ${bytes.toString()}`)) : undefined
+      resolve(response)
       socket.destroy()
     }
     socket.on('data', (chunk) => {

@@ -59,8 +59,8 @@ async function* listWith(values: readonly unknown[], error: Error | undefined) {
   if (error !== undefined) throw error
 }
 
-/** A stream or promise of what was recorded, whichever is asked for. */
-const answerWith = (values: readonly unknown[], error: Error | undefined) => {
+/** The recorded result, usable both as a stream and as a promise. */
+const resultOf = (values: readonly unknown[], error: Error | undefined) => {
   const [first] = values
   const iterate = async function* () {
     yield* values
@@ -81,13 +81,13 @@ const consume = async (source: AsyncIterable<unknown>) => {
   }
 }
 
-/** An add that reads its upload first, as a real one does. */
+/** An add that consumes its upload first, as a real one does. */
 async function* afterUpload(source: AsyncIterable<unknown>, result: AsyncIterable<unknown>) {
   await consume(source)
   yield* result
 }
 
-/** A ClusterApi that gives, whatever it is asked, what the Go cluster gave in a recording. */
+/** A fake ClusterApi whose methods all return the Go cluster's result from a recording. */
 export const recordedApi = (recording: Recording): ClusterApi => {
   const codec: Codec<unknown> | undefined = (() => {
     const answer = routeOf(recording.request)?.answer
@@ -98,17 +98,17 @@ export const recordedApi = (recording: Recording): ClusterApi => {
   const wholeList = answer?.kind === 'one'
   const json = status >= 300 ? [] : wholeList && body !== '' ? [parseJson(body)] : linesOf(body)
   const values = codec === undefined ? [] : json.map((value) => codec.decode(value))
-  let asked = 0
+  let calls = 0
   return new Proxy({} as ClusterApi, {
     get: (_target, method) => {
       if (method === 'stateAge') return () => ({ appliedIndex: 1, ageMs: 0 })
       return (source: AsyncIterable<unknown>) => {
-        // `cids=` asks for one status after the other.
-        const answered = method === 'status' ? values.slice(asked++) : values
+        // `cids=` looks up one status per call.
+        const remaining = method === 'status' ? values.slice(calls++) : values
         const error = errorOf(recording)
-        if (SYNC.has(method)) return answered[0]
-        if (IN_LISTS.has(method)) return listWith(answered, error)
-        const result = answerWith(answered, error)
+        if (SYNC.has(method)) return remaining[0]
+        if (IN_LISTS.has(method)) return listWith(remaining, error)
+        const result = resultOf(remaining, error)
         if (method !== 'add' && method !== 'addCar') return result
         return afterUpload(source, result as AsyncIterable<unknown>)
       }

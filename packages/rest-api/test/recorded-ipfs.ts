@@ -3,7 +3,7 @@ import { type AddedOutput, type ClusterApi, ClusterError, type Pin, pinOf } from
 import type { Recording } from './recorded-api.ts'
 import { fakeApi } from './server-for-test.ts'
 
-interface Answer {
+interface ProxyLine {
   Keys?: Record<string, { Type: string }>
   Pins?: string[]
   Cid?: string | { '/': string }
@@ -18,13 +18,13 @@ interface Answer {
   Size?: string
 }
 
-const linesOf = (body: string): Answer[] =>
+const linesOf = (body: string): ProxyLine[] =>
   body
     .split('\n')
     .filter((line) => line !== '')
     .flatMap((line) => JSON.parse(line))
 
-const outputOf = ({ Name = '', Hash, Bytes, Size }: Answer): AddedOutput => ({
+const outputOf = ({ Name = '', Hash, Bytes, Size }: ProxyLine): AddedOutput => ({
   name: Name,
   cid: Hash,
   bytes: Bytes === undefined ? undefined : BigInt(Bytes),
@@ -32,7 +32,7 @@ const outputOf = ({ Name = '', Hash, Bytes, Size }: Answer): AddedOutput => ({
   allocations: undefined,
 })
 
-const pinsOf = (answers: readonly Answer[]): Pin[] =>
+const pinsOf = (answers: readonly ProxyLine[]): Pin[] =>
   answers.flatMap(({ Keys, Cid, Type }) => {
     if (Keys !== undefined) return Object.keys(Keys).map((cid) => pinOf(cid))
     return typeof Cid === 'string' ? [pinOf(Cid, { mode: Type === 'direct' ? 'direct' : 'recursive' })] : []
@@ -45,7 +45,7 @@ const consume = async (source: AsyncIterable<unknown>) => {
   }
 }
 
-/** A ClusterApi that gives what the Go cluster must have had when it answered a recording of its IPFS proxy. */
+/** A fake ClusterApi with the data that the Go cluster must have had for a recording of its IPFS proxy. */
 export const clusterBehind = ({ response }: Recording): ClusterApi => {
   const { status, body, trailers } = response
   const isClusters = response.headers.some(([name, value]) => name === 'Server' && value.startsWith('ipfs-cluster'))
@@ -83,7 +83,7 @@ export const clusterBehind = ({ response }: Recording): ClusterApi => {
     },
     add: async function* (sources) {
       await consume(sources)
-      if (status === 200) for (const answer of answers) yield outputOf(answer)
+      if (status === 200) for (const reply of answers) yield outputOf(reply)
       orFail(undefined)
     },
     repoStat: async () => ({ repoSize: BigInt(first?.RepoSize ?? 0), storageMax: BigInt(first?.StorageMax ?? 0) }),
@@ -91,15 +91,15 @@ export const clusterBehind = ({ response }: Recording): ClusterApi => {
       { peer: '', peername: '', keys: answers.map(({ Key }) => ({ key: Key?.['/'], error: '' })), more: 0, error: '' },
     ],
   }
-  // Whatever else is asked for is missing, and the test fails.
+  // Other methods are missing, so calling one fails the test.
   return api as ClusterApi
 }
 
 const VARY = 'Origin, Access-Control-Request-Method, Access-Control-Request-Headers'
 
 /**
- * A daemon that answers preflights and `version` with Kubo's headers, and all else with what was recorded; `dag/put` and
- * `block/put` of the cluster get their lines.
+ * A fake daemon that responds to preflights and `version` with Kubo's headers, and otherwise replays the recording. For
+ * an intercepted `dag/put` or `block/put`, it returns the recorded lines.
  */
 export const daemonBehind = (current: () => Recording) =>
   createServer((req, res) => {

@@ -85,7 +85,7 @@ const pingOf = (addresses: readonly string[]): Metric => ({
   receivedAt: 0n,
 })
 
-/** A ClusterApi that gives what the Go cluster must have had when it answered a recording of its pinning service. */
+/** A fake ClusterApi with the data that the Go cluster must have had for a recording of its pinning service. */
 export const clusterBehindService = ({ response: { status, body } }: Recording): ClusterApi => {
   const { pins, count } = pinsIn(body)
   const [first] = pins
@@ -110,6 +110,6 @@ export const clusterBehindService = ({ response: { status, body } }: Recording):
     },
     metrics: () => [pingOf(first?.delegates ?? [])],
   }
-  // Whatever else is asked for is missing, and the test fails.
+  // Other methods are missing, so calling one fails the test.
   return api as ClusterApi
 }

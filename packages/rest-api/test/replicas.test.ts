@@ -21,7 +21,7 @@ test('replica counts, sizes, peer states and peer checks reach the client', asyn
   expect(await client.ready()).toEqual(api.standing)
 })
 
-test('what holds up a removal, a drain or a rebalance reaches the client', async () => {
+test('the blockers of a removal, a drain or a rebalance reach the client', async () => {
   const client = createClient({ host: (await startServer(await busyCluster())).url })
   expect(await Array.fromAsync(client.peerRemoval(OTHER))).toMatchObject([
     { stuck: BLOCKED, waitingFor: 'a <quorum>' },
@@ -33,9 +33,9 @@ test('what holds up a removal, a drain or a rebalance reaches the client', async
 })
 
 test('under-replicated pins do not make a peer unready', async () => {
-  const answer = await rawRequest((await startServer(await busyCluster())).port, { path: '/health/ready' })
-  expect(answer.status).toBe(200)
-  expect(JSON.parse(answer.body)).toMatchObject({ replicas: { under_replicated: 3, unavailable: 1 }, scarce_pins: 3 })
+  const res = await rawRequest((await startServer(await busyCluster())).port, { path: '/health/ready' })
+  expect(res.status).toBe(200)
+  expect(JSON.parse(res.body)).toMatchObject({ replicas: { under_replicated: 3, unavailable: 1 }, scarce_pins: 3 })
 })
 
 test.each([
@@ -62,8 +62,8 @@ test('a pin with its size can be sent back and imported', async () => {
   const { body } = await rawRequest((await startServer(await busyCluster())).port, { path: `/allocations/${CID}` })
   expect(JSON.parse(body).size).toBe(2 ** 50)
   const other = fakeApi()
-  const answer = await rawRequest((await startServer(other)).port, { method: 'POST', path: `/pins/${CID}`, body })
-  expect(answer.status).toBe(200)
+  const res = await rawRequest((await startServer(other)).port, { method: 'POST', path: `/pins/${CID}`, body })
+  expect(res.status).toBe(200)
   const imported = pinReader({ cid: String, peer: String, address: String })(JSON.parse(body))
   for (const pin of [other.pinset.get(CID), imported]) {
     expect(pin).toMatchObject({ name: 'n', metadata: { k: 'v' } })
@@ -71,7 +71,7 @@ test('a pin with its size can be sent back and imported', async () => {
   }
 })
 
-test('DELETE /peers/{peer} stops waiting when its client leaves', async () => {
+test('DELETE /peers/{peer} stops waiting when its client disconnects', async () => {
   const api = fakeApi()
   const { url } = await startServer(api)
   const client = new AbortController()
@@ -100,5 +100,5 @@ test('a timeout in the middle of a stream is reported as one', async () => {
   const watching = async () => {
     for await (const _ of client.rebalance()) timeout.abort(new DOMException('', 'TimeoutError'))
   }
-  await expect(watching()).rejects.toThrow('timeout: the answer took too long')
+  await expect(watching()).rejects.toThrow('timeout: the response took too long')
 })

@@ -10,7 +10,7 @@ const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const CID_V1 = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 const OTHER_PEER = '12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN'
 
-/** Request line, status, and what the cluster was asked to do. */
+/** Request line, expected status, and expected calls to the cluster. */
 const TABLE: readonly (readonly [string, number, ...string[]])[] = [
   ['GET /id', 200, 'id'],
   ['GET /id?x=1&x=2', 200, 'id'],
@@ -31,7 +31,7 @@ const TABLE: readonly (readonly [string, number, ...string[]])[] = [
   ['GET /pins?scarce=true&filter=error', 204, 'pins 30'],
   [`GET /pins/${CID}`, 200, `status ${CID} false`],
   [`GET /pins/${CID}?local=true`, 200, `status ${CID} true`],
-  // The same CID in base32 of upper case: the cluster knows only one text of it.
+  // The same CID in upper-case base32. The cluster only sees the canonical form.
   [`GET /pins/${CID_V1.toUpperCase()}`, 200, `status ${CID_V1} false`],
   [`POST /pins/${CID}`, 200, `pin ${CID}`],
   [`POST /pins/${CID}/recover`, 200, `recover ${CID} false`],
@@ -44,7 +44,7 @@ const TABLE: readonly (readonly [string, number, ...string[]])[] = [
   [`POST /pins/ipfs/${CID}/recover`, 500, `pinPath /ipfs/${CID}/recover`],
   [`POST /pins/ipfs/${CID}/a%2Fb`, 500, `pinPath /ipfs/${CID}/a/b`],
   [`POST /pins/ipfs/${CID}/%C3%BC%20%25`, 500, `pinPath /ipfs/${CID}/ü %`],
-  // What people paste where a CID belongs.
+  // URLs and paths that users paste in place of a CID.
   [`POST /pins/https%3A%2F%2Fipfs.io%2Fipfs%2F${CID}`, 200, `pin ${CID}`],
   [`POST /pins/https%3A%2F%2Fipfs.io%2Fipfs%2F${CID}%3Ffilename%3Da.txt/recover`, 200, `recover ${CID} false`],
   [`POST /pins/https://${CID_V1}.ipfs.dweb.link/`, 200, `pin ${CID_V1}`],
@@ -97,7 +97,7 @@ const TABLE: readonly (readonly [string, number, ...string[]])[] = [
   ['GET /id//', 307],
 ]
 
-describe('each route asks the cluster for exactly one thing', () => {
+describe('each route makes exactly the expected call to the cluster', () => {
   for (const [line, status, ...calls] of TABLE) {
     test(`${line} answers ${status}`, async () => {
       const api = fakeApi({ others: [fakePeer(OTHER_PEER, 'two')] })
@@ -109,8 +109,8 @@ describe('each route asks the cluster for exactly one thing', () => {
   }
 })
 
-/** Base58 and base36 take the square of the length: with large headers allowed, seconds. */
-describe('an id of any length is refused before it is decoded', () => {
+/** Decoding base58 and base36 is quadratic, and would take seconds if large headers are allowed. */
+describe('an overlong id is rejected before it is decoded', () => {
   const long = '1'.repeat(3_000)
   test.each([
     'GET /pins/zLONG',
@@ -140,7 +140,7 @@ describe('an id of any length is refused before it is decoded', () => {
     const body = JSON.stringify({ peer_id: long.repeat(20) })
     const started = performance.now()
     expect((await rawRequest(port, { method: 'POST', path: '/peers', body })).status).toBe(400)
-    // To decode it takes half a minute.
+    // Decoding it would take half a minute.
     expect(performance.now() - started).toBeLessThan(5_000)
     expect(api.calls).toEqual([])
   })
@@ -160,11 +160,11 @@ const pinned = async (query: string): Promise<Pin | undefined> => {
 }
 
 describe('pin options', () => {
-  test('none are the defaults', async () => {
+  test('default when none are given', async () => {
     expect(await pinned('')).toEqual(pinOf(CID))
   })
 
-  test('all of them reach the pin', async () => {
+  test('are all applied to the pin', async () => {
     const origin = `/ip4/10.10.0.9/tcp/4001/p2p/${OTHER_PEER}`
     const query =
       `name=a%20b&mode=direct&replication-min=1&replication-max=2&shard-size=18446744073709551615` +
@@ -198,7 +198,7 @@ describe('pin options', () => {
     })
   })
 
-  test('expire-in counts from now, expire-at wins', async () => {
+  test('expire-in is relative to now, and expire-at takes precedence', async () => {
     const now = 1_767_225_600_000n
     expect(await pinned('expire-in=1h0.5s')).toMatchObject({ expireAt: (now + 3_600_500n) * 1_000_000n })
     expect(await pinned('expire-in=1h&expire-at=2035-01-02T03:04:05Z')).toMatchObject({
@@ -215,13 +215,13 @@ describe('pin options', () => {
   })
 })
 
-test('a peer is added from a body of any type, with unknown fields and bytes behind it', async () => {
+test('adding a peer tolerates any content type, unknown fields and trailing bytes', async () => {
   const api = fakeApi()
   const { port } = await startServer(api)
   const body = `{"x":1,"peer_id":"${OTHER_PEER}"} trailing`
   const headers: [string, string][] = [['Content-Type', 'application/x-www-form-urlencoded']]
-  const answer = await rawRequest(port, { method: 'POST', path: '/peers', headers, body })
-  expect(answer.status).toBe(200)
+  const response = await rawRequest(port, { method: 'POST', path: '/peers', headers, body })
+  expect(response.status).toBe(200)
   expect(api.calls).toEqual([`peerAdd ${OTHER_PEER}`])
 })
 
@@ -229,24 +229,24 @@ test('a peer id may be a CID of a libp2p key', async () => {
   const api = fakeApi()
   const { port } = await startServer(api)
   const key = 'bafzaajaiaejca2r6w4bhr5bv7qvtmnwxzksi7nqqnwm6cxfcz4ntzzw4mj6h26xd'
-  const answer = await rawRequest(port, { method: 'DELETE', path: `/peers/${key}` })
-  expect([answer.status, api.calls.length]).toEqual([204, 1])
+  const response = await rawRequest(port, { method: 'DELETE', path: `/peers/${key}` })
+  expect([response.status, api.calls.length]).toEqual([204, 1])
   expect(api.calls[0]).toMatch(/^peerRemove 12D3KooW/)
 })
 
-test('a body that is longer than any peer id is refused', async () => {
+test('adding a peer rejects an oversized body', async () => {
   const { port } = await startServer(fakeApi())
-  const answer = await rawRequest(port, { method: 'POST', path: '/peers', body: ' '.repeat(70_000) })
-  expect(answer.status).toBe(400)
+  const response = await rawRequest(port, { method: 'POST', path: '/peers', body: ' '.repeat(70_000) })
+  expect(response.status).toBe(400)
 })
 
-test('readiness is a status, so that load balancers need not read the body', async () => {
+test('readiness is reported in the status code, so load balancers need not read the body', async () => {
   const api = fakeApi()
   const { port } = await startServer(api)
   api.standing = { ...api.standing, ready: false, role: 'follower', appliedIndex: 3, commitIndex: 9 }
-  const answer = await rawRequest(port, { path: '/health/ready' })
-  expect(answer.status).toBe(503)
-  expect(JSON.parse(answer.body)).toEqual({
+  const response = await rawRequest(port, { path: '/health/ready' })
+  expect(response.status).toBe(503)
+  expect(JSON.parse(response.body)).toEqual({
     ready: false,
     role: 'follower',
     leader: FAKE_PEER_ID,
@@ -257,14 +257,14 @@ test('readiness is a status, so that load balancers need not read the body', asy
   })
 })
 
-test('peers of another history, and pins with too few copies, are in the standing only when there are any', async () => {
+test('the peer status only has diverged peers and under-replicated pins if there are any', async () => {
   const api = fakeApi()
   const { port } = await startServer(api)
   const client = createClient({ host: `127.0.0.1:${port}` })
   expect((await rawRequest(port, { path: '/health/ready' })).body).not.toContain('differs')
   api.standing = { ...api.standing, differsFrom: [{ peer: OTHER_PEER, index: 12 }], scarcePins: 3 }
-  const answer = await rawRequest(port, { path: '/health/ready' })
-  expect(JSON.parse(answer.body).differs_from).toEqual([{ peer: OTHER_PEER, index: 12 }])
-  checkDocumented('ready', answer)
+  const response = await rawRequest(port, { path: '/health/ready' })
+  expect(JSON.parse(response.body).differs_from).toEqual([{ peer: OTHER_PEER, index: 12 }])
+  checkDocumented('ready', response)
   expect(await client.ready()).toEqual(api.standing)
 })

@@ -20,11 +20,11 @@ const cidOf = (n: number) =>
   ).toString()
 const time = (second: number): bigint => BigInt(1_767_225_600 + second) * 1_000_000_000n
 
-/** These are allocated to one peer. */
+/** The pins that are allocated to a single peer. */
 const HELD_ELSEWHERE = new Set([4, 5].map(cidOf))
 
-/** Twenty pins, in no order. Every third has a name, every fourth metadata; every fifth has failed on one peer. */
-const enter = async () => {
+/** Sets up twenty unordered pins. Every third has a name, every fourth has metadata, every fifth failed on one peer. */
+const setUp = async () => {
   const api = fakeApi({ others: [fakePeer(OTHER, 'two')], chunkSize: 6 })
   const numbers = Array.from({ length: 20 }, (_, n) => (n * 7) % 20)
   for (const n of numbers) {
@@ -52,24 +52,24 @@ const SELECTIONS: readonly (readonly [string, SelectionOptions, (pin: Pin) => bo
   ['an unknown name', { name: 'fourth' }, () => false],
   ['metadata', { metadata: { k: 'v' } }, ({ metadata }) => metadata.k === 'v'],
   ['two metadata', { metadata: { k: 'v', other: '0' } }, ({ metadata }) => metadata.other === '0'],
-  ['metadata that every object has', { metadata: { constructor: 'x' } }, () => false],
-  ['a time from', { after: time(14) }, ({ timestamp }) => timestamp !== undefined && timestamp >= time(14)],
-  ['a time to', { before: time(5) }, ({ timestamp }) => timestamp !== undefined && timestamp <= time(5)],
-  ['a part of the name, in capitals', { search: 'HIR' }, ({ name }) => name === 'third'],
+  ['a metadata key from Object.prototype', { metadata: { constructor: 'x' } }, () => false],
+  ['a start time', { after: time(14) }, ({ timestamp }) => timestamp !== undefined && timestamp >= time(14)],
+  ['an end time', { before: time(5) }, ({ timestamp }) => timestamp !== undefined && timestamp <= time(5)],
+  ['a part of the name, in upper case', { search: 'HIR' }, ({ name }) => name === 'third'],
   ['a part of the metadata', { search: 'OTHER' }, ({ metadata }) => metadata.other !== undefined],
   ['the CID, in capitals', { search: cidOf(3).toUpperCase() }, ({ cid }) => cid === cidOf(3)],
-  ['a text that is nowhere', { search: '<b>' }, () => false],
+  ['a string that matches nothing', { search: '<b>' }, () => false],
   ['a peer that holds it', { holder: OTHER }, ({ cid }) => !HELD_ELSEWHERE.has(cid)],
   [
-    'a span of time and a name',
+    'a time range and a name',
     { after: time(6), before: time(9), name: 'third' },
     ({ timestamp }) => timestamp === time(6) || timestamp === time(9),
   ],
 ]
 
 describe.each(SELECTIONS)('selected by %s', (_, selection, matches) => {
-  test('the pinset is that, whole or in pages of any size', async () => {
-    const { api, client } = await enter()
+  test('lists the matching pins, unpaginated or in pages of any size', async () => {
+    const { api, client } = await setUp()
     const expected = ordered([...api.pinset.values()].filter(matches))
     expect((await Array.fromAsync(client.allocations(PinType.all, selection))).map(({ cid }) => cid)).toEqual(expected)
     for (const limit of [3, 20]) {
@@ -82,8 +82,8 @@ describe.each(SELECTIONS)('selected by %s', (_, selection, matches) => {
     ['all', 0],
     ['pinned', TrackerStatus.pinned],
     ['failed', TrackerStatus.pinError],
-  ] as const)('statuses are that: %s', async (_name, filter) => {
-    const { api, client } = await enter()
+  ] as const)('lists the matching statuses: %s', async (_name, filter) => {
+    const { api, client } = await setUp()
     const all = (await Array.fromAsync(api.statusAll(filter))).flat()
     const isWanted = ({ cid }: GlobalPinInfo) => {
       const pin = api.pinset.get(cid)
@@ -98,7 +98,7 @@ describe.each(SELECTIONS)('selected by %s', (_, selection, matches) => {
   })
 })
 
-/** Asks for pages until one is not full. */
+/** Fetches pages until one is not full. */
 const pages = async <T extends { cid: string }>(
   ask: (page: SelectionOptions) => AsyncIterable<T>,
   limit: number,
@@ -112,8 +112,8 @@ const pages = async <T extends { cid: string }>(
   }
 }
 
-test('a list can begin anywhere, and have only pins that expire soon', async () => {
-  const { api, client } = await enter()
+test('a list can skip pins, and filter by expiry', async () => {
+  const { api, client } = await setUp()
   const all = ordered(api.pinset.values())
   const from = await Array.fromAsync(client.allocations(PinType.all, { skip: 7, limit: 2 }))
   expect(from.map(({ cid }) => cid)).toEqual(all.slice(7, 9))
@@ -125,8 +125,8 @@ test('a list can begin anywhere, and have only pins that expire soon', async () 
   expect(expiring.map(({ cid }) => cid)).toEqual(all.slice(0, 2))
 })
 
-test('the newest come first, in pages of any size, also those of one second', async () => {
-  const { api, client } = await enter()
+test('sorts newest first in pages of any size, even within one second', async () => {
+  const { api, client } = await setUp()
   for (const n of [3, 4, 5]) {
     const pin = api.pinset.get(cidOf(n))
     if (pin !== undefined) api.pinset.set(pin.cid, { ...pin, timestamp: time(9) })
@@ -148,12 +148,12 @@ test('the newest come first, in pages of any size, also those of one second', as
     expect(found.map(({ cid }) => cid)).toEqual(expected)
   }
   await expect(Array.fromAsync(client.allocations(PinType.all, { isNewestFirst: true }))).rejects.toThrow(
-    'pages of up to',
+    'must be at most',
   )
 })
 
-test('a page is read no further than it goes', async () => {
-  const { api, client } = await enter()
+test('stops reading the pinset when the page is full', async () => {
+  const { api, client } = await setUp()
   let left = false
   const { pins } = api
   api.pins = async function* (filter, options) {
@@ -169,15 +169,15 @@ test('a page is read no further than it goes', async () => {
   expect(await Array.fromAsync(client.statusAll(0, { limit: 8 }))).toHaveLength(8)
 })
 
-test('a page of statuses on this peer alone asks nobody else', async () => {
-  const { api, client } = await enter()
+test('a page of local statuses does not query other peers', async () => {
+  const { api, client } = await setUp()
   const page = await Array.fromAsync(client.statusAll(0, { limit: 3, local: true }))
   expect(page.map(({ peerMap }) => [...peerMap.keys()])).toEqual([[FAKE_PEER_ID], [FAKE_PEER_ID], [FAKE_PEER_ID]])
   expect(api.calls.filter((call) => call.startsWith('status '))).toEqual(page.map(({ cid }) => `status ${cid} true`))
 })
 
-test('a page of what has failed does not walk the pinset', async () => {
-  const { api, client } = await enter()
+test('a page of failed pins does not scan the pinset', async () => {
+  const { api, client } = await setUp()
   const filter: StatusFilter = TrackerStatus.pinError | TrackerStatus.unpinning
   expect(await Array.fromAsync(client.statusAll(filter, { limit: 3 }))).toHaveLength(3)
   expect(api.calls).toEqual([`statusAll ${filter} false`])
@@ -193,32 +193,32 @@ test.each([
   'after=tomorrow',
   'before=2026-13-01T00:00:00Z',
   'holder=x',
-])('%s is refused', async (query) => {
-  const { port } = await enter()
+])('%s is rejected', async (query) => {
+  const { port } = await setUp()
   for (const path of ['/allocations', '/pins'])
     expect((await rawRequest(port, { path: `${path}?${query}` })).status).toBe(400)
 })
 
-test('nor does a page of what IPFS has lost', async () => {
-  const { api, client } = await enter()
+test('a page of unexpectedly unpinned pins does not scan the pinset', async () => {
+  const { api, client } = await setUp()
   const filter: StatusFilter = TrackerStatus.unexpectedlyUnpinned
   expect(await Array.fromAsync(client.statusAll(filter, { limit: 3 }))).toEqual([])
   expect(api.calls).toEqual([`statusAll ${filter} false`])
 })
 
-test('a page of more statuses than there can be is refused, and not cut', async () => {
-  const { client } = await enter()
+test('a limit above the maximum page size is rejected, not clamped', async () => {
+  const { client } = await setUp()
   await expect(Array.fromAsync(client.statusAll(0, { limit: 10_001 }))).rejects.toMatchObject({ status: 400 })
   expect(await Array.fromAsync(client.statusAll(0, { limit: 10_000 }))).toHaveLength(20)
 })
 
-test('empty values select nothing in particular', async () => {
-  const { port } = await enter()
-  const answer = await rawRequest(port, { path: '/allocations?limit=&cursor=&name=&after=&before=&meta-=' })
-  expect(answer.body.trimEnd().split('\n')).toHaveLength(20)
+test('empty values do not filter', async () => {
+  const { port } = await setUp()
+  const response = await rawRequest(port, { path: '/allocations?limit=&cursor=&name=&after=&before=&meta-=' })
+  expect(response.body.trimEnd().split('\n')).toHaveLength(20)
 })
 
-test('a peer that would list all is not listened to', async () => {
+test('the client fails if the peer ignores the selection', async () => {
   const go = createServer((_req, res) => {
     res.writeHead(200, { 'Content-Type': 'application/json' })
     res.end(`{"cid":"${cidOf(0)}"}\n`)

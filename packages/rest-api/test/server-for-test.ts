@@ -6,7 +6,7 @@ import { createRestServer, type RestServer, restApiConfig } from '../src/index.t
 
 type Section = z.input<typeof restApiConfig>
 
-/** Starts a server on a free loopback port for the length of one test. */
+/** Starts a server on a free loopback port for the duration of one test. */
 export const startServer = async (
   api: ClusterApi,
   section: Section = {},

@@ -4,15 +4,15 @@ import { fakeApi, startServer } from './server-for-test.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
-test('GET /id answers the peer with exactly the headers of Go', async () => {
+test('GET /id returns the peer with exactly the same headers as Go', async () => {
   const { port } = await startServer(fakeApi())
-  const answer = await rawRequest(port, { path: '/id' })
-  expect(answer.status).toBe(200)
-  expect(answer.headers.map(([name]) => name).sort()).toEqual(['Content-Length', 'Content-Type', 'Date', 'Vary'])
-  expect(JSON.parse(answer.body)).toMatchObject({ peername: 'one', error: '' })
+  const response = await rawRequest(port, { path: '/id' })
+  expect(response.status).toBe(200)
+  expect(response.headers.map(([name]) => name).sort()).toEqual(['Content-Length', 'Content-Type', 'Date', 'Vary'])
+  expect(JSON.parse(response.body)).toMatchObject({ peername: 'one', error: '' })
 })
 
-test('a pin is made, listed and removed', async () => {
+test('a pin is created, listed and removed', async () => {
   const api = fakeApi()
   const { port } = await startServer(api)
   const made = await rawRequest(port, { method: 'POST', path: `/pins/${CID}?name=a&replication=1` })

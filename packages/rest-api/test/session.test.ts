@@ -12,7 +12,7 @@ const PAGE: [string, string] = ['X-Requested-With', 'dashboard']
 const cookieIn = (headers: readonly (readonly [string, string])[]) =>
   headers.find(([name]) => name.toLowerCase() === 'set-cookie')?.[1] ?? ''
 
-test('a cookie stands for user and password until it has run out', async () => {
+test('a session cookie replaces username and password until it expires', async () => {
   const { port, clock } = await startServer(fakeApi(), USERS)
   const login = await rawRequest(port, { method: 'POST', path: '/login', headers: [basic('alice', 'secret')] })
   expect(login.status).toBe(204)
@@ -27,29 +27,29 @@ test('a cookie stands for user and password until it has run out', async () => {
   expect(await get()).toBe(401)
 })
 
-test('behind TLS the cookie is sent with TLS only', async () => {
+test('the cookie is Secure behind TLS', async () => {
   const { port } = await startServer(fakeApi(), USERS)
   const headers = [basic('bob', 'other'), ['X-Forwarded-Proto', 'https'] as [string, string]]
   expect(cookieIn((await rawRequest(port, { method: 'POST', path: '/login', headers })).headers)).toMatch(/; Secure$/)
 })
 
-test('logging out takes the cookie back', async () => {
+test('logging out clears the cookie', async () => {
   const { port } = await startServer(fakeApi(), USERS)
   const { headers } = await rawRequest(port, { method: 'POST', path: '/logout', headers: [basic('bob', 'other')] })
   expect(cookieIn(headers)).toContain('cluster_session=; Max-Age=0')
 })
 
-test('a browser asks for a password itself, except for a page that does so', async () => {
+test('a 401 has a challenge, unless a script made the request', async () => {
   const { port } = await startServer(fakeApi(), USERS)
   const challenged = async (headers: [string, string][]) => {
-    const answer = await rawRequest(port, { path: '/id', headers })
-    return [answer.status, answer.headers.some(([name]) => name.toLowerCase() === 'www-authenticate')]
+    const response = await rawRequest(port, { path: '/id', headers })
+    return [response.status, response.headers.some(([name]) => name.toLowerCase() === 'www-authenticate')]
   }
   expect(await challenged([])).toEqual([401, true])
   expect(await challenged([PAGE])).toEqual([401, false])
 })
 
-test('without users there is nobody to log in', async () => {
+test('login fails if no users are configured', async () => {
   const { port } = await startServer(fakeApi())
   expect((await rawRequest(port, { method: 'POST', path: '/login' })).status).toBe(401)
 })

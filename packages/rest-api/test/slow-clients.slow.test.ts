@@ -11,7 +11,7 @@ const CERTIFICATE = {
 }
 const SECTION = { read_header_timeout: '0.2s' }
 
-/** What comes back for a head that is never finished. */
+/** Sends an incomplete request, and returns what the server sends back. */
 const unfinished = async (socket: Duplex, bytes = 'GET /id HTTP/1.1\r\nHost: x\r\n'): Promise<string> => {
   socket.write(bytes)
   let text = ''
@@ -19,23 +19,23 @@ const unfinished = async (socket: Duplex, bytes = 'GET /id HTTP/1.1\r\nHost: x\r
   return text
 }
 
-test('a request whose head does not come in time is ended', async () => {
+test('incomplete headers time out', async () => {
   const { port } = await startServer(fakeApi(), SECTION)
   expect(await unfinished(connect(port, '127.0.0.1'))).toMatch(/^HTTP\/1.1 408 Request Timeout\r\n/)
 })
 
-test('also over TLS', async () => {
+test('incomplete headers time out over TLS', async () => {
   const { port } = await startServer(fakeApi(), { ...SECTION, ...CERTIFICATE })
   const socket = connectTls({ port, host: '127.0.0.1', rejectUnauthorized: false })
   expect(await unfinished(socket)).toMatch(/^HTTP\/1.1 408 Request Timeout\r\n/)
 })
 
-test('a connection to a TLS port that says nothing is closed', async () => {
+test('an idle connection to a TLS port is closed', async () => {
   const { port } = await startServer(fakeApi(), { ...SECTION, ...CERTIFICATE })
   expect(await unfinished(connect(port, '127.0.0.1'), '')).toBe('')
 })
 
-test('also on a connection that somebody else accepted', async () => {
+test('incomplete headers time out on an attached connection', async () => {
   const { server } = await startServer(fakeApi(), SECTION)
   const front = createServer((socket) => server.attach(socket)).listen(0, '127.0.0.1')
   await once(front, 'listening')
@@ -45,7 +45,7 @@ test('also on a connection that somebody else accepted', async () => {
   expect(await unfinished(connect(port, '127.0.0.1'))).toMatch(/^HTTP\/1.1 408 Request Timeout\r\n/)
 })
 
-test('a body that does not come in time is ended where read_timeout is set', async () => {
+test('an incomplete body times out if read_timeout is set', async () => {
   const { port } = await startServer(fakeApi(), { read_timeout: '0.2s' })
   const head = 'POST /peers HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{'
   expect(await unfinished(connect(port, '127.0.0.1'), head)).toMatch(/^HTTP\/1.1 408 Request Timeout\r\n/)

@@ -4,21 +4,21 @@ import { createClient } from '../src/client/index.ts'
 import { CONSISTENT } from '../src/contract/parameters.ts'
 import type { Route } from '../src/contract/route.ts'
 import { ROUTES } from '../src/contract/routes.ts'
-import { type RawAnswer, rawRequest } from './raw-request.ts'
+import { type RawResponse, rawRequest } from './raw-request.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const AGE: StateAge = { appliedIndex: 2 ** 40, ageMs: 51_000.4 }
 const pathOf = ({ path }: Route): string => path.replace(':namespace', 'ipfs').replace('*', CID).replace(/:\w+/, CID)
 const READS = Object.values<Route>(ROUTES).filter(({ query }) => query.includes(CONSISTENT))
-const header = ({ headers }: RawAnswer, name: string) => headers.find(([key]) => key === name)?.[1]
+const header = ({ headers }: RawResponse, name: string) => headers.find(([key]) => key === name)?.[1]
 
-const enter = async (age = AGE) => {
+const setUp = async (age = AGE) => {
   const api = fakeApi()
   await api.pin(pinOf(CID))
   api.calls.length = 0
   api.age = age
-  // With an end, so that there is an answer to look at.
+  // Make the feed finite, so that there is a complete response to check.
   api.changes = async function* () {
     yield [{ type: 'replaced', index: 1 }]
   }
@@ -26,16 +26,16 @@ const enter = async (age = AGE) => {
 }
 
 describe.each(READS.map(pathOf))('GET %s', (path) => {
-  test('says how far and how old the pinset is', async () => {
-    const { port } = await enter()
-    const answer = await rawRequest(port, { path })
-    expect(answer.status).toBe(200)
-    expect(header(answer, 'X-Cluster-Applied-Index')).toBe(String(2 ** 40))
-    expect(header(answer, 'X-Cluster-Age-Ms')).toBe('51000')
+  test('reports the applied index and the age of the pinset', async () => {
+    const { port } = await setUp()
+    const response = await rawRequest(port, { path })
+    expect(response.status).toBe(200)
+    expect(header(response, 'X-Cluster-Applied-Index')).toBe(String(2 ** 40))
+    expect(header(response, 'X-Cluster-Age-Ms')).toBe('51000')
   })
 
   test('is consistent on request', async () => {
-    const { api, port } = await enter()
+    const { api, port } = await setUp()
     await rawRequest(port, { path: `${path}?consistent=false` })
     expect(api.calls).not.toContain('readBarrier')
     api.calls.length = 0
@@ -48,44 +48,44 @@ describe.each(READS.map(pathOf))('GET %s', (path) => {
   })
 })
 
-test('a consistent answer is no older than its request', async () => {
-  const { api, port, clock } = await enter()
+test('a consistent response is no older than its request', async () => {
+  const { api, port, clock } = await setUp()
   api.readBarrier = async () => {
     api.age = { appliedIndex: 2 ** 41, ageMs: 170 }
     await clock.advance(5)
   }
-  const answer = await rawRequest(port, { path: `/allocations/${CID}?consistent=true` })
-  expect(header(answer, 'X-Cluster-Applied-Index')).toBe(String(2 ** 41))
-  expect(header(answer, 'X-Cluster-Age-Ms')).toBe('5')
+  const response = await rawRequest(port, { path: `/allocations/${CID}?consistent=true` })
+  expect(header(response, 'X-Cluster-Applied-Index')).toBe(String(2 ** 41))
+  expect(header(response, 'X-Cluster-Age-Ms')).toBe('5')
 })
 
-test('an age that nobody knows is left out', async () => {
-  const { port } = await enter({ appliedIndex: 0, ageMs: undefined })
-  const answer = await rawRequest(port, { path: '/allocations' })
-  expect([header(answer, 'X-Cluster-Applied-Index'), header(answer, 'X-Cluster-Age-Ms')]).toEqual(['0', undefined])
+test('an unknown age is omitted', async () => {
+  const { port } = await setUp({ appliedIndex: 0, ageMs: undefined })
+  const response = await rawRequest(port, { path: '/allocations' })
+  expect([header(response, 'X-Cluster-Applied-Index'), header(response, 'X-Cluster-Age-Ms')]).toEqual(['0', undefined])
 })
 
-test('what is not there, or no more, has an age, too', async () => {
-  const { api, port } = await enter()
+test('error responses for missing pins also have an age', async () => {
+  const { api, port } = await setUp()
   api.pinset.clear()
   for (const [path, status] of [
     [`/allocations/${CID}`, 404],
     ['/allocations', 204],
   ] as const) {
-    const answer = await rawRequest(port, { path })
-    expect(answer.status).toBe(status)
-    expect(header(answer, 'X-Cluster-Age-Ms')).toBe('51000')
+    const response = await rawRequest(port, { path })
+    expect(response.status).toBe(status)
+    expect(header(response, 'X-Cluster-Age-Ms')).toBe('51000')
   }
 })
 
-test('other routes have none', async () => {
-  const { port } = await enter()
+test('other routes have no age headers', async () => {
+  const { port } = await setUp()
   for (const path of ['/id', '/peers', '/version', '/health'])
     expect(header(await rawRequest(port, { path }), 'X-Cluster-Age-Ms')).toBeUndefined()
 })
 
-test('the client tells the age, of errors as well, and asks for consistency', async () => {
-  const { api, url } = await enter()
+test('the client reports the age, even for errors, and can request consistency', async () => {
+  const { api, url } = await setUp()
   const client = createClient({ host: url })
   const ages: StateAge[] = []
   const read = { consistent: true, onAge: (age: StateAge) => void ages.push(age) }

@@ -14,7 +14,7 @@ const statusOf = (change: Partial<PeerPinStatus>): PeerPinStatus => ({
   ...change,
 })
 
-test('a status names the peer that it is of, whatever others on its host or it itself said before', () => {
+test('cached prefixes never mix up peers on one host, or go stale when a peer changes', () => {
   const statuses = [
     statusOf({}),
     statusOf({ ipfsPeerId: 'ipfs2' }),

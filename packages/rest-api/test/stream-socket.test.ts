@@ -12,7 +12,7 @@ const MIB = 2 ** 20
 const YAMUX_PAUSED = 5
 const PIECE = Buffer.alloc(64 * 1024)
 
-/** Both ends of a stream. With `delayMs`, yamux soon grants its largest window, as it does on a busy machine. */
+/** Returns both ends of a stream. With `delayMs`, yamux soon grants its largest window, as on a busy machine. */
 async function connect(delayMs: number) {
   const server = await createApiHost({ listen: ['/ip4/127.0.0.1/tcp/0'] })
   const client = await createApiHost()
@@ -27,7 +27,7 @@ async function connect(delayMs: number) {
   const outgoing = await accepted.promise
   const socketOf = (stream: Stream) => {
     const socket = new StreamSocket(stream, 'peer', systemClock)
-    // The error is in `errored`.
+    // Tests read the error from `errored`.
     socket.on('error', () => {})
     return socket
   }

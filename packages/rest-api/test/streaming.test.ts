@@ -14,7 +14,7 @@ const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const PIN = { ...pinOf(CID, { name: 'a name' }), timestamp: 1_767_225_600_000_000_000n }
 const CHUNK = Array.from({ length: 100 }, () => PIN)
 
-/** A list that counts what was taken of it, and knows whether it was left. */
+/** A list that counts the items consumed, and records whether it was closed. */
 const countedPins = (chunks: number) => {
   const state = { taken: 0, left: false, aborted: false }
   const pins = async function* (
@@ -36,7 +36,7 @@ const countedPins = (chunks: number) => {
 const request = (port: number, path: string): Promise<IncomingMessage> =>
   new Promise((resolve, reject) => get({ port, path, agent: false }, resolve).on('error', reject))
 
-test('a list goes out in chunks of many records', async () => {
+test('a list is sent in chunks of many records', async () => {
   const api = fakeApi()
   const { pins } = countedPins(50)
   api.pins = pins
@@ -52,7 +52,7 @@ test('a list goes out in chunks of many records', async () => {
 })
 
 test.each([100, 10])(
-  'lists that are under way together go on in turn, by %i pins, and leave the event loop to others in between',
+  'concurrent lists alternate every %i pins, and yield to the event loop in between',
   async (pins) => {
     const api = fakeApi()
     let taken = 0
@@ -76,7 +76,7 @@ test.each([100, 10])(
   },
 )
 
-test('many who connect at once do not each wait for a list to go on', async () => {
+test('a burst of new connections is not delayed by running lists', async () => {
   const api = fakeApi()
   let taken = 0
   let answering = true
@@ -98,7 +98,7 @@ test('many who connect at once do not each wait for a list to go on', async () =
   expect((seen.at(-1) ?? 0) - (seen[0] ?? 0)).toBeLessThan(20)
 })
 
-test('the first records come at once, however long the next ones take', async () => {
+test('the first records are sent immediately, however long the next ones take', async () => {
   const api = fakeApi()
   const more = Promise.withResolvers<void>()
   api.pins = async function* () {
@@ -115,7 +115,7 @@ test('the first records come at once, however long the next ones take', async ()
   expect(JSON.parse(String(second)).cid).toBe(CID)
 })
 
-test('a client that reads slowly holds the list back, not the memory', async () => {
+test('a slow client causes backpressure instead of buffering', async () => {
   const api = fakeApi()
   const { state, pins } = countedPins(10_000)
   api.pins = pins
@@ -126,9 +126,9 @@ test('a client that reads slowly holds the list back, not the memory', async () 
   let before = -1
   await eventually(
     () => {
-      const standing = state.taken > 0 && state.taken === before
+      const stalled = state.taken > 0 && state.taken === before
       before = state.taken
-      return standing
+      return stalled
     },
     { intervalMs: 100 },
   )
@@ -138,7 +138,7 @@ test('a client that reads slowly holds the list back, not the memory', async () 
   await eventually(() => state.left && state.aborted)
 })
 
-test('a client that reads nothing at all is cut off in the end', async () => {
+test('a client that never reads is eventually disconnected', async () => {
   const api = fakeApi()
   const { state, pins } = countedPins(100_000)
   api.pins = pins
@@ -153,7 +153,7 @@ test('a client that reads nothing at all is cut off in the end', async () => {
   socket.destroy()
 })
 
-test('a client that goes away ends what was done for it', async () => {
+test('a disconnect cancels the work for the request', async () => {
   const api = fakeApi()
   const { state, pins } = countedPins(100_000)
   api.pins = pins
@@ -165,7 +165,7 @@ test('a client that goes away ends what was done for it', async () => {
   await eventually(() => state.left && state.aborted)
 })
 
-test('other requests are answered while a long list is sent', async () => {
+test('other requests are served while a long list is sent', async () => {
   const api = fakeApi()
   const { state, pins } = countedPins(500)
   api.pins = pins
@@ -177,23 +177,23 @@ test('other requests are answered while a long list is sent', async () => {
   expect(await listing).toHaveLength(50_000)
 })
 
-test('an error before the first record is an answer with a status', async () => {
+test('an error before the first record gets an error status', async () => {
   const api = fakeApi()
   const { port } = await startServer(api)
   api.failNext('pins', new ClusterError('CATCHING_UP', { applied: 1, target: 5 }))
-  const answer = await rawRequest(port, { path: '/allocations' })
-  expect(answer.status).toBe(503)
-  expect(answer.headers).toContainEqual(['X-Cluster-Error', 'CATCHING_UP'])
-  expect(JSON.parse(answer.body)).toEqual({ code: 503, message: 'catching up: 1 of 5 log entries applied' })
+  const response = await rawRequest(port, { path: '/allocations' })
+  expect(response.status).toBe(503)
+  expect(response.headers).toContainEqual(['X-Cluster-Error', 'CATCHING_UP'])
+  expect(JSON.parse(response.body)).toEqual({ code: 503, message: 'catching up: 1 of 5 log entries applied' })
 })
 
 test('an error after the first record is a trailer on one line', async () => {
   const api = fakeApi()
   const { port } = await startServer(api)
   api.failNext('peers', new Error('broken\r\nX-Injected: yes\n ü'), 1)
-  const answer = await rawRequest(port, { path: '/peers' })
-  expect(answer.status).toBe(200)
-  expect(answer.trailers).toEqual([
+  const response = await rawRequest(port, { path: '/peers' })
+  expect(response.status).toBe(200)
+  expect(response.trailers).toEqual([
     ['X-Stream-Error', ''],
     ['X-Stream-Error', 'broken X-Injected: yes  ü'],
   ])
@@ -213,18 +213,18 @@ describe('with Accept: application/x-ndjson', () => {
     ] as const) {
       await api.pin(PIN)
       api.failNext(method, busy, 1)
-      const answer = await rawRequest(port, { path, headers: ndjson() })
-      expect([answer.status, answer.trailers]).toEqual([200, [['X-Stream-Error', busy.message]]])
-      expect(answer.headers).toContainEqual(['Content-Type', 'application/x-ndjson'])
-      expect(answer.headers).toContainEqual(['Trailer', 'X-Stream-Error'])
-      const [item = '', last = '', ...rest] = answer.body.split('\n')
+      const response = await rawRequest(port, { path, headers: ndjson() })
+      expect([response.status, response.trailers]).toEqual([200, [['X-Stream-Error', busy.message]]])
+      expect(response.headers).toContainEqual(['Content-Type', 'application/x-ndjson'])
+      expect(response.headers).toContainEqual(['Trailer', 'X-Stream-Error'])
+      const [item = '', last = '', ...rest] = response.body.split('\n')
       expect(rest).toEqual([''])
       expect(JSON.parse(item)).not.toHaveProperty('stream_error')
       expect(JSON.parse(last)).toEqual({ stream_error: { code: 503, message: busy.message, error: 'BUSY' } })
     }
   })
 
-  test('other endings are as ever', async () => {
+  test('other outcomes are unchanged', async () => {
     const api = fakeApi()
     const { port } = await startServer(api)
     const get = (path: string, accept?: string) => rawRequest(port, { path, headers: ndjson(accept) })
@@ -241,15 +241,15 @@ describe('with Accept: application/x-ndjson', () => {
     }
   })
 
-  test('also an HTTP/1.0 client sees that a list is not complete', async () => {
+  test('an HTTP/1.0 client also sees that a list is incomplete', async () => {
     const api = fakeApi()
     const { port } = await startServer(api)
     api.failNext('peers', busy, 1)
-    const answer = await rawRequest(port, { path: '/peers', version: '1.0', headers: ndjson() })
-    expect(answer.body).toContain('"error":"BUSY"')
+    const response = await rawRequest(port, { path: '/peers', version: '1.0', headers: ndjson() })
+    expect(response.body).toContain('"error":"BUSY"')
   })
 
-  test('an upload that fails says so in its last line and in a trailer', async () => {
+  test('a failed upload reports the error in its last line and in a trailer', async () => {
     const api = fakeApi()
     const { port } = await startServer(api)
     api.added = () => [{ name: 'a', cid: CID, bytes: undefined, size: 1n, allocations: undefined }]
@@ -273,7 +273,7 @@ describe('with Accept: application/x-ndjson', () => {
     expect((await send('/add?stream-channels=false')).body).toMatch(/^\[/)
   })
 
-  test('clients know the code of an error at the end, also those that are not shown trailers', async () => {
+  test('clients get the code of a trailing error, even without access to trailers', async () => {
     const api = fakeApi()
     const { url } = await startServer(api)
     for (const create of [createClient, createBrowserClient]) {
@@ -284,19 +284,19 @@ describe('with Accept: application/x-ndjson', () => {
   })
 })
 
-test('some CIDs of many may fail', async () => {
+test('the status of several CIDs may fail partially', async () => {
   const api = fakeApi()
   const { port } = await startServer(api)
   api.failNext('status', new Error('no answer'))
-  const answer = await rawRequest(port, { path: `/pins?cids=${CID},${CID}` })
-  expect(answer.status).toBe(200)
-  expect(answer.body.split('\n')).toHaveLength(2)
-  expect(answer.trailers[1]).toEqual(['X-Stream-Error', 'no answer'])
+  const response = await rawRequest(port, { path: `/pins?cids=${CID},${CID}` })
+  expect(response.status).toBe(200)
+  expect(response.body.split('\n')).toHaveLength(2)
+  expect(response.trailers[1]).toEqual(['X-Stream-Error', 'no answer'])
   api.failNext('status', new Error('no answer'))
   expect((await rawRequest(port, { path: `/pins?cids=${CID}` })).status).toBe(500)
 })
 
-test('an HTTP/1.0 client gets no trailers, and no list that looks complete when it is not', async () => {
+test('an HTTP/1.0 client gets no trailers, and a failed list never looks complete', async () => {
   const api = fakeApi()
   const { port } = await startServer(api)
   const whole = await rawRequest(port, { path: '/peers', version: '1.0' })
@@ -312,7 +312,7 @@ test('an HTTP/1.0 client gets no trailers, and no list that looks complete when 
   await expect(rawRequest(port, { path: '/allocations', version: '1.0' })).rejects.toThrow()
 })
 
-test.each([1_000, 250_000])('an upload may come out of one buffer, in pieces of %d bytes', async (size) => {
+test.each([1_000, 250_000])('an upload may reuse one buffer for chunks of %d bytes', async (size) => {
   const api = fakeApi()
   const { url } = await startServer(api)
   const added = createClient({ host: url }).add([{ type: 'file', path: 'f', content: inOneBuffer('abcdefgh', size) }])

@@ -5,7 +5,7 @@ import { CHECK, CID } from './busy-cluster.ts'
 import { rawRequest } from './raw-request.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
-test('each peer tells what it found, down to the last value', async () => {
+test('reports the result of each peer, with all fields', async () => {
   const asked: VerifyOptions[] = []
   const { notChecked: _, ...checked } = CHECK
   const well = { ...checked, faults: [], error: '' }
@@ -29,9 +29,9 @@ test('each peer tells what it found, down to the last value', async () => {
   ])
 })
 
-test('a cluster that cannot do it says so', async () => {
+test('fails if the cluster does not support verification', async () => {
   const { port } = await startServer(fakeApi())
   const { status, body } = await rawRequest(port, { method: 'POST', path: '/verify' })
   expect(status).toBe(400)
-  expect(body).toContain('cannot compare')
+  expect(body).toContain('does not support verifying')
 })

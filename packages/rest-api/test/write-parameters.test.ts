@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { DRY_RUN, LOCAL } from '../src/contract/parameters.ts'
 import type { Route } from '../src/contract/route.ts'
 import { ROUTES } from '../src/contract/routes.ts'
-import { TAKEN } from '../src/proxy/handler.ts'
+import { INTERCEPTED } from '../src/proxy/handler.ts'
 import { startProxy } from './proxy-for-test.ts'
 import { rawRequest } from './raw-request.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
@@ -20,7 +20,7 @@ const BOOLEANS = WRITES.flatMap((route) =>
   route.query.filter(({ type }) => type === 'boolean').map((parameter) => ({ ...route, parameter, ...parameter })),
 )
 
-/** A server whose cluster records each call with its boolean options, whatever the name of the method is. */
+/** Starts a server whose fake cluster records every call with its boolean options. */
 async function serve({ method, path, body: kind }: Route) {
   let calls: string[] = []
   const record = (name: string, args: readonly unknown[]) => {
@@ -42,15 +42,15 @@ async function serve({ method, path, body: kind }: Route) {
   return async (query: string, body = kind === 'multipart' ? FILE : undefined): Promise<string> => {
     calls = []
     const headers = kind === 'multipart' ? MULTIPART : body === undefined ? [] : FORM
-    const answer = await rawRequest(port, { method, path: `${target}?${query}`, body, headers })
-    return calls.join() || `${answer.status} ${answer.body}`
+    const response = await rawRequest(port, { method, path: `${target}?${query}`, body, headers })
+    return calls.join() || `${response.status} ${response.body}`
   }
 }
 
 describe.each(BOOLEANS)('$name of $method $path', ({ parameter, name, ...route }) => {
   const nearMiss = name.toUpperCase().replaceAll('-', '_')
 
-  test('takes the usual spellings of its name and its value', async () => {
+  test('accepts the usual spellings of its name and its value', async () => {
     const ask = await serve(route)
     const [on, off] = [await ask(`${name}=true`), await ask(`${name}=false`)]
     expect(on).not.toBe(off)
@@ -59,7 +59,7 @@ describe.each(BOOLEANS)('$name of $method $path', ({ parameter, name, ...route }
     for (const query of [`${name}=0`, `${name}=False`, `${nearMiss}=off`]) expect(await ask(query), query).toBe(off)
   })
 
-  test('is refused if it is not clear', async () => {
+  test('is rejected if it is ambiguous', async () => {
     const ask = await serve(route)
     const isHarmless = ['progress', 'stream-channels', 'hidden', 'recursive'].includes(name)
     const unclear = [
@@ -70,7 +70,7 @@ describe.each(BOOLEANS)('$name of $method $path', ({ parameter, name, ...route }
     if (route.body === undefined) expect(await ask('', `${name}=true`)).toMatch(/^400 .*put it in the query/)
   })
 
-  test('has its default if it is empty, unless that changes more', async () => {
+  test('uses its default if empty, unless the default is more destructive', async () => {
     const ask = await serve(route)
     if (parameter === DRY_RUN || parameter === LOCAL) expect(await ask(`${name}=`)).toMatch(/^400 .*no value/)
     else expect(await ask(`${name}=`)).toBe(await ask(''))
@@ -81,10 +81,12 @@ test.each(WRITES)('$method $path never ignores a dry run', async (route) => {
   const ask = await serve(route)
   const hasOne = route.query.includes(DRY_RUN)
   for (const query of DRY_RUNS)
-    expect(await ask(query), query).toMatch(hasOne ? /isDryRun\b.*\)$|^400 .*parameter/ : /^400 .*has no dry run/)
+    expect(await ask(query), query).toMatch(
+      hasOne ? /isDryRun\b.*\)$|^400 .*parameter/ : /^400 .*does not support dry runs/,
+    )
   if (route.body === undefined)
     for (const body of ['dry_run=true', '{"dryRun":true}']) expect(await ask('', body), body).toMatch(/^400 .*dry/)
-  // A purge refuses every parameter itself.
+  // Purge routes reject all parameters with their own message.
   if (route !== ROUTES.purge && route !== ROUTES.purgeAll)
     expect(await ask('dry-run=false&trace=7')).toBe(await ask(''))
 })
@@ -96,13 +98,13 @@ describe('the IPFS proxy', () => {
     return { ...proxy, pins: async () => (await Array.fromAsync(proxy.api.pins(30))).flat().map(({ cid }) => cid) }
   }
 
-  test.each([...TAKEN].flatMap(([name, { writes }]) => (writes === 'reads' ? [] : [name])))(
-    'refuses a dry run of %s',
+  test.each([...INTERCEPTED].flatMap(([name, { writes }]) => (writes === 'reads' ? [] : [name])))(
+    'rejects a dry run of %s',
     async (command) => {
       const { post, pins } = await start()
       for (const query of DRY_RUNS) {
         const { status, body } = await post(`${command}?arg=${CID}&arg=${CID}&${query}`)
-        expect(`${status} ${body}`, query).toMatch(/^400 .*has no dry run/)
+        expect(`${status} ${body}`, query).toMatch(/^400 .*does not support dry runs/)
       }
       expect(await pins()).toEqual([CID])
     },
@@ -122,10 +124,10 @@ describe('the IPFS proxy', () => {
     ['add?onlyHash=true', /only-hash is not supported/],
     ['add?no-pin=false&no-pin=true', /given twice/],
     ['block/put?pni=true', /did you mean pin/],
-  ])('understands or refuses %s', async (target, answer) => {
+  ])('honours or rejects %s', async (target, response) => {
     const { post, pins } = await start()
     const isAdd = target.startsWith('add')
-    expect(String((await post(target, isAdd ? FILE : undefined, isAdd ? MULTIPART : [])).body)).toMatch(answer)
+    expect(String((await post(target, isAdd ? FILE : undefined, isAdd ? MULTIPART : [])).body)).toMatch(response)
     expect(await pins()).toEqual([CID])
   })
 })
@@ -136,6 +138,6 @@ test.each([
   ['pin=maybe', /^400 .*neither true nor false/],
   ['pin=true&pin=false', /^400 .*given twice/],
   ['PIN=no', /noPin/],
-])('POST /add understands or refuses %s of Kubo', async (query, outcome) => {
+])("POST /add honours or rejects Kubo's %s", async (query, outcome) => {
   expect(await (await serve(ROUTES.add))(query)).toMatch(outcome)
 })

@@ -23,26 +23,26 @@ const versionOf = (query: Query): number => {
   return Number(text)
 }
 
-/** Undefined for anything but a number of bytes: a hint never makes an add fail. */
+/** Returns undefined for anything but a byte count: an invalid hint never fails an add. */
 export const sizeHintOf = (text: string | undefined): number | undefined =>
   /^\d{1,15}$/.test(text ?? '') ? Number(text) : undefined
 
 export interface ParsedAdd {
   readonly options: AddOptions
-  /** An error that Go finds only while adding. Without streaming, the answer to all such errors is 500. */
+  /** An error that Go only detects during the add. Without streaming, all such errors have status 500. */
   readonly lateError: ClusterError | undefined
 }
 
 const lateErrorOf = (version: number, options: AddOptions): ClusterError | undefined => {
   const late = (why: string) => new ClusterError('BAD_REQUEST', { why })
-  if (version !== options.cidVersion) return late(`bad CID Version: unknown CID version: ${version}: it is 0 or 1`)
+  if (version !== options.cidVersion) return late(`bad CID Version: unknown CID version: ${version}: must be 0 or 1`)
   if (options.format === 'car' && options.wrap) return late('cannot wrap a CAR file upload')
   return undefined
 }
 
 /**
- * Reads the parameters of `POST /add` (docs/go/rest.md#parameters-of-an-add). Throws BAD_REQUEST with the text of Go,
- * and with the allowed values.
+ * Parses the parameters of `POST /add` (docs/go/rest.md#parameters-of-an-add). Throws BAD_REQUEST with Go's message,
+ * followed by the allowed values.
  */
 export const parseAddOptions = (query: Query, clock: Clock): ParsedAdd => {
   const format = choiceOf(query, 'format', ['unixfs', 'car'])

@@ -4,12 +4,12 @@ import { decodePercent } from '../http/query.ts'
 import { headerParameters, headerToken } from './content-disposition.ts'
 import { type Part, parseMultipart } from './multipart.ts'
 
-/** The most bytes for the target of a symbolic link. */
+/** Maximum length of a symlink target. */
 const MAX_LINK = 64 * 1024
 
-const refused = (why: string) => new ClusterError('BAD_REQUEST', { why })
+const badRequest = (why: string) => new ClusterError('BAD_REQUEST', { why })
 
-/** The boundary of a multipart body. Throws BAD_REQUEST with the text that Go answers. */
+/** Returns the boundary of a multipart body. Throws BAD_REQUEST with Go's message. */
 export const boundaryOf = (contentType: string): string => {
   const token = headerToken(contentType)
   if (token !== 'multipart/form-data' && token !== 'multipart/mixed') {
@@ -20,7 +20,7 @@ export const boundaryOf = (contentType: string): string => {
   return boundary
 }
 
-/** The path of an entry. It is decoded like a query (`+` is a space) and cleaned, and cannot lead out of the upload. */
+/** The path of an entry, decoded like a query (`+` is a space) and normalized so that it cannot escape the upload. */
 const pathOf = ({ headers }: Part): string => {
   const name = headerParameters(headers.get('content-disposition') ?? '').get('filename') ?? ''
   return cleanPath(`/${decodePercent(name.replaceAll('+', ' ')) ?? name}`).slice(1)
@@ -31,7 +31,7 @@ const readLink = async (body: AsyncIterable<Uint8Array>): Promise<string> => {
   let target = ''
   for await (const chunk of body) {
     target += decoder.decode(chunk, { stream: true })
-    if (target.length > MAX_LINK) throw refused('the target of a symlink is too long')
+    if (target.length > MAX_LINK) throw badRequest('the target of a symlink is too long')
   }
   return target + decoder.decode()
 }
@@ -44,15 +44,17 @@ const sourceOf = async (part: Part): Promise<AddSource> => {
   return { type: 'file', path, content: part.body }
 }
 
-const checkCopy = (part: Part, { noCopy }: AddOptions): void => {
+const rejectNoCopy = (part: Part, { noCopy }: AddOptions): void => {
   if (!noCopy) return
   const known = part.headers.has('abspath') || part.headers.has('abspath-encoded')
-  throw refused(
-    known ? 'nocopy is not supported: add a copy' : "missing file path or URL, can't create filestore reference",
+  throw badRequest(
+    known
+      ? 'nocopy is not supported: add the file without it'
+      : "missing file path or URL, can't create filestore reference",
   )
 }
 
-/** Yields the entries of an upload. Throws if there are none, unless they are wrapped in a folder. */
+/** Yields the entries of an upload. Throws if there are none, unless `wrap` is set. */
 export async function* addSources(
   stream: AsyncIterable<Uint8Array>,
   boundary: string,
@@ -62,26 +64,26 @@ export async function* addSources(
   for await (const part of parseMultipart(stream, boundary)) {
     empty = false
     const source = await sourceOf(part)
-    if (source.type === 'file') checkCopy(part, options)
+    if (source.type === 'file') rejectNoCopy(part, options)
     yield source
   }
-  if (empty && !options.wrap) throw refused('the upload contains no files')
+  if (empty && !options.wrap) throw badRequest('the upload contains no files')
 }
 
-/** Gives the name and the content of an uploaded CAR. Only the first part of the upload is used. */
+/** Returns the name and content of an uploaded CAR file. Only the first part of the upload is used. */
 export const carOf = async (
   stream: AsyncIterable<Uint8Array>,
   boundary: string,
 ): Promise<{ name: string; content: AsyncIterable<Uint8Array> }> => {
   for await (const part of keepOpen(parseMultipart(stream, boundary))) {
     const source = await sourceOf(part)
-    if (source.type !== 'file') throw refused('expected CAR file is not of type file')
+    if (source.type !== 'file') throw badRequest('expected CAR file is not of type file')
     return { name: source.path, content: source.content }
   }
-  throw refused('the upload contains no files')
+  throw badRequest('the upload contains no files')
 }
 
-/** Passes values on. If the loop ends early, the source stays open, so that the rest can be read later. */
+/** Wraps an iterable so that leaving the loop early does not close the source, and the rest can be read later. */
 async function* keepOpen<T>(source: AsyncIterable<T>): AsyncIterable<T> {
   const iterator = source[Symbol.asyncIterator]()
   for (;;) {

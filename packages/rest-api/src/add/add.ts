@@ -2,8 +2,8 @@ import type { ServerResponse } from 'node:http'
 import { type AddedOutput, type AddOptions, type Clock, type ClusterApi, errorText } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
 import { addedOutput } from '../contract/metric-json.ts'
-import { type ListForm, listFormOf } from '../http/list-form.ts'
-import { errorBody, JSON_TYPE, takeOver, writeError, writeJson } from '../http/raw-answer.ts'
+import { type ListFormat, listFormatOf } from '../http/list-format.ts'
+import { errorBody, hijackReply, JSON_TYPE, writeError, writeJson } from '../http/raw-answer.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { LineWriter } from '../http/stream.ts'
 import { type ParsedAdd, parseAddOptions, sizeHintOf } from './add-options.ts'
@@ -15,21 +15,21 @@ export interface AddDeps {
   readonly clock: Clock
 }
 
-const ANSWER_HEADERS = ['Cache-Control', 'no-cache', 'Connection', 'close']
+const RESPONSE_HEADERS = ['Cache-Control', 'no-cache', 'Connection', 'close']
 /**
- * Milliseconds. If an add fails before its first line and within this time, the answer has the status of its error. It
- * is longer than the search for enough peers, and shorter than clients wait for an answer.
+ * How long the response headers are held back, so that an add that fails before its first line gets an error status.
+ * Longer than allocation waits for enough peers, shorter than typical client timeouts.
  */
-const HEAD_AFTER_MS = 10_000
+const HEADER_DELAY_MS = 10_000
 
 /**
- * After an error, the rest of the upload is read up to so many bytes and milliseconds. Many clients read the answer
- * only when they have sent everything.
+ * Limits for draining the rest of the upload after an error. Many clients only read the response once they have sent
+ * the whole request.
  */
 const DRAIN_BYTES = 16 * 1024 * 1024
 const DRAIN_MS = 2_000
 
-/** The part of the cluster that adds. */
+/** The methods of `ClusterApi` that add content. */
 export type Adds = Pick<ClusterApi, 'add' | 'addCar'>
 
 async function* outputs(
@@ -38,13 +38,13 @@ async function* outputs(
   boundary: string,
   options: AddOptions,
 ): AsyncIterable<AddedOutput> {
-  const asked = { signal: request.signal, by: request }
+  const callOptions = { signal: request.signal, by: request }
   if (options.format !== 'car') {
-    yield* api.add(addSources(request.stream, boundary, options), options, asked)
+    yield* api.add(addSources(request.stream, boundary, options), options, callOptions)
     return
   }
   const { name, content } = await carOf(request.stream, boundary)
-  for await (const output of api.addCar(content, options, asked)) yield { ...output, name: output.name || name }
+  for await (const output of api.addCar(content, options, callOptions)) yield { ...output, name: output.name || name }
 }
 
 /** An upload with its parameters. */
@@ -55,25 +55,25 @@ export interface Upload {
   readonly parsed: ParsedAdd
 }
 
-/** The format of the answer: that of the REST API, or that of IPFS. */
-export interface AddAnswer {
-  /** The start and the end of a streamed answer. */
-  form(res: ServerResponse): ListForm
+/** A response format for adds: that of the REST API, or that of IPFS. */
+export interface AddResponseFormat {
+  /** Writes the start and the end of a streamed response. */
+  form(res: ServerResponse): ListFormat
   encode(output: AddedOutput): string
-  /** Answers a streamed add that has failed before its first line. */
-  refuse(res: ServerResponse, err: unknown, headers: readonly string[]): void
-  /** The body if an add without streaming has failed. */
+  /** Responds to a streamed add that failed before its first line. */
+  reject(res: ServerResponse, err: unknown, headers: readonly string[]): void
+  /** The error body of a non-streaming add. */
   failure(message: string): string
-  /** Writes one JSON value with a line break. */
+  /** Writes one JSON value and a newline. */
   json(res: ServerResponse, status: number, text: string, headers: readonly string[]): void
 }
 
-/** Handles `POST /add`. The answer comes while the upload is read, or at its end (docs/go/rest.md#adding). */
+/** Handles `POST /add`. The response is streamed during the upload, or sent after it (docs/go/rest.md#adding). */
 export const createAdd = ({ api, clock }: AddDeps) => {
-  const answer: AddAnswer = {
-    form: (res) => listFormOf(res, false),
+  const responder: AddResponseFormat = {
+    form: (res) => listFormatOf(res, false),
     encode: addedOutput.encode,
-    refuse: writeError,
+    reject: writeError,
     failure: (message) => errorBody(500, message).trimEnd(),
     json: (res, status, text, headers) => writeJson(res, status, `${text}\n`, [...JSON_TYPE, ...headers]),
   }
@@ -81,17 +81,17 @@ export const createAdd = ({ api, clock }: AddDeps) => {
     const boundary = boundaryOf(request.header('content-type'))
     const names = withoutKuboNames(request.query)
     const parsed = parseAddOptions(names, clock)
-    await answerAdd({ api, clock, answer }, { request, res: takeOver(reply), boundary, parsed })
+    await respondToAdd({ api, clock, responder }, { request, res: hijackReply(reply), boundary, parsed })
   }
 }
 
-interface AnswerDeps {
+interface RespondDeps {
   readonly api: Adds
   readonly clock: Clock
-  readonly answer: AddAnswer
+  readonly responder: AddResponseFormat
 }
 
-export const answerAdd = async (deps: AnswerDeps, upload: Upload): Promise<void> => {
+export const respondToAdd = async (deps: RespondDeps, upload: Upload): Promise<void> => {
   const { request, boundary, parsed } = upload
   const { lateError } = parsed
   const options = {
@@ -109,28 +109,28 @@ export const answerAdd = async (deps: AnswerDeps, upload: Upload): Promise<void>
 const stream = async (
   added: AsyncIterable<AddedOutput>,
   { request, res }: Upload,
-  { answer, clock }: AnswerDeps,
+  { responder, clock }: RespondDeps,
 ): Promise<void> => {
-  const form = answer.form(res)
+  const form = responder.form(res)
   const start = () => {
     if (res.headersSent || res.destroyed) return
-    form.start(res, [...ANSWER_HEADERS, 'X-Chunked-Output', '1'])
+    form.start(res, [...RESPONSE_HEADERS, 'X-Chunked-Output', '1'])
     res.flushHeaders()
   }
-  const waited = clock.schedule(HEAD_AFTER_MS, start)
+  const headerTimer = clock.schedule(HEADER_DELAY_MS, start)
   const writer = new LineWriter(res, clock)
   try {
     for await (const output of added) {
       start()
-      if (writer.push(`${answer.encode(output)}\n`)) await writer.flush()
+      if (writer.push(`${responder.encode(output)}\n`)) await writer.flush()
     }
   } catch (err) {
-    waited.cancel()
+    headerTimer.cancel()
     writer.end()
     await request.drain(DRAIN_BYTES, DRAIN_MS, clock)
-    return res.headersSent ? form.end(res, [err]) : answer.refuse(res, err, ANSWER_HEADERS)
+    return res.headersSent ? form.end(res, [err]) : responder.reject(res, err, RESPONSE_HEADERS)
   }
-  waited.cancel()
+  headerTimer.cancel()
   start()
   writer.end()
   await request.drain(DRAIN_BYTES, DRAIN_MS, clock)
@@ -140,15 +140,15 @@ const stream = async (
 const collect = async (
   added: AsyncIterable<AddedOutput>,
   { request, res }: Upload,
-  { answer, clock }: AnswerDeps,
+  { responder, clock }: RespondDeps,
 ): Promise<void> => {
   const lines: string[] = []
   try {
-    for await (const output of added) lines.push(answer.encode(output))
+    for await (const output of added) lines.push(responder.encode(output))
   } catch (err) {
     await request.drain(DRAIN_BYTES, DRAIN_MS, clock)
     // The status is 500 for every error (docs/go/rest.md#answers-to-an-add).
-    return answer.json(res, 500, answer.failure(errorText(err)), ANSWER_HEADERS)
+    return responder.json(res, 500, responder.failure(errorText(err)), RESPONSE_HEADERS)
   }
-  answer.json(res, 200, lines.length === 0 ? 'null' : `[${lines.join()}]`, ANSWER_HEADERS)
+  responder.json(res, 200, lines.length === 0 ? 'null' : `[${lines.join()}]`, RESPONSE_HEADERS)
 }

@@ -1,18 +1,18 @@
 import { decodePercent } from '../http/query.ts'
 
-/** Decodes a value such as `utf-8''na%C3%AFve` (RFC 8187). Some libraries send it if a name is not ASCII. */
+/** Decodes a value such as `utf-8''na%C3%AFve` (RFC 8187), which some libraries send for non-ASCII names. */
 const extendedValue = (value: string): string | undefined => {
   const [, encoded] = /^(?:utf-8|us-ascii)'[^']*'(.*)$/i.exec(value) ?? []
   return encoded === undefined ? undefined : decodePercent(encoded)
 }
 
 /**
- * Removes the backslash before characters that need one. Some programs on Windows send `C:\photos\a.png` as it is, so
- * that, as in Go, one before any other character is a part of the name.
+ * Unescapes special characters. As in Go, a backslash before any other character is literal, because some Windows
+ * programs send `C:\photos\a.png` unescaped.
  */
 const unescaped = (quoted: string): string => quoted.replace(/\\([()<>@,;:\\"/[\]?=])/g, '$1')
 
-/** Reads the parameters of a header such as `form-data; name="file"; filename="a\"b"`. Names become lower case. */
+/** Parses the parameters of a header such as `form-data; name="file"; filename="a\"b"`. Names are lowercased. */
 export const headerParameters = (value: string): ReadonlyMap<string, string> => {
   const parameters = new Map<string, string>()
   const extended = new Map<string, string>()
@@ -24,7 +24,7 @@ export const headerParameters = (value: string): ReadonlyMap<string, string> => 
     if (decoded === undefined) parameters.set(name.toLowerCase(), text)
     else extended.set(name.slice(0, -1).toLowerCase(), decoded)
   }
-  // If a client sends both forms, this one is better. The other is for servers that do not know this form.
+  // The extended form wins if a client sends both: the plain form is only a fallback for older servers.
   return new Map([...parameters, ...extended])
 }
 

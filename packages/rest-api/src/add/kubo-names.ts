@@ -1,23 +1,23 @@
 import { ClusterError } from '@cluster/interface'
 import { requireBoolean } from '../http/booleans.ts'
-import { addTo, namesOf, withPlainNames } from '../http/parameter-names.ts'
+import { addTo, namesOf, withCanonicalNames } from '../http/parameter-names.ts'
 import type { Query } from '../http/query.ts'
 
 const KUBO_NAMES = namesOf(['only-hash', 'pin', 'trickle'])
 
 /**
- * Translates parameters of `ipfs add` to those of this API. If they were ignored, every peer would pin what must not be
- * pinned or even stored. Throws BAD_REQUEST for those that the cluster does not support.
+ * Translates `ipfs add` parameters to those of this API. Ignoring them would make every peer pin content that the
+ * client did not want pinned, or even stored. Throws BAD_REQUEST for unsupported parameters.
  */
 export function withoutKuboNames(query: Query): Query {
-  const words = new Map(withPlainNames(query, KUBO_NAMES))
+  const params = new Map(withCanonicalNames(query, KUBO_NAMES))
   const flag = (name: string): boolean | undefined => {
-    const text = words.get(name)
+    const text = params.get(name)
     return text === undefined ? undefined : text === '' || requireBoolean(name, text)
   }
   if (flag('only-hash'))
     throw new ClusterError('BAD_REQUEST', { why: 'only-hash is not supported when adding to cluster' })
-  if (flag('pin') === false) addTo(words, 'no-pin', 'true')
-  if (flag('trickle')) addTo(words, 'layout', 'trickle')
-  return words
+  if (flag('pin') === false) addTo(params, 'no-pin', 'true')
+  if (flag('trickle')) addTo(params, 'layout', 'trickle')
+  return params
 }

@@ -1,8 +1,8 @@
 import { ClusterError } from '@cluster/interface'
 
-/** The most bytes for all headers of a part. */
+/** Maximum total size of the headers of a part, in bytes. */
 const MAX_PART_HEADER = 16 * 1024
-/** The most bytes before the first part. */
+/** Maximum bytes before the first part. */
 const MAX_PREAMBLE = 64 * 1024
 
 export interface Part {
@@ -12,15 +12,15 @@ export interface Part {
   readonly body: AsyncIterable<Uint8Array>
 }
 
-const broken = (why: string) => new ClusterError('BAD_REQUEST', { why })
-/** The error for a body that ends inside a part. Its text is that of Go. */
-const truncated = () => broken('multipart: NextPart: EOF')
+const malformed = (why: string) => new ClusterError('BAD_REQUEST', { why })
+/** The error for a body that ends inside a part, with Go's message. */
+const truncated = () => malformed('multipart: NextPart: EOF')
 
 const NEWLINE = 0x0a
 const RETURN = 0x0d
 const DASH = 0x2d
 
-/** Reads as many bytes of a stream as are needed. */
+/** A buffer that pulls chunks from a stream on demand. */
 class ByteReader {
   #bytes: Buffer = Buffer.alloc(0)
   readonly #chunks: AsyncIterator<Uint8Array>
@@ -37,7 +37,7 @@ class ByteReader {
     this.#bytes = this.#bytes.subarray(count)
   }
 
-  /** Reads the next chunk. False at the end of the stream. */
+  /** Reads the next chunk. Returns false at the end of the stream. */
   async more(): Promise<boolean> {
     const { done, value } = await this.#chunks.next()
     if (done) return false
@@ -46,11 +46,11 @@ class ByteReader {
     return true
   }
 
-  /** Reads a line, without its line break. Undefined at the end of the stream. Throws if it is longer than `limit`. */
+  /** Reads a line, without its line break. Returns undefined at the end of the stream. Throws if it exceeds `limit`. */
   async line(limit: number): Promise<string | undefined> {
     for (;;) {
       const end = this.#bytes.indexOf(NEWLINE)
-      if (end > limit || (end < 0 && this.#bytes.length > limit)) throw broken('multipart: line too long')
+      if (end > limit || (end < 0 && this.#bytes.length > limit)) throw malformed('multipart: line too long')
       if (end >= 0) {
         const text = this.#bytes.toString('utf8', 0, this.#bytes[end - 1] === RETURN ? end - 1 : end)
         this.skip(end + 1)
@@ -61,10 +61,10 @@ class ByteReader {
   }
 }
 
-/** The content of one part. It ends before the delimiter, which stays in the reader without the line break before it. */
+/** The content of one part. Reading consumes the line break before the next boundary, but not the boundary itself. */
 class PartBody {
   readonly #reader: ByteReader
-  /** The marker with a line break before it. */
+  /** CRLF followed by the marker. */
   readonly #delimiter: Buffer
   readonly #marker: Buffer
   #started = false
@@ -83,7 +83,7 @@ class PartBody {
     }
   }
 
-  /** Gives the next bytes. Empty if more bytes must arrive first, or at the end. */
+  /** Returns the next bytes, or an empty buffer if more input is needed or the part has ended. */
   async #next(): Promise<Buffer> {
     const reader = this.#reader
     if (!this.#started) {
@@ -95,7 +95,7 @@ class PartBody {
     const { bytes } = reader
     const at = this.#find(bytes)
     if (at >= 0) return this.#end(at, 2)
-    const safe = bytes.length - this.#begunAtEnd(bytes)
+    const safe = bytes.length - this.#partialDelimiterLength(bytes)
     reader.skip(safe)
     if (safe === 0 && !(await reader.more())) throw truncated()
     return bytes.subarray(0, safe)
@@ -115,18 +115,20 @@ class PartBody {
     return -1
   }
 
-  /** How many bytes at the end may be the start of a delimiter. They must wait for the next chunk. Mostly it is 0. */
-  #begunAtEnd(bytes: Buffer): number {
+  /**
+   * Length of the trailing bytes that could start a delimiter, and so are held back until the next chunk. Usually 0.
+   */
+  #partialDelimiterLength(bytes: Buffer): number {
     let at = bytes.indexOf(RETURN, Math.max(0, bytes.length - this.#delimiter.length))
     for (; at >= 0; at = bytes.indexOf(RETURN, at + 1)) {
-      const begun = bytes.subarray(at)
-      if (this.#delimiter.subarray(0, begun.length).equals(begun)) return begun.length
+      const tail = bytes.subarray(at)
+      if (this.#delimiter.subarray(0, tail.length).equals(tail)) return tail.length
     }
     return 0
   }
 }
 
-/** After a boundary there must be white space, or the two dashes of the last one. */
+/** A boundary must be followed by whitespace, or by the two dashes that mark the final boundary. */
 const isDelimiter = (bytes: Buffer, at: number, delimiter: Buffer): boolean => {
   const next = bytes[at + delimiter.length]
   return (
@@ -144,13 +146,13 @@ const readHeaders = async (reader: ByteReader): Promise<ReadonlyMap<string, stri
     if (line === '') return headers
     left -= line.length
     const colon = line.indexOf(':')
-    if (colon <= 0) throw broken(`malformed MIME header line: ${line.slice(0, 100)}`)
+    if (colon <= 0) throw malformed(`malformed MIME header line: ${line.slice(0, 100)}`)
     const name = line.slice(0, colon).toLowerCase()
     if (!headers.has(name)) headers.set(name, line.slice(colon + 1).trim())
   }
 }
 
-/** Skips everything before the first part. False if there is none. */
+/** Skips the preamble. Returns false if the body has no parts. */
 const findFirst = async (reader: ByteReader, marker: string): Promise<boolean> => {
   let left = MAX_PREAMBLE
   for (;;) {
@@ -161,13 +163,13 @@ const findFirst = async (reader: ByteReader, marker: string): Promise<boolean> =
     if (line === undefined) throw truncated()
     if (line.trimEnd() === marker) return true
     left -= line.length + 1
-    if (left <= 0) throw broken('multipart: no boundary found')
+    if (left <= 0) throw malformed('multipart: no boundary found')
   }
 }
 
 /**
- * Yields the parts of a multipart body as they arrive (RFC 2046, section 5.1). The content of a part can only be read
- * before the next one is requested. Throws BAD_REQUEST if the body is not valid or ends early.
+ * Yields the parts of a multipart body as they arrive (RFC 2046, section 5.1). A part must be read before the next one
+ * is requested. Throws BAD_REQUEST if the body is malformed or truncated.
  */
 export async function* parseMultipart(stream: AsyncIterable<Uint8Array>, boundary: string): AsyncIterable<Part> {
   const reader = new ByteReader(stream)

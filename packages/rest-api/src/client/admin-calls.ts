@@ -13,40 +13,42 @@ import type { CallOptions, Exchange } from './exchange.ts'
 import { queryText } from './to-query.ts'
 
 /**
- * Calls that take peers out of use and move pins. Except for `peerRemove`, a Go peer answers 404 or 405. A removal, a
- * drain and a rebalance go on in the cluster when their call is cancelled; calling again watches them again.
+ * Calls that take peers out of service and move pins. Go peers respond with 404 or 405 to all but `peerRemove`.
+ * Cancelling a removal, drain or rebalance call does not stop the operation; call again to resume watching it.
  */
 export interface AdminCalls {
-  /** Resolves when the peer is removed, which is after other peers hold its pins. */
+  /** Resolves once other peers hold the peer's pins and it has been removed. */
   peerRemove(peer: PeerId, options?: CallOptions): Promise<void>
   /**
-   * Removes a peer and reports the progress. If the peer can be reached, it is removed only when other peers hold its
-   * pins, unless `isForced` is set. The last item has `isRemoved`.
+   * Removes a peer and reports progress. Unless `isForced` is set, a reachable peer is only removed once other peers
+   * hold its pins. The last item has `isRemoved`.
    */
   peerRemoval(peer: PeerId, options?: { readonly isForced?: boolean } & CallOptions): AsyncIterable<PeerRemoval>
   /**
-   * Moves the pins of a peer to others, and reports the progress. The peer stays a member and gets no new pins, until
+   * Moves a peer's pins to other peers and reports progress. The peer stays a member, but gets no new pins until
    * `peerUndrain`. In the last item, `pending` is 0.
    */
   peerDrain(peer: PeerId, options?: DrainOptions & CallOptions): AsyncIterable<PeerDrain>
-  /** Also cancels a pending removal. */
+  /** Makes a drained peer eligible for new pins again. Also cancels a pending removal. */
   peerUndrain(peer: PeerId, options?: CallOptions): Promise<void>
-  /** For `duration`, such as `2h`, the peer may be away. Its pins stay with it, and there are no alerts. */
+  /**
+   * Lets the peer be offline for `duration`, such as `2h`, without its pins being reallocated or alerts being raised.
+   */
   peerMaintenance(peer: PeerId, duration: string, options?: CallOptions): Promise<void>
   endMaintenance(peer: PeerId, options?: CallOptions): Promise<void>
   /** The peers that are drained, leaving or in maintenance. */
   adminStates(options?: CallOptions): AsyncIterable<PeerAdminState>
   /** @deprecated Use `adminStates`. */
   upkeep(options?: CallOptions): AsyncIterable<PeerAdminState>
-  /** Moves pins to peers that have few for their space, and reports the progress. The plan comes first. */
+  /** Moves pins to peers that hold few for their capacity, and reports progress. The first item is the plan. */
   rebalance(
     options?: { readonly isDryRun?: boolean; readonly perSecond?: number } & CallOptions,
   ): AsyncIterable<Rebalance>
-  /** Ends a running rebalance. Moves that have begun are completed. */
+  /** Stops a running rebalance. Moves that have already started are completed. */
   rebalanceStop(options?: CallOptions): Promise<void>
   /** Whether a peer can be stopped now, and whether its disk can be wiped. */
   peerCheck(peer: PeerId, options?: CallOptions): Promise<PeerCheck>
-  /** Counts the under-replicated and the unavailable pins anew. `ready` has the latest counts, and asks nobody. */
+  /** Recounts under-replicated and unavailable pins. `ready` returns the cached counts without contacting any peer. */
   replicaHealth(options?: CallOptions): Promise<ReplicaHealth>
 }
 

@@ -1,5 +1,5 @@
 import { createFetchTransport } from './fetch-transport.ts'
-import { refuseUnknown } from './known-options.ts'
+import { rejectUnknown } from './known-options.ts'
 import { CLIENT_OPTIONS, type ClientOptions, createRestClient, type RestClient } from './rest-client.ts'
 
 export * from './common.ts'
@@ -9,9 +9,9 @@ export type BrowserClientOptions = Omit<ClientOptions, 'transport'> & {
   readonly transport?: ClientOptions['transport']
 }
 
-/** A client of the REST API for browsers. Throws TypeError if the host is not valid, or an option does not exist. */
+/** Creates a REST API client for browsers. Throws TypeError for an invalid host or an unknown option. */
 export const createClient = (options: BrowserClientOptions = {}): RestClient => {
-  refuseUnknown(options, CLIENT_OPTIONS)
+  rejectUnknown(options, CLIENT_OPTIONS)
   return createRestClient({ ...options, transport: options.transport ?? createFetchTransport() })
 }
 export type {

@@ -1,4 +1,4 @@
-/* The exports that the entry points for Node and for browsers have in common. */
+/* Exports shared by the Node and browser entry points. */
 export type { CallOptions, ReadOptions } from './exchange.ts'
 export { type Endpoint, parseHost } from './host.ts'
 export {

@@ -8,18 +8,18 @@ import type { Route } from '../contract/route.ts'
 import { ROUTES, type RouteName, type ValueOf } from '../contract/routes.ts'
 import { type Endpoint, endpointText } from './host.ts'
 import { jsonLines } from './lines.ts'
-import { answeredError, isTransportError, RestError } from './rest-error.ts'
+import { isTransportError, RestError, responseError } from './rest-error.ts'
 import type { Transport, TransportResponse } from './transport.ts'
 
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** Options of calls that one peer answers from its own pinset. */
+/** Options for calls that a peer serves from its local pinset. */
 export interface ReadOptions extends CallOptions {
-  /** If true, the answer has everything that any peer has acknowledged before. Go peers ignore this. */
+  /** If true, the response reflects every write that any peer acknowledged before the call. Go peers ignore this. */
   readonly consistent?: boolean
-  /** Called with the age of the answer, before its first value, and also for an error. Go peers do not tell it. */
+  /** Receives the staleness of the response, before its first value or its error. Go peers do not report it. */
   readonly onAge?: ((age: StateAge) => void) | undefined
 }
 
@@ -27,13 +27,13 @@ export interface Call extends CallOptions {
   readonly onAge?: ReadOptions['onAge']
   /** Values for the `:names` and the `*` of the route's path. */
   readonly params?: Readonly<Record<string, string>>
-  /** The query with its `?`. */
+  /** The query string, including the `?`. */
   readonly query?: string
   readonly body?: string | AsyncIterable<Uint8Array>
-  /** True if the answer has no end. Then it also has no time limit. */
+  /** True for a response that never ends, which is exempt from the timeout. */
   readonly isEndless?: boolean
-  /** True if the query must not be sent to older peers, which would ignore it. They do not answer with NDJSON. */
-  readonly mustBeLines?: boolean
+  /** Fail unless the response is NDJSON. This detects older peers, which silently ignore the query. */
+  readonly requiresNdjson?: boolean
   readonly headers?: Readonly<Record<string, string>>
 }
 
@@ -41,16 +41,16 @@ export interface ExchangeDeps {
   readonly endpoints: readonly [Endpoint, ...Endpoint[]]
   readonly transport: Transport
   readonly headers: Readonly<Record<string, string>>
-  /** Milliseconds for a whole request with its answer. 0 means no limit. */
+  /** Timeout for a request, including reading its response. 0 means no limit. */
   readonly timeoutMs: number
 }
 
-/** All parts are replaced in one step, because a value may contain `*`. Throws TypeError for an empty value. */
+/** Fills in the route's path, in one pass because a value may contain `*`. Throws TypeError for an empty value. */
 const pathOf = (route: Route, params: Readonly<Record<string, string>>): string =>
   route.path.replace(/:(\w+)|\*/g, (_, name?: string) => {
     if (name === undefined) return (params['*'] ?? '').split('/').map(encodeURIComponent).join('/')
     const value = params[name]
-    // It would be the path of another route, such as that of the whole list.
+    // An empty value would yield the path of another route, such as the one that lists all items.
     if (!value) throw new TypeError(`the ${name} of ${route.method} ${route.path} is empty`)
     return encodeURIComponent(value)
   })
@@ -62,24 +62,24 @@ const readAll = async (body: AsyncIterable<Uint8Array>): Promise<string> => {
   return text + decoder.decode()
 }
 
-const lost = (endpoint: Endpoint, err: unknown): RestError =>
+const transportError = (endpoint: Endpoint, err: unknown): RestError =>
   err instanceof RestError
     ? err
     : new RestError(0, `${endpointText(endpoint)}: ${textOf(err)}`, undefined, { cause: err })
 
 /**
- * The text of a network error. Node's error for a host with several addresses has no text. Its error for a server
- * without TLS is about a wrong version, which would be misleading.
+ * The message for a network error. Node's own is empty for a host with several addresses, and a misleading "wrong
+ * version number" for a server without TLS.
  */
 const textOf = (err: unknown): string => {
   if (err instanceof AggregateError) return err.errors.map(textOf).join('; ')
   if (err instanceof Error && /wrong version number/.test(err.message)) return 'the server does not speak https'
   if (err instanceof Error && err.cause instanceof Error && err.cause.name === 'TimeoutError')
-    return 'timeout: the answer took too long'
+    return 'timeout: the response took too long'
   return errorText(err)
 }
 
-/** A body that the timeout cuts off fails with a bare "aborted". This names the cause. */
+/** Attaches the timeout as the cause when it interrupts a body, which would otherwise fail with a bare "aborted". */
 async function* timed(body: AsyncIterable<Uint8Array>, timeout: AbortSignal): AsyncIterable<Uint8Array> {
   try {
     yield* body
@@ -88,7 +88,7 @@ async function* timed(body: AsyncIterable<Uint8Array>, timeout: AbortSignal): As
   }
 }
 
-/** Passes the content on. `failure` gives the error if reading it has failed. */
+/** Wraps an upload so that `failure` returns the error, if any, that reading it threw. */
 const watched = (content: AsyncIterable<Uint8Array>) => {
   let failure: unknown
   const body = async function* (): AsyncIterable<Uint8Array> {
@@ -102,10 +102,10 @@ const watched = (content: AsyncIterable<Uint8Array>) => {
   return { body: body(), failure: () => failure }
 }
 
-/** Sends calls to the first host that answers, and reads answers by the codec of their route. */
+/** Sends each call to the first reachable host, and decodes the response with the route's codec. */
 export class Exchange {
   readonly #deps: ExchangeDeps
-  /** The host that has answered last. It is tried first. */
+  /** Index of the host that responded last, which is tried first. */
   #current = 0
 
   constructor(deps: ExchangeDeps) {
@@ -114,49 +114,49 @@ export class Exchange {
 
   async one<N extends RouteName>(name: N, call: Call = {}): Promise<ValueOf<N>> {
     const { answer: kind } = ROUTES[name] satisfies Route
-    const { answer, endpoint } = await this.#send(name, call)
+    const { response, endpoint } = await this.#send(name, call)
     try {
-      const text = await readAll(answer.body)
-      // TypeScript does not infer that the codec of a route gives the value of that route.
+      const text = await readAll(response.body)
+      // TypeScript cannot infer that a route's codec returns that route's value type.
       const codec = 'codec' in kind ? (kind.codec as Codec<ValueOf<N>>) : undefined
       return codec === undefined ? (undefined as ValueOf<N>) : codec.decode(parseJson(text))
     } catch (err) {
-      throw lost(endpoint, err)
+      throw transportError(endpoint, err)
     }
   }
 
   /** Yields the items of a list. The request is sent when the iteration starts, and cancelled if it ends early. */
   async *stream<T>(name: RouteName, codec: Codec<T>, call: Call = {}): AsyncIterable<T> {
-    // With NDJSON, errors come in the body. Trailers cannot be read by all transports, and have no code. Go peers
-    // always use them.
+    // With NDJSON, errors arrive in the body. That beats trailers, which carry no error code and which some transports
+    // cannot read. Go peers always use trailers.
     const headers = { ...call.headers, accept: NDJSON }
-    const { answer, endpoint } = await this.#send(name, { ...call, headers })
-    if (call.mustBeLines && answer.status === 200 && answer.header('content-type') !== NDJSON) {
+    const { response, endpoint } = await this.#send(name, { ...call, headers })
+    if (call.requiresNdjson && response.status === 200 && response.header('content-type') !== NDJSON) {
       // Leaving the loop cancels the request.
-      for await (const _ of answer.body) break
-      throw new RestError(501, `${endpointText(endpoint)} does not know how to select pins: it would list all`)
+      for await (const _ of response.body) break
+      throw new RestError(501, `${endpointText(endpoint)} does not support selecting pins, and would list all of them`)
     }
     try {
-      for await (const batch of jsonLines(answer.body))
+      for await (const batch of jsonLines(response.body))
         for (const json of batch) {
           const error = decodeInBandError(json)
           if (error !== undefined) throw new RestError(error.status, error.message, error.code)
           yield codec.decode(json)
         }
     } catch (err) {
-      throw lost(endpoint, err)
+      throw transportError(endpoint, err)
     }
-    const errors = answer.trailer('x-stream-error').filter((text) => text !== '')
+    const errors = response.trailer('x-stream-error').filter((text) => text !== '')
     if (errors.length > 0) throw new RestError(500, errors.join('; '))
   }
 
-  /** Yields the bytes of a text as they come. Throws if it is cut off. */
+  /** Yields the bytes of a text response as they arrive. Throws if the response is truncated. */
   async *text(name: RouteName, call: Call = {}): AsyncIterable<Uint8Array> {
-    const { answer, endpoint } = await this.#send(name, call)
+    const { response, endpoint } = await this.#send(name, call)
     try {
-      yield* answer.body
+      yield* response.body
     } catch (err) {
-      throw lost(endpoint, err)
+      throw transportError(endpoint, err)
     }
   }
 
@@ -173,36 +173,36 @@ export class Exchange {
     for await (const lines of this.uploaded('add', listed, call)) yield* lines
   }
 
-  /** Yields the items of a list that answers an upload. */
+  /** Sends an upload and yields the items of the response. */
   async *uploaded<T>(
     name: RouteName,
     codec: Codec<T>,
     call: Call & { body: AsyncIterable<Uint8Array> },
   ): AsyncIterable<T> {
-    // The upload can be read only once, and not be sent again to another host. So first find a host that answers.
+    // An upload can only be read once, so it cannot fail over to another host. Find a reachable host first.
     if (this.#deps.endpoints.length > 1) await this.one('version', { signal: call.signal })
     const upload = watched(call.body)
     try {
       yield* this.stream(name, codec, { ...call, body: upload.body })
     } catch (err) {
-      // If the source could not be read, its error is the real cause, and not the broken connection.
+      // If reading the source failed, that is the root cause, not the broken connection.
       throw upload.failure() ?? err
     }
   }
 
-  async #send(name: RouteName, call: Call): Promise<{ answer: TransportResponse; endpoint: Endpoint }> {
+  async #send(name: RouteName, call: Call): Promise<{ response: TransportResponse; endpoint: Endpoint }> {
     const { endpoints } = this.#deps
-    // A stream can be read only once, so that it cannot be sent to another host.
-    const tries = call.body === undefined || typeof call.body === 'string' ? endpoints.length : 1
+    // A stream can only be read once, so it cannot be retried on another host.
+    const maxAttempts = call.body === undefined || typeof call.body === 'string' ? endpoints.length : 1
     for (let i = 0; ; i++) {
       const index = (this.#current + i) % endpoints.length
       const endpoint = endpoints[index] ?? endpoints[0]
       try {
-        const answer = await this.#try(endpoint, ROUTES[name], call)
+        const response = await this.#try(endpoint, ROUTES[name], call)
         this.#current = index
-        return { answer, endpoint }
+        return { response, endpoint }
       } catch (err) {
-        if (!isTransportError(err) || i + 1 >= tries || call.signal?.aborted) throw err
+        if (!isTransportError(err) || i + 1 >= maxAttempts || call.signal?.aborted) throw err
       }
     }
   }
@@ -211,23 +211,24 @@ export class Exchange {
     const { transport, headers, timeoutMs } = this.#deps
     const { params = {}, query = '', body, signal } = call
     const timeout = timeoutMs > 0 && !call.isEndless ? AbortSignal.timeout(timeoutMs) : undefined
-    const limits = [signal, timeout].filter((limit) => limit !== undefined)
+    const signals = [signal, timeout].filter((limit) => limit !== undefined)
     try {
-      const answer = await transport({
+      const response = await transport({
         endpoint,
         method: route.method,
         path: pathOf(route, params) + query,
         headers: { ...headers, ...call.headers },
         ...(body === undefined ? {} : { body }),
-        signal: limits.length > 1 ? AbortSignal.any(limits) : limits[0],
+        signal: signals.length > 1 ? AbortSignal.any(signals) : signals[0],
       })
-      const age = call.onAge === undefined ? undefined : parseAge(answer.header)
+      const age = call.onAge === undefined ? undefined : parseAge(response.header)
       if (age !== undefined) call.onAge?.(age)
       const expected = route.answer.kind === 'one' && route.answer.status !== undefined ? [200, 503] : [200, 202, 204]
-      if (expected.includes(answer.status)) return timeout ? { ...answer, body: timed(answer.body, timeout) } : answer
-      throw answeredError(answer.status, await readAll(answer.body), answer.header('x-cluster-error'))
+      if (expected.includes(response.status))
+        return timeout ? { ...response, body: timed(response.body, timeout) } : response
+      throw responseError(response.status, await readAll(response.body), response.header('x-cluster-error'))
     } catch (err) {
-      throw lost(endpoint, err)
+      throw transportError(endpoint, err)
     }
   }
 }

@@ -21,37 +21,37 @@ const collect = async (body: AsyncIterable<Uint8Array>): Promise<Blob> => {
 }
 
 /**
- * The error of a request without an answer. A browser does not say whether the peer is unreachable, or does not allow
- * the page to read the answer. A `no-cors` request tells the two apart.
+ * Explains a failed fetch. Browsers report an unreachable peer and a CORS rejection with the same error, so a `no-cors`
+ * probe is used to distinguish them.
  */
-const reasonOf = async (err: unknown, place: string): Promise<unknown> => {
+const explainFetchError = async (err: unknown, baseUrl: string): Promise<unknown> => {
   const { location } = globalThis as { location?: { readonly origin: string } }
   if (location === undefined || !(err instanceof TypeError)) return err
-  const isThere = await fetch(`${place}/version`, { mode: 'no-cors' }).then(
+  const isReachable = await fetch(`${baseUrl}/version`, { mode: 'no-cors' }).then(
     () => true,
     () => false,
   )
-  if (!isThere) return err
-  const settings = 'cors_allowed_origins, cors_allowed_methods and cors_allowed_headers of its api.restapi'
-  return new TypeError(`CORS: the peer does not allow this to pages of ${location.origin}, see ${settings}`, {
+  if (!isReachable) return err
+  const settings = 'cors_allowed_origins, cors_allowed_methods and cors_allowed_headers in its api.restapi section'
+  return new TypeError(`CORS: the peer does not allow this request from origin ${location.origin}; see ${settings}`, {
     cause: err,
   })
 }
 
 /**
- * Sends requests with `fetch`, for browsers. `fetch` does not give trailers, so that an error of a Go peer at the end
- * of a list is not noticed. An upload is read completely before it is sent.
+ * A `fetch` transport for browsers. `fetch` does not expose trailers, so an error that a Go peer reports at the end of
+ * a list goes unnoticed. Uploads are buffered in full before they are sent.
  */
 export const createFetchTransport =
   (): Transport =>
   async ({ endpoint, method, path, headers, body, signal }): Promise<TransportResponse> => {
     const { protocol, hostname, port, base, libp2p } = endpoint
-    if (libp2p !== undefined) throw new TypeError(`${libp2p}: a browser has no libp2p to ask with`)
+    if (libp2p !== undefined) throw new TypeError(`${libp2p}: libp2p addresses are not supported in browsers`)
     const payload = body === undefined || typeof body === 'string' ? body : await collect(body)
-    const place = `${protocol}//${hostname}:${port}${base}`
+    const baseUrl = `${protocol}//${hostname}:${port}${base}`
     const request = { method, headers, body: payload ?? null, signal: signal ?? null }
-    const res = await fetch(place + path, request).catch(async (err: unknown) => {
-      throw await reasonOf(err, place)
+    const res = await fetch(baseUrl + path, request).catch(async (err: unknown) => {
+      throw await explainFetchError(err, baseUrl)
     })
     return {
       status: res.status,

@@ -10,30 +10,30 @@ import type {
 import { encodeBulkChange, encodeBulkEnd } from '../contract/history-json.ts'
 import { NDJSON } from '../contract/in-band-error.ts'
 import { ROUTES } from '../contract/routes.ts'
+import { coalesced } from './coalesce.ts'
 import type { CallOptions, Exchange } from './exchange.ts'
-import { joined } from './joined.ts'
 import { type Entry, queryText } from './to-query.ts'
 
 type Changes = Iterable<BulkChange> | AsyncIterable<BulkChange>
 
-/** Bulk changes, and the history of unpins and overwrites. A Go peer and an older release answer 404. */
+/** Bulk changes, and the history of unpins and overwrites. Go peers and older releases respond with 404. */
 export interface HistoryCalls {
   /**
-   * Applies changes as one operation, and yields each step. Nothing changes unless `changes` ends without an error, and
-   * every change is valid. Pins come first; if one fails, nothing is unpinned. A failed step has an `error`, and does
-   * not throw. `command` labels the operation in the history.
+   * Applies changes as one operation, and yields each step. Nothing changes unless `changes` completes without an error
+   * and every change is valid. Pins are applied first; if one fails, nothing is unpinned. A failed step is yielded with
+   * an `error` rather than thrown. `command` labels the operation in the history.
    */
   bulk(
     changes: Changes,
     options?: { readonly command?: string } & BulkOptions & CallOptions,
   ): AsyncIterable<RestoredPin>
-  /** The pins that were unpinned or overwritten, as they were before. Newest first. */
+  /** The previous versions of unpinned and overwritten pins, newest first. */
   history(options?: HistoryFilter & CallOptions): AsyncIterable<HistoryEntry>
   /** The newest `limit` operations (100 by default), newest first. */
   operations(options?: { readonly limit?: number } & CallOptions): AsyncIterable<OperationSummary>
-  /** Brings back the pins that an operation unpinned or overwrote, and yields each step. Removes nothing. */
+  /** Restores the pins that an operation unpinned or overwrote, and yields each step. Never removes a pin. */
   undo(operation: string, options?: { readonly isDryRun?: boolean } & CallOptions): AsyncIterable<RestoredPin>
-  /** Ends the grace period of one operation, or of all. A peer with an `error` still holds the content. */
+  /** Ends the grace period of one operation, or of all. A peer whose result has an `error` still holds the content. */
   purge(options?: { readonly operation?: string | undefined } & CallOptions): Promise<readonly Purged[]>
 }
 
@@ -57,7 +57,7 @@ export const historyCalls = (exchange: Exchange): HistoryCalls => ({
   bulk: (changes, o = {}) =>
     exchange.uploaded('bulk', ROUTES.bulk.answer.codec, {
       signal: o.signal,
-      body: joined(bulkLines(changes)),
+      body: coalesced(bulkLines(changes)),
       headers: { 'content-type': NDJSON },
       query: queryText([['command', o.command], ...bulkEntries(o)]),
     }),

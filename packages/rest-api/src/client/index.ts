@@ -1,4 +1,4 @@
-import { refuseUnknown } from './known-options.ts'
+import { rejectUnknown } from './known-options.ts'
 import { createNodeTransport, type NodeTransportOptions } from './node-transport.ts'
 import { CLIENT_OPTIONS, type ClientOptions, createRestClient, type RestClient } from './rest-client.ts'
 
@@ -15,9 +15,9 @@ const OPTIONS = {
   openLibp2p: true,
 } as const satisfies Record<keyof NodeClientOptions, true>
 
-/** A client of the REST API for Node. Throws TypeError if the host is not valid, or an option does not exist. */
+/** Creates a REST API client for Node. Throws TypeError for an invalid host or an unknown option. */
 export const createClient = (options: NodeClientOptions = {}): RestClient => {
-  refuseUnknown(options, OPTIONS)
+  rejectUnknown(options, OPTIONS)
   return createRestClient({ ...options, transport: options.transport ?? createNodeTransport(options) })
 }
 export type {

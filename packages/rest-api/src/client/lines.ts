@@ -1,9 +1,9 @@
 import { parseJson } from '../contract/json-values.ts'
 
-/** Bytes. No cluster peer sends a longer line. */
+/** Maximum line length. No cluster peer sends a longer line. */
 const MAX_LINE = 16 * 1024 * 1024
 
-/** Reads JSON values, one in each line. Yields those that have arrived together. Throws SyntaxError. */
+/** Parses newline-delimited JSON. Values that arrived together are yielded as one batch. Throws SyntaxError. */
 export async function* jsonLines(body: AsyncIterable<Uint8Array>): AsyncIterable<readonly unknown[]> {
   const decoder = new TextDecoder()
   let rest = ''
@@ -11,7 +11,7 @@ export async function* jsonLines(body: AsyncIterable<Uint8Array>): AsyncIterable
     const text = rest + decoder.decode(chunk, { stream: true })
     const end = text.lastIndexOf('\n')
     rest = text.slice(end + 1)
-    if (rest.length > MAX_LINE) throw new SyntaxError('a line of the answer is too long')
+    if (rest.length > MAX_LINE) throw new SyntaxError('a line of the response is too long')
     if (end >= 0) yield parseLines(text.slice(0, end))
   }
   if (rest.trim() !== '') yield [parseJson(rest)]

@@ -1,5 +1,5 @@
 import type { AddSource } from '@cluster/interface'
-import { joined } from './joined.ts'
+import { coalesced } from './coalesce.ts'
 
 const TYPES = {
   file: 'application/octet-stream',
@@ -15,13 +15,13 @@ async function* contentOf(source: AddSource): AsyncIterable<Uint8Array> {
 }
 
 /**
- * A multipart body of files, folders and links in their order, as Kubo's and Go's clients send it
+ * Encodes files, directories and symlinks, in order, as a multipart body in the format of Kubo's and Go's clients
  * (docs/go/rest.md#parts-of-an-upload).
  */
 export const multipartBody = (
   sources: AsyncIterable<AddSource> | Iterable<AddSource>,
   boundary: string,
-): AsyncIterable<Uint8Array> => joined(parts(sources, boundary))
+): AsyncIterable<Uint8Array> => coalesced(parts(sources, boundary))
 
 async function* parts(
   sources: AsyncIterable<AddSource> | Iterable<AddSource>,

@@ -7,16 +7,16 @@ import type { Transport, TransportRequest, TransportResponse } from './transport
 export interface NodeTransportOptions {
   /** If false, any certificate is accepted. */
   readonly verifyTls?: boolean
-  /** How many idle connections to each host are kept for later requests. */
+  /** Maximum idle keep-alive connections per host. */
   readonly idleConnections?: number
-  /** Opens a stream of `/libp2p-http` to a multiaddress, as the dialer of `@cluster/rest-api/libp2p` does. */
+  /** Opens a `/libp2p-http` stream to a multiaddress, like the dialer of `@cluster/rest-api/libp2p`. */
   readonly openLibp2p?: ((address: string, options: { signal?: AbortSignal }) => Promise<Duplex>) | undefined
 }
 
 const pairsOf = (raw: readonly string[], name: string): readonly string[] =>
   raw.flatMap((value, i) => (i % 2 === 1 && raw[i - 1]?.toLowerCase() === name ? [value] : []))
 
-const answerOf = (res: IncomingMessage): TransportResponse => ({
+const responseOf = (res: IncomingMessage): TransportResponse => ({
   status: res.statusCode ?? 0,
   header: (name) => {
     const value = res.headers[name]
@@ -27,8 +27,8 @@ const answerOf = (res: IncomingMessage): TransportResponse => ({
 })
 
 /**
- * Sends a body. It asks for the next piece when the last one has left this process, so that a source can read each piece
- * into the same buffer. For a large file, new buffers would take more time than all else.
+ * Sends a body, pulling the next chunk only after the previous one has been flushed, so that the source can reuse one
+ * buffer. For a large file, allocating new buffers would dominate the cost.
  */
 async function sendBody(req: ClientRequest, body: AsyncIterable<Uint8Array>): Promise<void> {
   let isClosed = false
@@ -37,27 +37,27 @@ async function sendBody(req: ClientRequest, body: AsyncIterable<Uint8Array>): Pr
     isClosed = true
     wake()
   })
-  // The source may take longer for its first piece than the server waits for the headers.
+  // The first chunk may take longer than the server's header timeout.
   req.flushHeaders()
-  for await (const piece of body) {
+  for await (const chunk of body) {
     if (isClosed) return
     await new Promise<void>((resolve) => {
       wake = resolve
-      req.write(piece, () => resolve())
+      req.write(chunk, () => resolve())
     })
   }
   req.end()
 }
 
-/** For streams that do not say when they have sent something. */
+/** Copies each chunk, for streams that do not signal when a write has been flushed. */
 async function* copied(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-  for await (const piece of body) yield new Uint8Array(piece)
+  for await (const chunk of body) yield new Uint8Array(chunk)
 }
 
-/** TLS is only loaded if needed, since this takes longer than a request without it. */
+/** TLS is loaded lazily, because loading it takes longer than a plain HTTP request. */
 const loadHttps = () => process.getBuiltinModule('node:https')
 
-/** Sends requests with node:http. It loads in a few milliseconds, and gives trailers. */
+/** A transport based on node:http, which loads in a few milliseconds and exposes trailers. */
 export const createNodeTransport = ({
   verifyTls = true,
   idleConnections = 16,
@@ -73,35 +73,35 @@ export const createNodeTransport = ({
     tlsAgent ??= new https.Agent({ ...agentOptions, rejectUnauthorized: verifyTls })
     return https.request({ ...options, agent: tlsAgent })
   }
-  const placeOf = async (
+  const targetOf = async (
     { hostname, port, socketPath, libp2p }: Endpoint,
     signal: AbortSignal | undefined,
   ): Promise<RequestOptions> => {
     if (socketPath !== undefined) return { socketPath, setHost: false, headers: { host: 'unix' } }
     if (libp2p === undefined) return { hostname: hostname.replace(/^\[|\]$/g, ''), port }
-    if (openLibp2p === undefined) throw new TypeError(`${libp2p}: this client has no libp2p`)
+    if (openLibp2p === undefined) throw new TypeError(`${libp2p}: libp2p addresses need the openLibp2p option`)
     const stream = await openLibp2p(libp2p, signal ? { signal } : {})
     return { createConnection: () => stream, setHost: false, headers: { host: hostname } }
   }
   return async ({ endpoint, method, path, headers, body, signal }: TransportRequest) => {
-    const place = await placeOf(endpoint, signal)
+    const target = await targetOf(endpoint, signal)
     return new Promise((resolve, reject) => {
       const options = {
         method,
         path: endpoint.base + path,
-        ...place,
-        headers: { ...headers, ...place.headers },
+        ...target,
+        headers: { ...headers, ...target.headers },
         ...(signal ? { signal } : {}),
       }
       const req = start(endpoint.protocol === 'https:', options)
-      req.once('response', (res) => resolve(answerOf(res)))
-      // There may be several errors for one connection. Only the first one matters.
+      req.once('response', (res) => resolve(responseOf(res)))
+      // One connection can emit several errors. Only the first matters.
       req.on('error', reject)
       if (body === undefined || typeof body === 'string') req.end(body)
       else {
-        const pieces = place.createConnection === undefined ? body : copied(body)
-        // If the answer comes before the whole body was sent, an error of the body does not matter any more.
-        sendBody(req, pieces).catch((err: unknown) => {
+        const chunks = target.createConnection === undefined ? body : copied(body)
+        // If the response arrives before the whole body is sent, a later body error is ignored.
+        sendBody(req, chunks).catch((err: unknown) => {
           reject(err)
           req.destroy()
         })

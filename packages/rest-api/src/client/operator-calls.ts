@@ -6,29 +6,30 @@ import { bulkEntries, historyCalls } from './history-calls.ts'
 import { RestError } from './rest-error.ts'
 import { queryText } from './to-query.ts'
 
-/** What operators ask for. A Go peer answers 404. */
+/** Backup, restore and configuration reload. Go peers respond with 404. */
 export interface OperatorCalls {
   /**
-   * The bytes of a file with the pinset as it was after one log entry. The last line has a checksum: a file without it is
-   * not complete.
+   * Streams a backup: the pinset as of one log entry. The last line carries a checksum; a file without it is
+   * incomplete.
    */
   backup(options?: CallOptions): AsyncIterable<Uint8Array>
   /**
-   * Makes the pinset what a backup says, and yields each difference. What is not in it stays, unless `removesOthers`.
-   * With `maxRemovals` or a replication factor, it fails with 501 on an older release, which would ignore them.
+   * Restores the pinset from a backup, and yields each difference. Pins that are not in the backup stay, unless
+   * `removesOthers` is set. With `maxRemovals` or a replication factor, fails with 501 on older releases, which would
+   * ignore them.
    */
   restore(backup: AsyncIterable<Uint8Array>, options?: RestoreOptions & CallOptions): AsyncIterable<RestoredPin>
-  /** Lets the peer read its service.json again. */
+  /** Makes the peer reload its service.json. */
   reloadConfig(options?: CallOptions): Promise<ConfigReload>
 }
 
-/** A release without the history would ignore the limits of a restore, which came with it. */
-async function refuseOlderPeer(exchange: Exchange, options: CallOptions): Promise<void> {
+/** Restore limits were released together with the history, so a peer without the history would ignore them. */
+async function rejectOlderPeer(exchange: Exchange, options: CallOptions): Promise<void> {
   try {
     for await (const _ of historyCalls(exchange).operations({ ...options, limit: 1 }));
   } catch (err) {
     if (!(err instanceof RestError) || err.status !== 404) throw err
-    const why = 'the contacted peer cannot limit the removals or replace the replication factors of a restore'
+    const why = 'the contacted peer cannot limit removals or override replication factors in a restore'
     throw new RestError(501, `${why}: it is a Go peer or an older release. Upgrade it`, undefined, { cause: err })
   }
 }
@@ -37,7 +38,7 @@ export const operatorCalls = (exchange: Exchange): OperatorCalls => ({
   backup: (o) => exchange.text('backup', o),
   async *restore(body, o = {}) {
     const { signal, maxRemovals, replicationMin, replicationMax } = o
-    if ((maxRemovals ?? replicationMin ?? replicationMax) !== undefined) await refuseOlderPeer(exchange, { signal })
+    if ((maxRemovals ?? replicationMin ?? replicationMax) !== undefined) await rejectOlderPeer(exchange, { signal })
     yield* exchange.uploaded('restore', ROUTES.restore.answer.codec, {
       signal,
       body,

@@ -44,12 +44,12 @@ import type { Transport } from './transport.ts'
 export type Credentials = { readonly user: string; readonly password: string } | { readonly token: string }
 
 export interface ClientOptions {
-  /** URL, multiaddress or `host:port`. If there are several, the next one is tried when one does not answer. */
+  /** URL, multiaddress or `host:port`. With several, the client fails over to the next when one is unreachable. */
   readonly host?: string | readonly string[]
   /** Use https for hosts given as multiaddress. */
   readonly tls?: boolean
   readonly auth?: Credentials
-  /** Milliseconds for a whole request with its answer. The default is 0, which means no limit. */
+  /** Timeout for a request, including reading its response. The default is 0, which means no limit. */
   readonly timeoutMs?: number
   readonly transport: Transport
 }
@@ -63,7 +63,7 @@ export const CLIENT_OPTIONS = {
 } as const satisfies Record<keyof ClientOptions, true>
 
 export interface LocalOptions extends CallOptions {
-  /** Only the status on the contacted peer. */
+  /** Limits the call to the contacted peer. */
   readonly local?: boolean
 }
 
@@ -72,19 +72,19 @@ export interface StatusOptions extends ReadOptions, LocalOptions {}
 export interface StatusSelection extends StatusOptions, SelectionOptions {
   /** Only pins with fewer confirmed replicas than required. */
   readonly isUnderReplicated?: boolean
-  /** Only pins without any confirmed replica. A peer without `replicaHealth` lists the under-replicated ones instead. */
+  /** Only pins without any confirmed replica. Older peers, without `replicaHealth`, list all under-replicated pins. */
   readonly isUnavailable?: boolean
   /** @deprecated Use `isUnderReplicated`. */
   readonly isScarce?: boolean
 }
 
-/** Selects pins of a list. Go peers do not support this: then the call fails before the first item. */
+/** Filters and pagination for lists. Go peers do not support them: the call fails before the first item. */
 export interface SelectionOptions {
   readonly limit?: number
-  /** The CID of the last item of the page before. The last page has fewer than `limit` items. */
+  /** The CID of the last item on the previous page. The last page has fewer than `limit` items. */
   readonly cursor?: CidText
   readonly name?: string
-  /** In the name, the CID or the metadata. Its case does not matter. */
+  /** Case-insensitive substring of the name, the CID or the metadata. */
   readonly search?: string
   /** Allocated to this peer. */
   readonly holder?: PeerId
@@ -96,15 +96,15 @@ export interface SelectionOptions {
 }
 
 export interface PinSelection extends ReadOptions, SelectionOptions {
-  /** How many pins to skip before the selection applies. This is fast. */
+  /** Number of pins to skip before the filters apply. Skipping is cheap. */
   readonly skip?: number
-  /** The newest first. It needs a limit. For the next page, `cursor` and `before` are CID and time of the last pin. */
+  /** Requires `limit`. For the next page, set `cursor` and `before` to the CID and timestamp of the last pin. */
   readonly isNewestFirst?: boolean
-  /** They expire at this time or earlier. */
+  /** Only pins that expire at or before this time. */
   readonly expiresBefore?: UnixNanos
 }
 
-/** All routes of the REST API. Errors are RestError. The request for a list is sent when its iteration starts. */
+/** All routes of the REST API. Calls throw RestError. The request for a list is sent when iteration starts. */
 export interface RestClient extends OperatorCalls, AdminCalls, HistoryCalls {
   id(options?: CallOptions): Promise<PeerInfo>
   version(options?: CallOptions): Promise<string>
@@ -115,18 +115,18 @@ export interface RestClient extends OperatorCalls, AdminCalls, HistoryCalls {
     add?: Partial<AddOptions>,
     options?: CallOptions,
   ): AsyncIterable<AddedOutput>
-  /** `fileName` is the name in the answer. By default it is the name of the pin. */
+  /** `fileName` is the name reported in the response. It defaults to the name of the pin. */
   addCar(
     car: AsyncIterable<Uint8Array>,
     add?: Partial<AddOptions>,
     options?: CallOptions & { readonly fileName?: string },
   ): AsyncIterable<AddedOutput>
-  /** `filter` is a sum of PinType bits. */
+  /** `filter` is a bitmask of PinType values. */
   allocations(filter: number, options?: PinSelection): AsyncIterable<SizedPin>
   /**
-   * Yields changes of the pinset as they happen, without an end. `since` is the index of the last known change; without
-   * it, only new changes come. The change `replaced` means that the peer does not have all changes since then: read the
-   * whole pinset again. If the connection breaks, continue with the last index, on any peer.
+   * Yields changes of the pinset as they happen, indefinitely. `since` is the index of the last change seen; without
+   * it, only new changes are yielded. A `replaced` change means that the peer no longer has all changes since that
+   * index: re-read the whole pinset. If the connection drops, resume from the last index on any peer.
    */
   changes(options?: ReadOptions & { since?: number }): AsyncIterable<StateChange>
   allocation(cid: CidText, options?: ReadOptions): Promise<SizedPin>
@@ -138,46 +138,46 @@ export interface RestClient extends OperatorCalls, AdminCalls, HistoryCalls {
   pin(cid: CidText, pin?: Partial<PinOptions>, options?: CallOptions): Promise<Pin>
   /** `path` is `/ipfs/…`, `/ipns/…` or `/ipld/…`. */
   pinPath(path: string, pin?: Partial<PinOptions>, options?: CallOptions): Promise<Pin>
-  /** Gives the result that `pin` would have, with the allocations, but changes nothing. A Go peer answers 404. */
+  /** Returns what `pin` would return, including allocations, but changes nothing. Go peers respond with 404. */
   pinDryRun(cid: CidText, pin?: Partial<PinOptions>, options?: ReadOptions): Promise<Pin>
   pinPathDryRun(path: string, pin?: Partial<PinOptions>, options?: ReadOptions): Promise<Pin>
-  /** Explains the status of a pin on each peer, and says what to do. */
+  /** Explains the status of a pin on each peer, and suggests a fix. */
   explain(cid: CidText, options?: ReadOptions): Promise<PinExplanation>
   /**
-   * Compares the pinset with the pins in the IPFS daemon of each peer. Missing and damaged blocks are fetched from
-   * other peers. Yields one item for each peer, when it has finished.
+   * Compares the pinset with the pins in each peer's IPFS daemon. Missing and corrupt blocks are fetched from other
+   * peers. Yields one item per peer, as it finishes.
    */
   verify(options?: VerifyOptions & CallOptions): AsyncIterable<PinsetCheck>
   unpin(cid: CidText, options?: CallOptions): Promise<Pin>
   unpinPath(path: string, options?: CallOptions): Promise<Pin>
-  /** What the folder at an IPFS path has. Of a file, the file alone. A Go peer answers 404. */
+  /** Lists the directory at an IPFS path. For a file, yields just that file. Go peers respond with 404. */
   folder(path: string, options?: CallOptions): AsyncIterable<ContentEntry>
   repoGc(options?: LocalOptions): Promise<readonly RepoGc[]>
   graph(options?: CallOptions): Promise<ConnectGraph>
   alerts(options?: CallOptions): Promise<readonly Alert[]>
   bandwidth(options?: CallOptions): Promise<ReadonlyMap<string, Bandwidth>>
   metrics(name: string, options?: CallOptions): Promise<readonly Metric[]>
-  /** How a metric that is a number changed on each peer. A Go peer answers 404. */
+  /** The time series of a numeric metric on each peer. Go peers respond with 404. */
   metricHistory(name: string, options?: CallOptions): Promise<readonly MetricHistory[]>
-  /** How each peer is, and how many pins there are. It reads no pins. A Go peer answers 404. */
+  /** The health of each peer and the pin counts, without scanning the pinset. Go peers respond with 404. */
   overview(options?: CallOptions): Promise<ClusterOverview>
-  /** The latest lines of the log of a peer. None if it does not show them. A Go peer answers 404. */
+  /** A peer's most recent log lines. Empty if the peer does not expose its log. Go peers respond with 404. */
   peerLog(peer: PeerId, options?: CallOptions): Promise<readonly string[]>
-  /** What a peer runs with, without secrets. A Go peer answers 404. */
+  /** A peer's effective configuration, without secrets. Go peers respond with 404. */
   peerConfig(peer: PeerId, options?: CallOptions): Promise<readonly ConfigValue[]>
-  /** Has a browser send a cookie in place of `auth` from now on. */
+  /** Sets a session cookie, which a browser then sends in place of `auth`. */
   login(options?: CallOptions): Promise<void>
   logout(options?: CallOptions): Promise<void>
   metricNames(options?: CallOptions): Promise<readonly string[]>
   token(options?: CallOptions): Promise<string>
   health(options?: CallOptions): Promise<void>
-  /** This works also while the peer is not ready. */
+  /** Resolves with the status even if the peer is not ready. */
   ready(options?: CallOptions): Promise<PeerStatus>
-  /** From which level on this peer writes log lines, such as `info,pintracker:debug`. A Go peer answers 404. */
+  /** This peer's log levels, such as `info,pintracker:debug`. Go peers respond with 404. */
   logLevels(options?: CallOptions): Promise<string>
-  /** Changes the levels that the text names, until the next start. Gives all. */
+  /** Changes the given log levels until the next restart. Returns all levels. */
   setLogLevels(levels: string, options?: CallOptions): Promise<string>
-  /** The OpenAPI document of the peer that answers. */
+  /** The OpenAPI document of the contacted peer. */
   openapi(options?: CallOptions): Promise<unknown>
 }
 
@@ -196,8 +196,8 @@ const endpointsOf = ({ host = DEFAULT_HOST, tls }: ClientOptions): readonly [End
 }
 
 /**
- * The parts of an IPFS path for the route. The path is cleaned, since peers redirect others, such as those with a slash
- * at the end.
+ * Splits an IPFS path into route parameters. The path is normalized first, because peers would otherwise redirect, for
+ * example on a trailing slash.
  */
 const pathParams = (path: string): Record<string, string> => {
   const [, namespace = '', ...rest] = cleanPath(path).split('/')
@@ -220,7 +220,7 @@ const selectionEntries = (o: SelectionOptions): readonly Entry[] => [
 ]
 const statusEntries = (o: StatusOptions): readonly Entry[] => [['local', o.local || undefined], ...readEntries(o)]
 
-/** `scarce` is sent with both filters: an older peer ignores the new names, and would list every pin. */
+/** `scarce` accompanies both filters, because older peers ignore the new names and would list every pin. */
 const replicaEntries = ({ isUnderReplicated, isUnavailable, isScarce }: StatusSelection): readonly Entry[] => [
   ['under-replicated', isUnderReplicated || undefined],
   ['unavailable', isUnavailable || undefined],
@@ -231,7 +231,7 @@ const selectionCall = (o: SelectionOptions, entries: readonly Entry[], filters: 
   const selection = [...selectionEntries(o), ...filters]
   return {
     query: queryText([...entries, ...selection]),
-    mustBeLines: selection.some(([, value]) => value !== undefined),
+    requiresNdjson: selection.some(([, value]) => value !== undefined),
   }
 }
 
@@ -241,7 +241,7 @@ const multipart = (sources: AsyncIterable<AddSource> | Iterable<AddSource>) => {
   return { headers, body: multipartBody(sources, boundary) }
 }
 
-/** Creates a client with any transport. Throws TypeError if the host is not valid. */
+/** Creates a client with the given transport. Throws TypeError for an invalid host. */
 export const createRestClient = (options: ClientOptions): RestClient => {
   const exchange = new Exchange({
     endpoints: endpointsOf(options),

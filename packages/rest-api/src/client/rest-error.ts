@@ -1,11 +1,11 @@
 import type { ErrorCode } from '@cluster/interface'
 
-/** A request has failed: there was an answer with an error, a list broke off, or there was no answer. */
+/** A failed request: an error response, an interrupted list, or no response at all. */
 export class RestError extends Error {
   override readonly name = 'RestError'
-  /** The HTTP status. It is 500 for an error at the end of a list, and 0 if there was no answer. */
+  /** The HTTP status. 500 for an error at the end of a list, 0 if there was no response. */
   readonly status: number
-  /** The code of the error in `@cluster/interface`, if the server sends it. Compare this, never the text. */
+  /** The error code from `@cluster/interface`, if the server sent one. Match on this, never on the message. */
   readonly code: ErrorCode | undefined
 
   constructor(status: number, message: string, code?: ErrorCode, options?: ErrorOptions) {
@@ -16,8 +16,8 @@ export class RestError extends Error {
 }
 
 /**
- * Whether there was no answer: the host is down, the connection broke, or the time was over. Then another host can be
- * tried.
+ * Whether the request got no response: the host is down, the connection dropped, or the request timed out. Such a
+ * request can be retried on another host.
  */
 export const isTransportError = (err: unknown): err is RestError => err instanceof RestError && err.status === 0
 
@@ -40,10 +40,10 @@ const messageOf = (body: string): string => {
   return body.trim()
 }
 
-/** The error for an answer with status 400 or more. */
-export const answeredError = (status: number, body: string, code: string | undefined): RestError => {
+/** Builds the error for a response with status 400 or above. */
+export const responseError = (status: number, body: string, code: string | undefined): RestError => {
   const message = messageOf(body) || `HTTP status ${status}`
-  // The header has a code. It may be unknown here if the peer has a newer version.
+  // The code comes from a header. A newer peer may send one that this client does not know.
   const known = (code as ErrorCode | undefined) ?? (message === NOT_PINNED ? 'PIN_NOT_FOUND' : CODE_OF_STATUS[status])
   return new RestError(status, message, known)
 }

@@ -1,10 +1,10 @@
 import type { AddOptions, PinOptions } from '@cluster/interface'
 import { formatTime } from '@cluster/interface'
-import { refuseUnknownPinOptions } from './known-options.ts'
+import { rejectUnknownPinOptions } from './known-options.ts'
 
 export type Entry = readonly [string, string | number | bigint | boolean | undefined]
 
-/** Writes a query of all values that are set. Empty if none is. */
+/** Builds a query string from the values that are set. Empty if there are none. */
 export const queryText = (entries: readonly Entry[]): string => {
   const pairs = entries
     // An empty value means the default, except for metadata, which may be empty.
@@ -46,13 +46,13 @@ const addEntries = (options: Partial<AddOptions>): readonly Entry[] => [
   ['size-hint', options.sizeHint],
 ]
 
-/** The options of a pin as parameters. The server has defaults for all others. Throws TypeError for unknown options. */
+/** Converts pin options to query parameters. Unset ones get server defaults. Throws TypeError for unknown options. */
 export function pinOptionEntries(options: Partial<PinOptions>): readonly Entry[] {
-  refuseUnknownPinOptions(options, 'pin')
+  rejectUnknownPinOptions(options, 'pin')
   return pinEntries(options)
 }
 
 export function addOptionEntries(options: Partial<AddOptions>): readonly Entry[] {
-  refuseUnknownPinOptions(options, 'add')
+  rejectUnknownPinOptions(options, 'add')
   return addEntries(options)
 }

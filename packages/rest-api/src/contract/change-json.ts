@@ -23,7 +23,7 @@ export const stateChange: Codec<StateChange> = {
     const o = asObject(json)
     const index = asNumber(o.index)
     if (o.type === 'pin') return { type: 'pin', index, pin: storedPin.decode(o.pin) }
-    // An unknown type of change may have changed anything, so that it counts as `replaced`.
+    // A change of an unknown type may have affected anything, so it is treated as `replaced`.
     return o.type === 'unpin' ? { type: 'unpin', index, cid: asString(o.cid) } : { type: 'replaced', index }
   },
 }

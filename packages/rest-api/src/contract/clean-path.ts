@@ -1,4 +1,4 @@
-/** Does the same as Go's `path.Clean` for absolute paths. */
+/** Equivalent to Go's `path.Clean` for absolute paths. */
 export const cleanPath = (path: string): string => {
   const segments: string[] = []
   for (const segment of path.split('/')) {

@@ -1,13 +1,13 @@
-/** Writes one type of the API exactly as Go does, and reads it. Reading accepts missing fields, as older peers send them. */
+/** Encodes an API type exactly as Go does, and decodes it. Decoding tolerates fields that older peers omit. */
 export interface Codec<T> {
   /** The name of the type in the OpenAPI document. */
   readonly name: string
   encode(value: T): string
-  /** Throws TypeError if the JSON is of another type. Missing fields get an empty value. */
+  /** Throws TypeError if the JSON has the wrong type. Missing fields get their zero value. */
   decode(json: unknown): T
 }
 
-/** Any JSON, without a check. */
+/** A codec that passes any JSON through unchecked. */
 export const anyJson = (name: string): Codec<unknown> => ({
   name,
   encode: (value) => JSON.stringify(value),

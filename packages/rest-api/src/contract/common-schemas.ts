@@ -5,7 +5,7 @@ export const int64 = z.number().meta({ type: 'integer', format: 'int64' })
 export const count = z.number().meta({ type: 'integer' })
 export const time = z
   .string()
-  .meta({ format: 'date-time', description: 'RFC 3339, up to nanoseconds; year 1 is "never"' })
+  .meta({ format: 'date-time', description: 'RFC 3339, with up to nanosecond precision; year 1 means "never"' })
 export const cid = z.string().meta({ description: 'CID: version 0 in base58btc, version 1 in base32' })
 export const peerId = z.string().meta({ description: 'peer id in base58btc' })
 export const multiaddr = z.string().meta({ description: 'multiaddress' })
@@ -13,9 +13,9 @@ export const multiaddr = z.string().meta({ description: 'multiaddress' })
 export const listOf = <T extends z.ZodType>(item: T) => z.array(item).nullable()
 export const mapOf = <T extends z.ZodType>(value: T) => z.record(z.string(), value)
 
-export const words = (names: Readonly<Record<number, string>>) => z.enum(Object.values(names))
+export const enumOf = (names: Readonly<Record<number, string>>) => z.enum(Object.values(names))
 
-export const size = int64.optional().meta({ description: 'bytes of the content, if known' })
+export const size = int64.optional().meta({ description: 'content size in bytes, if known' })
 
 export const Pin = z.strictObject({
   replication_factor_min: count,
@@ -29,7 +29,7 @@ export const Pin = z.strictObject({
   pin_update: cid.nullable(),
   origins: listOf(multiaddr),
   cid,
-  type: words(PIN_TYPE_NAMES),
+  type: enumOf(PIN_TYPE_NAMES),
   allocations: listOf(peerId),
   max_depth: count,
   reference: cid.nullable(),

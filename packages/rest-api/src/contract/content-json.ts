@@ -2,7 +2,7 @@ import { type ContentEntry, jsonString } from '@cluster/interface'
 import type { Codec } from './codec.ts'
 import { asBigInt, asBoolean, asObject, asString } from './json-values.ts'
 
-/** A file or folder in a folder. */
+/** A directory entry: a file or a subdirectory. */
 export const contentEntry: Codec<ContentEntry> = {
   name: 'ContentEntry',
   encode: ({ name, cid, size, isFolder }) =>

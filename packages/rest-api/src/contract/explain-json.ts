@@ -18,9 +18,9 @@ import { statusOfName } from './status-json.ts'
 const orUndefined = <T>(json: unknown, decode: (json: unknown) => T): T | undefined =>
   json === null || json === undefined ? undefined : decode(json)
 
-const NANOS_OF_MS = 1_000_000n
-const time = (ms: number): string => `"${formatTime(BigInt(Math.trunc(ms)) * NANOS_OF_MS)}"`
-const asMs = (json: unknown): number => Number((asTime(json) ?? 0n) / NANOS_OF_MS)
+const NANOS_PER_MS = 1_000_000n
+const time = (ms: number): string => `"${formatTime(BigInt(Math.trunc(ms)) * NANOS_PER_MS)}"`
+const asMs = (json: unknown): number => Number((asTime(json) ?? 0n) / NANOS_PER_MS)
 
 const encodeOperation = (o: OperationExplanation): string =>
   `{"kind":"${o.kind}","status":"${STATUS_NAMES[o.status]}","attempts":${o.attempts},"since":${time(o.since)}` +
@@ -50,7 +50,7 @@ const decodeOperation = (json: unknown): OperationExplanation => {
     lastProgressAt: orUndefined(o.last_progress_at, asMs),
     stalled: asBoolean(o.stalled),
     lastError: asString(o.last_error),
-    // The code may be unknown here if the peer has a newer version.
+    // A newer peer may send a code that this client does not know.
     lastErrorCode: asOptionalString(o.last_error_code) as ErrorCode | undefined,
     nextTryAt: orUndefined(o.next_try_at, asMs),
   }
@@ -68,7 +68,7 @@ function encodeTracker(t: TrackerExplanation): string {
   )
 }
 
-const decodeAway = (json: unknown) => {
+const decodeUnreachable = (json: unknown) => {
   const o = asObject(json)
   return { error: asString(o.error), sinceMs: asMs(o.since) }
 }
@@ -77,8 +77,8 @@ const decodeTracker = (json: unknown): TrackerExplanation => {
   const o = asObject(json)
   return {
     cid: asString(o.cid),
-    ledger: LEDGER.find((word) => word === o.ledger),
-    ipfsAway: orUndefined(o.ipfs_away, decodeAway),
+    ledger: LEDGER.find((state) => state === o.ledger),
+    ipfsAway: orUndefined(o.ipfs_away, decodeUnreachable),
     paused: asBoolean(o.paused),
     operation: orUndefined(o.operation, decodeOperation),
   }
@@ -107,7 +107,6 @@ const decodePeer = (json: unknown): PeerExplanation => {
   }
 }
 
-/** The explanation of the status of a pin. */
 export const pinExplanation: Codec<PinExplanation> = {
   name: 'PinExplanation',
   encode: ({ cid, pin, peers }) =>

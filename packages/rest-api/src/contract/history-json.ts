@@ -61,13 +61,14 @@ export const purged: Codec<Purged> = {
 }
 
 /**
- * One line of the body of `POST /bulk`. Of a pin it has the CID and the options, as a request for a single pin does.
- * Throws TypeError for a part of sharded content, which would become a plain pin.
+ * Encodes one line of a `POST /bulk` body. A pin is sent as its CID and options, like a single pin request. Throws
+ * TypeError for a part of sharded content, which would otherwise become a plain pin.
  */
 export function encodeBulkChange(change: BulkChange): string {
   if (change.type !== 'pin') return JSON.stringify({ type: change.type, cid: change.cid })
   const { pin } = change
-  if (pin.type !== PinType.data) throw new TypeError(`${pin.cid} is sharded content: a bulk change takes plain pins`)
+  if (pin.type !== PinType.data)
+    throw new TypeError(`${pin.cid} is sharded content: bulk changes only accept plain pins`)
   return JSON.stringify({
     type: 'pin',
     cid: pin.cid,
@@ -84,5 +85,5 @@ export function encodeBulkChange(change: BulkChange): string {
   })
 }
 
-/** The last line of that body. It proves that no line is missing. */
+/** The last line of a `POST /bulk` body. Its count lets the server detect missing lines. */
 export const encodeBulkEnd = (changes: number): string => `{"type":"end","changes":${changes}}`

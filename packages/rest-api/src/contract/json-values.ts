@@ -1,4 +1,4 @@
-/** Reads parsed JSON without errors: a value of another type counts as absent. */
+/** Lenient accessors for parsed JSON: a value of the wrong type is treated as absent. */
 
 import { parseTime, type UnixNanos } from '@cluster/interface'
 
@@ -6,7 +6,7 @@ export type JsonObject = Readonly<Record<string, unknown>>
 
 const LONG_NUMBER = /\d{16}/
 
-/** `JSON.parse` calls its reviver with a third argument that TypeScript does not know yet. */
+/** `JSON.parse` passes its reviver a third argument that TypeScript's typings do not have yet. */
 type SourceReviver = (key: string, value: unknown, context: { source?: string }) => unknown
 const exactIntegers: SourceReviver = (_key, value, { source }) =>
   typeof value === 'number' && !Number.isSafeInteger(value) && source !== undefined && /^-?\d+$/.test(source)
@@ -15,13 +15,13 @@ const exactIntegers: SourceReviver = (_key, value, { source }) =>
 
 /** Parses JSON. Integers that are too large for a number become BigInt. Throws SyntaxError. */
 export const parseJson = (text: string): unknown =>
-  // The type of TypeScript for the reviver does not have the third argument.
+  // The cast is needed because TypeScript's reviver type lacks the third argument.
   LONG_NUMBER.test(text)
     ? JSON.parse(text, exactIntegers as (key: string, value: unknown) => unknown)
     : JSON.parse(text)
 
 export const asObject = (json: unknown): JsonObject => {
-  if (typeof json !== 'object' || json === null || Array.isArray(json)) throw new TypeError('a JSON object is missing')
+  if (typeof json !== 'object' || json === null || Array.isArray(json)) throw new TypeError('expected a JSON object')
   // The values are checked when they are used.
   return json as JsonObject
 }
@@ -40,7 +40,7 @@ export const asBigInt = (json: unknown): bigint => {
 /** The entries of an object. Empty for `null`. */
 export const asEntries = (json: unknown): readonly (readonly [string, unknown])[] =>
   typeof json === 'object' && json !== null ? Object.entries(json) : []
-/** Undefined for Go's zero time, and if it is not valid. */
+/** Returns undefined for Go's zero time and for invalid input. */
 export const asTime = (json: unknown): UnixNanos | undefined => {
   const time = typeof json === 'string' ? parseTime(json) : undefined
   return time === 'zero' ? undefined : time

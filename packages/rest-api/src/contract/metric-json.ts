@@ -28,7 +28,7 @@ export const metrics: Codec<readonly Metric[]> = {
   decode: (json) => asList(json).map(decodeMetric),
 }
 
-/** Metrics that have expired, the newest first. */
+/** Expired metrics, newest first. */
 export const alerts: Codec<readonly Alert[]> = {
   name: 'Alerts',
   encode: (list) =>
@@ -47,14 +47,14 @@ export const version: Codec<string> = {
   decode: (json) => asString(asObject(json).version),
 }
 
-/** A JSON Web Token that stands for a user and password. */
+/** A JSON Web Token that replaces the username and password. */
 export const token: Codec<string> = {
   name: 'Token',
   encode: (text) => `{"token":${jsonString(text)}}`,
   decode: (json) => asString(asObject(json).token),
 }
 
-/** A line of the answer to `POST /add`. Lines with progress have no CID. */
+/** One line of the response to `POST /add`. Progress lines have no CID. */
 export const addedOutput: Codec<AddedOutput> = {
   name: 'AddedOutput',
   encode: ({ name, cid, bytes, size, allocations }) =>
@@ -72,7 +72,7 @@ export const addedOutput: Codec<AddedOutput> = {
   },
 }
 
-/** The levels of the log, as `--loglevel` takes them. */
+/** Log levels, in the syntax of `--loglevel`. */
 export const logLevels: Codec<string> = {
   name: 'LogLevels',
   encode: (levels) => `{"levels":${jsonString(levels)}}`,

@@ -6,22 +6,22 @@ import { CONSISTENT, PIN_OPTIONS, PIN_TYPE_FILTER, SELECTION, STATUS_FILTER } fr
 import type { Parameter, Route } from './route.ts'
 import { PATH_NAMESPACES, ROUTES } from './routes.ts'
 import { SCHEMAS } from './schemas.ts'
-import { STATUS_FILTER_WORDS } from './status-json.ts'
+import { STATUS_FILTER_NAMES } from './status-json.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
 const reference = (name: string): Json => ({ $ref: `#/components/schemas/${name}` })
 const json = (schema: Json): Json => ({ content: { 'application/json': { schema } } })
 
-const FILTER_WORDS: ReadonlyMap<Parameter, readonly string[]> = new Map([
+const FILTER_VALUES: ReadonlyMap<Parameter, readonly string[]> = new Map([
   [PIN_TYPE_FILTER, Object.values(PIN_TYPE_NAMES).filter((name) => name !== 'bad-type')],
-  [STATUS_FILTER, STATUS_FILTER_WORDS],
+  [STATUS_FILTER, STATUS_FILTER_NAMES],
 ])
 
 const queryParameter = (parameter: Parameter): Json => {
   const { name, type, text } = parameter
-  const words = FILTER_WORDS.get(parameter)
-  const item = words === undefined ? { type: 'string' } : { type: 'string', enum: words }
+  const values = FILTER_VALUES.get(parameter)
+  const item = values === undefined ? { type: 'string' } : { type: 'string', enum: values }
   const list = { schema: { type: 'array', items: item }, style: 'form', explode: false }
   return { name, in: 'query', description: text, ...(type === 'list' ? list : { schema: { type } }) }
 }
@@ -29,13 +29,13 @@ const queryParameter = (parameter: Parameter): Json => {
 const PATH_PARAMETERS: Readonly<Record<string, Json>> = {
   hash: { description: 'CID', schema: { type: 'string' } },
   peer: { description: 'peer id', schema: { type: 'string' } },
-  name: { description: 'name of the metric', schema: { type: 'string' } },
+  name: { description: 'metric name', schema: { type: 'string' } },
   operation: { description: 'id of an operation in the history', schema: { type: 'string' } },
-  namespace: { description: 'kind of path', schema: { type: 'string', enum: PATH_NAMESPACES } },
-  path: { description: 'the path below; may contain slashes', schema: { type: 'string' } },
+  namespace: { description: 'path namespace', schema: { type: 'string', enum: PATH_NAMESPACES } },
+  path: { description: 'the rest of the path; may contain slashes', schema: { type: 'string' } },
 }
 
-/** `/pins/:hash` as `/pins/{hash}`. */
+/** Converts `/pins/:hash` to `/pins/{hash}`. */
 const templateOf = ({ path }: Route): string => path.replace(/:(\w+)/g, '{$1}').replace('*', '{path}')
 
 const pathParameters = (template: string): readonly Json[] =>
@@ -47,19 +47,19 @@ const pathParameters = (template: string): readonly Json[] =>
   }))
 
 const LINES =
-  'One JSON object a line. An error after the first line is a trailer `X-Stream-Error` that is not empty; with' +
-  ' `Accept: application/x-ndjson` it is the last line, too.'
+  'One JSON object per line. An error after the first line is reported in a non-empty `X-Stream-Error` trailer; with' +
+  ' `Accept: application/x-ndjson` it is also sent as the last line.'
 
 const EVENTS =
-  'Server-sent events without end: `event` is the type, `id` the log index, `data` a Change; an error is the event' +
-  ' `stream_error`, the last one. With `Accept: application/x-ndjson` one Change a line.'
+  'An endless stream of server-sent events: `event` is the type, `id` the log index, `data` a Change. An error ends it' +
+  ' with a `stream_error` event. With `Accept: application/x-ndjson`, one Change per line.'
 
-const FILE = 'One JSON object a line. If it cannot be completed, the connection is cut, and the last line is missing.'
+const FILE = 'One JSON object per line. On an error the connection is closed, so the last line is missing.'
 
-/** The two forms of a list. `whole` are other possible answers in the first form. */
-const lines = (item: Json, whole: readonly Json[] = []): { content: Json } => ({
+/** The two media types of a list. `alternatives` are other bodies that the `application/json` form may have. */
+const lines = (item: Json, alternatives: readonly Json[] = []): { content: Json } => ({
   content: {
-    'application/json': { schema: whole.length === 0 ? item : { anyOf: [item, ...whole] } },
+    'application/json': { schema: alternatives.length === 0 ? item : { anyOf: [item, ...alternatives] } },
     [NDJSON]: { schema: { anyOf: [item, reference('StreamError')] } },
   },
 })
@@ -67,7 +67,7 @@ const lines = (item: Json, whole: readonly Json[] = []): { content: Json } => ({
 const ERROR: Json = {
   description: 'An error.',
   headers: {
-    'X-Cluster-Error': { description: 'name of the error, where it has one', schema: { type: 'string' } },
+    'X-Cluster-Error': { description: 'machine-readable error code, if there is one', schema: { type: 'string' } },
   },
   ...json(reference('Error')),
 }
@@ -75,11 +75,11 @@ const ERROR: Json = {
 const AGE: Json = {
   headers: {
     [AGE_HEADERS.appliedIndex]: {
-      description: 'index of the last log entry that the pinset of this peer holds',
+      description: 'index of the last log entry applied to the pinset of this peer',
       schema: { type: 'integer' },
     },
     [AGE_HEADERS.ageMs]: {
-      description: 'milliseconds since this peer held everything that was committed; missing while it does not know',
+      description: 'milliseconds since this peer was last known to have every committed entry; absent if unknown',
       schema: { type: 'integer' },
     },
   },
@@ -89,21 +89,21 @@ const successOf = ({ answer, query }: Route): Json => {
   const age = query.includes(CONSISTENT) ? AGE : {}
   switch (answer.kind) {
     case 'nothing':
-      return { 204: { description: 'Done.' } }
+      return { 204: { description: 'Success, no content.' } }
     case 'file': {
       const content = { 'application/octet-stream': { schema: { type: 'string', format: 'binary' } } }
-      return { 200: { description: 'The content.', content } }
+      return { 200: { description: 'The file content.', content } }
     }
     case 'one': {
-      const ok = { description: 'The answer.', ...age, ...json(reference(answer.codec.name)) }
+      const ok = { description: 'Success.', ...age, ...json(reference(answer.codec.name)) }
       if (answer.status === undefined) return { 200: ok }
-      const notNow = json({ anyOf: [reference(answer.codec.name), reference('Error')] })
-      return { 200: ok, 503: { description: 'Not now.', ...age, ...notNow } }
+      const notReady = json({ anyOf: [reference(answer.codec.name), reference('Error')] })
+      return { 200: ok, 503: { description: 'Not ready.', ...age, ...notReady } }
     }
     case 'stream':
       return {
         200: { description: LINES, ...age, ...lines(reference(answer.codec.name)) },
-        204: { description: 'There is none.', ...age },
+        204: { description: 'The list is empty.', ...age },
       }
     case 'text':
       return { 200: { description: FILE, content: { [NDJSON]: { schema: reference(answer.codec.name) } } } }
@@ -115,7 +115,9 @@ const successOf = ({ answer, query }: Route): Json => {
     case 'add': {
       const line = reference(answer.codec.name)
       const list = { type: 'array', items: line }
-      return { 200: { description: `${LINES} One list without stream-channels.`, ...lines(line, [list]) } }
+      return {
+        200: { description: `${LINES} With \`stream-channels=false\`, a single JSON array.`, ...lines(line, [list]) },
+      }
     }
   }
 }
@@ -136,10 +138,10 @@ const BODIES: Readonly<Record<NonNullable<Route['body']>, Json>> = {
   },
 }
 
-/** Routes with these parameters also accept metadata, whose names are not fixed. */
+/** Routes with these parameters also accept `meta-` parameters, whose names are not fixed. */
 const WITH_METADATA: readonly (readonly [readonly Parameter[], string])[] = [
-  [PIN_OPTIONS, 'Metadata of the pin comes as parameters `meta-KEY=value`.'],
-  [SELECTION, 'Parameters `meta-KEY=value` select pins that have this metadata.'],
+  [PIN_OPTIONS, 'Pass pin metadata as `meta-KEY=value` parameters.'],
+  [SELECTION, 'Filter by metadata with `meta-KEY=value` parameters.'],
 ]
 const descriptionOf = ({ query }: Route): Json => {
   const [, description] = WITH_METADATA.find(([[first]]) => first !== undefined && query.includes(first)) ?? []
@@ -173,11 +175,11 @@ const schemasOf = (): Json => {
   for (const [id, schema] of Object.entries(SCHEMAS)) registry.add(schema, { id })
   const { schemas } = z.toJSONSchema(registry, { uri: (id) => `#/components/schemas/${id}` })
   return Object.fromEntries(
-    Object.entries(schemas).map(([id, { $schema: _dialect, $id: _place, ...schema }]) => [id, schema]),
+    Object.entries(schemas).map(([id, { $schema: _dialect, $id: _id, ...schema }]) => [id, schema]),
   )
 }
 
-/** The OpenAPI 3.1 document of the REST API, made from the contract. */
+/** The OpenAPI 3.1 document of the REST API, generated from the contract. */
 export const openApiDocument = (version: string): Json => ({
   openapi: '3.1.0',
   info: { title: 'IPFS Cluster REST API', version },

@@ -68,7 +68,7 @@ const decodePeer = (json: unknown): PeerOverview => {
   }
 }
 
-/** How the cluster is, at a glance. */
+/** A summary of the cluster's health. */
 export const clusterOverview: Codec<ClusterOverview> = {
   name: 'Overview',
   encode: ({ pins, replicas, scarcePins, peers }) =>
@@ -85,7 +85,7 @@ export const clusterOverview: Codec<ClusterOverview> = {
   },
 }
 
-/** How a metric changed on each peer. */
+/** The time series of a metric on each peer. */
 export const metricHistories: Codec<readonly MetricHistory[]> = {
   name: 'MetricHistories',
   encode: (list) =>

@@ -8,84 +8,90 @@ const integer = parameter('integer')
 const boolean = parameter('boolean')
 const list = parameter('list')
 
-export const LOCAL = boolean('local', 'only this peer')
-export const FORCE = boolean('force', 'even if too few peers are left; a removal then does not wait for replicas')
+export const LOCAL = boolean('local', 'limit the request to the contacted peer')
+export const FORCE = boolean('force', 'proceed even if too few peers remain; a removal does not wait for replicas')
 export const FULL = boolean('full', 'read every block of every pin, instead of a random sample')
 export const WHOLE = boolean('whole', 'deprecated: use full')
-export const FOR = string('for', 'how long, such as 1h30m; 2h if it is not said')
-export const LEVELS = string('set', 'levels to change, as `--loglevel` takes them: info,pintracker:debug')
-export const DRY_RUN = boolean('dry-run', 'only tell what would be done')
-export const RATE = integer('rate', 'pins that get another peer in a second, at most; the default is 32')
-export const REMOVE = boolean('remove', 'unpin what is not in the backup; otherwise it stays')
-export const PURGE = boolean('purge', 'free the content of removed pins at once, without the grace period')
-export const MAX_REMOVALS = integer('max-removals', 'change nothing, and answer 409, if the plan has more removals')
-export const RESTORED_MIN = integer('replication-min', 'replaces the minimum replication factor of every restored pin')
-export const RESTORED_MAX = integer('replication-max', 'replaces the maximum replication factor of every restored pin')
-export const COMMAND = string('command', 'a word that labels the operation in the history')
-export const HISTORY_CID = string('cid', 'only entries of this CID')
+export const FOR = string('for', 'duration, such as 1h30m; the default is 2h')
+export const LEVELS = string('set', 'levels to change, in the syntax of `--loglevel`: info,pintracker:debug')
+export const DRY_RUN = boolean('dry-run', 'report what would be done, but change nothing')
+export const RATE = integer('rate', 'maximum pins moved per second; the default is 32')
+export const REMOVE = boolean('remove', 'unpin pins that are not in the backup; by default they are kept')
+export const PURGE = boolean('purge', 'release the content of removed pins immediately, skipping the grace period')
+export const MAX_REMOVALS = integer('max-removals', 'fail with 409 and change nothing if more pins would be removed')
+export const RESTORED_MIN = integer('replication-min', 'overrides the minimum replication factor of every restored pin')
+export const RESTORED_MAX = integer('replication-max', 'overrides the maximum replication factor of every restored pin')
+export const COMMAND = string('command', 'one-word label for the operation in the history')
+export const HISTORY_CID = string('cid', 'only entries for this CID')
 export const OPERATION = string('operation', 'only entries of this operation')
 export const OPERATIONS_LIMIT = integer('limit', 'maximum number of operations, up to 10000; the default is 100')
-/** Routes with this parameter answer from the pinset of one peer, and tell its age. */
-export const CONSISTENT = boolean('consistent', 'wait until this peer has all that was acknowledged before')
-export const PIN_TYPE_FILTER = list('filter', 'pin types: pin, meta-pin, clusterdag-pin, shard-pin, all')
-export const STATUS_FILTER = list('filter', 'statuses to list, also error and queued')
-export const CIDS = list('cids', 'only these CIDs; the filter is then ignored')
+/** Routes with this parameter are served from the local pinset, and report its staleness. */
+export const CONSISTENT = boolean('consistent', 'wait until this peer has applied every previously acknowledged write')
+export const PIN_TYPE_FILTER = list('filter', 'pin types to list: pin, meta-pin, clusterdag-pin, shard-pin, all')
+export const STATUS_FILTER = list('filter', 'statuses to list; error and queued match every status of that kind')
+export const CIDS = list('cids', 'only these CIDs; overrides filter')
 
 export const UNDER_REPLICATED = boolean('under-replicated', 'only pins with fewer confirmed replicas than required')
 export const UNAVAILABLE = boolean('unavailable', 'only pins without any confirmed replica')
 export const SCARCE = boolean('scarce', 'deprecated: use under-replicated')
 
-export const SINCE = integer('since', 'go on behind this log index; without it from now on. `Last-Event-ID` wins')
+export const SINCE = integer(
+  'since',
+  'resume after this log index; by default only new changes are sent. `Last-Event-ID` takes precedence',
+)
 
-/** Parameters that select pins of a list. Metadata has the form `meta-KEY=value`. */
+/** Filter and pagination parameters for lists of pins. Metadata has the form `meta-KEY=value`. */
 export const SELECTION: readonly Parameter[] = [
-  integer('limit', 'items at most'),
-  string('cursor', 'CID of the last item of the page before; with limit and cursor pins come in a fixed order'),
-  string('name', 'only pins of this name'),
-  string('search', 'only pins with this text in their name, CID or metadata; its case does not matter'),
+  integer('limit', 'maximum number of items'),
+  string('cursor', 'CID of the last item on the previous page; with limit and cursor, the order of pins is stable'),
+  string('name', 'only pins with this name'),
+  string('search', 'only pins with this text in their name, CID or metadata (case-insensitive)'),
   string('holder', 'only pins that are allocated to this peer'),
-  string('after', 'only pins made at this RFC 3339 time or later'),
-  string('before', 'only pins made at this RFC 3339 time or earlier'),
+  string('after', 'only pins created at or after this RFC 3339 time'),
+  string('before', 'only pins created at or before this RFC 3339 time'),
 ]
 
-export const SKIP = integer('skip', 'pins to leave out first, before any are selected; fast')
+export const SKIP = integer('skip', 'number of pins to skip before filters apply; skipping is cheap')
 export const NEWEST = boolean(
   'newest',
-  'newest first, in pages: the next one has CID and time of the last pin as `cursor` and `before`; reads all pins',
+  'sort newest first (scans all pins); for the next page, set `cursor` and `before` to the CID and time of the last pin',
 )
-export const EXPIRES_BEFORE = string('expires-before', 'only pins that expire at this RFC 3339 time or earlier')
+export const EXPIRES_BEFORE = string('expires-before', 'only pins that expire at or before this RFC 3339 time')
 
 /** The options of a pin (docs/go/rest.md#pin-options). Metadata has the form `meta-KEY=value`. */
 export const PIN_OPTIONS: readonly Parameter[] = [
   string('name', 'name of the pin'),
   string('mode', 'recursive (default) or direct'),
-  integer('replication', 'sets replication-min and replication-max'),
-  integer('replication-min', 'fewest peers that hold the pin; 0 the default of the cluster, -1 every peer'),
-  integer('replication-max', 'most peers that hold the pin; 0 the default of the cluster, -1 every peer'),
-  integer('shard-size', 'bytes of a shard, only for adding'),
-  list('user-allocations', 'peers to prefer'),
+  integer('replication', 'sets both replication-min and replication-max'),
+  integer('replication-min', 'minimum replication factor; 0 for the cluster default, -1 for all peers'),
+  integer('replication-max', 'maximum replication factor; 0 for the cluster default, -1 for all peers'),
+  integer('shard-size', 'shard size in bytes; only used when adding'),
+  list('user-allocations', 'peers to prefer when allocating the pin'),
   string('expire-at', 'RFC 3339 time at which the pin is removed'),
-  string('expire-in', 'time after which the pin is removed (1h30m), at least 1s'),
-  string('pin-update', 'CID of the pin whose options and allocations are copied'),
-  list('origins', 'multiaddresses of IPFS peers that have the content; each contains /p2p/ID'),
+  string('expire-in', 'duration after which the pin is removed, such as 1h30m; at least 1s'),
+  string('pin-update', 'CID of an existing pin whose options and allocations are copied'),
+  list('origins', 'multiaddresses of IPFS peers that have the content; each must contain /p2p/ID'),
 ]
 
-/** The parameters of `POST /add` without the options of the pin (docs/go/rest.md#parameters-of-an-add). */
+/** The parameters of `POST /add`, other than the pin options (docs/go/rest.md#parameters-of-an-add). */
 export const ADD_OPTIONS: readonly Parameter[] = [
   string('format', 'unixfs (default) or car'),
   string('layout', 'balanced (default) or trickle'),
-  string('chunker', 'size-N, rabin, rabin-N, rabin-MIN-AVG-MAX, buzhash'),
+  string('chunker', 'chunking algorithm: size-N, rabin, rabin-N, rabin-MIN-AVG-MAX or buzhash'),
   string('hash', 'name of the multihash function'),
-  integer('cid-version', '0 or 1'),
-  boolean('raw-leaves', 'leaves without a wrapping node; default for CID version 1'),
+  integer('cid-version', 'CID version: 0 (default) or 1'),
+  boolean('raw-leaves', 'store leaves as raw blocks; the default for CID version 1'),
   boolean('local', 'send the blocks to this peer first'),
-  boolean('wrap-with-directory', 'put everything into a folder'),
-  boolean('progress', 'also report bytes while reading'),
-  boolean('stream-channels', 'answer line by line while adding (default)'),
-  boolean('no-pin', 'store the blocks, pin nothing'),
-  boolean('nocopy', 'reference the files instead of copying them'),
-  boolean('shard', 'spread the blocks over several pins'),
-  integer('size-hint', 'approximate bytes of the upload, to choose peers with room; default: Content-Length'),
-  boolean('recursive', 'accepted for the sake of clients'),
-  boolean('hidden', 'accepted for the sake of clients'),
+  boolean('wrap-with-directory', 'wrap the upload in a directory'),
+  boolean('progress', 'also report the number of bytes read so far'),
+  boolean('stream-channels', 'stream the response line by line while adding; the default is true'),
+  boolean('no-pin', 'store the blocks without pinning them'),
+  boolean('nocopy', 'reference the files instead of copying them; not supported'),
+  boolean('shard', 'split the content into shards, each with its own pin and allocations'),
+  integer(
+    'size-hint',
+    'approximate upload size in bytes, used to pick peers with enough space; default: Content-Length',
+  ),
+  boolean('recursive', 'accepted for client compatibility; has no effect'),
+  boolean('hidden', 'accepted for client compatibility; has no effect'),
 ]

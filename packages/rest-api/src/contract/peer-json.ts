@@ -43,7 +43,7 @@ const decodeIpfsId = (json: unknown): IpfsId => {
   return { id: asOptionalString(o.id), addresses: asStrings(o.addresses), error: asString(o.error) }
 }
 
-/** For a peer that has not answered, lists are `null`. */
+/** For an unreachable peer, lists are `null`. */
 const encodePeer = (peer: PeerInfo): string => {
   const list = (items: readonly string[]) => (items.length === 0 && peer.error !== '' ? 'null' : jsonStrings(items))
   return (
@@ -54,7 +54,7 @@ const encodePeer = (peer: PeerInfo): string => {
   )
 }
 
-/** What a peer tells about itself. */
+/** A peer's description of itself. */
 export const peerInfo: Codec<PeerInfo> = {
   name: 'ID',
   encode: encodePeer,

@@ -20,7 +20,7 @@ import {
   asTime,
 } from './json-values.ts'
 
-/** Writes a filter as comma-separated words. */
+/** Formats a filter as comma-separated type names. */
 export const formatTypeFilter = (filter: number): string =>
   filter === PinType.all
     ? PIN_TYPE_NAMES[PinType.all]
@@ -30,9 +30,9 @@ export const formatTypeFilter = (filter: number): string =>
         .join()
 
 /**
- * Reads a pin in the answer of a peer. `pinReader` of `@cluster/interface` is for files that users may have edited, and
- * refuses unknown keys, types and modes. A client must accept those from a newer peer, and needs no parsers of CIDs and
- * addresses.
+ * Decodes a pin from a peer's response. Does not use `pinReader` of `@cluster/interface`, which is meant for
+ * user-edited files and rejects unknown keys, types and modes: a client must accept those from newer peers, and should
+ * not need CID and multiaddress parsers.
  */
 const decodePin = (json: unknown): SizedPin => {
   const o = asObject(json)
@@ -59,18 +59,18 @@ const decodePin = (json: unknown): SizedPin => {
   return pin
 }
 
-/** Reads metadata. Both `null` and `{}` mean none. Names such as `__proto__` are safe. */
+/** Decodes metadata. Both `null` and `{}` mean none. Keys such as `__proto__` are safe. */
 export const decodeMetadata = (json: unknown): Readonly<Record<string, string>> =>
   Object.fromEntries(asEntries(json).map(([key, value]) => [key, asString(value)]))
 
-/** The size is appended here and not by `storedPinJson`, which also writes exports and the hash of the state. */
+/** The size is appended here rather than in `storedPinJson`, whose output also goes into exports and the state hash. */
 const encodeSizedPin = (pin: SizedPin): string =>
   pin.size === undefined ? storedPinJson(pin) : `${storedPinJson(pin).slice(0, -1)},"size":${pin.size}}`
 
-/** A pin from the state. */
+/** A pin as stored in the pinset. */
 export const storedPin: Codec<SizedPin> = { name: 'Pin', encode: encodeSizedPin, decode: decodePin }
 
-/** A new pin, in the answer to its request. */
+/** A new pin, as returned by a pin request. */
 export const submittedPin: Codec<Pin> = {
   name: 'Pin',
   encode: submittedPinJson,

@@ -12,7 +12,7 @@ export const restoredPin: Codec<RestoredPin> = {
   decode: (json) => {
     const o = asObject(json)
     const change = CHANGES.find((known) => known === o.change)
-    if (change === undefined) throw new TypeError('no difference between a pinset and a backup')
+    if (change === undefined) throw new TypeError('invalid restore step: "change" must be add, change, remove or keep')
     const operation = asOptionalString(o.operation)
     return {
       cid: asString(o.cid),

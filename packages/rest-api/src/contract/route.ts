@@ -3,21 +3,21 @@ import type { Codec } from './codec.ts'
 
 export type Method = 'GET' | 'POST' | 'DELETE'
 
-/** How a route answers if there is no error (docs/go/rest.md#answers, docs/go/rest.md#lists). */
+/** The shape of a route's successful response (docs/go/rest.md#answers, docs/go/rest.md#lists). */
 export type Answer<T> =
-  /** One JSON value, with the status 200 or that of `status`. */
+  /** One JSON value. The status is 200, unless `status` computes another. */
   | { readonly kind: 'one'; readonly codec: Codec<T>; status?(value: T): number }
-  /** A JSON object in each line with the status 200, or 204 if there is none. Errors after the first line are trailers. */
+  /** One JSON object per line with status 200, or 204 if empty. Errors after the first line are sent as trailers. */
   | { readonly kind: 'stream'; readonly codec: Codec<T> }
-  /** Changes without an end, as server-sent events, or as a JSON object in each line. */
+  /** An endless stream of changes, as server-sent events or as one JSON object per line. */
   | { readonly kind: 'events'; readonly codec: Codec<T> }
-  /** A file of JSON lines. After an error the connection is closed, and the file lacks its last line. */
+  /** A file of JSON lines. On an error the connection is closed, so the file lacks its last line. */
   | { readonly kind: 'text'; readonly codec: Codec<T> }
   /** Status 204 without a body. */
   | { readonly kind: 'nothing' }
-  /** The bytes of a file, to be saved. */
+  /** A file download. */
   | { readonly kind: 'file' }
-  /** The rules of `POST /add` (docs/go/rest.md#answers-to-an-add). */
+  /** The special response format of `POST /add` (docs/go/rest.md#answers-to-an-add). */
   | { readonly kind: 'add'; readonly codec: Codec<AddedOutput> }
 
 export interface Parameter {
@@ -28,7 +28,7 @@ export interface Parameter {
 
 export interface Route<T = unknown> {
   readonly method: Method
-  /** `:name` stands for one part of the path, and `*` for the rest. */
+  /** `:name` matches one path segment, and `*` the rest of the path. */
   readonly path: string
   readonly text: string
   readonly query: readonly Parameter[]

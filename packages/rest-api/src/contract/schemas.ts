@@ -1,10 +1,10 @@
 import { PEER_ROLES, PEER_STATES, STATUS_NAMES } from '@cluster/interface'
 import * as z from 'zod'
-import { cid, count, int64, listOf, mapOf, multiaddr, Pin, peerId, size, time, words } from './common-schemas.ts'
+import { cid, count, enumOf, int64, listOf, mapOf, multiaddr, Pin, peerId, size, time } from './common-schemas.ts'
 import { HISTORY_SCHEMAS } from './history-schemas.ts'
 
 const ReplicaCount = z.strictObject({
-  confirmed: count.meta({ description: 'members that answer and whose IPFS holds the pin' }),
+  confirmed: count.meta({ description: 'reachable members whose IPFS node holds the pin' }),
   required: count.meta({ description: 'the minimum replication factor; for -1, the number of members' }),
 })
 
@@ -14,17 +14,19 @@ const ReplicaHealth = z.strictObject({
   }),
   unavailable: count.meta({ description: 'pins without any confirmed replica' }),
 })
-const latestCounts = ReplicaHealth.optional().meta({ description: 'missing until the peer has counted once' })
+const latestCounts = ReplicaHealth.optional().meta({ description: 'absent until the first count' })
 
 const BlockedPins = z.strictObject({
   count,
-  examples: z.array(z.strictObject({ cid, name: z.string(), why: z.string() })).meta({ description: 'the first few' }),
+  examples: z
+    .array(z.strictObject({ cid, name: z.string(), why: z.string() }))
+    .meta({ description: 'a few of the pins' }),
 })
 const stuck = BlockedPins.optional().meta({ description: 'pins that cannot move, for lack of space or of a source' })
 
 const Verdict = z.strictObject({
   safe: z.boolean(),
-  reasons: z.array(z.string()).meta({ description: 'one sentence for each obstacle' }),
+  reasons: z.array(z.string()).meta({ description: 'one sentence per blocker' }),
   pins: BlockedPins,
 })
 
@@ -32,7 +34,7 @@ const PinInfoShort = z.strictObject({
   peername: z.string(),
   ipfs_peer_id: peerId.optional(),
   ipfs_peer_addresses: z.array(multiaddr).optional(),
-  status: words(STATUS_NAMES),
+  status: enumOf(STATUS_NAMES),
   timestamp: time,
   error: z.string(),
   attempt_count: count,
@@ -47,23 +49,25 @@ const GlobalPinInfo = z.strictObject({
   created: time,
   metadata: mapOf(z.string()).nullable(),
   peer_map: mapOf(PinInfoShort).nullable(),
-  replicas: ReplicaCount.optional().meta({ description: 'not with `local`; in lists only for under-replicated pins' }),
+  replicas: ReplicaCount.optional().meta({
+    description: 'absent with `local`; in lists, only for under-replicated pins',
+  }),
   size,
 })
 
 const OperationExplanation = z.strictObject({
   kind: z.enum(['pin', 'unpin', 'remote']),
-  status: words(STATUS_NAMES),
+  status: enumOf(STATUS_NAMES),
   attempts: count,
   since: time,
   queue: z.enum(['priority', 'normal', 'unpin']).nullable(),
-  position: count.nullable().meta({ description: 'operations that go first' }),
+  position: count.nullable().meta({ description: 'number of operations ahead in the queue' }),
   started_at: time.nullable(),
-  blocks: count.nullable().meta({ description: 'of the attempt that runs, or of the last one' }),
+  blocks: count.nullable().meta({ description: 'blocks fetched by the current or last attempt' }),
   bytes: count.nullable(),
-  block_rate: z.number().nullable().meta({ description: 'blocks a second since the start' }),
+  block_rate: z.number().nullable().meta({ description: 'blocks per second since the attempt started' }),
   last_progress_at: time.nullable(),
-  stalled: z.boolean().meta({ description: 'no block came for a while' }),
+  stalled: z.boolean().meta({ description: 'no block has arrived recently' }),
   last_error: z.string(),
   last_error_code: z.string().nullable(),
   next_try_at: time.nullable(),
@@ -71,13 +75,16 @@ const OperationExplanation = z.strictObject({
 
 const TrackerExplanation = z.strictObject({
   cid,
-  ledger: z.enum(['started', 'held']).nullable().meta({ description: 'whether the cluster pinned it in this IPFS' }),
+  ledger: z
+    .enum(['started', 'held'])
+    .nullable()
+    .meta({ description: 'whether the cluster created the pin in this IPFS node' }),
   ipfs_unreachable: z.strictObject({ error: z.string(), since: time }).nullable(),
   ipfs_away: z
     .strictObject({ error: z.string(), since: time })
     .nullable()
     .meta({ description: 'deprecated: use ipfs_unreachable' }),
-  paused: z.boolean().meta({ description: 'pins wait for a garbage collection' }),
+  paused: z.boolean().meta({ description: 'pinning is paused for garbage collection' }),
   operation: OperationExplanation.nullable(),
 })
 
@@ -85,42 +92,45 @@ const PeerExplanation = z.strictObject({
   peer: peerId,
   peername: z.string(),
   allocated: z.boolean(),
-  allocation: z.string().meta({ description: 'why it is, or is not, allocated to this peer' }),
-  status: words(STATUS_NAMES),
+  allocation: z.string().meta({ description: 'why the pin is or is not allocated to this peer' }),
+  status: enumOf(STATUS_NAMES),
   error: z.string(),
   in_pinset: z.boolean().nullable().meta({
-    description: 'whether that peer knows the pin; null, as the next two: it gave no answer, or is a Go peer',
+    description:
+      'whether the peer has the pin in its pinset; null, like `ipfs` and `tracker`, for an unreachable or Go peer',
   }),
   ipfs: z.string().nullable().meta({
-    description: 'how IPFS of that peer pins it: recursive, direct or unpinned; or why it does not tell',
+    description: 'pin state in the IPFS node (recursive, direct or unpinned), or why it could not be read',
   }),
   tracker: TrackerExplanation.nullable(),
-  cause: z.string().meta({ description: 'the one likely cause; empty when all is well' }),
+  cause: z.string().meta({ description: 'the most likely cause; empty if there is no problem' }),
   fix: z.string(),
 })
 
 const PinExplanation = z.strictObject({
   cid,
-  pin: Pin.nullable().meta({ description: 'null: not in the pinset' }),
+  pin: Pin.nullable().meta({ description: 'null if the CID is not in the pinset' }),
   peers: z.array(PeerExplanation),
 })
 
 const PinsetCheck = z.strictObject({
   peer: peerId,
   peername: z.string(),
-  pins: count.meta({ description: 'pins that are allocated to this peer' }),
-  pending: count.meta({ description: 'of these, how many are still being pinned' }),
-  blocks: count.meta({ description: 'blocks that were read back from its disk' }),
+  pins: count.meta({ description: 'number of pins allocated to this peer' }),
+  pending: count.meta({ description: 'how many of those are still being pinned' }),
+  blocks: count.meta({ description: 'number of blocks read back from disk' }),
   bytes: int64,
   faults: z
     .array(z.strictObject({ cid, name: z.string(), why: z.string() }))
-    .meta({ description: 'what is wrong; the peer is at work on it' }),
-  more: count.meta({ description: 'faults beyond those of `faults`, which has 1,000 at most' }),
+    .meta({ description: 'problems found; the peer is repairing them' }),
+  more: count.meta({ description: 'number of faults omitted from `faults`, which is capped at 1,000' }),
   not_checked: z
     .strictObject({ count, examples: z.array(z.strictObject({ cid, name: z.string(), why: z.string() })) })
     .optional()
-    .meta({ description: 'pins of which some blocks could not be checked, as with an unknown codec; missing if none' }),
-  error: z.string().meta({ description: 'why it could not look at everything' }),
+    .meta({
+      description: 'pins with blocks that could not be checked, such as those of an unknown codec; absent if none',
+    }),
+  error: z.string().meta({ description: 'why the check is incomplete' }),
 })
 
 const ID = z.strictObject({
@@ -156,7 +166,7 @@ const RepoGC = z.strictObject({
   keys: listOf(z.strictObject({ key: cid.nullable(), error: z.string().optional() })),
   more: count
     .optional()
-    .meta({ description: 'blocks that were removed beyond those of `keys`, which has 50,000 at most' }),
+    .meta({ description: 'number of removed blocks omitted from `keys`, which is capped at 50,000' }),
   error: z.string().optional(),
 })
 
@@ -173,50 +183,53 @@ const PeerStatus = z.strictObject({
   differs_from: z
     .array(z.strictObject({ peer: peerId, index: count }))
     .optional()
-    .meta({ description: 'peers that had other pins behind the same log entry: the cluster has two histories' }),
+    .meta({ description: 'peers with a different pinset at the same log index, which indicates a split brain' }),
   diverged: z
     .strictObject({ index: count, majority: z.array(peerId), file: z.string().optional() })
     .optional()
     .meta({
-      description: 'this peer is out of service: its pinset differs from that of the majority. `file` has its pins',
+      description:
+        'this peer is out of service: its pinset has diverged from the majority. Its pins are saved in `file`',
     }),
   replicas: latestCounts,
-  scarce_pins: count.optional().meta({ deprecated: true, description: 'replicas.under_replicated; missing if 0' }),
+  scarce_pins: count.optional().meta({ deprecated: true, description: 'use replicas.under_replicated; absent if 0' }),
 })
 
 const PeerOverview = z.strictObject({
   peer: peerId,
   peername: z.string(),
   version: z.string(),
-  error: z.string().meta({ description: 'why it does not answer' }),
-  status: PeerStatus.nullable().meta({ description: 'null, as the next ones: it does not answer, or is a Go peer' }),
-  ipfs_error: z.string().meta({ description: 'why its IPFS does not answer' }),
+  error: z.string().meta({ description: 'why the peer is unreachable' }),
+  status: PeerStatus.nullable().meta({ description: 'null, like the following fields, for an unreachable or Go peer' }),
+  ipfs_error: z.string().meta({ description: 'why the IPFS node of the peer is unreachable' }),
   work: z
     .strictObject({
       queued: count,
       pinning: count,
       failed: count,
       unpinning: count,
-      oldest: time.nullable().meta({ description: 'when the pin was made that waits longest' }),
+      oldest: time.nullable().meta({ description: 'creation time of the longest-waiting pin' }),
     })
     .nullable()
-    .meta({ description: 'copies that it has to make or to drop' }),
-  used_bytes: int64.nullable().meta({ description: 'by its IPFS, as last measured' }),
+    .meta({ description: 'pending pin and unpin operations of the peer' }),
+  used_bytes: int64.nullable().meta({ description: 'space used by the IPFS node, as last measured' }),
   free_bytes: int64.nullable(),
-  dashboards: z.array(z.string()).meta({ description: 'where its web page is; some may count on its machine only' }),
+  dashboards: z
+    .array(z.string())
+    .meta({ description: 'dashboard URLs of the peer; some may only work on its own machine' }),
   state: z.enum(PEER_STATES).optional(),
 })
 const ConfigChange = z.strictObject({ key: z.string(), what: z.string() })
 
 /**
- * The JSON schemas for the OpenAPI document, by the names of their codecs. They are not used to read or write: the
- * codecs do that. Tests check that both agree.
+ * The JSON schemas of the OpenAPI document, keyed by codec name. They only document the API: the codecs do the encoding
+ * and decoding. Tests check that the two agree.
  */
 export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   Pin,
   Change: z.strictObject({
-    index: count.meta({ description: 'of the log entry' }),
-    type: z.enum(['pin', 'unpin', 'replaced']).meta({ description: 'replaced: look at the whole pinset' }),
+    index: count.meta({ description: 'log index of the change' }),
+    type: z.enum(['pin', 'unpin', 'replaced']).meta({ description: 'replaced: re-read the whole pinset' }),
     cid: cid.optional(),
     pin: Pin.optional(),
   }),
@@ -225,20 +238,22 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
     z.strictObject({
       backup: z.strictObject({
         format: count,
-        cluster: z.string().nullable().meta({ description: 'its identity' }),
-        index: count.meta({ description: 'of the last log entry that it has' }),
+        cluster: z.string().nullable().meta({ description: 'cluster id' }),
+        index: count.meta({ description: 'index of the last log entry in the backup' }),
         pins: count,
         time: z.string().meta({ format: 'date-time' }),
-        sha256: z.string().meta({ description: 'of all lines before this one, which is the last' }),
+        sha256: z.string().meta({ description: 'checksum of all lines before this final one' }),
       }),
     }),
   ]),
   ...HISTORY_SCHEMAS,
   ConfigValues: z.array(
     z.strictObject({
-      key: z.string().meta({ description: 'of service.json, with dots' }),
-      value: z.string().meta({ description: 'as JSON, since it may be of any kind' }),
-      origin: z.string().meta({ description: 'a file, a variable or a flag, or `default`' }),
+      key: z.string().meta({ description: 'dotted path in service.json' }),
+      value: z.string().meta({ description: 'the value, JSON-encoded because it may have any type' }),
+      origin: z
+        .string()
+        .meta({ description: 'source of the value: a file, an environment variable, a flag or `default`' }),
     }),
   ),
   ConfigReload: z.strictObject({ changed: z.array(ConfigChange), restart: z.array(ConfigChange) }),
@@ -284,13 +299,13 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   Verdict,
   PeerCheck: z.strictObject({
     peer: peerId,
-    stop: Verdict.meta({ description: 'the cluster keeps its quorum, and every pin a replica, without the peer' }),
+    stop: Verdict.meta({ description: 'without the peer, the cluster keeps its quorum and every pin has a replica' }),
     wipe: Verdict.meta({ description: 'the other peers also hold the minimum number of replicas of all its pins' }),
   }),
   Overview: z.strictObject({
-    pins: count.meta({ description: 'in the pinset' }),
+    pins: count.meta({ description: 'number of pins in the pinset' }),
     replicas: latestCounts,
-    scarce_pins: count.meta({ deprecated: true, description: 'replicas.under_replicated' }),
+    scarce_pins: count.meta({ deprecated: true, description: 'use replicas.under_replicated' }),
     peers: z.array(PeerOverview),
   }),
   PeerOverview,
@@ -299,45 +314,50 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
       peer: peerId,
       points: z
         .array(z.array(z.number()))
-        .meta({ description: 'pairs of a time, in milliseconds since 1970, and a value; oldest first' }),
+        .meta({ description: '[Unix time in milliseconds, value] pairs, oldest first' }),
     }),
   ),
   PeerRemoval: z.strictObject({
     removed: z.boolean(),
-    moved: count.meta({ description: 'pins that were given to other peers' }),
+    moved: count.meta({ description: 'pins reallocated to other peers' }),
     pending: count.meta({ description: 'pins that the peer must still keep' }),
-    short: count.meta({ description: 'pins with fewer copies than their minimum, for which no other peer is left' }),
+    short: count.meta({
+      description: 'pins left below their minimum replication factor because no other peer is available',
+    }),
     why: z.string(),
     stuck,
     waiting_for: z.string().optional().meta({ description: 'what else the removal waits for, such as a quorum' }),
-    was_member: z.boolean().optional().meta({ description: 'false if there was nothing to remove; missing otherwise' }),
+    was_member: z.boolean().optional().meta({ description: 'false if there was nothing to remove; absent otherwise' }),
     last_replicas: BlockedPins.optional().meta({
       description: 'for a forced removal or an unreachable peer: pins that no other peer holds',
     }),
   }),
   LogLevels: z.strictObject({ levels: z.string() }),
   PeerDrain: z.strictObject({
-    moved: count.meta({ description: 'pins that were given to other peers' }),
+    moved: count.meta({ description: 'pins reallocated to other peers' }),
     pending: count.meta({ description: 'pins that the peer must still keep; in a dry run, those that would move' }),
     short: count.meta({ description: 'pins that no other peer can take' }),
     why: z.string(),
-    everywhere: count.meta({ description: 'pins that all peers hold, this one included' }),
+    everywhere: count.meta({ description: 'pins replicated on all peers, including this one' }),
     stuck,
   }),
   PeerAdminState: z.strictObject({
     peer: peerId,
-    drained: z.boolean().meta({ description: 'it gets no new pins' }),
-    maintenance_until: z.string().nullable().meta({ description: 'until then it may be away' }),
-    leaving: z.boolean().optional().meta({ description: 'it is removed as soon as others hold its pins' }),
+    drained: z.boolean().meta({ description: 'the peer gets no new pins' }),
+    maintenance_until: z
+      .string()
+      .nullable()
+      .meta({ description: 'end of the maintenance window, during which the peer may be offline' }),
+    leaving: z.boolean().optional().meta({ description: 'the peer will be removed once other peers hold its pins' }),
   }),
   Rebalance: z.strictObject({
-    moved: count.meta({ description: 'pins that have got another peer' }),
-    left: count.meta({ description: 'pins that still have to' }),
+    moved: count.meta({ description: 'pins moved so far' }),
+    left: count.meta({ description: 'pins still to be moved' }),
     peers: z.array(
       z.strictObject({
         peer: peerId,
-        pins: count.meta({ description: 'without those that are on all peers' }),
-        planned: count.meta({ description: 'how many it has when all is done' }),
+        pins: count.meta({ description: 'pins allocated to the peer, excluding those replicated on all peers' }),
+        planned: count.meta({ description: 'pins allocated to the peer after the rebalance' }),
       }),
     ),
     stuck,
@@ -346,7 +366,7 @@ export const SCHEMAS: Readonly<Record<string, z.ZodType>> = {
   ContentEntry: z.strictObject({
     name: z.string(),
     cid,
-    size: int64.meta({ description: 'of a folder: everything below, with what that takes in IPFS' }),
+    size: int64.meta({ description: 'size in bytes; for a directory, cumulative and including IPFS overhead' }),
     folder: z.boolean(),
   }),
   Error: z.strictObject({ code: count, message: z.string() }),

@@ -33,25 +33,25 @@ const statusByName: ReadonlyMap<string, TrackerStatus> = new Map(
 /** An unknown status is read as `undefined`. */
 export const statusOfName = (name: string): TrackerStatus => statusByName.get(name) ?? TrackerStatus.undefined
 
-/** The bits for a word of a filter. Undefined for an unknown word, and for the word `undefined`. */
-export const filterBitsOf = (word: string): StatusFilter | undefined =>
-  COMPOSITE_STATUSES[word] ?? (statusByName.get(word) || undefined)
+/** The status bits for a filter name. Undefined for an unknown name, and for the name `undefined`. */
+export const filterBitsOf = (name: string): StatusFilter | undefined =>
+  COMPOSITE_STATUSES[name] ?? (statusByName.get(name) || undefined)
 
-/** The words for the parameter `filter` of `GET /pins`. */
-export const STATUS_FILTER_WORDS: readonly string[] = [
+/** The values accepted by the `filter` parameter of `GET /pins`. */
+export const STATUS_FILTER_NAMES: readonly string[] = [
   ...Object.values(STATUS_NAMES).filter((name) => name !== 'undefined'),
   ...Object.keys(COMPOSITE_STATUSES),
 ]
 
-/** Writes a filter as comma-separated words. Empty for 0, which matches everything. */
+/** Formats a filter as comma-separated status names. Empty for 0, which matches everything. */
 export const formatStatusFilter = (filter: StatusFilter): string =>
   Object.values(TrackerStatus)
     .filter((status) => (status & filter) !== 0)
     .map((status) => STATUS_NAMES[status])
     .join()
 
-/** The start of the statuses of one peer. It is most of their text, and the same for all pins, so that it is kept. */
-class PeerHead {
+/** The JSON prefix of a peer's pin status. It is cached because it is most of the text and the same for all pins. */
+class PeerPrefix {
   readonly #status: PeerPinStatus
   readonly text: string
 
@@ -64,7 +64,7 @@ class PeerHead {
       (ipfsPeerAddresses.length === 0 ? '' : `,"ipfs_peer_addresses":${jsonStrings(ipfsPeerAddresses)}`)
   }
 
-  isOf({ peername, ipfsPeerId, ipfsPeerAddresses: addresses }: PeerPinStatus): boolean {
+  matches({ peername, ipfsPeerId, ipfsPeerAddresses: addresses }: PeerPinStatus): boolean {
     const { ipfsPeerAddresses: known } = this.#status
     return (
       peername === this.#status.peername &&
@@ -75,24 +75,23 @@ class PeerHead {
 }
 
 /**
- * The key is the id of the IPFS daemon, or the name of the peer if that is unknown. Peers on one host often have equal
- * names.
+ * Keyed by IPFS peer id, since peers on one host often share a name. Falls back to the peer name if the id is unknown.
  */
-const heads = new Map<string, PeerHead>()
-const HEADS_MAX = 1_000
+const prefixes = new Map<string, PeerPrefix>()
+const PREFIXES_MAX = 1_000
 
-const headOf = (status: PeerPinStatus): string => {
+const prefixOf = (status: PeerPinStatus): string => {
   const key = status.ipfsPeerId ?? status.peername
-  let head = heads.get(key)
-  if (head?.isOf(status)) return head.text
-  head = new PeerHead(status)
-  if (heads.size >= HEADS_MAX) heads.clear()
-  heads.set(key, head)
-  return head.text
+  let prefix = prefixes.get(key)
+  if (prefix?.matches(status)) return prefix.text
+  prefix = new PeerPrefix(status)
+  if (prefixes.size >= PREFIXES_MAX) prefixes.clear()
+  prefixes.set(key, prefix)
+  return prefix.text
 }
 
 const encodePeerStatus = (s: PeerPinStatus): string =>
-  `${headOf(s)},"status":"${STATUS_NAMES[s.status]}","timestamp":"${formatTime(s.timestamp)}","error":${jsonString(s.error)}` +
+  `${prefixOf(s)},"status":"${STATUS_NAMES[s.status]}","timestamp":"${formatTime(s.timestamp)}","error":${jsonString(s.error)}` +
   `,"attempt_count":${s.attemptCount},"priority_pin":${s.priorityPin}}`
 
 const decodePeerStatus = (json: unknown): PeerPinStatus => {
@@ -109,7 +108,7 @@ const decodePeerStatus = (json: unknown): PeerPinStatus => {
   }
 }
 
-/** If all peers have failed, even the time of the pin is unknown. Then Go writes some fields as `null`. */
+/** If all peers failed, even the pin's creation time is unknown. Go then writes some fields as `null`. */
 const encodeStatus = (info: GlobalPinInfo): string => {
   const metadata = Object.entries(info.metadata)
   const emptyList = info.created === undefined ? 'null' : '[]'

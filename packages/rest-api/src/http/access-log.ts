@@ -1,21 +1,21 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock, Logger } from '@cluster/interface'
 import { GoResponse } from './go-response.ts'
-import { userOf } from './known-of-request.ts'
+import { userOf } from './request-info.ts'
 import { RotatedFile } from './rotated-file.ts'
 
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
-const two = (value: number): string => String(value).padStart(2, '0')
+const pad2 = (value: number): string => String(value).padStart(2, '0')
 
-/** `24/Nov/2026:06:32:31 +0000`. */
+/** Formats a time as `24/Nov/2026:06:32:31 +0000`. */
 const logTime = (ms: number): string => {
   const t = new Date(ms)
-  const time = [t.getUTCHours(), t.getUTCMinutes(), t.getUTCSeconds()].map(two).join(':')
-  return `${two(t.getUTCDate())}/${MONTHS[t.getUTCMonth()]}/${t.getUTCFullYear()}:${time} +0000`
+  const time = [t.getUTCHours(), t.getUTCMinutes(), t.getUTCSeconds()].map(pad2).join(':')
+  return `${pad2(t.getUTCDate())}/${MONTHS[t.getUTCMonth()]}/${t.getUTCFullYear()}:${time} +0000`
 }
 
 export interface AccessLog {
-  /** Writes a line when the answer is complete. */
+  /** Logs the request once its response is complete. */
   watch(req: IncomingMessage, res: ServerResponse): void
   close(): Promise<void>
 }
@@ -34,10 +34,10 @@ interface Finished {
 /** Escapes quotation marks in a URL, as Go and Apache do. */
 const quoted = (url: string): string => url.replace(/["\\]/g, '\\$&')
 
-/** Names with spaces would shift the fields that follow. */
+/** URL-encodes the username, because spaces would shift the following fields. */
 const userField = (user = '-'): string => encodeURI(user) || '-'
 
-/** A line in Apache's common format, and behind it the seconds that the answer took. */
+/** A line in Apache's Common Log Format, followed by the request duration in seconds. */
 const commonLine = (r: Finished, now: number): string =>
   `${r.host} - ${userField(r.user)} [${logTime(now)}] "${r.method} ${quoted(r.url)} ${r.protocol}" ${r.status} ${r.bytes} ` +
   `${r.seconds.toFixed(3)}\n`
@@ -47,7 +47,7 @@ const watcher =
   (req: IncomingMessage, res: ServerResponse): void => {
     const url = req.url ?? ''
     const host = req.socket.remoteAddress ?? '@'
-    const begunAt = clock.monotonic()
+    const startedAt = clock.monotonic()
     res.once('close', () =>
       finished({
         host,
@@ -57,12 +57,12 @@ const watcher =
         status: res.statusCode,
         bytes: res instanceof GoResponse ? res.bodyBytes : 0,
         user: userOf(req),
-        seconds: (clock.monotonic() - begunAt) / 1_000,
+        seconds: (clock.monotonic() - startedAt) / 1_000,
       }),
     )
   }
 
-/** Writes lines to `file`, or without one to the logger at the level debug. Throws if the file cannot be opened. */
+/** Logs requests to `file`, or without one to the logger at debug level. Throws if the file cannot be opened. */
 export const createAccessLog = async (file: string | undefined, clock: Clock, logger: Logger): Promise<AccessLog> => {
   if (file === undefined) {
     const log = watcher(clock, (request) => logger.debug('request', { ...request }))

@@ -11,19 +11,19 @@ export type Identity =
       readonly ok: false
       readonly message: string
       readonly challenges: readonly string[]
-      /** A login was tried, and is wrong. */
+      /** Credentials were supplied, but are wrong. */
       readonly isWrong?: true
-      /** The login was not looked at, and may be tried again after so many seconds. */
+      /** The client is rate-limited: its credentials were not checked. Seconds until it may retry. */
       readonly retryAfter?: number
     }
 
-const ANYBODY: Identity = { ok: true, user: undefined }
-const NOBODY: Identity = {
+const ANONYMOUS: Identity = { ok: true, user: undefined }
+const NO_CREDENTIALS: Identity = {
   ok: false,
   message: 'unauthorized: no auth provided',
   challenges: [`Bearer ${REALM}`, `Basic ${REALM}`],
 }
-const WRONG: Identity = {
+const WRONG_CREDENTIALS: Identity = {
   ok: false,
   message: 'unauthorized: access denied',
   challenges: [`Basic ${REALM}`],
@@ -37,8 +37,8 @@ const BAD_TOKEN: Identity = {
 }
 
 /**
- * Holds a token for web pages of this server, whose scripts cannot read it. Browsers send it with requests of other sites
- * on the same host, too. These cannot read the answers, and what they want to change is refused (page-guard.ts).
+ * An HttpOnly cookie with a token for the web pages of this server. Browsers also send it with requests from other
+ * origins on the same host. Those cannot read the responses, and their writes are rejected (csrf.ts).
  */
 const COOKIE = 'cluster_session'
 const SESSION_SECONDS = 12 * 60 * 60
@@ -54,7 +54,7 @@ const cookieOf = ({ headers: { cookie = '' } }: IncomingMessage): string | undef
 const digest = (text: string) => createHash('sha256').update(text).digest()
 const sameText = (a: string, b: string): boolean => timingSafeEqual(digest(a), digest(b))
 
-/** Reads user and password from the value of Basic authentication. Undefined if it is not valid. */
+/** Parses the username and password of a Basic authorization value. Returns undefined if it is malformed. */
 const basicOf = (value: string): readonly [string, string] | undefined => {
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(value)) return undefined
   const text = Buffer.from(value, 'base64').toString()
@@ -64,18 +64,19 @@ const basicOf = (value: string): readonly [string, string] | undefined => {
 
 export interface Authentication {
   /**
-   * Finds out who sends a request (docs/go/rest.md#authentication). If credentials are configured, they are needed for
-   * all paths, even for those that do not exist, unless the route is open.
+   * Authenticates a request (docs/go/rest.md#authentication). If credentials are configured, they are required for all
+   * paths, even nonexistent ones, unless the route is open.
    */
   identify(request: IncomingMessage, isOpen: boolean): Identity
-  /** Makes a token for a user. Undefined if no credentials are configured. */
+  /** Issues a token for a user. Returns undefined if no credentials are configured. */
   tokenFor(user: string): string | undefined
   /**
-   * The value of `Set-Cookie` that lets a browser go on as this user. Undefined if no credentials are configured. Without a
-   * path it counts for the folder that the browser asked, also behind a proxy that has the API below a path.
+   * The `Set-Cookie` value that starts a session for this user. Undefined if no credentials are configured. The cookie
+   * has no Path, so it is scoped to the directory of the request URL, which also works behind a proxy that adds a path
+   * prefix.
    */
   cookieFor(user: string, options: { readonly isEncrypted: boolean }): string | undefined
-  /** The same, to end that. */
+  /** The `Set-Cookie` value that ends the session. */
   readonly noCookie: string
 }
 
@@ -85,7 +86,7 @@ export const createAuthentication = (
 ): Authentication => {
   const noCookie = cookieText('', 0)
   if (credentials === null)
-    return { identify: () => ANYBODY, tokenFor: () => undefined, cookieFor: () => undefined, noCookie }
+    return { identify: () => ANONYMOUS, tokenFor: () => undefined, cookieFor: () => undefined, noCookie }
   const passwords = new Map(Object.entries(credentials))
   const passwordOf = (user: string) => passwords.get(user)
 
@@ -97,19 +98,19 @@ export const createAuthentication = (
     const [, scheme = '', value = ''] = /^(\S+) +(\S.*)$/.exec(authorization.trim()) ?? []
     if (scheme.toLowerCase() === 'bearer') return byToken(value)
     const basic = scheme.toLowerCase() === 'basic' ? basicOf(value) : undefined
-    if (basic === undefined) return NOBODY
+    if (basic === undefined) return NO_CREDENTIALS
     const [user, password] = basic
     const expected = passwordOf(user) ?? ''
-    return sameText(password, expected) && user !== '' && expected !== '' ? { ok: true, user } : WRONG
+    return sameText(password, expected) && user !== '' && expected !== '' ? { ok: true, user } : WRONG_CREDENTIALS
   }
 
   return {
     identify: (request, isOpen) => {
       const { method, headers } = request
-      if (method === 'OPTIONS' || isOpen) return ANYBODY
+      if (method === 'OPTIONS' || isOpen) return ANONYMOUS
       if (headers.authorization !== undefined) return identify(headers.authorization)
       const token = cookieOf(request)
-      return token === undefined ? NOBODY : byToken(token)
+      return token === undefined ? NO_CREDENTIALS : byToken(token)
     },
     tokenFor: (user) => {
       const password = passwordOf(user)

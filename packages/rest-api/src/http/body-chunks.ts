@@ -1,15 +1,15 @@
 import { finished, type Readable } from 'node:stream'
 import { yieldToEventLoop } from '@cluster/runtime'
 
-/** How many bytes are read ahead. */
+/** Read-ahead limit. */
 const AHEAD_BYTES = 1024 * 1024
 
 /**
- * Reads the body of a request. All bytes that have arrived are read in one turn of the event loop. Node itself reads
- * only 64 KiB in each turn, which makes an upload a tenth slower.
+ * Reads a request body, consuming all available bytes in one event-loop iteration. Node's own iterator reads only 64
+ * KiB per iteration, which makes uploads 10% slower.
  *
- * If an iteration ends early, the stream stays open, and the next iteration continues there. `next` throws if the
- * connection is lost. Only one call may run at a time.
+ * Leaving a loop early keeps the stream open, and the next loop resumes where it stopped. `next` throws if the
+ * connection is lost, and must not be called concurrently.
  */
 export class BodyChunks implements AsyncIterator<Uint8Array> {
   readonly #stream: Readable
@@ -41,7 +41,7 @@ export class BodyChunks implements AsyncIterator<Uint8Array> {
       await new Promise<void>((resolve) => {
         this.#wake = resolve
       })
-      // Wait until the end of this turn of the event loop, because more chunks come in it.
+      // Wait for the end of this event-loop iteration, which may deliver more chunks.
       await yieldToEventLoop()
     }
     const value = this.#chunks.shift()
@@ -54,7 +54,7 @@ export class BodyChunks implements AsyncIterator<Uint8Array> {
     return { done: false, value }
   }
 
-  /** Ends the body. The reader gets the error. */
+  /** Aborts the body, so that the reader throws `err`. */
   fail(err: Error): void {
     this.discard()
     this.#failure = err

@@ -4,7 +4,7 @@ import type { Query } from './query.ts'
 const TRUE = /^(1|t|true|y|yes|on)$/i
 const FALSE = /^(0|f|false|n|no|off)$/i
 
-/** The one parser for boolean parameters of all APIs. Returns undefined for anything but the usual spellings. */
+/** Parses a boolean parameter, the same way in all APIs. Returns undefined for anything but the usual spellings. */
 export const parseBooleanText = (text: string): boolean | undefined =>
   TRUE.test(text) || (FALSE.test(text) ? false : undefined)
 

@@ -7,58 +7,58 @@ const addresses = z
   .union([z.string(), z.array(z.string())])
   .transform((value) => (Array.isArray(value) ? value : [value]))
   .refine((list) => list.every((address) => address.startsWith('/')), {
-    error: 'a listener is a multiaddress, as /ip4/127.0.0.1/tcp/9094 or /unix/path',
+    error: 'must be a multiaddress, such as /ip4/127.0.0.1/tcp/9094 or /unix/path',
   })
 
 const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/
 const HEADER_VALUE = /^[\t -~]*$/
-/** What is none cannot be sent, and would fail every answer. */
+/** An invalid header cannot be sent, and would make every response fail. */
 const isHeader = ([name, values]: readonly [string, readonly string[]]): boolean =>
   HEADER_NAME.test(name) && values.every((value) => HEADER_VALUE.test(value))
 
-/** A word that is none would allow nothing, without a word. */
+/** Validated, because a malformed method name would silently allow nothing. */
 const methods = z.array(
   z
     .string()
     .trim()
-    .regex(/^[A-Za-z]+$/, { error: 'is no HTTP method, such as GET or POST' }),
+    .regex(/^[A-Za-z]+$/, { error: 'must be an HTTP method, such as GET or POST' }),
 )
 
-/** Items that are compared as they are. With a space around it, one would match nothing. */
-const words = z.array(z.string().trim())
+/** Trimmed, because these items are compared literally and would never match with surrounding spaces. */
+const trimmedStrings = z.array(z.string().trim())
 
 /**
- * The sections `api.restapi` and `api.pinsvcapi` of service.json (docs/go/files.md#servicejson). Durations are Go's text
- * in the file and milliseconds here. A key that is not in the file has the same default as in Go.
+ * The `api.restapi` and `api.pinsvcapi` sections of service.json (docs/go/files.md#servicejson). Durations are Go
+ * duration strings in the file, and milliseconds once parsed. Missing keys have the same defaults as in Go.
  */
 export const httpApiSection = z.strictObject({
   http_listen_multiaddress: addresses
     .prefault('/ip4/127.0.0.1/tcp/9094')
     .describe(
-      'Where the API listens: `/ip4`, `/ip6` or `/dns` with `/tcp`, or `/unix/PATH`. One address, or several. ' +
-        'Empty: the default. To switch the API off, remove its section.',
+      'One or more listen addresses of the API: `/ip4`, `/ip6` or `/dns` with `/tcp`, or `/unix/PATH`. ' +
+        'Empty selects the default. To disable the API, remove its section.',
     ),
   ssl_cert_file: z
     .string()
     .prefault('')
     .describe(
-      'PEM file of the certificate, relative to the configuration folder. With it the API speaks HTTPS alone. ' +
-        'It goes with `ssl_key_file`.',
+      'PEM file with the TLS certificate, relative to the configuration folder. If set, the API serves only HTTPS. ' +
+        'Requires `ssl_key_file`.',
     ),
-  ssl_key_file: z.string().prefault('').describe('PEM file of the private key of `ssl_cert_file`, without a password.'),
+  ssl_key_file: z.string().prefault('').describe('PEM file with the unencrypted private key for `ssl_cert_file`.'),
   ...httpTimes('2m0s'),
   libp2p_listen_multiaddress: addresses
     .prefault([])
     .describe(
-      'Where a libp2p host of its own listens for the API, for clients without the secret of the cluster. ' +
-        'It goes with `id` and `private_key`.',
+      'Listen addresses of a dedicated libp2p host that serves the API to clients without the cluster secret. ' +
+        'Requires `id` and `private_key`.',
     ),
-  id: z.string().prefault('').describe('Peer id of that host.'),
+  id: z.string().prefault('').describe('Peer id of the dedicated libp2p host.'),
   private_key: z
     .string()
     .meta({ secret: true })
     .prefault('')
-    .describe('Private key of that host, as in `identity.json`.'),
+    .describe('Private key of the dedicated libp2p host, in the format of `identity.json`.'),
   basic_auth_credentials: z
     .record(z.string(), z.string())
     .nullable()
@@ -67,49 +67,51 @@ export const httpApiSection = z.strictObject({
     })
     .meta({ secret: true })
     .prefault(null)
-    .describe('Names of users, each with a password. `null`: whoever reaches the API may do everything.'),
+    .describe('Map of usernames to passwords. `null` disables authentication: every client has full access.'),
   http_log_file: z
     .string()
     .prefault('')
     .describe(
-      "File for a line about each request, in Apache's common format, relative to the configuration folder. " +
-        'Empty: they are in the log of the peer, at the level debug.',
+      "Access log file, in Apache's Common Log Format, relative to the configuration folder. " +
+        'If empty, requests go to the peer log at debug level.',
     ),
   headers: z
     .record(z.string(), z.array(z.string()))
     .refine((headers) => Object.entries(headers).every(isHeader), {
-      error: 'must have names such as X-Name, and values of one line in ASCII',
+      error: 'must have valid header names, such as X-Name, and single-line ASCII values',
     })
     .prefault({})
-    .describe('Headers that each JSON answer gets: names, each with a list of values.'),
-  cors_allowed_origins: words
+    .describe('Extra headers for every JSON response, as a map of names to lists of values.'),
+  cors_allowed_origins: trimmedStrings
     .prefault([])
     .describe(
-      'Origins of the web pages that may use the API, such as `https://example.org`; `*` stands for any text. ' +
-        'Empty: all may.',
+      'Origins allowed to make cross-origin requests, such as `https://example.org`; `*` is a wildcard. ' +
+        'Empty allows all origins.',
     ),
   cors_allowed_methods: methods
     .prefault([])
     .describe(
-      'HTTP methods that those pages may use. Empty: GET, POST and HEAD. ' +
-        'Where all origins are allowed, this decides whether pages may change something.',
+      'HTTP methods allowed in cross-origin requests. Empty means GET, POST and HEAD. ' +
+        'If all origins are allowed, this decides whether they can write.',
     ),
-  cors_allowed_headers: words
+  cors_allowed_headers: trimmedStrings
     .prefault([])
-    .describe('Headers that those pages may send. Empty: Accept, Content-Type and X-Requested-With.'),
-  cors_exposed_headers: words
+    .describe('Headers allowed in cross-origin requests. Empty means Accept, Content-Type and X-Requested-With.'),
+  cors_exposed_headers: trimmedStrings
     .prefault([])
-    .describe('Headers of answers that those pages may read, besides the usual ones.'),
+    .describe('Response headers that cross-origin scripts may read, besides the CORS-safelisted ones.'),
   cors_allow_credentials: z
     .boolean()
     .prefault(false)
-    .describe('Whether those pages may send the credentials that the browser has for the API.'),
+    .describe('Whether cross-origin requests may include the credentials that the browser has stored for the API.'),
   cors_max_age: goDuration
     .prefault('0s')
-    .describe('How long a browser may remember what is allowed. Longer: fewer requests. `0s`: the browser decides.'),
+    .describe(
+      'How long a browser may cache a preflight response, which saves requests. `0s` uses the browser default.',
+    ),
 })
 
-/** What a new service.json has for web pages. As in Go, this is not what counts if the keys are missing. */
+/** The CORS settings written to a new service.json. As in Go, they differ from the defaults for missing keys. */
 export const initialCors = {
   cors_allowed_origins: ['*'],
   cors_allowed_methods: ['GET'],
@@ -120,8 +122,8 @@ export const initialCors = {
 const { shape } = httpApiSection
 
 /**
- * The settings of a server that a program creates itself. They are the keys of the section, but a key that is missing
- * has the value of a new service.json.
+ * The settings of an embedded server. The keys are those of the section, but missing keys default to the values of a
+ * new service.json.
  */
 export const restApiConfig = httpApiSection
   .omit({ libp2p_listen_multiaddress: true, id: true, private_key: true })
@@ -133,12 +135,12 @@ export const restApiConfig = httpApiSection
   })
 export type RestApiConfig = z.output<typeof restApiConfig>
 
-/** The section in the words of the HTTP server. */
+/** Maps the section to the settings of the HTTP server. */
 export const httpSettingsOf = (
   config: RestApiConfig,
-  place: Pick<HttpServiceSettings, 'section' | 'what' | 'folder'>,
+  labels: Pick<HttpServiceSettings, 'section' | 'what' | 'folder'>,
 ): HttpServiceSettings => ({
-  ...place,
+  ...labels,
   listenKey: 'http_listen_multiaddress',
   addresses: config.http_listen_multiaddress,
   times: config,

@@ -1,11 +1,11 @@
 import type { RestApiConfig } from './config.ts'
 import type { HttpService } from './http-service.ts'
 
-/** An API whose users, headers, CORS and certificate can be changed while it runs. */
+/** An API whose users, headers, CORS settings and certificate can be changed at run time. */
 export interface ApiServer extends HttpService {
   /**
-   * Requests from now on are answered by this section. Keys that say where and how the server listens have no effect.
-   * True if there is another certificate. Throws CONFIG_INVALID if that cannot be read, and changes nothing then.
+   * Applies this section to future requests. Listener settings are ignored. Returns true if the certificate changed.
+   * Throws CONFIG_INVALID, and changes nothing, if the certificate cannot be read.
    */
   configure(config: RestApiConfig): Promise<boolean>
 }

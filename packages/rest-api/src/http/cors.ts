@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { RestApiConfig } from './config.ts'
 
-/** The defaults if the section has no list. They are those of the library in Go (docs/go/rest.md#cors). */
+/** The defaults for empty lists, the same as in Go's CORS library (docs/go/rest.md#cors). */
 const DEFAULT_METHODS = ['GET', 'POST', 'HEAD']
 const DEFAULT_HEADERS = ['accept', 'content-type', 'x-requested-with']
 
@@ -18,7 +18,7 @@ type CorsConfig = Pick<
   | 'cors_max_age'
 >
 
-/** An entry may have one `*`, which stands for any text. */
+/** An entry may contain one `*` wildcard. */
 const originRule = (entry: string): ((origin: string) => boolean) => {
   const star = entry.indexOf('*')
   if (star < 0) return (origin) => origin === entry
@@ -29,16 +29,16 @@ const originRule = (entry: string): ((origin: string) => boolean) => {
 type Headers = Readonly<Record<string, string>>
 
 export interface Cors {
-  /** Whether it is a preflight request. These are answered without any route. */
+  /** Whether this is a preflight request. Preflights are handled before routing. */
   isPreflight(request: IncomingMessage): boolean
   /**
-   * Whether the web page that sends the request may change something. Its origin or all origins must be allowed, and
-   * the method.
+   * Whether the request's origin may write. If all origins are allowed, the method must be allowed; otherwise the
+   * origin must be listed.
    */
   allowsWrite(request: IncomingMessage): boolean
-  /** The headers for the answer to a preflight request. */
+  /** The CORS headers of a preflight response. */
   preflightHeaders(request: IncomingMessage): Headers
-  /** The headers for any other answer. */
+  /** The CORS headers of any other response. */
   headers(request: IncomingMessage): Headers
 }
 

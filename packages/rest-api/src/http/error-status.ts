@@ -1,6 +1,6 @@
 import { type ErrorCode, isClusterError } from '@cluster/interface'
 
-/** The HTTP status of each error. For errors that Go has, too, it is 500, except for a missing pin. */
+/** The HTTP status of each error code. Errors that also exist in Go map to 500, except for a missing pin. */
 export const STATUS: Readonly<Record<ErrorCode, number>> = {
   NOT_LEADER: 500,
   NO_LEADER: 500,
@@ -66,9 +66,9 @@ export const STATUS: Readonly<Record<ErrorCode, number>> = {
   INTERNAL: 500,
 }
 
-/** The HTTP status for anything that was thrown. */
+/** The HTTP status for any thrown value. */
 export const errorStatus = (err: unknown): number => (isClusterError(err) ? STATUS[err.code] : 500)
 
 /** Whether an error is unexpected, and not just caused by a client that has closed its connection. */
-export const isUnforeseen = (err: unknown, { destroyed }: { readonly destroyed: boolean }): boolean =>
+export const isUnexpected = (err: unknown, { destroyed }: { readonly destroyed: boolean }): boolean =>
   !isClusterError(err) && !(destroyed && err instanceof Error && err.name === 'AbortError')

@@ -4,17 +4,17 @@ import type { RequestHandler } from './http-service.ts'
 import { parseTarget } from './url.ts'
 
 /**
- * Settings for fastify with which paths are read as leniently as by a cluster peer: CIDs of any length, and addresses of
- * content in place of a CID.
+ * Fastify settings that parse paths as leniently as a cluster peer does: CIDs of any length, and content URLs or paths
+ * in place of a CID.
  */
 export const lenientPaths: Pick<FastifyServerOptions, 'rewriteUrl' | 'routerOptions'> = {
   rewriteUrl: ({ url = '/' }: IncomingMessage) => {
     const target = parseTarget(url)
     if (target.kind === 'path') return target.target
-    // Fastify refuses what it cannot decode before any hook. The plugin looks at the URL as it came.
+    // Fastify rejects undecodable URLs before any hook runs. The plugin checks the original URL itself.
     return isDecodable(url) ? url : '/'
   },
-  // The size of the headers is limited already.
+  // The header size limit already bounds the URL.
   routerOptions: { maxParamLength: 1024 * 1024 },
 }
 
@@ -28,33 +28,33 @@ const isDecodable = (url: string): boolean => {
 }
 
 const noCompiler = (): never => {
-  throw new Error('the routes of a peer have no JSON schemas: they check their requests themselves')
+  throw new Error('JSON schemas are not supported on the routes of a peer: validate the request in the handler')
 }
-/** Without compilers of its own, fastify would load ajv, which no route uses. */
+/** Without custom compilers, fastify would load ajv, which no route uses. */
 const WITHOUT_SCHEMAS = { compilersFactory: { buildValidator: noCompiler, buildSerializer: noCompiler } }
 
-/** A request that was answered. */
+/** A completed request. */
 export interface RequestRecord {
   readonly method: string
-  /** The pattern of the route, such as `/pins/:hash`. Empty if there is none. */
+  /** The route pattern, such as `/pins/:hash`. Empty if no route matched. */
   readonly route: string
   readonly status: number
   readonly seconds: number
 }
 
-/** An application of fastify with a plugin, for the server of a cluster peer. */
+/** Wraps a plugin in a fastify application, for the HTTP server of a cluster peer. */
 export const createFastifyHandler = async <Options extends FastifyPluginOptions>(
   plugin: FastifyPluginAsync<Options>,
   options: Options,
   {
     settings = lenientPaths,
     onAnswer,
-    beside,
+    extraPlugin,
   }: {
     settings?: FastifyServerOptions
-    onAnswer?: ((answer: RequestRecord) => void) | undefined
-    /** Another plugin, for paths that the first one does not have. The hooks of one do not apply to the other. */
-    beside?: FastifyPluginAsync | undefined
+    onAnswer?: ((record: RequestRecord) => void) | undefined
+    /** A second plugin, for paths that the first does not serve. The two do not share hooks. */
+    extraPlugin?: FastifyPluginAsync | undefined
   } = {},
 ): Promise<RequestHandler> => {
   const app = fastify({ ...settings, return503OnClosing: false, schemaController: WITHOUT_SCHEMAS })
@@ -63,7 +63,7 @@ export const createFastifyHandler = async <Options extends FastifyPluginOptions>
       onAnswer({ method, route: routeOptions.url ?? '', status: reply.statusCode, seconds: reply.elapsedTime / 1000 }),
     )
   app.register<Options>(plugin, () => options)
-  if (beside !== undefined) app.register(beside)
+  if (extraPlugin !== undefined) app.register(extraPlugin)
   await app.ready()
   let closed: Promise<void> | undefined
   const close = async () => {
@@ -71,7 +71,7 @@ export const createFastifyHandler = async <Options extends FastifyPluginOptions>
     await closed
   }
   return {
-    // The type of `routing` is that for HTTP/2 and others, too.
+    // The casts are needed because `routing` is typed for HTTP/2 and other servers too.
     handle: (req, res) => app.routing(req as never, res as never),
     end: () => void close(),
     close,

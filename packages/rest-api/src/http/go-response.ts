@@ -2,24 +2,24 @@ import { type IncomingMessage, type OutgoingHttpHeader, type OutgoingHttpHeaders
 
 type Headers = OutgoingHttpHeaders | OutgoingHttpHeader[]
 
-/** How many names are remembered. The limit is needed because a daemon behind the IPFS proxy can send any names. */
-const KEPT_MAX = 500
-const kept = new Map<string, string>()
+/** Maximum cached header names. Bounded because the daemon behind the IPFS proxy can send arbitrary names. */
+const CACHE_MAX = 500
+const cache = new Map<string, string>()
 
-/** Writes `content-type` as `Content-Type`. */
+/** Converts `content-type` to `Content-Type`. */
 const canonical = (name: string): string => {
-  const known = kept.get(name)
+  const known = cache.get(name)
   if (known !== undefined) return known
   const written = name.toLowerCase().replace(/(^|-)[a-z]/g, (start) => start.toUpperCase())
-  if (kept.size < KEPT_MAX) kept.set(name, written)
+  if (cache.size < CACHE_MAX) cache.set(name, written)
   return written
 }
 
-/** Gives names and values in turn. Node needs this form for headers that are repeated. */
+/** Flattens headers to alternating names and values, the form that Node needs for repeated headers. */
 const flat = (headers: Headers): OutgoingHttpHeader[] => {
   if (Array.isArray(headers)) return headers.map((text, i) => (i % 2 === 0 ? canonical(String(text)) : text))
   const list: OutgoingHttpHeader[] = []
-  // A loop, since each answer takes this way.
+  // Hot path, hence the plain loop.
   for (const name in headers) {
     const value = headers[name]
     if (Array.isArray(value)) for (const each of value) list.push(canonical(name), each)
@@ -29,23 +29,23 @@ const flat = (headers: Headers): OutgoingHttpHeader[] => {
 }
 
 /**
- * An answer whose headers are written as by Go's server: `Content-Type` with capitals, and nothing about connections
- * that stay open. Scripts of users may search for exactly that. It also counts the bytes of the body for the log.
+ * A response whose headers look like those of Go's server, which users' scripts may match on: canonical case
+ * (`Content-Type`) and no keep-alive headers. Also counts the body bytes for the access log.
  */
 export class GoResponse<Request extends IncomingMessage = IncomingMessage> extends ServerResponse<Request> {
   bodyBytes = 0
-  #begun: (() => void) | undefined
+  #onStarted: (() => void) | undefined
 
-  /** Calls `begun` when the headers are sent, or when there will be none. */
-  onceBegun(begun: () => void): void {
-    this.#begun = begun
-    this.on('close', this.#begins)
+  /** Calls `callback` once the headers are sent, or the response closes without any. */
+  onceStarted(callback: () => void): void {
+    this.#onStarted = callback
+    this.on('close', this.#notifyStarted)
   }
 
-  #begins(): void {
-    const begun = this.#begun
-    this.#begun = undefined
-    begun?.()
+  #notifyStarted(): void {
+    const callback = this.#onStarted
+    this.#onStarted = undefined
+    callback?.()
   }
 
   override setHeader(name: string, value: number | string | readonly string[]): this {
@@ -55,10 +55,10 @@ export class GoResponse<Request extends IncomingMessage = IncomingMessage> exten
   override writeHead(status: number, text?: string, headers?: Headers): this
   override writeHead(status: number, headers?: Headers): this
   override writeHead(status: number, second?: string | Headers, third?: Headers): this {
-    this.#begins()
-    const staysOpen = this.shouldKeepAlive && this.req.httpVersionMinor > 0 && !this.hasHeader('connection')
-    // This removes the header that Node would add by itself.
-    if (staysOpen) this.removeHeader('connection')
+    this.#notifyStarted()
+    const isKeepAlive = this.shouldKeepAlive && this.req.httpVersionMinor > 0 && !this.hasHeader('connection')
+    // Suppresses the header that Node would add by default.
+    if (isKeepAlive) this.removeHeader('connection')
     const headers = typeof second === 'object' ? second : third
     return headers === undefined ? super.writeHead(status) : super.writeHead(status, flat(headers))
   }

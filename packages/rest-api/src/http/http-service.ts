@@ -5,9 +5,9 @@ import type { Duplex } from 'node:stream'
 import { type Clock, ClusterError, errorText, type Logger, type Startable, type Tracing } from '@cluster/interface'
 import { type AccessLog, createAccessLog } from './access-log.ts'
 import type { HttpTimes } from './http-times.ts'
-import { inTurn } from './in-turn.ts'
-import { routeOf } from './known-of-request.ts'
 import { createUnboundServer, type Limits, type Listener, listen, type TlsMaterial } from './listeners.ts'
+import { oneAtATime } from './pipelining.ts'
+import { routeOf } from './request-info.ts'
 
 export interface HttpServiceDeps {
   readonly logger: Logger
@@ -16,43 +16,42 @@ export interface HttpServiceDeps {
 }
 
 export interface HttpServiceSettings {
-  /** The section, such as `api.restapi`, and its key for addresses. Both are for messages. */
+  /** The section, such as `api.restapi`, and its key for listen addresses. Both are only used in messages. */
   readonly section: string
   readonly listenKey: string
   /** The name of the server in messages, such as `REST API`. */
   readonly what: string
   readonly addresses: readonly string[]
   readonly times: HttpTimes
-  /** PEM files. The texts are empty if there are none. */
+  /** Paths of the PEM files. Empty strings disable TLS. */
   readonly tls: { readonly cert: string; readonly key: string }
-  /** The file for the log of requests. Empty for none. */
+  /** Path of the access log. Empty for none. */
   readonly logFile: string
-  /** The folder for relative file names. */
+  /** Base directory for relative paths. */
   readonly folder: string
 }
 
-/** Answers requests. */
 export interface RequestHandler {
   handle(req: IncomingMessage, res: ServerResponse): void
-  /** Called when the server stops. Answers without an end must end now. */
+  /** Called when the server stops, to end responses that stream indefinitely. */
   end?(): void
   close(): Promise<void>
 }
 
-/** An HTTP server. `start` throws PORT_IN_USE or CONFIG_INVALID, and then nothing listens. */
+/** An HTTP server. If `start` throws (PORT_IN_USE, CONFIG_INVALID), no listener stays open. */
 export interface HttpService extends Startable {
-  /** The multiaddresses on which it listens, with the real ports. Empty before the start. */
+  /** The bound multiaddresses, with the actual ports. Empty before `start`. */
   readonly addresses: readonly string[]
   /** Serves HTTP on a connection that was accepted elsewhere, as for `/libp2p-http`. */
   attach(connection: Duplex): void
   /**
-   * New connections get the certificate and the key of these PEM files. True if they are others than before. A server
-   * without TLS stays so. Throws CONFIG_INVALID.
+   * Uses the certificate and key in these PEM files for new connections. Returns true if they changed. Does not enable
+   * TLS on a plain HTTP server. Throws CONFIG_INVALID.
    */
   renewTls(files: HttpServiceSettings['tls']): Promise<boolean>
 }
 
-/** Milliseconds that running answers may still take when the server stops. */
+/** How long in-flight responses may take to finish when the server stops. */
 const STOP_GRACE_MS = 3_000
 
 const readTls = async (
@@ -75,8 +74,8 @@ const limitsOf = (times: HttpTimes): Limits => ({
   idleTimeoutMs: times.idle_timeout,
 })
 
-/** Calls `createHandler` only at the first request, so that its code is not loaded before. */
-export const whenAsked = (createHandler: () => Promise<RequestHandler>, logger: Logger): RequestHandler => {
+/** Defers `createHandler` until the first request, so that its code is loaded lazily. */
+export const lazyHandler = (createHandler: () => Promise<RequestHandler>, logger: Logger): RequestHandler => {
   let loading: Promise<RequestHandler> | undefined
   let loaded: RequestHandler | undefined
   return {
@@ -89,7 +88,7 @@ export const whenAsked = (createHandler: () => Promise<RequestHandler>, logger: 
           handler.handle(req, res)
         },
         (err: unknown) => {
-          logger.error('cannot answer requests', { err })
+          logger.error('cannot load the request handler', { err })
           res.destroy()
         },
       )
@@ -114,15 +113,15 @@ export const createHttpService = (
   let close: () => Promise<void> = async () => {}
   let end: () => void = () => {}
   let material: TlsMaterial | undefined
-  let bare: ReturnType<typeof createUnboundServer> | undefined
+  let attachServer: ReturnType<typeof createUnboundServer> | undefined
   let isAttached = false
 
   const listenerOf = (handler: RequestHandler, accessLog: AccessLog) =>
-    inTurn((req, res) => {
+    oneAtATime((req, res) => {
       accessLog.watch(req, res)
       if (times.write_timeout > 0) {
-        const late = clock.schedule(times.write_timeout, () => res.destroy())
-        res.once('close', () => late.cancel())
+        const writeTimer = clock.schedule(times.write_timeout, () => res.destroy())
+        res.once('close', () => writeTimer.cancel())
       }
       if (tracing === undefined) return handler.handle(req, res)
       const { traceparent } = req.headers
@@ -138,13 +137,13 @@ export const createHttpService = (
     end()
     const waiting = Promise.all(listeners.map((listener) => listener.close()))
     const grace = clock.schedule(STOP_GRACE_MS, () => {
-      for (const listener of listeners) listener.cut()
+      for (const listener of listeners) listener.destroyConnections()
     })
-    bare?.close()
-    bare?.closeIdleConnections()
+    attachServer?.close()
+    attachServer?.closeIdleConnections()
     await waiting
     grace.cancel()
-    bare?.closeAllConnections()
+    attachServer?.closeAllConnections()
     listeners = []
     await close()
   }
@@ -154,10 +153,10 @@ export const createHttpService = (
       return listeners.map((listener) => listener.address)
     },
     attach: (connection) => {
-      // Node enforces its time limits from this event on, for which it wakes up again and again.
-      if (!isAttached) bare?.emit('listening')
+      // This event starts Node's periodic timeout check. Emit it lazily, to avoid idle wakeups.
+      if (!isAttached) attachServer?.emit('listening')
       isAttached = true
-      bare?.emit('connection', connection)
+      attachServer?.emit('connection', connection)
     },
     renewTls: async (files) => {
       const renewed = material && (await readTls(settings, files))
@@ -179,7 +178,7 @@ export const createHttpService = (
         await accessLog.close()
       }
       const listener = listenerOf(handler, accessLog)
-      bare = createUnboundServer(limits, undefined, listener)
+      attachServer = createUnboundServer(limits, undefined, listener)
       try {
         for (const address of settings.addresses) {
           const server = createUnboundServer(limits, tls, listener)

@@ -1,6 +1,6 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
 
-/** The algorithms that are accepted. New tokens use HS256 (docs/go/rest.md#authentication). */
+/** The accepted algorithms. New tokens use HS256 (docs/go/rest.md#authentication). */
 const HASH_BY_ALGORITHM: ReadonlyMap<unknown, string> = new Map([
   ['HS256', 'sha256'],
   ['HS384', 'sha384'],
@@ -18,17 +18,14 @@ const decodePart = (text: string): Readonly<Record<string, unknown>> | undefined
   }
 }
 
-/** Makes a token that names the user. Without `expires`, in Unix seconds, it is always the same, and never expires. */
+/** Issues a token for the user. Without `expires` (Unix seconds), the token is deterministic and never expires. */
 export const issueToken = (user: string, password: string, expires?: number): string => {
   const claims = { iss: user, ...(expires !== undefined && { exp: expires }) }
   const signed = `${encodePart({ alg: 'HS256', typ: 'JWT' })}.${encodePart(claims)}`
   return `${signed}.${createHmac('sha256', password).update(signed).digest('base64url')}`
 }
 
-/**
- * Checks the times of a token: `exp` must be in the future, `nbf` and `iat` in the past. Other values than numbers are
- * wrong.
- */
+/** Checks the time claims: `exp` must be in the future, `nbf` and `iat` in the past. Non-numeric values are invalid. */
 const isCurrent = (claims: Readonly<Record<string, unknown>>, nowSeconds: number): boolean => {
   const holds = (name: string, check: (value: number) => boolean) => {
     const value = claims[name]
@@ -42,8 +39,8 @@ const isCurrent = (claims: Readonly<Record<string, unknown>>, nowSeconds: number
 }
 
 /**
- * Gives the user of a token. Undefined if the token is not valid. The key is the password of the user, which must not
- * be empty.
+ * Returns the user of a token, or undefined if the token is invalid. The signing key is the user's password, which must
+ * not be empty.
  */
 export const verifyToken = (
   token: string,

@@ -7,7 +7,7 @@ import type { SecureContextOptions } from 'node:tls'
 import { ClusterError, errorText } from '@cluster/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { type GoListener, GoResponse } from './go-response.ts'
-import { connectionAccepted } from './turns.ts'
+import { connectionAccepted } from './request-scheduler.ts'
 
 /** The content of PEM files. */
 export interface TlsMaterial {
@@ -22,9 +22,9 @@ export interface Limits {
   idleTimeoutMs: number
 }
 
-/** Go allows so many bytes more than the configured limit. */
+/** Go tolerates this many bytes above the configured limit. */
 const HEADER_SLACK = 4096
-/** Milliseconds between two checks of the time limits by Node, at least: each check wakes the process. */
+/** Minimum interval of Node's timeout check, which wakes the process each time. */
 const TIMEOUT_CHECK_MS = 1000
 
 /** The TLS options of Go (docs/go/rest.md#tls). */
@@ -42,37 +42,39 @@ const TLS_OPTIONS: SecureContextOptions = {
   ].join(':'),
 }
 
-const rawAnswer = (status: string, text = status): string =>
+const rawResponse = (status: string, text = status): string =>
   `HTTP/1.1 ${status}\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n${text}`
 
-/** The error for URLs with other characters than ASCII. `curl` sends them as they were typed, and Node refuses them. */
-const BAD_URL = '400 Bad Request: in a URL, all but ASCII has to be percent-encoded, as %C3%A9 for é'
+/** The error for non-ASCII URLs, which `curl` sends unescaped and Node rejects. */
+const BAD_URL = '400 Bad Request: non-ASCII characters in a URL must be percent-encoded, such as %C3%A9 for é'
 
-const GONE: ReadonlySet<string> = new Set(['ECONNRESET', 'ERR_TLS_HANDSHAKE_TIMEOUT'])
+const DISCONNECT_CODES: ReadonlySet<string> = new Set(['ECONNRESET', 'ERR_TLS_HANDSHAKE_TIMEOUT'])
 
-/** Answers a request that is not valid HTTP. Node would close the connection without an answer. */
-const answerBadRequest = (err: Error & { code?: string }, socket: Duplex): void => {
-  // No answer is possible if the TLS handshake has failed.
-  if (GONE.has(err.code ?? '') || !socket.writable) return void socket.destroy()
+/** Responds to a request that is not valid HTTP. Node would just close the connection. */
+const onClientError = (err: Error & { code?: string }, socket: Duplex): void => {
+  // No response is possible if the TLS handshake failed.
+  if (DISCONNECT_CODES.has(err.code ?? '') || !socket.writable) return void socket.destroy()
   const tooLong = err.code === 'HPE_HEADER_OVERFLOW'
-  const late = err.code === 'ERR_HTTP_REQUEST_TIMEOUT'
-  if (err.code === 'HPE_INVALID_URL') return void socket.end(rawAnswer('400 Bad Request', BAD_URL))
+  const isTimeout = err.code === 'ERR_HTTP_REQUEST_TIMEOUT'
+  if (err.code === 'HPE_INVALID_URL') return void socket.end(rawResponse('400 Bad Request', BAD_URL))
   socket.end(
-    rawAnswer(tooLong ? '431 Request Header Fields Too Large' : late ? '408 Request Timeout' : '400 Bad Request'),
+    rawResponse(
+      tooLong ? '431 Request Header Fields Too Large' : isTimeout ? '408 Request Timeout' : '400 Bad Request',
+    ),
   )
 }
 
 /** Creates an HTTP server that does not listen yet. */
 export const createUnboundServer = (limits: Limits, tls: TlsMaterial | undefined, listener: GoListener): HttpServer => {
   const { readHeaderTimeoutMs, readTimeoutMs } = limits
-  // Node does not accept a longer time for the headers than for the whole request.
+  // Node rejects a header timeout that exceeds the request timeout.
   const headersTimeout = readTimeoutMs > 0 ? Math.min(readHeaderTimeoutMs, readTimeoutMs) : readHeaderTimeoutMs
   const options = {
     maxHeaderSize: limits.maxHeaderBytes + HEADER_SLACK,
     headersTimeout,
     requestTimeout: readTimeoutMs,
     keepAliveTimeout: limits.idleTimeoutMs,
-    // So a limit is exceeded by half of it at most.
+    // With this interval, a timeout fires at most 50% late.
     connectionsCheckingInterval: Math.max(TIMEOUT_CHECK_MS, (headersTimeout || readTimeoutMs) / 2),
     requireHostHeader: true,
     ServerResponse: GoResponse,
@@ -84,7 +86,7 @@ export const createUnboundServer = (limits: Limits, tls: TlsMaterial | undefined
           { ...options, ...TLS_OPTIONS, cert: tls.cert, key: tls.key, handshakeTimeout: options.headersTimeout },
           listener,
         )
-  server.on('clientError', answerBadRequest)
+  server.on('clientError', onClientError)
   return server
 }
 
@@ -94,11 +96,11 @@ const NOT_TLS = 'HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to 
 /** Checks the first byte of a connection, so that a client without TLS gets a clear error. */
 const onlyTls = (server: HttpServer) => (socket: Socket) => {
   socket.once('error', () => socket.destroy())
-  const silent = () => void socket.destroy()
-  socket.setTimeout(server.headersTimeout, silent)
+  const onTimeout = () => void socket.destroy()
+  socket.setTimeout(server.headersTimeout, onTimeout)
   socket.once('data', (first: Buffer) => {
     if (first[0] !== TLS_HANDSHAKE) return void socket.end(NOT_TLS)
-    socket.setTimeout(0).off('timeout', silent)
+    socket.setTimeout(0).off('timeout', onTimeout)
     socket.pause()
     socket.unshift(first)
     server.emit('connection', socket)
@@ -107,7 +109,7 @@ const onlyTls = (server: HttpServer) => (socket: Socket) => {
 
 const PORT = /^(\d{1,5})$/
 
-/** Converts a multiaddress to Node's options for listening. Throws CONFIG_INVALID. */
+/** Converts a multiaddress to Node's listen options. Throws CONFIG_INVALID. */
 const listenOptionsOf = (address: string, key: string): ListenOptions => {
   const invalid = (why: string, cause?: unknown) =>
     new ClusterError(
@@ -126,7 +128,7 @@ const listenOptionsOf = (address: string, key: string): ListenOptions => {
   } catch (err) {
     throw invalid(errorText(err), err)
   }
-  throw invalid('neither /ip4, /ip6 or /dns with /tcp, nor /unix')
+  throw invalid('must be /ip4, /ip6 or /dns with /tcp, or /unix')
 }
 
 const boundAddress = (server: Server, wanted: string): string => {
@@ -136,17 +138,17 @@ const boundAddress = (server: Server, wanted: string): string => {
 }
 
 export interface Listener {
-  /** The multiaddress on which it listens. If the port was 0, it has the real one. */
+  /** The bound multiaddress. If port 0 was requested, this has the actual port. */
   readonly address: string
-  /** Accepts no more connections. Resolves when the last one has ended. */
+  /** Stops accepting connections. Resolves when the last one has closed. */
   close(): Promise<void>
-  /** For new connections, if the server speaks TLS. Throws if the files do not fit together. */
+  /** Replaces the certificate for new connections, if TLS is on. Throws if the key does not match the certificate. */
   renewTls(tls: TlsMaterial): void
-  /** Ends all connections at once. */
-  cut(): void
+  /** Closes all connections immediately. */
+  destroyConnections(): void
 }
 
-/** Connections that wait to be accepted. The kernel lowers it to its own limit. */
+/** Length of the accept queue. The kernel caps it at its own limit. */
 const BACKLOG = 65_535
 
 const bind = (server: Server, options: ListenOptions): Promise<void> =>
@@ -155,21 +157,21 @@ const bind = (server: Server, options: ListenOptions): Promise<void> =>
     server.listen({ ...options, backlog: BACKLOG }, () => resolve())
   })
 
-/** Removes a unix socket that a killed process has left. False if somebody listens there, or if it is no socket. */
-const removeAbandoned = async (path: string): Promise<boolean> => {
+/** Removes a stale Unix socket left by a killed process. Returns false if it is in use, or is not a socket. */
+const removeStaleSocket = async (path: string): Promise<boolean> => {
   if (!(await lstat(path)).isSocket()) return false
-  const isAbandoned = await new Promise<boolean>((resolve) => {
+  const isStale = await new Promise<boolean>((resolve) => {
     const probe = connect(path, () => {
       probe.destroy()
       resolve(false)
     })
     probe.once('error', (err: NodeJS.ErrnoException) => resolve(err.code === 'ECONNREFUSED'))
   })
-  if (isAbandoned) await unlink(path)
-  return isAbandoned
+  if (isStale) await unlink(path)
+  return isStale
 }
 
-/** Lets a server listen on a multiaddress. `key` and `what` are for messages. Throws PORT_IN_USE, CONFIG_INVALID. */
+/** Binds a server to a multiaddress. `key` and `what` are used in messages. Throws PORT_IN_USE or CONFIG_INVALID. */
 export const listen = async (
   server: HttpServer,
   address: string,
@@ -178,22 +180,22 @@ export const listen = async (
   const options = listenOptionsOf(address, key)
   const front: Server = tls ? createNetServer(onlyTls(server)) : server
   front.on('connection', connectionAccepted)
-  // With TLS, the HTTP server does not know a connection before the handshake. So they are collected here.
+  // With TLS, the HTTP server only sees a connection after the handshake, so track connections here.
   const connections = new Set<Socket>()
   if (front !== server)
     front.on('connection', (socket: Socket) => {
       connections.add(socket)
       socket.once('close', () => connections.delete(socket))
     })
-  // Node enforces the time limits of a server from this event on.
+  // Node only starts enforcing the server's timeouts on this event.
   if (front !== server) front.once('listening', () => server.emit('listening'))
-  const taken = async (err: NodeJS.ErrnoException): Promise<void> => {
+  const onBindError = async (err: NodeJS.ErrnoException): Promise<void> => {
     if (err.code !== 'EADDRINUSE') throw err
-    if (options.path === undefined || !(await removeAbandoned(options.path)))
+    if (options.path === undefined || !(await removeStaleSocket(options.path)))
       throw new ClusterError('PORT_IN_USE', { address, what }, { cause: err })
     await bind(front, options)
   }
-  await bind(front, options).catch(taken)
+  await bind(front, options).catch(onBindError)
   return {
     address: boundAddress(front, address),
     close: () =>
@@ -205,7 +207,7 @@ export const listen = async (
     renewTls: ({ cert, key }) => {
       if (server instanceof HttpsServer) server.setSecureContext({ ...TLS_OPTIONS, cert, key })
     },
-    cut: () => {
+    destroyConnections: () => {
       server.closeAllConnections()
       for (const socket of connections) socket.destroy()
     },

@@ -3,29 +3,29 @@ import type { IncomingMessage } from 'node:http'
 import type { Clock, Logger } from '@cluster/interface'
 import type { Identity } from './authentication.ts'
 
-/** An address may fail so often in a row. After that, one login is looked at in each pause. */
-const FREE = 10
-const PAUSE_MS = 5_000
-/** Addresses, and logins that were right, that are remembered. */
-const REMEMBERED = 10_000
+/** Failed logins allowed per address in a burst. After that, one login is checked per PENALTY_MS. */
+const BURST = 10
+const PENALTY_MS = 5_000
+/** Maximum addresses, and maximum known-good credentials, that are tracked. */
+const TRACKED_MAX = 10_000
 
 /**
- * Slows down clients that guess passwords. Logins that were right before always pass, so that nobody can lock out users who work
- * with the API, also where all requests come from one proxy.
+ * Rate-limits password guessing. Credentials that succeeded before always pass, so an attacker cannot lock out active
+ * users, even if all requests come through one proxy.
  */
 export class LoginGuard {
   readonly #clock: Clock
   readonly #logger: Logger
-  /** By address: until when its failures count, if each counts for one pause. Monotonic milliseconds. */
+  /** A leaky bucket per address: the monotonic time at which it is empty. Each failure adds PENALTY_MS. */
   readonly #debts = new Map<string, number>()
-  readonly #right = new Set<string>()
+  readonly #knownGood = new Set<string>()
 
   constructor(clock: Clock, logger: Logger) {
     this.#clock = clock
     this.#logger = logger
   }
 
-  /** Gives what `identify` says, or a refusal that does not tell whether the login is right. */
+  /** Returns the result of `identify`, or a rate-limit rejection that does not reveal whether the login is valid. */
   check(request: IncomingMessage, identify: () => Identity): Identity {
     const identity = identify()
     if (identity.ok ? identity.user === undefined : identity.isWrong !== true) return identity
@@ -33,22 +33,23 @@ export class LoginGuard {
     const key = createHash('sha256')
       .update(authorization ?? cookie)
       .digest('base64')
-    if (identity.ok && this.#right.has(key)) return identity
+    if (identity.ok && this.#knownGood.has(key)) return identity
     const from = networkOf(request.socket.remoteAddress)
     const now = this.#clock.monotonic()
     const debt = Math.max(this.#debts.get(from) ?? 0, now)
-    const waitMs = debt - now - FREE * PAUSE_MS
+    const waitMs = debt - now - BURST * PENALTY_MS
     if (waitMs > 0) return tooMany(Math.ceil(waitMs / 1_000))
-    if (identity.ok) remember(this.#right, key, REMEMBERED)
-    else this.#failed(from, debt + PAUSE_MS, now)
+    if (identity.ok) remember(this.#knownGood, key, TRACKED_MAX)
+    else this.#failed(from, debt + PENALTY_MS, now)
     return identity
   }
 
   #failed(from: string, debt: number, now: number): void {
-    if (debt - now > FREE * PAUSE_MS) this.#logger.warn('many logins fail: those that follow have to wait', { from })
-    // The newest are last.
+    if (debt - now > BURST * PENALTY_MS)
+      this.#logger.warn('too many failed logins: rate-limiting this address', { from })
+    // Re-insert the entry to keep the map in LRU order.
     this.#debts.delete(from)
-    if (this.#debts.size >= REMEMBERED) {
+    if (this.#debts.size >= TRACKED_MAX) {
       const [oldest] = this.#debts.keys()
       if (oldest !== undefined) this.#debts.delete(oldest)
     }
@@ -63,7 +64,7 @@ const tooMany = (seconds: number): Identity => ({
   retryAfter: seconds,
 })
 
-/** A client with one IPv6 address has its whole network. */
+/** Groups IPv6 addresses by /64, since a client usually controls the whole prefix. */
 const networkOf = (address = ''): string =>
   address.includes(':') && !address.startsWith('::ffff:') ? address.split(':').slice(0, 4).join(':') : address
 

@@ -12,7 +12,7 @@ import {
 import { parsePeerId } from '@cluster/interface/forms'
 import { booleanIn } from './booleans.ts'
 import { parseCidText, parseOrigin } from './ids.ts'
-import { isSlipOf } from './parameter-names.ts'
+import { isTypoOf } from './parameter-names.ts'
 import type { Query } from './query.ts'
 
 const fail = (why: string): never => {
@@ -23,12 +23,12 @@ const INT = /^[+-]?\d+$/
 const peersIn = (text: string, name: string): number => {
   const value = Number(text)
   if (INT.test(text) && Number.isSafeInteger(value)) return value
-  return fail(`parameter ${name} invalid: ${JSON.stringify(text)} is no number of peers, such as 2, or -1 for all`)
+  return fail(`parameter ${name} invalid: ${JSON.stringify(text)} is not a number of peers, such as 2, or -1 for all`)
 }
 const bytesIn = (text: string): bigint =>
   /^\d{1,20}$/.test(text) && BigInt(text) < 1n << 64n
     ? BigInt(text)
-    : fail(`parameter shard_size is invalid: ${JSON.stringify(text)} is no number of bytes, such as 104857600`)
+    : fail(`parameter shard_size is invalid: ${JSON.stringify(text)} is not a number of bytes, such as 104857600`)
 
 export const goTimeError = (text: string): string =>
   `parsing time ${JSON.stringify(text)} as "2006-01-02T15:04:05Z07:00": cannot parse ${JSON.stringify(text)} as "2006"`
@@ -37,15 +37,18 @@ const expireAtOf = (query: Query, clock: Clock): bigint | undefined => {
   const at = query.get('expire-at')
   if (at) {
     const time =
-      parseTime(at) ?? fail(`expire-at cannot be parsed: ${goTimeError(at)}: it is written as 2030-12-31T23:59:59Z`)
-    // The start of 1970 means "never", too (docs/go/rest.md#json).
+      parseTime(at) ??
+      fail(`expire-at cannot be parsed: ${goTimeError(at)}: expected a time such as 2030-12-31T23:59:59Z`)
+    // The Unix epoch also means "never" (docs/go/rest.md#json).
     return time === 'zero' || time === 0n ? undefined : time
   }
   const duration = query.get('expire-in')
   if (!duration) return undefined
   const ms =
     parseGoDuration(duration) ??
-    fail(`expire-in cannot be parsed: time: invalid duration ${JSON.stringify(duration)}: it is written as 1h30m`)
+    fail(
+      `expire-in cannot be parsed: time: invalid duration ${JSON.stringify(duration)}: expected a duration such as 1h30m`,
+    )
   if (ms < 1000) return fail(`expire-in duration too short: ${duration} is less than 1s`)
   return BigInt(clock.now()) * 1_000_000n + BigInt(Math.round(ms * 1e6))
 }
@@ -74,8 +77,8 @@ const updateOf = (query: Query): CidText | undefined => {
 }
 
 /**
- * Ignores peer ids that are not valid, because old clients rely on that (docs/go/rest.md#pin-options). Throws if none is
- * valid: then the user means something else, such as the names of peers.
+ * Ignores invalid peer ids, because old clients rely on that (docs/go/rest.md#pin-options). Throws if none is valid,
+ * since the user then probably passed something else, such as peer names.
  */
 const peersOf = (texts: readonly string[]): readonly string[] => {
   const peers = texts.flatMap((text) => {
@@ -86,23 +89,26 @@ const peersOf = (texts: readonly string[]): readonly string[] => {
     }
   })
   if (texts.length > 0 && peers.length === 0)
-    fail(`parameter user-allocations: ${JSON.stringify(texts.join())} is no peer ID, such as 12D3KooW…`)
+    fail(`parameter user-allocations: ${JSON.stringify(texts.join())} is not a peer ID, such as 12D3KooW…`)
   return peers
 }
 
 /**
- * As in Go, an unknown mode means recursive. One that is nearly "direct" would pin too much, and so would
- * `recursive=false`, as Kubo calls it.
+ * As in Go, an unknown mode means recursive. To avoid pinning too much, a typo of "direct" is rejected, and Kubo's
+ * `recursive=false` means direct.
  */
 const modeOf = (query: Query): PinMode => {
   const text = query.get('mode') || (booleanIn(query, 'recursive') === false ? 'direct' : '')
   const mode = text.toLowerCase()
   if (mode === 'direct') return mode
-  if (isSlipOf('direct', mode)) fail(`mode cannot be ${JSON.stringify(text)}: did you mean direct?`)
+  if (isTypoOf('direct', mode)) fail(`mode cannot be ${JSON.stringify(text)}: did you mean direct?`)
   return 'recursive'
 }
 
-/** Reads the options of a pin from a query (docs/go/rest.md#pin-options). Throws BAD_REQUEST with the text of Go, and what it takes. */
+/**
+ * Parses pin options from a query (docs/go/rest.md#pin-options). Throws BAD_REQUEST with Go's message, followed by the
+ * expected format.
+ */
 export const parsePinOptions = (query: Query, clock: Clock): PinOptions => {
   if (query.size === 0) return defaultPinOptions()
   const both = query.get('replication')

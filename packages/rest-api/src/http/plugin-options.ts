@@ -1,25 +1,25 @@
 import type { Clock, ClusterApi, Logger } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
 import type { FastifyBaseLogger, FastifyInstance } from 'fastify'
-import type { AnswerConfig } from './api-scope.ts'
+import type { RequestConfig } from './api-scope.ts'
 import { restApiConfig } from './config.ts'
 
-/** Options of the plugins for fastify. `prefix` is fastify's own. */
+/** Options of the fastify plugins, in addition to fastify's own `prefix`. */
 export interface ApiOptions {
   readonly cluster: ClusterApi
   /**
-   * Users, headers and CORS, with the names of the section in service.json and times in milliseconds. A function is asked
-   * for each request, so that they may change.
+   * Users, headers and CORS, with the keys of the service.json section and durations in milliseconds. A function is
+   * called for each request, so the settings can change at run time.
    */
-  readonly config?: Partial<AnswerConfig> | (() => AnswerConfig)
-  /** Where failures are told. By default the log of the application. */
+  readonly config?: Partial<RequestConfig> | (() => RequestConfig)
+  /** Receives request failures. Defaults to the logger of the fastify application. */
   readonly logger?: Logger
   readonly clock?: Clock
-  /** Whether paths without a route are answered as by a cluster peer. By default only below a prefix. */
+  /** Whether to handle unmatched paths as a cluster peer does. Defaults to true if the plugin has a prefix. */
   readonly answersAll?: boolean
 }
 
-/** Fastify takes the fields first. */
+/** Adapts fastify's logger, which takes the fields before the message. */
 const loggerOf = (logger: FastifyBaseLogger): Logger => ({
   child: () => loggerOf(logger),
   debugEnabled: () => logger.level === 'debug' || logger.level === 'trace',
@@ -29,15 +29,15 @@ const loggerOf = (logger: FastifyBaseLogger): Logger => ({
   error: (text, fields) => logger.error(fields, text),
 })
 
-const answersOf = ({ config }: ApiOptions): (() => AnswerConfig) => {
+const configGetterOf = ({ config }: ApiOptions): (() => RequestConfig) => {
   if (typeof config === 'function') return config
   const fixed = { ...restApiConfig.parse({}), ...config }
   return () => fixed
 }
 
-export const completed = (app: FastifyInstance, options: ApiOptions) => ({
+export const withDefaults = (app: FastifyInstance, options: ApiOptions) => ({
   api: options.cluster,
-  config: answersOf(options),
+  config: configGetterOf(options),
   logger: options.logger ?? loggerOf(app.log),
   clock: options.clock ?? systemClock,
   answersAll: options.answersAll ?? app.prefix !== '',

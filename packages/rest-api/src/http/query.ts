@@ -1,9 +1,9 @@
-/** A decoded query. If a name is repeated, the first value counts. */
+/** A decoded query string. If a name is repeated, the first value wins. */
 export type Query = ReadonlyMap<string, string>
 
 const EMPTY: Query = new Map()
 
-/** Decodes percent escapes. Bytes that are no UTF-8 become U+FFFD. Undefined if an escape is not complete. */
+/** Decodes percent escapes. Invalid UTF-8 becomes U+FFFD. Returns undefined for an incomplete escape. */
 export const decodePercent = (text: string): string | undefined => {
   if (!text.includes('%')) return text
   try {
@@ -24,29 +24,29 @@ export const decodePercent = (text: string): string | undefined => {
   }
 }
 
-/** What the map of a query does not show. */
-const oddities = new WeakMap<Query, Record<'repeated' | 'bare' | 'dropped', Set<string>>>()
+/** Irregularities of a query string that its map cannot represent. */
+const anomalies = new WeakMap<Query, Record<'repeated' | 'bare' | 'dropped', Set<string>>>()
 
-const odditiesOf = (query: Query) => {
-  const known = oddities.get(query) ?? { repeated: new Set(), bare: new Set(), dropped: new Set() }
-  oddities.set(query, known)
+const anomaliesOf = (query: Query) => {
+  const known = anomalies.get(query) ?? { repeated: new Set(), bare: new Set(), dropped: new Set() }
+  anomalies.set(query, known)
   return known
 }
 
-/** The names that have several values, of which only the first one is in the query. */
-export const repeatedNames = (query: Query): readonly string[] => [...(oddities.get(query)?.repeated ?? [])]
+/** The names that were given with conflicting values. The query holds only the first value. */
+export const repeatedNames = (query: Query): readonly string[] => [...(anomalies.get(query)?.repeated ?? [])]
 
 /** The names without `=`. Their value is empty. */
-export const bareNames = (query: Query): readonly string[] => [...(oddities.get(query)?.bare ?? [])]
+export const bareNames = (query: Query): readonly string[] => [...(anomalies.get(query)?.bare ?? [])]
 
-/** The names in the pairs that are ignored. */
-export const droppedNames = (query: Query): readonly string[] => [...(oddities.get(query)?.dropped ?? [])]
+/** The names of the pairs that `parseQuery` ignored. */
+export const droppedNames = (query: Query): readonly string[] => [...(anomalies.get(query)?.dropped ?? [])]
 
-/** A copy to change. It has the repeated, bare and dropped names of the original. */
+/** A mutable copy that keeps the repeated, bare and dropped names of the original. */
 export function copyOf(query: Query): Map<string, string> {
   const copy = new Map(query)
-  const known = oddities.get(query)
-  if (known !== undefined) oddities.set(copy, known)
+  const known = anomalies.get(query)
+  if (known !== undefined) anomalies.set(copy, known)
   return copy
 }
 
@@ -61,12 +61,12 @@ export const parseQuery = (text: string): Query => {
     const name = decode(end < 0 ? pair : pair.slice(0, end))
     const value = end < 0 ? '' : decode(pair.slice(end + 1))
     if (name === undefined || value === undefined || pair.includes(';')) {
-      for (const part of pair.split(';')) odditiesOf(query).dropped.add(part.split('=', 1)[0] ?? '')
+      for (const part of pair.split(';')) anomaliesOf(query).dropped.add(part.split('=', 1)[0] ?? '')
       continue
     }
-    if (end < 0) odditiesOf(query).bare.add(name)
+    if (end < 0) anomaliesOf(query).bare.add(name)
     if (!query.has(name)) query.set(name, value)
-    else if (query.get(name) !== value) odditiesOf(query).repeated.add(name)
+    else if (query.get(name) !== value) anomaliesOf(query).repeated.add(name)
   }
   return query
 }

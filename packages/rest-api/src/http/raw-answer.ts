@@ -4,26 +4,26 @@ import type { FastifyReply } from 'fastify'
 import { errorStatus } from './error-status.ts'
 
 export const JSON_TYPE = ['Content-Type', 'application/json'] as const
-/** Announces the trailer. Node does not allow this header if trailers are not possible, as in HTTP/1.0. */
+/** Announces the trailer. Node rejects this header if the response cannot have trailers, as in HTTP/1.0. */
 export const STREAM_TRAILER = ['Trailer', 'X-Stream-Error'] as const
-/** The header with the code of an error. The body of an error is that of Go, which has no place for it. */
+/** The header that carries the error code. The error body follows Go's format, which has no field for it. */
 export const ERROR_CODE = 'X-Cluster-Error'
 
 export const errorBody = (status: number, message: string): string =>
   `{"code":${status},"message":${jsonString(message)}}\n`
 
 /**
- * Takes an answer out of fastify's hands, with the headers that hooks have set. Lists, changes and uploads are answered
- * piece by piece, with as many trailers as there are errors, which `reply.send` cannot do.
+ * Hijacks the response from fastify, keeping the headers that hooks have set. Lists, change feeds and uploads need
+ * streaming with one trailer per error, which `reply.send` does not support.
  */
-export const takeOver = (reply: FastifyReply): ServerResponse => {
+export const hijackReply = (reply: FastifyReply): ServerResponse => {
   for (const [name, value] of Object.entries(reply.getHeaders())) {
     if (value !== undefined) reply.raw.setHeader(name, value)
   }
   return reply.hijack().raw
 }
 
-/** Writes a whole answer. If it announces trailers, it is sent in chunks, as in Go. */
+/** Writes a complete response. If it announces trailers, it uses chunked encoding, as in Go. */
 export const writeJson = (
   res: ServerResponse,
   status: number,

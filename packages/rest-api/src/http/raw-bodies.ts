@@ -1,12 +1,11 @@
 import type { FastifyInstance } from 'fastify'
 
-/** Keeps fastify from reading the bodies of requests. The handlers read them. */
-export const leaveBodies = (app: FastifyInstance): void => {
+/** Disables fastify's body parsing, so that the handlers can read the raw body. */
+export const disableBodyParsing = (app: FastifyInstance): void => {
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', (_request, _body, done) => done(null))
   app.addHook('onRequest', (request, _reply, done) => {
-    // Fastify refuses requests whose content type it does not know. Go ignores the type of most requests, and clients
-    // rely on that.
+    // Fastify rejects unknown content types. Go ignores the content type of most requests, and clients rely on that.
     if (request.raw.headers['content-type'] !== undefined) request.headers = { 'content-type': undefined }
     done()
   })

@@ -5,20 +5,20 @@ import { BodyChunks } from './body-chunks.ts'
 import { parseQuery, type Query } from './query.ts'
 import type { WriteParameters } from './write-parameters.ts'
 
-/** Milliseconds for reading the body of a request, except for uploads. */
-const BODY_MS = 30_000
+/** Timeout for reading a request body, except for uploads. */
+const BODY_TIMEOUT_MS = 30_000
 
-/** What fastify knows about a request after it has found the route. */
-export interface RouteFacts {
+/** The results of fastify's routing and hooks. */
+export interface RouteContext {
   readonly params?: Readonly<Record<string, string | undefined>>
   readonly user?: string | undefined
   readonly reply?: FastifyReply
 }
 
-/** A request for the handlers. Everything is computed only when a handler needs it. */
+/** The request as the handlers see it. All properties are computed lazily. */
 export class RestRequest {
   readonly params: Readonly<Record<string, string | undefined>>
-  /** Who asks, if credentials are configured. */
+  /** The authenticated user, if credentials are configured. */
   readonly user: string | undefined
   readonly #reply: FastifyReply | undefined
   readonly #raw: IncomingMessage
@@ -28,7 +28,7 @@ export class RestRequest {
   #query: Query | undefined
   #chunks: BodyChunks | undefined
 
-  constructor(res: ServerResponse, clock: Clock, { params = {}, user, reply }: RouteFacts = {}) {
+  constructor(res: ServerResponse, clock: Clock, { params = {}, user, reply }: RouteContext = {}) {
     this.params = params
     this.user = user
     this.#reply = reply
@@ -46,27 +46,27 @@ export class RestRequest {
     return this.#query
   }
 
-  /** Replaces the query by its checked form. Throws BAD_REQUEST. */
+  /** Validates the query and replaces it with its canonical form. Throws BAD_REQUEST. */
   checkQuery(parameters: WriteParameters): void {
     this.#query = parameters.read(this.query)
   }
 
-  /** Sets a header that the answer will have, even if it is an error. */
+  /** Sets a response header, which error responses also get. */
   setHeader(name: string, value: string): void {
     this.#reply?.header(name, value)
   }
 
-  /** The IP address from which the request came. For HTTP over libp2p, the id of the peer. */
+  /** The client's IP address, or its peer id for HTTP over libp2p. */
   get address(): string | undefined {
     return this.#raw.socket.remoteAddress
   }
 
-  /** Whether the client speaks TLS, with this server or with a proxy before it. */
+  /** Whether the client uses TLS, either directly or to a reverse proxy. */
   get isEncrypted(): boolean {
     return 'encrypted' in this.#raw.socket || this.#raw.headers['x-forwarded-proto'] === 'https'
   }
 
-  /** Fires if the connection is lost before the answer is complete. */
+  /** Aborts if the connection is lost before the response is complete. */
   get signal(): AbortSignal {
     if (this.#signal === undefined) {
       const controller = new AbortController()
@@ -83,15 +83,14 @@ export class RestRequest {
     return Array.isArray(value) ? (value[0] ?? '') : (value ?? '')
   }
 
-  /** Whether the request has a body. */
   get hasBody(): boolean {
     const { 'content-length': length = '0', 'transfer-encoding': encoding } = this.#raw.headers
     return length !== '0' || encoding !== undefined
   }
 
   /**
-   * The body as it arrives. If an iteration ends early, the request stays open, so that it can be answered, and the
-   * next iteration continues there.
+   * The body as a stream. Leaving a loop early keeps the request open for a response, and the next loop resumes where
+   * it stopped.
    */
   get stream(): AsyncIterable<Uint8Array> {
     const chunks = this.#body()
@@ -104,8 +103,8 @@ export class RestRequest {
   }
 
   /**
-   * Reads and ignores the rest of the body, up to so many bytes or milliseconds. Many clients read the answer only when
-   * they have sent everything.
+   * Discards the rest of the body, up to `maxBytes` or `maxMs`. Many clients only read the response once they have sent
+   * the whole request.
    */
   async drain(maxBytes: number, maxMs: number, clock: Clock): Promise<void> {
     let left = maxBytes
@@ -127,17 +126,19 @@ export class RestRequest {
     })
   }
 
-  /** Reads the whole body. Throws BAD_REQUEST if it has more than `limit` bytes, or if it takes too long. */
+  /** Reads the whole body. Throws BAD_REQUEST if it exceeds `limit` bytes or times out. */
   async body(limit: number): Promise<Uint8Array> {
     const body = this.#body()
-    const late = this.#clock.schedule(BODY_MS, () => {
+    const timer = this.#clock.schedule(BODY_TIMEOUT_MS, () => {
       this.#res.shouldKeepAlive = false
-      body.fail(new ClusterError('BAD_REQUEST', { why: `the request body did not come within ${BODY_MS / 1_000} s` }))
+      body.fail(
+        new ClusterError('BAD_REQUEST', { why: `the request body did not arrive within ${BODY_TIMEOUT_MS / 1_000} s` }),
+      )
     })
     try {
       return await this.#upTo(limit)
     } finally {
-      late.cancel()
+      timer.cancel()
     }
   }
 
@@ -147,7 +148,7 @@ export class RestRequest {
     for await (const chunk of this.stream) {
       size += chunk.length
       if (size > limit) {
-        // The rest must be read. Otherwise Node would not notice that the client has disconnected.
+        // Keep consuming the body, or Node would not notice when the client disconnects.
         this.#chunks?.discard()
         throw new ClusterError('BAD_REQUEST', { why: `request body exceeds ${limit} bytes` })
       }

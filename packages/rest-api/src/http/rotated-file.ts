@@ -2,25 +2,25 @@ import { createWriteStream, type WriteStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { type Clock, errorText, type Logger, type Timer } from '@cluster/interface'
 
-/** When so many bytes wait to be written, further lines are dropped, so that a slow disk cannot fill the memory. */
-const MAX_WAITING = 1024 * 1024
-/** Milliseconds until the next attempt after the file could not be written, for example because the disk is full. */
+/** Maximum buffered bytes. Further lines are dropped, so that a slow disk cannot exhaust memory. */
+const MAX_BUFFERED = 1024 * 1024
+/** Delay before reopening the file after a write error, such as a full disk. */
 const REOPEN_MS = 10_000
-/** While lines come, it is looked so often whether the file was renamed. */
-const LOOK_MS = 1_000
+/** Minimum interval between checks for rotation. Checks only happen on writes. */
+const CHECK_INTERVAL_MS = 1_000
 
 /**
- * A file for lines that others may rename, delete or truncate at any time, as logrotate does: the next lines go to a new
- * one. It needs no signal for that.
+ * An append-only log file that tolerates being renamed, deleted or truncated at any time, as by logrotate. It reopens
+ * the path on its own, without needing a signal.
  */
 export class RotatedFile {
   readonly #path: string
   readonly #clock: Clock
   readonly #logger: Logger
   #out: WriteStream
-  /** Of the file that is open. Undefined while it is being opened. */
+  /** Inode of the open file. Undefined while it is being opened. */
   #inode: number | undefined
-  #lookedAt = 0
+  #checkedAt = 0
   #reopening: Timer | undefined
 
   private constructor(path: string, clock: Clock, logger: Logger) {
@@ -34,16 +34,16 @@ export class RotatedFile {
   static async open(path: string, clock: Clock, logger: Logger): Promise<RotatedFile> {
     const file = new RotatedFile(path, clock, logger)
     await new Promise<void>((resolve, reject) => file.#out.once('open', () => resolve()).once('error', reject))
-    file.#outliveErrors()
+    file.#reopenOnError()
     return file
   }
 
   write(line: string): void {
-    if (!this.#out.destroyed && this.#out.writableLength < MAX_WAITING) this.#out.write(line)
+    if (!this.#out.destroyed && this.#out.writableLength < MAX_BUFFERED) this.#out.write(line)
     const now = this.#clock.monotonic()
-    if (now - this.#lookedAt < LOOK_MS) return
-    this.#lookedAt = now
-    void this.#look()
+    if (now - this.#checkedAt < CHECK_INTERVAL_MS) return
+    this.#checkedAt = now
+    void this.#checkRotation()
   }
 
   close(): Promise<void> {
@@ -60,18 +60,18 @@ export class RotatedFile {
 
   #reopen(): void {
     this.#out = this.#open()
-    this.#outliveErrors()
+    this.#reopenOnError()
   }
 
-  /** After an error, a stream does not write any more, so that the file must be opened again. */
-  #outliveErrors(): void {
+  /** A stream is unusable after an error, so the file must be reopened. */
+  #reopenOnError(): void {
     this.#out.on('error', (err) => {
       this.#logger.warn('cannot write the http log', { file: this.#path, err: errorText(err) })
       this.#reopening = this.#clock.schedule(REOPEN_MS, () => this.#reopen())
     })
   }
 
-  async #look(): Promise<void> {
+  async #checkRotation(): Promise<void> {
     const [out, known] = [this.#out, this.#inode]
     if (known === undefined || (await inodeOf(this.#path)) === known) return
     if (out !== this.#out || out.destroyed || out.writableEnded) return

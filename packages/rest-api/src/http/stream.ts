@@ -3,27 +3,21 @@ import type { Clock } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
 import { NDJSON } from '../contract/in-band-error.ts'
 import { sendNothing } from './api-scope.ts'
-import { cut, listFormOf } from './list-form.ts'
-import { STREAM_TRAILER, takeOver, writeError } from './raw-answer.ts'
-import { ownTurn } from './turns.ts'
+import { listFormatOf, resetConnection } from './list-format.ts'
+import { hijackReply, STREAM_TRAILER, writeError } from './raw-answer.ts'
+import { yieldFairly } from './request-scheduler.ts'
 
-/** Characters in one chunk. With a chunk for each record, writing would take three times as long. */
+/** Chunk size in characters. Writing one chunk per record would take three times as long. */
 const CHUNK = 32 * 1024
-/**
- * The most lines in one chunk. Computing the next lines can take longer than writing them, so other work gets its turn
- * in between.
- */
+/** Maximum lines per chunk. Producing lines can take longer than writing them, so yield to other work in between. */
 const LINES = 50
 /**
- * Milliseconds. If a client reads nothing for this time, the connection is closed. Otherwise the list would keep an old
- * view of the pinset for ever.
+ * Closes the connection of a client that reads nothing for this long. Otherwise its list would hold on to an old view
+ * of the pinset forever.
  */
 export const STALLED_MS = 10 * 60_000
 
-/**
- * Resolves when more can be written, or when the client has disconnected. If the client reads nothing for too long,
- * closes the connection.
- */
+/** Resolves when the response has drained or the client has disconnected. Closes the connection of a stalled client. */
 export const writable = (res: ServerResponse, clock: Clock): Promise<void> =>
   new Promise((resolve) => {
     if (res.destroyed) return resolve()
@@ -36,7 +30,7 @@ export const writable = (res: ServerResponse, clock: Clock): Promise<void> =>
     res.on('drain', done).on('close', done)
   })
 
-/** Collects lines to chunks. Writes a chunk early if no more lines come at once. */
+/** Batches lines into chunks. A partial chunk is written at the end of the event-loop iteration. */
 export class LineWriter {
   readonly #res: ServerResponse
   readonly #clock: Clock
@@ -49,7 +43,7 @@ export class LineWriter {
     this.#clock = clock
   }
 
-  /** True if `flush` must be called now. */
+  /** Buffers a line. Returns true if the caller must `flush` now. */
   push(line: string): boolean {
     this.#pending += line
     this.#lines++
@@ -63,12 +57,12 @@ export class LineWriter {
     return this.#pending.length >= CHUNK || this.#lines >= LINES
   }
 
-  /** After each chunk, other requests and the heartbeats of this peer get their turn. */
+  /** Writes the chunk, then yields so that other requests and this peer's heartbeats are not starved. */
   async flush(): Promise<void> {
     this.#lines = 0
     this.#write()
     if (this.#res.writableNeedDrain) await writable(this.#res, this.#clock)
-    await ownTurn()
+    await yieldFairly()
   }
 
   #write(): void {
@@ -78,16 +72,16 @@ export class LineWriter {
     this.#res.write(chunk)
   }
 
-  /** Writes the last lines. Call nothing after this. */
+  /** Writes the remaining lines. The writer must not be used afterwards. */
   end(): void {
     this.#write()
   }
 }
 
 /**
- * Writes a list with one JSON object in each line (docs/go/rest.md#lists). The status is 204 if it is empty. An error
- * before the first line is answered as usual. A later one is a trailer or the last line. If the client disconnects,
- * `items` is not read any further.
+ * Streams a list as one JSON object per line (docs/go/rest.md#lists), or responds with 204 if it is empty. An error
+ * before the first line becomes a normal error response; a later one is sent as a trailer or as the last line. Stops
+ * reading `items` if the client disconnects.
  */
 export const sendStream = async <T>(
   reply: FastifyReply,
@@ -96,19 +90,19 @@ export const sendStream = async <T>(
   encode: (item: T) => string,
 ): Promise<unknown> => {
   const res = reply.raw
-  const form = listFormOf(res, true)
+  const form = listFormatOf(res, true)
   const writer = new LineWriter(res, clock)
-  await ownTurn()
+  await yieldFairly()
   try {
     for await (const chunk of items) {
       for (const item of chunk) {
-        if (!res.headersSent) form.start(takeOver(reply))
+        if (!res.headersSent) form.start(hijackReply(reply))
         if (writer.push(`${encode(item)}\n`)) await writer.flush()
       }
       if (res.destroyed) return
     }
   } catch (err) {
-    if (!res.headersSent) return writeError(takeOver(reply), err, res.req.httpVersionMinor > 0 ? STREAM_TRAILER : [])
+    if (!res.headersSent) return writeError(hijackReply(reply), err, res.req.httpVersionMinor > 0 ? STREAM_TRAILER : [])
     writer.end()
     return form.end(res, [err])
   }
@@ -117,19 +111,21 @@ export const sendStream = async <T>(
   form.end(res, [])
 }
 
-/** Text as it comes. If it cannot be completed, the connection is cut, so that nobody takes a part of it for the whole. */
+/**
+ * Streams text. On an error the connection is reset, so that the client cannot mistake a partial body for the whole.
+ */
 export const sendText = async (reply: FastifyReply, clock: Clock, texts: AsyncIterable<string>): Promise<void> => {
   const res = reply.raw
   const writer = new LineWriter(res, clock)
   try {
     for await (const text of texts) {
-      if (!res.headersSent) takeOver(reply).writeHead(200, ['Content-Type', NDJSON])
+      if (!res.headersSent) hijackReply(reply).writeHead(200, ['Content-Type', NDJSON])
       if (writer.push(text)) await writer.flush()
       if (res.destroyed) return
     }
   } catch (err) {
     if (!res.headersSent) throw err
-    return cut(res)
+    return resetConnection(res)
   }
   writer.end()
   res.end()

@@ -2,11 +2,11 @@ import { cidIn, contentPath } from '@cluster/interface'
 import { cleanPath } from '../contract/clean-path.ts'
 import { decodePercent } from './query.ts'
 
-/** The result of reading the URL of a request. */
+/** The result of parsing a request URL. */
 export type Target =
-  /** The clean path with the query. */
+  /** The normalized path, with the query string. */
   | { readonly kind: 'path'; readonly target: string }
-  /** A redirect: 307 removes a slash at the end, 301 leads to the clean path (docs/go/rest.md#routing). */
+  /** A redirect: 307 removes a trailing slash, 301 leads to the normalized path (docs/go/rest.md#routing). */
   | { readonly kind: 'redirect'; readonly status: 307 | 301; readonly location: string }
   | { readonly kind: 'malformed' }
 
@@ -26,13 +26,13 @@ const originForm = (target: string): string => {
   return scheme === null ? target : target.slice(scheme[0].length)
 }
 
-/** The start of a segment, decoded, that holds an address. */
+/** Matches a decoded segment that holds a content URL or an IPFS path. */
 const ADDRESS = /^\s*(\/ip[fn]s\/|[a-z]+:\/\/)/i
-/** A path that goes on with an address as it is: `/pins/https://ipfs.io/ipfs/CID`. */
-const WHOLE = /^(\/[a-z]+)\/([a-z]+:\/\/.+)$/i
+/** Matches a route followed by an unescaped URL, such as `/pins/https://ipfs.io/ipfs/CID`. */
+const UNESCAPED_URL = /^(\/[a-z]+)\/([a-z]+:\/\/.+)$/i
 
-/** The CID, or the path of content, that the address in a segment leads to. All else is returned as it is. */
-const leadsTo = (encoded: string): string => {
+/** Extracts the CID or content path from a segment that holds a content URL. Other segments are returned unchanged. */
+const contentOfSegment = (encoded: string): string => {
   const written = decodePercent(encoded)
   if (written === undefined || !ADDRESS.test(written)) return encoded
   const cid = cidIn(written)
@@ -41,26 +41,26 @@ const leadsTo = (encoded: string): string => {
 }
 
 /**
- * A path of this API in which people have put the address of content where a CID belongs, percent-encoded or as it is. The
- * cleaning of paths would make something else of its slashes.
+ * Replaces content URLs, escaped or not, that users have pasted in place of a CID. This must precede path
+ * normalization, which would mangle their slashes.
  */
 const withoutAddresses = (path: string): string => {
-  const [, route, address] = WHOLE.exec(path) ?? []
-  if (route !== undefined && address !== undefined) return `${route}/${leadsTo(address)}`
-  return /%2f/i.test(path) ? path.split('/').map(leadsTo).join('/') : path
+  const [, route, address] = UNESCAPED_URL.exec(path) ?? []
+  if (route !== undefined && address !== undefined) return `${route}/${contentOfSegment(address)}`
+  return /%2f/i.test(path) ? path.split('/').map(contentOfSegment).join('/') : path
 }
 
-/** Nearly all paths are made of names and CIDs, and need none of the steps above. */
-const USUAL = /^(?:\/\w+)+(?:\?|$)/
-/** Each URL is read twice in a row: for the router, and by the plugin. */
-let lastUsual: Target & { kind: 'path' } = { kind: 'path', target: '/id' }
+/** Fast path: nearly all paths consist of plain names and CIDs, and need none of the steps above. */
+const SIMPLE = /^(?:\/\w+)+(?:\?|$)/
+/** A one-entry cache, because each URL is parsed twice in a row: for the router, then by the plugin. */
+let lastSimple: Target & { kind: 'path' } = { kind: 'path', target: '/id' }
 
-/** Reads the URL of a request before the router gets it. */
+/** Parses a request URL before routing. */
 export const parseTarget = (raw: string): Target => {
-  if (raw === lastUsual.target) return lastUsual
-  if (USUAL.test(raw)) {
-    lastUsual = { kind: 'path', target: raw }
-    return lastUsual
+  if (raw === lastSimple.target) return lastSimple
+  if (SIMPLE.test(raw)) {
+    lastSimple = { kind: 'path', target: raw }
+    return lastSimple
   }
   const target = originForm(raw)
   const mark = target.indexOf('?')
@@ -68,7 +68,7 @@ export const parseTarget = (raw: string): Target => {
   const query = mark < 0 ? '' : target.slice(mark + 1)
   const withQuery = (path: string) => (mark < 0 ? path : `${path}?${query}`)
   if (PLAIN_PATH.test(encoded) && !UNCLEAN.test(encoded)) return { kind: 'path', target: withQuery(encoded) }
-  // Without this, `//host/` would become a redirect to another host.
+  // Leading slashes are collapsed, or `//host/` would become a redirect to another host.
   if (encoded.length > 1 && encoded.endsWith('/')) {
     const location = `/${encoded.slice(0, -1).replace(/^\/+/, '')}`
     return { kind: 'redirect', status: 307, location: withQuery(location) }
@@ -79,7 +79,7 @@ export const parseTarget = (raw: string): Target => {
   return { kind: 'path', target: withQuery(encodePath(path)) }
 }
 
-/** The clean form of a path with `//`, `.` or `..`. Undefined if it is clean already. A slash at the end is kept. */
+/** Normalizes a path with `//`, `.` or `..`, keeping a trailing slash. Undefined if it is already normalized. */
 export const cleanedTarget = (target: string): string | undefined => {
   const mark = target.indexOf('?')
   const path = decodePercent(mark < 0 ? target : target.slice(0, mark))

@@ -2,39 +2,41 @@ import { ClusterError, isObject } from '@cluster/interface'
 import { DRY_RUN, LOCAL } from '../contract/parameters.ts'
 import type { Parameter } from '../contract/route.ts'
 import { requireBoolean } from './booleans.ts'
-import { type Names, nameOf, namesOf, withPlainNames } from './parameter-names.ts'
+import { type Names, nameOf, namesOf, withCanonicalNames } from './parameter-names.ts'
 import { bareNames, copyOf, droppedNames, parseQuery, type Query } from './query.ts'
 
-/** An empty value means the default, as in Go, except where the default changes more: `dry-run=$UNSET`. */
+/** As in Go, an empty value means the default, except where the default is more destructive: `dry-run=$UNSET`. */
 const NEEDS_VALUE: ReadonlySet<Parameter> = new Set([DRY_RUN, LOCAL])
-/** These only shape the answer or have no effect, so Go's reading of a name without a value does no harm. */
+/** These only affect the response, if anything, so it is safe to follow Go and ignore them when they lack a value. */
 const HARMLESS: ReadonlySet<string> = new Set(['progress', 'stream-channels', 'hidden', 'recursive'])
 
-const bad = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
+const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
-/** The parameters of one route that changes data. No mistake in them is ignored. */
+/** Strict validation of the parameters of one write route. */
 export class WriteParameters {
   readonly #names: Names
   readonly #booleans: ReadonlyMap<string, Parameter>
 
   constructor(parameters: readonly Parameter[]) {
     this.#names = namesOf(parameters.map(({ name }) => name))
-    this.#booleans = new Map(parameters.filter(({ type }) => type === 'boolean').map((one) => [one.name, one]))
+    this.#booleans = new Map(
+      parameters.filter(({ type }) => type === 'boolean').map((parameter) => [parameter.name, parameter]),
+    )
   }
 
   /**
-   * Returns the query with the documented names, and with `true` or `false` for each boolean. Throws BAD_REQUEST for a
-   * misspelled name, a value that is not a boolean, conflicting values, and a dry run that the route does not have.
+   * Returns the query with canonical names, and with `true` or `false` for each boolean. Throws BAD_REQUEST for a
+   * misspelled name, an invalid boolean, conflicting values, or a dry run that the route does not support.
    */
   read(query: Query): Query {
     for (const written of droppedNames(query)) {
       const name = nameOf(written, 'true', this.#names)
       if (name !== undefined && this.#booleans.has(name))
-        throw bad(`parameter ${written} is next to a semicolon or a bad escape: separate parameters with &`)
+        throw badRequest(`parameter ${written} is next to a semicolon or a bad escape: separate parameters with &`)
     }
-    const plain = withPlainNames(query, this.#names)
-    if (this.#booleans.size === 0) return plain
-    const checked = copyOf(plain)
+    const canonical = withCanonicalNames(query, this.#names)
+    if (this.#booleans.size === 0) return canonical
+    const checked = copyOf(canonical)
     const bare = bareNames(query)
     for (const [written, text] of query) {
       const parameter = this.#booleans.get(nameOf(written, text, this.#names) ?? '')
@@ -42,17 +44,17 @@ export class WriteParameters {
       const { name } = parameter
       if (text !== '') checked.set(name, String(requireBoolean(name, text)))
       else if (NEEDS_VALUE.has(parameter) || (bare.includes(written) && !HARMLESS.has(name)))
-        throw bad(`parameter ${name} invalid: it has no value: write ${name}=true or ${name}=false`)
+        throw badRequest(`parameter ${name} invalid: it has no value: write ${name}=true or ${name}=false`)
     }
     return checked
   }
 
-  /** For routes that take no body. Throws BAD_REQUEST if a JSON object or a form, as from `curl -d`, has a parameter. */
-  refuseInBody(body: string): void {
+  /** For routes without a body. Throws BAD_REQUEST if a JSON or form body, as from `curl -d`, has a parameter. */
+  rejectInBody(body: string): void {
     for (const [written, value] of entriesOf(body)) {
       const name = nameOf(written, typeof value === 'string' ? value : JSON.stringify(value), this.#names)
       if (this.#booleans.has(name ?? ''))
-        throw bad(`parameter ${written} is in the body, which this route does not read: put it in the query`)
+        throw badRequest(`parameter ${written} is in the body, which this route does not read: put it in the query`)
     }
   }
 }

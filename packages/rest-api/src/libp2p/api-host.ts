@@ -8,9 +8,9 @@ import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
 
 export interface ApiHostOptions {
-  /** By default a new key. */
+  /** Defaults to a newly generated key. */
   readonly privateKey?: PrivateKey
-  /** Empty if the host only connects to others. */
+  /** Listen addresses. Empty for a host that only dials. */
   readonly listen?: readonly MultiaddrText[]
   /** The secret of a private network, 32 bytes. */
   readonly secret?: Uint8Array | undefined
@@ -20,7 +20,7 @@ export interface ApiHostOptions {
 const swarmKey = (secret: Uint8Array): Uint8Array =>
   new TextEncoder().encode(`/key/swarm/psk/1.0.0/\n/base16/\n${Buffer.from(secret).toString('hex')}`)
 
-/** Starts a libp2p host that is only for HTTP. With a secret it is in a private network. */
+/** Starts a libp2p host that only carries HTTP. With a secret, it joins that private network. */
 export const createApiHost = ({
   privateKey,
   listen = [],

@@ -6,17 +6,14 @@ import { createApiHost } from './api-host.ts'
 import { LIBP2P_HTTP } from './serve.ts'
 import { StreamSocket } from './stream-socket.ts'
 
-/** Opens streams for HTTP over libp2p. It has its own libp2p host. */
+/** Opens streams for HTTP over libp2p, using its own libp2p host. */
 export interface Libp2pDialer {
   /** Opens a stream to a multiaddress that ends with `/p2p/ID`, or to a `/dnsaddr`. */
   open(address: string, options?: AbortOptions): Promise<Duplex>
   close(): Promise<void>
 }
 
-/**
- * `secret` is that of the cluster. It is needed for the hosts of cluster peers, but not for hosts that only serve the
- * API.
- */
+/** `secret` is the cluster secret. It is needed to dial cluster peers, but not dedicated API hosts. */
 export const createDialer = async (clock: Clock, secret?: Uint8Array): Promise<Libp2pDialer> => {
   const host: Libp2p = await createApiHost({ secret })
   return {

@@ -6,10 +6,10 @@ import { StreamSocket } from './stream-socket.ts'
 /** The protocol for HTTP/1.1 over libp2p. Each stream is a connection (docs/go/rest.md#http-over-libp2p). */
 export const LIBP2P_HTTP = '/libp2p-http'
 
-/** How many requests a client may send at the same time. Go clients open a stream for each. */
+/** Maximum concurrent streams per client. Go clients open one stream per request. */
 const MAX_STREAMS = 1024
 
-/** Passes each stream to `attach` as a connection. The result is a function that ends this. */
+/** Passes each inbound stream to `attach` as a connection. Returns a function that unregisters the protocol. */
 export const serveLibp2p = async (
   host: Pick<Libp2p, 'handle' | 'unhandle'>,
   attach: (connection: Duplex) => void,

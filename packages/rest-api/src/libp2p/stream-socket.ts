@@ -2,24 +2,24 @@ import { Duplex } from 'node:stream'
 import type { Clock, Timer } from '@cluster/interface'
 import type { Stream } from '@libp2p/interface'
 
-/** Milliseconds. After this side has sent everything, the other side must close its half within this time. */
+/** How long the remote has to close its half of the stream after we have sent everything. */
 const LINGER_MS = 5_000
 
 /**
- * The most bytes that are given to the private network at a time. After more than 600 KB at once, @libp2p/pnet needs
- * another 64 KiB of memory for each message that follows.
+ * Maximum bytes per write to the private network. After a write of over 600 KB, @libp2p/pnet needs another 64 KiB of
+ * memory for every subsequent message.
  */
-const PIECE = 64 * 1024
+const WRITE_MAX = 64 * 1024
 
 /**
- * Bytes. libp2p resets a stream when more wait to be read, by default 4 MiB. But yamux lets the sender send up to 16 MiB
- * ahead, which a reader that pauses must be able to hold.
+ * libp2p resets a stream whose read buffer exceeds this many bytes (4 MiB by default). The yamux window allows up to 16
+ * MiB in flight, which a paused reader must be able to buffer.
  */
 const READ_BUFFER = 17 * 1024 * 1024
 
-/** A libp2p stream as a connection of Node's HTTP, with back-pressure in both directions. */
+/** Adapts a libp2p stream to a socket for Node's HTTP module, with backpressure in both directions. */
 export class StreamSocket extends Duplex {
-  /** The other end, for the log of the HTTP server. */
+  /** The remote peer id, for the access log. */
   readonly remoteAddress: string
   readonly #stream: Stream
   readonly #clock: Clock
@@ -45,7 +45,7 @@ export class StreamSocket extends Duplex {
       if (!this.#isResuming) this.#pauseIfFull()
     })
     stream.addEventListener('end', () => this.#ended())
-    // If the other side has sent everything, unread data stays readable, and `end` follows it.
+    // If the remote finished sending, unread data stays readable, and `end` follows it.
     stream.addEventListener('close', ({ error }) => {
       if (error !== undefined && !isComplete) this.destroy(error)
     })
@@ -63,7 +63,7 @@ export class StreamSocket extends Duplex {
   override _read(): void {
     this.#isFull = false
     if (this.#stream.readStatus !== 'paused') return
-    // `resume` delivers what has waited, and only then tells yamux. A pause in between would not stop the sender.
+    // `resume` delivers buffered data before it notifies yamux, so a pause in between would not stop the sender.
     this.#isResuming = true
     this.#stream.resume()
     this.#isResuming = false
@@ -80,8 +80,8 @@ export class StreamSocket extends Duplex {
   }
 
   async #send(chunk: Buffer): Promise<void> {
-    for (let at = 0; at < chunk.length; at += PIECE) {
-      this.#stream.send(chunk.subarray(at, at + PIECE))
+    for (let at = 0; at < chunk.length; at += WRITE_MAX) {
+      this.#stream.send(chunk.subarray(at, at + WRITE_MAX))
       while (this.#stream.writableNeedsDrain) await nextDrain(this.#stream)
     }
   }
@@ -96,21 +96,21 @@ export class StreamSocket extends Duplex {
   override _destroy(err: Error | null, done: (err: Error | null) => void): void {
     this.#idleTimer?.cancel()
     const stream = this.#stream
-    const abort = () => stream.abort(err ?? new Error('the connection was given up'))
-    // Wait for the last data: a reset could overtake it.
+    const abort = () => stream.abort(err ?? new Error('the connection was aborted'))
+    // Linger, because an immediate reset could overtake the last data.
     if (err === null && this.writableFinished) this.#clock.schedule(LINGER_MS, abort)
     else abort()
     done(err)
   }
 
-  /** Does the same as in `net.Socket`. The HTTP server calls it to close a connection that is not needed any more. */
+  /** As in `net.Socket`. The HTTP server calls this to close a connection that it no longer needs. */
   destroySoon(): void {
     if (this.writableFinished) return void this.destroy()
     this.once('finish', () => this.destroy())
     this.end()
   }
 
-  /** Does the same as in `net.Socket`: emits `timeout` if there was no data for this time. 0 means no limit. */
+  /** As in `net.Socket`: emits `timeout` after `ms` of inactivity. 0 means no limit. */
   setTimeout(ms: number, listener?: () => void): this {
     if (listener !== undefined) this.once('timeout', listener)
     this.#idleLimitMs = ms

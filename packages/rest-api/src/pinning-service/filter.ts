@@ -8,12 +8,12 @@ import { type PinStatus, SERVICE_STATUSES, type ServiceStatus, statusesFor } fro
 const DEFAULT_LIMIT = 10
 const MAX_LIMIT = 1000
 
-/** Selects the pins of a list. */
+/** The parsed filter of a list request. */
 export interface Filter {
-  /** If not empty, the list has only these. */
+  /** If not empty, only these CIDs are listed. */
   readonly cids: readonly CidText[]
   readonly limit: number
-  /** Pins can only match if a peer has one of these statuses. */
+  /** Prefilter: a pin can only match if some peer reports one of these statuses. */
   readonly statuses: StatusFilter
   matches(pin: PinStatus): boolean
 }
@@ -37,9 +37,9 @@ const cidOf = (text: string): CidText => {
 
 /** The statuses to list. By default only `pinned`, as in the specification. */
 const statusesOf = (query: Query): ReadonlySet<ServiceStatus> => {
-  const words = listOf(query, 'status')
-  if (words.length === 0) return new Set(['pinned'])
-  const known = SERVICE_STATUSES.filter((status) => words.includes(status))
+  const names = listOf(query, 'status')
+  if (names.length === 0) return new Set(['pinned'])
+  const known = SERVICE_STATUSES.filter((status) => names.includes(status))
   return known.length > 0 ? new Set(known) : fail("error decoding 'status' query param: no valid filter")
 }
 
@@ -70,7 +70,7 @@ const metaFilterOf = (query: Query): readonly (readonly [string, string])[] => {
   }
 }
 
-/** The check of names for the parameter `match`. An unknown value means `exact`. */
+/** Builds the name predicate that the `match` parameter selects. An unknown value means `exact`. */
 const nameFilterOf = (query: Query): ((name: string) => boolean) => {
   const wanted = query.get('name')
   if (!wanted) return () => true

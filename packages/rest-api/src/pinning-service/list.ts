@@ -2,15 +2,15 @@ import type { AbortOptions, ClusterApi, GlobalPinInfo } from '@cluster/interface
 import type { Filter } from './filter.ts'
 import { type PinStatus, pinStatusOf } from './pin-status.ts'
 
-/** For how many CIDs of a request the status is read at the same time. */
+/** Maximum concurrent status lookups per request. */
 const PARALLEL = 16
 
 const newestFirst = ({ created: a = 0n }: PinStatus, { created: b = 0n }: PinStatus): number =>
   a < b ? 1 : a > b ? -1 : 0
 
 /**
- * Collects the newest pins up to a limit, with at most about twice as many in memory. If more pins have the same time
- * as the last one, they are included, too, because the next page only has older ones.
+ * Keeps the newest `limit` pins, holding at most about twice as many in memory. Pins that tie with the last one are
+ * kept too, because the next page only has strictly older pins.
  */
 class Newest {
   readonly #limit: number
@@ -51,7 +51,7 @@ async function* statusesOf(
   }
 }
 
-/** Gives the newest pins that match, the newest first, and the number of all pins that match. */
+/** Returns the newest matching pins, newest first, and the total number of matches. */
 export const listPins = async (
   api: ClusterApi,
   filter: Filter,

@@ -1,8 +1,8 @@
 import { type CidText, ClusterError, errorText, type MultiaddrText } from '@cluster/interface'
 import { namesPeer, parseCidText } from '../http/ids.ts'
-import { refuseDryRun } from '../http/parameter-names.ts'
+import { rejectDryRun } from '../http/parameter-names.ts'
 
-/** A request to pin something. */
+/** The body of a pin request. */
 export interface PinRequest {
   readonly cid: CidText
   readonly name: string
@@ -10,7 +10,7 @@ export interface PinRequest {
   readonly meta: Readonly<Record<string, string>>
 }
 
-/** The most bytes of a body. It is small because the metadata is stored in the pinset of every peer. */
+/** Maximum body size. It is small because the metadata is stored in the pinset of every peer. */
 export const BODY_LIMIT = 256 * 1024
 export const NAME_LIMIT = 255
 
@@ -20,7 +20,7 @@ const kindOf = (value: unknown): string => {
   return typeof value === 'boolean' ? 'bool' : typeof value
 }
 
-/** The same error as in Go. `where` is the place of the value, such as `struct field Pin.name`. */
+/** Builds Go's unmarshal error. `where` locates the value, such as `struct field Pin.name`. */
 const wrongKind = (value: unknown, where: string, type: string): TypeError =>
   new TypeError(`json: cannot unmarshal ${kindOf(value)} into Go ${where} of type ${type}`)
 
@@ -52,7 +52,7 @@ export const metaOf = (value: unknown, where = 'value'): Readonly<Record<string,
 const decode = (text: string): PinRequest => {
   if (text.trim() === '') throw new TypeError('EOF')
   const fields = objectOf(JSON.parse(text), 'value', 'pinsvc.Pin')
-  for (const [key, value] of Object.entries(fields)) refuseDryRun(key, JSON.stringify(value))
+  for (const [key, value] of Object.entries(fields)) rejectDryRun(key, JSON.stringify(value))
   const name = textOf(fields.name, 'struct field Pin.name')
   if (Buffer.byteLength(name) > NAME_LIMIT) throw new TypeError(`pin name is over ${NAME_LIMIT} chars`)
   const cid = textOf(fields.cid, 'struct field Pin.cid')

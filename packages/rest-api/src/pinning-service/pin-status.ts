@@ -16,7 +16,7 @@ import {
 import { delegatesAmong } from './delegates.ts'
 
 /**
- * The statuses of the specification. If the peers have different ones, the first in this list is shown
+ * The statuses of the specification, by precedence: if peers disagree, the first in this list is reported
  * (docs/go/pinning-service.md#status).
  */
 export const SERVICE_STATUSES = ['failed', 'queued', 'pinning', 'pinned'] as const
@@ -29,13 +29,13 @@ const BITS: Readonly<Record<ServiceStatus, StatusFilter>> = {
   pinned: TrackerStatus.pinned,
 }
 
-/** The statuses of peers that are needed to find all pins with one of the wanted statuses. */
+/** The tracker statuses to query in order to find all pins with one of the wanted statuses. */
 export const statusesFor = (wanted: ReadonlySet<ServiceStatus>): StatusFilter => {
   const last = SERVICE_STATUSES.findLastIndex((status) => wanted.has(status))
   return SERVICE_STATUSES.slice(0, last + 1).reduce((sum, status) => sum | BITS[status], 0)
 }
 
-/** Undefined if no peer of the cluster pins it. */
+/** Combines the statuses of all peers. Undefined if no peer pins the CID. */
 export const serviceStatusOf = (peers: Iterable<PeerPinStatus>): ServiceStatus | undefined => {
   let bits = 0
   for (const { status } of peers) bits |= status
@@ -56,7 +56,7 @@ export interface PinStatus {
 const SECOND = 1_000_000_000n
 const MILLISECOND = 1_000_000n
 
-/** The hash function FNV-1a. */
+/** 32-bit FNV-1a. */
 const hashOf = (text: string): number => {
   let hash = 0x811c9dc5
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193)
@@ -64,15 +64,14 @@ const hashOf = (text: string): number => {
 }
 
 /**
- * Adds milliseconds to the time of a pin, which are computed from its CID. Clients ask for the next page with the time
- * of the last pin. But the pinset only keeps seconds, and many pins may have the same one. With the milliseconds, most
- * times are different, and all peers give the same ones. Smaller fractions are not possible, because JavaScript does
- * not keep them.
+ * Adds milliseconds, derived from the CID, to the timestamp of a pin. Clients paginate by the timestamp of the last
+ * pin, but the pinset only stores seconds, so many pins may share one. The added milliseconds make most timestamps
+ * distinct, and are the same on all peers. Finer fractions would be lost in JavaScript clients.
  */
 export const createdOf = (cid: CidText, time: UnixNanos | undefined): UnixNanos | undefined =>
   time === undefined ? undefined : (time / SECOND) * SECOND + BigInt(hashOf(cid) % 1_000) * MILLISECOND
 
-/** Undefined for pins that are not shown (docs/go/pinning-service.md#status), and for pins that will be replaced. */
+/** Undefined for hidden pins (docs/go/pinning-service.md#status), and for pins that are being replaced. */
 export const pinStatusOf = (info: GlobalPinInfo): PinStatus | undefined => {
   if (successorOf(info) !== undefined) return undefined
   const status = serviceStatusOf(info.peerMap.values())
@@ -86,7 +85,7 @@ const INFO =
   '{"source":"IPFS cluster API","warning1":"CID used for requestID. Conflicts possible","warning2":"experimental"}'
 
 /**
- * Writes the status. The request id is the CID, since there is only one request for each
+ * Encodes a pin status. The request id is the CID, since there is only one request per CID
  * (docs/go/pinning-service.md#requests).
  */
 export const encodePinStatus = ({ status, created, cid, name, origins, meta, delegates }: PinStatus): string => {

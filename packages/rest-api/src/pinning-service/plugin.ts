@@ -1,7 +1,7 @@
 import { ClusterError, jsonString } from '@cluster/interface'
 import type { FastifyPluginAsync } from 'fastify'
 import { prepareScope, sendJson, sendNothing } from '../http/api-scope.ts'
-import { type ApiOptions, completed } from '../http/plugin-options.ts'
+import { type ApiOptions, withDefaults } from '../http/plugin-options.ts'
 import { RestRequest } from '../http/rest-request.ts'
 import { routeTable, unmatchedStatus } from '../http/unmatched.ts'
 import { WriteParameters } from '../http/write-parameters.ts'
@@ -16,7 +16,7 @@ interface Route {
   readonly isOpen?: true
 }
 
-/** The writes of the specification have no query parameters. */
+/** The specification defines no query parameters for writes. */
 const NO_PARAMETERS = new WriteParameters([])
 
 const health: Handler = async () => ({ status: 204, text: '' })
@@ -32,9 +32,9 @@ const routesOf = (token: Handler): readonly Route[] => [
   { method: 'GET', path: '/health', handler: health, isOpen: true },
 ]
 
-/** The IPFS Pinning Services API of a cluster as a plugin for fastify. */
+/** The IPFS Pinning Services API of a cluster, as a fastify plugin. */
 export const pinningService: FastifyPluginAsync<ApiOptions> = async (app, options) => {
-  const { api, clock, ...others } = completed(app, options)
+  const { api, clock, ...others } = withDefaults(app, options)
   const token: Handler = async ({ user }) => {
     const text = user === undefined ? undefined : tokenFor(user)
     if (text === undefined) throw new ClusterError('UNAUTHORIZED', {})
@@ -58,7 +58,7 @@ export const pinningService: FastifyPluginAsync<ApiOptions> = async (app, option
         const request = new RestRequest(reply.raw, clock, { params, user })
         if (method !== 'GET') request.checkQuery(NO_PARAMETERS)
         if (method === 'DELETE' && request.hasBody)
-          NO_PARAMETERS.refuseInBody(new TextDecoder().decode(await request.body(BODY_LIMIT)))
+          NO_PARAMETERS.rejectInBody(new TextDecoder().decode(await request.body(BODY_LIMIT)))
         const { status, text } = await handler(request, api)
         return text === '' ? sendNothing(reply, status) : sendJson(reply, status, `${text}\n`)
       },

@@ -18,13 +18,13 @@ import { listPins } from './list.ts'
 import { BODY_LIMIT, type PinRequest, parsePinRequest } from './pin-body.ts'
 import { createdOf, encodePinStatus, pinStatusOf } from './pin-status.ts'
 
-/** The status and the body of an answer. The text is empty if there is no body. */
-export interface Answer {
+/** The status and body of a response. `text` is empty if there is no body. */
+export interface ServiceResponse {
   readonly status: number
   readonly text: string
 }
 
-export type Handler = (request: RestRequest, api: ClusterApi) => Promise<Answer>
+export type Handler = (request: RestRequest, api: ClusterApi) => Promise<ServiceResponse>
 
 const cidOf = ({ params }: RestRequest): string => {
   try {
@@ -49,7 +49,7 @@ export const get: Handler = async (request, api) => {
 export const serviceError = (reason: string): string => `{"error":{"reason":${jsonString(reason)}}}`
 const notFound = serviceError('pin not found')
 
-/** The addresses to which the content of a new pin can be sent: those of the IPFS daemons of its peers. */
+/** The delegates of a new pin: the IPFS addresses of its allocated peers. */
 const delegatesOf = (api: ClusterApi, { allocations }: Pin): readonly MultiaddrText[] => {
   const addresses = api
     .metrics('ping')
@@ -62,13 +62,13 @@ const addressesIn = (ping: string): readonly string[] => {
   try {
     return asStrings(asObject(JSON.parse(ping)).ipfs_addresses)
   } catch {
-    // The pin must not fail because another peer has sent a wrong address.
+    // A malformed ping from another peer must not fail the pin request.
     return []
   }
 }
 
 /** The status is always `queued` at first (docs/go/pinning-service.md#requests). */
-const accepted = (api: ClusterApi, pin: Pin): Answer => ({
+const accepted = (api: ClusterApi, pin: Pin): ServiceResponse => ({
   status: 202,
   text: encodePinStatus({
     status: 'queued',
@@ -89,7 +89,7 @@ export const add: Handler = async (request, api) => {
   return accepted(api, await api.pin(pinOf(cid, { name, origins, metadata: meta }), { by: request }))
 }
 
-/** The old pin is not shown any more, but stays until enough peers hold the new one. */
+/** The old pin is hidden immediately, but stays pinned until enough peers hold the new one. */
 export const replace: Handler = async (request, api) => {
   const from = cidOf(request)
   const { cid, name, origins, meta } = await bodyOf(request)
@@ -100,7 +100,7 @@ export const replace: Handler = async (request, api) => {
 
 export const remove: Handler = async (request, api) => {
   const cid = cidOf(request)
-  // If this peer does not know the pin yet, `unpin` looks for it.
+  // This peer may not have the pin yet. In that case `unpin` does its own lookup.
   const pin = await api.pinGet(cid).catch(() => undefined)
   if (pin !== undefined && successorOf(pin) !== undefined) return { status: 404, text: notFound }
   await api.unpin(cid, { by: request })

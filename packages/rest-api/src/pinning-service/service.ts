@@ -3,7 +3,7 @@ import { silentLogger, systemClock } from '@cluster/runtime'
 import { httpSettingsOf, type RestApiConfig, restApiConfig } from '../http/config.ts'
 import { type ApiServer, configurable } from '../http/configurable.ts'
 import { createFastifyHandler, type RequestRecord } from '../http/fastify-handler.ts'
-import { createHttpService, whenAsked } from '../http/http-service.ts'
+import { createHttpService, lazyHandler } from '../http/http-service.ts'
 
 export interface PinningServiceDeps {
   readonly api: ClusterApi
@@ -11,16 +11,16 @@ export interface PinningServiceDeps {
   readonly logger?: Logger
   readonly clock?: Clock
   readonly tracing?: Tracing | undefined
-  /** Told of each answer. */
-  readonly onAnswer?: ((answer: RequestRecord) => void) | undefined
+  /** Called after each response. */
+  readonly onAnswer?: ((record: RequestRecord) => void) | undefined
 }
 
-/** `start` throws PORT_IN_USE or CONFIG_INVALID, and then nothing listens. */
+/** If `start` throws (PORT_IN_USE, CONFIG_INVALID), no listener stays open. */
 export type PinningService = ApiServer
 
 /**
- * The IPFS Pinning Services API of a cluster (docs/go/pinning-service.md#requests). Clients such as `ipfs pin remote`
- * use it. Its section has the same keys as `api.restapi`. Most of the code is only loaded at the first request.
+ * The IPFS Pinning Services API of a cluster (docs/go/pinning-service.md#requests), for clients such as `ipfs pin
+ * remote`. Its section has the same keys as `api.restapi`. Most of the code is loaded lazily, on the first request.
  */
 export const createPinningService = (
   deps: PinningServiceDeps,
@@ -33,7 +33,7 @@ export const createPinningService = (
       { logger, clock, tracing },
       httpSettingsOf(config, { section: 'api.pinsvcapi', what: 'pinning services API', folder }),
       async () =>
-        whenAsked(async () => {
+        lazyHandler(async () => {
           const { pinningService } = await import('./plugin.ts')
           const options = { cluster, config: now, answersAll: true, logger, clock }
           return createFastifyHandler(pinningService, options, { onAnswer })

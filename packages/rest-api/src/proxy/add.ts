@@ -6,18 +6,18 @@ import {
   errorText,
   jsonString,
 } from '@cluster/interface'
-import { type AddAnswer, type Adds, answerAdd } from '../add/add.ts'
+import { type AddResponseFormat, type Adds, respondToAdd } from '../add/add.ts'
 import { parseAddOptions } from '../add/add-options.ts'
 import { boundaryOf } from '../add/add-sources.ts'
-import { trailerForm } from '../http/list-form.ts'
+import { trailerFormat } from '../http/list-format.ts'
 import { RestRequest } from '../http/rest-request.ts'
-import { clusterWords } from './add-words.ts'
+import { toClusterQuery } from './add-parameters.ts'
 import { cidWriter } from './cid-base.ts'
 import type { Command, CommandDeps } from './commands.ts'
 import { type Exchange, ipfsError } from './exchange.ts'
 import type { Parameters } from './parameters.ts'
 
-const explained = <T>(prefix: string, parse: () => T): T => {
+const withErrorPrefix = <T>(prefix: string, parse: () => T): T => {
   try {
     return parse()
   } catch (err) {
@@ -25,7 +25,7 @@ const explained = <T>(prefix: string, parse: () => T): T => {
   }
 }
 
-/** Writes an entry as Kubo does. */
+/** Encodes an output line in Kubo's format. */
 const encoderOf = (parameters: Parameters): ((output: AddedOutput) => string) => {
   const write = cidWriter(parameters)
   return ({ name, cid, bytes, size }) => {
@@ -40,27 +40,29 @@ const encoderOf = (parameters: Parameters): ((output: AddedOutput) => string) =>
   }
 }
 
-const answerOf = (exchange: Exchange): AddAnswer => ({
-  form: () => trailerForm(exchange.headers(), false),
+const formatOf = (exchange: Exchange): AddResponseFormat => ({
+  form: () => trailerFormat(exchange.headers(), false),
   encode: encoderOf(exchange.parameters),
-  refuse: (_res, err, headers) => exchange.json(`${ipfsError(errorText(err))}\n`, 500, headers),
+  reject: (_res, err, headers) => exchange.json(`${ipfsError(errorText(err))}\n`, 500, headers),
   failure: ipfsError,
   json: (_res, status, text, headers) => exchange.json(`${text}\n`, status, headers),
 })
 
-/** Leaves out empty directories. The others are created for the files in them. */
-async function* withoutEmptyOnes(sources: AsyncIterable<AddSource>, wraps: boolean): AsyncIterable<AddSource> {
+/**
+ * Drops empty directories, by omitting directory entries. Non-empty ones are recreated from the paths of their files.
+ */
+async function* withoutEmptyDirs(sources: AsyncIterable<AddSource>, wraps: boolean): AsyncIterable<AddSource> {
   for await (const source of sources) {
     if (source.type !== 'directory' || !(wraps || source.path.includes('/'))) yield source
   }
 }
 
 /**
- * Names files as Kubo does. A file without a name gets its CID as name, unlike a directory. A line about progress gets
- * the whole path: the cluster leaves out its first part, as Go does, and clients could not tell several files apart.
+ * Names files as Kubo does. An unnamed file, unlike an unnamed directory, is named after its CID. Progress lines get
+ * the full path: the cluster omits its first segment, as Go does, which would leave clients unable to tell files apart.
  */
 class FileNames {
-  /** The paths of files that are not complete yet. */
+  /** The paths of the files that are still being added. */
   readonly #open: string[] = []
 
   async *of(sources: AsyncIterable<AddSource>): AsyncIterable<AddSource> {
@@ -81,25 +83,25 @@ class FileNames {
   }
 }
 
-async function* shown(outputs: AsyncIterable<AddedOutput>, isSilent: boolean): AsyncIterable<AddedOutput> {
+async function* unlessSilent(outputs: AsyncIterable<AddedOutput>, isSilent: boolean): AsyncIterable<AddedOutput> {
   for await (const output of outputs) if (!isSilent) yield output
 }
 
-/** Handles parameters that the cluster does not know, and the time limit of the client. */
+/** Wraps the cluster's add methods to apply the Kubo-only parameters and the client's timeout. */
 const addsOf = (parameters: Parameters, { api, limit }: CommandDeps): Adds => {
-  const keepsEmptyOnes = parameters.is('empty-dirs', true)
+  const keepsEmptyDirs = parameters.is('empty-dirs', true)
   const isSilent = parameters.is('silent')
-  const within = ({ signal, ...others }: ChangeOptions = {}): ChangeOptions => ({
+  const withTimeout = ({ signal, ...others }: ChangeOptions = {}): ChangeOptions => ({
     ...others,
     signal: AbortSignal.any([signal, limit.signal].filter((signal) => signal !== undefined)),
   })
   return {
     add(sources, options, abort) {
       const names = new FileNames()
-      const entries = names.of(keepsEmptyOnes ? sources : withoutEmptyOnes(sources, options.wrap))
-      return shown(names.in(api.add(entries, options, within(abort))), isSilent)
+      const entries = names.of(keepsEmptyDirs ? sources : withoutEmptyDirs(sources, options.wrap))
+      return unlessSilent(names.in(api.add(entries, options, withTimeout(abort))), isSilent)
     },
-    addCar: (car, options, abort) => shown(api.addCar(car, options, within(abort)), isSilent),
+    addCar: (car, options, abort) => unlessSilent(api.addCar(car, options, withTimeout(abort)), isSilent),
   }
 }
 
@@ -108,9 +110,9 @@ export const add: Command = async (exchange, deps) => {
   const { parameters, res } = exchange
   const { clock } = deps
   const request = new RestRequest(res, clock)
-  const boundary = explained('error reading request: ', () => boundaryOf(request.header('content-type')))
-  const words = clusterWords(parameters)
-  const parsed = explained('error parsing options:', () => parseAddOptions(words, clock))
+  const boundary = withErrorPrefix('error reading request: ', () => boundaryOf(request.header('content-type')))
+  const query = toClusterQuery(parameters)
+  const parsed = withErrorPrefix('error parsing options:', () => parseAddOptions(query, clock))
   const api = addsOf(parameters, deps)
-  await answerAdd({ api, clock, answer: answerOf(exchange) }, { request, res, boundary, parsed })
+  await respondToAdd({ api, clock, responder: formatOf(exchange) }, { request, res, boundary, parsed })
 }

@@ -5,7 +5,7 @@ import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
 import type { Parameters } from './parameters.ts'
 
-/** Writes the CIDs of an answer in the base that `cid-base` names. Without it they stay as they are. */
+/** Returns a function that formats CIDs in the base given by `cid-base`. By default they are unchanged. */
 export const cidWriter = (parameters: Parameters): ((cid: CidText) => string) => {
   const wanted = parameters.text('cid-base')
   const upgrades = parameters.is('upgrade-cidv0-in-output')
@@ -13,9 +13,9 @@ export const cidWriter = (parameters: Parameters): ((cid: CidText) => string) =>
   const base = wanted ? CID_BASES.find(({ name }) => name === wanted) : base32
   if (base === undefined) {
     const known = CID_BASES.map(({ name }) => name).join(', ')
-    return parameters.refuse('cid-base', `cannot be ${JSON.stringify(wanted)}: it is one of ${known}`)
+    return parameters.reject('cid-base', `cannot be ${JSON.stringify(wanted)}: must be one of ${known}`)
   }
-  // CIDs of version 0 exist only in base58.
+  // CIDv0 only exists in base58.
   const staysV0 = base === base58btc && !upgrades
   return (text) => {
     const cid = CID.parse(text)

@@ -18,7 +18,7 @@ import { pipedArguments } from './piped-arguments.ts'
 export interface CommandDeps {
   readonly api: ClusterApi
   readonly clock: Clock
-  /** Options for all calls to the cluster: who asks, and a signal for the time limit of the client. */
+  /** Options for all calls to the cluster: the requester, and a signal for the client's timeout. */
   readonly limit: ChangeOptions
 }
 
@@ -26,7 +26,7 @@ export type Command = (exchange: Exchange, deps: CommandDeps) => Promise<void>
 
 const pinsText = (cids: readonly string[]): string => `{"Pins":[${cids.map((cid) => `"${cid}"`).join()}]}`
 
-/** `prefix` is the start of the error, which names the argument as Go does. */
+/** Parses an argument as a path. `prefix` starts the error message, and names the argument as Go does. */
 const pathOf = (prefix: string, text: string): string => {
   try {
     return parseArgument(text)
@@ -35,10 +35,10 @@ const pathOf = (prefix: string, text: string): string => {
   }
 }
 
-/** How many arguments are handled at the same time. The pinset writes them together. */
-const AT_ONCE = 32
+/** Maximum arguments processed concurrently. Their writes to the pinset are batched. */
+const CONCURRENCY = 32
 
-/** Runs a function for each argument, and answers with their CIDs. If one argument is not valid, nothing is done. */
+/** Runs `act` on each argument, and responds with the CIDs. If any argument is invalid, nothing is done. */
 const forEachPath = async (exchange: Exchange, clock: Clock, act: (path: string) => Promise<CidText>) => {
   const write = cidWriter(exchange.parameters)
   const args = [...exchange.args, ...(await pipedArguments(exchange, clock))]
@@ -53,31 +53,31 @@ const forEachPath = async (exchange: Exchange, clock: Clock, act: (path: string)
     }
   }
   const cids: CidText[] = []
-  for (let i = 0; i < paths.length; i += AT_ONCE)
-    cids.push(...(await Promise.all(paths.slice(i, i + AT_ONCE).map(one))))
+  for (let i = 0; i < paths.length; i += CONCURRENCY)
+    cids.push(...(await Promise.all(paths.slice(i, i + CONCURRENCY).map(one))))
   exchange.json(pinsText(cids.map(write)))
 }
 
-/** Adds Kubo's words to the error for a missing pin. Clients that unpin twice look for them. */
+/** Appends Kubo's wording to the error for a missing pin. Clients match on it to make unpinning idempotent. */
 const notPinned = (err: unknown): never => {
   if (!isClusterError(err, 'PIN_NOT_FOUND')) throw err
   throw new ClusterError('IPFS_FAILED', { why: `${errorText(err)}: not pinned or pinned indirectly` }, { cause: err })
 }
 
-/** Refuses parameters that only make sense for a single IPFS daemon. */
-const refuseLocalOnes = (parameters: Parameters): void => {
-  parameters.refuseAll(['fast-provide-dag', 'fast-provide-wait'], 'is not supported when pinning in the cluster')
-  parameters.refuseAll(
+/** Rejects parameters that only make sense for a single IPFS daemon. */
+const rejectDaemonOnly = (parameters: Parameters): void => {
+  parameters.rejectAll(['fast-provide-dag', 'fast-provide-wait'], 'is not supported when pinning in the cluster')
+  parameters.rejectAll(
     ['offline'],
-    'is not supported when pinning in the cluster: its peers fetch what they are to hold',
+    'is not supported when pinning in the cluster: allocated peers must be able to fetch the content',
   )
 }
 
 /** A write is not cancelled when the client disconnects, since it may be committed already. */
 export const pinAdd: Command = (exchange, { api, clock, limit }) => {
   const { parameters } = exchange
-  refuseLocalOnes(parameters)
-  // The parameter `type` is known only to the cluster.
+  rejectDaemonOnly(parameters)
+  // `type` is a cluster extension that Kubo does not have.
   const isDirect = !parameters.is('recursive', true) || parameters.text('type') === 'direct'
   const options = {
     ...defaultPinOptions(),
@@ -98,23 +98,22 @@ export const pinRemove: Command = (exchange, { api, clock, limit }) => {
 }
 
 /**
- * Answers when the new version is pinned, as Kubo does. If the client disconnects before that, both versions stay
- * pinned.
+ * Responds once the new version is pinned, as Kubo does. If the client disconnects earlier, both versions stay pinned.
  */
 export const pinUpdate: Command = async (exchange, deps) => {
   const { parameters } = exchange
   const [from, to] = exchange.args
   const missing = from === undefined ? 'from-path' : to === undefined ? 'to-path' : undefined
   if (from === undefined || to === undefined) return exchange.fail(new Error(`argument "${missing}" is required`), 400)
-  refuseLocalOnes(parameters)
+  rejectDaemonOnly(parameters)
   const write = cidWriter(parameters)
   const fromPath = pathOf('error parsing "from-path" argument', from)
   const toPath = pathOf('error parsing "to-path" argument', to)
   const { api, limit } = deps
-  const drops = parameters.is('unpin', true)
+  const unpinsOld = parameters.is('unpin', true)
   const pinUpdate = await api.resolve(fromPath, limit)
-  const signal = AbortSignal.any([exchange.left, ...(limit.signal === undefined ? [] : [limit.signal])])
-  const { cid } = drops
+  const signal = AbortSignal.any([exchange.disconnected, ...(limit.signal === undefined ? [] : [limit.signal])])
+  const { cid } = unpinsOld
     ? await replacePin({ ...deps, ...(limit.by && { by: limit.by }) }, pinUpdate, toPath, signal)
     : await api.pinPath(toPath, { ...defaultPinOptions(), pinUpdate }, limit)
   exchange.json(pinsText([pinUpdate, cid].map(write)))

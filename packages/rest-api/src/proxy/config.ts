@@ -3,44 +3,44 @@ import * as z from 'zod'
 import { httpTimes } from '../http/http-times.ts'
 
 /**
- * The section `api.ipfsproxy` of service.json (docs/go/files.md#servicejson). Durations are Go's text in the file and
- * milliseconds here.
+ * The `api.ipfsproxy` section of service.json (docs/go/files.md#servicejson). Durations are Go duration strings in the
+ * file, and milliseconds once parsed.
  */
 export const ipfsProxySection = z.strictObject({
   listen_multiaddress: z
     .array(z.string())
     .prefault(['/ip4/127.0.0.1/tcp/9095'])
     .describe(
-      'Where the proxy listens: `/ip4`, `/ip6` or `/dns` with `/tcp`, or `/unix/PATH`. One address, or several. ' +
-        'Empty: the default. To switch the proxy off, remove its section.',
+      'One or more listen addresses of the proxy: `/ip4`, `/ip6` or `/dns` with `/tcp`, or `/unix/PATH`. ' +
+        'Empty selects the default. To disable the proxy, remove its section.',
     ),
   node_multiaddress: z
     .string()
     .prefault('/ip4/127.0.0.1/tcp/5001')
     .describe(
-      'RPC of the IPFS daemon that gets what the cluster does not answer itself. Mostly that of `ipfs_connector.ipfshttp`.',
+      'RPC address of the IPFS daemon that requests are forwarded to. Usually the same as in `ipfs_connector.ipfshttp`.',
     ),
-  node_https: z.boolean().prefault(false).describe('Whether that daemon speaks HTTPS.'),
+  node_https: z.boolean().prefault(false).describe('Whether to connect to the IPFS daemon over HTTPS.'),
   log_file: z
     .string()
     .prefault('')
     .describe(
-      "File for a line about each request, in Apache's common format, relative to the configuration folder. " +
-        'Empty: they are in the log of the peer, at the level debug.',
+      "Access log file, in Apache's Common Log Format, relative to the configuration folder. " +
+        'If empty, requests go to the peer log at debug level.',
     ),
   ...httpTimes('1m0s'),
   extract_headers_extra: z
     .array(z.string())
     .prefault([])
-    .describe("Headers that the cluster's own answers take from those of the daemon, besides those of CORS."),
+    .describe("Headers, besides the CORS ones, to copy from the daemon's responses into the cluster's own."),
   extract_headers_path: z
     .string()
     .min(1)
     .prefault('/api/v0/version')
-    .describe('The path at which the daemon is asked for the headers to extract.'),
+    .describe('The daemon path that is requested to obtain the headers to copy.'),
   extract_headers_ttl: goDuration
     .prefault('5m0s')
-    .describe('How long these headers are remembered. Shorter: the daemon is asked more often. `0s`: for ever.'),
+    .describe('How long the copied headers are cached. Lower values query the daemon more often. `0s`: forever.'),
 })
 
 type Section = z.output<typeof ipfsProxySection>

@@ -3,26 +3,26 @@ import { errorText, isClusterError, jsonString, type Requester } from '@cluster/
 import { errorStatus } from '../http/error-status.ts'
 import type { Parameters } from './parameters.ts'
 
-/** The body of an error, as Kubo writes it (docs/go/ipfs-proxy.md#errors). */
+/** An error body in Kubo's format (docs/go/ipfs-proxy.md#errors). */
 export const ipfsError = (message: string): string => `{"Message":${jsonString(message)},"Code":0,"Type":"error"}`
 
-export interface Asked {
+export interface CommandRequest {
   /** The argument in the path. */
   readonly arg: string | undefined
   readonly parameters: Parameters
 }
 
-/** A request that the cluster answers in the place of the daemon. */
+/** A request that the cluster intercepts instead of forwarding it to the daemon. */
 export class Exchange {
   readonly req: IncomingMessage
   readonly res: ServerResponse
   readonly parameters: Parameters
-  /** The argument in the path, and then the values of `arg`. */
+  /** The argument in the path, followed by the values of `arg`. */
   readonly args: readonly string[]
   readonly #headers: readonly string[]
 
   /** `headers` are a flat list of names and values. */
-  constructor(res: ServerResponse, { arg, parameters }: Asked, headers: readonly string[]) {
+  constructor(res: ServerResponse, { arg, parameters }: CommandRequest, headers: readonly string[]) {
     this.req = res.req
     this.res = res
     this.parameters = parameters
@@ -30,17 +30,17 @@ export class Exchange {
     this.#headers = headers
   }
 
-  /** Fires when the connection is closed before the answer is sent. */
-  get left(): AbortSignal {
+  /** Aborts when the client disconnects. */
+  get disconnected(): AbortSignal {
     const control = new AbortController()
-    const leave = () => control.abort()
-    if (this.res.destroyed) leave()
-    else this.res.once('close', leave)
+    const abort = () => control.abort()
+    if (this.res.destroyed) abort()
+    else this.res.once('close', abort)
     return control.signal
   }
 
-  /** The proxy has no users. */
-  get asker(): Requester {
+  /** The proxy has no authentication, so the requester is only known by address. */
+  get requester(): Requester {
     return { user: undefined, address: this.req.socket.remoteAddress }
   }
 
@@ -55,10 +55,10 @@ export class Exchange {
   }
 
   /**
-   * The status is 500, as in Kubo, except for wrong parameters, requests that the cluster does not support, and changes
-   * by foreign web pages.
+   * Sends an error. The status is 500, as in Kubo, except for invalid parameters, unsupported requests and cross-site
+   * writes.
    */
-  fail(err: unknown, status = this.parameters.hasRefused(err) ? 400 : ownStatus(err)): void {
+  fail(err: unknown, status = this.parameters.hasRejected(err) ? 400 : ownStatus(err)): void {
     this.json(ipfsError(errorText(err)), status)
   }
 }

@@ -5,8 +5,8 @@ import type { IpfsNode } from './ipfs-node.ts'
 
 const CORS_HEADERS = ['Access-Control-Allow-Origin', 'Vary', 'Access-Control-Allow-Credentials']
 const EXPOSED = 'Access-Control-Expose-Headers'
-/** Milliseconds. If the daemon does not answer, the cluster must still do so. */
-const LIMIT_MS = 5_000
+/** Timeout for the daemon, so that the cluster still responds when the daemon does not. */
+const TIMEOUT_MS = 5_000
 
 const pick = ({ rawHeaders }: IncomingMessage, names: readonly string[]): string[] => {
   const wanted = new Map(names.map((name) => [name.toLowerCase(), name]))
@@ -16,20 +16,20 @@ const pick = ({ rawHeaders }: IncomingMessage, names: readonly string[]): string
   })
 }
 
-const LONG = 64 * 1024
+const DRAIN_MAX = 64 * 1024
 
-/** Reads and ignores a body, so that its connection can be used again. If it is too long, the connection is closed. */
-const discard = (answer: IncomingMessage): void => {
-  let left = LONG
-  answer.on('error', () => undefined)
-  answer.on('data', (chunk: Buffer) => {
+/** Drains a body so that its connection can be reused. Closes the connection instead if the body is too long. */
+const discard = (response: IncomingMessage): void => {
+  let left = DRAIN_MAX
+  response.on('error', () => undefined)
+  response.on('data', (chunk: Buffer) => {
     left -= chunk.length
-    if (left < 0) answer.destroy()
+    if (left < 0) response.destroy()
   })
 }
 
 /**
- * Adds headers of the daemon to answers of the cluster, so that browsers treat both alike
+ * Copies headers from the daemon to the cluster's own responses, so that browsers treat both alike
  * (docs/go/ipfs-proxy.md#headers).
  */
 export class ExtractedHeaders {
@@ -37,8 +37,8 @@ export class ExtractedHeaders {
   readonly #config: IpfsProxyConfig
   readonly #clock: Clock
   readonly #logger: Logger
-  #kept: readonly string[] = []
-  #keptUntil = Number.NEGATIVE_INFINITY
+  #cached: readonly string[] = []
+  #cachedUntil = Number.NEGATIVE_INFINITY
   #refreshing: Promise<void> | undefined
 
   constructor(node: IpfsNode, config: IpfsProxyConfig, { clock, logger }: { clock: Clock; logger: Logger }) {
@@ -48,20 +48,20 @@ export class ExtractedHeaders {
     this.#logger = logger
   }
 
-  /** Gives a flat list of names and values. Headers that the daemon does not send are missing. Never rejects. */
+  /** Returns a flat list of names and values, omitting headers that the daemon does not send. Never rejects. */
   async for(req: IncomingMessage, path: string): Promise<readonly string[]> {
     const [cors] = await Promise.all([this.#cors(req, path), this.#refresh()])
-    return [...cors, ...this.#kept]
+    return [...cors, ...this.#cached]
   }
 
   /** The daemon's CORS headers depend on the origin and the method. */
   async #cors({ method = '', headers: { origin } }: IncomingMessage, path: string): Promise<string[]> {
     const headers = [...(origin === undefined ? [] : ['Origin', origin]), 'Access-Control-Request-Method', method]
-    return (await this.#ask('OPTIONS', path, headers, CORS_HEADERS)) ?? []
+    return (await this.#request('OPTIONS', path, headers, CORS_HEADERS)) ?? []
   }
 
   #refresh(): Promise<void> {
-    if (this.#clock.monotonic() < this.#keptUntil) return Promise.resolve()
+    if (this.#clock.monotonic() < this.#cachedUntil) return Promise.resolve()
     this.#refreshing ??= this.#fetch().finally(() => {
       this.#refreshing = undefined
     })
@@ -70,30 +70,30 @@ export class ExtractedHeaders {
 
   async #fetch(): Promise<void> {
     const { extract_headers_path: path, extract_headers_extra: extra, extract_headers_ttl: ttl } = this.#config
-    const found = await this.#ask('POST', path, ['Content-Length', '0'], [EXPOSED, ...extra])
+    const found = await this.#request('POST', path, ['Content-Length', '0'], [EXPOSED, ...extra])
     if (found === undefined) return
-    this.#kept = found
-    this.#keptUntil = ttl === 0 ? Number.POSITIVE_INFINITY : this.#clock.monotonic() + ttl
+    this.#cached = found
+    this.#cachedUntil = ttl === 0 ? Number.POSITIVE_INFINITY : this.#clock.monotonic() + ttl
   }
 
-  /** Undefined if there is no answer. */
-  async #ask(
+  /** Returns the given headers of the daemon's response, or undefined if the request fails. */
+  async #request(
     method: string,
     path: string,
     headers: readonly string[],
     names: readonly string[],
   ): Promise<string[] | undefined> {
     const limit = new AbortController()
-    const timer = this.#clock.schedule(LIMIT_MS, () => limit.abort())
+    const timer = this.#clock.schedule(TIMEOUT_MS, () => limit.abort())
     try {
       const request = { method, path, headers: ['Host', 'localhost', ...headers], signal: limit.signal }
-      const answer = await this.#node.request(request)
-      answer.once('close', () => timer.cancel())
-      discard(answer)
-      return pick(answer, names)
+      const response = await this.#node.request(request)
+      response.once('close', () => timer.cancel())
+      discard(response)
+      return pick(response, names)
     } catch (err) {
       timer.cancel()
-      this.#logger.debug('no headers to take from the IPFS daemon', { path, err: errorText(err) })
+      this.#logger.debug('cannot fetch headers from the IPFS daemon', { path, err: errorText(err) })
       return undefined
     }
   }

@@ -2,16 +2,16 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { ClusterError } from '@cluster/interface'
 import type { Endpoint } from '../client/host.ts'
 import { parseKuboBoolean } from '../http/booleans.ts'
-import { isUnforeseen } from '../http/error-status.ts'
-import { isFromForeignPage, isPerhapsFromRebound } from '../http/page-guard.ts'
+import { isCrossSite, mayBeDnsRebinding } from '../http/csrf.ts'
+import { isUnexpected } from '../http/error-status.ts'
 import { type Names, namesOf } from '../http/parameter-names.ts'
 import { decodePercent } from '../http/query.ts'
 import { cleanedTarget } from '../http/url.ts'
 import { add } from './add.ts'
-import { ADD_PARAMETERS, ADD_SHORT_NAMES } from './add-words.ts'
+import { ADD_PARAMETERS, ADD_SHORT_NAMES } from './add-parameters.ts'
 import { pinAdd, pinRemove, pinUpdate } from './commands.ts'
 import type { IpfsProxyConfig } from './config.ts'
-import { type Asked, Exchange } from './exchange.ts'
+import { type CommandRequest, Exchange } from './exchange.ts'
 import { ExtractedHeaders } from './extracted-headers.ts'
 import { originForm } from './forwarding.ts'
 import { createIpfsNode, noIpfsNode } from './ipfs-node.ts'
@@ -21,29 +21,29 @@ import { pinList } from './pin-list.ts'
 import type { IpfsProxyDeps } from './proxy.ts'
 import { blockPut, dagPut, type PutDeps } from './put.ts'
 import { repoGc, repoStat } from './repo.ts'
-import { timeLimitOf } from './time-limit.ts'
+import { timeoutOf } from './timeout.ts'
 
-interface Taken {
+interface Intercepted {
   readonly run: (exchange: Exchange, deps: PutDeps) => Promise<void>
   /** The argument may also be in the path: `/COMMAND/{arg}`. */
   readonly argument?: true
-  /** The cluster answers only if `pin=true` is set. */
+  /** The command is only intercepted with `pin=true`. */
   readonly pinning?: true
-  /** The long names of parameters by their short forms. */
+  /** Maps short parameter names to long ones. */
   readonly short: ReadonlyMap<string, string>
-  /** The parameters on which it depends what the command changes. `reads` if it changes nothing. */
+  /** The parameters that affect what the command changes, or `reads` for a read-only command. */
   readonly writes: Names | 'reads'
 }
 
 const PREFIX = '/api/v0/'
 const METHODS = new Set(['POST', 'GET', 'PUT'])
 
-/** The short forms of Kubo's parameters. The first ones are the same for all commands. */
+/** Kubo's short parameter names: the global ones, plus those of one command. */
 const short = (names: Readonly<Record<string, string>> = {}): ReadonlyMap<string, string> =>
   new Map(Object.entries({ enc: 'encoding', L: 'local', ...names }))
 
-/** The commands that the cluster answers (docs/go/ipfs-proxy.md#commands). All others go to the daemon. */
-export const TAKEN: ReadonlyMap<string, Taken> = new Map<string, Taken>([
+/** The commands that the cluster intercepts (docs/go/ipfs-proxy.md#commands). All others go to the daemon. */
+export const INTERCEPTED: ReadonlyMap<string, Intercepted> = new Map<string, Intercepted>([
   [
     'pin/add',
     {
@@ -66,46 +66,46 @@ export const TAKEN: ReadonlyMap<string, Taken> = new Map<string, Taken>([
   ['dag/put', { run: dagPut, pinning: true, short: short(), writes: namesOf(['pin']) }],
 ])
 
-interface Match extends Asked {
-  readonly run: Taken['run']
+interface Match extends CommandRequest {
+  readonly run: Intercepted['run']
   readonly path: string
 }
 
-/** The command of a request. Undefined if the daemon must answer it. */
+/** Matches a request to an intercepted command. Returns undefined if it must be forwarded to the daemon. */
 const matchOf = ({ method = '' }: IncomingMessage, target: string): Match | undefined => {
   const [encoded = '', ...search] = target.split('?')
   const decoded = decodePercent(encoded)
   if (!METHODS.has(method) || !decoded?.startsWith(PREFIX)) return undefined
   const command = decoded.slice(PREFIX.length)
-  const match = ({ run, short, writes }: Taken, arg?: string): Match => ({
+  const match = ({ run, short, writes }: Intercepted, arg?: string): Match => ({
     run,
     path: encoded,
     arg,
     parameters: new Parameters(search.join('?'), short, writes === 'reads' ? undefined : writes),
   })
-  const whole = TAKEN.get(command)
-  if (whole !== undefined) {
-    const found = match(whole)
+  const exact = INTERCEPTED.get(command)
+  if (exact !== undefined) {
+    const found = match(exact)
     const { query, mistake } = found.parameters
-    const isForDaemon = whole.pinning && !mistake && parseKuboBoolean(query.get('pin') ?? 'false') !== true
+    const isForDaemon = exact.pinning && !mistake && parseKuboBoolean(query.get('pin') ?? 'false') !== true
     return isForDaemon ? undefined : found
   }
   const [group = '', name = '', arg, ...rest] = command.split('/')
-  const taken = TAKEN.get(`${group}/${name}`)
-  return taken?.argument && arg && rest.length === 0 ? match(taken, arg) : undefined
+  const intercepted = INTERCEPTED.get(`${group}/${name}`)
+  return intercepted?.argument && arg && rest.length === 0 ? match(intercepted, arg) : undefined
 }
 
-/** The commands that only read. */
-const READS: ReadonlySet<Taken['run']> = new Set([pinList, repoStat])
+/** The read-only commands. */
+const READS: ReadonlySet<Intercepted['run']> = new Set([pinList, repoStat])
 
-const refuse: Taken['run'] = async () => {
+const failWithoutDaemon: Intercepted['run'] = async () => {
   throw new ClusterError('NO_IPFS_DAEMON', {})
 }
 
 const checkEncoding = (parameters: Parameters): void => {
   const encoding = parameters.text('encoding') || 'json'
   if (encoding !== 'json')
-    parameters.refuse('encoding', `cannot be ${JSON.stringify(encoding)}: the cluster answers in json only`)
+    parameters.reject('encoding', `cannot be ${JSON.stringify(encoding)}: the cluster only supports json`)
 }
 
 export interface ProxyHandler {
@@ -124,25 +124,25 @@ export const createProxyHandler = (
   const extracted = new ExtractedHeaders(node, config, deps)
   const passThrough = createPassThrough({ node, clock, logger })
 
-  const answer = async (req: IncomingMessage, res: ServerResponse, match: Match): Promise<void> => {
+  const respond = async (req: IncomingMessage, res: ServerResponse, match: Match): Promise<void> => {
     const own = ['Content-Type', 'application/json', 'Server', `ipfs-cluster/ipfsproxy/${api.version()}`]
-    const ofDaemon = await extracted.for(req, match.path)
-    const exchange = new Exchange(res, match, [...ofDaemon, ...own])
+    const daemonHeaders = await extracted.for(req, match.path)
+    const exchange = new Exchange(res, match, [...daemonHeaders, ...own])
     try {
-      // A foreign page may only use the proxy if the daemon allows it. This is also so for commands that only read,
-      // since all of Kubo's commands are POST requests.
-      if (isFromForeignPage(req) && !ofDaemon.includes('Access-Control-Allow-Origin')) {
+      // Cross-site requests are only allowed if the daemon's CORS settings allow them. This includes read-only
+      // commands, since all of Kubo's commands are POST requests.
+      if (isCrossSite(req) && !daemonHeaders.includes('Access-Control-Allow-Origin')) {
         const { origin = 'another site' } = req.headers
         const allow = 'API.HTTPHeaders of the IPFS daemon allows it'
         throw new ClusterError('FOREIGN_PAGE', { origin, allow })
       }
-      if (isPerhapsFromRebound(req) && !READS.has(match.run))
+      if (mayBeDnsRebinding(req) && !READS.has(match.run))
         throw new ClusterError('FOREIGN_PAGE', { origin: `http://${req.headers.host}`, allow: 'the request is a POST' })
       exchange.parameters.check()
       checkEncoding(exchange.parameters)
-      await match.run(exchange, { api, clock, node, limit: { ...timeLimitOf(exchange, clock), by: exchange.asker } })
+      await match.run(exchange, { api, clock, node, limit: { ...timeoutOf(exchange, clock), by: exchange.requester } })
     } catch (err) {
-      if (isUnforeseen(err, res)) logger.warn('request failed', { path: req.url, err })
+      if (isUnexpected(err, res)) logger.warn('request failed', { path: req.url, err })
       if (res.headersSent) res.destroy()
       else exchange.fail(err)
     }
@@ -156,10 +156,12 @@ export const createProxyHandler = (
       res.end()
       return
     }
-    const others =
-      endpoint === undefined ? { run: refuse, path: target, arg: undefined, parameters: new Parameters('') } : undefined
-    const match = matchOf(req, target) ?? others
-    const done = match === undefined ? passThrough(req, res) : answer(req, res, match)
+    const fallback =
+      endpoint === undefined
+        ? { run: failWithoutDaemon, path: target, arg: undefined, parameters: new Parameters('') }
+        : undefined
+    const match = matchOf(req, target) ?? fallback
+    const done = match === undefined ? passThrough(req, res) : respond(req, res, match)
     done.catch((err: unknown) => {
       logger.error('request failed', { path: req.url, err })
       res.destroy()

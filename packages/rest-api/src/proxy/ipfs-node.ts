@@ -4,18 +4,18 @@ import type { Endpoint } from '../client/host.ts'
 
 export interface NodeRequest {
   readonly method: string
-  /** The path with the query. */
+  /** The path, including the query string. */
   readonly path: string
   /** Flat list of names and values. */
   readonly headers: readonly string[]
-  /** The body, which is forwarded only as fast as the daemon reads it. */
+  /** The body, forwarded with backpressure. */
   readonly body?: IncomingMessage | undefined
   readonly signal: AbortSignal
 }
 
 /** The IPFS daemon behind the proxy. */
 export interface IpfsNode {
-  /** Rejects if there is no answer. The body of the answer must be read or destroyed. */
+  /** Rejects if there is no response. The caller must read or destroy the response body. */
   request(request: NodeRequest): Promise<IncomingMessage>
   close(): void
 }
@@ -32,17 +32,17 @@ export const createIpfsNode = ({ protocol, hostname, port, socketPath }: Endpoin
   const secure = protocol === 'https:' ? process.getBuiltinModule('node:https') : undefined
   const agent = secure === undefined ? new Agent({ keepAlive: true }) : new secure.Agent({ keepAlive: true })
   const start = secure?.request ?? httpRequest
-  const place = socketPath === undefined ? { hostname: hostname.replace(/^\[|\]$/g, ''), port } : { socketPath }
+  const target = socketPath === undefined ? { hostname: hostname.replace(/^\[|\]$/g, ''), port } : { socketPath }
 
   const request: IpfsNode['request'] = ({ method, path, headers, body, signal }) =>
     new Promise((resolve, reject) => {
-      const sent = start({ ...place, method, path, headers: [...headers], agent, signal })
+      const sent = start({ ...target, method, path, headers: [...headers], agent, signal })
       sent.once('response', resolve)
-      // There may be several errors for one connection. Only the first one matters.
+      // One connection can emit several errors. Only the first matters.
       sent.on('error', reject)
       if (body === undefined) return void sent.end()
-      // The answer may come before the daemon has read the whole body. The rest is still read from the client, since
-      // many clients read the answer only when they have sent everything.
+      // The daemon may respond before it has read the whole body. Keep draining the client anyway, since many clients
+      // only read the response once they have sent the whole request.
       sent.once('close', () => body.unpipe(sent).resume())
       body.pipe(sent)
     })

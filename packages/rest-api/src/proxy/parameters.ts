@@ -3,7 +3,7 @@ import { parseKuboBoolean } from '../http/booleans.ts'
 import { type Names, nameOf } from '../http/parameter-names.ts'
 import { droppedNames, parseQuery, type Query } from '../http/query.ts'
 
-/** The parameters of a command, as in Kubo's reference. Unknown ones are ignored, as in Kubo. */
+/** The parameters of a Kubo command. Unknown ones are ignored, as in Kubo. */
 export class Parameters {
   /** The values of `arg`. */
   readonly args: readonly string[]
@@ -11,14 +11,14 @@ export class Parameters {
   readonly query: Query
   readonly #twice = new Set<string>()
   readonly #names: Names | undefined
-  #refusal: ClusterError | undefined
+  #rejection: ClusterError | undefined
 
-  /** A misspelled name, or a dry run. `check` throws it. */
+  /** The error for a misspelled name or an unsupported dry run. Thrown by `check`. */
   readonly mistake: ClusterError | undefined
 
   /**
-   * `shortNames` has the long names of parameters by their short forms. `names` are those of a command that changes
-   * data: other spellings of them are understood, or are a `mistake`.
+   * `shortNames` maps short parameter names to long ones. `names` are the parameters of a write command: other
+   * spellings of them are either accepted or recorded as a `mistake`.
    */
   constructor(search: string, shortNames: ReadonlyMap<string, string> = new Map(), names?: Names) {
     const args: string[] = []
@@ -46,39 +46,39 @@ export class Parameters {
     this.#names = names
   }
 
-  /** Throws if a name is misspelled, or if a parameter of a command that changes data has several values. */
+  /** Throws if a name is misspelled, or if a parameter of a write command has conflicting values. */
   check(): void {
-    this.#refusal = this.mistake
-    if (this.#refusal !== undefined) throw this.#refusal
+    this.#rejection = this.mistake
+    if (this.#rejection !== undefined) throw this.#rejection
     for (const name of this.#names?.values() ?? []) this.text(name)
   }
 
   text(name: string): string | undefined {
-    if (this.#twice.has(name)) this.refuse(name, 'is given twice, with different values')
+    if (this.#twice.has(name)) this.reject(name, 'is given twice, with different values')
     return this.query.get(name)
   }
 
   is(name: string, fallback = false): boolean {
     const text = this.text(name)
     if (text === undefined) return fallback
-    return parseKuboBoolean(text) ?? this.refuse(name, `cannot be ${JSON.stringify(text)}: it is true or false`)
+    return parseKuboBoolean(text) ?? this.reject(name, `cannot be ${JSON.stringify(text)}: must be true or false`)
   }
 
-  /** Throws if one of these parameters is set. The cluster does not support them, and the client must know that. */
-  refuseAll(names: readonly string[], why: string): void {
+  /** Throws if any of these unsupported parameters is set, rather than silently ignoring it. */
+  rejectAll(names: readonly string[], why: string): void {
     for (const name of names) {
       const text = this.text(name)
-      if (text !== undefined && parseKuboBoolean(text) !== false) this.refuse(name, why)
+      if (text !== undefined && parseKuboBoolean(text) !== false) this.reject(name, why)
     }
   }
 
-  refuse(name: string, why: string): never {
-    this.#refusal = new ClusterError('BAD_REQUEST', { why: `${name} ${why}` })
-    throw this.#refusal
+  reject(name: string, why: string): never {
+    this.#rejection = new ClusterError('BAD_REQUEST', { why: `${name} ${why}` })
+    throw this.#rejection
   }
 
-  /** Whether an error is about a wrong parameter. */
-  hasRefused(err: unknown): boolean {
-    return err !== undefined && err === this.#refusal
+  /** Whether `err` is the error that this object threw for an invalid parameter. */
+  hasRejected(err: unknown): boolean {
+    return err !== undefined && err === this.#rejection
   }
 }

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { type Clock, errorText, type Logger } from '@cluster/interface'
 import { writable } from '../http/stream.ts'
-import { answerHeaders, hasBody, originForm, requestHeaders } from './forwarding.ts'
+import { hasBody, originForm, requestHeaders, responseHeaders } from './forwarding.ts'
 import type { IpfsNode } from './ipfs-node.ts'
 
 export interface PassThroughDeps {
@@ -10,7 +10,7 @@ export interface PassThroughDeps {
   readonly logger: Logger
 }
 
-/** Fires if the client disconnects before the answer is complete. */
+/** Aborts if the client disconnects before the response is complete. */
 export const clientGone = (res: ServerResponse): AbortSignal => {
   const controller = new AbortController()
   res.once('close', () => {
@@ -29,24 +29,22 @@ export const forward = (node: IpfsNode, req: IncomingMessage, signal: AbortSigna
     signal,
   })
 
-/** The most bytes that are read of an answer that is needed as a text. */
+/** Maximum length that `textOf` reads. */
 const TEXT_LIMIT = 64 * 1024
 
-export const textOf = async (answer: IncomingMessage): Promise<string> => {
+export const textOf = async (response: IncomingMessage): Promise<string> => {
   const decoder = new TextDecoder()
   let text = ''
-  for await (const chunk of answer) {
+  for await (const chunk of response) {
     text += decoder.decode(chunk, { stream: true })
     if (text.length > TEXT_LIMIT) break
   }
   return text
 }
 
-/**
- * Copies a body only as fast as the client reads it. If the client disconnects, the answer of the daemon is cancelled.
- */
-export const copyBody = async (answer: IncomingMessage, res: ServerResponse, clock: Clock): Promise<void> => {
-  for await (const chunk of answer) {
+/** Copies a body with backpressure. Cancels the daemon's response if the client disconnects. */
+export const copyBody = async (response: IncomingMessage, res: ServerResponse, clock: Clock): Promise<void> => {
+  for await (const chunk of response) {
     if (res.destroyed) return
     if (!res.write(chunk)) await writable(res, clock)
   }
@@ -55,21 +53,21 @@ export const copyBody = async (answer: IncomingMessage, res: ServerResponse, clo
 const trailersOf = ({ rawTrailers }: IncomingMessage): [string, string][] =>
   rawTrailers.flatMap((name, i): [string, string][] => (i % 2 === 0 ? [[name, rawTrailers[i + 1] ?? '']] : []))
 
-/** Forwards requests and answers without a change. */
+/** Forwards requests and responses unchanged. */
 export const createPassThrough =
   ({ node, clock, logger }: PassThroughDeps) =>
   async (req: IncomingMessage, res: ServerResponse): Promise<void> => {
     const signal = clientGone(res)
     try {
-      const answer = await forward(node, req, signal)
-      const withBody = req.method !== 'HEAD' && answer.statusCode !== 204 && answer.statusCode !== 304
+      const response = await forward(node, req, signal)
+      const withBody = req.method !== 'HEAD' && response.statusCode !== 204 && response.statusCode !== 304
       const chunked = withBody && req.httpVersionMinor > 0
-      res.writeHead(answer.statusCode ?? 502, answer.statusMessage, answerHeaders(answer, chunked))
-      await copyBody(answer, res, clock)
-      if (res.chunkedEncoding) res.addTrailers(trailersOf(answer))
+      res.writeHead(response.statusCode ?? 502, response.statusMessage, responseHeaders(response, chunked))
+      await copyBody(response, res, clock)
+      if (res.chunkedEncoding) res.addTrailers(trailersOf(response))
       res.end()
     } catch (err) {
-      if (!signal.aborted) logger.warn('the IPFS daemon gives no answer', { path: req.url, err: errorText(err) })
+      if (!signal.aborted) logger.warn('request to the IPFS daemon failed', { path: req.url, err: errorText(err) })
       if (res.headersSent) return void res.destroy()
       res.writeHead(502, ['Content-Length', '0'])
       res.end()

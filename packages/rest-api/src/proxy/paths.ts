@@ -2,19 +2,19 @@ import { ClusterError, contentPath, errorText, isPathNamespace } from '@cluster/
 import { cleanPath } from '../contract/clean-path.ts'
 import { parseIpfsPath } from '../http/ids.ts'
 
-const bad = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
+const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 const parsePath = (text: string): string => {
   const [before, namespace = '', root = '', ...rest] = (text.startsWith('/') ? cleanPath(text) : text).split('/')
-  const invalid = (why: string) => bad(`invalid path ${JSON.stringify(text)}: ${why}`)
+  const invalid = (why: string) => badRequest(`invalid path ${JSON.stringify(text)}: ${why}`)
   if (before !== '' || root === '') throw invalid('path does not have enough components')
   if (!isPathNamespace(namespace)) throw invalid(`unknown namespace: ${JSON.stringify(namespace)}`)
   return parseIpfsPath(namespace, [root, ...rest].join('/'), '')
 }
 
 /**
- * Reads an argument of an IPFS command as a path. It can be a path, a CID with names after it, `ipfs://CID`,
- * `ipfs:CID`, or the URL of a gateway. Throws BAD_REQUEST.
+ * Parses the argument of an IPFS command as a path. Accepts a path, a CID with an optional subpath, `ipfs://CID`,
+ * `ipfs:CID` or a gateway URL. Throws BAD_REQUEST.
  */
 export const parseArgument = (text: string): string => {
   try {
@@ -23,7 +23,7 @@ export const parseArgument = (text: string): string => {
     try {
       return parsePath(contentPath(text.replace(/^(ip[fn]s):(?!\/\/)/, '$1://')) ?? text)
     } catch {
-      throw bad(errorText(err))
+      throw badRequest(errorText(err))
     }
   }
 }

@@ -8,7 +8,7 @@ import {
   PinType,
 } from '@cluster/interface'
 import { parseCidText } from '../http/ids.ts'
-import { endWithTrailers, startStream } from '../http/list-form.ts'
+import { endWithTrailers, startStream } from '../http/list-format.ts'
 import { LineWriter } from '../http/stream.ts'
 import { cidWriter } from './cid-base.ts'
 import type { Command, CommandDeps } from './commands.ts'
@@ -16,28 +16,27 @@ import type { Exchange } from './exchange.ts'
 import type { Parameters } from './parameters.ts'
 import { parseArgument } from './paths.ts'
 
-/** Selects pins, and writes them. */
+/** The filters and encoders of a `pin/ls` request. */
 interface Listing {
   readonly hasType: (pin: Pin) => boolean
   readonly hasName: (pin: Pin) => boolean
-  /** Writes a pin for the object `Keys`. */
+  /** Encodes a pin as an entry of the `Keys` object. */
   readonly entry: (pin: Pin) => string
-  /** Writes a pin for a list with one object in each line. */
+  /** Encodes a pin as a line of a streamed list. */
   readonly line: (pin: Pin) => string
 }
 
 const listingOf = (parameters: Parameters): Listing => {
   const type = parameters.text('type') || 'all'
-  if (type === 'indirect')
-    parameters.refuse('type', 'cannot be "indirect": the cluster lists only what is pinned itself')
+  if (type === 'indirect') parameters.reject('type', 'cannot be "indirect": the cluster does not track indirect pins')
   if (!['all', 'recursive', 'direct'].includes(type))
-    parameters.refuse('type', `cannot be ${JSON.stringify(type)}: it is direct, recursive or all`)
-  const part = parameters.text('name') ?? ''
-  const withNames = parameters.is('names') || part !== ''
+    parameters.reject('type', `cannot be ${JSON.stringify(type)}: must be direct, recursive or all`)
+  const substring = parameters.text('name') ?? ''
+  const withNames = parameters.is('names') || substring !== ''
   const write = cidWriter(parameters)
   return {
     hasType: ({ mode }) => type === 'all' || type === mode,
-    hasName: ({ name }) => name.includes(part),
+    hasName: ({ name }) => name.includes(substring),
     entry: ({ cid, mode, name }) =>
       `"${write(cid)}":{"Type":"${mode}"${withNames ? `,"Name":${jsonString(name)}` : ''}}`,
     line: ({ cid, mode, name }) =>
@@ -74,7 +73,7 @@ const pinOfArgument = async (arg: string, { hasType }: Listing, { api, limit }: 
   return pin
 }
 
-/** A CID without names after it need not be resolved. */
+/** A bare CID need not be resolved. */
 const cidOf = async (arg: string, api: ClusterApi, limit: CommandDeps['limit']): Promise<string> => {
   try {
     return parseCidText(arg)
@@ -107,12 +106,11 @@ const pinLines = async (
   endWithTrailers(res, errors, false)
 }
 
-/** Up to this length, an answer is sent as a whole with `Content-Length`, as Go does. */
-const SHORT = 2048
+/** Responses up to this length are sent in one piece with `Content-Length`, as Go does. */
+const UNCHUNKED_MAX = 2048
 
 /**
- * Writes one JSON object. If it is short, it is sorted. If the pinset cannot be read to its end, the connection is
- * closed.
+ * Writes the pins as one JSON object, sorted if it is short. Closes the connection if reading the pinset fails midway.
  */
 const pinMap = async (
   exchange: Exchange,
@@ -128,7 +126,7 @@ const pinMap = async (
     for await (const chunk of pins) {
       for (const text of chunk.map(entry)) {
         length += text.length
-        if (length <= SHORT) {
+        if (length <= UNCHUNKED_MAX) {
           head.push(text)
           continue
         }

@@ -10,12 +10,12 @@ import {
 } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 
-/** Milliseconds between two checks of the new pin. Each pause is twice as long as the one before, up to a limit. */
-const FIRST_LOOK_MS = 50
-const LAST_LOOK_MS = 1_000
+/** Initial and maximum interval for polling the new pin, with exponential backoff. */
+const POLL_MIN_MS = 50
+const POLL_MAX_MS = 1_000
 /**
- * For this time, a peer may still report the status from before the update: it receives the change a moment after the
- * leader.
+ * Failures are ignored for this long: followers apply the update shortly after the leader, and may still report the
+ * previous status.
  */
 const SETTLED_AFTER_MS = 3_000
 
@@ -26,8 +26,8 @@ interface Deps {
 }
 
 /**
- * Pins the content of `path` with the options of the pin of `from`. Removes the old pin when enough peers hold the new
- * one. If that fails, or if the signal fires, it throws, and both stay pinned.
+ * Pins `path` with the options of the pin `from`, and unpins `from` once enough peers hold the new pin. If that fails
+ * or the signal aborts, throws and leaves both pinned.
  */
 export async function replacePin(
   { api, clock, by }: Deps,
@@ -35,18 +35,18 @@ export async function replacePin(
   path: string,
   signal: AbortSignal,
 ): Promise<Pin> {
-  const asked = by && { by }
-  const pin = await api.pinPath(path, { ...defaultPinOptions(), pinUpdate: from }, asked)
+  const changeOptions = by && { by }
+  const pin = await api.pinPath(path, { ...defaultPinOptions(), pinUpdate: from }, changeOptions)
   // An update to the same CID changes nothing. In Go it would unpin the CID.
   if (pin.cid === from) return pin
   await untilHeld({ api, clock }, pin, { signal })
-  await api.unpin(from, asked)
+  await api.unpin(from, changeOptions)
   return pin
 }
 
 async function untilHeld({ api, clock }: Deps, pin: Pin, options: AbortOptions): Promise<void> {
   const settledAt = clock.monotonic() + SETTLED_AFTER_MS
-  for (let pauseMs = FIRST_LOOK_MS; ; pauseMs = Math.min(2 * pauseMs, LAST_LOOK_MS)) {
+  for (let delayMs = POLL_MIN_MS; ; delayMs = Math.min(2 * delayMs, POLL_MAX_MS)) {
     options.signal?.throwIfAborted()
     const { isHeld, fault } = replicationStatusOf(pin, await api.status(pin.cid, options))
     if (isHeld) return
@@ -54,6 +54,6 @@ async function untilHeld({ api, clock }: Deps, pin: Pin, options: AbortOptions):
       const why = `${pin.cid} could not be pinned, and ${pin.pinUpdate} stays pinned: ${fault}`
       throw new ClusterError('IPFS_FAILED', { why })
     }
-    await pause(clock, pauseMs)
+    await pause(clock, delayMs)
   }
 }

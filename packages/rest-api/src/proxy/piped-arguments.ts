@@ -4,18 +4,18 @@ import { parseMultipart } from '../add/multipart.ts'
 import { RestRequest } from '../http/rest-request.ts'
 import type { Exchange } from './exchange.ts'
 
-/** Bytes. This is enough for about 15,000 CIDs. */
+/** Maximum body size, enough for about 15,000 CIDs. */
 const BODY_LIMIT = 1024 * 1024
 
 /**
- * Reads further arguments from the body. `ipfs pin add < LIST` sends all arguments but the first one as a file, with
- * one in each line.
+ * Reads additional arguments from the body. `ipfs pin add < LIST` sends all arguments but the first as a file, one per
+ * line.
  */
 export const pipedArguments = async ({ req, res }: Exchange, clock: Clock): Promise<readonly string[]> => {
   const request = new RestRequest(res, clock)
   if (!request.hasBody || !req.headers['content-type']?.startsWith('multipart/')) return []
   const body = await request.body(BODY_LIMIT)
-  for await (const part of parseMultipart(whole(body), boundaryOf(request.header('content-type')))) {
+  for await (const part of parseMultipart(singleChunk(body), boundaryOf(request.header('content-type')))) {
     const chunks: Uint8Array[] = []
     for await (const chunk of part.body) chunks.push(chunk)
     const lines = Buffer.concat(chunks).toString().split(/\r?\n/)
@@ -24,6 +24,6 @@ export const pipedArguments = async ({ req, res }: Exchange, clock: Clock): Prom
   return []
 }
 
-async function* whole(body: Uint8Array): AsyncIterable<Uint8Array> {
+async function* singleChunk(body: Uint8Array): AsyncIterable<Uint8Array> {
   yield body
 }

@@ -1,6 +1,6 @@
 import type { ClusterApi } from '@cluster/interface'
 import { createFastifyHandler } from '../http/fastify-handler.ts'
-import { createHttpService, type HttpService, type HttpServiceDeps, whenAsked } from '../http/http-service.ts'
+import { createHttpService, type HttpService, type HttpServiceDeps, lazyHandler } from '../http/http-service.ts'
 import type { IpfsProxyConfig } from './config.ts'
 import { endpointOf } from './endpoint.ts'
 
@@ -9,18 +9,20 @@ export interface IpfsProxyDeps extends HttpServiceDeps {
 }
 
 export interface IpfsProxyOptions {
-  /** The folder for relative file names in the configuration. */
+  /** Base directory for relative paths in the configuration. */
   readonly folder?: string
-  /** False if there is no daemon, as with an embedded IPFS node. Then commands for the daemon are answered with 501. */
+  /**
+   * False if there is no daemon, as with an embedded IPFS node. Commands that would be forwarded then fail with 501.
+   */
   readonly daemon?: boolean
 }
 
-/** `start` throws PORT_IN_USE or CONFIG_INVALID, and then nothing listens. */
+/** If `start` throws (PORT_IN_USE, CONFIG_INVALID), no listener stays open. */
 export type IpfsProxy = HttpService
 
 /**
- * The RPC of an IPFS daemon in which pins go to the cluster (docs/go/ipfs-proxy.md). The cluster answers commands that
- * pin, list pins or add. The daemon answers all others. Most of the code is only loaded at the first request.
+ * A proxy for the RPC API of an IPFS daemon (docs/go/ipfs-proxy.md). The cluster handles commands that pin, list pins
+ * or add, and forwards all others to the daemon. Most of the code is loaded lazily, on the first request.
  */
 export const createIpfsProxy = (
   deps: IpfsProxyDeps,
@@ -40,9 +42,9 @@ export const createIpfsProxy = (
       folder,
     },
     async () => {
-      // This throws at the start if the section is wrong.
+      // Validate the daemon address at startup rather than on the first request.
       if (daemon) endpointOf(config)
-      return whenAsked(async () => {
+      return lazyHandler(async () => {
         const { ipfsProxy } = await import('./plugin.ts')
         const { api: cluster, ...others } = deps
         return createFastifyHandler(

@@ -3,7 +3,7 @@ import { ClusterError, jsonString, pinOf } from '@cluster/interface'
 import { jsonLines } from '../client/lines.ts'
 import { asObject, asString } from '../contract/json-values.ts'
 import { parseCidText } from '../http/ids.ts'
-import { endWithTrailers, startStream } from '../http/list-form.ts'
+import { endWithTrailers, startStream } from '../http/list-format.ts'
 import { parseQuery } from '../http/query.ts'
 import { LineWriter } from '../http/stream.ts'
 import type { CommandDeps } from './commands.ts'
@@ -15,7 +15,7 @@ export interface PutDeps extends CommandDeps {
   readonly node: IpfsNode
 }
 
-/** A line of the daemon's answer: the CID to pin, and the line for the client. */
+/** A line of the daemon's response: the CID to pin, and the line to send to the client. */
 interface PutLine {
   readonly cid: string
   readonly line: string
@@ -24,7 +24,7 @@ interface PutLine {
 const blockLine = (json: unknown): PutLine => {
   const { Key, Size } = asObject(json)
   const key = asString(Key)
-  // The key stays in the base that the client has chosen.
+  // Keep the key in the base that the client requested.
   return { cid: parseCidText(key), line: `{"Key":${jsonString(key)},"Size":${Number(Size)}}\n` }
 }
 
@@ -33,21 +33,21 @@ const dagLine = (json: unknown): PutLine => {
   return { cid, line: `{"Cid":{"/":"${cid}"}}\n` }
 }
 
-/** Pins each CID that the daemon has stored, with the defaults of the cluster. Errors come at the end of the answer. */
-const pinAll = async (exchange: Exchange, answer: IncomingMessage, read: typeof dagLine, deps: PutDeps) => {
+/** Pins each CID that the daemon has stored, with the cluster's default options. Errors are sent as trailers. */
+const pinAll = async (exchange: Exchange, response: IncomingMessage, read: typeof dagLine, deps: PutDeps) => {
   const { res } = exchange
   startStream(res, exchange.headers())
   res.flushHeaders()
   const writer = new LineWriter(res, deps.clock)
   const errors: unknown[] = []
   try {
-    for await (const values of jsonLines(answer)) {
+    for await (const values of jsonLines(response)) {
       for (const { cid, line } of values.map(read)) {
-        await pinned(cid, deps, errors)
+        await tryPin(cid, deps, errors)
         if (writer.push(line)) await writer.flush()
       }
     }
-    const failure = answer.trailers['x-stream-error']
+    const failure = response.trailers['x-stream-error']
     if (failure) errors.push(new ClusterError('IPFS_FAILED', { why: failure }))
   } catch (err) {
     errors.push(err)
@@ -56,7 +56,7 @@ const pinAll = async (exchange: Exchange, answer: IncomingMessage, read: typeof 
   endWithTrailers(res, errors, false)
 }
 
-const pinned = async (cid: string, { api, limit }: PutDeps, errors: unknown[]): Promise<void> => {
+const tryPin = async (cid: string, { api, limit }: PutDeps, errors: unknown[]): Promise<void> => {
   try {
     await api.pin(pinOf(cid), limit)
   } catch (err) {
@@ -64,10 +64,7 @@ const pinned = async (cid: string, { api, limit }: PutDeps, errors: unknown[]): 
   }
 }
 
-/**
- * Removes `pin` from the query. Otherwise the daemon would pin, too, and its pin would stay when the cluster unpins the
- * CID.
- */
+/** Turns `pin` off in the query. Otherwise the daemon would create its own pin, which would outlive the cluster's. */
 const withoutPin = (target: string): string => {
   const [path = '', ...search] = target.split('?')
   const pairs = search.join('?').split('&')
@@ -76,9 +73,9 @@ const withoutPin = (target: string): string => {
 
 const put = async (exchange: Exchange, read: typeof dagLine, deps: PutDeps): Promise<void> => {
   const { req, res } = exchange
-  const answer = await forward(deps.node, req, clientGone(res), withoutPin(req.url ?? ''))
-  if (answer.statusCode === 200) return pinAll(exchange, answer, read, deps)
-  exchange.json(await textOf(answer), answer.statusCode)
+  const response = await forward(deps.node, req, clientGone(res), withoutPin(req.url ?? ''))
+  if (response.statusCode === 200) return pinAll(exchange, response, read, deps)
+  exchange.json(await textOf(response), response.statusCode)
 }
 
 /** The daemon stores the block, and the cluster pins it (docs/go/ipfs-proxy.md#commands). */

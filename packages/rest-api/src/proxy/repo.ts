@@ -1,14 +1,14 @@
 import type { GcKey, RepoGc } from '@cluster/interface'
 import { jsonString } from '@cluster/interface'
 import { asObject, asString } from '../contract/json-values.ts'
-import { endWithTrailers, startStream } from '../http/list-form.ts'
+import { endWithTrailers, startStream } from '../http/list-format.ts'
 import { LineWriter } from '../http/stream.ts'
 import type { Command } from './commands.ts'
 import type { Exchange } from './exchange.ts'
 import { textOf } from './pass-through.ts'
 import type { PutDeps } from './put.ts'
 
-/** Values of the daemon that the cluster does not know. */
+/** Repository details that only the daemon has. */
 interface Details {
   readonly objects: number
   readonly path: string
@@ -18,18 +18,18 @@ interface Details {
 /** The values that Kubo sends if it did not count the objects. */
 const NO_DETAILS: Details = { objects: 0, path: '', version: '' }
 
-/** Milliseconds. The daemon counts its objects one by one, which can take long. */
-const COUNT_LIMIT_MS = 5_000
+/** Timeout for the daemon's object count, which can be slow because it visits every object. */
+const COUNT_TIMEOUT_MS = 5_000
 
-/** Asks the daemon behind the proxy. If it does not answer in time, the values are empty. */
-const detailsOf = async ({ left }: Exchange, { node, clock }: PutDeps): Promise<Details> => {
+/** Queries the daemon behind the proxy. Returns empty values if it fails or times out. */
+const detailsOf = async ({ disconnected }: Exchange, { node, clock }: PutDeps): Promise<Details> => {
   const limit = new AbortController()
-  const timer = clock.schedule(COUNT_LIMIT_MS, () => limit.abort())
+  const timer = clock.schedule(COUNT_TIMEOUT_MS, () => limit.abort())
   try {
-    const signal = AbortSignal.any([limit.signal, left])
+    const signal = AbortSignal.any([limit.signal, disconnected])
     const headers = ['Host', 'localhost', 'Content-Length', '0']
-    const answer = await node.request({ method: 'POST', path: '/api/v0/repo/stat', headers, signal })
-    const { NumObjects, RepoPath, Version } = asObject(JSON.parse(await textOf(answer)))
+    const response = await node.request({ method: 'POST', path: '/api/v0/repo/stat', headers, signal })
+    const { NumObjects, RepoPath, Version } = asObject(JSON.parse(await textOf(response)))
     return { objects: Number(NumObjects) || 0, path: asString(RepoPath), version: asString(Version) }
   } catch {
     return NO_DETAILS
@@ -38,7 +38,7 @@ const detailsOf = async ({ left }: Exchange, { node, clock }: PutDeps): Promise<
   }
 }
 
-/** The sum of all repositories. All fields are always there, because clients in JavaScript fail if one is missing. */
+/** Reports totals over all repositories. Every field is always present, because JavaScript clients fail otherwise. */
 export const repoStat = async (exchange: Exchange, deps: PutDeps): Promise<void> => {
   const isShort = exchange.parameters.is('size-only')
   const [{ repoSize, storageMax }, { objects, path, version }] = await Promise.all([

@@ -6,7 +6,7 @@ import type { Handlers } from './handlers.ts'
 
 const HOUR_MS = 3_600_000
 const MAINTENANCE_MS = 2 * HOUR_MS
-/** A peer that is away for longer should be removed. */
+/** A peer that will be offline for longer should be removed instead. */
 const MAINTENANCE_MAX_MS = 30 * 24 * HOUR_MS
 const RATE_MAX = 1_000
 
@@ -15,14 +15,16 @@ type AdminHandlers = Pick<
   'drain' | 'undrain' | 'maintenance' | 'endMaintenance' | 'adminStates' | 'upkeep' | 'rebalance' | 'stopRebalance'
 >
 
-const refuse = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
+const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 const durationOf = ({ query }: RestRequest): number => {
   const text = query.get(FOR.name)
   if (!text) return MAINTENANCE_MS
   const ms = parseGoDuration(text)
   if (ms !== undefined && ms > 0 && ms <= MAINTENANCE_MAX_MS) return ms
-  throw refuse(`parameter ${FOR.name} invalid: ${JSON.stringify(text)} is no time up to 720h, such as 2h or 1h30m`)
+  throw badRequest(
+    `parameter ${FOR.name} invalid: ${JSON.stringify(text)} is not a duration of up to 720h, such as 2h or 1h30m`,
+  )
 }
 
 const rateOf = ({ query }: RestRequest): { perSecond?: number } => {
@@ -30,13 +32,13 @@ const rateOf = ({ query }: RestRequest): { perSecond?: number } => {
   if (!text) return {}
   const perSecond = Number(text)
   if (/^\d+$/.test(text) && perSecond > 0 && perSecond <= RATE_MAX) return { perSecond }
-  throw refuse(`parameter ${RATE.name} invalid: ${JSON.stringify(text)} is no number from 1 to ${RATE_MAX}`)
+  throw badRequest(`parameter ${RATE.name} invalid: ${JSON.stringify(text)} is not a number from 1 to ${RATE_MAX}`)
 }
 
-/** The routes by which operators take peers out of use for a while, and new ones into use. */
+/** Handlers for drain, maintenance and rebalance. */
 export const adminHandlers = (api: ClusterApi, peerOf: (request: RestRequest) => PeerId): AdminHandlers => {
   const supported = <T>(method: T | undefined): T => {
-    if (method === undefined) throw refuse('this peer cannot do that')
+    if (method === undefined) throw badRequest('this peer does not support this operation')
     return method
   }
   async function* adminStates() {

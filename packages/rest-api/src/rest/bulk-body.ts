@@ -5,10 +5,10 @@ import { optionsOfJson } from '../http/parameter-names.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 
 const NEWLINE = 10
-/** Bytes: the limit of the body of a single pin. */
+/** Maximum line length, the same as the body limit of a single pin request. */
 const LINE_MAX = 64 * 1024
 
-const refuse = (why: string, cause?: unknown): ClusterError =>
+const badRequest = (why: string, cause?: unknown): ClusterError =>
   new ClusterError('BAD_REQUEST', { why: `nothing was changed: ${why}` }, { cause })
 
 /** Splits a body into lines in linear time, with at most one incomplete line in memory. */
@@ -20,7 +20,7 @@ async function* linesOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<{ bytes
     for (let start = 0; start < chunk.length; ) {
       const end = chunk.indexOf(NEWLINE, start)
       const piece = chunk.subarray(start, end < 0 ? chunk.length : end)
-      if (size + piece.length > LINE_MAX) throw refuse(`line ${line} of the body exceeds ${LINE_MAX} bytes`)
+      if (size + piece.length > LINE_MAX) throw badRequest(`line ${line} of the body exceeds ${LINE_MAX} bytes`)
       pending.set(piece, size)
       size += piece.length
       if (end < 0) break
@@ -45,7 +45,7 @@ function parseLine(bytes: Uint8Array, clock: Clock): Line | undefined {
   if (!isObject(json)) throw new TypeError('it is not a JSON object')
   const { type, cid, ...options } = json
   if (type === 'end') return { type, changes: json.changes }
-  if (type !== 'pin' && type !== 'unpin') throw new TypeError(`type ${JSON.stringify(type)} is none of pin, unpin, end`)
+  if (type !== 'pin' && type !== 'unpin') throw new TypeError(`type ${JSON.stringify(type)} must be pin, unpin or end`)
   if (typeof cid !== 'string') throw new TypeError('it has no cid')
   if (type === 'pin') return { type, pin: pinOf(parseCidText(cid), parsePinOptions(optionsOfJson(options), clock)) }
   // A key such as `dry_run` must not be ignored.
@@ -63,18 +63,18 @@ export async function* bulkChangesOf(body: AsyncIterable<Uint8Array>, clock: Clo
     try {
       parsed = parseLine(bytes, clock)
     } catch (err) {
-      throw refuse(`line ${line} of the body: ${errorText(err)}`, err)
+      throw badRequest(`line ${line} of the body: ${errorText(err)}`, err)
     }
     if (parsed === undefined) continue
-    if (hasEnded) throw refuse(`line ${line} of the body follows the line that ends it`)
+    if (hasEnded) throw badRequest(`line ${line} of the body comes after the end line`)
     if (parsed.type === 'end') {
       if (parsed.changes !== count)
-        throw refuse(`the body has ${count} changes, but its last line says ${JSON.stringify(parsed.changes)}`)
+        throw badRequest(`the body has ${count} changes, but its last line says ${JSON.stringify(parsed.changes)}`)
       hasEnded = true
     } else {
       count++
       yield parsed
     }
   }
-  if (!hasEnded) throw refuse(`the body is cut off, or lacks its last line, ${encodeBulkEnd(count)}`)
+  if (!hasEnded) throw badRequest(`the body is truncated, or lacks its last line, ${encodeBulkEnd(count)}`)
 }

@@ -1,13 +1,13 @@
 import type { Clock, ContentFile } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
-import { takeOver } from '../http/raw-answer.ts'
+import { hijackReply } from '../http/raw-answer.ts'
+import { yieldFairly } from '../http/request-scheduler.ts'
 import { writable } from '../http/stream.ts'
-import { ownTurn } from '../http/turns.ts'
 
 const ALLOW_ORIGIN = 'access-control-allow-origin'
 
-/** Content may be a web page, which must not act in the name of the API: it is only ever saved. */
-const SAVED_ONLY = {
+/** Content may be HTML, which must never run in the API's origin. These headers force a download. */
+const DOWNLOAD_HEADERS = {
   'Content-Type': 'application/octet-stream',
   'Content-Security-Policy': "sandbox; default-src 'none'",
   'X-Content-Type-Options': 'nosniff',
@@ -18,8 +18,8 @@ const encoded = (name: string): string =>
   encodeURIComponent(name.toWellFormed()).replace(/['()*]/g, (char) => `%${char.charCodeAt(0).toString(16)}`)
 
 /**
- * Sends a file as fast as the client takes it. A failure before the first byte is an ordinary error. After that the
- * connection breaks, so that the client cannot take a part for the whole file.
+ * Streams a file with backpressure. A failure before the first byte becomes a normal error response. A later one closes
+ * the connection, so that the client cannot mistake a partial file for the whole.
  */
 export async function sendFile(
   reply: FastifyReply,
@@ -28,19 +28,19 @@ export async function sendFile(
 ): Promise<void> {
   const chunks = read()[Symbol.asyncIterator]()
   let next = await chunks.next()
-  // Even if CORS lets all sites read the pinset, they must not read the content, which may be private.
+  // Wildcard CORS lets any site read the pinset, but must not expose the content, which may be private.
   if (reply.getHeader(ALLOW_ORIGIN) === '*') reply.removeHeader(ALLOW_ORIGIN)
-  const res = takeOver(reply)
+  const res = hijackReply(reply)
   const fileName = `filename*=UTF-8''${encoded(name || cid)}`
   res.writeHead(200, {
-    ...SAVED_ONLY,
+    ...DOWNLOAD_HEADERS,
     'Content-Length': String(size),
     'Content-Disposition': `attachment; ${fileName}`,
   })
   try {
     for (; !next.done && !res.destroyed; next = await chunks.next()) {
       if (!res.write(next.value)) await writable(res, clock)
-      await ownTurn()
+      await yieldFairly()
     }
     res.end()
   } catch {

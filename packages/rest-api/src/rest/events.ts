@@ -2,47 +2,44 @@ import type { ServerResponse } from 'node:http'
 import { type Clock, ClusterError, type StateChange } from '@cluster/interface'
 import { stateChange } from '../contract/change-json.ts'
 import { NDJSON } from '../contract/in-band-error.ts'
-import { inBandLine, wantsNdjson } from '../http/list-form.ts'
+import { inBandLine, wantsNdjson } from '../http/list-format.ts'
 import { LineWriter } from '../http/stream.ts'
 
 /**
- * Milliseconds. If there is no change for this time, an empty message is sent. Proxies would close a silent connection,
- * and the client sees that the connection still works.
+ * Interval of the empty heartbeat messages, which keep proxies from closing an idle connection and show the client that
+ * it is still alive.
  */
-const BEAT_MS = 15_000
-/** Milliseconds until a browser connects again after the connection was lost. */
+const HEARTBEAT_MS = 15_000
+/** How long a browser waits before it reconnects. */
 const RETRY_MS = 1_000
 
-/** A format for changes. */
-interface EventForm {
+/** A wire format for the change feed. */
+interface EventFormat {
   readonly type: string
-  readonly first: string
-  readonly beat: string
+  readonly preamble: string
+  readonly heartbeat: string
   change(change: StateChange): string
   error(err: unknown): string
 }
 
-/** Server-sent events. When a browser connects again, it sends the last `id` in the header `Last-Event-ID`. */
-const EVENT_STREAM: EventForm = {
+/** Server-sent events. A reconnecting browser sends the last `id` in the `Last-Event-ID` header. */
+const EVENT_STREAM: EventFormat = {
   type: 'text/event-stream',
-  first: `retry: ${RETRY_MS}\n\n`,
-  beat: ':\n\n',
+  preamble: `retry: ${RETRY_MS}\n\n`,
+  heartbeat: ':\n\n',
   change: (change) => `id: ${change.index}\nevent: ${change.type}\ndata: ${stateChange.encode(change)}\n\n`,
   error: (err) => `event: stream_error\ndata: ${inBandLine(err)}\n`,
 }
 
-const LINES: EventForm = {
+const LINES: EventFormat = {
   type: NDJSON,
-  first: '',
-  beat: '\n',
+  preamble: '',
+  heartbeat: '\n',
   change: (change) => `${stateChange.encode(change)}\n`,
   error: inBandLine,
 }
 
-/**
- * Sends changes as they happen, until the client disconnects or `ended` fires. For a slow client, changes are read only
- * as fast as it receives them.
- */
+/** Streams changes with backpressure, until the client disconnects or `ended` aborts. */
 export const sendEvents = async (
   res: ServerResponse,
   clock: Clock,
@@ -53,10 +50,10 @@ export const sendEvents = async (
   res.writeHead(200, ['Content-Type', form.type, 'Cache-Control', 'no-cache', 'X-Accel-Buffering', 'no'])
   res.flushHeaders()
   const writer = new LineWriter(res, clock)
-  writer.push(form.first)
-  let beat = clock.schedule(BEAT_MS, function again() {
-    if (!res.writableNeedDrain) writer.push(form.beat)
-    beat = clock.schedule(BEAT_MS, again)
+  writer.push(form.preamble)
+  let heartbeat = clock.schedule(HEARTBEAT_MS, function again() {
+    if (!res.writableNeedDrain) writer.push(form.heartbeat)
+    heartbeat = clock.schedule(HEARTBEAT_MS, again)
   })
   try {
     for await (const changes of items) {
@@ -67,7 +64,7 @@ export const sendEvents = async (
   } catch (err) {
     if (!res.destroyed) writer.push(form.error(ended.aborted ? new ClusterError('STOPPED', {}) : err))
   } finally {
-    beat.cancel()
+    heartbeat.cancel()
   }
   writer.end()
   res.end()

@@ -21,7 +21,7 @@ import { oneByOne } from '@cluster/runtime'
 import type { Codec } from '../contract/codec.ts'
 import { FORCE, FULL, NEWEST, SINCE, WHOLE } from '../contract/parameters.ts'
 import type { AnswerOf, RouteName } from '../contract/routes.ts'
-import { filterBitsOf, STATUS_FILTER_WORDS } from '../contract/status-json.ts'
+import { filterBitsOf, STATUS_FILTER_NAMES } from '../contract/status-json.ts'
 import type { Authentication } from '../http/authentication.ts'
 import { parseCidText, parseIpfsPath } from '../http/ids.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
@@ -31,10 +31,10 @@ import { adminHandlers } from './admin.ts'
 import { parseBoolean } from './boolean-parameter.ts'
 import { historyHandlers } from './history.ts'
 import { newestFirst } from './newest.ts'
+import { requestedPinOptions } from './requested-pin-options.ts'
 import { parseSelection, selected, skipOf } from './selection.ts'
 import { createStateReads } from './state-reads.ts'
 import { replicaFilterOf, STATUS_PARALLEL, selectablePin, selectedStatuses } from './status-pages.ts'
-import { writtenOptions } from './written-options.ts'
 
 type HandlerOf<A> = A extends { kind: 'one'; codec: Codec<infer T> }
   ? (request: RestRequest) => T | Promise<T>
@@ -55,7 +55,7 @@ export type Handlers = { readonly [N in Exclude<RouteName, 'add'>]: HandlerOf<An
 
 const badRequest = (why: string, cause?: unknown): ClusterError => new ClusterError('BAD_REQUEST', { why }, { cause })
 
-/** `prefix` is the start of the error, which names the parameter as Go does. */
+/** Runs a parser. `prefix` starts the error message, and names the parameter as Go does. */
 const parsed = <T>(prefix: string, parse: () => T): T => {
   try {
     return parse()
@@ -67,28 +67,28 @@ const parsed = <T>(prefix: string, parse: () => T): T => {
 const cidOf = ({ params }: RestRequest) => parsed('error decoding Cid', () => parseCidText(params.hash ?? ''))
 const isLocal = ({ query }: RestRequest) => ({ local: query.get('local') === 'true' })
 
-const PIN_TYPE_WORDS = Object.values(PIN_TYPE_NAMES).filter((name) => name !== PIN_TYPE_NAMES[PinType.bad])
+const PIN_TYPE_FILTERS = Object.values(PIN_TYPE_NAMES).filter((name) => name !== PIN_TYPE_NAMES[PinType.bad])
 
-const badFilter = (text: string, words: readonly string[]): ClusterError =>
-  badRequest(`invalid filter value: ${JSON.stringify(text)} is none of ${words.join(', ')}`)
+const badFilter = (text: string, names: readonly string[]): ClusterError =>
+  badRequest(`invalid filter value: ${JSON.stringify(text)} must be one of ${names.join(', ')}`)
 
 /**
- * Reads a filter as a sum of PinType bits. Unknown words are ignored if there is also a known one. An empty word means
- * all.
+ * Parses a filter into a bitmask of PinType values. Unknown names are ignored as long as one is known. An empty name
+ * means all types.
  */
 const pinTypeFilter = (query: Query): number => {
   const text = query.get('filter') ?? ''
-  const words = text.split(',')
-  const filter = words.reduce((sum, word) => sum | (word === '' ? PinType.all : (pinTypeOf(word) ?? 0)), 0)
-  if ((filter & PinType.all) === 0) throw badFilter(text, PIN_TYPE_WORDS)
+  const names = text.split(',')
+  const filter = names.reduce((sum, name) => sum | (name === '' ? PinType.all : (pinTypeOf(name) ?? 0)), 0)
+  if ((filter & PinType.all) === 0) throw badFilter(text, PIN_TYPE_FILTERS)
   return filter
 }
 
 const statusFilter = (query: Query): StatusFilter => {
   const text = (query.get('filter') ?? '').replaceAll(' ', '')
   if (text === '') return 0
-  const filter = text.split(',').reduce((sum, word) => sum | (filterBitsOf(word) ?? 0), 0)
-  if (filter === 0) throw badFilter(text, STATUS_FILTER_WORDS)
+  const filter = text.split(',').reduce((sum, name) => sum | (filterBitsOf(name) ?? 0), 0)
+  if (filter === 0) throw badFilter(text, STATUS_FILTER_NAMES)
   return filter
 }
 
@@ -120,7 +120,7 @@ const firstJsonValue = (text: string): unknown => {
   }
 }
 
-/** If the API does not report the progress of a removal, there is only one item, at the end. */
+/** If the API does not report the progress of a removal, yields a single item when it completes. */
 async function* removalOf(
   api: ClusterApi,
   peer: PeerId,
@@ -131,7 +131,7 @@ async function* removalOf(
   yield [{ isRemoved: true, moved: 0, pending: 0, short: 0, why: '' }]
 }
 
-/** The status of each CID, in the order in which they are known. Errors come at the end, as one error. */
+/** Yields the status of each CID. If any lookup fails, the first error is thrown at the end. */
 async function* statusOf(
   api: ClusterApi,
   cids: readonly string[],
@@ -147,7 +147,7 @@ async function* statusOf(
   if (failures.length > 0) throw failures[0]
 }
 
-/** When a browser connects again, it repeats its first query, and adds the last index that it has received. */
+/** A reconnecting browser repeats its original query, so the `Last-Event-ID` header takes precedence. */
 const sinceOf = (request: RestRequest): number | undefined => {
   const text = request.header('last-event-id') || request.query.get(SINCE.name)
   if (!text) return undefined
@@ -155,7 +155,7 @@ const sinceOf = (request: RestRequest): number | undefined => {
   return Number(text)
 }
 
-/** Creates the handlers of all routes. They read the parameters and call the ClusterApi. */
+/** Creates the route handlers, which parse the parameters and call the ClusterApi. */
 export const createHandlers = (
   api: ClusterApi,
   clock: Clock,
@@ -163,7 +163,7 @@ export const createHandlers = (
 ): Omit<Handlers, 'logLevels' | 'setLogLevels'> => {
   const optionsOf = ({ query }: RestRequest) => parsePinOptions(query, clock)
   const pathOf = ({ params }: RestRequest) => parseIpfsPath(params.namespace ?? '', params['*'] ?? '')
-  /** Options are always checked, even if the request changes nothing. */
+  /** Pin options are validated even by routes that do not use them. */
   const checkedCid = (request: RestRequest) => {
     const cid = cidOf(request)
     if (request.query.size > 0) optionsOf(request)
@@ -172,7 +172,7 @@ export const createHandlers = (
   const peerOf = ({ params }: RestRequest) => parsed('error decoding Peer ID', () => parsePeerId(params.peer ?? ''))
   const reads = createStateReads(api, clock)
   const verified = (wanted: VerifyOptions, { signal }: RestRequest) => {
-    if (api.verify === undefined) throw badRequest('this peer cannot compare its pins with what IPFS holds')
+    if (api.verify === undefined) throw badRequest('this peer does not support verifying pins')
     return api.verify({ ...wanted, signal })
   }
   return {
@@ -180,7 +180,7 @@ export const createHandlers = (
     version: () => api.version(),
     peers: ({ signal }) => oneByOne(api.peers({ signal })),
     peerAdd: async (request) => api.peerAdd(await peerOfBody(request), { by: request }),
-    // It may wait for hours. The signal ends the waiting when the client leaves; the removal goes on.
+    // This may take hours. If the client disconnects, the signal ends the wait, but the removal continues.
     peerRemove: (request) => api.peerRemove(peerOf(request), { by: request, signal: request.signal }),
     allocations: (request) => {
       const filter = pinTypeFilter(request.query)
@@ -216,11 +216,11 @@ export const createHandlers = (
     },
     pin: async (request) => {
       const cid = cidOf(request)
-      return api.pin(pinOf(cid, await writtenOptions(request, clock)), { by: request })
+      return api.pin(pinOf(cid, await requestedPinOptions(request, clock)), { by: request })
     },
     pinPath: async (request) => {
       const path = pathOf(request)
-      return api.pinPath(path, await writtenOptions(request, clock), { by: request })
+      return api.pinPath(path, await requestedPinOptions(request, clock), { by: request })
     },
     unpin: (request) => api.unpin(checkedCid(request), { by: request }),
     unpinPath: (request) => {
@@ -235,15 +235,15 @@ export const createHandlers = (
     metricNames: () => api.metricNames(),
     metricHistory: ({ params }) => api.metricHistory?.(params.name ?? '') ?? [],
     file: (request) => {
-      if (api.fileAt === undefined) throw badRequest('this peer gives no content')
+      if (api.fileAt === undefined) throw badRequest('this peer does not serve content')
       return api.fileAt(pathOf(request), { signal: request.signal })
     },
     folder: (request) => {
-      if (api.entriesAt === undefined) throw badRequest('this peer gives no content')
+      if (api.entriesAt === undefined) throw badRequest('this peer does not serve content')
       return api.entriesAt(pathOf(request), { signal: request.signal })
     },
     overview: ({ signal }) => {
-      if (api.overview === undefined) throw badRequest('this peer gives no overview')
+      if (api.overview === undefined) throw badRequest('this peer does not provide an overview')
       return api.overview({ signal })
     },
     peerLog: async (request) => (await api.peerLog?.(peerOf(request), { signal: request.signal })) ?? [],
@@ -286,7 +286,7 @@ export const createHandlers = (
     },
     ...adminHandlers(api, peerOf),
     backup: ({ signal }) => {
-      if (api.backup === undefined) throw badRequest('this peer makes no backups')
+      if (api.backup === undefined) throw badRequest('this peer does not support backups')
       return api.backup({ signal })
     },
     ...historyHandlers(api, clock),
@@ -295,18 +295,18 @@ export const createHandlers = (
       return api.reloadConfig()
     },
     plan: async (request) => {
-      const pin = pinOf(cidOf(request), await writtenOptions(request, clock))
+      const pin = pinOf(cidOf(request), await requestedPinOptions(request, clock))
       return reads.one(request, () => api.pinDryRun(pin, { signal: request.signal }))
     },
     planPath: async (request) => {
-      const [path, options] = [pathOf(request), await writtenOptions(request, clock)]
+      const [path, options] = [pathOf(request), await requestedPinOptions(request, clock)]
       return reads.one(request, () => api.pinPathDryRun(path, options, { signal: request.signal }))
     },
     changes: async (request, signal) => {
       const since = sinceOf(request)
       return reads.one(request, async () => api.changes({ signal, ...(since === undefined ? {} : { since }) }))
     },
-    // The schemas are only loaded if needed.
+    // Load the schemas lazily.
     openapi: async () => (await import('../contract/openapi.ts')).openApiDocument(api.version()),
   }
 }

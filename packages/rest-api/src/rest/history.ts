@@ -20,32 +20,32 @@ import { bulkChangesOf } from './bulk-body.ts'
 import type { Handlers } from './handlers.ts'
 
 const OPERATIONS_MAX = 10_000
-/** After an error, this much of the remaining upload is read: browsers read the response only when all is sent. */
+/** Limits for draining the upload after an error. Browsers only read the response once they have sent everything. */
 const DRAIN_BYTES = 256 * 1024 * 1024
 const DRAIN_MS = 5_000
 
-const refuse = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
+const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST', { why })
 
 const supported = <T>(method: T | undefined): T => {
-  if (method === undefined) throw refuse('this peer keeps no history')
+  if (method === undefined) throw badRequest('this peer does not keep a history')
   return method
 }
 
-/** An empty value is refused, too: it is what an unset shell variable leaves of a limit. */
+/** An empty value is rejected too: an unset shell variable must not silently remove a limit. */
 function integerOf(query: Query, { name }: Parameter, min: number, max = 2 ** 31 - 1): number | undefined {
   const text = query.get(name)
   if (text === undefined) return undefined
-  if (repeatedNames(query).includes(name)) throw refuse(`parameter ${name} invalid: it has several values`)
+  if (repeatedNames(query).includes(name)) throw badRequest(`parameter ${name} invalid: it has conflicting values`)
   const value = Number(text)
   if (/^-?\d+$/.test(text) && value >= min && value <= max) return value
-  throw refuse(`parameter ${name} invalid: ${JSON.stringify(text)} is not an integer from ${min} to ${max}`)
+  throw badRequest(`parameter ${name} invalid: ${JSON.stringify(text)} is not an integer from ${min} to ${max}`)
 }
 
 function commandOf(query: Query): { command?: string } {
   const command = query.get(COMMAND.name)
   if (!command) return {}
   if (/^[\w-]{1,32}$/.test(command)) return { command }
-  throw refuse(`parameter ${COMMAND.name} invalid: ${JSON.stringify(command)} is not a word of up to 32 characters`)
+  throw badRequest(`parameter ${COMMAND.name} invalid: ${JSON.stringify(command)} is not a word of up to 32 characters`)
 }
 
 const bulkOptionsOf = (query: Query): BulkOptions => ({
@@ -56,7 +56,7 @@ const bulkOptionsOf = (query: Query): BulkOptions => ({
 
 type HistoryHandlers = Pick<Handlers, 'restore' | 'bulk' | 'history' | 'operations' | 'undo' | 'purge' | 'purgeAll'>
 
-/** The routes of bulk changes, and of the history that undoes them. */
+/** Handlers for bulk changes, and for the history that can undo them. */
 export function historyHandlers(api: ClusterApi, clock: Clock): HistoryHandlers {
   async function* upload<T>(request: RestRequest, run: () => AsyncIterable<T>): AsyncGenerator<T> {
     try {
@@ -68,16 +68,18 @@ export function historyHandlers(api: ClusterApi, clock: Clock): HistoryHandlers 
     }
   }
   async function* purge(request: RestRequest, operation: string | undefined) {
-    // Whoever adds `operation` or `dry-run` does not mean to free everything now.
+    // A client that passes `operation` or `dry-run` does not intend to purge everything.
     const [name] = request.query.keys()
     if (name !== undefined)
-      throw refuse(`unknown parameter ${name}: a purge has none. For one operation, POST /history/{operation}/purge`)
+      throw badRequest(
+        `unknown parameter ${name}: purge takes no parameters. For one operation, use POST /history/{operation}/purge`,
+      )
     yield await supported(api.purge?.bind(api))({ operation, signal: request.signal, by: request })
   }
   return {
     restore: (request) =>
       upload(request, () => {
-        if (api.restore === undefined) throw refuse('this peer restores no backups')
+        if (api.restore === undefined) throw badRequest('this peer does not support restoring backups')
         const { query, signal, stream } = request
         return api.restore(stream, {
           ...bulkOptionsOf(query),

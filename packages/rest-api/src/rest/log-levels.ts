@@ -2,11 +2,13 @@ import { ClusterError, errorText, type LogLevels } from '@cluster/interface'
 import { LEVELS } from '../contract/parameters.ts'
 import type { Handlers } from './handlers.ts'
 
-/** The routes for the levels of the log of this peer. */
+/** Handlers for this peer's log levels. */
 export const logLevelHandlers = (levels: LogLevels | undefined): Pick<Handlers, 'logLevels' | 'setLogLevels'> => {
   const known = (): LogLevels => {
     if (levels !== undefined) return levels
-    throw new ClusterError('BAD_REQUEST', { why: 'this program decides by itself what it logs' })
+    throw new ClusterError('BAD_REQUEST', {
+      why: 'the logger of this program does not support reading or changing log levels',
+    })
   }
   return {
     logLevels: () => known().text,

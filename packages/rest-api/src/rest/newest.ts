@@ -2,16 +2,16 @@ import { ClusterError, type Pin, type UnixNanos } from '@cluster/interface'
 import type { Selection } from './selection.ts'
 import { PAGE_MAX, selectablePin } from './status-pages.ts'
 
-/** A pin of an old peer may have no time. It counts as the oldest. */
+/** Pins written by old peers may have no timestamp. They sort as the oldest. */
 const timeOf = ({ timestamp = 0n }: Pin): UnixNanos => timestamp
 
-/** The newest first. Pins of the same second are sorted by CID. */
+/** Newest first, with ties broken by CID. */
 const byAge = (a: Pin, b: Pin): number =>
   timeOf(a) === timeOf(b) ? (a.cid < b.cid ? -1 : 1) : timeOf(a) > timeOf(b) ? -1 : 1
 
 /**
- * Gives the newest pins that match. The next page is behind `cursor` and `before`, which are CID and time of the last one. All
- * pins have to be read for each page.
+ * Yields one page of the newest matching pins. The page starts after the pin that `cursor` (CID) and `before`
+ * (timestamp) identify. Every page scans all pins.
  */
 export async function* newestFirst(
   chunks: AsyncIterable<readonly Pin[]>,
@@ -19,13 +19,13 @@ export async function* newestFirst(
 ): AsyncIterable<readonly Pin[]> {
   if (limit > PAGE_MAX)
     throw new ClusterError('BAD_REQUEST', {
-      why: `parameter limit invalid: the newest pins come in pages of up to ${PAGE_MAX}`,
+      why: `parameter limit invalid: with newest=true, a limit is required and must be at most ${PAGE_MAX}`,
     })
-  const isBehind = (pin: Pin): boolean => cursor === undefined || timeOf(pin) !== before || pin.cid > cursor
+  const isAfterCursor = (pin: Pin): boolean => cursor === undefined || timeOf(pin) !== before || pin.cid > cursor
   let kept: Pin[] = []
   for await (const chunk of chunks) {
-    kept.push(...chunk.filter((pin) => matches({ ...selectablePin(pin), created: timeOf(pin) }) && isBehind(pin)))
-    // Sorting only now and then is fast, and at most two pages are in memory.
+    kept.push(...chunk.filter((pin) => matches({ ...selectablePin(pin), created: timeOf(pin) }) && isAfterCursor(pin)))
+    // Pruning in batches amortizes the sort, and keeps at most two pages in memory.
     if (kept.length >= 2 * limit) kept = kept.sort(byAge).slice(0, limit)
   }
   yield kept.sort(byAge).slice(0, limit)

@@ -5,13 +5,13 @@ import { parseCidText } from '../http/ids.ts'
 import { metadataOf } from '../http/pin-options.ts'
 import type { Query } from '../http/query.ts'
 
-/** Selects pins of a list, in addition to its filter. */
+/** The search and pagination parameters of a list, applied in addition to its `filter`. */
 export interface Selection {
-  /** The most items. Infinite without a limit. */
+  /** Maximum number of items. Infinity if there is no limit. */
   readonly limit: number
-  /** The last item of the page before. */
+  /** The CID of the last item on the previous page. */
   readonly cursor: CidText | undefined
-  /** Only pins made at this time or earlier. */
+  /** Only pins created at or before this time. */
   readonly before: UnixNanos | undefined
   /** False if `matches` is always true. */
   readonly isNarrow: boolean
@@ -22,28 +22,29 @@ export interface Selectable {
   readonly cid: CidText
   readonly name: string
   readonly metadata: Readonly<Record<string, string>>
-  /** When the pin was made. */
+  /** When the pin was created. */
   readonly created: UnixNanos | undefined
   /** The peers that hold the pin. An empty list means all peers. */
   readonly allocations: readonly PeerId[]
-  /** Undefined: never, or not known. */
+  /** Undefined if the pin never expires, or its expiry is unknown. */
   readonly expireAt?: UnixNanos | undefined
 }
 
-const bad = (why: string, cause?: unknown): ClusterError => new ClusterError('BAD_REQUEST', { why }, { cause })
+const badRequest = (why: string, cause?: unknown): ClusterError => new ClusterError('BAD_REQUEST', { why }, { cause })
 
 const limitOf = (query: Query): number => {
   const text = query.get('limit')
   if (!text) return Number.POSITIVE_INFINITY
-  if (!/^\d{1,15}$/.test(text) || Number(text) === 0) throw bad('parameter limit invalid: it is a number above 0')
+  if (!/^\d{1,15}$/.test(text) || Number(text) === 0)
+    throw badRequest('parameter limit invalid: must be a positive integer')
   return Number(text)
 }
 
-/** How many pins are left out before the first one. */
+/** The number of pins to skip. */
 export const skipOf = (query: Query): number => {
   const text = query.get(SKIP.name)
   if (!text) return 0
-  if (!/^\d{1,15}$/.test(text)) throw bad(`parameter ${SKIP.name} invalid: it is a number`)
+  if (!/^\d{1,15}$/.test(text)) throw badRequest(`parameter ${SKIP.name} invalid: must be a non-negative integer`)
   return Number(text)
 }
 
@@ -53,7 +54,7 @@ const holderOf = (query: Query): PeerId | undefined => {
   try {
     return parsePeerId(text)
   } catch (err) {
-    throw bad(`parameter holder invalid: ${errorText(err)}`, err)
+    throw badRequest(`parameter holder invalid: ${errorText(err)}`, err)
   }
 }
 
@@ -63,7 +64,7 @@ const cursorOf = (query: Query): CidText | undefined => {
   try {
     return parseCidText(text)
   } catch (err) {
-    throw bad(`error decoding cursor: ${errorText(err)}`, err)
+    throw badRequest(`error decoding cursor: ${errorText(err)}`, err)
   }
 }
 
@@ -71,7 +72,7 @@ const timeOf = (query: Query, name: string): UnixNanos | undefined => {
   const text = query.get(name)
   if (!text) return undefined
   const time = parseTime(text)
-  if (time === undefined) throw bad(`parameter ${name} invalid: ${JSON.stringify(text)} is no RFC 3339 time`)
+  if (time === undefined) throw badRequest(`parameter ${name} invalid: ${JSON.stringify(text)} is not an RFC 3339 time`)
   return time === 'zero' ? undefined : time
 }
 

@@ -13,18 +13,18 @@ export interface RestServerDeps {
   readonly logger?: Logger
   readonly clock?: Clock
   readonly tracing?: Tracing | undefined
-  /** Told of each answer. */
-  readonly onAnswer?: ((answer: RequestRecord) => void) | undefined
+  /** Called after each response. */
+  readonly onAnswer?: ((record: RequestRecord) => void) | undefined
 }
 
 export interface RestServerOptions {
-  /** The folder for relative file names in the configuration. */
+  /** Base directory for relative paths in the configuration. */
   readonly folder?: string
-  /** Web pages to serve, too. They need no credentials. */
+  /** Additional web pages to serve, without authentication. */
   readonly pages?: FastifyPluginAsync | undefined
 }
 
-/** The REST API of a cluster peer. `start` throws PORT_IN_USE or CONFIG_INVALID, and then nothing listens. */
+/** The REST API of a cluster peer. If `start` throws (PORT_IN_USE, CONFIG_INVALID), no listener stays open. */
 export type RestServer = ApiServer
 
 /** Creates the REST server for a ClusterApi. It listens after `start`. */
@@ -40,7 +40,7 @@ export const createRestServer = (
       httpSettingsOf(config, { section: 'api.restapi', what: 'REST API', folder }),
       () => {
         const options = { cluster, config: now, answersAll: true, logger, clock }
-        return createFastifyHandler(restApi, options, { onAnswer, beside: pages })
+        return createFastifyHandler(restApi, options, { onAnswer, extraPlugin: pages })
       },
     ),
   )

@@ -11,7 +11,7 @@ const isConsistent = (request: RestRequest): boolean => {
   return text === 'true'
 }
 
-/** Calls `make` only when the iteration starts. A generator could do this, too, but it would make every item slower. */
+/** Defers `make` until iteration starts. A generator would do the same, but adds overhead to every item. */
 const deferred = <T>(make: () => Promise<AsyncIterable<T>>): AsyncIterable<T> => ({
   [Symbol.asyncIterator]: () => {
     let items: AsyncIterator<T> | undefined
@@ -26,21 +26,21 @@ const deferred = <T>(make: () => Promise<AsyncIterable<T>>): AsyncIterable<T> =>
   },
 })
 
-/** Reads from the pinset of this peer. */
+/** Reads from the local pinset, with the consistency that the request asks for. */
 export interface StateReads {
-  /** Waits until the pinset is as new as the request demands, then calls `read`. The headers of the answer have its age. */
+  /** For a consistent read, waits for the read barrier first. Reports staleness in the response headers. */
   one<T>(request: RestRequest, read: () => Promise<T>): Promise<T>
   list<T>(request: RestRequest, read: () => AsyncIterable<T>): AsyncIterable<T>
 }
 
 export const createStateReads = (api: ClusterApi, clock: Clock): StateReads => {
   const catchUp = async (request: RestRequest): Promise<void> => {
-    const asked = clock.monotonic()
+    const startedAt = clock.monotonic()
     await api.readBarrier({ signal: request.signal })
     const { appliedIndex, ageMs = Number.POSITIVE_INFINITY } = api.stateAge()
-    setAge(request, { appliedIndex, ageMs: Math.min(ageMs, clock.monotonic() - asked) })
+    setAge(request, { appliedIndex, ageMs: Math.min(ageMs, clock.monotonic() - startedAt) })
   }
-  /** The age is taken before the read, so that the answer is at least as new as its headers say. */
+  /** The age is sampled before the read, so the response is at least as fresh as its headers claim. */
   const prepare = (request: RestRequest, consistent: boolean): Promise<void> | undefined =>
     consistent ? catchUp(request) : void setAge(request, api.stateAge())
   return {

@@ -18,11 +18,11 @@ import { type Selection, selected } from './selection.ts'
 
 type ReplicaFilter = Pick<PinListOptions, 'isUnderReplicated' | 'isUnavailable' | 'isScarce'>
 
-/** Undefined if the query does not select pins by their replicas. */
+/** Returns undefined if the query does not filter by replicas. */
 export function replicaFilterOf(query: Query): ReplicaFilter | undefined {
   if (query.get(UNAVAILABLE.name) === 'true') return { isUnavailable: true }
   const isWanted = [UNDER_REPLICATED, SCARCE].some(({ name }) => query.get(name) === 'true')
-  // Other implementations of the ClusterApi may know only the deprecated name.
+  // Other implementations of ClusterApi may only support the deprecated name.
   return isWanted ? { isUnderReplicated: true, isScarce: true } : undefined
 }
 
@@ -33,9 +33,9 @@ export interface StatusRequest extends AbortOptions {
   readonly replicas: ReplicaFilter | undefined
 }
 
-/** The most statuses of a page. It is limited because some have to be sorted in memory. */
+/** Maximum page size, bounded because some pages must be sorted in memory. */
 export const PAGE_MAX = 10_000
-/** For how many CIDs the status is read at the same time. */
+/** Maximum concurrent status lookups per request. */
 export const STATUS_PARALLEL = 16
 
 export const selectablePin = ({ cid, name, metadata, timestamp: created, allocations, expireAt }: Pin) => ({
@@ -43,12 +43,12 @@ export const selectablePin = ({ cid, name, metadata, timestamp: created, allocat
 })
 
 /**
- * The statuses that most pins have on some peer. Only few pins have any other, and each peer can list them at once. To
- * ask for pin after pin instead could take hours until the first one is found.
+ * The statuses that most pins have on some peer. Other statuses are rare, and each peer can list those pins directly,
+ * whereas querying pin by pin could take hours to find the first.
  */
-const USUAL = TrackerStatus.pinned | TrackerStatus.remote
+const COMMON_STATUSES = TrackerStatus.pinned | TrackerStatus.remote
 
-/** Yields the statuses of the selected pins. With a limit or a cursor, they come in a fixed order. */
+/** Yields the statuses of the selected pins. With a limit or a cursor, their order is stable. */
 export const selectedStatuses = (
   api: ClusterApi,
   { filter, selection, replicas, ...options }: StatusRequest,
@@ -58,11 +58,12 @@ export const selectedStatuses = (
     const all = api.statusAll(filter, options)
     return isNarrow ? selected(all, selection, (info) => info) : all
   }
-  // A larger limit must be an error. If the page just had fewer items, the client would take it for the last one.
+  // Reject rather than clamp a larger limit: the client would mistake a short page for the last one.
   if (limit > PAGE_MAX && limit !== Number.POSITIVE_INFINITY)
-    throw new ClusterError('BAD_REQUEST', { why: `parameter limit invalid: a page has ${PAGE_MAX} statuses at most` })
+    throw new ClusterError('BAD_REQUEST', { why: `parameter limit invalid: the maximum page size is ${PAGE_MAX}` })
   const page = { ...selection, limit: replicas ? limit : Math.min(limit, PAGE_MAX) }
-  if (!replicas && filter !== 0 && (filter & USUAL) === 0) return smallest(api.statusAll(filter, options), page)
+  if (!replicas && filter !== 0 && (filter & COMMON_STATUSES) === 0)
+    return smallest(api.statusAll(filter, options), page)
   const infos = statusesOf(api, { ...options, filter, selection: page, replicas })
   return selected(infos, { ...page, isNarrow: false }, (info) => info)
 }
@@ -76,13 +77,13 @@ async function* smallest(
   let kept: GlobalPinInfo[] = []
   for await (const chunk of chunks) {
     kept.push(...chunk.filter((info) => (cursor === undefined || info.cid > cursor) && matches(info)))
-    // Sorting only now and then is fast, and at most two pages are in memory.
+    // Pruning in batches amortizes the sort, and keeps at most two pages in memory.
     if (kept.length >= 2 * limit) kept = kept.sort(byCid).slice(0, limit)
   }
   yield kept.sort(byCid).slice(0, limit)
 }
 
-/** Reads the pinset from the cursor on, and asks for the status of each pin, so that a page of a large pinset is fast. */
+/** Scans the pinset from the cursor and looks up each status, which keeps one page of a large pinset cheap. */
 async function* statusesOf(
   api: ClusterApi,
   { filter, selection, replicas, ...options }: StatusRequest,
@@ -99,7 +100,7 @@ async function* statusesOf(
   }
 }
 
-/** Undefined if the pin was removed meanwhile. */
+/** Returns undefined if the pin has been removed in the meantime. */
 async function statusOf(
   api: ClusterApi,
   cid: CidText,
@@ -113,7 +114,7 @@ async function statusOf(
   }
 }
 
-/** Keeps only peers that match the filter, as in the whole list. */
+/** Keeps only the peers that match the filter, as the unpaginated list does. */
 function narrowed(info: GlobalPinInfo | undefined, filter: StatusFilter): readonly GlobalPinInfo[] {
   if (info === undefined) return []
   if (filter === 0) return [info]

@@ -4,31 +4,31 @@ import { encodeInBandError, NDJSON } from '../contract/in-band-error.ts'
 import { errorStatus } from './error-status.ts'
 import { JSON_TYPE, STREAM_TRAILER } from './raw-answer.ts'
 
-/** How a list starts, and how it reports an error at its end. */
-export interface ListForm {
+/** The framing of a streamed list: its headers, and how errors are reported at its end. */
+export interface ListFormat {
   start(res: ServerResponse, headers?: readonly string[]): void
   end(res: ServerResponse, errors: readonly unknown[]): void
 }
 
 const NO_QUALITY = /^\s*q\s*=\s*0(\.0*)?\s*$/i
 
-/** Whether the client wants errors in the body of lists. */
+/** Whether the client accepts NDJSON, in which errors are reported in the body. */
 export const wantsNdjson = ({ headers }: IncomingMessage): boolean =>
   headers.accept?.split(',').some((range) => {
     const [type = '', ...parameters] = range.split(';')
     return type.trim().toLowerCase() === NDJSON && !parameters.some((parameter) => NO_QUALITY.test(parameter))
   }) ?? false
 
-/** The value of a trailer in UTF-8, as in Go, without line breaks and other control characters. */
+/** Encodes an error as a trailer value: UTF-8, as in Go, with line breaks and other control characters replaced. */
 const trailerValue = (err: unknown): string =>
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what a header must not contain
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: headers must not contain these characters
   Buffer.from(errorText(err).replace(/[\x00-\x1f\x7f]+/g, ' ')).toString('latin1')
 
 const addTrailers = (res: ServerResponse, values: readonly string[]): void =>
   res.addTrailers(values.map((value): [string, string] => ['X-Stream-Error', value]))
 
-/** Closes the connection with a reset. If it just ended, the client would take the answer for complete. */
-export const cut = (res: ServerResponse): void => {
+/** Resets the connection. After a normal close, the client would assume that the response is complete. */
+export const resetConnection = (res: ServerResponse): void => {
   try {
     res.socket?.resetAndDestroy()
   } catch {
@@ -37,13 +37,13 @@ export const cut = (res: ServerResponse): void => {
 }
 
 /**
- * Ends a streamed answer with an `X-Stream-Error` trailer for each error. Trailers are not possible in HTTP/1.0. Then
- * the connection is reset.
+ * Ends a streamed response with one `X-Stream-Error` trailer per error. HTTP/1.0 has no trailers, so errors reset the
+ * connection instead.
  */
 export const endWithTrailers = (res: ServerResponse, errors: readonly unknown[], emptyFirst: boolean): void => {
   const values = [...(emptyFirst ? [''] : []), ...errors.map(trailerValue)]
   if (!res.chunkedEncoding && errors.length > 0) {
-    cut(res)
+    resetConnection(res)
     return
   }
   if (values.length > 0) addTrailers(res, values)
@@ -55,8 +55,8 @@ export const startStream = (res: ServerResponse, headers: string[]): void => {
   res.writeHead(200, headers)
 }
 
-/** The form of Go, in which errors are trailers. With `emptyFirst`, there is always an empty trailer before them. */
-export const trailerForm = (headers: readonly string[], emptyFirst: boolean): ListForm => ({
+/** Go's format, which reports errors as trailers. With `emptyFirst`, an empty trailer always precedes them. */
+export const trailerFormat = (headers: readonly string[], emptyFirst: boolean): ListFormat => ({
   start: (res, more = []) => startStream(res, [...headers, ...more]),
   end: (res, errors) => endWithTrailers(res, errors, emptyFirst),
 })
@@ -66,8 +66,8 @@ export const inBandLine = (err: unknown): string => {
   return `${encodeInBandError({ status: errorStatus(err), message: errorText(err), code })}\n`
 }
 
-/** There are also trailers, for clients that only read these. */
-const IN_BAND: ListForm = {
+/** Errors are sent as the last lines, and also as trailers for clients that only check those. */
+const IN_BAND: ListFormat = {
   start: (res, more = []) => startStream(res, ['Content-Type', NDJSON, ...more]),
   end: (res, errors) => {
     const lines = Buffer.from(errors.map(inBandLine).join(''))
@@ -76,6 +76,6 @@ const IN_BAND: ListForm = {
   },
 }
 
-/** The form that the client has asked for. */
-export const listFormOf = (res: ServerResponse, emptyFirst: boolean): ListForm =>
-  wantsNdjson(res.req) ? IN_BAND : trailerForm(JSON_TYPE, emptyFirst)
+/** Picks the format from the request's `Accept` header. */
+export const listFormatOf = (res: ServerResponse, emptyFirst: boolean): ListFormat =>
+  wantsNdjson(res.req) ? IN_BAND : trailerFormat(JSON_TYPE, emptyFirst)

@@ -60,8 +60,8 @@ const requestOf = (random: SeededRandom, paths: readonly string[], names: readon
 
 const seeds = Array.from({ length: 4 }, (_, seed) => seed)
 
-describe.each(seeds)('whatever is sent, with seed %d', (seed) => {
-  test('the pinning services API answers, and never blames itself', async () => {
+describe.each(seeds)('random requests with seed %d', (seed) => {
+  test('the pinning services API always responds, and never with a server error', async () => {
     const random = new SeededRandom(seed)
     const logger = new MemoryLogger()
     const service = createPinningService(
@@ -79,7 +79,7 @@ describe.each(seeds)('whatever is sent, with seed %d', (seed) => {
     }
   })
 
-  test('the IPFS proxy answers, in JSON where it answers itself', async () => {
+  test('the IPFS proxy always responds, in JSON for intercepted commands', async () => {
     const random = new SeededRandom(seed)
     const daemon = createServer((req, res) => req.resume().once('end', () => res.writeHead(418).end()))
     await once(daemon.listen(0, '127.0.0.1'), 'listening')

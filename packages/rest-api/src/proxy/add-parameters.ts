@@ -34,7 +34,7 @@ const UNSUPPORTED = [
 
 const BOOLEANS = ADD_OPTIONS.filter(({ type }) => type === 'boolean').map(({ name }) => name)
 
-/** All parameters that decide what an add stores or pins. */
+/** All parameters that affect what an add stores or pins. */
 export const ADD_PARAMETERS: readonly string[] = [
   ...[...ADD_OPTIONS, ...PIN_OPTIONS].map(({ name }) => name),
   ...UNSUPPORTED,
@@ -42,19 +42,19 @@ export const ADD_PARAMETERS: readonly string[] = [
 ]
 
 /** Translates the parameters of Kubo's `add` to those of the cluster. Parameters of the cluster are accepted, too. */
-export const clusterWords = (parameters: Parameters): Query => {
-  parameters.refuseAll(UNSUPPORTED, 'is not supported when adding to cluster')
-  const words = new Map(parameters.query)
-  for (const name of BOOLEANS) if (words.has(name)) words.set(name, String(parameters.is(name)))
-  if (parameters.is('trickle')) words.set('layout', 'trickle')
+export const toClusterQuery = (parameters: Parameters): Query => {
+  parameters.rejectAll(UNSUPPORTED, 'is not supported when adding to cluster')
+  const query = new Map(parameters.query)
+  for (const name of BOOLEANS) if (query.has(name)) query.set(name, String(parameters.is(name)))
+  if (parameters.is('trickle')) query.set('layout', 'trickle')
   const name = parameters.text('pin-name')
   if (!parameters.is('pin', true)) {
-    if (name !== undefined) parameters.refuse('pin-name', 'is for what is pinned, and pin is false')
-    words.set('no-pin', 'true')
+    if (name !== undefined) parameters.reject('pin-name', 'cannot be used with pin=false')
+    query.set('no-pin', 'true')
   }
-  if (name !== undefined) words.set('name', name)
-  // CIDs of version 0 exist only for sha2-256.
+  if (name !== undefined) query.set('name', name)
+  // CIDv0 only supports sha2-256.
   const hash = parameters.text('hash')?.toLowerCase() || 'sha2-256'
-  if (hash !== 'sha2-256' && !words.get('cid-version')) words.set('cid-version', '1')
-  return words
+  if (hash !== 'sha2-256' && !query.get('cid-version')) query.set('cid-version', '1')
+  return query
 }

@@ -2,28 +2,28 @@ import type { Pin } from '@cluster/interface'
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { ADD_OPTIONS, PIN_OPTIONS } from '../src/contract/parameters.ts'
-import { namesOf, withPlainNames } from '../src/http/parameter-names.ts'
+import { namesOf, withCanonicalNames } from '../src/http/parameter-names.ts'
 import { fakeApi, startServer } from './server-for-test.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const PEER = '12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN'
 const JSON_TYPE = { 'content-type': 'application/json' }
 
-/** What came of a request that pins. */
+/** Sends a pin request, and returns the pin or the error message. */
 async function pinned(query: string, init: RequestInit = {}): Promise<Partial<Pin> | string> {
   const api = fakeApi()
   const pin = vi.spyOn(api, 'pin')
   const { url } = await startServer(api)
-  const answer = await fetch(`${url}/pins/${CID}${query}`, { method: 'POST', ...init })
+  const response = await fetch(`${url}/pins/${CID}${query}`, { method: 'POST', ...init })
   const [call] = pin.mock.calls
-  // A refused request must not change the cluster.
-  expect(call === undefined).toBe(answer.status === 400)
-  return call?.[0] ?? JSON.parse(await answer.text()).message
+  // A rejected request must not change the cluster.
+  expect(call === undefined).toBe(response.status === 400)
+  return call?.[0] ?? JSON.parse(await response.text()).message
 }
 
 const TWO_TO_THREE = { replicationFactorMin: 2, replicationFactorMax: 3 }
 
-describe('options that Go passes over', () => {
+describe('options that Go ignores', () => {
   it.each<readonly [string, Partial<Pin>]>([
     ['?replication_factor_min=2&replication_factor_max=3', TWO_TO_THREE],
     ['?replicationFactorMin=2&replicationFactorMax=3', TWO_TO_THREE],
@@ -38,18 +38,18 @@ describe('options that Go passes over', () => {
     ['?recursive=false&mode=recursive', { mode: 'recursive' }],
     ['?name=a&name=a&x=1&x=2', { name: 'a' }],
     ['?_=1734700000&verbose=true&x', { name: '', replicationFactorMin: 0 }],
-  ])('%s counts', async (query, options) => {
+  ])('%s is applied', async (query, options) => {
     expect(await pinned(query)).toMatchObject(options)
   })
 
   it.each([
     ['?mode=dirct', 'mode cannot be "dirct": did you mean direct?'],
-    ['?user-allocations=node1,node2', 'parameter user-allocations: "node1,node2" is no peer ID, such as 12D3KooW…'],
+    ['?user-allocations=node1,node2', 'parameter user-allocations: "node1,node2" is not a peer ID, such as 12D3KooW…'],
     ['?replicaton-min=2', 'unknown parameter replicaton-min: did you mean replication-min?'],
     ['?replication_mni=2', 'unknown parameter replication_mni: did you mean replication-min?'],
     ['?nmae=a', 'unknown parameter nmae: did you mean name?'],
     ['?expires_in=1h', 'unknown parameter expires_in: did you mean expire-in?'],
-    ['?metadata=a', 'parameter metadata: metadata is written as meta-KEY=VALUE'],
+    ['?metadata=a', 'parameter metadata: pass metadata as meta-KEY=VALUE'],
     ['?expires=1h', 'unknown parameter expires: did you mean expire-in or expire-at?'],
     ['?repl=1', 'unknown parameter repl: did you mean replication?'],
     ['?name=a&name=b', 'parameter name is given twice, with different values'],
@@ -57,9 +57,9 @@ describe('options that Go passes over', () => {
     ['?replication-min=2&rmin=3', 'parameter replication-min is given twice, with different values'],
     [
       '?replication_factor_min=x',
-      'parameter replication-min invalid: "x" is no number of peers, such as 2, or -1 for all',
+      'parameter replication-min invalid: "x" is not a number of peers, such as 2, or -1 for all',
     ],
-  ])('%s is refused: %s', async (query, why) => {
+  ])('%s is rejected: %s', async (query, why) => {
     expect(await pinned(query)).toBe(why)
   })
 })
@@ -67,7 +67,7 @@ describe('options that Go passes over', () => {
 describe('options in the body', () => {
   const json = (value: unknown): RequestInit => ({ body: JSON.stringify(value), headers: JSON_TYPE })
 
-  it('count as those of the query do', async () => {
+  it('are applied like those in the query', async () => {
     const body = {
       ...{ cid: CID, replication_factor_min: 2, replication_factor_max: 3, name: 'a', user_allocations: [PEER] },
       ...{ metadata: { k: 'v' }, expire_at: null, origins: [], mode: 'direct', allocations: null },
@@ -84,19 +84,19 @@ describe('options in the body', () => {
     expect(await pinned('', form)).toMatchObject(TWO_TO_THREE)
   })
 
-  it('may be the pin of an answer', async () => {
+  it('may be a pin from an earlier response', async () => {
     const api = fakeApi()
     const { url } = await startServer(api)
     const post = async (body?: string) => {
-      const answer = await fetch(`${url}/pins/${CID}?name=a&replication=1`, { method: 'POST', ...(body && { body }) })
-      return { status: answer.status, text: await answer.text() }
+      const response = await fetch(`${url}/pins/${CID}?name=a&replication=1`, { method: 'POST', ...(body && { body }) })
+      return { status: response.status, text: await response.text() }
     }
     const { text } = await post()
     const pin = { ...JSON.parse(text), user_allocations: [PEER], allocations: [PEER, CID] }
     expect(await post(JSON.stringify({ ...pin, replication_factor_min: 1 }))).toMatchObject({ status: 200 })
   })
 
-  it('may be none', async () => {
+  it('may be empty', async () => {
     for (const value of [{}, [], null, '', { headers: { accept: '*/*' }, timeout: 5 }])
       expect(await pinned('?name=a', json(value))).toMatchObject({ name: 'a' })
     expect(await pinned('', { body: 'anything', headers: { 'content-type': 'text/plain' } })).toMatchObject({
@@ -107,19 +107,19 @@ describe('options in the body', () => {
   it.each<readonly [string, unknown, string]>([
     ['', { replication_factr_min: 2 }, 'unknown parameter replication_factr_min: did you mean replication-min?'],
     ['', { cid: PEER }, 'invalid cid'],
-    ['', { cid: CID.replace('w6', 'w7') }, 'the body is about another CID than the path'],
-    ['', { name: { a: 1 } }, 'name of the body: {"a":1} is neither a text nor a number'],
+    ['', { cid: CID.replace('w6', 'w7') }, 'the CID in the body differs from the one in the path'],
+    ['', { name: { a: 1 } }, 'name in the body: {"a":1} is not a string or a number'],
     ['?replication=3', { replication: 2 }, 'parameter replication is given twice, with different values'],
-  ])('%s and %j are refused', async (query, value, why) => {
+  ])('%s and %j are rejected', async (query, value, why) => {
     expect(await pinned(query, json(value))).toContain(why)
   })
 
-  it('are refused when they are cut short', async () => {
+  it('are rejected if they are truncated', async () => {
     expect(await pinned('', { body: '{"name": "a"', headers: JSON_TYPE })).toContain('error decoding request body')
   })
 })
 
-it('POST /add takes the same names', async () => {
+it('POST /add accepts the same names', async () => {
   const api = fakeApi()
   const { url } = await startServer(api)
   const add = (query: string) => {
@@ -140,7 +140,7 @@ it('POST /add takes the same names', async () => {
   expect(api.adds).toHaveLength(3)
 })
 
-it('a parameter means the same in whichever way its name is written', () => {
+it('all spellings of a parameter name are equivalent', () => {
   const name = fc.constantFrom(...[...PIN_OPTIONS, ...ADD_OPTIONS].map((parameter) => parameter.name))
   const styles = fc.constantFrom<(name: string) => string>(
     (text) => text,
@@ -151,7 +151,7 @@ it('a parameter means the same in whichever way its name is written', () => {
   const names = namesOf([...PIN_OPTIONS, ...ADD_OPTIONS].map(({ name }) => name))
   fc.assert(
     fc.property(name, styles, fc.string(), (plain, style, value) => {
-      expect(withPlainNames(new Map([[style(plain), value]]), names).get(plain)).toBe(value)
+      expect(withCanonicalNames(new Map([[style(plain), value]]), names).get(plain)).toBe(value)
     }),
   )
 })

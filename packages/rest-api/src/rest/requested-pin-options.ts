@@ -1,6 +1,6 @@
 import { type Clock, ClusterError, errorText, isObject, type PinOptions } from '@cluster/interface'
 import { parseCidText } from '../http/ids.ts'
-import { addTo, optionsOfJson, PIN_NAMES, withPlainNames } from '../http/parameter-names.ts'
+import { addTo, optionsOfJson, PIN_NAMES, withCanonicalNames } from '../http/parameter-names.ts'
 import { parsePinOptions } from '../http/pin-options.ts'
 import { parseQuery, type Query } from '../http/query.ts'
 import type { RestRequest } from '../http/rest-request.ts'
@@ -8,10 +8,10 @@ import type { RestRequest } from '../http/rest-request.ts'
 const BODY_LIMIT = 64 * 1024
 const FORM = 'application/x-www-form-urlencoded'
 
-/** Throws BAD_REQUEST if the body names another CID than the path. It is not clear which one is meant. */
+/** Throws BAD_REQUEST if the body and the path name different CIDs, since the request is then ambiguous. */
 function checkCid({ cid }: Readonly<Record<string, unknown>>, { params: { hash } }: RestRequest): void {
   if (typeof cid === 'string' && hash !== undefined && parseCidText(cid) !== parseCidText(hash))
-    throw new ClusterError('BAD_REQUEST', { why: `the body is about another CID than the path: ${cid}` })
+    throw new ClusterError('BAD_REQUEST', { why: `the CID in the body differs from the one in the path: ${cid}` })
 }
 
 /** Reads options from the body, which may be a JSON object or a form, as `curl -d` sends it. Go ignores the body. */
@@ -28,12 +28,12 @@ async function optionsOfBody(request: RestRequest): Promise<Query> {
       throw new ClusterError('BAD_REQUEST', { why: `error decoding request body: ${errorText(err)}` }, { cause: err })
     }
   }
-  return request.header('content-type').startsWith(FORM) ? withPlainNames(parseQuery(text), PIN_NAMES) : new Map()
+  return request.header('content-type').startsWith(FORM) ? withCanonicalNames(parseQuery(text), PIN_NAMES) : new Map()
 }
 
-/** Reads the options of a new pin from the query and the body. Throws BAD_REQUEST if they are not clear. */
-export async function writtenOptions(request: RestRequest, clock: Clock): Promise<PinOptions> {
-  const query = withPlainNames(request.query, PIN_NAMES)
+/** Reads the options of a new pin from the query and the body. Throws BAD_REQUEST if they are invalid or conflict. */
+export async function requestedPinOptions(request: RestRequest, clock: Clock): Promise<PinOptions> {
+  const query = withCanonicalNames(request.query, PIN_NAMES)
   if (!request.hasBody) return parsePinOptions(query, clock)
   const body = await optionsOfBody(request)
   const all = new Map(query)

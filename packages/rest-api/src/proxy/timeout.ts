@@ -2,15 +2,15 @@ import { type AbortOptions, type Clock, ClusterError, parseGoDuration } from '@c
 import type { Exchange } from './exchange.ts'
 
 /**
- * The time limit that the client has set with `timeout`, for all calls to the cluster. A write that is interrupted may
- * still succeed. The text of the error is that of Kubo, since clients know it.
+ * A signal for the client's `timeout` parameter, applied to all calls to the cluster. An interrupted write may still
+ * succeed. The error message is Kubo's, which clients recognize.
  */
-export const timeLimitOf = ({ parameters, res }: Exchange, clock: Clock): AbortOptions => {
+export const timeoutOf = ({ parameters, res }: Exchange, clock: Clock): AbortOptions => {
   const text = parameters.text('timeout')
   if (text === undefined) return {}
   const ms = parseGoDuration(text)
   if (ms === undefined)
-    return parameters.refuse('timeout', `cannot be ${JSON.stringify(text)}: it is a duration, such as 30s`)
+    return parameters.reject('timeout', `cannot be ${JSON.stringify(text)}: must be a duration, such as 30s`)
   const control = new AbortController()
   const timer = clock.schedule(ms, () =>
     control.abort(new ClusterError('IPFS_FAILED', { why: 'context deadline exceeded' })),

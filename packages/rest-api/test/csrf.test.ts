@@ -13,20 +13,20 @@ const pinFrom = async (headers: Headers, config: Record<string, unknown> = {}, m
   return { status, body, isDone: api.calls.length > 0 }
 }
 
-describe('a page that is open in a browser', () => {
+describe('CSRF protection', () => {
   test.each<[string, Headers]>([
-    ['of another site', [['Origin', 'https://evil.example']]],
-    ['without a site', [['Origin', 'null']]],
-    ['on another port of this machine', [['Origin', 'http://127.0.0.1:1']]],
-    ['of another site, in a browser that names none', [['Sec-Fetch-Site', 'cross-site']]],
+    ['from another site', [['Origin', 'https://evil.example']]],
+    ['from an opaque origin', [['Origin', 'null']]],
+    ['from another port on this machine', [['Origin', 'http://127.0.0.1:1']]],
+    ['from another site, without an Origin header', [['Sec-Fetch-Site', 'cross-site']]],
     [
-      'whose name means this server for now',
+      'through DNS rebinding',
       [
         ['Host', 'evil.example:PORT'],
         ['Origin', 'http://evil.example:PORT'],
       ],
     ],
-  ])('changes nothing when it is one %s', async (_, headers) => {
+  ])('rejects a write %s', async (_, headers) => {
     for (const method of ['POST', 'DELETE']) {
       const { status, body, isDone } = await pinFrom(headers, {}, method)
       expect([status, isDone]).toEqual([403, false])
@@ -36,9 +36,9 @@ describe('a page that is open in a browser', () => {
   })
 
   test.each<[string, Headers, Record<string, unknown>]>([
-    ['that names no page: it is a program', [], {}],
+    ['without an origin, as from a script', [], {}],
     [
-      'of this server',
+      'from the same origin',
       [
         ['Host', '127.0.0.1:PORT'],
         ['Origin', 'http://127.0.0.1:PORT'],
@@ -47,7 +47,7 @@ describe('a page that is open in a browser', () => {
       {},
     ],
     [
-      'of this server by its local name',
+      'from the same origin on localhost',
       [
         ['Host', 'localhost:PORT'],
         ['Origin', 'http://localhost:PORT'],
@@ -55,16 +55,16 @@ describe('a page that is open in a browser', () => {
       {},
     ],
     [
-      'of a site that is allowed',
+      'from an allowed origin',
       [['Origin', 'https://app.example']],
       { cors_allowed_origins: ['https://*.example', 'https://app.example'] },
     ],
     [
-      'of any site, where all may send it',
+      'from any origin, if CORS allows the method',
       [['Origin', 'https://any.example']],
       { cors_allowed_methods: ['GET', 'POST'] },
     ],
-  ])('is heard when the request is one %s', async (_, headers, config) => {
+  ])('accepts a write %s', async (_, headers, config) => {
     expect(await pinFrom(headers, config)).toMatchObject({ status: 200, isDone: true })
   })
 })

@@ -7,7 +7,7 @@ import { fakeApi, startServer } from './server-for-test.ts'
 
 const CID = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 
-test('requests that come in a row on one connection are worked on one after the other', async () => {
+test('pipelined requests are handled one at a time', async () => {
   const api = fakeApi()
   const gates: (() => void)[] = []
   api.id = async () => {
@@ -23,21 +23,21 @@ test('requests that come in a row on one connection are worked on one after the 
   socket.write('GET /id HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(3))
   const other = fetch(`http://127.0.0.1:${port}/version`)
   expect((await other).status).toBe(200)
-  for (let begun = 1; begun <= 3; begun++) {
-    await eventually(() => gates.length === begun)
-    expect(answers.match(/200 OK/g)?.length ?? 0).toBe(begun - 1)
+  for (let started = 1; started <= 3; started++) {
+    await eventually(() => gates.length === started)
+    expect(answers.match(/200 OK/g)?.length ?? 0).toBe(started - 1)
     gates.at(-1)?.()
-    await eventually(() => answers.match(/200 OK/g)?.length === begun)
+    await eventually(() => answers.match(/200 OK/g)?.length === started)
   }
   socket.end()
   await once(socket, 'close')
 })
 
-test('a connection ends that sends thousands of requests and waits for no answer', async () => {
+test('a connection that pipelines thousands of requests is closed', async () => {
   const api = fakeApi()
-  let begun = 0
+  let started = 0
   api.id = () => {
-    begun++
+    started++
     return new Promise(() => {})
   }
   const { port } = await startServer(api)
@@ -46,11 +46,11 @@ test('a connection ends that sends thousands of requests and waits for no answer
   socket.write('GET /id HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(3_000))
   await ended
   expect((await fetch(`http://127.0.0.1:${port}/version`)).status).toBe(200)
-  // The client is gone, so the other requests must not begin.
-  expect(begun).toBeLessThan(2)
+  // The client is gone, so its queued requests must not start.
+  expect(started).toBeLessThan(2)
 })
 
-/** So many clients who each ask for this, and read the answer. */
+/** Opens `count` clients that each request `path` and read the response. */
 const crowd = async (port: number, count: number, path: string): Promise<() => void> => {
   const sockets = Array.from({ length: count }, () => {
     const socket = connect(port, '127.0.0.1').on('error', () => undefined)
@@ -63,26 +63,26 @@ const crowd = async (port: number, count: number, path: string): Promise<() => v
   }
 }
 
-test('who asks for little beside a thousand requests does not wait for all of them', async () => {
+test('a cheap request does not wait behind a thousand others', async () => {
   const api = fakeApi()
-  let begun = 0
+  let started = 0
   api.pinGet = async () => {
-    begun++
+    started++
     return pinOf(CID)
   }
   const { port } = await startServer(api)
   const leave = await crowd(port, 1_000, `/allocations/${CID}`)
   expect((await fetch(`http://127.0.0.1:${port}/id`)).status).toBe(200)
-  expect(begun).toBeLessThan(800)
-  await eventually(() => begun === 1_000, { timeoutMs: 20_000 })
+  expect(started).toBeLessThan(800)
+  await eventually(() => started === 1_000, { timeoutMs: 20_000 })
   leave()
 })
 
-test('nor does who asks beside lists that keep the peer busy', async () => {
+test('a request does not wait behind long-running lists', async () => {
   const api = fakeApi()
-  let begun = 0
+  let started = 0
   api.pins = async function* () {
-    begun++
+    started++
     for (let chunk = 0; chunk < 4; chunk++) {
       for (const end = performance.now() + 5; performance.now() < end; );
       yield [pinOf(CID)]
@@ -91,18 +91,18 @@ test('nor does who asks beside lists that keep the peer busy', async () => {
   const { port } = await startServer(api)
   const leave = await crowd(port, 100, '/allocations')
   expect((await fetch(`http://127.0.0.1:${port}/id`)).status).toBe(200)
-  expect(begun).toBeLessThan(80)
-  await eventually(() => begun === 100, { timeoutMs: 20_000 })
+  expect(started).toBeLessThan(80)
+  await eventually(() => started === 100, { timeoutMs: 20_000 })
   leave()
 })
 
 test.each([`/allocations/${CID}`, '/allocations'])(
-  'requests for %s that wait for something else do not keep others waiting',
+  'blocked requests for %s do not hold up other requests',
   async (path) => {
     const api = fakeApi()
-    let begun = 0
+    let started = 0
     const never = () => {
-      begun++
+      started++
       return new Promise<never>(() => {})
     }
     api.pinGet = never
@@ -112,7 +112,7 @@ test.each([`/allocations/${CID}`, '/allocations'])(
     }
     const { port } = await startServer(api)
     const leave = await crowd(port, 300, path)
-    await eventually(() => begun === 300, { timeoutMs: 20_000 })
+    await eventually(() => started === 300, { timeoutMs: 20_000 })
     expect((await fetch(`http://127.0.0.1:${port}/pins/${CID}`)).status).toBe(200)
     leave()
   },

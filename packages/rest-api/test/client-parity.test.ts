@@ -22,8 +22,8 @@ const A: CidText = 'QmStBdUWUN8jhRr6AA7aH6cqA3GGjABWnPfyKBSGe5X1w6'
 const B: CidText = 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'
 const OTHER = '12D3KooWPwrYNj7VficHw5qYidepMGA85756kYgMdNmRM9A1ZHjN'
 
-/** The part of the client that can also be had from a ClusterApi directly. */
-type Door = Omit<
+/** The client methods that can also be implemented directly on a ClusterApi. */
+type Access = Omit<
   RestClient,
   | 'token'
   | 'login'
@@ -61,7 +61,7 @@ async function* flat<T>(lists: AsyncIterable<readonly T[]>): AsyncIterable<T> {
   for await (const list of lists) yield* list
 }
 
-const direct = (api: FakeClusterApi): Door => ({
+const direct = (api: FakeClusterApi): Access => ({
   id: () => api.id(),
   version: async () => api.version(),
   peers: () => api.peers(),
@@ -90,7 +90,7 @@ const direct = (api: FakeClusterApi): Door => ({
   ready: async () => api.peerStatus(),
 })
 
-const overHttp = async (api: FakeClusterApi): Promise<Door> => createClient({ host: (await startServer(api)).url })
+const overHttp = async (api: FakeClusterApi): Promise<Access> => createClient({ host: (await startServer(api)).url })
 
 const codeOf = (err: unknown): string | undefined =>
   isClusterError(err) ? err.code : err instanceof RestError ? err.code : undefined
@@ -171,54 +171,54 @@ for (const [name, open] of [
   ['through server and client', overHttp],
 ] as const) {
   describe(`a cluster used ${name}`, () => {
-    const enter = async (): Promise<{ door: Door; api: FakeClusterApi }> => {
+    const setUp = async (): Promise<{ access: Access; api: FakeClusterApi }> => {
       const api = fakeApi({ others: [fakePeer(OTHER, 'two')] })
-      return { door: await open(api), api }
+      return { access: await open(api), api }
     }
 
-    test('says who it is', async () => {
-      const { door, api } = await enter()
-      expect(await door.id()).toEqual(api.self)
-      expect(await door.version()).toBe('1.1.6')
-      expect(await Array.fromAsync(door.peers())).toEqual(api.members)
-      expect(await door.ready()).toEqual(api.standing)
+    test('reports its identity', async () => {
+      const { access, api } = await setUp()
+      expect(await access.id()).toEqual(api.self)
+      expect(await access.version()).toBe('1.1.6')
+      expect(await Array.fromAsync(access.peers())).toEqual(api.members)
+      expect(await access.ready()).toEqual(api.standing)
     })
 
     test('changes its members', async () => {
-      const { door, api } = await enter()
-      expect((await door.peerAdd(OTHER)).id).toBe(OTHER)
-      await door.peerRemove(OTHER)
+      const { access, api } = await setUp()
+      expect((await access.peerAdd(OTHER)).id).toBe(OTHER)
+      await access.peerRemove(OTHER)
       expect(api.members.map(({ id }) => id)).toEqual([FAKE_PEER_ID])
-      expect(await failure(door.peerRemove(FAKE_PEER_ID))).toBe('LAST_PEER')
+      expect(await failure(access.peerRemove(FAKE_PEER_ID))).toBe('LAST_PEER')
     })
 
     test('pins with every option', async () => {
-      const { door, api } = await enter()
-      const pin = await door.pin(A, OPTIONS)
+      const { access, api } = await setUp()
+      const pin = await access.pin(A, OPTIONS)
       expect(pin).toEqual({ ...pinOf(A, OPTIONS), allocations: [FAKE_PEER_ID, OTHER], timestamp: pin.timestamp })
-      expect(await door.allocation(A)).toEqual(api.pinset.get(A))
-      expect((await door.pinPath(`/ipfs/${B}`, { mode: 'direct' })).maxDepth).toBe(0)
-      expect((await Array.fromAsync(door.allocations(PinType.all))).map(({ cid }) => cid)).toEqual([A, B])
-      expect(await Array.fromAsync(door.allocations(PinType.shard))).toEqual([])
+      expect(await access.allocation(A)).toEqual(api.pinset.get(A))
+      expect((await access.pinPath(`/ipfs/${B}`, { mode: 'direct' })).maxDepth).toBe(0)
+      expect((await Array.fromAsync(access.allocations(PinType.all))).map(({ cid }) => cid)).toEqual([A, B])
+      expect(await Array.fromAsync(access.allocations(PinType.shard))).toEqual([])
     })
 
-    test('tells what a pin would come to, and changes nothing', async () => {
-      const { door, api } = await enter()
-      const plan = await door.pinDryRun(A, OPTIONS)
+    test('previews a pin without changing anything', async () => {
+      const { access, api } = await setUp()
+      const plan = await access.pinDryRun(A, OPTIONS)
       expect(plan).toEqual({ ...pinOf(A, OPTIONS), allocations: [FAKE_PEER_ID, OTHER], timestamp: plan.timestamp })
-      expect((await door.pinPathDryRun(`/ipfs/${B}`, { name: 'b' })).name).toBe('b')
+      expect((await access.pinPathDryRun(`/ipfs/${B}`, { name: 'b' })).name).toBe('b')
       api.failNext(
         'pinDryRun',
         new ClusterError('NOT_ENOUGH_PEERS', { needed: 1, wanted: 1, available: 0, refused: [] }),
       )
-      expect(await failure(door.pinDryRun(A))).toBe('NOT_ENOUGH_PEERS')
+      expect(await failure(access.pinDryRun(A))).toBe('NOT_ENOUGH_PEERS')
       expect(api.pinset.size).toBe(0)
     })
 
-    test('explains a pin, down to the last value', async () => {
-      const { door, api } = await enter()
-      expect(await door.explain(A)).toEqual(await api.explain(A))
-      await door.pin(A, OPTIONS)
+    test('explains a pin, with all fields', async () => {
+      const { access, api } = await setUp()
+      expect(await access.explain(A)).toEqual(await api.explain(A))
+      await access.pin(A, OPTIONS)
       const peer = { ...EXPLAINED_PEER, tracker: { ...TRACKER, operation: OPERATION } }
       const others = [
         { ...EXPLAINED_PEER, inPinset: undefined, ipfs: undefined, tracker: undefined },
@@ -227,26 +227,26 @@ for (const [name, open] of [
       ]
       const explanation: PinExplanation = { cid: A, pin: api.pinset.get(A), peers: [peer, ...others] }
       api.explanations.set(A, explanation)
-      expect(await door.explain(A)).toEqual(explanation)
+      expect(await access.explain(A)).toEqual(explanation)
     })
 
-    test('unpins what is pinned', async () => {
-      const { door } = await enter()
-      await door.pin(A)
-      const unpinned: Pin = await door.unpinPath(`/ipfs/${A}`)
+    test('unpins a pin', async () => {
+      const { access } = await setUp()
+      await access.pin(A)
+      const unpinned: Pin = await access.unpinPath(`/ipfs/${A}`)
       expect(unpinned.cid).toBe(A)
-      expect(await failure(door.unpin(A))).toBe('PIN_NOT_FOUND')
-      expect(await failure(door.allocation(A))).toBe('PIN_NOT_FOUND')
+      expect(await failure(access.unpin(A))).toBe('PIN_NOT_FOUND')
+      expect(await failure(access.allocation(A))).toBe('PIN_NOT_FOUND')
     })
 
-    test('tells what changes, from any index on', async () => {
-      const { door, api } = await enter()
+    test('streams changes from any index', async () => {
+      const { access, api } = await setUp()
       const start = api.age.appliedIndex
-      await door.pin(A, OPTIONS)
-      await door.unpin(A)
+      await access.pin(A, OPTIONS)
+      await access.unpin(A)
       api.change({ type: 'replaced', index: start + 2 ** 40 })
       const seen: StateChange[] = []
-      for await (const change of door.changes({ since: start })) {
+      for await (const change of access.changes({ since: start })) {
         seen.push(change)
         if (change.type === 'replaced') break
       }
@@ -258,24 +258,24 @@ for (const [name, open] of [
       ])
     })
 
-    test('tells where a pin stands', async () => {
-      const { door } = await enter()
-      await door.pin(A, { replicationFactorMin: 1, replicationFactorMax: 1 })
-      const { peerMap } = await door.status(A)
+    test('reports the status of a pin', async () => {
+      const { access } = await setUp()
+      await access.pin(A, { replicationFactorMin: 1, replicationFactorMax: 1 })
+      const { peerMap } = await access.status(A)
       expect([...peerMap].map(([peer, { status }]) => [peer, status])).toEqual([
         [FAKE_PEER_ID, 16],
         [OTHER, 256],
       ])
-      expect((await door.status(A, { local: true })).peerMap.size).toBe(1)
-      expect((await door.status(B)).peerMap.get(OTHER)?.status).toBe(128)
-      expect((await Array.fromAsync(door.statusAll(256)))[0]?.peerMap.size).toBe(1)
-      expect(await Array.fromAsync(door.statusAll(32))).toEqual([])
-      expect(await failure(door.recover(B, { local: true }))).toBe('PIN_NOT_FOUND')
-      expect(await Array.fromAsync(door.recoverAll())).toEqual([])
+      expect((await access.status(A, { local: true })).peerMap.size).toBe(1)
+      expect((await access.status(B)).peerMap.get(OTHER)?.status).toBe(128)
+      expect((await Array.fromAsync(access.statusAll(256)))[0]?.peerMap.size).toBe(1)
+      expect(await Array.fromAsync(access.statusAll(32))).toEqual([])
+      expect(await failure(access.recover(B, { local: true }))).toBe('PIN_NOT_FOUND')
+      expect(await Array.fromAsync(access.recoverAll())).toEqual([])
     })
 
-    test('tells about its health', async () => {
-      const { door, api } = await enter()
+    test('reports its health', async () => {
+      const { access, api } = await setUp()
       const metric = {
         name: 'ping',
         peer: OTHER,
@@ -301,21 +301,21 @@ for (const [name, open] of [
           error: 'y',
         },
       ]
-      expect(await door.metricNames()).toEqual(['ping'])
-      expect(await door.metrics('ping')).toEqual([metric])
-      expect(await door.metrics('other')).toEqual([])
-      expect(await door.alerts()).toEqual(api.alertList)
-      expect(await door.bandwidth()).toEqual(api.protocols)
-      expect(await door.repoGc()).toEqual(api.garbage)
-      expect(await door.graph()).toEqual(await api.connectGraph())
+      expect(await access.metricNames()).toEqual(['ping'])
+      expect(await access.metrics('ping')).toEqual([metric])
+      expect(await access.metrics('other')).toEqual([])
+      expect(await access.alerts()).toEqual(api.alertList)
+      expect(await access.bandwidth()).toEqual(api.protocols)
+      expect(await access.repoGc()).toEqual(api.garbage)
+      expect(await access.graph()).toEqual(await api.connectGraph())
     })
 
-    test('keeps the code of an error', async () => {
-      const { door, api } = await enter()
+    test('preserves error codes', async () => {
+      const { access, api } = await setUp()
       api.failNext('pin', new ClusterError('NOT_ENOUGH_PEERS', { needed: 1, wanted: 1, available: 0, refused: [] }))
-      expect(await failure(door.pin(A))).toBe('NOT_ENOUGH_PEERS')
+      expect(await failure(access.pin(A))).toBe('NOT_ENOUGH_PEERS')
       api.failNext('pins', new ClusterError('CATCHING_UP', { applied: 1, target: 2 }))
-      expect(await failure(Array.fromAsync(door.allocations(PinType.all)))).toBe('CATCHING_UP')
+      expect(await failure(Array.fromAsync(access.allocations(PinType.all)))).toBe('CATCHING_UP')
     })
   })
 }

@@ -1,0 +1,43 @@
+import type { Socket } from 'node:net'
+import type { GoListener } from './go-response.ts'
+import { scheduleRequest } from './request-scheduler.ts'
+
+/**
+ * Maximum pipelined requests queued per connection. No real client needs more, and each holds its headers in memory.
+ */
+const WAITING_MAX = 1_000
+
+/**
+ * Handles the pipelined requests of a connection one at a time. Node would handle them concurrently and buffer the
+ * responses until the first is sent, so a client that never reads could exhaust our memory.
+ */
+export function oneAtATime(handle: GoListener): GoListener {
+  /** The unfinished requests of each connection. The first is in progress. */
+  const queues = new WeakMap<Socket, (() => void)[]>()
+  const queueOf = (socket: Socket): (() => void)[] => {
+    let queue = queues.get(socket)
+    if (queue === undefined) {
+      queue = []
+      queues.set(socket, queue)
+    }
+    return queue
+  }
+  return (req, res) => {
+    const { socket } = req
+    // Drop requests that arrived together with the one that overflowed the queue.
+    if (socket.destroyed) return
+    const queue = queueOf(socket)
+    const begin = () => {
+      res.on('close', () => {
+        queue.shift()
+        queue[0]?.()
+      })
+      scheduleRequest(req, res, () => handle(req, res))
+    }
+    if (queue.push(begin) === 1) return begin()
+    if (queue.length <= 1 + WAITING_MAX) return
+    // No error response is possible, because responses must be sent in request order.
+    queue.length = 0
+    socket.destroy()
+  }
+}

@@ -1,0 +1,191 @@
+import type { IncomingMessage } from 'node:http'
+import type { GoResponse } from './go-response.ts'
+
+/** Maximum consecutive event-loop iterations in which accepting connections takes priority. */
+const ACCEPT_PRIORITY_MAX = 50
+/** Maximum requests started per queue and event-loop iteration. Writes that start together are committed together. */
+const START_BATCH_MAX = 64
+/** How many requests start beyond a queue's concurrency limit when the event loop is idle. */
+const IDLE_BURST = 8
+/** Interval between checks for an idle event loop, as when the running requests are all blocked on I/O. */
+const IDLE_CHECK_MS = 5
+/** A queue that has started nothing for this long starts one request, even while the event loop is busy. */
+const MAX_STALL_MS = 500
+
+/** Routes that are served from memory. Load balancers and monitoring poll them constantly. */
+const QUICK = new Set(['/id', '/version', '/health', '/health/live', '/health/ready'])
+/** Expensive requests, by method: they scan all pins, or query every peer about every other. */
+const LARGE: Readonly<Record<string, RegExp>> = {
+  GET: /^\/(pins|allocations|health\/graph|api\/v0\/pin\/ls)(\?|$)/,
+  POST: /^\/(pins\/recover|api\/v0\/pin\/ls)(\?|$)/,
+}
+/** Uploads, which put load on this peer and on others. */
+const UPLOAD = /^(\/api\/v0)?\/add(\?|$)/
+/** Parameters that restrict a list to a few pins. */
+const NARROW = /[?&](limit|cids|arg)=/
+
+interface Waiting {
+  /** Used to skip requests whose client has disconnected. */
+  readonly res: { readonly destroyed: boolean }
+  readonly start: () => void
+}
+
+/** A queue for one class of requests, with a concurrency limit. */
+class RequestQueue {
+  readonly #concurrency: number
+  readonly #waiting: Waiting[] = []
+  #running = 0
+  /** When the last request started, or when the queue became non-empty. */
+  #latestAt = 0
+  #isNewestNext = true
+
+  constructor(concurrency: number) {
+    this.#concurrency = concurrency
+  }
+
+  get isWaiting(): boolean {
+    return this.#waiting.length > 0
+  }
+
+  get hasCapacity(): boolean {
+    return this.#running < this.#concurrency
+  }
+
+  /** Starts the request immediately if `isAlone` and nothing is waiting; otherwise queues it. */
+  push(next: Waiting, isAlone: boolean): void {
+    if (isAlone && !isAccepting() && !this.isWaiting && this.hasCapacity) return void this.#start(next)
+    if (this.#waiting.push(next) === 1) this.#latestAt = performance.now()
+    schedule()
+  }
+
+  dispatch(): void {
+    if (this.isWaiting && this.hasCapacity) this.#latestAt = performance.now()
+    for (let started = 0; started < START_BATCH_MAX && this.isWaiting && this.hasCapacity; started++) this.#startNext()
+  }
+
+  /** Starts requests beyond the limit: `IDLE_BURST` if the peer is idle, or one if none started for `MAX_STALL_MS`. */
+  startExtra(isIdle: boolean): void {
+    const isStalled = performance.now() - this.#latestAt > MAX_STALL_MS
+    if (isIdle || isStalled) this.#latestAt = performance.now()
+    for (let more = isIdle ? IDLE_BURST : Number(isStalled); more > 0 && this.isWaiting; more--) this.#startNext()
+  }
+
+  end(): void {
+    this.#running--
+    if (this.isWaiting) schedule()
+  }
+
+  /** Alternates between the newest and the oldest request, so that no client waits behind another's whole backlog. */
+  #startNext(): void {
+    const next = this.#isNewestNext ? this.#waiting.pop() : this.#waiting.shift()
+    this.#isNewestNext = !this.#isNewestNext
+    if (next?.res.destroyed === false) this.#start(next)
+  }
+
+  #start({ start }: Waiting): void {
+    this.#running++
+    start()
+  }
+}
+
+const quick = new RequestQueue(Number.POSITIVE_INFINITY)
+/** Concurrent writes share one raft message and one disk write on each peer, hence the high limit. */
+const writes = new RequestQueue(256)
+// Higher limits do not improve throughput.
+const others = new RequestQueue(64)
+const uploads = new RequestQueue(16)
+const large = new RequestQueue(4)
+const QUEUES = [quick, writes, others, uploads, large]
+
+/** Streaming lists that are waiting to write their next chunk. */
+const chunks: (() => void)[] = []
+let isScheduled = false
+let isIdleCheckScheduled = false
+let hasAccepted = false
+let deferred = 0
+/** The connection of the latest request. */
+let latestSocket: unknown
+
+const isAccepting = (): boolean => hasAccepted || deferred > 0
+
+const schedule = (): void => {
+  if (isScheduled) return
+  isScheduled = true
+  setImmediate(dispatch)
+}
+
+const dispatch = (): void => {
+  isScheduled = false
+  // Node accepts only one connection per event-loop iteration. If it just accepted one, more may be pending.
+  if (hasAccepted && deferred < ACCEPT_PRIORITY_MAX) deferred++
+  else {
+    deferred = 0
+    chunks.shift()?.()
+    quick.dispatch()
+    // Starting these would lengthen each iteration, and so delay pending connections.
+    if (!hasAccepted) for (const queue of [writes, others, uploads, large]) queue.dispatch()
+  }
+  hasAccepted = false
+  const waiting = QUEUES.filter((queue) => queue.isWaiting)
+  if (chunks.length > 0 || waiting.some((queue) => queue.hasCapacity)) schedule()
+  if (waiting.length > 0) scheduleIdleCheck()
+}
+
+const scheduleIdleCheck = (): void => {
+  if (isIdleCheckScheduled) return
+  isIdleCheckScheduled = true
+  const before = performance.eventLoopUtilization()
+  setTimeout(() => {
+    isIdleCheckScheduled = false
+    const { idle, active } = performance.eventLoopUtilization(before)
+    for (const queue of QUEUES) queue.startExtra(idle > active)
+    schedule()
+  }, IDLE_CHECK_MS)
+}
+
+/**
+ * Resumes one caller per event-loop iteration. If a hundred long lists all resumed in every iteration, a new connection
+ * would wait for seconds.
+ */
+export const yieldFairly = (): Promise<void> =>
+  new Promise((resolve) => {
+    chunks.push(resolve)
+    schedule()
+  })
+
+const queueOf = ({ method = '', url = '' }: IncomingMessage): RequestQueue => {
+  if (QUICK.has(url)) return quick
+  if (UPLOAD.test(url)) return uploads
+  if (LARGE[method]?.test(url) && !NARROW.test(url)) return large
+  return method === 'POST' || method === 'DELETE' ? writes : others
+}
+
+/**
+ * Schedules a request. Under heavy load, accepting connections comes first, then requests that are served from memory.
+ * All others wait until the running ones have responded.
+ */
+export const scheduleRequest = (req: IncomingMessage, res: GoResponse, start: () => void): void => {
+  const queue = queueOf(req)
+  // Requests from different connections start together, at the end of the event-loop iteration. Batching the read,
+  // handle and respond phases uses less CPU than one request at a time, both here and in the clients.
+  const isAlone = req.socket === latestSocket
+  latestSocket = req.socket
+  queue.push(
+    {
+      res,
+      start: () => {
+        // Other requests free their slot once the response has started, because some responses never end.
+        if (queue === large) res.once('close', () => queue.end())
+        else res.onceStarted(() => queue.end())
+        start()
+      },
+    },
+    isAlone,
+  )
+}
+
+/** Call this for each new connection, to give priority to other connections that are waiting to be accepted. */
+export const connectionAccepted = (): void => {
+  hasAccepted = true
+  schedule()
+}
