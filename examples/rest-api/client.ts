@@ -10,10 +10,10 @@ console.log(`version ${await client.version()}`)
 const pin = await client.pin(CID, { name: 'example', metadata: { made: 'by the typed client' } })
 console.log(`pinned ${pin.cid} as ${pin.name}`)
 
-// A stream is requested when the loop starts, and ends with it.
+// The request is sent when the loop starts, and cancelled if the loop exits early.
 for await (const { cid, name } of client.allocations(PinType.data)) console.log(`in the pinset: ${cid} ${name}`)
 
-// A read sees what any peer has acknowledged if it is asked to, and tells how old it is.
+// A consistent read sees every write that any peer has acknowledged. `onAge` reports how stale the response may be.
 await client.allocation(CID, {
   consistent: true,
   onAge: ({ appliedIndex, ageMs }) => console.log(`read at index ${appliedIndex}, ${ageMs} ms old`),

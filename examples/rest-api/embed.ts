@@ -1,4 +1,4 @@
-// A server as a cluster peer has it. `node embed.ts [multiaddress]`
+// Runs the same REST server as a cluster peer does. `node embed.ts [multiaddress]`
 import { createRestServer, restApiConfig } from '@cluster/rest-api'
 import { systemClock as clock, silentLogger as logger } from '@cluster/runtime'
 import { cluster as api } from './toy.ts'

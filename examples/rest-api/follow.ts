@@ -5,7 +5,7 @@ import { createClient, RestError } from '@cluster/rest-api/client'
 const [, , hosts = '/ip4/127.0.0.1/tcp/9094'] = process.argv
 const client = createClient({ host: hosts.split(',') })
 const mirror = new Map<string, Pin>()
-/** What the mirror has: the next peer goes on from there, too. */
+/** Log index of the last mirrored change. After a failover, the next peer resumes from it. */
 let index = 0
 
 const readAll = async () => {
@@ -19,7 +19,7 @@ const readAll = async () => {
 
 const follow = async () => {
   for await (const change of client.changes({ since: index })) {
-    if (change.type === 'replaced') return readAll() // some changes are not remembered any more
+    if (change.type === 'replaced') return readAll() // the peer no longer has all changes since `index`
     if (change.type === 'pin') mirror.set(change.pin.cid, change.pin)
     else mirror.delete(change.cid)
     index = change.index
@@ -33,7 +33,7 @@ for (;;) {
     await follow()
   } catch (err) {
     if (!(err instanceof RestError)) throw err
-    console.log(`broken off: ${err.message}`)
+    console.log(`connection lost: ${err.message}`)
     await new Promise((resolve) => setTimeout(resolve, 1_000))
   }
 }

@@ -1,8 +1,8 @@
-// Something that is no cluster: pins are remembered in a map.
+// A fake cluster that keeps its pins in a map.
 import { type ClusterApi, ClusterError, type Pin, type PinOptions, pinOf, type StateChange } from '@cluster/interface'
 
 const pinset = new Map<string, Pin>()
-/** Every change since the start. Its place is what the index of the log is in a cluster. */
+/** Every change since startup. The position in this array stands in for the raft log index. */
 const log: StateChange[] = []
 const waiting = new Set<() => void>()
 const changed = (change: StateChange): void => {
@@ -18,14 +18,14 @@ const stored = (cid: string): Pin => {
 
 const toy: Partial<ClusterApi> = {
   version: () => '0.0.1-toy',
-  // Reads say how old they are: one process is never behind.
+  // Reads report their staleness. A single process is never stale.
   stateAge: () => ({ appliedIndex: log.length, ageMs: 0 }),
   readBarrier: async () => {},
   pin: async (pin) => {
-    const kept = { ...pin, timestamp: BigInt(Date.now()) * 1_000_000n }
-    pinset.set(pin.cid, kept)
-    changed({ type: 'pin', index: log.length + 1, pin: kept })
-    return kept
+    const stamped = { ...pin, timestamp: BigInt(Date.now()) * 1_000_000n }
+    pinset.set(pin.cid, stamped)
+    changed({ type: 'pin', index: log.length + 1, pin: stamped })
+    return stamped
   },
   pinPath: async (path: string, options: PinOptions) => {
     const [, , cid = ''] = path.split('/')
@@ -40,9 +40,9 @@ const toy: Partial<ClusterApi> = {
   },
   changes: async function* ({ since = log.length, signal } = {}) {
     for (let at = since; !signal?.aborted; ) {
-      const some = log.slice(at)
-      at += some.length
-      if (some.length > 0) yield some
+      const batch = log.slice(at)
+      at += batch.length
+      if (batch.length > 0) yield batch
       else
         await new Promise<void>((resolve) => {
           waiting.add(resolve)
@@ -50,17 +50,17 @@ const toy: Partial<ClusterApi> = {
         })
     }
   },
-  // Lists come in chunks, so that a million pins need no million promises.
+  // Lists are yielded in chunks, to avoid one promise per pin.
   pins: async function* (filter, { after = '' } = {}) {
     yield [...pinset.values()].filter((pin) => (pin.type & filter) !== 0 && pin.cid > after)
   },
 }
 
-/** Whatever a toy does not know is an error, not a crash. */
+/** Methods that the toy does not implement throw a ClusterError instead of a TypeError. */
 export const cluster = new Proxy(toy, {
   get: (known, name) =>
     Reflect.get(known, name) ??
     (() => {
-      throw new ClusterError('INTERNAL', { why: `this toy has no ${String(name)}` })
+      throw new ClusterError('INTERNAL', { why: `this toy does not implement ${String(name)}` })
     }),
-}) as ClusterApi // every method is there: known, or refused
+}) as ClusterApi // the proxy supplies the missing methods

@@ -2,19 +2,19 @@ import { BaseCommand, ClientError, Flags, PinType, parseGoDuration, ROUTES } fro
 
 const MS = 1_000_000n
 
-/** `ipfs-cluster-ctl pin expiring`: what the cluster will drop soon, the next at the top. */
+/** `ipfs-cluster-ctl pin expiring`: lists the pins that are about to expire, soonest first. */
 export class PinExpiring extends BaseCommand {
   static summary = 'List pins that expire soon'
   static description = `
-This command lists the pins that expire within some time, the next ones first,
-so that they can be pinned again before they go.`
-  static flags = { within: Flags.string({ default: '24h', description: 'How soon, as 30m or 24h' }) }
+This command lists the pins that expire within the given time, soonest first,
+so that they can be renewed before they are unpinned.`
+  static flags = { within: Flags.string({ default: '24h', description: 'Time window, such as 30m or 24h' }) }
 
   async run() {
     const { flags } = await this.parse(PinExpiring)
     const within = parseGoDuration(flags.within)
-    if (within === undefined) throw new ClientError('parsing within', `${flags.within} is no duration`)
-    // Address, credentials, timeout and encoding are those of all commands: --host, --basic-auth, --timeout, --enc.
+    if (within === undefined) throw new ClientError('parsing within', `${flags.within} is not a valid duration`)
+    // The session applies the global flags: --host, --basic-auth, --timeout and --enc.
     const { client, out } = await this.session(flags)
     const end = BigInt(Math.trunc(this.now() + within)) * MS
     const pins = []
