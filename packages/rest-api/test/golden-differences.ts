@@ -72,7 +72,7 @@ export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Diff
           ['Content-Type', 'application/json'],
           ['Vary', 'Origin'],
         ],
-        body: '{"code":403,"message":"a web page of http://example.com may change nothing here, unless the origin is listed in cors_allowed_origins of this API"}\n',
+        body: '{"code":403,"message":"cross-origin writes from http://example.com are not allowed unless the origin is listed in cors_allowed_origins of this API"}\n',
         trailers: [],
       },
     },
@@ -82,7 +82,7 @@ export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Diff
     {
       row: 'Text that is nearly a CID',
       response: {
-        body: '{"code":400,"message":"error decoding Cid: invalid cid: it is cut short: 45 characters of 46"}\n',
+        body: '{"code":400,"message":"error decoding Cid: invalid cid: too short: 45 characters, expected 46"}\n',
       },
     },
   ],

@@ -195,7 +195,7 @@ describe('an intercepted request', () => {
     const from = (origin: string) => post(`pin/add?arg=${CID}`, undefined, [['Origin', origin]])
     const refused = await from('https://evil.example')
     expect(refused.status).toBe(403)
-    expect(JSON.parse(refused.body).Message).toContain('a web page of https://evil.example may change nothing here')
+    expect(JSON.parse(refused.body).Message).toContain('cross-origin writes from https://evil.example are not allowed')
     expect(api.pinset.size).toBe(0)
     expect((await from('https://allowed.example')).status).toBe(200)
     expect(api.pinset.size).toBe(1)

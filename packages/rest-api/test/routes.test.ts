@@ -130,7 +130,7 @@ describe('an overlong id is rejected before it is decoded', () => {
     const { port } = await startServer(api)
     const { status, body } = await rawRequest(port, { method, path })
     expect(status).toBe(400)
-    expect(body).toMatch(/30\d\d characters are too long, 1024 are the most/)
+    expect(body).toMatch(/too long: 30\d\d characters, the maximum is 1024/)
     expect(api.calls).toEqual([])
   })
 

@@ -133,7 +133,7 @@ export const createProxyHandler = (
       // commands, since all of Kubo's commands are POST requests.
       if (isCrossSite(req) && !daemonHeaders.includes('Access-Control-Allow-Origin')) {
         const { origin = 'another site' } = req.headers
-        const allow = 'API.HTTPHeaders of the IPFS daemon allows it'
+        const allow = 'the origin is allowed in API.HTTPHeaders of the IPFS daemon'
         throw new ClusterError('FOREIGN_PAGE', { origin, allow })
       }
       if (mayBeDnsRebinding(req) && !READS.has(match.run))
