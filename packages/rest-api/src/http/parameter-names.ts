@@ -68,7 +68,7 @@ export function isTypoOf(a: string, b: string): boolean {
 }
 
 const isLike = (known: string, letters: string): boolean =>
-  letters.length >= TYPO_LENGTH_MIN || (letters.length < known.length && known.length >= TYPO_LENGTH_MIN - 1)
+  letters.length >= TYPO_LENGTH_MIN || (letters.length < known.length && known.length >= TYPO_LENGTH_MIN - 2)
     ? isTypoOf(known, letters)
     : isSwapOf(known, letters)
 
