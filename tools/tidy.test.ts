@@ -15,7 +15,7 @@ const ADAPTERS = [
   /^packages\/(testkit|runtime)\//,
   /^packages\/dashboard\/src\/page\//,
   /^packages\/core\/src\/create-peer\.ts$/,
-  /^packages\/host\/src\/(mdns|moved)\.ts$/,
+  /^packages\/host\/src\/(mdns|address-changes)\.ts$/,
   /^packages\/peerstore\/src\/(dial-error|connections)\.ts$/,
   /^packages\/ipfs-connector\/src\//,
   /^packages\/rest-api\/src\/(client|http|add|libp2p)\//,

@@ -1,13 +1,13 @@
 import { createServer } from 'node:http'
 import { bundleProgram } from '../../tools/build/bundle.ts'
-import { ended, type WarmUp, warmUp } from '../../tools/build/warm-up.ts'
+import { type WarmUp, waitForExit, warmUp } from '../../tools/build/warm-up.ts'
 
 /** `node build.ts [folder]` */
 const [folder] = process.argv.slice(2)
 await bundleProgram({
   entry: 'src/main.ts',
   folder: folder ?? 'dist',
-  apart: ['src/libp2p/dialer.ts', '../../packages/cli/src/plugins.ts'],
+  separate: ['src/libp2p/dialer.ts', '../../packages/cli/src/plugins.ts'],
 })
 if (folder === undefined) await warmUp('bin/ipfs-cluster-ctl', oneCommand)
 
@@ -18,7 +18,7 @@ async function oneCommand({ start, signal }: WarmUp): Promise<void> {
   try {
     const address = server.address()
     if (address === null || typeof address === 'string') throw new Error('no port')
-    await ended(start(['--host', `/ip4/127.0.0.1/tcp/${address.port}`, 'version'], { cached: true }), signal)
+    await waitForExit(start(['--host', `/ip4/127.0.0.1/tcp/${address.port}`, 'version'], { cached: true }), signal)
   } finally {
     server.close()
   }

@@ -1,7 +1,7 @@
 import { cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { bundleProgram } from '../../tools/build/bundle.ts'
-import { ended, said, type WarmUp, warmUp } from '../../tools/build/warm-up.ts'
+import { type WarmUp, waitForExit, waitForOutput, warmUp } from '../../tools/build/warm-up.ts'
 
 /** `node build.ts [folder]` */
 const [folder] = process.argv.slice(2)
@@ -10,7 +10,7 @@ await bundleProgram({
   folder: folder ?? 'dist',
   // Native modules. The embedded IPFS node is bundled too, but only runs in peers configured to use it.
   external: ['classic-level', 'sodium-native'],
-  apart: ['../../packages/core/src/state/import-thread.ts', '../../packages/cli/src/plugins.ts'],
+  separate: ['../../packages/core/src/state/import-thread.ts', '../../packages/cli/src/plugins.ts'],
 })
 // The dashboard, which the program expects next to its bundle.
 const page = join(folder ?? 'dist', 'page')
@@ -34,12 +34,12 @@ async function joinAndPin({ folder, start, signal }: WarmUp): Promise<void> {
       CLUSTER_IPFSHTTP_NODEMULTIADDRESS: '/ip4/127.0.0.1/tcp/1',
       CLUSTER_MDNSINTERVAL: '0s',
     }
-    await ended(start(['init'], { env, cached }), signal)
+    await waitForExit(start(['init'], { env, cached }), signal)
     const child = start(['daemon', ...args], { env, cached })
     const [address, rest] = await Promise.all([
-      said(child, /\/ip4\/127\.0\.0\.1\/tcp\/\d+\/p2p\/\w+/, signal),
-      said(child, /RESTAPI \(HTTP\): \/ip4\/127\.0\.0\.1\/tcp\/(\d+)/, signal),
-      said(child, /READY/, signal),
+      waitForOutput(child, /\/ip4\/127\.0\.0\.1\/tcp\/\d+\/p2p\/\w+/, signal),
+      waitForOutput(child, /RESTAPI \(HTTP\): \/ip4\/127\.0\.0\.1\/tcp\/(\d+)/, signal),
+      waitForOutput(child, /READY/, signal),
     ])
     return { child, address: address[0], rest: `http://127.0.0.1:${rest[1]}` }
   }
@@ -54,6 +54,6 @@ async function joinAndPin({ folder, start, signal }: WarmUp): Promise<void> {
   }
   for (const { child } of [second, first]) {
     child.kill('SIGTERM')
-    await ended(child, signal)
+    await waitForExit(child, signal)
   }
 }

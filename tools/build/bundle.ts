@@ -15,7 +15,7 @@ export interface BundleOptions {
    * Modules emitted as separate files next to the program: worker threads, and `import()` targets that should not even
    * be read from disk unless they are used.
    */
-  apart?: readonly string[]
+  separate?: readonly string[]
 }
 
 const nameOf = (file: string): string => `${basename(file, '.ts')}.cjs`
@@ -37,13 +37,13 @@ const asFunction = (source: string): string =>
 const withoutModuleNames = (source: string): string =>
   source.replace(/(?<=__(?:esm|commonJS)\(\{)"[^"]+"/g, (name) => 'module'.padEnd(name.length))
 
-const setApart = (files: readonly string[]): Plugin => ({
+const separateModules = (files: readonly string[]): Plugin => ({
   name: 'apart',
   setup(builder) {
-    const apart = new Set(files.map((file) => resolve(file)))
+    const separate = new Set(files.map((file) => resolve(file)))
     builder.onResolve({ filter: /^\./ }, ({ kind, path, resolveDir }) => {
       const file = resolve(resolveDir, path)
-      return kind === 'dynamic-import' && apart.has(file) ? { path: `./${nameOf(file)}`, external: true } : undefined
+      return kind === 'dynamic-import' && separate.has(file) ? { path: `./${nameOf(file)}`, external: true } : undefined
     })
   },
 })
@@ -51,9 +51,9 @@ const setApart = (files: readonly string[]): Plugin => ({
 /**
  * Bundles a command-line program and its workspace sources into one minified CommonJS file, the format that starts
  * fastest with a code cache. `import()` targets are included but only evaluated on demand, except for those listed in
- * `apart`, which get their own files.
+ * `separate`, which get their own files.
  */
-export async function bundleProgram({ entry, folder, external = [], apart = [] }: BundleOptions): Promise<void> {
+export async function bundleProgram({ entry, folder, external = [], separate = [] }: BundleOptions): Promise<void> {
   // V8 only compares the source length to detect a stale cache.
   for (const name of ['program', 'daemon']) await rm(join(folder, `${name}.${process.arch}.cache`), { force: true })
   const options = {
@@ -75,7 +75,7 @@ export async function bundleProgram({ entry, folder, external = [], apart = [] }
     // Bundled ES modules use `import.meta.url`, which CommonJS lacks.
     define: { 'import.meta.url': 'importMetaUrl' },
     banner: { js: `const importMetaUrl=require("node:url").pathToFileURL(__filename).href;${LAZILY}` },
-    plugins: [lazyModules, setApart(apart)],
+    plugins: [lazyModules, separateModules(separate)],
     logLevel: 'warning',
   } satisfies BuildOptions
   const file = join(folder, 'program.cjs')
@@ -83,7 +83,7 @@ export async function bundleProgram({ entry, folder, external = [], apart = [] }
   await writeFile(file, asFunction(withoutModuleNames(await readFile(file, 'utf8'))))
   // These are loaded without a code cache.
   const supported = { 'dynamic-import': true }
-  const others = apart.map((file) =>
+  const others = separate.map((file) =>
     build({ ...options, supported, entryPoints: [file], outfile: join(folder, nameOf(file)) }),
   )
   const inputs = [program, ...(await Promise.all(others))].flatMap(({ metafile }) => Object.keys(metafile.inputs))

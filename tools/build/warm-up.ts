@@ -47,7 +47,7 @@ export async function warmUp(bin: string, run: (warmUp: WarmUp) => Promise<void>
 }
 
 /** Resolves with the first match in the program's output. Rejects with the full output if the program exits first. */
-export async function said(child: ChildProcess, what: RegExp, signal: AbortSignal): Promise<RegExpExecArray> {
+export async function waitForOutput(child: ChildProcess, what: RegExp, signal: AbortSignal): Promise<RegExpExecArray> {
   let output = ''
   const found = Promise.withResolvers<RegExpExecArray>()
   const read = (chunk: Buffer) => {
@@ -65,7 +65,7 @@ export async function said(child: ChildProcess, what: RegExp, signal: AbortSigna
 }
 
 /** Resolves when the program exits successfully. */
-export async function ended(child: ChildProcess, signal: AbortSignal): Promise<void> {
+export async function waitForExit(child: ChildProcess, signal: AbortSignal): Promise<void> {
   if (child.exitCode !== null) return
   child.stdout?.resume()
   child.stderr?.resume()

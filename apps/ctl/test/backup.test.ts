@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { RestoredPin } from '@cluster/interface'
-import { sealed } from '@cluster/runtime/backup'
+import { withTrailer } from '@cluster/runtime/backup'
 import { expect, it, onTestFinished } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'
@@ -17,7 +17,7 @@ async function clusterWithBackups() {
   const got = { text: '', options: {} }
   Object.assign(api, {
     backup: () =>
-      sealed(
+      withTrailer(
         (async function* () {
           yield LINE
         })(),

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ClusterError, type Purged, pinOf, type RestoredPin, type RestoreOptions } from '@cluster/interface'
-import { sealed } from '@cluster/runtime/backup'
+import { withTrailer } from '@cluster/runtime/backup'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { OTHER, startCluster } from './server.ts'
@@ -23,7 +23,7 @@ const step = (change: RestoredPin['change'], more: Partial<RestoredPin> = {}): R
 async function backupFile(cluster: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'history-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  const text = sealed((async function* () {})(), { cluster, index: 7, time: '2026-12-20T10:00:00.000Z' })
+  const text = withTrailer((async function* () {})(), { cluster, index: 7, time: '2026-12-20T10:00:00.000Z' })
   writeFileSync(join(folder, 'pins'), (await Array.fromAsync(text)).join(''))
   return join(folder, 'pins')
 }

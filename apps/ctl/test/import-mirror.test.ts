@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type BulkChange, ClusterError, type HistoryApi, PinType, pinOf, type RestoredPin } from '@cluster/interface'
 import { cidFromBytes } from '@cluster/interface/forms'
-import { sealed } from '@cluster/runtime/backup'
+import { withTrailer } from '@cluster/runtime/backup'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { runProgram } from './run-program.ts'
 import { startCluster } from './server.ts'
@@ -117,7 +117,7 @@ describe('--mirror removes nothing', () => {
     const text = (async function* () {
       yield listOf([A, B])
     })()
-    const backup = (await Array.fromAsync(sealed(text, { cluster: null, index: 1, time: '' }))).join('')
+    const backup = (await Array.fromAsync(withTrailer(text, { cluster: null, index: 1, time: '' }))).join('')
     const damaged = await mirror(fileWith(backup.replace(listOf([B]), '')))
     expect(damaged).toMatchObject({ code: 1, stderr: expect.stringContaining('checksum') })
     expect(pinned()).toEqual([B, C])

@@ -12,7 +12,7 @@ export const EXIT = {
   usage: 2,
   locked: 3,
   joinRefused: 4,
-  noMajority: 5,
+  noQuorum: 5,
   /** The disk is full, read-only or failing, or a file cannot be read or written. */
   io: 6,
   /** This peer's data is corrupt, belongs to another or a former cluster, or was written by a Go peer. */
@@ -27,7 +27,7 @@ export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
 
 export const EXIT_CODES: Readonly<Record<ErrorCode, ExitCode>> = {
   NOT_LEADER: EXIT.refused,
-  NO_LEADER: EXIT.noMajority,
+  NO_LEADER: EXIT.noQuorum,
   NO_CONSISTENT_READ: EXIT.refused,
   PROPOSAL_DROPPED: EXIT.refused,
   UNKNOWN_OUTCOME: EXIT.refused,

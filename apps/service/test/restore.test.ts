@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { PassThrough, Readable } from 'node:stream'
-import { sealed } from '@cluster/runtime/backup'
+import { withTrailer } from '@cluster/runtime/backup'
 import { writeStream } from '@cluster/runtime/files'
 import { MemoryLogger } from '@cluster/testkit'
 import { describe, expect, it } from 'vitest'
@@ -29,7 +29,7 @@ function stoppedPeer() {
     const content = async function* () {
       yield* lines
     }
-    await writeStream(sealed(content(), { cluster: null, index: 9, time: '2026-12-20T10:00:00.000Z' }), file)
+    await writeStream(withTrailer(content(), { cluster: null, index: 9, time: '2026-12-20T10:00:00.000Z' }), file)
     let output = ''
     const write = (text: string) => {
       output += text
@@ -106,7 +106,9 @@ describe('a backup from stdin', () => {
   const restoreText = async (lines: readonly string[], edit: (text: string) => string, more = {}, force = true) => {
     const peer = stoppedPeer()
     const facts = { cluster: null, index: 9, time: '2026-12-20T10:00:00.000Z' }
-    const input = new PassThrough().end(edit((await Array.fromAsync(sealed(Readable.from(lines), facts))).join('')))
+    const input = new PassThrough().end(
+      edit((await Array.fromAsync(withTrailer(Readable.from(lines), facts))).join('')),
+    )
     const output = new PassThrough()
     const session = { ...peer.session, force }
     await runRestore({ session, file: '-', isDryRun: false, say, input, output, ...more })

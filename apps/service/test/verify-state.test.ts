@@ -21,7 +21,7 @@ const entry = (index: number, cid: string, type: 'pin' | 'unpin' = 'pin'): Entry
 
 it('compares the log, pinset and IPFS of a stopped peer, and reports each difference', async () => {
   const kubo = await FakeKubo.start()
-  onTestFinished(() => kubo.goAway())
+  onTestFinished(() => kubo.stopListening())
   const folder = temporaryFolder()
   const config = changed({ 'ipfs_connector.ipfshttp.node_multiaddress': kubo.api })
   writeFileSync(join(folder, 'service.json'), JSON.stringify(config))

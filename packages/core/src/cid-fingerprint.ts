@@ -11,7 +11,7 @@ const fingerprint = new Uint32Array(FINGERPRINT_WORDS)
  * Returns the fingerprint of a CID: 63 bits in two words, the second of which is never zero. The seeds are random per
  * process, so a client cannot craft a collision. The next call overwrites the returned array.
  */
-export function printOf(cid: CidText): Uint32Array {
+export function fingerprintOf(cid: CidText): Uint32Array {
   let a = SEED_A
   let b = SEED_B
   for (let i = 0; i < cid.length; i++) {

@@ -1,6 +1,6 @@
 import type { CidText } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
-import { FINGERPRINT_WORDS, printOf } from './cid-print.ts'
+import { FINGERPRINT_WORDS, fingerprintOf } from './cid-fingerprint.ts'
 import { releasePages, withOwnPages } from './own-pages.ts'
 
 const FIRST_SLOTS = 16
@@ -26,14 +26,14 @@ export class CidSet {
   }
 
   add(cid: CidText): void {
-    const fingerprint = printOf(cid)
+    const fingerprint = fingerprintOf(cid)
     const index = indexOf(fingerprint)
     this.#partitions[index] ??= new Partition()
     if (this.#partitions[index].add(fingerprint)) this.#size++
   }
 
   has(cid: CidText): boolean {
-    const fingerprint = printOf(cid)
+    const fingerprint = fingerprintOf(cid)
     return this.#partitions[indexOf(fingerprint)]?.has(fingerprint) ?? false
   }
 

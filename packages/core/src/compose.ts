@@ -9,20 +9,20 @@ import { Capacity } from './capacity/capacity.ts'
 import { AdminStates } from './cluster/admin-states.ts'
 import { Cluster } from './cluster/cluster.ts'
 import type { LiveSettings } from './cluster/config.ts'
-import { copiesFrom } from './cluster/copies.ts'
 import type { ClusterDeps } from './cluster/deps.ts'
+import { FailureLog } from './cluster/failure-log.ts'
 import { gatedTracker } from './cluster/gated-tracker.ts'
 import { collectUnattended } from './cluster/gc.ts'
 import { OwnIdentity } from './cluster/identity.ts'
 import { localPeerOf } from './cluster/local-peer.ts'
 import { pingLifetimeMs } from './cluster/metrics-push.ts'
 import { PinsetComparison } from './cluster/pinset-comparison.ts'
-import { Quarantine, refuseDiverged } from './cluster/quarantine.ts'
+import { assertNotDiverged, Quarantine } from './cluster/quarantine.ts'
 import { RemovalWatch } from './cluster/removal-watch.ts'
+import { replicaSourceOf } from './cluster/replica-source.ts'
 import { sourcesOf } from './cluster/sources.ts'
 import { SteadyClock } from './cluster/steady-clock.ts'
 import { SwarmLinks } from './cluster/swarms.ts'
-import { Troubles } from './cluster/troubles.ts'
 import { CommitWatch } from './consensus/commit-watch.ts'
 import { Freshness } from './consensus/freshness.ts'
 import { GatedState } from './consensus/gated-state.ts'
@@ -171,7 +171,7 @@ export async function composePeer(
     heldPin: (cid) => history.heldPin(cid),
     handover: (pin, options) => replicas.guard.confirm(pin, { ...options, dropping: [self] }),
     sources: sourcesOf({ self, members: () => membership.peers(), remote: adapters.remote, clock }),
-    copiesOf: copiesFrom({ self, members: () => membership.peers(), remote: adapters.remote, clock }),
+    copiesOf: replicaSourceOf({ self, members: () => membership.peers(), remote: adapters.remote, clock }),
     onHold: (...hold) => holds.begin(...hold),
     onDone: (cid) => {
       holds.done(cid)
@@ -246,7 +246,7 @@ export async function composePeer(
     allocator: new BalancedAllocator(settings.allocateBy, random),
     inFlight: new InFlight(clock),
     capacity,
-    askedInVain: new Map(),
+    metricsTimedOutAt: new Map(),
     informers,
     remote: adapters.remote,
     addresses: adapters.addresses,
@@ -263,7 +263,7 @@ export async function composePeer(
     clock,
     random,
     logger: logger.child('cluster'),
-    troubles: new Troubles(logger.child('cluster')),
+    failureLog: new FailureLog(logger.child('cluster')),
     adminStates,
     steadyClock,
     replicas,
@@ -277,7 +277,7 @@ export async function composePeer(
     members: () => membership.peers(),
     addresses: adapters.addresses,
     intervalMs: settings.connectSwarmsIntervalMs,
-    onConnected: () => tracker.searchAgain(),
+    onConnected: () => tracker.restartSearches(),
     clock,
     logger: logger.child('ipfshttp'),
   })
@@ -321,7 +321,7 @@ export async function composePeer(
     for (const task of [steadyClock, ...adoption, tracker, holds, links, cluster]) {
       // `stop` would miss a task started now, and close the storage underneath it.
       if (stopping !== undefined) throw new ClusterError('STOPPED', {})
-      refuseDiverged(quarantine.divergence)
+      assertNotDiverged(quarantine.divergence)
       await task.start()
       tasks.push(task)
     }

@@ -36,7 +36,7 @@ export const withNeeds = (part: Pin, stored: Pin | undefined, { isRooted, adds }
  * and the part stays unpinned.
  */
 export const inPlaceOf = (stored: Pin, changed: Pin): Pin =>
-  tellsNeeds(stored) ? withNeeds(changed, stored, needsOf(stored)) : changed
+  hasNeeds(stored) ? withNeeds(changed, stored, needsOf(stored)) : changed
 
 /** Changes each time the needs of a part are written. */
 export const versionOf = (part: Pin | undefined): string =>
@@ -56,7 +56,7 @@ export function isUpToDate(written: Pin, stored: Pin | undefined): boolean {
 
 export const isPart = ({ type }: Pick<Pin, 'type'>): boolean => type === PinType.shard || type === PinType.clusterDag
 
-export const tellsNeeds = (pin: Pin): boolean => tokensOf(pin) !== undefined
+export const hasNeeds = (pin: Pin): boolean => tokensOf(pin) !== undefined
 
 /** Undefined if the key is missing or a user has set it to something else. */
 function tokensOf({ type, metadata }: Pin): readonly string[] | undefined {

@@ -1,12 +1,12 @@
 import {
+  announceListenAddresses,
   ClusterError,
   errorText,
   type Logger,
-  logListenAddresses,
   type MultiaddrText,
   selfDialGater,
 } from '@cluster/interface'
-import { AddressBook, seenAt, usableFrom, withPeerId, withPortMapping } from '@cluster/peerstore'
+import { AddressBook, observedAddresses, usableFrom, withPeerId, withPortMapping } from '@cluster/peerstore'
 import { silentLogger } from '@cluster/runtime'
 import { type GossipSub, gossipsub } from '@libp2p/gossipsub'
 import { type Identify, identify, identifyPush } from '@libp2p/identify'
@@ -17,6 +17,7 @@ import { type Ping, ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
+import { watchAddressChanges } from './address-changes.ts'
 import { announceFilter } from './announced.ts'
 import type { BandwidthCounter } from './bandwidth.ts'
 import { defaultHostConfig, type HostConfig } from './config.ts'
@@ -24,7 +25,6 @@ import { lanAddresses, publicAddresses } from './dht-addresses.ts'
 import { gossipOptions } from './gossip.ts'
 import { watchInstances } from './instances.ts'
 import { libp2pLogger } from './libp2p-logger.ts'
-import { watchAddressChanges } from './moved.ts'
 import { fastNoise } from './noise-crypto.ts'
 import { privateNetwork } from './private-network.ts'
 import { renewGossip } from './renew-gossip.ts'
@@ -96,7 +96,7 @@ export async function createHost(deps: HostDeps, settings: Partial<HostConfig> =
     },
     logger: libp2pLogger(logger.child('libp2p')),
     services: {
-      logListenAddresses,
+      announceListenAddresses,
       identify: identify({ maxInboundStreams: 8, maxOutboundStreams: 8 }),
       identifyPush: identifyPush({ maxInboundStreams: 8, maxOutboundStreams: 8 }),
       ping: ping({ maxInboundStreams: 8, maxOutboundStreams: 8 }),
@@ -162,7 +162,7 @@ function learnFrom(
   const connectedAt = result.connection.remoteAddr.toString()
   const usable = usableFrom(all, connectedAt)
   if (usable.length === 0) return
-  const seen = seenAt(book.addressesOf(peer), usable, connectedAt)
+  const seen = observedAddresses(book.addressesOf(peer), usable, connectedAt)
   const guessed = result.connection.direction === 'inbound' ? withPortMapping(usable, [connectedAt]) : []
   book.replace(peer, [...seen, ...guessed, ...usable]).catch((err: unknown) => logger.error(errorText(err)))
   if (guessed.length === 0) return

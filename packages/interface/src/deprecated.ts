@@ -27,8 +27,8 @@ export {
   diagnoseJsonError as faultOfJson,
 } from './json-error.ts'
 export {
-  /** @deprecated Use `logListenAddresses`. */
-  logListenAddresses as tellListening,
+  /** @deprecated Use `announceListenAddresses`. */
+  announceListenAddresses as tellListening,
   /** @deprecated Use `selfDialGater`. */
   selfDialGater as neverItself,
 } from './listening.ts'

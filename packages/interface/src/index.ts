@@ -61,7 +61,7 @@ export type {
 } from './history.ts'
 export { diagnoseJsonError } from './json-error.ts'
 export { isObject } from './json-object.ts'
-export { isAmong, logListenAddresses, selfDialGater } from './listening.ts'
+export { announceListenAddresses, isAmong, selfDialGater } from './listening.ts'
 export { ObjectReader } from './object-reader.ts'
 export type { ClusterOverview, MetricHistory, PeerOverview, PeerWork } from './overview.ts'
 export {

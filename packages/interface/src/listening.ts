@@ -7,7 +7,7 @@ interface AddressManager<Address extends { type: string; verified: boolean }> {
  * A libp2p service that makes the host announce all of its listen addresses. Without it, libp2p 3 withholds public
  * addresses until AutoNAT confirms them, and AutoNAT contacts unknown hosts on the internet.
  */
-export function logListenAddresses<Address extends { type: string; verified: boolean }>({
+export function announceListenAddresses<Address extends { type: string; verified: boolean }>({
   addressManager,
 }: {
   addressManager: AddressManager<Address>

@@ -36,10 +36,10 @@ const other = rawBlock('b').cid
 async function openAtProbe() {
   const clock = new VirtualClock()
   const opened = await open(clock)
-  await opened.fake.goAway()
+  await opened.fake.stopListening()
   await expect(opened.kubo.id()).rejects.toThrow()
   await clock.advance(1_000)
-  await opened.fake.comeBack()
+  await opened.fake.resumeListening()
   opened.fake.fail('version', { type: 'hang' })
   return opened
 }
@@ -49,10 +49,10 @@ describe('an unreachable daemon', () => {
     const clock = new VirtualClock()
     const { fake, kubo, log } = await open(clock)
     await kubo.id()
-    await fake.goAway()
+    await fake.stopListening()
     await expect(kubo.id()).rejects.toMatchObject({ code: 'IPFS_UNREACHABLE', data: { address: fake.api } })
 
-    await fake.comeBack()
+    await fake.resumeListening()
     const calls = fake.counts.get('version') ?? 0
     // Calls fail fast right after the daemon was unreachable.
     const early = Array.from({ length: 50 }, () => outcomeOf(kubo.repoStat()))
@@ -76,7 +76,7 @@ describe('an unreachable daemon', () => {
     const waiting = Array.from({ length: 50 }, () => outcomeOf(kubo.repoStat()))
     await eventually(() => fake.inFlight.get('version') === 1)
     expect(waiting.every(({ done }) => !done)).toBe(true)
-    await fake.goAway()
+    await fake.stopListening()
     await eventually(() => waiting.every(({ done }) => done))
     expect(waiting.every(({ error }) => Object(error).code === 'IPFS_UNREACHABLE')).toBe(true)
   })
@@ -86,7 +86,7 @@ describe('an unreachable daemon', () => {
     fake.contents.set(cid, { type: 'missing' })
     const pin = outcomeOf(kubo.pin(pinOf(cid)))
     await eventually(() => fake.inFlight.get('pin/add') === 1)
-    await fake.goAway()
+    await fake.stopListening()
     await eventually(() => pin.done)
     expect(pin.error).toMatchObject({ code: 'IPFS_UNREACHABLE' })
   })

@@ -465,7 +465,7 @@ it('reports the disk space available to non-root users, if Kubo provides it', as
   expect(await kubo.freeBytes()).toBe(3_000n)
   fake.fail('diag/sys', { type: 'answer', status: 403, body: 'Kubo is told to keep it back' })
   expect(await kubo.freeBytes()).toBeUndefined()
-  await fake.goAway()
+  await fake.stopListening()
   await expect(kubo.freeBytes()).rejects.toMatchObject({ code: 'IPFS_UNREACHABLE' })
 })
 

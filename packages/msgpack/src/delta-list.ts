@@ -24,7 +24,7 @@ const FIELDS_MAX = 31
  * Each struct is an array: a bitmask of the fields present, then those fields. Later versions may append fields.
  * Decoded structs share their unchanged values.
  */
-export const alike = <F extends Readonly<Record<string, Field<unknown>>>>(
+export const deltaList = <F extends Readonly<Record<string, Field<unknown>>>>(
   fields: F,
   { maxLength }: CollectionOptions = {},
 ): Codec<readonly FieldsOf<F>[]> => {

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { alike, array, compactTime, field, int, record, text } from '../src/index.ts'
+import { array, compactTime, deltaList, field, int, record, text } from '../src/index.ts'
 import { toHex } from './golden.ts'
 
 const fields = {
@@ -10,11 +10,11 @@ const fields = {
   at: field('t', compactTime()),
   count: field('c', int()),
 }
-const codec = alike(fields)
+const codec = deltaList(fields)
 
 describe('delta-encoded struct lists', () => {
   test('encode only the fields that differ from the previous item', () => {
-    const numbers = alike({ a: field('a', int()), b: field('b', int()) })
+    const numbers = deltaList({ a: field('a', int()), b: field('b', int()) })
     const items = [
       { a: 1, b: 0 },
       { a: 1, b: 0 },
@@ -42,7 +42,7 @@ describe('delta-encoded struct lists', () => {
   })
 
   test('tolerate extra fields from a later version', () => {
-    const later = alike({ ...fields, more: field('x', text()), other: field('y', text()) })
+    const later = deltaList({ ...fields, more: field('x', text()), other: field('y', text()) })
     const item = { id: 'a', peers: ['b'], metadata: {}, at: undefined, count: 3 }
     const items = [
       { ...item, more: 'm', other: 'o' },
@@ -53,7 +53,7 @@ describe('delta-encoded struct lists', () => {
   })
 
   test('reject oversized, truncated and malformed input', () => {
-    const short = alike(fields, { maxLength: 1 })
+    const short = deltaList(fields, { maxLength: 1 })
     const item = { id: 'a', peers: [], metadata: {}, at: undefined, count: 0 }
     const two = codec.encode([item, item])
     expect(() => short.decode(two)).toThrow(expect.objectContaining({ code: 'too-large' }))
@@ -67,6 +67,6 @@ describe('delta-encoded struct lists', () => {
 
   test('support at most 31 fields', () => {
     const many = Object.fromEntries(Array.from({ length: 32 }, (_, i) => [`f${i}`, field(`f${i}`, int())]))
-    expect(() => alike(many)).toThrow(RangeError)
+    expect(() => deltaList(many)).toThrow(RangeError)
   })
 })

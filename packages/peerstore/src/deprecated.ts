@@ -5,6 +5,8 @@ export type {
   ConnectionsDeps as ConnectionsParts,
 } from './connections.ts'
 export {
+  /** @deprecated Use `observedAddresses`. */
+  observedAddresses as seenAt,
   /** @deprecated Use `withoutLoopback`. */
   withoutLoopback as fromOutside,
   /** @deprecated Use `withPortMapping`. */

@@ -33,4 +33,4 @@ export {
   parsePeerAddress,
   parsePeerstore,
 } from './file-format.ts'
-export { seenAt, usableFrom, withoutLoopback, withPeerId, withPortMapping } from './own-addresses.ts'
+export { observedAddresses, usableFrom, withoutLoopback, withPeerId, withPortMapping } from './own-addresses.ts'

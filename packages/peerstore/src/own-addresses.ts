@@ -48,7 +48,7 @@ export function withPortMapping(
  * IP itself. Peers behind a router or in a cloud need this: they do not know their public address, and the ones they
  * announce are unreachable from outside.
  */
-export const seenAt = (
+export const observedAddresses = (
   known: readonly MultiaddrText[],
   announced: readonly MultiaddrText[],
   connectedAt: MultiaddrText,

@@ -139,6 +139,6 @@ describe('no request makes the server fail or hang', () => {
   }
 })
 
-/** Without streaming every failed add is a 500 (docs/go/rest.md#answers-to-an-add). */
+/** Without streaming every failed add is a 500 (docs/go/rest.md#responses-to-an-add). */
 const lateAddError = (name: string, body: string): boolean =>
   name === 'add' && /multipart|no files|symlink|CAR|CID Version|MIME/.test(body)

@@ -46,7 +46,7 @@ const DIFFERENCES = new Map<string, Difference>([
   [
     'ps-add-notjson',
     {
-      row: 'Texts about what is no JSON',
+      row: 'Error messages for invalid JSON',
       response: refused('error decoding request body: Unexpected token \'o\', "nope" is not valid JSON'),
     },
   ],

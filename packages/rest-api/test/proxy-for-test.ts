@@ -41,16 +41,16 @@ export const startProxy = async (
     hasDaemon === undefined ? {} : { daemon: hasDaemon },
   )
   await proxy.start()
-  const goAway = () => {
+  const stopListening = () => {
     daemon.close()
     daemon.closeAllConnections()
   }
   onTestFinished(async () => {
-    goAway()
+    stopListening()
     await proxy.stop()
   })
   const port = portOf(proxy.addresses[0] ?? '')
   const post = (path: string, body?: string, headers: [string, string][] = []) =>
     rawRequest(port, { method: 'POST', path: `/api/v0/${path}`, body, headers })
-  return { api, clock, seen, port, post, goAway }
+  return { api, clock, seen, port, post, stopListening }
 }

@@ -72,7 +72,7 @@ describe('a forwarded request', () => {
   test('lets the client finish sending a body that the daemon rejects', async () => {
     // Written to the raw socket, because Node's server would close the connection while the body is in flight.
     const refusal = 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 2\r\n\r\nno'
-    const { port, goAway } = await startProxy((req) => void req.socket.write(refusal))
+    const { port, stopListening } = await startProxy((req) => void req.socket.write(refusal))
     const body = Buffer.alloc(32 * 1024 * 1024)
     const socket = connect(port, '127.0.0.1')
     onTestFinished(() => void socket.destroy())
@@ -80,7 +80,7 @@ describe('a forwarded request', () => {
     const sent = new Promise((resolve) => socket.write(body, resolve))
     const [reply] = await once(socket, 'data')
     expect(String(reply)).toMatch(/^HTTP\/1.1 400 /)
-    goAway()
+    stopListening()
     await sent
   })
 
@@ -124,9 +124,9 @@ describe('a forwarded request', () => {
   })
 
   test('gets 502 while the daemon is down', async () => {
-    const { goAway, post } = await startProxy(ok)
+    const { stopListening, post } = await startProxy(ok)
     expect((await post('id')).status).toBe(200)
-    goAway()
+    stopListening()
     expect(await post('id')).toMatchObject({ status: 502, body: '' })
   })
 
@@ -231,8 +231,8 @@ describe('an intercepted request', () => {
   })
 
   test('is served while the daemon is down', async () => {
-    const { post, api, goAway } = await startProxy(ok)
-    goAway()
+    const { post, api, stopListening } = await startProxy(ok)
+    stopListening()
     expect(await post(`pin/add/${CID}`)).toMatchObject({ status: 200, body: `{"Pins":["${CID}"]}` })
     expect([...api.pinset.keys()]).toEqual([CID])
   })

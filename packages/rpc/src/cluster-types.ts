@@ -16,11 +16,11 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 import {
-  alike,
   array,
   bool,
   bytes,
   type Codec,
+  deltaList,
   type Field,
   field,
   int,
@@ -85,7 +85,7 @@ export const pinOptionsFields: FieldsFor<PinOptions> = {
 
 /**
  * All 16 keys of a pin. `allocations` is always written, because a Go peer would otherwise reuse those of the
- * previously decoded pin (docs/go/raft.md#fields-that-a-command-leaves-out). For the same reason, a log entry must have
+ * previously decoded pin (docs/go/raft.md#omitted-fields). For the same reason, a log entry must have
  * all keys: `struct('ugorji', pinFields, { explicit: true })`.
  */
 export const pinFields: FieldsFor<Pin> = {
@@ -122,7 +122,7 @@ const pinInfoFields: FieldsFor<PinInfo> = {
 }
 export const pinInfoCodec: Codec<PinInfo> = struct('ugorji', pinInfoFields)
 /** A delta-encoded list, which is compact because the statuses of one peer share most of their values. */
-export const pinInfoListCodec: Codec<readonly PinInfo[]> = alike(pinInfoFields)
+export const pinInfoListCodec: Codec<readonly PinInfo[]> = deltaList(pinInfoFields)
 
 const ipfsIdFields: FieldsFor<IpfsId> = {
   id: optional('i', maybePeerId()),

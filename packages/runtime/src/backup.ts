@@ -12,12 +12,12 @@ import {
 const LINE_MAX = 16 * 1024 * 1024
 /** Maximum bytes buffered for the trailer, which is much shorter in practice. */
 const TRAILER_MAX = 64 * 1024
-/** Line endings and blank lines that `sealed` never writes. JSON has no raw CR or LF within a value. */
+/** Line endings and blank lines that `withTrailer` never writes. JSON has no raw CR or LF within a value. */
 const FOREIGN_LINE_ENDS = /\r[\r\n]*|\n[\r\n]+/g
 const BYTE_ORDER_MARK = /^\xef\xbb\xbf/
 
 /** Passes complete pin lines through, then appends the trailer with the metadata and checksum. */
-export async function* sealed(
+export async function* withTrailer(
   lines: AsyncIterable<string>,
   trailer: Omit<BackupTrailer, 'format' | 'pins' | 'sha256'>,
 ): AsyncGenerator<string> {
@@ -61,7 +61,7 @@ export async function* checked(
   throw new ClusterError('BACKUP_DAMAGED', { file, why: 'checksum mismatch' })
 }
 
-/** Hashes lines as `sealed` wrote them, in constant memory. Its strings are Latin-1, so a character is a byte. */
+/** Hashes lines as `withTrailer` wrote them, in constant memory. Its strings are Latin-1, so a character is a byte. */
 class LineSum {
   readonly #hash = createHash('sha256')
   #beforeLast = this.#hash.copy()
@@ -125,4 +125,8 @@ export async function checkBackup(backup: AsyncIterable<Uint8Array>, file: strin
     const { done, value } = await reading.next()
     if (done) return value
   }
+}
+export {
+  /** @deprecated Use `withTrailer`. */
+  withTrailer as sealed,
 }

@@ -1,6 +1,6 @@
 import { gzipSync } from 'node:zlib'
 import type { BackupTrailer } from '@cluster/interface'
-import { checkBackup, checked, sealed } from '@cluster/runtime/backup'
+import { checkBackup, checked, withTrailer } from '@cluster/runtime/backup'
 import fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 
@@ -11,7 +11,7 @@ async function* from<T>(items: readonly T[]): AsyncGenerator<T> {
 }
 
 const backupOf = async (lines: readonly string[]): Promise<Buffer> =>
-  Buffer.from((await Array.fromAsync(sealed(from(lines), TRAILER))).join(''))
+  Buffer.from((await Array.fromAsync(withTrailer(from(lines), TRAILER))).join(''))
 
 /** Splits the bytes into chunks at these offsets. */
 const cutAt = (bytes: Buffer, offsets: readonly number[]): Buffer[] => {

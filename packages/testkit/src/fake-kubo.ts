@@ -68,7 +68,7 @@ export class FakeKubo {
 
   static async start(options: FakeKuboOptions = {}): Promise<FakeKubo> {
     const fake = new FakeKubo(options)
-    await fake.comeBack()
+    await fake.resumeListening()
     FAKES.set(fake.repo.peerId, fake.repo)
     return fake
   }
@@ -100,7 +100,7 @@ export class FakeKubo {
   }
 
   /** Stops like a killed daemon: in-flight requests are cut off and the port is closed. */
-  async goAway(): Promise<void> {
+  async stopListening(): Promise<void> {
     const server = this.#server
     if (server === undefined) return
     this.#server = undefined
@@ -111,7 +111,7 @@ export class FakeKubo {
   }
 
   /** Listens again at the same address, with the same repository. */
-  async comeBack(): Promise<void> {
+  async resumeListening(): Promise<void> {
     const serve = (request: IncomingMessage, response: ServerResponse) => this.#serve(request, response)
     const { socketPath, tls } = this.#options
     const server = tls ? createTlsServer({ ...tls, keepAlive: true }, serve) : createServer({ keepAlive: true }, serve)
@@ -129,7 +129,7 @@ export class FakeKubo {
 
   async [Symbol.asyncDispose](): Promise<void> {
     FAKES.delete(this.id)
-    await this.goAway()
+    await this.stopListening()
   }
 
   #serve(request: IncomingMessage, response: ServerResponse): void {

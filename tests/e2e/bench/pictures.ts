@@ -78,7 +78,10 @@ async function photograph(browser: Browser, [own, , last]: readonly Peer[], site
       .getByLabel('Choose files')
       .setInputFiles([photo('entrance.jpg', 1_500_000), photo('shelves.jpg', 1_200_000)])
     await see('Added')(page)
-    await page.getByText(/^Pinned$/).nth(1).waitFor()
+    await page
+      .getByText(/^Pinned$/)
+      .nth(1)
+      .waitFor()
   })
   await take('peers', 'peers', see('All peers can reach each other.'))
   await take('peer', `peers/${last.id}`, see('Safe to wipe its disk'))

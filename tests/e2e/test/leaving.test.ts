@@ -94,7 +94,7 @@ it('a move without a source reports its pins, and finishes when the source is ba
   await start()
   const cids = await addFiles(FILES, leaving)
   staying.gate.close()
-  await leaving.kubo.goAway()
+  await leaving.kubo.stopListening()
 
   const drain = staying.peer.startCtl('peers', 'drain', leaving.peer.id)
   await within(15_000, cluster.peers, async () => {
@@ -103,7 +103,7 @@ it('a move without a source reports its pins, and finishes when the source is ba
   })
   expect(drain.isRunning).toBe(true)
 
-  await leaving.kubo.comeBack()
+  await leaving.kubo.resumeListening()
   staying.gate.open()
   expect(await drain.ended).toMatchObject({ code: 0 })
   expect(missingIn([staying], cids)).toEqual([])

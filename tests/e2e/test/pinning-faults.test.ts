@@ -66,7 +66,7 @@ describe('pinning under faults', () => {
     const { peer, kubo } = world.at(0)
     const writer = new SteadyWriter(() => world.cluster.peers, 'through a restart', 50)
     await within(10_000, world.cluster.peers, async () => expect(kubo.repo.pins.size).toBeGreaterThan(20))
-    await kubo.goAway()
+    await kubo.stopListening()
     // Simulate a crash without fsync, which loses the most recent pins.
     for (const lost of [...kubo.repo.pins.keys()].slice(-3)) kubo.repo.pins.delete(lost)
     const before = writer.acknowledged.size
@@ -76,7 +76,7 @@ describe('pinning under faults', () => {
     await within(5_000, world.cluster.peers, async () =>
       expect(await explanation(peer, waiting)).toContain('does not answer'),
     )
-    await kubo.comeBack()
+    await kubo.resumeListening()
     for (const cid of await writer.stop()) auditor.acknowledged.add(cid)
     await auditor.check()
     await auditor.converged(30_000)

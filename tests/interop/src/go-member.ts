@@ -1,5 +1,5 @@
 import type { Host } from '@cluster/e2e/lab/hosts.ts'
-import type { Speaker } from './rest.ts'
+import type { RestPeer } from './rest.ts'
 
 export interface GoOptions {
   readonly name: string
@@ -21,7 +21,7 @@ export interface GoOptions {
 export type InitialPeer = Pick<GoMember, 'id' | 'address'>
 
 /** A Go peer: either gopeer or the real Go service. */
-export interface GoMember extends Speaker {
+export interface GoMember extends RestPeer {
   readonly id: string
   /** Ends in /p2p/ID. */
   readonly address: string

@@ -5,7 +5,7 @@ import { FakeKubo } from '@cluster/testkit'
 import type { GoMember, GoOptions } from './go-member.ts'
 import { GoPeer } from './go-peer.ts'
 import { GO_SERVICE, GoService } from './go-service.ts'
-import { type PinFields, pinset, type Speaker } from './rest.ts'
+import { type PinFields, pinset, type RestPeer } from './rest.ts'
 
 /** Nothing listens at this address: these tests only care about pins in the raft log. */
 const NO_IPFS = { ipfs: { kubo: '/ip4/127.0.0.1/tcp/1' } } as const
@@ -60,7 +60,7 @@ export class MixedCluster implements AsyncDisposable {
   }
 
   /** Bootstraps a cluster of `count` Go peers. */
-  async foundGo(kind: GoKind, count: number, options: Pick<GoOptions, 'snapshots'> = {}): Promise<GoMember[]> {
+  async bootstrapGo(kind: GoKind, count: number, options: Pick<GoOptions, 'snapshots'> = {}): Promise<GoMember[]> {
     const peers: GoMember[] = []
     for (let i = 0; i < count; i++) peers.push(await this.addGo(kind, options))
     await Promise.all(peers.map((peer) => peer.found(peers)))
@@ -70,7 +70,7 @@ export class MixedCluster implements AsyncDisposable {
 
   /** Bootstraps a cluster of gopeers, which expose raft controls. */
   async bootstrapGoPeers(count: number): Promise<GoPeer[]> {
-    return (await this.foundGo('gopeer', count)).filter((peer) => peer instanceof GoPeer)
+    return (await this.bootstrapGo('gopeer', count)).filter((peer) => peer instanceof GoPeer)
   }
 
   /** Bootstraps a cluster of `count` TypeScript peers. */
@@ -142,7 +142,7 @@ export async function roleOf(peer: Peer): Promise<string> {
 }
 
 /** Checks that all peers have identical pins, field by field, and returns them. */
-export async function equalPinsets(peers: readonly Speaker[]): Promise<Map<string, PinFields>> {
+export async function equalPinsets(peers: readonly RestPeer[]): Promise<Map<string, PinFields>> {
   const sets = await Promise.all(peers.map(pinset))
   const [first = new Map<string, PinFields>()] = sets
   for (const [n, set] of sets.entries()) {

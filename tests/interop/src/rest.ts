@@ -1,5 +1,5 @@
 /** Anything that serves the REST routes used by these tests: a TypeScript peer, gopeer, or the Go service. */
-export interface Speaker {
+export interface RestPeer {
   readonly name: string
   readonly restUrl: string
 }
@@ -21,8 +21,8 @@ export interface PinFields {
 
 const TIMEOUT_MS = 30_000
 
-export async function call(speaker: Speaker, method: string, path: string, body?: unknown): Promise<string> {
-  const response = await fetch(`${speaker.restUrl}${path}`, {
+export async function call(server: RestPeer, method: string, path: string, body?: unknown): Promise<string> {
+  const response = await fetch(`${server.restUrl}${path}`, {
     method,
     signal: AbortSignal.timeout(TIMEOUT_MS),
     // A Go peer may close a keep-alive connection just as the next request is sent.
@@ -30,7 +30,7 @@ export async function call(speaker: Speaker, method: string, path: string, body?
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
   })
   const text = await response.text()
-  if (!response.ok) throw new Error(`${method} ${path} on ${speaker.name}: ${response.status} ${text.trim()}`)
+  if (!response.ok) throw new Error(`${method} ${path} on ${server.name}: ${response.status} ${text.trim()}`)
   return text
 }
 
@@ -42,20 +42,20 @@ export const linesOf = (text: string) =>
 
 /** Resolves when the pin is acknowledged. */
 export async function pin(
-  speaker: Speaker,
+  server: RestPeer,
   cid: string,
   options: Readonly<Record<string, string>> = {},
 ): Promise<void> {
-  await call(speaker, 'POST', `/pins/${cid}?${new URLSearchParams(options)}`)
+  await call(server, 'POST', `/pins/${cid}?${new URLSearchParams(options)}`)
 }
 
-export async function unpin(speaker: Speaker, cid: string): Promise<void> {
-  await call(speaker, 'DELETE', `/pins/${cid}`)
+export async function unpin(server: RestPeer, cid: string): Promise<void> {
+  await call(server, 'DELETE', `/pins/${cid}`)
 }
 
 /** Returns this peer's pinset. */
-export async function pinset(speaker: Speaker): Promise<Map<string, PinFields>> {
-  return new Map(linesOf(await call(speaker, 'GET', '/allocations')).map((json) => [json.cid, fieldsOf(json)]))
+export async function pinset(server: RestPeer): Promise<Map<string, PinFields>> {
+  return new Map(linesOf(await call(server, 'GET', '/allocations')).map((json) => [json.cid, fieldsOf(json)]))
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: untyped JSON; a wrong shape fails the comparison that follows.
@@ -81,8 +81,8 @@ export class Writer {
   #running = true
   readonly #done: Promise<void>
 
-  constructor(speakers: () => readonly Speaker[], cidOf: (text: string) => string, tag: string, pauseMs = 10) {
-    this.#done = this.#write(speakers, cidOf, tag, pauseMs)
+  constructor(servers: () => readonly RestPeer[], cidOf: (text: string) => string, tag: string, pauseMs = 10) {
+    this.#done = this.#write(servers, cidOf, tag, pauseMs)
   }
 
   async stop(): Promise<ReadonlySet<string>> {
@@ -92,13 +92,13 @@ export class Writer {
   }
 
   async #write(
-    speakers: () => readonly Speaker[],
+    servers: () => readonly RestPeer[],
     cidOf: (text: string) => string,
     tag: string,
     pauseMs: number,
   ): Promise<void> {
     for (let n = 0; this.#running; n++) {
-      const targets = speakers()
+      const targets = servers()
       const target = targets[n % targets.length]
       const cid = cidOf(`${tag} ${n}`)
       try {

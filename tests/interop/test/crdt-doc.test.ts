@@ -10,7 +10,7 @@ import { freePorts } from '@cluster/e2e/ports.ts'
 import { eventually } from '@cluster/testkit'
 import { expect, it } from 'vitest'
 import { GO_SERVICE, GoService } from '../src/go-service.ts'
-import { type PinFields, pin, pinset, type Speaker, unpin, Writer } from '../src/rest.ts'
+import { type PinFields, pin, pinset, type RestPeer, unpin, Writer } from '../src/rest.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const PINS = 10_000
@@ -21,7 +21,7 @@ const run = promisify(execFile)
 const comparable = (pins: ReadonlyMap<string, PinFields>) =>
   new Map([...pins].map(([cid, fields]) => [cid, { ...fields, allocations: [], timestamp: 0 }]))
 
-async function pinMany(go: Speaker): Promise<void> {
+async function pinMany(go: RestPeer): Promise<void> {
   let next = 0
   const worker = async () => {
     for (let n = next++; n < PINS; n = next++) {
@@ -83,7 +83,7 @@ it.skipIf(!GO_SERVICE)(
       started.push(child)
       return child
     }
-    const fresh: Speaker = { name: 'new', restUrl: `http://127.0.0.1:${ports.get('9194')}` }
+    const fresh: RestPeer = { name: 'new', restUrl: `http://127.0.0.1:${ports.get('9194')}` }
     try {
       await go.found([])
       await pinMany(go)

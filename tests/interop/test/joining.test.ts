@@ -3,20 +3,20 @@ import { describe, expect, it } from 'vitest'
 import { GoPeer } from '../src/go-peer.ts'
 import { needsGo } from '../src/go-program.ts'
 import { equalPinsets, GO_KINDS, goLeader, leaderOf, MixedCluster } from '../src/mixed.ts'
-import { call, linesOf, pin, type Speaker, unpin } from '../src/rest.ts'
+import { call, linesOf, pin, type RestPeer, unpin } from '../src/rest.ts'
 
 needsGo()
 
 /** Returns the peers that this peer lists, each as reported by that peer itself. */
-async function listedBy(speaker: Speaker): Promise<string[]> {
-  const peers = linesOf(await call(speaker, 'GET', '/peers'))
+async function listedBy(server: RestPeer): Promise<string[]> {
+  const peers = linesOf(await call(server, 'GET', '/peers'))
   return peers.map(({ id, error }) => (error ? `${id}: ${error}` : id)).sort()
 }
 
 describe.each(GO_KINDS)('%s', (kind) => {
   it('our peer joins one Go peer; pins and unpins replicate both ways', async () => {
     await using cluster = await MixedCluster.create()
-    const [go] = await cluster.foundGo(kind, 1)
+    const [go] = await cluster.bootstrapGo(kind, 1)
     if (!go) throw new Error('one peer')
     await pin(go, cidOf('before'))
     const ours = await cluster.joinOurs(go)
@@ -32,7 +32,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
 
   it('our peer joins three Go peers through a follower; every peer lists all members', async () => {
     await using cluster = await MixedCluster.create()
-    const group = await cluster.foundGo(kind, 3)
+    const group = await cluster.bootstrapGo(kind, 3)
     const leader = await goLeader(group)
     const follower = group.find((peer) => peer !== leader)
     if (!follower) throw new Error('three peers')

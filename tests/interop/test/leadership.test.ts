@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { GoPeer } from '../src/go-peer.ts'
 import { needsGo } from '../src/go-program.ts'
 import { equalPinsets, GO_KINDS, goLeader, leaderOf, MixedCluster, roleOf } from '../src/mixed.ts'
-import { pin, type Speaker, Writer } from '../src/rest.ts'
+import { pin, type RestPeer, Writer } from '../src/rest.ts'
 
 needsGo()
 
@@ -90,7 +90,7 @@ it('no write through our peer fails during a transfer between Go peers, or when 
 /** Checks that the remaining peers have identical pinsets that include every acknowledged pin. */
 async function expectNothingLost(
   cluster: MixedCluster,
-  left: readonly Speaker[],
+  left: readonly RestPeer[],
   acknowledged: ReadonlySet<string>,
 ): Promise<void> {
   await cluster.within(10_000, async () => {
@@ -126,7 +126,7 @@ describe.each(GO_KINDS)('the leader is killed under load, with %s', (kind) => {
 
   it('a Go leader: our peers elect another, and no acknowledged pin is lost', async () => {
     await using cluster = await MixedCluster.create()
-    const [go] = await cluster.foundGo(kind, 1)
+    const [go] = await cluster.bootstrapGo(kind, 1)
     if (!go) throw new Error('one peer')
     const ours = [await cluster.joinOurs(go), await cluster.joinOurs(go)]
     const writer = new Writer(() => (go.running ? [...ours, go] : ours), cidOf, 'load')

@@ -10,7 +10,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
   describe('removing peers', () => {
     it('Go removes our peer, which exits and can rejoin', async () => {
       await using cluster = await MixedCluster.create()
-      const group = await cluster.foundGo(kind, 2)
+      const group = await cluster.bootstrapGo(kind, 2)
       const [go] = group
       if (!go) throw new Error('two peers')
       const ours = await cluster.joinOurs(go)
@@ -25,7 +25,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
 
     it('our peer removes a Go peer, even the leader', async () => {
       await using cluster = await MixedCluster.create({ hasIpfs: true })
-      const [go] = await cluster.foundGo(kind, 1)
+      const [go] = await cluster.bootstrapGo(kind, 1)
       if (!go) throw new Error('one peer')
       const ours = [await cluster.joinOurs(go), await cluster.joinOurs(go)]
       const [first, second] = ours
@@ -43,7 +43,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
 
   it('three Go peers are replaced one by one under a steady writer, and no acknowledged pin is lost', async () => {
     await using cluster = await MixedCluster.create({ hasIpfs: true })
-    const group = await cluster.foundGo(kind, 3)
+    const group = await cluster.bootstrapGo(kind, 3)
     const alive = () => [...cluster.go, ...cluster.ours].filter((peer) => peer.running)
     let targets = alive()
     const writer = new Writer(() => targets, cidOf, 'replace')

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { needsGo } from '../src/go-program.ts'
 import { GO_SERVICE } from '../src/go-service.ts'
 import { MixedCluster } from '../src/mixed.ts'
-import { call, linesOf, pin, type Speaker } from '../src/rest.ts'
+import { call, linesOf, pin, type RestPeer } from '../src/rest.ts'
 
 needsGo()
 
@@ -13,17 +13,17 @@ const statesOf = (status: { peer_map: Record<string, { status: string; error: st
   Object.fromEntries(Object.entries(status.peer_map).map(([id, { status: state, error }]) => [id, error || state]))
 
 /** Adds a file, sending its blocks to every peer, and returns its CID. */
-async function add(speaker: Speaker, content: string): Promise<string> {
+async function add(server: RestPeer, content: string): Promise<string> {
   const form = new FormData()
   form.append('file', new Blob([content]), 'file.txt')
-  const response = await fetch(`${speaker.restUrl}/add?cid-version=1&raw-leaves=true`, { method: 'POST', body: form })
+  const response = await fetch(`${server.restUrl}/add?cid-version=1&raw-leaves=true`, { method: 'POST', body: form })
   const text = await response.text()
-  if (!response.ok) throw new Error(`add on ${speaker.name}: ${response.status} ${text}`)
+  if (!response.ok) throw new Error(`add on ${server.name}: ${response.status} ${text}`)
   return linesOf(text).at(-1).cid
 }
 
 /** Exercises every peer-to-peer RPC method, each through the REST route that triggers it. */
-async function expectAllMethods(cluster: MixedCluster, caller: Speaker, ids: readonly string[]): Promise<void> {
+async function expectAllMethods(cluster: MixedCluster, caller: RestPeer, ids: readonly string[]): Promise<void> {
   const everywhere = Object.fromEntries(ids.map((id) => [id, 'pinned']))
   const cid = cidOf(`asked by ${caller.name}`)
   await pin(caller, cid)
@@ -58,7 +58,7 @@ async function expectAllMethods(cluster: MixedCluster, caller: Speaker, ids: rea
 it.skipIf(!GO_SERVICE)('every peer-to-peer method works in both directions with the real Go service', async () => {
   await using ipfs = await FakeKubo.start({ everythingExists: true })
   await using cluster = await MixedCluster.create()
-  const group = await cluster.foundGo('ipfs-cluster-service', 2)
+  const group = await cluster.bootstrapGo('ipfs-cluster-service', 2)
   const [go] = group
   if (!go) throw new Error('two peers')
   const ours = await cluster.joinOurs(go, { 'ipfs_connector.ipfshttp.node_multiaddress': ipfs.api })

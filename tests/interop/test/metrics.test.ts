@@ -11,7 +11,7 @@ const NAMES = ['ping', 'pinqueue', 'tag:group'] as const
 describe.each(GO_KINDS)('%s', (kind) => {
   it('metrics propagate both ways and drive allocation', async () => {
     await using cluster = await MixedCluster.create()
-    const group = await cluster.foundGo(kind, 2)
+    const group = await cluster.bootstrapGo(kind, 2)
     const [go] = group
     if (!go) throw new Error('two peers')
     const ours = await cluster.joinOurs(go)

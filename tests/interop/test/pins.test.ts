@@ -4,7 +4,7 @@ import type { GoMember } from '../src/go-member.ts'
 import { needsGo } from '../src/go-program.ts'
 import { GoService } from '../src/go-service.ts'
 import { equalPinsets, GO_KINDS, MixedCluster } from '../src/mixed.ts'
-import { call, pin, pinset, type Speaker, unpin } from '../src/rest.ts'
+import { call, pin, pinset, type RestPeer, unpin } from '../src/rest.ts'
 
 needsGo()
 
@@ -28,7 +28,7 @@ const cases = (id: string) => ({
  */
 async function expectAllFields(
   cluster: MixedCluster,
-  { from, go, all, exact }: { from: Speaker; go: GoMember; all: readonly Speaker[]; exact: readonly Speaker[] },
+  { from, go, all, exact }: { from: RestPeer; go: GoMember; all: readonly RestPeer[]; exact: readonly RestPeer[] },
 ): Promise<void> {
   const { direct, ...recursive } = cases(go.id)
   // The real Go service's REST API makes every pin recursive.
@@ -72,7 +72,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
 
   it('as the leader, replicates all pin fields to our peer', async () => {
     await using cluster = await MixedCluster.create()
-    const [go] = await cluster.foundGo(kind, 1)
+    const [go] = await cluster.bootstrapGo(kind, 1)
     if (!go) throw new Error('one peer')
     const ours = await cluster.joinOurs(go)
     const all = [go, ours]
@@ -83,7 +83,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
 
   it('exchanges pin statuses with our peer in both directions', async () => {
     await using cluster = await MixedCluster.create()
-    const [go] = await cluster.foundGo(kind, 1)
+    const [go] = await cluster.bootstrapGo(kind, 1)
     if (!go) throw new Error('one peer')
     const ours = await cluster.joinOurs(go)
     const cid = cidOf('known')
@@ -101,7 +101,7 @@ describe.each(GO_KINDS)('%s', (kind) => {
 
   it("as the leader, gives our peer stale reads with an age but no consistent reads, and explanations with Go's status", async () => {
     await using cluster = await MixedCluster.create()
-    const [go] = await cluster.foundGo(kind, 1)
+    const [go] = await cluster.bootstrapGo(kind, 1)
     if (!go) throw new Error('one peer')
     const ours = await cluster.joinOurs(go)
     const cid = cidOf('read')

@@ -39,7 +39,7 @@ it.skipIf(!GO_SERVICE)('the commands in replacing-go.md replace Go raft peers in
   if (!remove || !start || !list) throw new Error('expected three commands')
 
   await using cluster = await MixedCluster.create()
-  const group = (await cluster.foundGo('ipfs-cluster-service', 3)).filter((peer) => peer instanceof GoService)
+  const group = (await cluster.bootstrapGo('ipfs-cluster-service', 3)).filter((peer) => peer instanceof GoService)
   const peers = group.map(replacementFor)
   const [first] = group
   if (!first) throw new Error('expected three peers')

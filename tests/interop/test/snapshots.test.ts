@@ -22,7 +22,7 @@ const texts = Array.from({ length: COUNT }, (_, n) => `pin ${n}`)
 describe.each(GO_KINDS)('%s', (kind) => {
   it('Go sends a snapshot to our peer once its log has been compacted', async () => {
     await using cluster = await MixedCluster.create()
-    const [go] = await cluster.foundGo(kind, 1, { snapshots: { threshold: 20, trailing: 5 } })
+    const [go] = await cluster.bootstrapGo(kind, 1, { snapshots: { threshold: 20, trailing: 5 } })
     if (!go) throw new Error('one peer')
     for (const text of texts) await pin(go, cidOf(text), { ...OPTIONS, name: text })
     await unpin(go, cidOf('pin 0'))

@@ -6,7 +6,7 @@ import type { GoPeer } from '../src/go-peer.ts'
 import { needsGo } from '../src/go-program.ts'
 import { MEASURABLE, type Memory, MemoryMeter } from '../src/live-memory.ts'
 import { equalPinsets, goLeader, MixedCluster, roleOf } from '../src/mixed.ts'
-import { pin, type Speaker, unpin } from '../src/rest.ts'
+import { pin, type RestPeer, unpin } from '../src/rest.ts'
 
 needsGo()
 
@@ -38,13 +38,13 @@ const SETTINGS = {
 class Load {
   #next = 0
 
-  async run(speakers: readonly Speaker[], signal: AbortSignal): Promise<void> {
+  async run(servers: readonly RestPeer[], signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const n = this.#next++
-      const speaker = speakers[n % speakers.length]
-      if (!speaker) break
-      await pin(speaker, cidOf(`soak ${n}`), { name: `${n}`, 'meta-round': `${n}` })
-      if (n >= PINS) await unpin(speaker, cidOf(`soak ${n - PINS}`))
+      const server = servers[n % servers.length]
+      if (!server) break
+      await pin(server, cidOf(`soak ${n}`), { name: `${n}`, 'meta-round': `${n}` })
+      if (n >= PINS) await unpin(server, cidOf(`soak ${n - PINS}`))
       await pause(5)
     }
   }
@@ -76,7 +76,7 @@ async function memoryOf(meters: readonly MemoryMeter[]): Promise<Memory[]> {
 }
 
 /** Runs the load for this long and returns the open stream count for each second. */
-async function loaded(seconds: number, all: readonly Speaker[], go: readonly GoPeer[], load: Load): Promise<number[]> {
+async function loaded(seconds: number, all: readonly RestPeer[], go: readonly GoPeer[], load: Load): Promise<number[]> {
   const stop = new AbortController()
   const loading = load.run(all, stop.signal)
   const streams = await streamsDuring(seconds, go, loading)

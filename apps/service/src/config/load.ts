@@ -2,7 +2,7 @@ import { readFile, readlink, realpath } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { monitorInit } from '@cluster/core'
 import { ClusterError, errorText, type Logger } from '@cluster/interface'
-import { typedMultiaddr } from '@cluster/interface/settings'
+import { normalizeMultiaddr } from '@cluster/interface/settings'
 import * as z from 'zod'
 import { metricsInit } from '../metrics/section.ts'
 import { tracingInit } from '../tracing/section.ts'
@@ -233,7 +233,7 @@ function addPeersetAddresses(config: ServiceConfig, json: JsonObject): void {
   const peerset = valueAt(json, ['consensus', 'raft', 'init_peerset'])
   for (const entry of Array.isArray(peerset) ? peerset : []) {
     if (typeof entry !== 'string' || !entry.trimStart().startsWith('/')) continue
-    const address = typedMultiaddr(entry)
+    const address = normalizeMultiaddr(entry)
     if (!config.cluster.peer_addresses.includes(address)) config.cluster.peer_addresses.push(address)
   }
 }

@@ -1,7 +1,7 @@
 import { UsageError } from '@cluster/cli'
 import { typedPeerId } from '@cluster/core'
 import { errorText, type PeerId } from '@cluster/interface'
-import { typedMultiaddr } from '@cluster/interface/settings'
+import { normalizeMultiaddr } from '@cluster/interface/settings'
 
 export interface InitialPeer {
   id: PeerId
@@ -20,7 +20,7 @@ export function parsePeers(text: string, flag: string, ids: readonly PeerId[] = 
 
 function parsePeer(item: string, flag: string, id: PeerId | undefined): InitialPeer {
   try {
-    const given = typedMultiaddr(item)
+    const given = normalizeMultiaddr(item)
     const address = id === undefined || given.includes('/p2p/') ? given : `${given}/p2p/${id}`
     return { address, id: typedPeerId(address) }
   } catch (err) {

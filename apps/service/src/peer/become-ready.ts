@@ -1,6 +1,6 @@
 import type { ComposedPeer } from '@cluster/core'
 import { ClusterError, errorText } from '@cluster/interface'
-import type { Admission } from './entrance.ts'
+import type { Admission } from './admission.ts'
 import { expectMembership } from './join.ts'
 import { missedRemoval, ownViewOf } from './missed-removal.ts'
 import type { OpenedPeer } from './open-peer.ts'

@@ -1,7 +1,7 @@
 import { type ComposedPeer, initialVoters, type PeerSettings, type RaftFolder } from '@cluster/core'
 import { isClusterError, type MultiaddrText, type PeerId } from '@cluster/interface'
 import type { Configuration } from '@cluster/raft'
-import { Admission } from './entrance.ts'
+import { Admission } from './admission.ts'
 import { contactTarget, othersAmong, type Target, wasRemoved } from './join.ts'
 import type { LogStatuses } from './log-statuses.ts'
 import { differenceFrom, type RemovalDeps } from './missed-removal.ts'

@@ -107,7 +107,7 @@ class Running implements RunningPeer {
   }
 
   /**
-   * Startup steps 2 to 4 (docs/architecture.md#the-way-of-a-start). Throws if the peer cannot start at all. The
+   * Startup steps 2 to 4 (docs/architecture.md#startup). Throws if the peer cannot start at all. The
    * remaining steps run in the background.
    */
   async open(onStop: OnStop): Promise<void> {

@@ -1,7 +1,7 @@
 import { lastApplied, RaftFolder } from '@cluster/core'
 import type { Logger } from '@cluster/interface'
 import { systemClock } from '@cluster/runtime'
-import { sealed } from '@cluster/runtime/backup'
+import { withTrailer } from '@cluster/runtime/backup'
 import { writeStream } from '@cluster/runtime/files'
 import pjson from '../../package.json' with { type: 'json' }
 import type { LoadedPeer } from '../daemon/load-peer.ts'
@@ -26,7 +26,7 @@ async function backUpBeforeUpgrade(peer: LoadedPeer, folder: RaftFolder, logger:
   const file = `${folder.path}.before-${DATA_FORMAT}.backup`
   const time = new Date(systemClock.now()).toISOString()
   const facts = { cluster: (await folder.clusterId()) ?? null, index: await lastApplied(folder.statePath), time }
-  await writeStream(sealed(exportedLines(peer, logger), facts), file)
+  await writeStream(withTrailer(exportedLines(peer, logger), facts), file)
   logger.child('raft').info('upgrading data written by an earlier version', { backup: file })
   return file
 }

@@ -9,8 +9,8 @@ import {
 import { cidFromBytes } from '@cluster/interface/forms'
 import type { CID } from 'multiformats/cid'
 import type { ClusterDeps } from '../cluster/deps.ts'
-import { tellPin } from '../cluster/log-lines.ts'
-import { pinCid, refuseFollower } from '../cluster/pin.ts'
+import { logPinned } from '../cluster/log-lines.ts'
+import { assertWritable, pinCid } from '../cluster/pin.ts'
 import { BlockSpread, type SendBlocks } from './block-spread.ts'
 import { importCar } from './car.ts'
 import { Channel } from './channel.ts'
@@ -144,7 +144,7 @@ async function storeWhole({ deps, addOptions, signal, by, importAll, emit }: Job
 }
 
 async function storeShards({ deps, addOptions, signal, by, importAll, emit }: Job): Promise<void> {
-  refuseFollower(deps)
+  assertWritable(deps)
   const sharder = new Sharder({ deps, addOptions, send: sender(deps), emit, signal })
   try {
     const put: Put = async (cid, data) => {
@@ -160,7 +160,7 @@ async function storeShards({ deps, addOptions, signal, by, importAll, emit }: Jo
     else {
       const pin = await sharder.finish(root.cid)
       if (root.size !== undefined) deps.capacity.sizes.known.record(pin, root.size)
-      tellPin(deps, pin, by === undefined ? {} : { by })
+      logPinned(deps, pin, by === undefined ? {} : { by })
     }
   } catch (err) {
     await sharder.undo(err)

@@ -8,7 +8,7 @@ import {
   type Timer,
 } from '@cluster/interface'
 import { yieldToEventLoop } from '@cluster/runtime'
-import type { Troubles } from '../cluster/troubles.ts'
+import type { FailureLog } from '../cluster/failure-log.ts'
 import { Channel } from './channel.ts'
 
 /** Buffer size per destination. A full buffer applies backpressure to the upload. */
@@ -43,7 +43,7 @@ export interface SpreadDeps {
   send: SendBlocks
   signal: AbortSignal
   clock: Clock
-  troubles: Troubles
+  failureLog: FailureLog
   consensus: Pick<Consensus, 'peers'>
 }
 
@@ -62,7 +62,7 @@ export class BlockSpread {
   #count = 0
   #yieldedAt: number
 
-  constructor(peers: readonly PeerId[], { send, signal, clock, troubles, consensus }: SpreadDeps) {
+  constructor(peers: readonly PeerId[], { send, signal, clock, failureLog, consensus }: SpreadDeps) {
     this.#consensus = consensus
     this.#clock = clock
     this.#yieldedAt = clock.monotonic()
@@ -74,12 +74,12 @@ export class BlockSpread {
       const destination: Destination = { peer, channel, control, ...start }
       destination.sent = send(peer, channel, AbortSignal.any([signal, control.signal])).then(
         () => {
-          troubles.over(peer, TAKE_BLOCKS)
+          failureLog.recovered(peer, TAKE_BLOCKS)
           channel.close()
         },
         (err: unknown) => {
           destination.failure = err ?? new Error('failed')
-          if (!signal.aborted) troubles.met(peer, TAKE_BLOCKS, err)
+          if (!signal.aborted) failureLog.failed(peer, TAKE_BLOCKS, err)
           channel.close()
         },
       )

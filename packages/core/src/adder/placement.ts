@@ -2,7 +2,7 @@ import { type AbortOptions, type AddOptions, type PeerId, type Pin, type PinOpti
 import { allocatePin } from '../cluster/allocation.ts'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import { livePeers } from '../cluster/liveness.ts'
-import { refuseFollower, withFactors } from '../cluster/pin.ts'
+import { assertWritable, withFactors } from '../cluster/pin.ts'
 
 /** The peers that get the blocks of an add, and the pin of its root. */
 export interface Placement {
@@ -19,7 +19,7 @@ export async function placementOf(
   addOptions: AddOptions,
   options: AbortOptions,
 ): Promise<Placement> {
-  refuseFollower(deps)
+  assertWritable(deps)
   const { self, inFlight } = deps
   const pin = withFactors(deps, pinOf('', pinOptionsOf(addOptions)))
   const everywhere = pin.replicationFactorMin < 0

@@ -1,8 +1,8 @@
 import type { AbortOptions, CidText, Logger, PeerId, Startable, StateChange } from '@cluster/interface'
 import { pause } from '@cluster/runtime'
 import { CidSet } from '../cid-set.ts'
-import { askAll } from '../cluster/fan-out.ts'
-import { isIpfsAway } from '../ipfs-away.ts'
+import { callAll } from '../cluster/fan-out.ts'
+import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import { hasEntries } from '../tracker/ledger.ts'
 import { type AdoptDeps, type AdoptOptions, adopt } from './adopt.ts'
@@ -28,7 +28,7 @@ export interface AdoptionDeps extends AdoptDeps, HistoryDeps {
 }
 
 /**
- * A new ledger does not know the pins that the cluster created in IPFS earlier (docs/content.md#a-peer-that-returns).
+ * A new ledger does not know the pins that the cluster created in IPFS earlier (docs/content.md#when-a-peer-rejoins).
  * This task records them in the ledger, and leaves their removal to the tracker. Start it before the tracker, which
  * fills the ledger.
  */
@@ -85,7 +85,7 @@ export class Adoption implements Startable {
         isFailing = false
         if (stage !== 'done' && !signal.aborted) await this.#due.promise
       } catch (err) {
-        if (!signal.aborted && !isFailing && !isIpfsAway(err))
+        if (!signal.aborted && !isFailing && !isIpfsUnreachable(err))
           logger.warn('cannot scan IPFS for earlier cluster pins yet; retrying', { err })
         isFailing = true
       }
@@ -147,7 +147,7 @@ export class Adoption implements Startable {
   async #sharesIpfs(signal: AbortSignal): Promise<boolean> {
     const { ipfs, others, remote, clock } = this.#deps
     const { id } = await ipfs.id({ signal })
-    for await (const answer of askAll(others(), (peer, options) => remote.id(peer, options), { clock, signal }))
+    for await (const answer of callAll(others(), (peer, options) => remote.id(peer, options), { clock, signal }))
       if ('value' in answer && id !== undefined && answer.value.ipfs.id === id) return true
     signal.throwIfAborted()
     return false
@@ -159,7 +159,7 @@ export class Adoption implements Startable {
     this.#deps.logger.warn(
       `IPFS holds cluster pins that are not in the pinset: ${this.#orphans.size}. They are kept, since they may have ` +
         `been lost rather than unpinned: ${why}. To pin them again: \`ipfs-cluster-ctl pin import ${list}\`. ` +
-        'To remove them: docs/content.md#a-peer-that-returns',
+        'To remove them: docs/content.md#when-a-peer-rejoins',
     )
   }
 }

@@ -1,5 +1,5 @@
 import { type Clock, isClusterError, type PeerId } from '@cluster/interface'
-import { askAll } from '../cluster/fan-out.ts'
+import { callAll } from '../cluster/fan-out.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { PinState } from '../state/pin-state.ts'
 import type { FormerState } from './store.ts'
@@ -38,7 +38,7 @@ export async function doubtAbout(
   const compare = (peer: PeerId, options: { signal: AbortSignal }) => remote.comparePinset(peer, point, options)
   let failure: unknown
   let hasReply = false
-  for await (const reply of askAll(deps.others(), compare, { clock, signal })) {
+  for await (const reply of callAll(deps.others(), compare, { clock, signal })) {
     if ('value' in reply && reply.value.index === point.index)
       return reply.value.digest === point.digest ? undefined : OTHER_HISTORY
     // Go peers do not implement this RPC.

@@ -72,7 +72,7 @@ export class Balance {
   }
 
   #keepsGroups(allocations: readonly PeerId[], from: PeerId, to: PeerId): boolean {
-    const after = withOther(allocations, from, to)
+    const after = withPeerReplaced(allocations, from, to)
     return this.#facts.groups.every((groups) => {
       const count = (peers: readonly PeerId[]) => new Set(peers.map((peer) => groups.get(peer))).size
       return count(after) >= count(allocations)
@@ -80,5 +80,5 @@ export class Balance {
   }
 }
 
-export const withOther = (peers: readonly PeerId[], from: PeerId, to: PeerId): readonly PeerId[] =>
+export const withPeerReplaced = (peers: readonly PeerId[], from: PeerId, to: PeerId): readonly PeerId[] =>
   peers.map((peer) => (peer === from ? to : peer))

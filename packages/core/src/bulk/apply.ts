@@ -13,7 +13,7 @@ import {
 } from '@cluster/interface'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import { logBulkChange } from '../cluster/log-lines.ts'
-import { catchUp, planPin, refuseFollower, storedPin } from '../cluster/pin.ts'
+import { assertWritable, catchUp, planPin, storedPin } from '../cluster/pin.ts'
 import { unpinRoot } from '../cluster/unpin.ts'
 import { formatOperation, newOperation } from '../history/operation.ts'
 import { peersWithoutHistory } from '../history/sync.ts'
@@ -42,7 +42,7 @@ export async function* applyBulkChange(
   { isDryRun = false, purges = false, maxRemovals, ...options }: BulkOptions & ChangeOptions = {},
 ): AsyncGenerator<readonly RestoredPin[]> {
   const { history } = deps
-  refuseFollower(deps)
+  assertWritable(deps)
   await catchUp(deps, options)
   const shards = new ShardCheck(deps, request.mayLackShards ? undefined : deps.stateAge().appliedIndex)
   await using plan = await Plan.create(history.stores)

@@ -14,7 +14,7 @@ const KINDS = ['drain', 'maintenance', 'leave', 'evict', 'rebalance'] as const
 export type AdminStateKind = (typeof KINDS)[number]
 
 /** The `until` value of a record that never expires. */
-export const FOR_GOOD = Number.MAX_SAFE_INTEGER
+export const NEVER_EXPIRES = Number.MAX_SAFE_INTEGER
 /** Used instead of a peer ID in records that apply to the whole cluster. */
 export const WHOLE_CLUSTER = 'cluster'
 /** Retention for records about former members, so they override stale copies on peers that missed the removal. */
@@ -130,7 +130,7 @@ export class AdminStates {
   }
 
   /** Sets a record and resolves when it is on disk. Throws DISK_FAILED. */
-  async say(
+  async set(
     what: AdminStateKind,
     peer: PeerId,
     until: number,

@@ -140,7 +140,7 @@ export async function freshMetrics(
   { signal }: AbortOptions,
   excluded: Excluded = new Map(),
 ): Promise<Excluded> {
-  const { allocator, monitor, consensus, remote, self, askedInVain, clock, logger, adminStates, capacity } = deps
+  const { allocator, monitor, consensus, remote, self, metricsTimedOutAt, clock, logger, adminStates, capacity } = deps
   const drained = adminStates.peers('drain')
   const lacking = () =>
     consensus.peers().filter((peer) => {
@@ -149,7 +149,9 @@ export async function freshMetrics(
       return !allocator.metricNames.every((name) => has(monitor.latest(name)))
     })
   const since = clock.monotonic() - METRICS_BACKOFF_MS
-  const missing = new Set(lacking().filter((peer) => (askedInVain.get(peer) ?? Number.NEGATIVE_INFINITY) <= since))
+  const missing = new Set(
+    lacking().filter((peer) => (metricsTimedOutAt.get(peer) ?? Number.NEGATIVE_INFINITY) <= since),
+  )
   const unreachable = new Map<PeerId, string>()
   if (missing.size === 0) return unreachable
   logger.info('asking peers for metrics', { peers: [...missing] })
@@ -159,7 +161,7 @@ export async function freshMetrics(
       if ([...missing].every((peer) => !still.has(peer))) end()
     }
     const timer = clock.schedule(FRESH_METRICS_WAIT_MS, () => {
-      for (const peer of lacking()) if (missing.has(peer)) askedInVain.set(peer, clock.monotonic())
+      for (const peer of lacking()) if (missing.has(peer)) metricsTimedOutAt.set(peer, clock.monotonic())
       end()
     })
     const unsubscribe = monitor.onMetric(check)

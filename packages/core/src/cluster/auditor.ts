@@ -65,6 +65,6 @@ export class Auditor {
         cid,
         why: found.why,
       })
-    await tracker.mend(cid)
+    await tracker.repair(cid)
   }
 }

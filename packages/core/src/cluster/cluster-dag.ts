@@ -2,8 +2,8 @@ import { type AbortOptions, type CidText, type Pin, PinType } from '@cluster/int
 import { within } from '@cluster/runtime'
 import { decode } from '@ipld/dag-cbor'
 import { CID } from 'multiformats/cid'
-import { isIpfsAway } from '../ipfs-away.ts'
-import { needsOf, tellsNeeds, withNeeds } from '../part-needs.ts'
+import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
+import { hasNeeds, needsOf, withNeeds } from '../part-needs.ts'
 import type { ClusterDeps } from './deps.ts'
 import { changePart } from './part-changes.ts'
 
@@ -34,7 +34,7 @@ export async function partsOf(
  * Whether this is the top node of a cluster DAG whose other nodes may be unpinned. Go peers and earlier releases pin
  * only the top node.
  */
-export const mayBeTopOnly = (pin: Pin): boolean => pin.type === PinType.clusterDag && !tellsNeeds(pin)
+export const mayBeTopOnly = (pin: Pin): boolean => pin.type === PinType.clusterDag && !hasNeeds(pin)
 
 /**
  * Pins the remaining nodes of these cluster DAGs, so that garbage collection cannot remove them and orphan the shards.
@@ -66,7 +66,7 @@ async function nodesBelow(
     )
   } catch (err) {
     options.signal?.throwIfAborted()
-    if (isIpfsAway(err)) throw err
+    if (isIpfsUnreachable(err)) throw err
     logger.error('cannot read a Cluster DAG, so its shards are unknown: add its content again', { root, err })
     return undefined
   }
@@ -80,7 +80,7 @@ async function pinNode(deps: ClusterDeps, node: CidText, top: CidText, options: 
     async (stored) => {
       const pin = await deps.state.get(top)
       const needs = needsOf(stored)
-      if (pin === undefined || (stored !== undefined && tellsNeeds(stored) && needs.isRooted)) return undefined
+      if (pin === undefined || (stored !== undefined && hasNeeds(stored) && needs.isRooted)) return undefined
       return { type: 'pin', pin: withNeeds(stored ?? { ...pin, cid: node }, stored, { ...needs, isRooted: true }) }
     },
     options,

@@ -64,8 +64,8 @@ import { logAdminState, logPeerRequest } from './log-lines.ts'
 import { Overview } from './overview.ts'
 import { checkPeer } from './peer-check.ts'
 import { addPeer, allPeers, ownInfo } from './peers.ts'
-import { pinCid, pinPath, planPin, refuseFollower } from './pin.ts'
-import { refuseDiverged } from './quarantine.ts'
+import { assertWritable, pinCid, pinPath, planPin } from './pin.ts'
+import { assertNotDiverged } from './quarantine.ts'
 import { rebalance } from './rebalance.ts'
 import { evictLostPeers } from './recover.ts'
 import { leaveOrStay, removalOf, removePeer } from './removal.ts'
@@ -148,13 +148,13 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   async peerAdd(peer: PeerId, options?: ChangeOptions): Promise<PeerInfo> {
-    refuseFollower(this.#deps)
+    assertWritable(this.#deps)
     logPeerRequest(this.#deps, 'add', peer, options ?? {})
     return addPeer(this.#deps, peer, options)
   }
 
   async peerRemove(peer: PeerId, options?: ChangeOptions): Promise<void> {
-    refuseFollower(this.#deps)
+    assertWritable(this.#deps)
     return this.removeFor(peer, options ?? {})
   }
 
@@ -173,13 +173,13 @@ export class Cluster implements ClusterApi, Startable {
     peer: PeerId,
     options?: { isForced?: boolean } & ChangeOptions,
   ): AsyncIterable<readonly PeerRemoval[]> {
-    refuseFollower(this.#deps)
+    assertWritable(this.#deps)
     logPeerRequest(this.#deps, 'remove', peer, options ?? {})
     yield* removalOf(this.#deps, this.#tasks.reconciler, peer, options)
   }
 
   async *peerDrain(peer: PeerId, options?: DrainOptions & ChangeOptions): AsyncIterable<readonly PeerDrain[]> {
-    refuseFollower(this.#deps)
+    assertWritable(this.#deps)
     if (!options?.isDryRun) logPeerRequest(this.#deps, 'drain', peer, options ?? {})
     yield* drainPeer(this.#deps, peer, options)
   }
@@ -193,13 +193,13 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   async #set(what: 'drain' | 'maintenance', peer: PeerId, until: number, options: ChangeOptions = {}): Promise<void> {
-    refuseFollower(this.#deps)
+    assertWritable(this.#deps)
     assertMember(this.#deps, peer)
     logAdminState(this.#deps, what, { peer, until }, options)
     // A removal depends on the drain, so undraining also cancels the removal.
     if (what === 'drain' && this.#deps.adminStates.has('leave', peer))
-      await this.#deps.adminStates.say('leave', peer, 0)
-    await this.#deps.adminStates.say(what, peer, until)
+      await this.#deps.adminStates.set('leave', peer, 0)
+    await this.#deps.adminStates.set(what, peer, until)
   }
 
   adminStates(): readonly PeerAdminState[] {
@@ -214,13 +214,13 @@ export class Cluster implements ClusterApi, Startable {
   async *rebalance(
     options?: { isDryRun?: boolean; perSecond?: number } & ChangeOptions,
   ): AsyncIterable<readonly Rebalance[]> {
-    refuseFollower(this.#deps)
+    assertWritable(this.#deps)
     yield* rebalance(this.#deps, options)
   }
 
   async rebalanceStop(): Promise<void> {
-    refuseFollower(this.#deps)
-    await this.#deps.adminStates.say('rebalance', WHOLE_CLUSTER, 0, { isCancelled: true })
+    assertWritable(this.#deps)
+    await this.#deps.adminStates.set('rebalance', WHOLE_CLUSTER, 0, { isCancelled: true })
   }
 
   pin(pin: Pin, options?: ChangeOptions): Promise<Pin> {
@@ -260,7 +260,7 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   changes(options?: { since?: number } & AbortOptions): AsyncIterable<readonly StateChange[]> {
-    refuseDiverged(this.#deps.peerStatus().diverged)
+    assertNotDiverged(this.#deps.peerStatus().diverged)
     return this.#deps.changes.read(options)
   }
 
@@ -324,7 +324,7 @@ export class Cluster implements ClusterApi, Startable {
   }
 
   async repoGc(options?: LocalOption): Promise<readonly RepoGc[]> {
-    if (!options?.local) refuseFollower(this.#deps)
+    if (!options?.local) assertWritable(this.#deps)
     return collectGarbage(this.#deps, options)
   }
 

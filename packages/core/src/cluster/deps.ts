@@ -32,9 +32,9 @@ import type { Holding } from '../tracker/holders.ts'
 import type { ReleasedPins } from '../tracker/released-pins.ts'
 import type { AdminStates } from './admin-states.ts'
 import type { ClusterSettings } from './config.ts'
+import type { FailureLog } from './failure-log.ts'
 import type { OwnIdentity } from './identity.ts'
 import type { PinsetComparison } from './pinset-comparison.ts'
-import type { Troubles } from './troubles.ts'
 
 /** What the use cases need from the libp2p host. */
 export interface HostInfo {
@@ -52,10 +52,10 @@ export interface HostInfo {
 export interface ControlledTracker extends PinTracker {
   work(): Promise<PeerWork>
   explain(cid: string): Promise<TrackerExplanation>
-  mend(cid: string): Promise<void>
+  repair(cid: string): Promise<void>
   holding(cid: string, options: AbortOptions): Promise<Holding>
   pause(options: { untilIdle: boolean } & AbortOptions): Promise<() => void>
-  pinWhatIsHere(options: AbortOptions): Promise<void>
+  pinLocalContent(options: AbortOptions): Promise<void>
   released: ReleasedPins
 }
 
@@ -79,7 +79,7 @@ export interface ClusterDeps {
   inFlight: InFlight
   capacity: Capacity
   /** When each peer last failed to publish its metrics on request, in monotonic milliseconds. */
-  askedInVain: Map<PeerId, number>
+  metricsTimedOutAt: Map<PeerId, number>
   informers: readonly Informer[]
   remote: RemotePeers
   addresses: PeerAddresses
@@ -94,7 +94,7 @@ export interface ClusterDeps {
   steadyClock: Pick<Clock, 'now'>
   random: Random
   logger: Logger
-  troubles: Troubles
+  failureLog: FailureLog
   adminStates: AdminStates
   replicas: ReplicaObserver
 }

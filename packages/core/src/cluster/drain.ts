@@ -7,7 +7,7 @@ import {
   verifiedSurvey,
 } from '../reconciler/departure.ts'
 import type { Survey } from '../replicas/survey.ts'
-import { FOR_GOOD } from './admin-states.ts'
+import { NEVER_EXPIRES } from './admin-states.ts'
 import type { ClusterDeps } from './deps.ts'
 import { catchUp } from './pin.ts'
 import { polls } from './watch.ts'
@@ -37,7 +37,7 @@ export async function* drainPeer(
     return
   }
   if (!isForced && !adminStates.has('drain', peer)) assertNotNeeded(peer, first)
-  await adminStates.say('drain', peer, FOR_GOOD)
+  await adminStates.set('drain', peer, NEVER_EXPIRES)
 
   const progress = new DepartureProgress(first)
   for await (const _ of polls(deps, options)) {

@@ -18,7 +18,7 @@ import {
 import { within } from '@cluster/runtime'
 import type { LocalExplanation } from '../rpc/pin-explanation.ts'
 import type { ClusterDeps } from './deps.ts'
-import { askAll } from './fan-out.ts'
+import { callAll } from './fan-out.ts'
 import { statusOnAll } from './status.ts'
 
 /** IPFS timeout. After it, the explanation is sent without the IPFS state, before the calling peer times out. */
@@ -115,7 +115,7 @@ async function explanationsOf(
     peer === self ? explainHere(deps, cid, to) : remote.explain(peer, cid, to)
   const explanations = new Map<PeerId, LocalExplanation>()
   // Go peers do not support this call. For a peer without a reply, only the status is known.
-  for await (const reply of askAll(peers, call, { clock, ...options }))
+  for await (const reply of callAll(peers, call, { clock, ...options }))
     if ('value' in reply) explanations.set(reply.peer, reply.value)
   return explanations
 }

@@ -4,7 +4,7 @@ import { isClusterError, type Logger, type PeerId } from '@cluster/interface'
 const FAILURES_MAX = 1_000
 
 /** Deduplicates log lines about another peer's failures: logs once when a failure starts and once when it clears. */
-export class Troubles {
+export class FailureLog {
   readonly #logger: Logger
   readonly #ongoing = new Set<string>()
 
@@ -16,7 +16,7 @@ export class Troubles {
    * `what` is the action that failed, as a verb phrase. Unreachable peers are only logged at debug level, because the
    * connection manager already reports them.
    */
-  met(peer: PeerId, what: string, err: unknown): void {
+  failed(peer: PeerId, what: string, err: unknown): void {
     const key = `${what} ${peer}`
     const text = `a peer cannot ${what}`
     if (isClusterError(err, 'PEER_UNREACHABLE') || this.#ongoing.has(key)) {
@@ -28,7 +28,7 @@ export class Troubles {
     this.#logger.warn(text, { peer, err })
   }
 
-  over(peer: PeerId, what: string): void {
+  recovered(peer: PeerId, what: string): void {
     if (this.#ongoing.delete(`${what} ${peer}`)) this.#logger.info(`a peer can again ${what}`, { peer })
   }
 }

@@ -7,7 +7,7 @@ export const PEER_TIMEOUT_MS = 15_000
 export type Reply<T> = { peer: PeerId; value: T } | { peer: PeerId; error: unknown }
 
 /** Calls all peers concurrently and yields the replies as they arrive. Peers that deny access are omitted. */
-export async function* askAll<T>(
+export async function* callAll<T>(
   peers: readonly PeerId[],
   call: (peer: PeerId, options: { signal: AbortSignal }) => Promise<T>,
   { clock, signal, limitMs = PEER_TIMEOUT_MS }: { clock: Clock; limitMs?: number } & AbortOptions,

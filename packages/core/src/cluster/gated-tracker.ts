@@ -22,12 +22,12 @@ export const gatedTracker = (tracker: ControlledTracker, gate: ReadGate): Contro
     await gate.pass(options)
     yield* tracker.recoverAll(options)
   },
-  mend: (cid) => tracker.mend(cid),
+  repair: (cid) => tracker.repair(cid),
   holding: (cid, options) => tracker.holding(cid, options),
   released: tracker.released,
   pinQueueSize: () => tracker.pinQueueSize(),
   work: () => tracker.work(),
   explain: (cid) => tracker.explain(cid),
   pause: (options) => tracker.pause(options),
-  pinWhatIsHere: (options) => tracker.pinWhatIsHere(options),
+  pinLocalContent: (options) => tracker.pinLocalContent(options),
 })

@@ -14,7 +14,7 @@ import { mayBeTopOnly, pinAllNodes } from './cluster-dag.ts'
 import type { ClusterDeps } from './deps.ts'
 import { decodePing } from './identity.ts'
 import { catchUp } from './pin.ts'
-import { refuseDiverged } from './quarantine.ts'
+import { assertNotDiverged } from './quarantine.ts'
 import type { LocalOption } from './status.ts'
 
 /** Maximum number of CIDs listed in a result. A reply with a million would stall both peers for seconds. */
@@ -49,7 +49,7 @@ export async function collectGarbage(deps: ClusterDeps, options: LocalOption = {
  */
 export async function collectLocalGarbage(deps: ClusterDeps, options: CollectOptions = {}): Promise<RepoGc> {
   const { self, identity, tracker, ipfs } = deps
-  refuseDiverged(deps.divergence())
+  assertNotDiverged(deps.divergence())
   const resume = await tracker.pause({ untilIdle: ipfs.pinsHoldUpGc, ...options })
   const keys: GcKey[] = []
   let more = 0
@@ -99,7 +99,7 @@ async function* collected(deps: ClusterDeps, { isFull = false, ...options }: Col
   try {
     await catchUpOrThrow(deps, options)
     await pinClusterDags(deps, options)
-    await tracker.pinWhatIsHere(options)
+    await tracker.pinLocalContent(options)
     await assertNotOnlySource(deps, isFull, options)
     yield* ipfs.repoGc(options)
   } finally {

@@ -1,7 +1,7 @@
 import type { AbortOptions, ConnectGraph, PeerId, PeerInfo } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import type { ClusterDeps } from './deps.ts'
-import { askAll, PEER_TIMEOUT_MS } from './fan-out.ts'
+import { callAll, PEER_TIMEOUT_MS } from './fan-out.ts'
 import { allPeers } from './peers.ts'
 
 /** Each queried peer in turn calls all other peers, and may wait a full timeout for one that hangs. */
@@ -21,7 +21,7 @@ export async function connectGraph(deps: ClusterDeps, options: AbortOptions = {}
   const clusterLinks = new Map<PeerId, readonly PeerId[]>(members.map((peer) => [peer, []]))
   const clusterToIpfs = new Map<PeerId, PeerId>()
   const call = (peer: PeerId, to: AbortOptions) => linksOf(deps, peer, to)
-  for await (const reply of askAll(members, call, { clock, limitMs: TIMEOUT_MS, ...options })) {
+  for await (const reply of callAll(members, call, { clock, limitMs: TIMEOUT_MS, ...options })) {
     if (!('value' in reply)) continue
     const { peer, value } = reply
     const own = value.peers.find(({ id }) => id === peer)

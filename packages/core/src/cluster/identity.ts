@@ -10,7 +10,7 @@ import {
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import type { SpaceReport } from '../capacity/space-report.ts'
-import { isIpfsAway } from '../ipfs-away.ts'
+import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
 import type { Identity } from '../tracker/listing.ts'
 
 /** Timeout for the IPFS ID request. It is shorter than the timeout of a peer that calls this one. */
@@ -79,7 +79,7 @@ export class OwnIdentity {
       this.#ipfsAddresses = reachable.length > 0 ? reachable : addresses
       this.#failed = false
     } catch (err) {
-      if (this.#failed || signal?.aborted || isIpfsAway(err)) return
+      if (this.#failed || signal?.aborted || isIpfsUnreachable(err)) return
       this.#failed = true
       this.#logger.warn('cannot get the id of IPFS', { err })
     }

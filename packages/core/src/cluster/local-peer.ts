@@ -9,7 +9,7 @@ import { explainHere } from './explain.ts'
 import { collectLocalGarbage, hasAllBlocks } from './gc.ts'
 import { logPeerRequest } from './log-lines.ts'
 import { addPeer } from './peers.ts'
-import { refuseDiverged } from './quarantine.ts'
+import { assertNotDiverged } from './quarantine.ts'
 import { encodeHoldings } from './sources.ts'
 import { verifyHere } from './verify.ts'
 
@@ -34,7 +34,7 @@ export const localPeerOf = (cluster: Cluster, deps: ClusterDeps, asLeader: Leade
       cluster.removeFor(removed, { ...options, by: { user: undefined, address: from } }),
     async *replicaReport(request, options) {
       // Failing here makes other peers count a diverged peer as unreachable, for both replicas and quorum.
-      refuseDiverged(deps.divergence())
+      assertNotDiverged(deps.divergence())
       yield* deps.replicas.reporter.report(request, options)
     },
     version: async () => ({ version: cluster.version() }),

@@ -10,7 +10,7 @@ type Deps = Pick<ClusterDeps, 'logger'>
  * Logs a pinset change and its requester on the peer that received the request. Other peers only log their own
  * resulting actions.
  */
-export function tellPin({ logger }: Deps, pin: Pin, options: ChangeOptions): void {
+export function logPinned({ logger }: Deps, pin: Pin, options: ChangeOptions): void {
   const { cid, pinUpdate } = pin
   if (pinUpdate === undefined || pinUpdate === cid)
     logger.info('pinset: pin', { ...named(pin), ...requesterOf(options) })

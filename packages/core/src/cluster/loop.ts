@@ -1,5 +1,5 @@
 import type { Clock, Logger, Startable, Timer } from '@cluster/interface'
-import { isIpfsAway } from '../ipfs-away.ts'
+import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
 
 export interface LoopOptions {
   name: string
@@ -55,7 +55,7 @@ export class Loop implements Startable {
       this.#isFailing = false
     } catch (err) {
       // Log only the first of consecutive failures.
-      const isFirstFailure = !signal.aborted && !this.#isFailing && !isIpfsAway(err)
+      const isFirstFailure = !signal.aborted && !this.#isFailing && !isIpfsUnreachable(err)
       if (isFirstFailure) logger.error('a periodic task failed and will be retried', { name, err })
       this.#isFailing ||= isFirstFailure
     }

@@ -12,7 +12,7 @@ import { measureSpace, type Space } from '../capacity/space.ts'
 import { peerStateOf } from '../reconciler/planner.ts'
 import { Cached } from './cached.ts'
 import type { ClusterDeps } from './deps.ts'
-import { askAll } from './fan-out.ts'
+import { callAll } from './fan-out.ts'
 import { decodePing } from './identity.ts'
 
 /** Per-peer timeout. An overview must be fast even if a peer hangs. */
@@ -76,7 +76,7 @@ export class Overview {
     const call = (peer: PeerId, to: AbortOptions) => (peer === self ? this.here(status, to) : callOther(peer, to))
     const found = new Map<PeerId, PeerOverview>()
     const members = [...consensus.peers()].sort()
-    for await (const reply of askAll(members, call, { clock, limitMs: OVERVIEW_TIMEOUT_MS, ...options }))
+    for await (const reply of callAll(members, call, { clock, limitMs: OVERVIEW_TIMEOUT_MS, ...options }))
       found.set(reply.peer, 'value' in reply ? reply.value : this.#unreachable(reply.peer, errorText(reply.error)))
     const peers = members.map((peer) => ({
       ...(found.get(peer) ?? this.#unreachable(peer, 'it did not respond to this peer')),

@@ -1,7 +1,7 @@
 import { type AbortOptions, errorText, isClusterError, type PeerId, type PeerInfo } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import type { ClusterDeps } from './deps.ts'
-import { askAll, PEER_TIMEOUT_MS } from './fan-out.ts'
+import { callAll, PEER_TIMEOUT_MS } from './fan-out.ts'
 import { divergedError } from './quarantine.ts'
 
 export const RPC_PROTOCOL = '/ipfscluster/1.0/rpc'
@@ -30,7 +30,7 @@ export async function ownInfo(deps: ClusterDeps, options: AbortOptions = {}): Pr
 export async function* allPeers(deps: ClusterDeps, options: AbortOptions = {}): AsyncIterable<PeerInfo> {
   const { self, consensus, remote, clock } = deps
   const call = (peer: PeerId, to: AbortOptions) => (peer === self ? ownInfo(deps, to) : remote.id(peer, to))
-  for await (const reply of askAll(consensus.peers(), call, { clock, ...options })) {
+  for await (const reply of callAll(consensus.peers(), call, { clock, ...options })) {
     yield 'value' in reply ? reply.value : unreachablePeer(reply.peer, reply.error, hintFor(deps, reply))
   }
 }

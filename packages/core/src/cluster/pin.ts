@@ -19,15 +19,15 @@ import { asOperation } from '../history/operation.ts'
 import { allocatePin } from './allocation.ts'
 import { replicationFault } from './config.ts'
 import type { ClusterDeps } from './deps.ts'
-import { tellPin } from './log-lines.ts'
-import { refuseDiverged } from './quarantine.ts'
+import { logPinned } from './log-lines.ts'
+import { assertNotDiverged } from './quarantine.ts'
 import { isPast, now } from './time.ts'
 
 export const refuse = (why: string): ClusterError<'PIN_INVALID'> => new ClusterError('PIN_INVALID', { why })
 
 /** Guards every mutating request: throws in follower mode, or if this peer has diverged. */
-export const refuseFollower = ({ settings, divergence }: ClusterDeps): void => {
-  refuseDiverged(divergence())
+export const assertWritable = ({ settings, divergence }: ClusterDeps): void => {
+  assertNotDiverged(divergence())
   if (settings.followerMode) throw new ClusterError('FOLLOWER_MODE', {})
 }
 
@@ -38,7 +38,7 @@ export async function pinCid(deps: ClusterDeps, request: Pin, options: ChangeOpt
   inFlight.add(gained, size)
   await consensus.logPin(pin, asPinOperation(deps, options))
   if (size !== undefined) capacity.sizes.known.record(pin, size)
-  tellPin(deps, pin, options)
+  logPinned(deps, pin, options)
   return pin
 }
 
@@ -56,7 +56,7 @@ export async function planPin(
   request: Pin,
   options: AbortOptions = {},
 ): Promise<{ pin: Pin; gained: readonly PeerId[]; size?: number | undefined }> {
-  refuseFollower(deps)
+  assertWritable(deps)
   if (request.cid === '') throw refuse('bad pin object')
   const from = request.pinUpdate === request.cid ? undefined : request.pinUpdate
   // An update copies options from the old pin, so this peer needs its latest version.

@@ -13,7 +13,7 @@ import type { PinsetPoint } from '../rpc/methods.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { PinState } from '../state/pin-state.ts'
 import { alertOf } from './alerts.ts'
-import { askAll } from './fan-out.ts'
+import { callAll } from './fan-out.ts'
 import { Loop } from './loop.ts'
 
 export interface PinsetComparisonDeps {
@@ -181,7 +181,7 @@ export class PinsetComparison implements Startable {
     reportIfSettled()
     // A peer that does not reply is retried in the next round. Go peers do not support this call.
     const callOrSkip = (peer: PeerId, options: { signal: AbortSignal }) => call(peer, options).catch(() => undefined)
-    for await (const answer of askAll(others, callOrSkip, { clock, signal })) {
+    for await (const answer of callAll(others, callOrSkip, { clock, signal })) {
       if (!pending.delete(answer.peer)) continue
       if ('value' in answer && answer.value !== undefined) {
         differing.set(answer.peer, answer.value)
@@ -201,7 +201,7 @@ export class PinsetComparison implements Startable {
     if (index === 0) return
     const groups = new Map<string, readonly PeerId[]>()
     const call = (peer: PeerId, options: { signal: AbortSignal }) => remote.comparePinset(peer, ours, options)
-    for await (const answer of askAll([...differing.keys()], call, { clock, signal })) {
+    for await (const answer of callAll([...differing.keys()], call, { clock, signal })) {
       if (!('value' in answer) || agrees(ours, answer.value) !== false) continue
       // After a crash some peers know only the entry's term, so group peers by both digest and term.
       const { digest, entry } = answer.value

@@ -33,7 +33,7 @@ export interface QuarantineDeps {
 }
 
 /** Throws PINSET_DIVERGED if there is a divergence. */
-export function refuseDiverged(divergence: PinsetDivergence | undefined): void {
+export function assertNotDiverged(divergence: PinsetDivergence | undefined): void {
   if (divergence !== undefined) throw divergedError(divergence)
 }
 

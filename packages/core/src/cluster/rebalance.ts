@@ -12,7 +12,7 @@ import { factorsOf } from '../reconciler/plan.ts'
 import { REBALANCE_PER_SECOND, REPLAN_MS } from '../reconciler/rebalancer.ts'
 import { isExpectedBack, pinsPerPeer, planRebalance } from '../reconciler/rebalancing.ts'
 import { confirmedOf } from '../replicas/observed.ts'
-import { FOR_GOOD, WHOLE_CLUSTER } from './admin-states.ts'
+import { NEVER_EXPIRES, WHOLE_CLUSTER } from './admin-states.ts'
 import type { ClusterDeps } from './deps.ts'
 import { catchUp } from './pin.ts'
 import { now } from './time.ts'
@@ -39,7 +39,7 @@ export async function* rebalance(
   const { count, peers } = await plan(deps, options)
   if (isDryRun || count > 0) yield [{ moved: 0, left: count, peers }]
   if (isDryRun) return
-  if (count > 0) await adminStates.say('rebalance', WHOLE_CLUSTER, FOR_GOOD, { perSecond })
+  if (count > 0) await adminStates.set('rebalance', WHOLE_CLUSTER, NEVER_EXPIRES, { perSecond })
 
   const receivers = peers.filter(({ pins, planned }) => planned > pins)
   const sources = peers.flatMap(({ peer, pins, planned }) => (planned < pins ? [peer] : []))

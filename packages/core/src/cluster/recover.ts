@@ -1,6 +1,6 @@
 import type { AbortOptions, PeerId } from '@cluster/interface'
 import { Planner } from '../reconciler/planner.ts'
-import { FOR_GOOD } from './admin-states.ts'
+import { NEVER_EXPIRES } from './admin-states.ts'
 import type { ClusterDeps } from './deps.ts'
 import { catchUp } from './pin.ts'
 import { polls } from './watch.ts'
@@ -32,7 +32,7 @@ export async function evictLostPeers(deps: ClusterDeps, options: AbortOptions): 
     if (lost.size === 0) return
     // Throws if there is no leader. No move can be written then, and this loop would wait without an error.
     await catchUp(deps, options)
-    for (const peer of lost) if (!adminStates.has('evict', peer)) await adminStates.say('evict', peer, FOR_GOOD)
+    for (const peer of lost) if (!adminStates.has('evict', peer)) await adminStates.set('evict', peer, NEVER_EXPIRES)
     if (deps.clock.monotonic() >= until) return
   }
 }

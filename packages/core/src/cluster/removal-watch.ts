@@ -1,7 +1,7 @@
 import type { Clock, Logger, PeerId, Startable } from '@cluster/interface'
 import type { Membership } from '../consensus/membership.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
-import { askAll } from './fan-out.ts'
+import { callAll } from './fan-out.ts'
 import { Loop } from './loop.ts'
 
 export interface RemovalWatchDeps {
@@ -41,7 +41,7 @@ export class RemovalWatch implements Startable {
     const { self, membership, remote, clock } = this.#deps
     const others = membership.successors()
     let without = 0
-    for await (const reply of askAll(others, (peer, call) => remote.id(peer, call), { clock, signal })) {
+    for await (const reply of callAll(others, (peer, call) => remote.id(peer, call), { clock, signal })) {
       if (!('value' in reply)) continue
       const { clusterPeers } = reply.value
       if (clusterPeers.length > 0 && !clusterPeers.includes(self)) without++

@@ -3,7 +3,7 @@ import { assessDeparture, type Departure, type DepartureOptions } from '../recon
 import { expel } from '../reconciler/leave.ts'
 import { removalRefusal } from '../reconciler/obstacles.ts'
 import type { Reconciler } from '../reconciler/reconciler.ts'
-import { FOR_GOOD } from './admin-states.ts'
+import { NEVER_EXPIRES } from './admin-states.ts'
 import type { ClusterDeps } from './deps.ts'
 import { assertNotNeeded, DepartureProgress } from './drain.ts'
 import { catchUp } from './pin.ts'
@@ -76,7 +76,7 @@ export async function* removalOf(
 }
 
 async function withdraw({ adminStates }: ClusterDeps, peer: PeerId, states: readonly (typeof LEAVE_STATES)[number][]) {
-  for (const what of states.toReversed()) if (adminStates.has(what, peer)) await adminStates.say(what, peer, 0)
+  for (const what of states.toReversed()) if (adminStates.has(what, peer)) await adminStates.set(what, peer, 0)
 }
 
 async function* depart(
@@ -96,7 +96,7 @@ async function* depart(
   let warning = isAbrupt ? { lastReplicas: first.departure.lastReplicas } : {}
   if (isAbrupt) yield [{ ...progress.of(first.departure), moved: 0, isRemoved: false, ...warning }]
 
-  for (const what of LEAVE_STATES) await adminStates.say(what, peer, FOR_GOOD, { isLenient })
+  for (const what of LEAVE_STATES) await adminStates.set(what, peer, NEVER_EXPIRES, { isLenient })
   if (!first.isReachable) {
     // This survey exchanges admin records, so of two concurrent removals at least one sees that the other peer is
     // leaving.

@@ -11,7 +11,7 @@ import {
 import { asOperation } from '../history/operation.ts'
 import type { ClusterDeps } from './deps.ts'
 import { logUnpinned } from './log-lines.ts'
-import { catchUp, pinCid, refuse, refuseFollower, storedPin, strongerOptionsOf, withFactors } from './pin.ts'
+import { assertWritable, catchUp, pinCid, refuse, storedPin, strongerOptionsOf, withFactors } from './pin.ts'
 import { statusOfCid } from './status.ts'
 import { unpinRoot } from './unpin.ts'
 
@@ -26,7 +26,7 @@ export async function replacePin(
   options: ChangeOptions = {},
 ): Promise<Pin> {
   const { state, consensus } = deps
-  refuseFollower(deps)
+  assertWritable(deps)
   // The new pin must have at least as many replicas as the old one, so read the old pin's latest version.
   await catchUp(deps, options)
   const old = await storedPin(deps, from, options)

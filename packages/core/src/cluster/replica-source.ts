@@ -4,7 +4,7 @@ import type { RemotePeers } from '../rpc/remote-peers.ts'
 
 const BLOCK_TIMEOUT_MS = 10_000
 
-export interface CopiesDeps {
+export interface ReplicaSourceDeps {
   self: PeerId
   members: () => readonly PeerId[]
   remote: Pick<RemotePeers, 'blockGet'>
@@ -12,8 +12,8 @@ export interface CopiesDeps {
 }
 
 /** Fetches the blocks of a pin from other peers, trying the allocated peers first. */
-export const copiesFrom =
-  ({ self, members, remote, clock }: CopiesDeps) =>
+export const replicaSourceOf =
+  ({ self, members, remote, clock }: ReplicaSourceDeps) =>
   (pin: Pin): ReplicaSource => {
     const others = members().filter((peer) => peer !== self)
     const candidates = new Set([...others.filter((peer) => isAllocatedTo(pin, peer)), ...others])

@@ -7,17 +7,17 @@ const REPORT_SIZE = 'report its IPFS repository size for the total'
 
 /** Sums the repository stats of all members, omitting unreachable ones. */
 export async function totalRepoStat(deps: ClusterDeps, options: AbortOptions = {}): Promise<RepoStat> {
-  const { self, consensus, remote, ipfs, clock, troubles } = deps
+  const { self, consensus, remote, ipfs, clock, failureLog } = deps
   const statOf = async (peer: PeerId): Promise<RepoStat> => {
     try {
       const stat = await within(clock, PEER_TIMEOUT_MS, options, (to) =>
         peer === self ? ipfs.repoStat(to) : remote.repoStat(peer, to),
       )
-      troubles.over(peer, REPORT_SIZE)
+      failureLog.recovered(peer, REPORT_SIZE)
       return stat
     } catch (err) {
       options.signal?.throwIfAborted()
-      troubles.met(peer, REPORT_SIZE, err)
+      failureLog.failed(peer, REPORT_SIZE, err)
       return { repoSize: 0n, storageMax: 0n }
     }
   }

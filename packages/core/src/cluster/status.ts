@@ -15,7 +15,7 @@ import {
 } from '@cluster/interface'
 import { partsOf } from './cluster-dag.ts'
 import type { ClusterDeps } from './deps.ts'
-import { askAll } from './fan-out.ts'
+import { callAll } from './fan-out.ts'
 import { decodePing } from './identity.ts'
 import { mergeStatuses, type StatusStream } from './status-merge.ts'
 import { now } from './time.ts'
@@ -90,7 +90,7 @@ async function gather(deps: ClusterDeps, cid: CidText, { select, call, ...option
   const infos = members
     .filter((peer) => !peers.includes(peer))
     .map((peer) => statusFor(deps, peer, cid, pin, { status: statusElsewhere(pin) }))
-  for await (const reply of askAll(peers, call, { clock, ...options })) {
+  for await (const reply of callAll(peers, call, { clock, ...options })) {
     if ('value' in reply) infos.push(reply.value)
     else infos.push(unreachable(deps, reply.peer, cid, pin, reply.error))
   }
@@ -132,7 +132,7 @@ async function* gatherAll(
   options: LocalOption & { filter: StatusFilter; idleMs: number },
   call: StatusStream,
 ): AsyncIterable<readonly GlobalPinInfo[]> {
-  const { self, consensus, settings, state, clock, troubles } = deps
+  const { self, consensus, settings, state, clock, failureLog } = deps
   const { filter } = options
   if (options.local || settings.followerMode) {
     for await (const infos of call(self, options)) yield infos.map((info) => globalOf([info]))
@@ -150,7 +150,7 @@ async function* gatherAll(
       }
       return unreachable(deps, peer, cid, pin, err)
     },
-    onFailure: (peer, err) => troubles.met(peer, 'report its statuses', err),
+    onFailure: (peer, err) => failureLog.failed(peer, 'report its statuses', err),
   })
 }
 

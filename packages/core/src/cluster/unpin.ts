@@ -10,20 +10,20 @@ import {
 } from '@cluster/interface'
 import { within } from '@cluster/runtime'
 import { asOperation } from '../history/operation.ts'
-import { isIpfsAway } from '../ipfs-away.ts'
+import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
 import { isPart, type Needs, needsOf, versionOf, withNeeds } from '../part-needs.ts'
 import { DAG_READ_TIMEOUT_MS, mayBeTopOnly, partsOf, pinAllNodes } from './cluster-dag.ts'
 import type { ClusterDeps } from './deps.ts'
 import { logUnpinned } from './log-lines.ts'
 import { changePart, hasKilledAdd, liveAddsOf, type PartChange } from './part-changes.ts'
-import { catchUp, refuseFollower, storedPin } from './pin.ts'
+import { assertWritable, catchUp, storedPin } from './pin.ts'
 
 /** Timeout for reading a cluster DAG, after which it is considered lost. */
 const DAG_TIMEOUT_MS = 60_000
 
 /** Unpins a CID and returns its former pin. For a meta pin, the shards and the cluster DAG are unpinned too. */
 export async function unpinCid(deps: ClusterDeps, cid: CidText, options: ChangeOptions = {}): Promise<Pin> {
-  refuseFollower(deps)
+  assertWritable(deps)
   const pin = await storedPin(deps, cid, options)
   await unpinRoot(deps, pin, asOperation(deps, 'unpin', options))
   logUnpinned(deps, pin, options)
@@ -160,7 +160,7 @@ async function partsOfRoots(deps: ClusterDeps, options: AbortOptions, except?: P
       const read = within(deps.clock, DAG_READ_TIMEOUT_MS, options, (to) => partsOf(deps, pin, to))
       const cids = await read.catch((err: unknown) => {
         options.signal?.throwIfAborted()
-        if (isIpfsAway(err)) throw err
+        if (isIpfsUnreachable(err)) throw err
         throw new ClusterError('SHARDS_UNKNOWN', { root: pin.cid, why: errorText(err) }, { cause: err })
       })
       for (const cid of cids) found.add(cid)

@@ -13,10 +13,10 @@ import {
   TrackerStatus,
   type VerifyOptions,
 } from '@cluster/interface'
-import { isIpfsAway } from '../ipfs-away.ts'
+import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
 import { partsOf } from './cluster-dag.ts'
 import type { ClusterDeps } from './deps.ts'
-import { askAll } from './fan-out.ts'
+import { callAll } from './fan-out.ts'
 import { decodePing } from './identity.ts'
 
 /** Number of random pins whose blocks are sampled, unless a full check is requested. */
@@ -52,7 +52,7 @@ export async function* verifyAll(
     }
   }
   const options = { clock, limitMs: TIMEOUT_MS, ...(signal && { signal }) }
-  for await (const reply of askAll(local ? [self] : consensus.peers(), call, options)) {
+  for await (const reply of callAll(local ? [self] : consensus.peers(), call, options)) {
     signal?.throwIfAborted()
     yield ['value' in reply ? reply.value : failedCheck(reply.peer, reply.error)]
   }
@@ -148,7 +148,7 @@ async function findingOf(
   const found = hasFailed || status === TrackerStatus.pinned ? await readPin(deps, cid, inspect) : undefined
   if (hasFailed) {
     // IPFS does not refetch a block it already has, so a corrupt block would make every retry fail.
-    if (typeof found === 'object' && found.hasCorruptBlock) await tracker.mend(cid)
+    if (typeof found === 'object' && found.hasCorruptBlock) await tracker.repair(cid)
     await tracker.recover(cid, inspect.options)
     return { type: 'fault', why: error }
   }
@@ -156,7 +156,7 @@ async function findingOf(
   if (typeof found === 'string') return { type: 'not checked', why: found }
   if (found.bad === 0)
     return found.notChecked === undefined ? undefined : { type: 'not checked', why: found.notChecked }
-  await tracker.mend(cid)
+  await tracker.repair(cid)
   return { type: 'fault', why: found.why }
 }
 
@@ -175,7 +175,7 @@ async function readPin(
     return found
   } catch (err) {
     options.signal?.throwIfAborted()
-    if (isIpfsAway(err)) throw err
+    if (isIpfsUnreachable(err)) throw err
     return `it cannot be read: ${errorText(err)}`
   }
 }

@@ -15,7 +15,7 @@ import {
 } from '@cluster/interface'
 import type { ConfChange, RaftNode } from '@cluster/raft'
 import { Deadline } from '@cluster/runtime'
-import { tellsNeeds } from '../part-needs.ts'
+import { hasNeeds } from '../part-needs.ts'
 import type { LogOptions, RemotePeers } from '../rpc/remote-peers.ts'
 import { encodeLogOp, type LogOp } from '../state/log-op.ts'
 import type { ApplyOutcome, PinState } from '../state/pin-state.ts'
@@ -292,7 +292,7 @@ export class RaftConsensus implements Consensus {
 
   async #commit(op: LogOp, options: LogOptions): Promise<void> {
     const { decidedAt } = options
-    if (tellsNeeds(op.pin)) return this.#partWrites.run(op.pin, () => this.#propose(op), options)
+    if (hasNeeds(op.pin)) return this.#partWrites.run(op.pin, () => this.#propose(op), options)
     if (decidedAt !== undefined && !this.#latest.isUnchanged(op.pin.cid, decidedAt))
       throw new ClusterError('PROPOSAL_DROPPED', {})
     await this.#propose(op, options)

@@ -1,6 +1,6 @@
 import type { AbortOptions, Clock, PinsetDivergence } from '@cluster/interface'
 import { Deadline } from '@cluster/runtime'
-import { refuseDiverged } from '../cluster/quarantine.ts'
+import { assertNotDiverged } from '../cluster/quarantine.ts'
 import type { Membership } from './membership.ts'
 
 export interface ReadGateDeps {
@@ -30,7 +30,7 @@ export class ReadGate {
   async pass({ signal }: AbortOptions = {}): Promise<void> {
     const { membership, clock, waitMs } = this.#deps
     if (this.isOpen) return
-    refuseDiverged(this.#deps.divergence?.())
+    assertNotDiverged(this.#deps.divergence?.())
     const deadline = new Deadline(clock, waitMs, signal === undefined ? {} : { signal })
     try {
       await membership.whenCaughtUp(deadline)

@@ -1,8 +1,8 @@
 import { type AbortOptions, type ChangeOptions, ClusterError, errorText, type Purged } from '@cluster/interface'
 import type { ClusterDeps } from '../cluster/deps.ts'
-import { askAll } from '../cluster/fan-out.ts'
+import { callAll } from '../cluster/fan-out.ts'
 import { logPurge } from '../cluster/log-lines.ts'
-import { refuseFollower } from '../cluster/pin.ts'
+import { assertWritable } from '../cluster/pin.ts'
 import { completeHistory, listHistory } from './queries.ts'
 import { lacksHistory } from './sync.ts'
 
@@ -15,13 +15,13 @@ export async function purgeAll(
   { operation, ...options }: { operation?: string | undefined } & ChangeOptions = {},
 ): Promise<readonly Purged[]> {
   const { self, consensus, remote, clock } = deps
-  refuseFollower(deps)
+  assertWritable(deps)
   if (operation !== undefined) await assertExists(deps, operation, options)
   logPurge(deps, operation, options)
   const call = (peer: string, to: AbortOptions) =>
     peer === self ? purgeHere(deps, operation, to) : remote.purge(peer, operation, to)
   const results: Purged[] = []
-  for await (const reply of askAll(consensus.peers(), call, { ...options, clock, limitMs: PURGE_TIMEOUT_MS })) {
+  for await (const reply of callAll(consensus.peers(), call, { ...options, clock, limitMs: PURGE_TIMEOUT_MS })) {
     const { peer } = reply
     if ('value' in reply) results.push({ peer, pins: reply.value, error: '' })
     else if (!lacksHistory(reply.error)) results.push({ peer, pins: 0, error: errorText(reply.error) })

@@ -10,7 +10,7 @@ import {
 import { cidToBytes } from '@cluster/interface/forms'
 import type { ClusterDeps } from '../cluster/deps.ts'
 import { catchUp } from '../cluster/pin.ts'
-import { refuseDiverged } from '../cluster/quarantine.ts'
+import { assertNotDiverged } from '../cluster/quarantine.ts'
 import { isPart } from '../part-needs.ts'
 import { keyOfRecord } from '../state/pin-record.ts'
 import { formerPin, type StoredEntry } from './entry.ts'
@@ -20,7 +20,7 @@ const OPERATIONS_LIMIT = 100
 
 /** Resolves when the history includes every write acknowledged before the call. Throws HISTORY_INCOMPLETE. */
 export async function completeHistory(deps: ClusterDeps, options: AbortOptions): Promise<void> {
-  refuseDiverged(deps.divergence())
+  assertNotDiverged(deps.divergence())
   await catchUp(deps, options)
   if (await fillGap(deps, options)) return
   throw new ClusterError('HISTORY_INCOMPLETE', { why: 'this peer is still fetching it from other peers' })

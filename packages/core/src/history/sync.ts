@@ -3,8 +3,8 @@ import { NOT_FOUND } from '@cluster/rpc'
 import { within } from '@cluster/runtime'
 import { CidSet } from '../cid-set.ts'
 import type { ClusterDeps } from '../cluster/deps.ts'
-import { askAll, PEER_TIMEOUT_MS } from '../cluster/fan-out.ts'
-import { refuseDiverged } from '../cluster/quarantine.ts'
+import { callAll, PEER_TIMEOUT_MS } from '../cluster/fan-out.ts'
+import { assertNotDiverged } from '../cluster/quarantine.ts'
 import type { HistoryPage, HistoryRequest } from '../rpc/history.ts'
 import { bufferOf, decodeEntry, encodeEntry, entryKey, formerPin } from './entry.ts'
 
@@ -22,7 +22,7 @@ export async function peersWithoutHistory(deps: ClusterDeps, options: AbortOptio
   const lacks = (peer: PeerId, to: AbortOptions) =>
     remote.history(peer, { after: 0, through: 0 }, to).then(() => false, lacksHistory)
   const others = consensus.peers().filter((peer) => peer !== self)
-  const replies = await Array.fromAsync(askAll(others, lacks, { ...options, clock, limitMs: PROBE_TIMEOUT_MS }))
+  const replies = await Array.fromAsync(callAll(others, lacks, { ...options, clock, limitMs: PROBE_TIMEOUT_MS }))
   return replies.filter((reply) => 'value' in reply && reply.value).map(({ peer }) => peer)
 }
 
@@ -32,7 +32,7 @@ export async function historyPage(
   { after, through }: HistoryRequest,
   options: AbortOptions,
 ): Promise<HistoryPage> {
-  refuseDiverged(divergence())
+  assertNotDiverged(divergence())
   const isComplete = history.isCompleteAfter(after) && stateAge().appliedIndex >= through
   const entries: HistoryPage['entries'][number][] = []
   let bytes = 0

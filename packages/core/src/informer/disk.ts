@@ -1,6 +1,6 @@
 import type { AbortOptions, Informer, Logger, Metric } from '@cluster/interface'
 import { isFull, measureSpace, type Space, type SpaceDeps } from '../capacity/space.ts'
-import { isIpfsAway } from '../ipfs-away.ts'
+import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
 import type { DiskConfig } from './config.ts'
 import { type InformerDeps, metricOf } from './metric.ts'
 
@@ -59,7 +59,7 @@ export class DiskInformer implements Informer {
           { ...space },
         )
     } catch (err) {
-      if (this.#failed || options.signal?.aborted || isIpfsAway(err)) return undefined
+      if (this.#failed || options.signal?.aborted || isIpfsUnreachable(err)) return undefined
       this.#failed = true
       logger.warn('cannot measure the free space of IPFS', { err })
     }

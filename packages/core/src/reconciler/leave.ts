@@ -41,7 +41,7 @@ export async function tryLeave(deps: ClusterDeps, peer: PeerId, options: AbortOp
     return true
   } catch (err) {
     if (!isClusterError(err, 'QUORUM_NEEDED')) throw err
-    deps.troubles.met(peer, 'leave the cluster yet', err)
+    deps.failureLog.failed(peer, 'leave the cluster yet', err)
     return false
   }
 }

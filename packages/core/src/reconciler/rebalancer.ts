@@ -61,7 +61,7 @@ export class Rebalancer {
     const isComplete = round.queue.length === 0 && !round.lacksRoom && (round.isLast || round.moved === 0)
     if (!isComplete || adminStates.get('rebalance', WHOLE_CLUSTER) !== record) return
     logger.info('the rebalance has made all its moves')
-    await adminStates.say('rebalance', WHOLE_CLUSTER, 0)
+    await adminStates.set('rebalance', WHOLE_CLUSTER, 0)
   }
 
   async #plan(survey: Survey, options: AbortOptions & { checksRoom: boolean }): Promise<Round> {

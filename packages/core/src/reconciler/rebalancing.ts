@@ -7,10 +7,10 @@ import {
   type PeerShare,
   type Pin,
 } from '@cluster/interface'
-import { Balance, type BalanceFacts, withOther } from '../allocator/balance.ts'
+import { Balance, type BalanceFacts, withPeerReplaced } from '../allocator/balance.ts'
 import { candidatesFor, freshMetrics } from '../cluster/allocation.ts'
 import type { ClusterDeps } from '../cluster/deps.ts'
-import { askAll } from '../cluster/fan-out.ts'
+import { callAll } from '../cluster/fan-out.ts'
 import type { Survey } from '../replicas/survey.ts'
 import { PinTally } from './blocked-pins.ts'
 import { factorsOf } from './plan.ts'
@@ -95,7 +95,7 @@ export async function transfer(
   const { replicas, inFlight } = deps
   if (!replicas.reports.get(from)?.confirms) return false
   inFlight.add([to], size)
-  const swapped = withOther(pin.allocations, from, to)
+  const swapped = withPeerReplaced(pin.allocations, from, to)
   // This release retains a replica until enough others exist. Go would unpin immediately, so other kinds of peer stay
   // allocated until `plan` removes them.
   const allocations = replicas.reports.get(from)?.kind === 'current' ? swapped : [...swapped, from]
@@ -146,7 +146,7 @@ async function factsOf(deps: ClusterDeps, survey: Survey, options: AbortOptions)
   const free = new Map(monitor.latest('freespace').map(({ peer, weight }) => [peer, Number(weight)]))
   const space = new Map<PeerId, number>()
   const call = (peer: PeerId, to: AbortOptions) => (peer === self ? ipfs.repoStat(to) : remote.repoStat(peer, to))
-  for await (const reply of askAll(peers, call, { clock, ...options })) {
+  for await (const reply of callAll(peers, call, { clock, ...options })) {
     const left = free.get(reply.peer)
     if ('value' in reply && left !== undefined) space.set(reply.peer, Number(reply.value.repoSize) + left)
   }

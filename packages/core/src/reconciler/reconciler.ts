@@ -161,7 +161,7 @@ export class Reconciler implements Startable {
   async #endEvictions({ reports }: Survey): Promise<void> {
     const { adminStates } = this.#deps
     for (const peer of adminStates.peers('evict'))
-      if (reports.get(peer)?.confirms && !adminStates.has('leave', peer)) await adminStates.say('evict', peer, 0)
+      if (reports.get(peer)?.confirms && !adminStates.has('leave', peer)) await adminStates.set('evict', peer, 0)
   }
 
   async #leave(options: AbortOptions): Promise<number | undefined> {

@@ -1,5 +1,5 @@
 import { type AbortOptions, type Clock, isEverywhere, type PeerId, type Pin, TrackerStatus } from '@cluster/interface'
-import { askAll } from '../cluster/fan-out.ts'
+import { callAll } from '../cluster/fan-out.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ObservedPin } from './observed.ts'
 
@@ -84,7 +84,7 @@ export class ReplicaGuard {
       [...dropping, ...(without === undefined ? [] : [without])].map((peer) => ipfsIdOf(peer) ?? peer),
     )
     let held = 0
-    for await (const reply of askAll(this.guarantors(pin, without), call, { clock, ...(signal && { signal }) })) {
+    for await (const reply of callAll(this.guarantors(pin, without), call, { clock, ...(signal && { signal }) })) {
       if (!('value' in reply) || reply.value.status !== TrackerStatus.pinned) continue
       const node = reply.value.ipfsPeerId ?? ipfsIdOf(reply.peer) ?? reply.peer
       if (!nodes.has(node)) held++

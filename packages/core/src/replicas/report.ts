@@ -1,5 +1,5 @@
 import { type CidText, isAllocatedTo, type PeerId, type Pin, type PinInfo, TrackerStatus } from '@cluster/interface'
-import { printOf } from '../cid-print.ts'
+import { fingerprintOf } from '../cid-fingerprint.ts'
 import { CidSet } from '../cid-set.ts'
 import type { ReconcilerRole } from '../rpc/replica-report.ts'
 import { DEVIATIONS, type Deviation } from '../tracker/deviations.ts'
@@ -51,7 +51,7 @@ export class Report {
   }
 
   add(cid: CidText, deviation: Deviation): void {
-    const hash = (printOf(cid)[0] ?? 0) * (DEVIATIONS.indexOf(deviation) + 1)
+    const hash = (fingerprintOf(cid)[0] ?? 0) * (DEVIATIONS.indexOf(deviation) + 1)
     this.#checksum = (this.#checksum + hash) % 2 ** 48
     if (this.#listed.size < this.#listedMax) this.#listed.set(cid, deviation)
     else {

@@ -11,7 +11,7 @@ import {
 import { cidToBytes } from '@cluster/interface/forms'
 import { yieldToEventLoop } from '@cluster/runtime'
 import type { CidSet } from '../cid-set.ts'
-import { askAll } from '../cluster/fan-out.ts'
+import { callAll } from '../cluster/fan-out.ts'
 import type { RemotePeers } from '../rpc/remote-peers.ts'
 import type { ObservedPin, ReplicaState } from './observed.ts'
 import { type Report, stateOfStatus } from './report.ts'
@@ -114,7 +114,7 @@ export class Survey implements Disposable {
     const unlisted = [...replicas].flatMap(([peer, state]) => (state === 'pinned' || state === 'absent' ? [peer] : []))
     for (const peer of unlisted) replicas.set(peer, 'unknown')
     const allocated = unlisted.filter((peer) => isAllocatedTo(pin, peer))
-    for await (const reply of askAll(allocated, (peer, to) => status(peer, pin.cid, to), { clock, ...this.#options }))
+    for await (const reply of callAll(allocated, (peer, to) => status(peer, pin.cid, to), { clock, ...this.#options }))
       if ('value' in reply) replicas.set(reply.peer, stateOfStatus(reply.value))
   }
 

@@ -1,5 +1,5 @@
 import { type BackupTrailer, ClusterError, errorText, isClusterError, type Pin } from '@cluster/interface'
-import { checked, sealed } from '@cluster/runtime/backup'
+import { checked, withTrailer } from '@cluster/runtime/backup'
 import { decodePinRecord } from './pin-record.ts'
 import { PinTextReader, pinLines } from './pin-text.ts'
 import type { PinsetView } from './pinset-view.ts'
@@ -14,7 +14,7 @@ export async function* backupText(
     for await (const records of view.records(options)) yield pinLines(records)
   }
   try {
-    yield* sealed(lines(), { ...facts, index: view.index })
+    yield* withTrailer(lines(), { ...facts, index: view.index })
   } finally {
     await view.close()
   }

@@ -13,7 +13,7 @@ const ENTRY_BYTES = 2 * WORD_BYTES
  *
  * It covers only each pin's CID and the time of its last write, in seconds. The other fields can differ between peers
  * with the same log, because a Go peer fills in an omitted field from the previous entry
- * (docs/go/raft.md#fields-that-a-command-leaves-out).
+ * (docs/go/raft.md#omitted-fields).
  */
 export class PinSum {
   a = 0

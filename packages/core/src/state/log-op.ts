@@ -20,7 +20,7 @@ const OP_NUMBERS = { pin: 1, unpin: 2 } as const
 
 /**
  * All keys are always written, because a Go peer fills in a missing value from the previous entry
- * (docs/go/raft.md#fields-that-a-command-leaves-out). Do not add keys: Go peers drop entries with unknown keys.
+ * (docs/go/raft.md#omitted-fields). Do not add keys: Go peers drop entries with unknown keys.
  */
 const pin = struct(
   'ugorji',

@@ -1,5 +1,5 @@
 import type { CidText } from '@cluster/interface'
-import { printOf } from '../cid-print.ts'
+import { fingerprintOf } from '../cid-fingerprint.ts'
 import { releasePages, withOwnPages } from '../own-pages.ts'
 import { newOperation, type Operation, type OperationKind } from './operation.ts'
 
@@ -190,4 +190,4 @@ export class Backlog {
   }
 }
 
-const bucketOf = (cid: CidText): number => (printOf(cid)[0] ?? 0) % BUCKETS
+const bucketOf = (cid: CidText): number => (fingerprintOf(cid)[0] ?? 0) % BUCKETS

@@ -129,7 +129,7 @@ export class Operations implements OperationsReader {
   /**
    * Queues the repair of a pin. `isKnown`: the damage predates this start, so a repair has failed or was interrupted.
    */
-  mend(pin: Pin, { isKnown }: { isKnown: boolean }): void {
+  repair(pin: Pin, { isKnown }: { isKnown: boolean }): void {
     if (this.#stopped) return
     const operation = this.#objects.get(pin.cid)
     if (operation !== undefined) {

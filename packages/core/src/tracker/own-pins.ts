@@ -3,7 +3,7 @@ import { isDamagedMark, type LedgerMark, type PinLedger } from './ledger.ts'
 
 /**
  * Tracks which IPFS pins the cluster has created, and so may remove
- * (docs/content.md#which-pins-of-ipfs-the-cluster-removes). The ledger records what the cluster has requested, and IPFS
+ * (docs/content.md#which-pins-the-cluster-removes). The ledger records what the cluster has requested, and IPFS
  * knows whether a user has since pinned the same CID. All ledger updates go through this class.
  */
 export class OwnPins {

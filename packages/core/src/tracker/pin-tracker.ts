@@ -129,12 +129,12 @@ export class StatePinTracker implements PinTracker, Startable {
   }
 
   /** Repairs a pin that has lost blocks. It does not count as pinned until they have been fetched from other peers. */
-  async mend(cid: CidText): Promise<void> {
+  async repair(cid: CidText): Promise<void> {
     const { state, self } = this.#deps
     const pin = await state.get(cid)
     if (pin === undefined || !pinnedHere(pin, self)) return
     // Queue the operation first, so that the pin stops counting as pinned even if the ledger write fails.
-    this.#operations.mend(pin, { isKnown: false })
+    this.#operations.repair(pin, { isKnown: false })
     try {
       await this.#own.damaged(cid)
     } finally {
@@ -157,8 +157,8 @@ export class StatePinTracker implements PinTracker, Startable {
    * Call this when IPFS has connected to another member's node. Kubo does not ask a new peer for content that it is
    * already searching for, so those pins are restarted.
    */
-  searchAgain(): void {
-    this.#workers.searchAgain()
+  restartSearches(): void {
+    this.#workers.restartSearches()
   }
 
   /** Whether an operation for the CID is queued, running or waiting for a retry. */
@@ -218,7 +218,7 @@ export class StatePinTracker implements PinTracker, Startable {
    * Pins all content that is allocated to this peer and already stored locally. Otherwise garbage collection would
    * delete it, and it may be the only replica. Call this after `pause`, with an up-to-date pinset. Throws GC_MUST_WAIT.
    */
-  async pinWhatIsHere(options: AbortOptions): Promise<void> {
+  async pinLocalContent(options: AbortOptions): Promise<void> {
     await this.#queueAll({ verify: true }, options).catch((err: unknown) => {
       options.signal?.throwIfAborted()
       throw mustWait(`cannot list the pins in IPFS: ${errorText(err)}`, err)
@@ -300,7 +300,7 @@ export class StatePinTracker implements PinTracker, Startable {
         const { cid, pin, isDamaged } = difference
         // Skip CIDs that already have a running or pending operation.
         if ((verify || isDamaged) && this.#operations.has(cid)) continue
-        if (isDamaged && pin !== undefined) this.#operations.mend(pin, { isKnown: true })
+        if (isDamaged && pin !== undefined) this.#operations.repair(pin, { isKnown: true })
         else if (pin !== undefined && pinnedHere(pin, this.#deps.self) && pinnedSince.has(cid)) continue
         else this.#operations.want(cid, pin)
         this.#workers.wake()

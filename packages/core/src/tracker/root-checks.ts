@@ -1,5 +1,5 @@
 import { type AbortOptions, type CidText, type IpfsConnector, isClusterError } from '@cluster/interface'
-import { isIpfsAway } from '../ipfs-away.ts'
+import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
 import type { IpfsWatch } from './ipfs-watch.ts'
 import type { Operation } from './operation.ts'
 import type { Operations } from './operations.ts'
@@ -54,7 +54,7 @@ export class RootChecks {
     const control = new AbortController()
     this.#running.add(control)
     const mayBeHere = await hasRoot(ipfs, cid, { signal: control.signal }).catch((err: unknown) => {
-      if (isIpfsAway(err)) watch.report(err)
+      if (isIpfsUnreachable(err)) watch.report(err)
       // If the error persists, the offline pin that follows reports it.
       return true
     })

@@ -122,7 +122,7 @@ export class Workers {
   }
 
   /** Requeues the pins that are waiting for content, so that IPFS restarts its search. */
-  searchAgain(): void {
+  restartSearches(): void {
     for (const { run } of this.#pins) if (run !== undefined && !run.isOffline && isSearching(run)) run.request.abort()
   }
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { Balance, withOther } from '../../src/allocator/balance.ts'
+import { Balance, withPeerReplaced } from '../../src/allocator/balance.ts'
 
 /** Moves pins until no move helps. Returns the final allocations and the number of moves. */
 function settled(pins: readonly (readonly string[])[], space: Record<string, number>, groups: Record<string, string>) {
@@ -18,7 +18,7 @@ function settled(pins: readonly (readonly string[])[], space: Record<string, num
     const move = balance.move(pin)
     if (move === undefined) return pin
     moves++
-    return withOther(pin, move.from, move.to)
+    return withPeerReplaced(pin, move.from, move.to)
   })
   return { after, moves, counts: countOf(after), planned: balance.shares, facts: facts(after) }
 }

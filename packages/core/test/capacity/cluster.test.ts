@@ -183,7 +183,7 @@ describe('a peer that has reached its reserve', () => {
   it('is distinguished from a drained or offline peer', async () => {
     await fill(400n)
     world.crash(1)
-    await world.first.deps.adminStates.say('drain', C, Number.MAX_SAFE_INTEGER)
+    await world.first.deps.adminStates.set('drain', C, Number.MAX_SAFE_INTEGER)
     await world.clock.advance(60_000)
     expect([B, C].map((peer) => world.first.deps.capacity.isFull(peer))).toEqual([false, false])
   })

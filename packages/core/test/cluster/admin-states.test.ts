@@ -5,7 +5,7 @@ import { type PeerDrain, pinOf } from '@cluster/interface'
 import { MemoryLogger, settle, VirtualClock } from '@cluster/testkit'
 import { afterEach, describe, expect, it } from 'vitest'
 import { adminStateFile } from '../../src/cluster/admin-state-file.ts'
-import { AdminStates, FOR_GOOD } from '../../src/cluster/admin-states.ts'
+import { AdminStates, NEVER_EXPIRES } from '../../src/cluster/admin-states.ts'
 import { cidOf } from '../support/cids.ts'
 import { PEERS, World } from '../support/world.ts'
 
@@ -132,7 +132,7 @@ describe('admin records', () => {
 
   it('survive a restart', async () => {
     folder = await mkdtemp(join(tmpdir(), 'upkeep-'))
-    await (await open()).say('drain', PEERS[1], FOR_GOOD)
+    await (await open()).set('drain', PEERS[1], NEVER_EXPIRES)
     expect((await open()).peers('drain')).toEqual([PEERS[1]])
   })
 
@@ -141,7 +141,7 @@ describe('admin records', () => {
     await writeFile(join(folder, 'upkeep.json'), '{"format":1,')
     const adminStates = await open()
     expect(adminStates.list()).toEqual([])
-    adminStates.merge([{ peer: PEERS[1], what: 'drain', until: FOR_GOOD, saidAt: 1 }])
+    adminStates.merge([{ peer: PEERS[1], what: 'drain', until: NEVER_EXPIRES, saidAt: 1 }])
     await adminStates.stop()
     expect((await open()).peers('drain')).toEqual([PEERS[1]])
   })
@@ -151,9 +151,9 @@ describe('admin records', () => {
     const adminStates = await open()
     const record = { peer: PEERS[1], what: 'drain' }
     adminStates.merge([{ ...record, until: 0, saidAt: 5 }, 7, null, { ...record, until: 'x', saidAt: 9 }])
-    adminStates.merge([{ ...record, until: FOR_GOOD, saidAt: 4 }])
+    adminStates.merge([{ ...record, until: NEVER_EXPIRES, saidAt: 4 }])
     expect(adminStates.peers('drain')).toEqual([])
-    adminStates.merge([{ ...record, until: FOR_GOOD, saidAt: 6 }])
+    adminStates.merge([{ ...record, until: NEVER_EXPIRES, saidAt: 6 }])
     expect(adminStates.peers('drain')).toEqual([PEERS[1]])
     await adminStates.stop()
   })
@@ -161,8 +161,8 @@ describe('admin records', () => {
   it('can be revoked on a peer whose clock is behind', async () => {
     folder = await mkdtemp(join(tmpdir(), 'upkeep-'))
     const adminStates = await open()
-    adminStates.merge([{ peer: PEERS[1], what: 'drain', until: FOR_GOOD, saidAt: Date.now() * 2 }])
-    await adminStates.say('drain', PEERS[1], 0)
+    adminStates.merge([{ peer: PEERS[1], what: 'drain', until: NEVER_EXPIRES, saidAt: Date.now() * 2 }])
+    await adminStates.set('drain', PEERS[1], 0)
     expect(adminStates.peers('drain')).toEqual([])
   })
 })

@@ -1,5 +1,5 @@
 import type { CidText, Pin } from '@cluster/interface'
-import { sealed } from '@cluster/runtime/backup'
+import { withTrailer } from '@cluster/runtime/backup'
 import type { MirrorSource } from '../../../../apps/ctl/src/import/mirror-plan.ts'
 import { pinsOfBackup } from '../../src/state/backup-text.ts'
 import type { World } from './world.ts'
@@ -32,7 +32,7 @@ export async function foreignBackup({ random }: World, { text }: Input): Promise
     .filter(() => random.chance(0.25))
     .map((line) => `${JSON.stringify({ ...JSON.parse(line), name: 'foreign', allocations: [] })}\n`)
   const facts = { cluster: 'another', index: 7, time: '2020-01-01T00:00:00.000Z' }
-  return inputOf((await Array.fromAsync(sealed(streamOf(lines), facts))).join(''))
+  return inputOf((await Array.fromAsync(withTrailer(streamOf(lines), facts))).join(''))
 }
 
 /** Truncates a backup, or corrupts it in a way that leaves each line valid. */

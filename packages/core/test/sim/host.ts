@@ -142,7 +142,7 @@ export class Host {
     }
   }
 
-  /** The steps of docs/architecture.md#the-way-of-a-start. */
+  /** The steps of docs/architecture.md#startup. */
   async #run(process: Process): Promise<void> {
     const world = this.#world
     const adapters = this.#adaptersOf(process.endpoint)

@@ -27,9 +27,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edits: [
       {
         file: 'cluster/drain.ts',
-        right: "await adminStates.say('drain', peer, FOR_GOOD)",
+        right: "await adminStates.set('drain', peer, NEVER_EXPIRES)",
         wrong:
-          "if (adminStates.has('drain', peer) && first.movable === 0) return\nawait adminStates.say('drain', peer, FOR_GOOD)",
+          "if (adminStates.has('drain', peer) && first.movable === 0) return\nawait adminStates.set('drain', peer, NEVER_EXPIRES)",
       },
     ],
   },

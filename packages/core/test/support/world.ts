@@ -8,15 +8,15 @@ import { Capacity } from '../../src/capacity/capacity.ts'
 import { AdminStates } from '../../src/cluster/admin-states.ts'
 import { Cluster } from '../../src/cluster/cluster.ts'
 import type { ClusterSettings } from '../../src/cluster/config.ts'
-import { copiesFrom } from '../../src/cluster/copies.ts'
 import type { ClusterDeps } from '../../src/cluster/deps.ts'
+import { FailureLog } from '../../src/cluster/failure-log.ts'
 import { collectUnattended } from '../../src/cluster/gc.ts'
 import { OwnIdentity } from '../../src/cluster/identity.ts'
 import { localPeerOf } from '../../src/cluster/local-peer.ts'
 import { PinsetComparison } from '../../src/cluster/pinset-comparison.ts'
+import { replicaSourceOf } from '../../src/cluster/replica-source.ts'
 import { sourcesOf } from '../../src/cluster/sources.ts'
 import { SteadyClock } from '../../src/cluster/steady-clock.ts'
-import { Troubles } from '../../src/cluster/troubles.ts'
 import { History } from '../../src/history/history.ts'
 import { defaultHistorySettings } from '../../src/history/settings.ts'
 import { memoryHistoryStores } from '../../src/history/stores.ts'
@@ -211,7 +211,7 @@ export class World {
       config: defaultTrackerConfig,
       handover: (pin, options) => replicas.guard.confirm(pin, { ...options, dropping: [id] }),
       sources: sourcesOf({ self: id, members, remote, clock }),
-      copiesOf: copiesFrom({ self: id, members, remote, clock }),
+      copiesOf: replicaSourceOf({ self: id, members, remote, clock }),
       onHold: async () => {},
       onDone: (cid) => capacity.sizes.completed(cid),
       onIpfsBack: () => {},
@@ -254,7 +254,7 @@ export class World {
       allocator: new BalancedAllocator(['freespace'], new SeededRandom(1)),
       inFlight: new InFlight(clock),
       capacity,
-      askedInVain: new Map(),
+      metricsTimedOutAt: new Map(),
       informers: [
         new DiskInformer(
           { metric_ttl: 30_000, metric_type: 'freespace' },
@@ -292,7 +292,7 @@ export class World {
       clock,
       random: new SeededRandom(1),
       logger,
-      troubles: new Troubles(logger),
+      failureLog: new FailureLog(logger),
       adminStates,
       steadyClock: new SteadyClock(clock, logger),
       replicas,

@@ -18,7 +18,7 @@ const statusOf = async (of: string) => (await site.tracker.status(of)).status
 describe('known damage', () => {
   beforeEach(async () => {
     site.ipfs.lost.add(cid)
-    await site.tracker.mend(cid)
+    await site.tracker.repair(cid)
     await site.pass(0)
   })
 
@@ -110,7 +110,7 @@ it('damage found while the pin is being confirmed is not overwritten', async () 
   site.pin(cid, site.local('other'))
   await site.pass(0)
   site.ipfs.lost.add(cid)
-  await site.tracker.mend(cid)
+  await site.tracker.repair(cid)
   expect(await site.deviationOf(cid)).toBe('repairing')
   site.ipfs.heal()
   await site.pass(1_000)
@@ -173,7 +173,7 @@ describe('a pin that does not fit', () => {
     const due = await nextTry()
     site.allocate(large, 'self', 'member')
     const resume = await site.tracker.pause({ untilIdle: true })
-    await site.tracker.pinWhatIsHere({})
+    await site.tracker.pinLocalContent({})
     resume()
     await site.pass(1_000)
     expect([await nextTry(), await site.deviationOf(large), site.ipfs.fetches]).toEqual([due, 'no-space', []])

@@ -131,7 +131,7 @@ describe('following the pinset', () => {
     await settle()
     handover = { held: 0, needed: 1 }
     state.pin({ ...pinOf(a), allocations: ['other'] }, { ...pinOf(b), allocations: ['other'] })
-    await tracker.pinWhatIsHere({})
+    await tracker.pinLocalContent({})
     expect([...ipfs.pinned.keys()]).toEqual([a])
     resume()
     await settle()
@@ -294,7 +294,7 @@ describe('operations on one CID', () => {
 
   it('restarts a pin without progress when IPFS connects to another member', async () => {
     await search(a)
-    tracker.searchAgain()
+    tracker.restartSearches()
     await settle()
     expect(ipfs.journal).toEqual([`pin ${a}`, `pin ended ${a}`, `pin ${a}`])
   })
@@ -779,7 +779,7 @@ describe('concurrency', () => {
     const resume = await tracker.pause({ untilIdle: true })
     ipfs.stuck.add(a)
     state.pin(pinOf(a), pinOf(b))
-    await tracker.pinWhatIsHere({})
+    await tracker.pinLocalContent({})
     expect([...ipfs.pinned.keys()]).toEqual([b])
     expect(ipfs.running).toBe(0)
     expect((await tracker.explain(a)).operation).toMatchObject({ queue: 'priority', position: 0, attempts: 0 })
@@ -797,7 +797,7 @@ describe('concurrency', () => {
     expect(await statusOf(a)).toBe(TrackerStatus.pinError)
     ipfs.failingPins.clear()
     const resume = await tracker.pause({ untilIdle: true })
-    await tracker.pinWhatIsHere({})
+    await tracker.pinLocalContent({})
     expect(ipfs.pinned.has(a)).toBe(true)
     resume()
   })
@@ -806,7 +806,7 @@ describe('concurrency', () => {
     state.pin(pinOf(a), pinOf(b))
     tracker = newTracker()
     await tracker.pause({ untilIdle: true })
-    await tracker.pinWhatIsHere({})
+    await tracker.pinLocalContent({})
     expect([...ipfs.pinned.keys()].sort()).toEqual([a, b].sort())
   })
 
@@ -815,7 +815,7 @@ describe('concurrency', () => {
     const resume = await tracker.pause({ untilIdle: true })
     ipfs.failingPins.set(a, failure('too busy'))
     state.pin(pinOf(a), pinOf(b))
-    await expect(tracker.pinWhatIsHere({})).rejects.toMatchObject({
+    await expect(tracker.pinLocalContent({})).rejects.toMatchObject({
       code: 'GC_MUST_WAIT',
       message: expect.stringContaining(`${a} is not pinned: too busy`),
     })
@@ -828,7 +828,7 @@ describe('concurrency', () => {
   it('blocks garbage collection while IPFS cannot list its pins', async () => {
     await start()
     ipfs.failingList = failure('cannot list')
-    await expect(tracker.pinWhatIsHere({})).rejects.toMatchObject({
+    await expect(tracker.pinLocalContent({})).rejects.toMatchObject({
       code: 'GC_MUST_WAIT',
       message: expect.stringContaining('cannot list'),
     })
@@ -1144,7 +1144,7 @@ describe('pins that overflow into the backlog', () => {
 
   it('are pinned before garbage collection if their content is local', async () => {
     ipfs.stuck.add(cidOf(`many ${FRONT_MAX + 1}`))
-    await tracker.pinWhatIsHere({})
+    await tracker.pinLocalContent({})
     expect(pinned().sort()).toEqual(many.toSpliced(FRONT_MAX + 1, 1).sort())
     expect(tracker.pinQueueSize()).toBe(1)
   })

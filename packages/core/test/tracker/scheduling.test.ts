@@ -198,7 +198,7 @@ describe('stalled time', () => {
       await site.pass(1_000)
       between(round)
       await site.pass(PIN_TIMEOUT_MS / 3 + 1_000)
-      site.tracker.searchAgain()
+      site.tracker.restartSearches()
     }
     await site.pass(0)
   }

@@ -8,7 +8,7 @@ import { refuseValue } from './keys.ts'
  * Canonicalizes a multiaddress typed by a user. Surrounding spaces are ignored, because users write `A, B` in
  * environment variables.
  */
-export const typedMultiaddr = (written: string): string => {
+export const normalizeMultiaddr = (written: string): string => {
   const text = written.trim()
   if (text === '') throw new Error('a multiaddress is missing')
   if (!text.startsWith('/')) throw new Error(addressTypoHint(text, 'a multiaddress must start with /'))
@@ -23,7 +23,7 @@ export const typedMultiaddr = (written: string): string => {
 
 const asMultiaddr = (text: string, ctx: z.core.ParsePayload): string => {
   try {
-    return typedMultiaddr(text)
+    return normalizeMultiaddr(text)
   } catch (err) {
     return refuseValue(ctx, `invalid multiaddress: ${errorText(err)}`)
   }

@@ -2,7 +2,14 @@
  * Building blocks for the service.json schemas. Each package defines the schemas of its own keys, and the service
  * combines them.
  */
-export { httpAddresses, multiaddress, multiaddresses, typedMultiaddr } from './addresses.ts'
+export {
+  httpAddresses,
+  multiaddress,
+  multiaddresses,
+  normalizeMultiaddr,
+  /** @deprecated Use `normalizeMultiaddr`. */
+  normalizeMultiaddr as typedMultiaddr,
+} from './addresses.ts'
 export {
   about,
   defaultOf,

@@ -1,9 +1,9 @@
 import { noise } from '@chainsafe/libp2p-noise'
 import { pacedYamux } from '@cluster/host/yamux'
 import {
+  announceListenAddresses,
   ClusterError,
   errorText,
-  logListenAddresses,
   type MultiaddrText,
   type PeerId,
   selfDialGater,
@@ -55,7 +55,7 @@ export class Exchange {
       connectionEncrypters: [noise()],
       streamMuxers: [pacedYamux()],
       connectionGater: selfDialGater(() => libp2p.getMultiaddrs()),
-      services: { identify: identify(), logListenAddresses },
+      services: { identify: identify(), announceListenAddresses },
     })
     const bitswap = new Bitswap(libp2p, options)
     await bitswap.start()

@@ -1,4 +1,4 @@
-import { GroupId } from './group-name.ts'
+import { GroupId } from './group-id.ts'
 import { invariant } from './invariants.ts'
 import { RaftLog } from './log.ts'
 import { Membership } from './membership.ts'

@@ -3,7 +3,7 @@ import { type AddedOutput, type AddOptions, type Clock, type ClusterApi, errorTe
 import type { FastifyReply } from 'fastify'
 import { addedOutput } from '../contract/metric-json.ts'
 import { type ListFormat, listFormatOf } from '../http/list-format.ts'
-import { errorBody, hijackReply, JSON_TYPE, writeError, writeJson } from '../http/raw-answer.ts'
+import { errorBody, hijackReply, JSON_TYPE, writeError, writeJson } from '../http/raw-response.ts'
 import type { RestRequest } from '../http/rest-request.ts'
 import { LineWriter } from '../http/stream.ts'
 import { type ParsedAdd, parseAddOptions, sizeHintOf } from './add-options.ts'
@@ -147,7 +147,7 @@ const collect = async (
     for await (const output of added) lines.push(responder.encode(output))
   } catch (err) {
     await request.drain(DRAIN_BYTES, DRAIN_MS, clock)
-    // The status is 500 for every error (docs/go/rest.md#answers-to-an-add).
+    // The status is 500 for every error (docs/go/rest.md#responses-to-an-add).
     return responder.json(res, 500, responder.failure(errorText(err)), RESPONSE_HEADERS)
   }
   responder.json(res, 200, lines.length === 0 ? 'null' : `[${lines.join()}]`, RESPONSE_HEADERS)

@@ -3,7 +3,7 @@ import type { Codec } from './codec.ts'
 
 export type Method = 'GET' | 'POST' | 'DELETE'
 
-/** The shape of a route's successful response (docs/go/rest.md#answers, docs/go/rest.md#lists). */
+/** The shape of a route's successful response (docs/go/rest.md#responses, docs/go/rest.md#lists). */
 export type Answer<T> =
   /** One JSON value. The status is 200, unless `status` computes another. */
   | { readonly kind: 'one'; readonly codec: Codec<T>; status?(value: T): number }
@@ -17,7 +17,7 @@ export type Answer<T> =
   | { readonly kind: 'nothing' }
   /** A file download. */
   | { readonly kind: 'file' }
-  /** The special response format of `POST /add` (docs/go/rest.md#answers-to-an-add). */
+  /** The special response format of `POST /add` (docs/go/rest.md#responses-to-an-add). */
   | { readonly kind: 'add'; readonly codec: Codec<AddedOutput> }
 
 export interface Parameter {

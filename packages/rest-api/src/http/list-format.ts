@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { errorText, isClusterError } from '@cluster/interface'
 import { encodeInBandError, NDJSON } from '../contract/in-band-error.ts'
 import { errorStatus } from './error-status.ts'
-import { JSON_TYPE, STREAM_TRAILER } from './raw-answer.ts'
+import { JSON_TYPE, STREAM_TRAILER } from './raw-response.ts'
 
 /** The framing of a streamed list: its headers, and how errors are reported at its end. */
 export interface ListFormat {

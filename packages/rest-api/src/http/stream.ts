@@ -4,7 +4,7 @@ import type { FastifyReply } from 'fastify'
 import { NDJSON } from '../contract/in-band-error.ts'
 import { sendNothing } from './api-scope.ts'
 import { listFormatOf, resetConnection } from './list-format.ts'
-import { hijackReply, STREAM_TRAILER, writeError } from './raw-answer.ts'
+import { hijackReply, STREAM_TRAILER, writeError } from './raw-response.ts'
 import { yieldFairly } from './request-scheduler.ts'
 
 /** Chunk size in characters. Writing one chunk per record would take three times as long. */

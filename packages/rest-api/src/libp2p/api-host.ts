@@ -1,6 +1,6 @@
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
-import { logListenAddresses, type MultiaddrText } from '@cluster/interface'
+import { announceListenAddresses, type MultiaddrText } from '@cluster/interface'
 import { identify } from '@libp2p/identify'
 import type { Libp2p, PrivateKey } from '@libp2p/interface'
 import { preSharedKey } from '@libp2p/pnet'
@@ -35,5 +35,5 @@ export const createApiHost = ({
     connectionEncrypters: [noise()],
     streamMuxers: [yamux()],
     connectionManager: { dialTimeout: dialTimeoutMs, addressDialTimeout: dialTimeoutMs, reconnectRetries: 0 },
-    services: { identify: identify(), logListenAddresses },
+    services: { identify: identify(), announceListenAddresses },
   })

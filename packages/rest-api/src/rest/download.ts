@@ -1,6 +1,6 @@
 import type { Clock, ContentFile } from '@cluster/interface'
 import type { FastifyReply } from 'fastify'
-import { hijackReply } from '../http/raw-answer.ts'
+import { hijackReply } from '../http/raw-response.ts'
 import { yieldFairly } from '../http/request-scheduler.ts'
 import { writable } from '../http/stream.ts'
 
