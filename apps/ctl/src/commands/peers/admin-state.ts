@@ -11,7 +11,3 @@ export class PeersAdminState extends BaseCommand {
     await out.stream(client.adminStates(), ROUTES.adminStates.answer.codec, adminStateText)
   }
 }
-
-export class PeersUpkeep extends PeersAdminState {
-  static override summary = 'deprecated: use peers admin-state'
-}
