@@ -37,7 +37,7 @@ it('peers maintenance sends the duration and rejects an invalid one', async () =
   expect(await run('maintenance', OTHER, '--for', '1h30m')).toMatchObject({ code: 0 })
   expect(await run('maintenance', OTHER, '--undo')).toMatchObject({ code: 0 })
   expect(await run('maintenance', OTHER, '--for', 'soon')).toMatchObject({ code: 1 })
-  expect((await run('maintenance', OTHER, '--for', '1000h')).stdout).toContain('no time up to 720h')
+  expect((await run('maintenance', OTHER, '--for', '1000h')).stdout).toContain('not a duration of up to 720h')
   expect(calls).toEqual([
     [OTHER, 5_400_000],
     [OTHER, 0],
@@ -57,7 +57,7 @@ it('rebalance prints the plan, and moves only without --dry-run', async () => {
   const run = async (...args: string[]) => (await runProgram(['-l', host, 'rebalance', ...args])).stdout
   expect(await run('--dry-run')).toBe(`${OTHER} | 0 pins -> 4\n4 pins to move\n`)
   expect(await run('--rate', '4')).toBe(`${OTHER} | 0 pins -> 4\n4 pins moved\n`)
-  expect(await run('--rate', '-1')).toContain('no number from 1 to 1000')
+  expect(await run('--rate', '-1')).toContain('not a number from 1 to 1000')
 })
 
 it('rebalance --stop ends a rebalance', async () => {

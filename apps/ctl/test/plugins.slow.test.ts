@@ -83,7 +83,7 @@ describe('a plugin', () => {
   it('is rejected if it has no commands', async () => {
     const { code, stderr } = await run('plugins', 'install', join(APP, '../../examples/rest-api'))
     expect(code).toBe(1)
-    expect(stderr).toMatch(/is no plugin that can be used|npm ended with/)
+    expect(stderr).toMatch(/is not a usable plugin|npm exited with/)
     expect((await run('plugins', 'ls')).stdout).toBe('')
   })
 })

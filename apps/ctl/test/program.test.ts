@@ -481,7 +481,7 @@ describe('the connection', () => {
     const { port } = silent.address() as AddressInfo
     const { code, stdout } = await runProgram(['-l', `/ip4/127.0.0.1/tcp/${port}`, '-t', '1', 'version'])
     expect(code).toBe(1)
-    expect(stdout).toMatch(/^An error occurred:\n {2}Code: 0\n {2}Message: .*timeout: the answer took too long/)
+    expect(stdout).toMatch(/^An error occurred:\n {2}Code: 0\n {2}Message: .*timeout: the response took too long/)
   })
 
   it('logs requests and responses with --debug', async () => {
@@ -501,7 +501,7 @@ describe('usage errors', () => {
     [['--secret', 'é0', 'id'], "error parsing secret: encoding/hex: invalid byte: U+00E9 'é'\n"],
     [
       ['--host', '/ip4/1.2.3.4/udp/1', 'id'],
-      'error parsing host multiaddress: "/ip4/1.2.3.4/udp/1" is no address of a REST API: use /tcp\n',
+      'error parsing host multiaddress: "/ip4/1.2.3.4/udp/1" is not a valid REST API address: use /tcp\n',
     ],
   ])('%o', async (args, stderr) => {
     expect(await runProgram(args)).toEqual({ code: 1, stdout: '', stderr })

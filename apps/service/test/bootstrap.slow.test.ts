@@ -29,7 +29,7 @@ describe('a cluster with a fixed peerset', () => {
     if (!alone) throw new Error('three peers')
     await expect(alone.start()).rejects.toMatchObject({ code: 'NO_LEADER' })
     for (const { id } of others) expect(alone.logged).toContain(`Missing ${id}`)
-    expect(alone.logged).toContain('connection refused: nothing listens there')
+    expect(alone.logged).toContain('connection refused: nothing is listening at that address')
     expect(filesOf(alone)).toEqual(['peerstore', 'raft.start'])
     for (const peer of [alone, ...others]) peer.settings['consensus.raft.wait_for_leader_timeout'] = '15s'
     // The list was only set in the environment of the first start.

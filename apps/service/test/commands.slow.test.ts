@@ -177,7 +177,7 @@ it('only version and help run while a peer holds the lock', async () => {
     const { code, stderr } = await run(args)
     expect(code).toBe(3)
     expect(stderr).toContain(
-      `error obtaining execution lock: another process (${process.pid}) already uses ${conf()}. Fix: `,
+      `error obtaining execution lock: another process (${process.pid}) is already using ${conf()}. Fix: `,
     )
   }
   expect((await run(['version'])).code).toBe(0)

@@ -185,7 +185,7 @@ describe('the daemon', () => {
     peer.isReady.reject(new ClusterError('NO_LEADER', { waitedMs: 15_000, missing: ['B'] }))
     const err = await daemon.catch((thrown: unknown) => thrown)
     expect(failureLine(err)).toBe(
-      'error starting cluster: timed out waiting for leader: no majority within 15000 ms; not reachable: B. Fix: start the missing peers, or check the addresses in their peerstore files',
+      'error starting cluster: timed out waiting for leader: no quorum within 15000 ms; unreachable: B. Fix: start the missing peers, or check the addresses in their peerstore files',
     )
     expect(exitCodeOf(rootCauseOf(err))).toBe(5)
     expect(peer.stops).toBeGreaterThan(0)
@@ -215,7 +215,9 @@ describe('the daemon', () => {
   it('rejects an invalid --bootstrap before it touches anything', async () => {
     const folder = join(temporaryFolder(), 'none')
     const failing = runDaemon(optionsOf(folder, { bootstrap: 'foo' }), async () => new ScriptedPeer())
-    await expect(failing).rejects.toThrow('error parsing --bootstrap multiaddress "foo": a multiaddress begins with /')
+    await expect(failing).rejects.toThrow(
+      'error parsing --bootstrap multiaddress "foo": a multiaddress must start with /',
+    )
     expect(existsSync(folder)).toBe(false)
   })
 })

@@ -166,7 +166,9 @@ describe('doctor', () => {
     const { code, about } = await doctor(folder)
     expect(code).toBe(1)
     expect(about('history')).toEqual([
-      expect.stringMatching(`^FAIL  history: ${SELF} and OTHER had different pins behind log entry 7.*split-brain.md`),
+      expect.stringMatching(
+        `^FAIL  history: split brain: ${SELF} and OTHER have different pinsets after log entry 7.*split-brain.md`,
+      ),
     ])
     server.closeAllConnections()
     await new Promise((resolve) => server.close(resolve))
@@ -193,7 +195,7 @@ describe('doctor', () => {
     const [ours, theirs] = [goldenSecret(), new Uint8Array(32)].map(secretFingerprint)
     expect(about('secret')[0]).toContain(`fingerprint ${ours}`)
     expect(about('peer')[1]).toMatch(
-      new RegExp(`^WARN .*the secrets differ: ours is ${ours}, theirs ${theirs}. Fix: copy cluster.secret`),
+      new RegExp(`^WARN .*the secrets differ: ours is ${ours}, theirs is ${theirs}. Fix: copy cluster.secret`),
     )
     expect(about('peer')[2]).toMatch(/^WARN .*connection refused/)
     expect(about('peerstore')[0]).toMatch(/peerstore:4 is skipped: \/ip4\/bad/)
@@ -247,7 +249,9 @@ describe('doctor', () => {
   it('finds a join that has not succeeded yet', async () => {
     const folder = folderWith()
     await new RaftFolder(join(folder, 'raft')).rememberJoin([ADDRESS])
-    expect((await doctor(folder)).about('state')[0]).toMatch(/^WARN .*told to join the cluster at \/ip4\/10\.0\.0\.1/)
+    expect((await doctor(folder)).about('state')[0]).toMatch(
+      /^WARN .*has not finished joining the cluster at \/ip4\/10\.0\.0\.1/,
+    )
   })
 
   it('finds that the peer was removed from its cluster, and would not start', async () => {

@@ -31,7 +31,7 @@ it('causes that need different responses have different codes', () => {
 it('a failure is printed as one line with step, cause and fix', () => {
   const cause = new ClusterError('LOCKED', { folder: '/conf', pid: 7 })
   expect(failureLine(new Failure('obtaining execution lock', cause))).toBe(
-    'error obtaining execution lock: another process (7) already uses /conf. Fix: stop it first, or give this peer a folder of its own with --config',
+    'error obtaining execution lock: another process (7) is already using /conf. Fix: stop that process, or give this peer its own directory with --config',
   )
   expect(failureLine(new Error('two\nlines\n    at file.ts:1:2\n'))).toBe('error: two lines')
 })

@@ -100,7 +100,7 @@ it('an import reports a file that is binary or not an export', async () => {
   const session = stoppedPeer()
   const file = join(session.folder, 'pins')
   for (const [content, why] of [
-    [gzipSync(`{"cid":"${CID}"}`), 'it is compressed: unpack it first'],
+    [gzipSync(`{"cid":"${CID}"}`), 'the input is compressed: unpack it first'],
     [`{"cid":"${CID}","mode":"RECURSIVE"}`, 'mode: "RECURSIVE" is no pin mode: write recursive or direct'],
   ] as const) {
     writeFileSync(file, content)

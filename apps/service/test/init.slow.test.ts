@@ -118,7 +118,7 @@ describe('init differs from Go, on purpose:', () => {
 
   it.each([
     [['--peers', '/ip4/1.2.3.4/tcp/9096'], 2, 'error parsing --peers multiaddress "/ip4/1.2.3.4/tcp/9096"'],
-    [['--peers', 'foo'], 2, 'error parsing --peers multiaddress "foo": a multiaddress begins with /'],
+    [['--peers', 'foo'], 2, 'error parsing --peers multiaddress "foo": a multiaddress must start with /'],
     [
       ['--datastore', 'sqlite'],
       2,

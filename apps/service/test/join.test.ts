@@ -73,13 +73,13 @@ it('a crdt peer is rejected as a target, with the protocol it lacks and the one 
   const failure = await contact(target).catch((err: unknown) => err)
   expect(failure).toBeInstanceOf(ClusterError)
   expect(failure).toMatchObject({ code: 'PEER_UNREACHABLE' })
-  expect(String(failure)).toContain(`it answers, but does not speak ${RAFT_PROTOCOL}`)
+  expect(String(failure)).toContain(`the peer does not support ${RAFT_PROTOCOL}`)
   expect(String(failure)).toContain('crdt')
 })
 
 it('a peer without any cluster protocol is distinguished from an unreachable one', async () => {
   const failure = await contact(await startNetwork()).catch((err: unknown) => err)
-  expect(String(failure)).toContain(`it answers, but does not speak ${CLUSTER_RPC_PROTOCOL}`)
+  expect(String(failure)).toContain(`the peer does not support ${CLUSTER_RPC_PROTOCOL}`)
 })
 
 it('a peer that is still starting reports that for every call', async () => {
@@ -87,7 +87,9 @@ it('a peer that is still starting reports that for every call', async () => {
   const rpc = createRpc(target.network, { clock, logger })
   await rpc.offer()
   onTestFinished(() => rpc.stop())
-  expect(String(await contact(target).catch((err: unknown) => err))).toContain('it is still starting, or waits to join')
+  expect(String(await contact(target).catch((err: unknown) => err))).toContain(
+    'the peer is still starting, or is itself waiting to join',
+  )
   const { network } = await startNetwork()
   await network.book.learn(target.network.addresses())
   const { remote } = createRpc(network, { clock, logger })

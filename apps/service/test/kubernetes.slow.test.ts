@@ -8,7 +8,7 @@ import { temporaryFolder } from './folder.ts'
 import { buildProgram } from './program.ts'
 import { randomCid } from './running.ts'
 
-const PAGE = join(import.meta.dirname, '..', '..', '..', 'docs', 'operations', 'starting.md')
+const PAGE = join(import.meta.dirname, '..', '..', '..', 'docs', 'operations', 'kubernetes.md')
 const COUNT = 3
 
 /** Returns the container script from the manifest in the docs. */

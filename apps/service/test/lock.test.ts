@@ -88,7 +88,7 @@ describe('the directory lock', () => {
     )
     const lock = process.getuid?.() === 0 ? await lockFolder(folder) : undefined
     if (lock === undefined) return
-    expect(await text(run(AS_NOBODY, folder).stdout)).toContain(`another process (${process.pid}) already uses`)
+    expect(await text(run(AS_NOBODY, folder).stdout)).toContain(`another process (${process.pid}) is already using`)
     lock.release()
   })
 

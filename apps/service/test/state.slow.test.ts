@@ -112,7 +112,7 @@ describe('state export', () => {
     for (const command of ['export', 'recover']) {
       const { code, stderr } = await run([command, ...(command === 'recover' ? ['--force'] : [])])
       expect(code).toBe(7)
-      expect(stderr).toContain(`${at('raft')} is of a Go peer (raft.db)`)
+      expect(stderr).toContain(`${at('raft')} contains the raft log of a Go peer (raft.db)`)
     }
   })
 })

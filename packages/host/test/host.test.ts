@@ -53,7 +53,7 @@ describe('connections to members', () => {
     a.connections.keep([b.id])
     await eventually(() => expect(waits.some((wait) => wait > 500)).toBe(true))
     expect(waits.length).toBeLessThan(20)
-    expect(a.logger.lines.filter(({ text }) => text.startsWith(`each connection to ${b.id} ends soon`))).toHaveLength(1)
+    expect(a.logger.lines.filter(({ text }) => text.startsWith(`connections to ${b.id} keep closing`))).toHaveLength(1)
   })
 
   it('use a newly learned address while a dial to an older one hangs', async () => {
@@ -139,7 +139,9 @@ describe('connections to members', () => {
     await a.book.learn(addresses)
     await expect(a.connections.connect(gone.id)).rejects.toMatchObject({
       code: 'PEER_UNREACHABLE',
-      data: { attempts: [{ address: addresses[0], error: 'connection refused: nothing listens there' }] },
+      data: {
+        attempts: [{ address: addresses[0], error: 'connection refused: nothing is listening at that address' }],
+      },
     })
     expect(a.connections.lastFailure(gone.id)).toHaveLength(1)
   })
@@ -179,12 +181,12 @@ describe('connections to members', () => {
     for (let attempt = 0; attempt < 2; attempt++)
       await expect(a.connections.connect(b.id)).rejects.toMatchObject({
         code: 'PEER_UNREACHABLE',
-        data: { attempts: [{ error: `the secrets differ: ours is ${ours}, theirs ${theirs}` }] },
+        data: { attempts: [{ error: `the secrets differ: ours is ${ours}, theirs is ${theirs}` }] },
       })
     const warnings = b.logger.lines.filter(({ level }) => level === 'warn').map(({ text }) => text)
     expect(warnings).toEqual([
       expect.stringContaining(
-        `refused a peer from /ip4/127.0.0.1: the secrets differ: ours is ${theirs}, theirs ${ours}`,
+        `refused a peer from /ip4/127.0.0.1: the secrets differ: ours is ${theirs}, theirs is ${ours}`,
       ),
     ])
   })
@@ -200,7 +202,7 @@ describe('connections to members', () => {
     onTestFinished(() => void server.close())
     const { port } = server.address() as AddressInfo // a listening TCP server has an AddressInfo
     await a.book.learn([`/ip4/127.0.0.1/tcp/${port}/p2p/${b.id}`])
-    await expect(a.connections.connect(b.id)).rejects.toThrow(/is cluster\.secret the same on both peers/)
+    await expect(a.connections.connect(b.id)).rejects.toThrow(/a cluster peer with the same cluster\.secret/)
   })
 
   it('detect a different peer at the address', async () => {
@@ -208,21 +210,21 @@ describe('connections to members', () => {
     await using b = await startPeer()
     await using other = await startPeer()
     await a.book.learn(b.addresses().map((address) => address.replace(b.id, other.id)))
-    await expect(a.connections.connect(other.id)).rejects.toThrow(/another peer answers there/)
+    await expect(a.connections.connect(other.id)).rejects.toThrow(/peer ID mismatch/)
   })
 
   it('do not blame only the secret for a timeout', async () => {
     await using a = await startPeer({ dialTimeoutMs: 300 })
     await using b = await startPeer()
     const { connected } = await hangingDial(a, b.id)
-    await expect(connected).rejects.toThrow(/has not answered within 300 ms: it is busy, or/)
+    await expect(connected).rejects.toThrow(/timed out after 300 ms: the remote is busy, or/)
   })
 
   it("are not attempted at an address that is also this peer's own", async () => {
     await using a = await startPeer()
     await using b = await startPeer()
     await a.book.learn(a.addresses().map((address) => address.replace(a.id, b.id)))
-    await expect(a.connections.connect(b.id)).rejects.toThrow(/this peer itself has that address/)
+    await expect(a.connections.connect(b.id)).rejects.toThrow(/this is our own address/)
   })
 
   it('report that no address is known', async () => {

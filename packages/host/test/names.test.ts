@@ -69,10 +69,10 @@ describe('hostnames in addresses', () => {
     await using names = await namesFrom({ '_dnsaddr.cluster.test': other.addresses().map((one) => `dnsaddr=${one}`) })
     await using a = await startPeer({}, { dns: names.dns })
     await a.book.learn([`/dnsaddr/nowhere.test/p2p/${b.id}`])
-    await expect(a.connections.connect(b.id)).rejects.toThrow(/the name does not resolve/)
+    await expect(a.connections.connect(b.id)).rejects.toThrow(/the hostname does not resolve/)
     await using c = await startPeer({}, { dns: names.dns })
     await c.book.learn([`/dnsaddr/cluster.test/p2p/${b.id}`])
-    await expect(c.connections.connect(b.id)).rejects.toThrow(/no dnsaddr record of this peer/)
+    await expect(c.connections.connect(b.id)).rejects.toThrow(/no dnsaddr record with a TCP address for this peer/)
   })
 
   it.each([

@@ -128,7 +128,7 @@ describe('a private network', () => {
     const refused = { status: 'rejected', reason: { code: 'SECRET_MISMATCH' } }
     expect(left).toMatchObject({ ...refused, reason: { data: { ours: print, theirs: otherPrint } } })
     expect(right).toMatchObject({ ...refused, reason: { data: { ours: otherPrint, theirs: print } } })
-    expect(mismatches).toEqual([`the secrets differ: ours is ${otherPrint}, theirs ${print}`])
+    expect(mismatches).toEqual([`the secrets differ: ours is ${otherPrint}, theirs is ${print}`])
   })
 
   it('rejects a stream instead of a connection', async () => {

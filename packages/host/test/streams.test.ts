@@ -27,7 +27,7 @@ it('a peer that does not support a protocol is distinguished from an unreachable
     return err
   })
   expect(failure).toMatchObject({ code: 'PEER_UNREACHABLE', data: { peer: b.id } })
-  expect(String(failure)).toContain(`it answers, but does not speak ${PROTOCOL}`)
+  expect(String(failure)).toContain(`the peer does not support ${PROTOCOL}`)
 })
 
 it('small messages trigger no window updates, and large ones arrive intact', async () => {

@@ -15,12 +15,12 @@ const ROWS: ReadonlyArray<readonly [string, Json | undefined, string]> = [
   [
     'cluster.listen_multiaddress',
     ['/ip4/0.0.0.0/tcp/1', 'foo'],
-    'cluster.listen_multiaddress[1] "foo": no multiaddress',
+    'cluster.listen_multiaddress[1] "foo": invalid multiaddress',
   ],
   [
     'cluster.announce_multiaddress',
     ['/ip4/bad/tcp/1'],
-    'cluster.announce_multiaddress[0] "/ip4/bad/tcp/1": no multiaddress',
+    'cluster.announce_multiaddress[0] "/ip4/bad/tcp/1": invalid multiaddress',
   ],
   ['cluster.secret', '1122', 'cluster.secret: input secret is 2 bytes, cluster secret should be 32'],
   ['cluster.secret', 'zz', 'cluster.secret: input secret has a non-hexadecimal character at position 1'],
@@ -34,13 +34,13 @@ const ROWS: ReadonlyArray<readonly [string, Json | undefined, string]> = [
     'C:\temp\new.log',
     'api.restapi.http_log_file "C:\\temp\\new.log": contains a control character. If you meant a backslash, double it',
   ],
-  ['api.restapi.http_listen_multiaddress', '0.0.0.0:9094', 'begins with /: write it as /ip4/0.0.0.0/tcp/9094'],
-  ['api.restapi.http_listen_multiaddress', 'http://[::1]:9094/', 'begins with /: write it as /ip6/::1/tcp/9094'],
+  ['api.restapi.http_listen_multiaddress', '0.0.0.0:9094', 'must start with /: write it as /ip4/0.0.0.0/tcp/9094'],
+  ['api.restapi.http_listen_multiaddress', 'http://[::1]:9094/', 'must start with /: write it as /ip6/::1/tcp/9094'],
   ['api.restapi.http_listen_multiaddress', '/ip4/0.0.0.0/9094', 'write it as /ip4/0.0.0.0/tcp/9094'],
   ['api.restapi.http_listen_multiaddress', '/dns4/localhost:9094', 'write it as /dns4/localhost/tcp/9094'],
-  ['api.restapi.http_listen_multiaddress', '/ip4/0.0.0.0', 'neither /ip4, /ip6 or /dns with /tcp, nor /unix'],
-  ['api.restapi.http_listen_multiaddress', '/ip4/0.0.0.0/udp/9094', 'neither /ip4, /ip6 or /dns with /tcp'],
-  ['api.restapi.cors_allowed_methods', ['GET', 'POST.'], 'cors_allowed_methods[1] "POST.": is no HTTP method'],
+  ['api.restapi.http_listen_multiaddress', '/ip4/0.0.0.0', 'expected /ip4, /ip6 or /dns followed by /tcp, or /unix'],
+  ['api.restapi.http_listen_multiaddress', '/ip4/0.0.0.0/udp/9094', 'expected /ip4, /ip6 or /dns followed by /tcp'],
+  ['api.restapi.cors_allowed_methods', ['GET', 'POST.'], 'cors_allowed_methods[1] "POST.": must be an HTTP method'],
   ['ipfs_connector.ipfshttp.node_multiaddress', '/ip4/ipfs/tcp/5001', 'write it as /dns4/ipfs/tcp/5001'],
   [
     'cluster.listen_multiaddress',
@@ -59,7 +59,7 @@ const ROWS: ReadonlyArray<readonly [string, Json | undefined, string]> = [
     { high_water: 10, grace_period: '1s' },
     'cluster.connection_manager.low_water: is missing',
   ],
-  ['cluster.peer_addresses', ['foo'], 'cluster.peer_addresses[0] "foo": no multiaddress'],
+  ['cluster.peer_addresses', ['foo'], 'cluster.peer_addresses[0] "foo": invalid multiaddress'],
   ['cluster.leave_on_shutdown', 'yes', 'cluster.leave_on_shutdown "yes": expected a boolean, not a string'],
   [
     'cluster.replication_factr_min',
@@ -89,10 +89,14 @@ const ROWS: ReadonlyArray<readonly [string, Json | undefined, string]> = [
   ['api.restapi.basic_auth_credentials', {}, 'api.restapi.basic_auth_credentials: should be null or have at least one'],
   ['api.restapi.ssl_cert_file', 'c.pem', 'api.restapi.ssl_key_file: is missing'],
   ['api.restapi.headers', { a: 'b' }, 'api.restapi.headers.a "b": expected a list, not a string'],
-  ['api.restapi.headers', { 'X One': ['a'] }, 'api.restapi.headers: must have names such as X-Name'],
-  ['api.pinsvcapi.headers', { 'X-One': ['5 €'] }, 'api.pinsvcapi.headers: must have names such as X-Name'],
+  ['api.restapi.headers', { 'X One': ['a'] }, 'api.restapi.headers: must have valid header names, such as X-Name'],
+  [
+    'api.pinsvcapi.headers',
+    { 'X-One': ['5 €'] },
+    'api.pinsvcapi.headers: must have valid header names, such as X-Name',
+  ],
   ['api.restapi', [], 'api.restapi []: expected an object, not a list'],
-  ['api.ipfsproxy.node_multiaddress', 'foo', 'api.ipfsproxy.node_multiaddress "foo": no multiaddress'],
+  ['api.ipfsproxy.node_multiaddress', 'foo', 'api.ipfsproxy.node_multiaddress "foo": invalid multiaddress'],
   ['ipfs_connector.ipfshttp.node_multiaddress', undefined, 'ipfs_connector.ipfshttp.node_multiaddress: is missing'],
   ['ipfs_connector.embedded', {}, 'ipfs_connector: has both ipfshttp and embedded'],
   ['monitor.pubsubmon.check_interval', undefined, 'monitor.pubsubmon.check_interval: is missing'],
@@ -100,7 +104,11 @@ const ROWS: ReadonlyArray<readonly [string, Json | undefined, string]> = [
   ['informer.disk.metric_ttl', undefined, 'informer.disk.metric_ttl: is missing'],
   ['informer.disk.metric_type', 'x', 'informer.disk.metric_type "x": expected one of'],
   ['informer.tags.tags', { a: 5 }, 'informer.tags.tags.a 5: expected a string, not a number'],
-  ['observations.metrics.prometheus_endpoint', 'x', 'observations.metrics.prometheus_endpoint "x": no multiaddress'],
+  [
+    'observations.metrics.prometheus_endpoint',
+    'x',
+    'observations.metrics.prometheus_endpoint "x": invalid multiaddress',
+  ],
 ]
 
 describe('an invalid service.json', () => {
@@ -150,25 +158,25 @@ describe('a file that is not valid JSON', () => {
   })
 
   it.each([
-    ['{\n  // a remark\n  "secret": "abc"\n}\n', 'a comment, which JSON has not (line 2, column 3)'],
-    ['{\n  "secret": "abc" /* a remark */\n}\n', 'a comment, which JSON has not (line 2, column 19)'],
-    ['{\n  "secret": "abc" # a remark\n}\n', 'a comment, which JSON has not (line 2, column 19)'],
-    ['{\n  "secret": "abc",\n}\n', 'a comma behind the last item (line 2, column 18)'],
-    ['{\n  "peers": ["abc" ,]\n}\n', 'a comma behind the last item (line 2, column 19)'],
-    ['{\n  “secret”: "abc"\n}\n', 'another quotation mark than " (line 2, column 3)'],
-    ['{\n  "http_log_file": "C:\\logs"\n}\n', 'a single backslash, which has to be written twice (line 2, column 23)'],
-    ['{\n  "folder": "C:\\users"\n}\n', 'a single backslash, which has to be written twice (line 2, column 16)'],
-    ["{\n  'secret': 'abc'\n}\n", 'another quotation mark than " (line 2, column 3)'],
-    ['```json\n{ "secret": "abc" }\n```\n', 'the marks of code in a chat or a README (line 1, column 1)'],
-    ['{\n  "leave": True\n}\n', 'True, which JSON has not (line 2, column 12)'],
-    ['{\n\u00a0 "secret": "abc"\n}\n', 'the character U+00A0, which means nothing here (line 2, column 1)'],
+    ['{\n  // a remark\n  "secret": "abc"\n}\n', 'a comment, which JSON does not allow (line 2, column 3)'],
+    ['{\n  "secret": "abc" /* a remark */\n}\n', 'a comment, which JSON does not allow (line 2, column 19)'],
+    ['{\n  "secret": "abc" # a remark\n}\n', 'a comment, which JSON does not allow (line 2, column 19)'],
+    ['{\n  "secret": "abc",\n}\n', 'a trailing comma (line 2, column 18)'],
+    ['{\n  "peers": ["abc" ,]\n}\n', 'a trailing comma (line 2, column 19)'],
+    ['{\n  “secret”: "abc"\n}\n', 'a quotation mark other than " (line 2, column 3)'],
+    ['{\n  "http_log_file": "C:\\logs"\n}\n', 'an unescaped backslash (write it twice) (line 2, column 23)'],
+    ['{\n  "folder": "C:\\users"\n}\n', 'an unescaped backslash (write it twice) (line 2, column 16)'],
+    ["{\n  'secret': 'abc'\n}\n", 'a quotation mark other than " (line 2, column 3)'],
+    ['```json\n{ "secret": "abc" }\n```\n', 'a Markdown code fence or backtick (line 1, column 1)'],
+    ['{\n  "leave": True\n}\n', 'True, which JSON does not allow (line 2, column 12)'],
+    ['{\n\u00a0 "secret": "abc"\n}\n', 'unexpected character U+00A0 (line 2, column 1)'],
   ])('%j is rejected with an explanation of the syntax error', async (text, why) => {
     expect(await refusal(text)).toBe(`ClusterError: /service.json: invalid JSON: ${why}`)
   })
 
   it('is rejected if it uses a legacy encoding', async () => {
     const text = JSON.stringify(changed({ 'cluster.peername': 'Zürich' }), undefined, 2)
-    expect(await refusal(Buffer.from(text, 'latin1'))).toContain('line 3: the text is not UTF-8')
+    expect(await refusal(Buffer.from(text, 'latin1'))).toContain('line 3: the text is in a legacy encoding')
   })
 
   it('is rejected if it is JSON but not an object', async () => {

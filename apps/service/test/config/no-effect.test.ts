@@ -15,7 +15,7 @@ it.each(goReleases())('does not warn about the defaults that Go %s wrote', (_rel
 it('warns about a changed key that has no effect, and says what applies instead', () => {
   expect(warningsOf(changed({ 'consensus.raft.network_timeout': '30s' }))).toEqual([
     {
-      text: 'consensus.raft.network_timeout is "30s", but has no effect: a message of raft is given up after 10 seconds without an answer',
+      text: 'consensus.raft.network_timeout is "30s", but has no effect: raft requests always time out after 10 seconds',
       fix: 'set it to "10s", as `init` does',
     },
   ])

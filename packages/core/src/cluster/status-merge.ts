@@ -85,7 +85,7 @@ class IdleWatch {
   #schedule(delayMs: number): Timer {
     return this.#clock.schedule(delayMs, () => {
       const idle = this.#since === undefined ? 0 : this.#clock.monotonic() - this.#since
-      if (idle >= this.#idleMs) this.#control.abort(new Error(`no answer within ${this.#idleMs / 1000}s`))
+      if (idle >= this.#idleMs) this.#control.abort(new Error(`timed out after ${this.#idleMs / 1000}s`))
       else this.#timer = this.#schedule(this.#idleMs - idle)
     })
   }

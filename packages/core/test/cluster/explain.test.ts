@@ -53,7 +53,7 @@ describe('explaining a pin', () => {
     const hung = explained(1)
     await settle()
     await world.clock.advance(15_000)
-    expect(await hung).toMatchObject({ inPinset: true, ipfs: 'no answer within 10s', tracker: { ledger: 'held' } })
+    expect(await hung).toMatchObject({ inPinset: true, ipfs: 'timed out after 10s', tracker: { ledger: 'held' } })
   })
 
   it('reports why an unpin failed, and that it is retried', async () => {

@@ -66,7 +66,7 @@ it('logs the cause of a failed pin once, and again when it finally succeeds', as
   ipfs.failingPins.set(a, new ClusterError('IPFS_FAILED', { why: 'no such block' }))
   await cluster.pin(pinOf(a))
   await world.clock.advance(300_000)
-  const failure = { text: 'IPFS: cannot pin, and tries again', cid: a, attempts: 1, in: '10s' }
+  const failure = { text: 'IPFS: cannot pin, will retry', cid: a, attempts: 1, in: '10s' }
   expect(logged(0, 'IPFS')).toEqual([{ ...failure, err: expect.objectContaining({ message: 'no such block' }) }])
   ipfs.failingPins.clear()
   await world.clock.advance(300_000)
@@ -95,8 +95,8 @@ it('logs one warning for an unreachable peer, however many metrics it had, and o
   await world.clock.advance(300_000)
   world.revive(1)
   await world.clock.advance(60_000)
-  expect(logged(0, 'a peer')).toEqual([
-    expect.objectContaining({ text: expect.stringContaining('no metrics lately'), peer: PEERS[1] }),
-    { text: 'a peer publishes its metrics again', peer: PEERS[1], after: expect.stringMatching(/^\d+m/) },
+  expect([...logged(0, 'the metrics of a peer'), ...logged(0, 'a peer')]).toEqual([
+    expect.objectContaining({ text: expect.stringContaining('the metrics of a peer have expired'), peer: PEERS[1] }),
+    { text: 'a peer is publishing metrics again', peer: PEERS[1], after: expect.stringMatching(/^\d+m/) },
   ])
 })

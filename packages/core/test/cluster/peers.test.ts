@@ -88,7 +88,7 @@ describe('peers', () => {
     await settle()
     await world.clock.advance(10_000)
     const peers = await listing
-    expect(peers.find(({ id }) => id === PEERS[1])?.ipfs.error).toBe('no answer within 10s')
+    expect(peers.find(({ id }) => id === PEERS[1])?.ipfs.error).toBe('timed out after 10s')
   })
 
   it('adds a peer, and reports in the result if it is not reachable yet', async () => {

@@ -116,7 +116,9 @@ it('both sides detect a difference within a minute, whichever is ahead, and log 
   await peers.clock.advance(3 * MINUTE)
   expect(peers.differing()).toEqual({ a: 'b@3,c@3', b: 'a@3', c: 'a@3' })
   expect(errorsOf(peers.at('b'))).toEqual([
-    expect.stringMatching(/^b and a had different pins behind log entry 3: .*docs\/operations\/split-brain\.md/),
+    expect.stringMatching(
+      /^split brain: b and a have different pinsets after log entry 3\. .*docs\/operations\/split-brain\.md/,
+    ),
   ])
   expect(peers.at('b').comparison.alerts).toEqual([
     expect.objectContaining({ name: 'two_histories', peer: 'a', triggeredAt: expect.any(BigInt) }),

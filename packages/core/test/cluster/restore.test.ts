@@ -144,7 +144,9 @@ describe('restoring', () => {
     await world.stop()
     world = await World.start(1)
     const lines = [a, b, c].sort(compareCids).map((cid) => `{"cid":"${cid}"}\n`)
-    await expect(restore(world.first, lines.join(''))).rejects.toThrow('its last line is missing')
+    await expect(restore(world.first, lines.join(''))).rejects.toThrow(
+      'the last line, which holds the checksum, is missing',
+    )
     expect(await pinsOf(world.first)).toEqual([])
     await expect(restore(world.first, [...lines, ...lines].join(''))).rejects.toMatchObject({ code: 'BAD_REQUEST' })
   })

@@ -65,7 +65,7 @@ describe('status of one CID', () => {
     await world.clock.advance(15_000)
     const info = await asking
     expect(statuses(info)).toEqual({ peer0: TrackerStatus.pinned, peer1: TrackerStatus.clusterError })
-    expect(info.peerMap.get(PEERS[1])?.error).toBe('no answer within 15s')
+    expect(info.peerMap.get(PEERS[1])?.error).toBe('timed out after 15s')
   })
 
   it('is sharded for a meta pin', async () => {
@@ -136,7 +136,7 @@ describe('statuses of all pins', () => {
     await world.clock.advance(60_000)
     const [info] = await listing
     expect(info && statuses(info)).toEqual({ peer0: TrackerStatus.pinned, peer1: TrackerStatus.clusterError })
-    expect(info?.peerMap.get(PEERS[1])?.error).toBe('no answer within 30s')
+    expect(info?.peerMap.get(PEERS[1])?.error).toBe('timed out after 30s')
   })
 
   it('are filtered on each peer', async () => {

@@ -64,7 +64,7 @@ describe('comparing the pinset with what IPFS holds', () => {
     expect(await statusOn(1)).toBe(TrackerStatus.pinError)
     const explained = await world.first.cluster.explain(a)
     const { cause } = explained.peers.find(({ peer }) => peer === PEERS[0]) ?? {}
-    expect(cause).toContain(`IPFS of this peer has lost 1 block of ${a}`)
+    expect(cause).toContain(`IPFS node has lost 1 block of ${a}`)
     world.revive(2)
     await world.clock.advance(600_000)
     await settle()

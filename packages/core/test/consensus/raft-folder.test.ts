@@ -143,7 +143,7 @@ describe('the cluster ID', () => {
   test('is reported with its file name when corrupt', async () => {
     await mkdir(folder.path)
     await writeFile(join(folder.path, 'cluster.json'), '{"format":1')
-    await expect(folder.clusterId()).rejects.toThrow(/cluster\.json is damaged/)
+    await expect(folder.clusterId()).rejects.toThrow(/cluster\.json is corrupt/)
   })
 })
 
@@ -196,7 +196,7 @@ describe('the start record of a peer without a log', () => {
 
   test('is reported with its file name when corrupt', async () => {
     await writeFile(join(base, 'raft.start'), '{"format":1}')
-    await expect(folder.startNote()).rejects.toThrow(/raft\.start is damaged/)
+    await expect(folder.startNote()).rejects.toThrow(/raft\.start is corrupt/)
   })
 })
 

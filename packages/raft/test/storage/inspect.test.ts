@@ -82,7 +82,7 @@ test('shows a torn write without removing it, and corruption with its offset', a
   await writeFile(path, bytes)
   const damaged = await linesOf(folder)
   expect(damaged.isDamaged).toBe(true)
-  expect(damaged.text).toContain(`DAMAGED: ${path} is damaged at byte 40: a checksum does not match, but frame 2`)
+  expect(damaged.text).toContain(`DAMAGED: ${path} is corrupt at byte 40: a checksum does not match, but frame 2`)
   expect(await readdir(join(folder, 'wal'))).toEqual(['000000000001.wal'])
 })
 

@@ -35,11 +35,12 @@ const badRequest = (why: string): ClusterError => new ClusterError('BAD_REQUEST'
 
 const givenTwice = (name: string): ClusterError => badRequest(`parameter ${name} is given twice, with different values`)
 
-/** Prefixes of likely wrong names, such as `expires` or `expiration`, with the parameter to suggest. */
-const STEMS: readonly (readonly [RegExp, string])[] = [
-  [/^expir/, 'expire-in or expire-at'],
-  [/^repl(ic|$)/, 'replication'],
-  [/^alloc/, 'user-allocations'],
+/** Prefixes of likely wrong names, such as `expires`, with the suggestion and a parameter that the route must have. */
+const STEMS: readonly (readonly [prefix: RegExp, suggestion: string, requires: string])[] = [
+  [/^expir/, 'expire-in or expire-at', 'expirein'],
+  [/^repl(ic|$)/, 'replication', 'expirein'],
+  [/^alloc/, 'user-allocations', 'expirein'],
+  [/^ful/, 'full', 'full'],
 ]
 
 /**
@@ -68,7 +69,7 @@ export function isTypoOf(a: string, b: string): boolean {
 }
 
 const isLike = (known: string, letters: string): boolean =>
-  letters.length >= TYPO_LENGTH_MIN || (letters.length < known.length && known.length >= TYPO_LENGTH_MIN - 2)
+  letters.length >= TYPO_LENGTH_MIN || (letters.length < known.length && known.length >= TYPO_LENGTH_MIN - 1)
     ? isTypoOf(known, letters)
     : isSwapOf(known, letters)
 
@@ -94,7 +95,7 @@ export function nameOf(written: string, value: string, names: Names): string | u
   if (takesPinOptions && letters === 'metadata')
     throw badRequest(`parameter ${written}: pass metadata as meta-KEY=VALUE`)
   const like = [...names.keys()].find((known) => isLike(known, letters))
-  const stem = takesPinOptions ? STEMS.find(([start]) => start.test(letters))?.[1] : undefined
+  const stem = STEMS.find(([prefix, , requires]) => names.has(requires) && prefix.test(letters))?.[1]
   const meant = like === undefined ? stem : names.get(like)
   if (meant !== undefined) throw badRequest(`unknown parameter ${written}: did you mean ${meant}?`)
   return undefined
