@@ -30,7 +30,7 @@ async function backupFile(cluster: string): Promise<string> {
 
 async function peer(steps: readonly RestoredPin[] = [], failure?: Error) {
   const { api, host } = await startCluster()
-  api.standing = { ...api.standing, cluster: 'here' }
+  api.readiness = { ...api.readiness, cluster: 'here' }
   const restores: RestoreOptions[] = []
   const mocks = {
     async *restore(backup: AsyncIterable<Uint8Array>, options: RestoreOptions) {

@@ -155,7 +155,7 @@ it('pin explain shows the cause for each peer', async () => {
   const tracker = { cid: A, ledger: 'started', ipfsAway, paused: true, operation } as const
   const stuck = {
     cause: 'nobody has it',
-    fix: 'find somebody',
+    fix: 'find a provider',
     tracker,
     error: 'oh',
     inPinset: false,
@@ -173,7 +173,7 @@ it('pin explain shows the cause for each peer', async () => {
       'last block 1 minute ago, stalled, last error: no luck, next attempt 5 seconds from now, ' +
       'IPFS unreachable since 2 seconds ago (refused), paused by a garbage collection',
     '      Cause:      nobody has it',
-    '      Fix:        find somebody',
+    '      Fix:        find a provider',
     '  > two                  : PINNING',
     '      Allocated:  yes, it was chosen',
   ])

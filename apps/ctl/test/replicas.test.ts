@@ -115,9 +115,9 @@ describe('status and pin ls', () => {
   it('status of all pins prints the counts on stderr, also for an older peer', async () => {
     const { api, run } = await degraded()
     expect((await run('status')).stderr).toBe('')
-    api.standing = { ...api.standing, scarcePins: 2 }
+    api.readiness = { ...api.readiness, scarcePins: 2 }
     expect((await run('status')).stderr).toBe('2 pins are under-replicated: see `ipfs-cluster-ctl status --scarce`\n')
-    api.standing = { ...api.standing, replicas: { underReplicated: 2, unavailable: 1 } }
+    api.readiness = { ...api.readiness, replicas: { underReplicated: 2, unavailable: 1 } }
     expect((await run('status')).stderr).toBe(
       '2 pins are under-replicated: see `ipfs-cluster-ctl status --under-replicated`\n' +
         '1 pin is unavailable: see `ipfs-cluster-ctl status --unavailable`\n',

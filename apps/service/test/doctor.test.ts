@@ -150,8 +150,8 @@ describe('doctor', () => {
   })
 
   it('asks the running peer whether pinsets have diverged', async () => {
-    const standing = { ready: true, role: 'leader', leader: SELF, applied_index: 9, commit_index: 9 }
-    const server = createHttpServer((_, answer) => answer.end(JSON.stringify(standing)))
+    const peerStatus = { ready: true, role: 'leader', leader: SELF, applied_index: 9, commit_index: 9 }
+    const server = createHttpServer((_, answer) => answer.end(JSON.stringify(peerStatus)))
     await once(server.listen(0, '127.0.0.1'), 'listening')
     onTestFinished(() => void server.close())
     const { port } = server.address() as AddressInfo // a listening TCP server has an AddressInfo
@@ -162,7 +162,7 @@ describe('doctor', () => {
     onTestFinished(() => lock.release())
     expect((await doctor(folder)).about('history')[0]).toMatch(/^PASS/)
 
-    Object.assign(standing, { differs_from: [{ peer: 'OTHER', index: 7 }] })
+    Object.assign(peerStatus, { differs_from: [{ peer: 'OTHER', index: 7 }] })
     const { code, about } = await doctor(folder)
     expect(code).toBe(1)
     expect(about('history')).toEqual([

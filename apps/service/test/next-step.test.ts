@@ -55,15 +55,15 @@ describe('a peer that was not told to join', () => {
 })
 
 describe('a peer whose first start never elected a leader', () => {
-  const founding = disk('founding', [A, B])
+  const bootstrapOnly = disk('founding', [A, B])
   check([
     [
       'bootstraps again with the same list',
-      { disk: founding, initPeerset: [at(A), at(B)] },
+      { disk: bootstrapOnly, initPeerset: [at(A), at(B)] },
       { type: 'bootstrap-again' },
     ],
-    ['bootstraps again if the list is now empty', { disk: founding }, { type: 'bootstrap-again' }],
-    ['starts over with a different list', { disk: founding, initPeerset: [A, C] }, { type: 'ask-who-has-a-log' }],
+    ['bootstraps again if the list is now empty', { disk: bootstrapOnly }, { type: 'bootstrap-again' }],
+    ['starts over with a different list', { disk: bootstrapOnly, initPeerset: [A, C] }, { type: 'ask-who-has-a-log' }],
     ['starts over if it is not in the log', { disk: disk('founding', [B, C]) }, { type: 'ask-who-has-a-log' }],
   ])
 })

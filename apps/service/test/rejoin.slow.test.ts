@@ -37,7 +37,7 @@ it('a peer that was removed while offline exits on its next start, and can rejoi
 
 it('a peer that moves to another cluster is not captured by its old leader, which still lists it', async () => {
   const [a, b, c, d] = await Promise.all([TestPeer.create(), TestPeer.create(), TestPeer.create(), TestPeer.create()])
-  for (const founder of [a, d]) await (await founder.start()).ready
+  for (const initialPeer of [a, d]) await (await initialPeer.start()).ready
   for (const joiner of [b, c]) await (await joiner.start([a.address])).ready
   await Promise.all([c.stop(), d.stop()])
   const before = c.logged.length

@@ -25,7 +25,7 @@ it('the replica gauges have no sample before the first count, and current values
     [3, 1],
     [0, 0],
   ] as const) {
-    cluster.standing = { ...fakeReadyStatus, replicas: { underReplicated, unavailable } }
+    cluster.readiness = { ...fakeReadyStatus, replicas: { underReplicated, unavailable } }
     expect(await samples(names)).toEqual([
       `ipfscluster_pins_under_replicated ${underReplicated}`,
       `ipfscluster_pins_unavailable ${unavailable}`,

@@ -15,7 +15,7 @@ abstract class Base extends GoCommand {
 }
 
 class Greet extends Base {
-  static override summary = 'Greets somebody'
+  static override summary = 'Prints a greeting'
   static override argsUsage = '<name>'
   static override args = { name: Args.string() }
   static override flags = { times: Flags.integer({ aliases: ['tm'], default: 1, description: 'how often' }) }

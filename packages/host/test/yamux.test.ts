@@ -64,7 +64,7 @@ describe('frames queued on a full link', () => {
       },
       send: (bytes) => sent.push(headerOf(parseFrame(bytes))),
       onWaiting: (stream) => writers.push(`${stream} waits`),
-      onSent: (stream) => writers.push(`${stream} goes on`),
+      onSent: (stream) => writers.push(`${stream} resumes`),
     })
     const widen = (bytes: number) => {
       room += bytes
@@ -81,7 +81,7 @@ describe('frames queued on a full link', () => {
     expect(writers).toEqual(['1 waits'])
     widen(20)
     expect(sent.slice(2)).toEqual([headerOf(data(1, 20, FIN))])
-    expect(writers).toEqual(['1 waits', '1 goes on'])
+    expect(writers).toEqual(['1 waits', '1 resumes'])
   })
 
   it('are sent round-robin with those of other streams', () => {

@@ -7,7 +7,7 @@ export interface Codec<T> {
   write(writer: Writer, value: T): void
   /** Reads nil as `zero()`. Throws `MsgpackError`. */
   read(reader: Reader): T
-  /** The value for nil or a missing key. Mutable values are created anew on each call. */
+  /** The value for nil or a missing key. Mutable values are recreated on each call. */
   zero(): T
   /** Whether Go omits this value from a field tagged `omitempty`. */
   isZero(value: T): boolean

@@ -134,7 +134,7 @@ for (const [name, server] of [
   const micros = ((await server.cpu()) - cpu) / RECORDS
   console.log(
     `GET /allocations, ${RECORDS} pins, ${name}: ${(RECORDS / seconds).toFixed(0)} records/s (${micros.toFixed(2)} us of ` +
-      `processor each), ${(bytes / 1e6 / seconds).toFixed(0)} MB/s, first byte ${firstByteMs.toFixed(1)} ms`,
+      `CPU time each), ${(bytes / 1e6 / seconds).toFixed(0)} MB/s, first byte ${firstByteMs.toFixed(1)} ms`,
   )
 }
 ours.stop()

@@ -102,7 +102,7 @@ export const busyCluster = async (): Promise<BusyCluster> => {
   if (pin === undefined) throw new Error('the mock has lost its pin')
   api.pinset.set(CID, { ...pin, size: 2 ** 50 })
   api.replicas.set(CID, { confirmed: 1, required: 2 })
-  api.standing = { ...api.standing, replicas: { underReplicated: 3, unavailable: 1 }, scarcePins: 3 }
+  api.readiness = { ...api.readiness, replicas: { underReplicated: 3, unavailable: 1 }, scarcePins: 3 }
   const status = (await api.status(CID)).peerMap.get(OTHER)
   if (status !== undefined)
     api.statuses.set(CID, new Map([[OTHER, { ...status, status: TrackerStatus.pinError, error: 'e' }]]))

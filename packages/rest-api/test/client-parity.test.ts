@@ -181,7 +181,7 @@ for (const [name, open] of [
       expect(await access.id()).toEqual(api.self)
       expect(await access.version()).toBe('1.1.6')
       expect(await Array.fromAsync(access.peers())).toEqual(api.members)
-      expect(await access.ready()).toEqual(api.standing)
+      expect(await access.ready()).toEqual(api.readiness)
     })
 
     test('changes its members', async () => {

@@ -24,7 +24,7 @@ test('values round-trip', async () => {
   expect(made).toMatchObject({ cid: CID, name: 'a <b>', metadata: { k: 'v' }, allocations: [FAKE_PEER_ID] })
   expect(await Array.fromAsync(client.allocations(PinType.all))).toEqual([...api.pinset.values()])
   expect((await client.status(CID)).peerMap.get(FAKE_PEER_ID)?.status).toBe(16)
-  expect(await client.ready()).toEqual(api.standing)
+  expect(await client.ready()).toEqual(api.readiness)
   await client.health()
 })
 

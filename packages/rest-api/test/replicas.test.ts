@@ -18,7 +18,7 @@ test('replica counts, sizes, peer states and peer checks reach the client', asyn
   expect(await client.allocation(CID)).toMatchObject({ size: 2 ** 50 })
   expect(await Array.fromAsync(client.allocations(PinType.all))).toEqual([...api.pinset.values()])
   expect(await client.overview()).toEqual(OVERVIEW)
-  expect(await client.ready()).toEqual(api.standing)
+  expect(await client.ready()).toEqual(api.readiness)
 })
 
 test('the blockers of a removal, a drain or a rebalance reach the client', async () => {

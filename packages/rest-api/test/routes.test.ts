@@ -243,7 +243,7 @@ test('adding a peer rejects an oversized body', async () => {
 test('readiness is reported in the status code, so load balancers need not read the body', async () => {
   const api = fakeApi()
   const { port } = await startServer(api)
-  api.standing = { ...api.standing, ready: false, role: 'follower', appliedIndex: 3, commitIndex: 9 }
+  api.readiness = { ...api.readiness, ready: false, role: 'follower', appliedIndex: 3, commitIndex: 9 }
   const response = await rawRequest(port, { path: '/health/ready' })
   expect(response.status).toBe(503)
   expect(JSON.parse(response.body)).toEqual({
@@ -262,9 +262,9 @@ test('the peer status only has diverged peers and under-replicated pins if there
   const { port } = await startServer(api)
   const client = createClient({ host: `127.0.0.1:${port}` })
   expect((await rawRequest(port, { path: '/health/ready' })).body).not.toContain('differs')
-  api.standing = { ...api.standing, differsFrom: [{ peer: OTHER_PEER, index: 12 }], scarcePins: 3 }
+  api.readiness = { ...api.readiness, differsFrom: [{ peer: OTHER_PEER, index: 12 }], scarcePins: 3 }
   const response = await rawRequest(port, { path: '/health/ready' })
   expect(JSON.parse(response.body).differs_from).toEqual([{ peer: OTHER_PEER, index: 12 }])
   checkDocumented('ready', response)
-  expect(await client.ready()).toEqual(api.standing)
+  expect(await client.ready()).toEqual(api.readiness)
 })

@@ -80,7 +80,7 @@ export class FakeClusterApi implements ClusterApi {
   added: (add: RecordedAdd) => Iterable<AddedOutput> = () => []
   /** Maps IPFS paths to CIDs. */
   readonly paths = new Map<string, CidText>()
-  standing: PeerStatus = fakeReadyStatus
+  readiness: PeerStatus = fakeReadyStatus
   age: StateAge = { appliedIndex: 1, ageMs: 0 }
   readonly #changes = new FakeChanges()
   readonly #clock: Clock
@@ -132,7 +132,7 @@ export class FakeClusterApi implements ClusterApi {
   }
 
   peerStatus(): PeerStatus {
-    return this.standing
+    return this.readiness
   }
 
   stateAge(): StateAge {

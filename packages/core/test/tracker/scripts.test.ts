@@ -35,19 +35,19 @@ const SCRIPTS: Readonly<Record<string, string>> = {
   'a failed pin is retried automatically': `
     break a     ->
     pin a       -> a pin_error, ipfs: x
-    mend        -> a pin_error
+    heal        -> a pin_error
     wait 9      -> a pin_error
     wait 2      -> a pinned, ipfs: a x`,
   'a pin that fails and is recovered': `
     break a     ->
     pin a       -> a pin_error
-    mend        ->
+    heal        ->
     recover a   -> a pinned, ipfs: a x`,
   'an unpin that fails': `
     pin a       -> a pinned
     break a     ->
     unpin a     -> a unpin_error, ipfs: a x
-    mend        ->
+    heal        ->
     recover a   -> a unpinned, ipfs: x`,
   'an IPFS outage and recovery': `
     away        ->
@@ -96,7 +96,7 @@ class Stage {
       this.#ipfs.failingPins.set(cidOf(name), failure)
       this.#ipfs.failingUnpins.set(cidOf(name), failure)
     },
-    mend: () => this.#ipfs.heal(),
+    heal: () => this.#ipfs.heal(),
     away: () => Object.assign(this.#ipfs, { away: true }),
     back: () => Object.assign(this.#ipfs, { away: false }),
     wait: (seconds) => this.#clock.advance(Number(seconds) * 1_000),
