@@ -2,12 +2,15 @@ import { MsgpackError } from './errors.ts'
 import { Reader } from './reader.ts'
 import { Writer } from './writer.ts'
 
-/** Writes and reads one type of value. Nil stands for the zero value, as in Go. */
+/** Encodes and decodes one type of value. As in Go, msgpack nil stands for the zero value of the type. */
 export interface Codec<T> {
   write(writer: Writer, value: T): void
-  /** Reads nil as `zero()`. Throws `MsgpackError`. */
+  /** Reads the next value. A msgpack nil is read as `zero()`. Throws `MsgpackError`. */
   read(reader: Reader): T
-  /** The value for nil or a missing key. Mutable values are recreated on each call. */
+  /**
+   * Returns the zero value, which is used for nil and for a missing struct key. A mutable zero value is a new object on
+   * each call.
+   */
   zero(): T
   /** Whether Go omits this value from a field tagged `omitempty`. */
   isZero(value: T): boolean
@@ -20,7 +23,10 @@ export interface Codec<T> {
 
 export type CodecOf<C> = C extends Codec<infer T> ? T : never
 
-/** Maximum size in bytes of the pooled writer, so that one large value does not hold on to memory indefinitely. */
+/**
+ * Maximum size in bytes of a writer that is kept for reuse, so that encoding one large value does not retain its memory
+ * indefinitely.
+ */
 const POOLED_BYTES_MAX = 1 << 20
 let idle: Writer | undefined = new Writer(4096)
 
@@ -56,8 +62,9 @@ export const codec = <T>(
 })
 
 /**
- * Wraps `inner` with a conversion to and from another type. `decode` receives the zero value for nil and missing keys,
- * and anything it throws becomes a MsgpackError with code `invalid`. Passing `isZero` saves a call to `encode`.
+ * Builds a codec that converts the values of `inner` to and from another type. For nil and for a missing key, `decode`
+ * receives the zero value of `inner`. Anything that `decode` throws becomes a MsgpackError with code `invalid`. If
+ * `isZero` is omitted, each check for the zero value costs a call to `encode`.
  */
 export const mapped = <W, T>(
   inner: Codec<W>,

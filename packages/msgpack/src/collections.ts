@@ -51,7 +51,8 @@ export const record = <T>(value: Codec<T>, { maxLength }: CollectionOptions = {}
       for (let i = 0; i < count; i++) {
         const key = r.text()
         const item = value.read(r)
-        // A peer may send the key `__proto__`. A plain assignment would change the prototype.
+        // A peer may send the key `__proto__`. Define it as an own property, because a plain assignment would change
+        // the object's prototype.
         if (key === '__proto__') {
           Object.defineProperty(values, key, { value: item, enumerable: true, writable: true, configurable: true })
         } else values[key] = item

@@ -16,7 +16,10 @@ export class Decoder {
   #buffer: Uint8Array = new Uint8Array(0)
   #start = 0
   #end = 0
-  /** State of the scan for the end of a value: its position, and the number of values left, including nested ones. */
+  /**
+   * State of the scan for the end of the next value. `#scanned` is the position reached, and `#pending` is the number
+   * of values still to scan, including nested ones.
+   */
   #scanned = 0
   #pending = 1
   readonly #maxValueBytes: number
@@ -67,7 +70,7 @@ export class Decoder {
     const shape = this.#shape
     while (this.#pending > 0) {
       const room = maxBytes - (this.#scanned - this.#start)
-      // Every remaining value takes at least one byte.
+      // Each value still to scan takes at least one byte, so too many pending values already exceed the size limit.
       if (this.#pending > room) throw tooLarge(maxBytes)
       if (!readShape(this.#buffer, this.#scanned, this.#end, shape)) return false
       const size = shape.head + shape.body

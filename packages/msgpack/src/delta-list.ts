@@ -14,7 +14,10 @@ interface Slot {
 
 type Item = Readonly<Record<string, unknown>>
 
-/** Bitwise operators work on 32 bits, including the sign bit. */
+/**
+ * Maximum fields per struct. Each field needs one bit of the bitmask, and JavaScript's bitwise operators have 31 bits
+ * besides the sign bit.
+ */
 const FIELDS_MAX = 31
 
 /**
@@ -49,7 +52,7 @@ export const deltaList = <F extends Readonly<Record<string, Field<unknown>>>>(
         previous = readDifference(slots, reader, previous)
         items.push(previous)
       }
-      // Every item has all fields, because decoding starts from a struct of zero values.
+      // The cast is safe: every item has all fields, because decoding starts from a struct of zero values.
       return items as readonly FieldsOf<F>[]
     },
     zero: () => [],
@@ -77,7 +80,8 @@ const readDifference = (slots: readonly Slot[], reader: Reader, previous: Item):
   const item: Record<string, unknown> = { ...previous }
   for (const { name, bit, codec } of slots) {
     if ((bits & bit) === 0) continue
-    // Without this check, the start of the next item would be read as the field.
+    // Reject an item with fewer values than its bitmask lists. Otherwise the start of the next item would be read as
+    // the missing field.
     if (left === 0) throw new MsgpackError('invalid', 'a field listed in the bitmask is missing', at)
     item[name] = codec.read(reader)
     left--

@@ -19,7 +19,8 @@ export class Reader {
   rawEnd = 0
 
   constructor(bytes: Uint8Array, start = 0, end = bytes.length) {
-    // The code below copies with `slice`, but `Buffer.slice` returns a view.
+    // Convert a Buffer to a plain Uint8Array. The reader copies bytes with `slice`, and `Buffer.slice` would return a
+    // view instead of a copy.
     this.#bytes = Buffer.isBuffer(bytes) ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length) : bytes
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#at = start
@@ -81,7 +82,7 @@ export class Reader {
     return value
   }
 
-  /** An unsigned value of 2^63 or more becomes negative, as in Go. */
+  /** Reads a signed 64-bit integer. An unsigned value of 2^63 or more wraps around to a negative number, as in Go. */
   int64(): bigint {
     return BigInt.asIntN(64, this.#big())
   }
@@ -151,7 +152,10 @@ export class Reader {
     return this.#bytes.subarray(this.rawStart, this.rawEnd)
   }
 
-  /** Reads the element count. Throws if it exceeds the remaining bytes, since each element takes at least one. */
+  /**
+   * Reads an array header and returns the element count. Throws if the count exceeds the remaining bytes, since each
+   * element takes at least one byte.
+   */
   arrayHeader(): number {
     return this.#count('an array', 0x90, 0xdc, 1)
   }
@@ -165,7 +169,10 @@ export class Reader {
     return (code >= 0x90 && code <= 0x9f) || code === 0xdc || code === 0xdd
   }
 
-  /** Reads the data of an extension of `type`. Returns undefined, consuming nothing, if no extension is next. */
+  /**
+   * Reads the data of a msgpack extension value of the given `type`. If the next value is not an extension, returns
+   * undefined and consumes nothing.
+   */
   extension(type: number): Uint8Array<ArrayBuffer> | undefined {
     const at = this.#at
     const code = this.peek()

@@ -77,7 +77,10 @@ export const bytes = (): Codec<Uint8Array> =>
  */
 export const bytesView = (): Codec<Uint8Array> => codec<Uint8Array>({ ...bytes(), read: (r) => r.view() })
 
-/** Distinguishes nil (`undefined`) from the zero value. With `omitEmpty`, only `undefined` is omitted. */
+/**
+ * Wraps a codec so that nil decodes to `undefined` instead of the zero value. In a struct field with `omitEmpty`, only
+ * `undefined` is then omitted.
+ */
 export const nullable = <T>(inner: Codec<T>): Codec<T | undefined> =>
   codec<T | undefined>({
     write: (w, value) => (value === undefined ? w.nil() : inner.write(w, value)),

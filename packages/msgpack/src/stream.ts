@@ -18,8 +18,8 @@ export const STREAM_LIMITS = { maxInboundStreams: 1_000, maxOutboundStreams: 1_0
 export type OpenStream = (peer: string, protocol: string, options: { signal: AbortSignal }) => Promise<Stream>
 
 /**
- * libp2p resets a stream that buffers more unread bytes than this. The yamux window is at most 16 MiB, so a paused
- * reader never reaches the limit.
+ * Maximum unread bytes that libp2p buffers before it resets the stream. The yamux window is at most 16 MiB, so a paused
+ * reader never reaches this limit.
  */
 const READ_BUFFER = 17 * 1024 * 1024
 /** High-water mark: the stream is paused once this many bytes are unread. */
@@ -29,9 +29,9 @@ const PAUSE_AT = 256 * 1024
  * that in one go blocks the event loop for 30 ms.
  */
 const CHUNK_BYTES = 256 * 1024
-/** Yield to the event loop after this many values. Awaiting promises alone would starve timers and I/O. */
+/** The reader yields to the event loop after this many values. Awaiting promises alone would starve timers and I/O. */
 const BURST = 64
-/** Also yield after this many bytes, which take a millisecond or two to decode. */
+/** The reader also yields to the event loop after this many bytes, which take a millisecond or two to decode. */
 const BURST_BYTES = 64 * 1_024
 /** Frames are batched until the end of the tick, or until the batch exceeds this size. */
 const BATCH_BYTES = 60_000
@@ -75,7 +75,10 @@ export class StreamReader {
   /** Received chunks not yet pushed to the decoder, oldest first. */
   readonly #chunks: Bytes[] = []
   #failure: Error | undefined
-  /** The remote peer closed the stream cleanly. `remoteWriteStatus` is also `closed` after a connection loss. */
+  /**
+   * Whether the remote peer closed the stream cleanly. The stream's `remoteWriteStatus` cannot tell, because it is also
+   * `closed` after a connection loss.
+   */
   #isEnded: boolean
   #waiting: PromiseWithResolvers<void> | undefined
   #burst = 0
@@ -83,7 +86,8 @@ export class StreamReader {
   constructor(stream: Stream, options: StreamReaderOptions = {}) {
     this.#stream = prepareStream(stream)
     this.#decoder = new Decoder(options)
-    // If the connection had been lost, `status` would not be `open`.
+    // The remote peer may have closed its side already. That close was clean only if `status` is still `open`, since a
+    // connection loss changes `status`.
     this.#isEnded = stream.remoteWriteStatus === 'closed' && stream.status === 'open'
     stream.addEventListener('message', ({ data }) => this.#arrived(data))
     stream.addEventListener('end', () => this.#wakeUp())
@@ -125,7 +129,10 @@ export class StreamReader {
     return this.#decoder.read(codec)
   }
 
-  /** Whether `readNow` can be called. Also false when it is time to yield to the event loop; call `read` instead. */
+  /**
+   * Whether `readNow` can be called. Also returns false when it is time to yield to the event loop. If the result is
+   * false, call `read` instead.
+   */
   isReady(maxBytes?: number): boolean {
     if (this.#burst >= BURST || !this.#hasValue(maxBytes)) return false
     this.#burst += 1 + Math.floor((this.#decoder.ready * BURST) / BURST_BYTES)
@@ -137,12 +144,12 @@ export class StreamReader {
     return this.#decoder.read(codec)
   }
 
-  /** Reads one byte; undefined at the end. */
+  /** Reads one byte. Returns undefined at the end of the stream. */
   async byte(): Promise<number | undefined> {
     return (await this.ended()) ? undefined : this.#decoder.take(1)[0]
   }
 
-  /** Reads at most `max` raw bytes; undefined at the end. */
+  /** Reads at most `max` raw bytes. Returns undefined at the end of the stream. */
   async take(max: number): Promise<Uint8Array | undefined> {
     return (await this.ended()) ? undefined : this.#decoder.take(max)
   }
@@ -221,7 +228,7 @@ export class FrameWriter {
   }
 
   /**
-   * Sends what `fill` writes as one frame. If it returns false, await `drained` before the next frame: either the
+   * Sends what `fill` writes as one frame. If `send` returns false, await `drained` before the next frame: either the
    * stream is full or it is time to yield to the event loop. Throws if the stream is closed.
    */
   send(fill: (writer: Writer) => void): boolean {
@@ -231,7 +238,8 @@ export class FrameWriter {
   sendBytes(frame: Uint8Array): boolean {
     if (!this.#scheduled) {
       this.#scheduled = true
-      // A microtask would run too early: responses that are awaited in sequence would each be sent on their own.
+      // Flush the batch in `setImmediate`. A microtask would run too early: responses that are awaited one after
+      // another would each be sent separately.
       setImmediate(() => {
         this.#scheduled = false
         this.#flushQuietly()
@@ -255,7 +263,10 @@ export class FrameWriter {
     this.#stream.send(batch.length === 1 && only !== undefined ? only : Buffer.concat(batch))
   }
 
-  /** There is no caller to throw to. A failed send aborts the stream, so the reader sees the error. */
+  /**
+   * Flushes in the background and swallows errors, since there is no caller to throw to. A failed send aborts the
+   * stream, so the stream's reader still sees the error.
+   */
   #flushQuietly(): void {
     try {
       this.flush()

@@ -9,7 +9,9 @@ export interface Field<T> {
   readonly codec: Codec<T>
   /** A zero value is not written, as with Go's `omitempty`. */
   readonly omitEmpty: boolean
-  /** An extension field that Go does not have. Its zero value is omitted in both dialects. */
+  /**
+   * Marks a field that only TypeScript peers have, not Go peers. Its zero value is omitted in both msgpack dialects.
+   */
   readonly isOwn?: boolean
 }
 
@@ -26,7 +28,7 @@ export const field = <T>(key: string, codec: Codec<T>, { omitEmpty = false }: Fi
 /** A `field` whose zero value is not written. */
 export const optional = <T>(key: string, codec: Codec<T>): Field<T> => ({ key, codec, omitEmpty: true })
 
-/** An extension field that Go peers do not have. They skip unknown keys. */
+/** Declares a field that only TypeScript peers have. Go peers ignore it, because they skip unknown keys. */
 export const own = <T>(key: string, codec: Codec<T>): Field<T> => ({ key, codec, omitEmpty: true, isOwn: true })
 
 export type FieldsOf<F> = { [K in keyof F]: F[K] extends Field<infer T> ? T : never }
@@ -80,7 +82,7 @@ export const struct = <F extends Readonly<Record<string, Field<unknown>>>>(
 ): Codec<FieldsOf<F>> => {
   type T = FieldsOf<F>
   const slots = slotsOf(dialect, fields)
-  // The casts are safe: the slots are built from the fields that define T.
+  // The type casts below are safe, because `slots` is built from the same fields that define the struct's type.
   const { template, unshared } = zeroOf(slots)
   const write = (explicit ? explicitWriter(slots) : plainWriter(slots)) as (writer: Writer, value: T) => void
   return codec<T>({
@@ -106,8 +108,8 @@ export const struct = <F extends Readonly<Record<string, Field<unknown>>>>(
 }
 
 /**
- * `template` holds the zero values that all structs can share. `unshared` lists the other fields, whose zero value is a
- * new object each time or throws.
+ * Prepares the zero values of a struct's fields. `template` holds the zero values that all decoded structs can share.
+ * `unshared` lists the other fields, whose `zero()` returns a new object each time or throws.
  */
 const zeroOf = (slots: readonly Slot[]): { template: Record<string, unknown>; unshared: readonly Slot[] } => {
   const template: Record<string, unknown> = {}
@@ -203,8 +205,8 @@ const readMap = (slots: readonly Slot[], reader: Reader, value: Record<string, u
 }
 
 /**
- * Reads a key and returns the index of its slot, or -1. Keys usually arrive in order, so the search starts at
- * `expected`.
+ * Reads a struct key and returns the index of its field in `slots`, or -1 for an unknown key. Keys usually arrive in
+ * order, so the search starts at `expected`.
  */
 const takeKey = (slots: readonly Slot[], reader: Reader, expected: number): number => {
   const next = slots[expected]

@@ -31,14 +31,14 @@ const setUint32 = (bytes: Uint8Array, at: number, value: number): void => {
   bytes[at + 3] = value
 }
 
-/** Time in 4, 8 or 12 bytes, UTC (docs/go/rpc.md#times). */
+/** Encodes a UTC time in 4, 8 or 12 bytes (docs/go/rpc.md#times). */
 const compactBytes = (unixNanos: bigint): Uint8Array => {
   const { seconds, nanos } = split(unixNanos)
   if (seconds >= 0n && seconds < 1n << 34n) {
     const whole = Number(seconds)
     const short = nanos === 0 && whole < 2 ** 32
     const out = new Uint8Array(short ? 4 : 8)
-    // Of the 64 bits, the upper 30 are the nanoseconds.
+    // In the 8-byte form, the upper 30 bits hold the nanoseconds and the lower 34 bits hold the seconds.
     if (!short) setUint32(out, 0, nanos * 4 + Math.floor(whole / 2 ** 32))
     setUint32(out, short ? 0 : 4, whole % 2 ** 32)
     return out

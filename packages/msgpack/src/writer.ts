@@ -151,7 +151,7 @@ export class Writer {
   /** Writes bytes without a header. */
   verbatim(value: Uint8Array): void {
     this.#reserve(value.length)
-    // These are mostly struct keys, and for so few bytes a loop is faster than `set`.
+    // Copy short values in a loop. They are mostly struct keys, and for so few bytes a loop is faster than `set`.
     if (value.length <= 24) {
       for (let i = 0; i < value.length; i++) this.#bytes[this.#length + i] = value[i] ?? 0
     } else {

@@ -11,7 +11,7 @@ const endedWithUnreadData = async (stream: Stream): Promise<void> => {
   const hold = ({ data }: { data: { subarray(): Uint8Array } }): void => void held.push(data.subarray())
   stream.addEventListener('message', hold)
   await eventually(() => held.length > 0)
-  // The close arrives later, in a separate frame.
+  // Wait for the sender's close, which arrives in a separate frame after the data.
   await eventually(() => stream.readableEnded)
   stream.removeEventListener('message', hold)
   for (const data of held.reverse()) stream.unshift(data)

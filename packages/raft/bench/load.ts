@@ -5,7 +5,7 @@ import { count, ms, quantile, ratio } from './report.ts'
 export interface Load {
   readonly proposers: number
   readonly commits: number
-  /** Milliseconds. */
+  /** The median latency, in milliseconds. */
   readonly p50: number
   readonly p99: number
   readonly loopP99: number
@@ -18,7 +18,10 @@ const COMMAND = Buffer.alloc(300, 7)
 /** Sampling interval of the event-loop delay monitor. Node includes it in the reported delay. */
 const RESOLUTION_MS = 1
 
-/** Measures closed-loop clients on the leader: first with proposals, then with reads. */
+/**
+ * Measures the leader under closed-loop load, in which each client waits for one call before making the next. Proposals
+ * are measured first, then reads.
+ */
 export async function measureLoad(leader: RaftNode, proposers: number, seconds: number): Promise<Load> {
   const latencies: number[] = []
   const delay = monitorEventLoopDelay({ resolution: RESOLUTION_MS })

@@ -16,6 +16,6 @@ export function table(rows: readonly (readonly string[])[]): string {
     .join('\n')
 }
 
-/** The `share` quantile of `sorted`. */
+/** Returns a quantile of the sorted values. A `share` of 0.5 gives the median. */
 export const quantile = (sorted: readonly number[], share: number): number =>
   sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN

@@ -1,21 +1,21 @@
 /** Internals and former names that the first release exported. They stay importable, but should not be used. */
 
 export type {
-  /** @deprecated An internal. */
+  /** @deprecated Internal to the Raft core; do not use. */
   Proposed,
-  /** @deprecated An internal. */
+  /** @deprecated Internal to the Raft core; do not use. */
   RaftCoreConfig,
-  /** @deprecated An internal. */
+  /** @deprecated Internal to the Raft core; do not use. */
   RaftInput,
-  /** @deprecated An internal. */
+  /** @deprecated Internal to the Raft core; do not use. */
   RaftOutput,
-  /** @deprecated An internal. */
+  /** @deprecated Internal to the Raft core; do not use. */
   ReadState,
-  /** @deprecated An internal. */
+  /** @deprecated Internal to the Raft core; do not use. */
   Refusal,
-  /** @deprecated An internal. */
+  /** @deprecated Internal to the Raft core; do not use. */
   RefusalCode,
-  /** @deprecated An internal. */
+  /** @deprecated Internal to the Raft core; do not use. */
   TraceEvent,
 } from './core/types.ts'
 export type {

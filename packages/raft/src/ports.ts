@@ -20,7 +20,10 @@ export interface StorageWrite {
 }
 
 export interface SnapshotSink {
-  /** Throws DISK_FAILED, after which the snapshot can only be aborted. The log is unaffected. */
+  /**
+   * Appends a chunk to the snapshot. Throws DISK_FAILED, after which the snapshot can only be aborted. That failure
+   * does not affect the log.
+   */
   write(chunk: Uint8Array): Promise<void>
   /** Resolves when the snapshot is durable and visible to `newestSnapshot`. */
   commit(): Promise<void>
@@ -101,11 +104,14 @@ export interface RaftTransport {
   /** The last connection to a peer closed. */
   onDisconnected(listener: (peer: NodeId) => void): void
   start(): Promise<void>
-  /** Queues a request on the peer's own queue. If the queue is full, the request is reported to `onUnreachable`. */
+  /**
+   * Queues a request. Each peer has a separate send queue; if that queue is full, the request is reported to
+   * `onUnreachable`.
+   */
   send(request: Exclude<Request, { type: 'snapshot' }>): void
   /** Streams a snapshot with backpressure. Always closes `source`. */
   sendSnapshot(request: Extract<Request, { type: 'snapshot' }>, source: SnapshotSource, options?: AbortOptions): void
-  /** No listener is called after this resolves. */
+  /** Stops the transport. No listener is called after the promise resolves. */
   stop(): Promise<void>
 }
 

@@ -2,9 +2,10 @@ import type { RaftState } from './state.ts'
 import type { AppendRequest, Heartbeat } from './types.ts'
 
 /**
- * A server without a log follows a leader only after being admitted by it (docs/raft.md#readmission): before losing its
- * log, it may have helped another leader get elected and commit entries that this one lacks. Returns true if it replied
- * with a request for admission. The reply echoes the request's term, since this server has none.
+ * Asks the sending leader for admission if this server has no log, and returns true if it did. A server without a log
+ * may follow a leader only after that leader has admitted it (docs/raft.md#readmission). The reason: before losing its
+ * log, the server may have helped a newer leader get elected and commit entries that the sender lacks. The reply echoes
+ * the request's term, since this server has no term of its own.
  */
 export function requestsAdmission(state: RaftState, message: AppendRequest | Heartbeat): boolean {
   if (state.memory !== 'blank' || (message.type === 'append' && tryAdmit(state, message))) return false
@@ -16,8 +17,9 @@ export function requestsAdmission(state: RaftState, message: AppendRequest | Hea
 }
 
 /**
- * Go leaders do not implement admission. They are followed without it, and this server regains its vote once its log
- * reaches their commit index.
+ * Returns true if the append request admits this server, which has no log. Go leaders do not implement admission, so
+ * any request from a Go leader counts. This server then regains its vote once its log reaches that leader's commit
+ * index.
  */
 function tryAdmit(state: RaftState, { from, term, group, commit, admits }: AppendRequest): boolean {
   if (term < state.term) return false

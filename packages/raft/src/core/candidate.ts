@@ -8,14 +8,14 @@ import type { NodeId, TimeoutNow, VoteRequest, VoteResponse } from './types.ts'
 const DISCONNECT_TICKS_MAX = 2
 
 /**
- * After this many election timeouts without a leader, this server also votes for unknown candidates, which may have
- * joined while it was offline.
+ * After this many election timeouts without a leader, this server also votes for candidates that are missing from its
+ * configuration. They may have joined while this server was offline.
  */
 const UNKNOWN_CANDIDATE_ELECTIONS = 4
 
 /**
- * Range of the random term skip. A wider range makes collisions rarer, but offline servers fall `TERMS_MAX` behind
- * sooner.
+ * The first election after a start skips a random number of terms below this bound. A higher bound makes it rarer that
+ * two elections pick the same term, but an offline server then falls more than `TERMS_MAX` terms behind sooner.
  */
 const TERM_SPREAD = 1_000
 
@@ -23,7 +23,8 @@ const TERM_SPREAD = 1_000
 export function tickElection(state: RaftState): void {
   state.ticksSinceLeader++
   state.electionTicks++
-  // A sole voter campaigns immediately, unless it hears from a leader: then its log is stale and other voters exist.
+  // A sole voter campaigns immediately. The exception is a sole voter that hears from a leader: its configuration is
+  // then stale, and other voters exist.
   if (state.membership.isSoleVoter(state.id) && state.mayCampaign && !state.hearsFromLeader) {
     if (state.role.name !== 'candidate') campaign(state, false)
     return
@@ -37,8 +38,8 @@ export function tickElection(state: RaftState): void {
 }
 
 /**
- * The connection to the leader closed, so its process has probably exited. Forgetting the leader allows this server to
- * grant votes.
+ * Handles a closed connection to the leader, whose process has probably exited. This server forgets the leader, so that
+ * it can grant votes to candidates.
  */
 export function onLeaderDisconnected(state: RaftState): void {
   state.trace('leader disconnected', { leader: state.leader, term: state.term })
@@ -76,9 +77,10 @@ export function campaign(state: RaftState, isTransfer: boolean): void {
 }
 
 /**
- * The disk may have been restored from an old copy, and the following terms may already have been used. Different
- * entries could then share an index and term and be taken as identical. To avoid this, skip a random number of terms
- * unless this process has seen a leader in the current term (docs/raft.md#split-brain).
+ * Returns how many terms a new election skips: a random number, or 0 if this process has seen a leader in the current
+ * term. This server's disk may have been restored from an old backup, so the next terms may already have been used.
+ * Reusing a term would let different entries share an index and term, and Raft would treat them as identical
+ * (docs/raft.md#split-brain).
  */
 function termsToSkip({ config, term, lastLedTerm }: RaftState): number {
   const { termSpread = TERM_SPREAD } = config
@@ -112,7 +114,8 @@ export function onVoteResponse(state: RaftState, message: VoteResponse): void {
   const { role } = state
   const wanted = message.type === 'vote-response' ? 'candidate' : 'pre-candidate'
   const proposed = role.name === 'pre-candidate' ? role.campaign.term : state.term
-  // A granted pre-vote echoes the proposed term, which no server has yet. It may arrive after the campaign has ended.
+  // Ignore the term of a granted pre-vote, which may arrive after the campaign has ended. It only echoes the proposed
+  // term, which no server has reached yet.
   const isEcho = message.type === 'pre-vote-response' && message.granted
   if (!isEcho && message.term > proposed && state.membership.contains(message.from)) {
     stepDown(state, message.term, undefined, 'higher term in vote response')
@@ -124,7 +127,7 @@ export function onVoteResponse(state: RaftState, message: VoteResponse): void {
   countVotes(state)
 }
 
-/** An unreachable peer counts as a rejection, as in hashicorp/raft. */
+/** Counts an unreachable peer as having rejected the vote request, as hashicorp/raft does. */
 export function onVoteUnreachable(state: RaftState, peer: NodeId, id: number): void {
   const { role } = state
   if (!('campaign' in role) || role.campaign.asked.get(peer) !== id || role.campaign.votes.has(peer)) return
@@ -153,7 +156,10 @@ export function onTimeoutNow(state: RaftState, message: TimeoutNow): void {
 
 type Verdict = { readonly granted: boolean; readonly reason?: string }
 
-/** Raft paper 5.4.1, with the rules that hashicorp/raft adds (docs/go/raft.md#rules). */
+/**
+ * Handles a vote or pre-vote request, following section 5.4.1 of the Raft paper and the rules that hashicorp/raft adds
+ * (docs/go/raft.md#rules).
+ */
 export function onVoteRequest(state: RaftState, message: VoteRequest): void {
   const isPreVote = message.type === 'pre-vote'
   const { granted, reason } = decideVote(state, message)
@@ -161,8 +167,8 @@ export function onVoteRequest(state: RaftState, message: VoteRequest): void {
   const text = isPreVote ? 'pre-vote' : 'vote'
   state.trace(granted ? `${text} granted` : `${text} refused`, { to, term: message.term, reason })
   if (isPreVote) {
-    // The candidate is likely to win, so postpone this server's own election. If both are pre-candidates, the one with
-    // the greater ID backs off to avoid a split vote.
+    // A candidate that got this vote is likely to win, so postpone this server's own election. If this server and the
+    // sender are both pre-candidates, the one with the greater ID backs off to avoid a split vote.
     if (granted && state.usesFastTimeout) state.resetElectionTimer()
     if (granted && state.role.name === 'pre-candidate' && to < state.id) {
       stepDown(state, state.term, undefined, 'avoiding split vote')
@@ -178,10 +184,10 @@ export function onVoteRequest(state: RaftState, message: VoteRequest): void {
 }
 
 /**
- * Whether to vote for a candidate missing from the local configuration. It may have joined while this server was
- * offline, and rejecting it could block elections permanently (docs/raft.md#membership-changes). It qualifies if its
- * log is ahead and there has been no leader for a long time. If the group has an ID, the candidate must present it,
- * since it could belong to another group that still lists this server.
+ * Whether to vote for a candidate that is missing from the local configuration. The candidate may have joined while
+ * this server was offline, and rejecting it could block elections permanently (docs/raft.md#membership-changes). The
+ * candidate qualifies if its log is ahead and there has been no leader for a long time. If the group has an ID, the
+ * candidate must also present that ID, since it could belong to another group that still lists this server.
  */
 function mayBeNewMember(state: RaftState, message: VoteRequest): boolean {
   const { log, config } = state
@@ -209,7 +215,8 @@ function decideVote(state: RaftState, message: VoteRequest): Verdict {
   if (!isPreVote && votedInTerm === candidate) return { granted: true }
   if (!isPreVote && votedInTerm !== undefined) return { granted: false, reason: 'voted already' }
   if (!state.log.isNotAheadOf(message.lastIndex, message.lastTerm)) return { granted: false, reason: 'older log' }
-  // Reject even if the local log is just as short: either disk may have been rolled back to an older copy.
+  // Reject a candidate whose log ends before a known commit index, even if the local log is just as short. The disk of
+  // either server may have been rolled back to an older copy.
   if (message.lastIndex < state.heardCommit) return { granted: false, reason: 'log is behind the commit index' }
   if (!isPreVote) {
     state.saveTerm(message.term, candidate)

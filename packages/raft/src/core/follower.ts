@@ -53,7 +53,10 @@ export function onHeartbeat(state: RaftState, message: Heartbeat): void {
   state.respond({ type: 'heartbeat-response', id, from: state.id, to, term, success, lastIndex, isReturning }, 'term')
 }
 
-/** Paper 5.3. As in Go, the response carries the last index from before this request (docs/go/raft.md#rules). */
+/**
+ * Handles an append request (Raft paper 5.3). As in Go, the response carries the follower's last index from before this
+ * request (docs/go/raft.md#rules).
+ */
 export function onAppend(state: RaftState, message: AppendRequest): void {
   if (requestsAdmission(state, message)) return
   const { id, from: to } = message
@@ -97,12 +100,15 @@ function isFull(state: RaftState, entries: readonly Entry[]): boolean {
   const isOver =
     log.length + entries.length > config.tailEntriesMax * FOLLOWER_TAIL_FACTOR ||
     log.bytes + bytes > config.tailBytesMax * FOLLOWER_TAIL_FACTOR
-  // Reject only if compaction can free space, i.e. there are committed entries to drop. Uncommitted entries need
-  // further appends to commit, so rejecting those would deadlock.
+  // Report the log as full only if compaction can free space by dropping committed entries. A log full of uncommitted
+  // entries must accept further appends: nothing would ever commit otherwise, and the group would deadlock.
   return isOver && state.compactionPoint(log.commit, config.tailEntriesMax) > log.baseIndex
 }
 
-/** Truncates only on a conflict: a delayed message with entries that already exist must not shorten the log. */
+/**
+ * Appends the entries that the log lacks. The log is truncated only on a conflict, because a delayed message with
+ * entries that already exist must not shorten it.
+ */
 function appendMissing(state: RaftState, entries: readonly Entry[]): void {
   for (const entry of entries) {
     if (state.log.matches(entry.index, entry.term)) continue
@@ -111,7 +117,10 @@ function appendMissing(state: RaftState, entries: readonly Entry[]): void {
   }
 }
 
-/** The leader has every committed entry, so a conflict at a committed index means that the logs have diverged. */
+/**
+ * Throws if the leader's log conflicts with a locally committed entry. A leader has every committed entry, so such a
+ * conflict means that the two logs have diverged.
+ */
 function checkDivergence({ log, leader = '', term: currentTerm }: RaftState, index: Index, termOfLeader: Term): void {
   const { commit } = log
   if (index > commit) return
@@ -129,18 +138,23 @@ function truncate(state: RaftState, index: Index, term: Term): void {
 }
 
 /**
- * Detects divergence when this server is the sole voter in its own log, yet another server leads. Its disk was then
- * rolled back to before the others joined, and the entries it has committed since exist in no other log. Installing a
- * snapshot would discard them, and a snapshot cannot be compared with them.
+ * Throws if a leader sends a snapshot although this server is the sole voter according to its own log. This server's
+ * disk must then have been rolled back to before the other servers joined, and the entries that it has committed since
+ * exist in no other log. Installing the snapshot would discard those entries, and a snapshot cannot be compared with
+ * them.
  */
 function checkSoleVoterDivergence(state: RaftState, meta: SnapshotMeta): void {
   const { log, membership, id, leader = '', term } = state
-  // A server that is catching up after readmission may be replaying the period when it was the sole voter.
+  // Exempt a server that is catching up after losing its log: it may be replaying old entries from when it was the sole
+  // voter.
   if (!membership.isSoleVoter(id) || log.commit === 0 || state.isReturning) return
   throw new DivergedLogError(log.commit, leader, { commit: log.commit, snapshot: meta.index, currentTerm: term })
 }
 
-/** The snapshot data is already on disk. It is not installed if the log has all the entries it covers (paper 7). */
+/**
+ * Handles a snapshot from the leader, whose data is already on disk. The snapshot is not installed if the log has all
+ * the entries that it covers (Raft paper 7).
+ */
 export function onSnapshot(state: RaftState, message: SnapshotRequest): void {
   const { meta, id, from: to } = message
   const success = state.memory !== 'blank' && accepts(state, message)

@@ -1,7 +1,7 @@
 import type { Entry, Index, NodeId } from './types.ts'
 import { EntryType } from './types.ts'
 
-/** Sent by a server that does not know whether its group has an ID. */
+/** The placeholder that a server sends as its group ID when it does not know whether its group has one. */
 const UNKNOWN = '?'
 
 const bytesOf = (groupId: string): Uint8Array => new TextEncoder().encode(groupId)
@@ -15,7 +15,7 @@ function groupIdIn({ type, data }: Entry): string | undefined {
 
 const isGroupId = (text: string | undefined): text is string => text !== undefined && /^[0-9a-f]{32}$/.test(text)
 
-/** 128 random bits. */
+/** Generates a group ID from 128 random bits. */
 const newGroupId = (random: () => number): string =>
   Array.from({ length: 32 }, () => Math.floor(random() * 16).toString(16)).join('')
 
@@ -24,12 +24,15 @@ const newGroupId = (random: () => number): string =>
  * members agree on it. The first committed ID is permanent; an ID whose entry is truncated never takes effect.
  */
 export class GroupId {
-  /** The ID reported by each peer, collected while this server does not know it. */
+  /** The group ID reported by each peer. Reports are collected only while this server does not know the ID itself. */
   readonly #reports = new Map<NodeId, string>()
   #committed: string | undefined
   #proposed: { readonly index: Index; readonly groupId: string } | undefined
 
-  /** `known` is '' if the group has no ID yet, and undefined if it is unknown whether it has one. */
+  /**
+   * `known` is the stored group ID: '' if the group has no ID yet, or undefined if this server does not know whether
+   * the group has one.
+   */
   constructor(known: string | undefined) {
     this.#committed = known
   }
@@ -39,17 +42,25 @@ export class GroupId {
     return this.#committed
   }
 
-  /** The ID to put in requests. It may be uncommitted, since a leader already uses the ID that it has proposed. */
+  /**
+   * The group ID to put in requests. It may be uncommitted, since a leader already uses the ID that it has proposed.
+   */
   get forRequests(): string {
     return this.#proposed?.groupId ?? this.#committed ?? UNKNOWN
   }
 
-  /** The ID to put in responses. Only a committed ID is used: other servers may have discarded an uncommitted one. */
+  /**
+   * The group ID to put in responses. Only a committed ID is used, since other servers may have discarded an
+   * uncommitted one.
+   */
   get forResponses(): string {
     return this.#committed ?? UNKNOWN
   }
 
-  /** The ID to send with a snapshot, which replaces the entry that carries it. */
+  /**
+   * The group ID to send with a snapshot. The receiver needs it because the snapshot replaces the log entry that
+   * carries the ID.
+   */
   get forSnapshots(): string {
     return this.#committed || UNKNOWN
   }
@@ -78,8 +89,9 @@ export class GroupId {
   }
 
   /**
-   * Adopts the committed ID from a leader, for a server that will never receive the entry that carries it. Go leaders
-   * send no ID, which leaves it unknown whether there is one. Returns true if the ID changed.
+   * Adopts the committed group ID reported by a leader, for a server that will never receive the log entry that carries
+   * the ID. Go leaders report no ID, so it then stays unknown whether the group has one. Returns true if the ID
+   * changed.
    */
   learn(reported: string | undefined): boolean {
     this.#proposed = undefined
@@ -90,9 +102,9 @@ export class GroupId {
   }
 
   /**
-   * Records the ID in a peer's response. This is how an initial peer that has been offline since bootstrap learns the
-   * ID, even if it does not know the current leader. Returns true once a quorum of its known voters reports the same
-   * ID.
+   * Records the group ID in a peer's response. Returns true once a quorum of the voters known to this server has
+   * reported the same ID. This is how an initial peer that has been offline since bootstrap learns the ID, even if it
+   * does not know the current leader.
    */
   recordReport(
     from: NodeId,
@@ -104,14 +116,20 @@ export class GroupId {
     return hasMajority((id) => this.#reports.get(id) === reported)
   }
 
-  /** Whether a request's sender belongs to this group. Undefined if the ID is inconclusive and the log must decide. */
+  /**
+   * Whether a request's sender belongs to this group, judging by the group ID that it `reported`. Returns undefined if
+   * the IDs are inconclusive, so that log entries must be compared instead.
+   */
   isShared(reported: string | undefined): boolean | undefined {
     if (this.#proposed !== undefined && this.#proposed.groupId === reported) return true
     if (!isGroupId(this.#committed) || reported === undefined || reported === UNKNOWN) return undefined
     return reported === this.#committed
   }
 
-  /** Whether a response comes from another group. A missing ID does not count: a new member may not know it yet. */
+  /**
+   * Whether a response comes from another group. A response without a group ID is not treated as foreign, since a new
+   * member may not know the ID yet.
+   */
   isForeignResponse(reported: string | undefined): boolean {
     return isGroupId(reported) && this.isShared(reported) === false
   }

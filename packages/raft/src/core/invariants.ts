@@ -27,7 +27,10 @@ export class DivergedLogError extends RaftInvariantError {
   }
 }
 
-/** Also checked in production: a node in an inconsistent state must stop before it responds. */
+/**
+ * Throws `RaftInvariantError` unless `condition` holds. Invariants are also checked in production, because a node in an
+ * inconsistent state must stop before it responds.
+ */
 export function invariant(condition: boolean, rule: string, numbers: InvariantNumbers): asserts condition {
   if (!condition) throw new RaftInvariantError(rule, numbers)
 }

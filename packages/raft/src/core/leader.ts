@@ -8,8 +8,8 @@ import type { Index, NodeId } from './types.ts'
 import { EntryType } from './types.ts'
 
 /**
- * Resend entries after this many election timeouts without a response. A fallback: the transport normally reports the
- * loss much sooner.
+ * The leader resends entries after this many election timeouts without a response. This is only a fallback, since the
+ * transport normally reports a lost request much sooner.
  */
 const RESEND_ELECTIONS = 2
 /** Stop notifying a removed peer of its removal after this many election timeouts without a response. */
@@ -52,7 +52,10 @@ export function appendOwn(
   return index
 }
 
-/** Starts probing new members at the end of the log. Removed members are replicated to up to their removal entry. */
+/**
+ * Updates the leader's per-peer progress after a configuration change. A new member is probed from the end of the log.
+ * A removed member keeps receiving entries up to the one that removes it.
+ */
 function syncPeers(state: RaftState, { peers }: Leadership): void {
   const { membership, log } = state
   for (const { id } of membership.latest.servers) {
@@ -96,7 +99,10 @@ export function tickLeader(state: RaftState, leadership: Leadership): void {
   }
 }
 
-/** Assigns an ID to a group that predates group IDs, once every member has reported whether it knows one. */
+/**
+ * Assigns an ID to a group that was created before group IDs existed. The leader first waits until every member has
+ * reported whether it already knows an ID.
+ */
 function maybeAssignGroupId(state: RaftState, leadership: Leadership): void {
   const others = state.membership.latest.servers.flatMap(({ id }) =>
     id === state.id ? [] : [leadership.peers.get(id)],
@@ -108,7 +114,10 @@ function maybeAssignGroupId(state: RaftState, leadership: Leadership): void {
   if (data !== undefined) appendOwn(state, leadership, { type: EntryType.noop, data })
 }
 
-/** Schedules sending the commit index to all followers, or only `to`, in an empty append if there are no entries. */
+/**
+ * Schedules sending the commit index to all followers, or only to the follower `to`. If there are no entries to send,
+ * an empty append carries the index.
+ */
 export function announce({ log }: RaftState, leadership: Leadership, to?: NodeId): void {
   const target = to === undefined ? leadership : leadership.peers.get(to)
   if (target !== undefined) target.announced = log.commit
@@ -200,7 +209,8 @@ export function continueReads(state: RaftState, { reads, peers, firstIndex }: Le
     reads.finishRound()
   }
   confirm()
-  // Until an entry of this term is committed, the leader's commit index may be stale.
+  // Start no confirmation round until an entry of this term is committed, since the leader's commit index may be stale
+  // until then.
   if (reads.round !== undefined || !reads.isWaiting || state.log.commit < firstIndex) return
   reads.startRound(state.newId(), state.log.commit)
   if (!state.membership.isSoleVoter(state.id)) {
@@ -209,7 +219,7 @@ export function continueReads(state: RaftState, { reads, peers, firstIndex }: Le
   confirm()
 }
 
-/** Sends each peer one message with everything that is new since the last output. */
+/** Sends each peer one message with everything that is new since the core last produced an output. */
 export function flushLeader(state: RaftState, leadership: Leadership): void {
   for (const peer of leadership.peers.values()) replicate(state, leadership, peer)
   continueTransfer(state, leadership)

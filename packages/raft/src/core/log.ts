@@ -12,8 +12,9 @@ export function entryBytes(entry: Pick<Entry, 'data' | 'configuration'>): number
 }
 
 /**
- * The in-memory log: the entries after `base`, the last compacted entry. `commit` is the commit index, `handed` the
- * last entry passed to the state machine (only locally persisted entries are), and `applied` the last entry applied.
+ * The in-memory log. It holds the entries after `base`, which is the last compacted entry. `commit` is the commit
+ * index. `handed` is the last entry passed to the state machine; only locally persisted entries are passed. `applied`
+ * is the last entry that the state machine has finished applying.
  */
 export class RaftLog {
   #entries: Entry[] = []
@@ -55,7 +56,7 @@ export class RaftLog {
     return this.#entries[index - this.#baseIndex - 1]
   }
 
-  /** Undefined if the entry does not exist or was compacted. */
+  /** The term of the entry at `index`. Undefined if the entry does not exist or was compacted. */
   termAt(index: Index): Term | undefined {
     if (index === this.#baseIndex) return this.#baseTerm
     return this.#entries[index - this.#baseIndex - 1]?.term
@@ -71,7 +72,10 @@ export class RaftLog {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex)
   }
 
-  /** Entries starting at `from`, within both limits. Returns at least one entry if any exists. */
+  /**
+   * Returns the entries starting at `from`, limited by `entriesMax` and `bytesMax`. Returns at least one entry if any
+   * exists.
+   */
   slice(from: Index, entriesMax: number, bytesMax: number): readonly Entry[] {
     const start = from - this.#baseIndex - 1
     invariant(start >= 0, 'compacted entries are never read', { from, base: this.#baseIndex })
@@ -168,7 +172,8 @@ export class RaftLog {
   }
 
   /**
-   * Replaces the log with a snapshot, which counts as applied. It counts as persisted only once its write completes.
+   * Replaces the log with a snapshot. The snapshot counts as applied immediately, but as persisted only once its disk
+   * write completes.
    */
   reset(meta: Pick<SnapshotMeta, 'index' | 'term'>): void {
     invariant(meta.index > this.#commit, 'an installed snapshot is ahead of the commit index', {
@@ -194,7 +199,8 @@ export class RaftLog {
     const log = new RaftLog()
     const [first, ...rest] = entries
     const reachesBelow = first !== undefined && first.index > 1 && first.index <= (snapshot?.index ?? 0)
-    // The term preceding the first entry is unknown, so the first entry becomes the base.
+    // If the stored entries start inside the snapshot, the term of the entry before them is unknown. The first stored
+    // entry then serves as the log's base (its last compacted entry).
     const base = reachesBelow ? first : first?.index === 1 ? undefined : snapshot
     log.#baseIndex = base?.index ?? 0
     log.#baseTerm = base?.term ?? 0

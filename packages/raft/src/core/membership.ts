@@ -17,8 +17,9 @@ function numbered(index: Index, configuration: Configuration): Numbered {
 }
 
 /**
- * Tracks the active configuration: the latest one in the log, committed or not (dissertation 4.1). Truncating its entry
- * reverts to the previous one, so configurations are kept in a stack with the last committed one at the bottom.
+ * Tracks the active configuration, which is the latest one in the log, committed or not (dissertation 4.1). If its
+ * entry is truncated, the previous configuration becomes active again. Configurations are therefore kept in a stack,
+ * with the last committed one at the bottom.
  */
 export class Membership {
   #stack: [Numbered, ...Numbered[]] = [numbered(0, noServers)]
@@ -39,7 +40,7 @@ export class Membership {
     return this.#stack[0].index
   }
 
-  /** Voters of the latest configuration, in its order. */
+  /** The voters of the latest configuration, in the order in which it lists them. */
   get voters(): readonly NodeId[] {
     return this.#top().voters
   }
@@ -63,16 +64,17 @@ export class Membership {
 
   /**
    * Whether `id` may lead: it is a voter, or its removal is not committed yet (dissertation 4.2.2). The second case
-   * prevents a deadlock. With two voters, the leader may remove itself and crash before replicating the entry. Its
-   * longer log makes it reject the other voter, so it must be electable again.
+   * prevents a deadlock in a group of two voters. The leader may append its own removal and crash before replicating
+   * the entry. After a restart it has the longer log and refuses to vote for the other server, so it must be electable
+   * itself.
    */
   mayLead(id: NodeId): boolean {
     return this.#stack.some((one) => one.voters.includes(id))
   }
 
   /**
-   * Whether `holds` is true for a quorum of every configuration that may be active: the last committed one and all
-   * later ones.
+   * Whether the predicate `holds` is true for a quorum of servers in every configuration that may be active: the last
+   * committed one and all later ones.
    */
   hasMajority(holds: (id: NodeId) => boolean): boolean {
     return this.#stack.every(({ voters }) => voters.length === 0 || isQuorum(voters, holds))
@@ -113,7 +115,7 @@ export class Membership {
     return this.#stack[0] !== before
   }
 
-  /** A snapshot's configuration is committed by definition. */
+  /** Replaces all configurations with that of a snapshot, which is committed by definition. */
   reset(meta: Pick<SnapshotMeta, 'configuration' | 'configurationIndex'>): void {
     this.#stack = [numbered(meta.configurationIndex, meta.configuration)]
   }

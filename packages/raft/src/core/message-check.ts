@@ -7,7 +7,7 @@ const NUMBER_MAX = 2 ** 48
 
 const isNumber = (value: number): boolean => Number.isSafeInteger(value) && value >= 0 && value <= NUMBER_MAX
 
-/** A group ID has 32 characters; the placeholders for a missing ID are shorter. */
+/** Checks the length of a group ID. A real ID has 32 characters, and the placeholders for a missing ID are shorter. */
 const isGroup = (group: string | undefined): boolean => group === undefined || group.length <= 32
 
 /**

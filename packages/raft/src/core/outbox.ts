@@ -51,7 +51,7 @@ const emptyCollected = (): Collected => ({
   trace: [],
 })
 
-/** Accumulates the next output and tracks in-flight writes. */
+/** Collects the messages and disk writes for the core's next output, and tracks the writes that are in flight. */
 export class Outbox {
   #collected = emptyCollected()
   #entries: Entry[] = []
@@ -109,7 +109,8 @@ export class Outbox {
     this.#snapshot = meta
     this.#entries = []
     this.#truncateFrom = undefined
-    // In-flight writes belong to the log that the snapshot replaces.
+    // Writes still in flight belong to the log that the snapshot replaces, so their completion must not mark any entry
+    // as durable.
     for (const write of this.#pending) write.lastIndex = 0
   }
 

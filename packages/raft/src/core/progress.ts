@@ -14,14 +14,20 @@ export interface Sent {
   expired: boolean
 }
 
-/** Readmission state of a peer that lost its log, or entries that it had acknowledged. */
+/**
+ * Tracks the readmission of a peer that lost its whole log or some acknowledged entries. The peer counts towards no
+ * quorum until the leader readmits it.
+ */
 interface Readmission {
   /**
-   * The incarnation number of the peer process that reported the loss. Undefined if the leader detected the loss
-   * itself, in which case the peer keeps its log.
+   * The incarnation number (a random ID per process) of the peer process that reported losing its log. Undefined if the
+   * leader itself detected that entries are missing; the peer then keeps the rest of its log.
    */
   readonly life: number | undefined
-  /** The index of the entry appended for the peer's readmission (docs/raft.md#readmission). */
+  /**
+   * The index of the entry that the leader appended to readmit the peer. The peer may vote again once its log reaches
+   * this index (docs/raft.md#readmission).
+   */
   since: Index | undefined
 }
 
@@ -30,14 +36,17 @@ export class Progress {
   readonly id: NodeId
   /** The highest index known to be replicated on the peer's disk. */
   match: Index = 0
-  /** The first entry of the next request. */
+  /** The index of the first entry to send in the next append request. */
   next: Index
   /**
    * `probe`: one request at a time, until one matches the peer's log. `replicate`: requests are pipelined. `snapshot`:
    * a snapshot is in flight.
    */
   state: 'probe' | 'replicate' | 'snapshot' = 'probe'
-  /** Send nothing until the next heartbeat. This avoids a busy loop with a peer that is down or keeps rejecting. */
+  /**
+   * While true, the leader sends the peer nothing until the next heartbeat. This avoids a busy loop with a peer that is
+   * down or keeps rejecting.
+   */
   paused = false
   silentTicks = 0
   /** Whether the peer has responded in this term. */
@@ -50,10 +59,14 @@ export class Progress {
   announced: Index = 0
   snapshotId = 0
   /**
-   * The index of the entry that removed the peer. Replication continues up to it, so the peer learns of its removal.
+   * The index of the entry that removed the peer. Replication continues up to that entry, so that the peer learns of
+   * its removal.
    */
   removedAt: Index | undefined
-  /** Set from the loss of the peer's log until its readmission. Its responses do not count during that time. */
+  /**
+   * Set from the moment the peer loses its log until the leader readmits it. During that time, the peer's responses
+   * count towards no quorum.
+   */
   readmission: Readmission | undefined
   /** The peer reported in this term that it still lacks entries it may once have acknowledged. */
   isReturning = false
@@ -63,7 +76,7 @@ export class Progress {
   #sent: Sent[] = []
   #step = 1
   #isAdmitted = false
-  /** The incarnation number that was admitted last. */
+  /** The incarnation number (a random ID per process) of the peer process that the leader admitted last. */
   #admittedLife: number | undefined
 
   constructor(id: NodeId, next: Index) {
@@ -98,14 +111,14 @@ export class Progress {
   }
 
   /**
-   * Whether the peer may be promoted to voter. It must have responded in this term, or the leader would not know the
-   * state of its log.
+   * Whether the peer may be promoted to voter. The peer must have responded in this term, or the leader would not know
+   * the state of the peer's log.
    */
   get mayVote(): boolean {
     return this.heard && this.counts && !this.isReturning
   }
 
-  /** The admission to attach to the next append request. */
+  /** The admission to attach to the next append request. It allows a peer that lost its log to follow this leader. */
   get admission(): Omit<Admission, 'group'> | undefined {
     const { life, since } = this.readmission ?? {}
     return life === undefined || since === undefined ? undefined : { life, since }
@@ -123,7 +136,8 @@ export class Progress {
 
   /** Records that the peer lost all or part of its log. Responses to earlier requests no longer count. */
   forget(life: number | undefined, lastIndex: Index): void {
-    // This incarnation is already known or admitted, so the response is a delayed one from before that.
+    // Ignore a repeated or delayed report: the leader already knows that this peer process (`life`) has no log, or has
+    // already admitted it.
     if (life !== undefined && (life === this.readmission?.life || life === this.#admittedLife)) return
     if (this.readmission !== undefined && life === undefined) return
     this.readmission = { life, since: undefined }
@@ -141,7 +155,7 @@ export class Progress {
     this.readmission = undefined
   }
 
-  /** Allows the peer's admission once its readmission entry is committed. */
+  /** Allows the peer to be readmitted once the entry appended for its readmission, at index `since`, is committed. */
   mayReturn(commit: Index): void {
     const { readmission } = this
     if (readmission?.since === undefined || readmission.since > commit) return
@@ -174,9 +188,10 @@ export class Progress {
   }
 
   /**
-   * Handles a failed consistency check. If the peer's log is shorter, continue from its end. If it has conflicting
-   * entries, back up in doubling steps, since responses carry no conflict hint. Stop at `lowest`, the first entry in
-   * memory, because going further would require a snapshot.
+   * Handles an append that the peer rejected because the logs do not match. If the peer's log is shorter, the leader
+   * continues from its end. If the peer has conflicting entries, the leader backs up in doubling steps, since responses
+   * carry no conflict hint. The search stops at `lowest`, the first entry in memory, because going further would
+   * require a snapshot.
    */
   conflicted(sent: Sent, peerLastIndex: Index, lowest: Index): void {
     const shorter = peerLastIndex < sent.prevIndex
@@ -194,14 +209,17 @@ export class Progress {
     for (const sent of this.#sent) sent.expired = true
   }
 
-  /** Enters the snapshot state. Responses to earlier requests must not end it. */
+  /** Waits for the response to the snapshot request `id`. Responses to earlier requests must not end the wait. */
   awaitSnapshot(id: number): void {
     this.probeFrom(this.next)
     this.state = 'snapshot'
     this.snapshotId = id
   }
 
-  /** The peer may have restarted, which preserves its log but loses its commit index. */
+  /**
+   * Forgets which commit index the peer has acknowledged. The peer may have restarted, which preserves its log but
+   * loses its commit index.
+   */
   lostContact(): void {
     this.commitAcked = 0
   }

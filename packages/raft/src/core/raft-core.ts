@@ -81,7 +81,7 @@ export class RaftCore {
     return state.outbox.take(state.log, state.softState, state.ticks)
   }
 
-  /** The node has written all outputs up to `seq` to disk. */
+  /** Notifies the core that all its outputs up to sequence number `seq` have been written to disk. */
   persisted(seq: number): void {
     const state = this.#state
     invariant(seq <= state.outbox.seq, 'only emitted outputs are persisted', { seq, last: state.outbox.seq })
@@ -99,8 +99,8 @@ export class RaftCore {
   }
 
   /**
-   * The number of upcoming ticks that only advance counters: this server is a follower and its election timer will not
-   * fire.
+   * The number of upcoming ticks in which nothing can happen except that counters advance, because this server is a
+   * follower and its election timer will not fire.
    */
   get idleTicks(): number {
     const { id, role, leader, membership, electionTicks, electionTimeout } = this.#state
@@ -206,8 +206,9 @@ function isOfAnotherGroup(state: RaftState, message: Message): boolean {
 }
 
 /**
- * An initial peer that has been offline since bootstrap learns the group ID from the pre-vote response. It cannot win
- * the vote, because its log is too short.
+ * Whether the message is a pre-vote request from an initial peer that has been offline since bootstrap and so has no
+ * group ID. Such a request is answered, so that the sender learns the ID from the response. The sender cannot win the
+ * vote, because its log is too short.
  */
 const isLateInitialPeer = ({ membership }: RaftState, message: Message): boolean =>
   message.type === 'pre-vote' && message.group === '' && message.lastIndex <= 1 && membership.contains(message.from)

@@ -4,7 +4,10 @@ import type { Index } from './types.ts'
 export const READS_WAITING_MAX = 65_536
 
 interface Round {
-  /** A response to this or a later request ID proves that the peer still followed after the reads arrived. */
+  /**
+   * The first request ID of this heartbeat round. A response to this or a later request proves that the peer still
+   * followed this leader after the reads arrived.
+   */
   readonly id: number
   readonly index: Index
   readonly contexts: readonly number[]

@@ -6,15 +6,16 @@ import type { Configuration } from './types.ts'
 import { EntryType } from './types.ts'
 
 /**
- * Readmits servers that may have lost votes or acknowledged entries (docs/raft.md#readmission). Such a server is first
- * demoted, by a change that the others commit without it, so that no quorum depends on its lost state. It then catches
- * up like any new server.
+ * Readmits servers that may have lost their stored votes or acknowledged entries (docs/raft.md#readmission). The leader
+ * first demotes such a server to non-voter. The other voters commit that change on their own, so no quorum depends on
+ * the lost state. The server then catches up like any new server.
  */
 export function readmitPeers(state: RaftState, leadership: Leadership): void {
   for (const peer of leadership.peers.values()) {
     if ((peer.counts && !peer.isReturning) || peer.removedAt !== undefined) continue
     if (state.membership.isVoter(peer.id)) demote(state, leadership, peer)
-    // A non-voter needs no demotion. Append a noop as the marker instead: earlier commits may have relied on this peer.
+    // A non-voter needs no demotion, so append a noop as the entry that it must reach before it can vote. It may have
+    // been a voter earlier, and commits from that time may have relied on it.
     else if (peer.readmission)
       peer.readmission.since ??= appendOwn(state, leadership, { type: EntryType.noop, data: new Uint8Array(0) })
     peer.mayReturn(state.log.commit)
@@ -26,8 +27,9 @@ function demote(state: RaftState, leadership: Leadership, peer: Progress): void 
   if (leadership.transfer !== undefined || log.commit < leadership.firstIndex) return
   const configuration = changeConfiguration(membership.latest, { type: 'demote', id: peer.id })
   if (typeof configuration === 'string') return
-  // Only one change may be pending. But a pending promotion of this very peer could wait for it forever, so reverting
-  // that one is allowed: the result has the same voters as the committed configuration.
+  // Only one membership change may be pending at a time. The exception is a pending promotion of this same peer, which
+  // could wait forever for the peer's acknowledgement. Reverting that promotion is safe, since the result has the same
+  // voters as the committed configuration.
   if (membership.latestIndex > log.commit && !hasSameVoters(configuration, membership.committed)) return
   const entry = { type: EntryType.configuration, data: new Uint8Array(0), configuration }
   const index = appendOwn(state, leadership, entry)

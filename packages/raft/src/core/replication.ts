@@ -2,7 +2,10 @@ import type { Progress } from './progress.ts'
 import type { Leadership, RaftState } from './state.ts'
 import type { NodeId } from './types.ts'
 
-/** Remember this many in-flight windows of requests, so that late responses can still be matched. */
+/**
+ * The leader remembers up to this many times `inflightMax` sent requests per peer, so that it can still match late
+ * responses.
+ */
 const REMEMBERED_WINDOWS = 4
 
 export function heartbeat(state: RaftState, peer: Progress): void {
@@ -19,8 +22,8 @@ export function sendTimeoutNow(state: RaftState, to: NodeId): number {
 /** Sends the peer what it lacks, within its in-flight window: entries, the commit index, or a snapshot. */
 export function replicate(state: RaftState, leadership: Leadership, peer: Progress): void {
   if (peer.isWaiting) return
-  // A peer that lost its log is admitted by an append request and accepts no snapshot before that. So probe at the end
-  // of the log, which is never compacted.
+  // A peer that lost its log accepts no snapshot until an append request has admitted it. So send it an append that
+  // starts at the end of the leader's log, which is never compacted.
   if (!peer.counts) peer.next = state.log.lastIndex + 1
   while (peer.hasRoom(state.config.inflightMax) && needsAppend(state, leadership, peer)) {
     if (peer.next - 1 < state.log.baseIndex || isSnapshotCheaper(state, peer)) {
@@ -31,7 +34,10 @@ export function replicate(state: RaftState, leadership: Leadership, peer: Progre
   }
 }
 
-/** A peer with an empty log gets the snapshot even if no entries were compacted, because it is smaller. */
+/**
+ * Whether to send a snapshot instead of entries. A peer with an empty log gets the snapshot even if no entries were
+ * compacted, because the snapshot is smaller than the log.
+ */
 const isSnapshotCheaper = ({ snapshotIndex }: RaftState, { next, match }: Progress): boolean =>
   next === 1 && match === 0 && snapshotIndex > 0
 
@@ -40,7 +46,8 @@ function needsAppend({ log }: RaftState, { announced }: Leadership, peer: Progre
   const last = peer.removedAt ?? log.lastIndex
   if (peer.state === 'probe') return peer.match < last || peer.commitAcked < Math.min(log.commit, last)
   if (peer.next <= last) return true
-  // While appends are in flight, the next append with entries will carry the commit index.
+  // Send an empty append for the commit index only if no append is in flight. Otherwise the next append with entries
+  // will carry the index.
   return peer.waiting === 0 && peer.commitAcked < Math.min(Math.max(announced, peer.announced), peer.match, last)
 }
 
@@ -51,7 +58,8 @@ function sendAppend(state: RaftState, peer: Progress): void {
   const entries = log.slice(peer.next, Math.min(config.appendEntriesMax, Math.max(room, 0)), config.appendBytesMax)
   const id = state.newId()
   const lastIndex = prevIndex + entries.length
-  // Cap the commit index at the peer's removal, or it would wait for entries that it never receives.
+  // For a removed peer, cap the commit index at its removal entry. Otherwise the peer would wait for entries that it
+  // never receives.
   const commit = Math.min(log.commit, peer.removedAt ?? log.commit)
   peer.record(
     { id, prevIndex, lastIndex, commit, matchThen: peer.match, ageTicks: 0, expired: false },

@@ -16,7 +16,8 @@ export function propose(state: RaftState, context: number, data: readonly Uint8A
   if (data.length === 0) return 'PROPOSAL_DROPPED'
   const payloads = data.map((bytes) => ({ data: bytes }))
   if (!hasRoom(state, payloads)) {
-    // Only a snapshot frees space, and a stalled disk never completes one. Issue a write so that a stall is detected.
+    // Issue a disk write, so that a stalled disk is detected. Only a snapshot frees space in a full log, and a stalled
+    // disk would never complete that snapshot.
     state.saveTerm(state.term, state.vote)
     return 'LOG_FULL'
   }
@@ -37,8 +38,9 @@ function proposed(state: RaftState, context: number, first: Index, last: Index):
 }
 
 /**
- * Allows one change at a time, and only after an entry of this term is committed. Otherwise two leaders could each
- * commit a change, yielding configurations with disjoint quorums (Ongaro's 2015 correction to dissertation 4.1).
+ * Appends a membership change. Only one change may be pending, and only after an entry of this term is committed.
+ * Otherwise two leaders could each commit a change, yielding configurations with disjoint quorums (Ongaro's 2015
+ * correction to dissertation 4.1).
  */
 export function changeMembers(state: RaftState, context: number, change: ConfChange): RefusalCode | undefined {
   if (state.role.name !== 'leader') return 'NOT_LEADER'
@@ -49,7 +51,8 @@ export function changeMembers(state: RaftState, context: number, change: ConfCha
     return 'CONF_CHANGE_PENDING'
   }
   const peer = leadership.peers.get(change.id)
-  // Otherwise the peer could vote before it has recovered all the entries that it once acknowledged.
+  // Refuse to promote a peer that is not ready. Otherwise the peer could vote before it has recovered all the entries
+  // that it once acknowledged.
   if (change.type === 'add-voter' && peer && !(peer.mayVote && knowsOwnMembership(state, peer)))
     return 'CONF_CHANGE_PENDING'
   const configuration = changeConfiguration(membership.latest, change)
@@ -61,8 +64,8 @@ export function changeMembers(state: RaftState, context: number, change: ConfCha
 }
 
 /**
- * Whether the peer knows that it is a member. A peer that was removed and re-added may have only the removal entry so
- * far, and would discard its log.
+ * Whether the peer knows that it is a member. A peer that was removed and re-added may so far have received only its
+ * removal entry, and would then discard its log.
  */
 const knowsOwnMembership = ({ membership }: RaftState, peer: Progress): boolean =>
   !membership.contains(peer.id) || peer.match >= membership.latestIndex

@@ -35,7 +35,7 @@ export interface Transfer {
   readonly context: number
   readonly to: NodeId
   ageTicks: number
-  /** The id of the TimeoutNow, once it is sent. */
+  /** The request ID of the TimeoutNow message, once it has been sent to the transfer target. */
   sentId: number | undefined
 }
 
@@ -58,9 +58,14 @@ export type RoleState =
   | { readonly name: 'pre-candidate' | 'candidate'; readonly campaign: Campaign }
   | { readonly name: 'leader'; readonly leadership: Leadership }
 
-/** Upper bound of the random incarnation numbers; large enough to make collisions negligible. */
+/**
+ * Upper bound of the incarnation number, the random ID of a process. It is large enough to make collisions negligible.
+ */
 const LIFE_MAX = 2 ** 48
-/** How far a non-member's term may be ahead of the local one. Reaching it takes at least a thousand cold starts. */
+/**
+ * Maximum number of terms by which a non-member may be ahead of this server. A real group needs at least a thousand
+ * restarts to advance that far, even though each restart may skip terms.
+ */
 const TERMS_MAX = 2 ** 20
 /** The election timeout is divided by this factor when the leader is probably gone. */
 const FAST_ELECTION_DIVISOR = 6
@@ -74,12 +79,16 @@ export class RaftState {
   readonly membership: Membership
   readonly outbox: Outbox
   readonly group: GroupId
-  /** The incarnation number: a random ID of this process, to tell it from earlier ones whose state it may have lost. */
+  /**
+   * The incarnation number: a random ID of this process. It distinguishes the process from earlier runs of the same
+   * server, whose stored state may have been lost.
+   */
   readonly life: number
   term: Term
   vote: NodeId | undefined
   /**
-   * Mirrors the hard state. Until the log is durable up to this index, a crash would lose acknowledged entries again.
+   * Set after this server lost its log: the index that the log must reach to hold all previously acknowledged entries
+   * again. It is stored in the hard state, and cleared once the log is durable up to this index.
    */
   since: Index | undefined
   /** The persisted term. */
@@ -89,7 +98,7 @@ export class RaftState {
   ticksSinceLeader: number
   /** The last term in which this process was the leader or followed one. */
   lastLedTerm: Term | undefined
-  /** Ticks since the election timer was reset, and the count at which it fires. */
+  /** `electionTicks` counts the ticks since the election timer was reset. The timer fires at `electionTimeout`. */
   electionTicks = 0
   electionTimeout = 0
   /** The leader is probably gone: this server has just started, or its connection to the leader closed. */
@@ -98,7 +107,10 @@ export class RaftState {
   /** The highest commit index received from a leader. It may be beyond the end of the local log. */
   heardCommit: Index = 0
   ticks = 0
-  /** The output that persists the group ID. Until it is durable, the entry carrying the ID must not be compacted. */
+  /**
+   * The sequence number of the output that writes the group ID to the hard state. Until that write is durable, the log
+   * entry carrying the ID must not be compacted.
+   */
   #groupIdSavedIn: number | undefined
   #keepEntries: number
   #nextId = 1
@@ -124,7 +136,8 @@ export class RaftState {
     this.#keepEntries = config.tailEntriesMax
     this.compact(config.tailEntriesMax)
     this.outbox = new Outbox(this.log.lastIndex, this.softState)
-    // After a crash the group ID may be only in the log. Save it to the hard state before its entry is compacted.
+    // After a crash, the group ID may be only in the log. Save the ID to the hard state before the entry carrying it is
+    // compacted.
     if (this.group.commitTo(this.log.commit)) this.#saveGroupId()
     this.resetElectionTimer()
   }
@@ -143,19 +156,31 @@ export class RaftState {
     if (this.since !== undefined) return this.log.lastIndex >= this.since ? 'whole' : 'returning'
     return this.log.lastIndex === 0 ? 'blank' : 'whole'
   }
-  /** False while catching up after readmission: the log then has old configurations, which may not list the leader. */
+  /**
+   * Whether the local configuration can be trusted to list the members. It cannot while this server is catching up
+   * after losing its log: the log then has old configurations, which may not list the leader.
+   */
   get knowsMembers(): boolean {
     return !this.membership.isEmpty && !this.isReturning
   }
-  /** This server was readmitted, but still lacks entries that it may once have acknowledged. */
+  /**
+   * Whether a leader has readmitted this server after it lost its log, but the server still lacks entries that it may
+   * once have acknowledged.
+   */
   get isReturning(): boolean {
     return this.memory === 'returning'
   }
-  /** Whether this server would be `returning` after a crash. Reported in responses that do not wait for the disk. */
+  /**
+   * Like `isReturning`, but judged by the durable log only: whether this server would still be catching up after a
+   * crash. Responses that do not wait for the disk report this value.
+   */
   get wouldReturn(): boolean {
     return this.since !== undefined
   }
-  /** A write has been pending for an election timeout. Always false for a sole voter, since no other can take over. */
+  /**
+   * Whether a disk write has been pending for an election timeout. Always false for a sole voter, since no other server
+   * could take over.
+   */
   get isDiskStuck(): boolean {
     const { writingSince } = this.outbox
     if (writingSince === undefined || this.membership.isSoleVoter(this.id)) return false
@@ -182,7 +207,7 @@ export class RaftState {
     this.log.dropTo(this.compactionPoint(Math.min(this.snapshotIndex, this.log.applied), keepEntries))
   }
 
-  /** All outputs up to `seq` are on disk, and so is the log up to `lastIndex`. */
+  /** Records that all outputs up to `seq` are on disk, and that the log is durable up to `lastIndex`. */
   persisted(seq: number, lastIndex: Index): void {
     this.log.persistedTo(lastIndex)
     this.#settle()
@@ -200,8 +225,9 @@ export class RaftState {
   }
 
   /**
-   * Whether to use the shortened election timeout because the leader is probably gone. A wrong guess is harmless: the
-   * others reject the pre-vote. After a few timeouts the problem is a missing quorum, and hurrying no longer helps.
+   * Whether to use the shortened election timeout because the leader is probably gone. A wrong guess is harmless, since
+   * the other servers reject the pre-vote. After a few timeouts without a leader, the cause is a missing quorum, and
+   * the normal timeout applies again.
    */
   get usesFastTimeout(): boolean {
     return this.isLeaderMissing && this.ticksSinceLeader < this.config.electionTicks * FAST_ELECTIONS
@@ -236,8 +262,8 @@ export class RaftState {
   }
 
   /**
-   * Records that a leader has admitted this server after it lost its log. This uses up its vote for the term, since it
-   * may have voted for another candidate before the loss.
+   * Records that a leader has admitted this server after the server lost its log. The server's vote for this term
+   * counts as cast, since it may have voted for another candidate before the loss.
    */
   admit(leader: NodeId, term: Term, since: Index, group: string | undefined): void {
     this.since = since
@@ -306,8 +332,8 @@ export class RaftState {
   }
 
   /**
-   * Sends a response. With `persist`, it waits for pending writes, because it acknowledges them. With `term`, it waits
-   * only if the current term is not durable yet.
+   * Sends a response. If `after` is `persist`, the response waits for pending disk writes, because it acknowledges
+   * them. If `after` is `term`, the response waits only if the current term is not durable yet.
    */
   respond(response: Response, after: 'persist' | 'term'): void {
     if (after === 'persist' || this.durableTerm < this.term) this.sendAfterPersist(response)

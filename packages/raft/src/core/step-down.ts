@@ -10,7 +10,8 @@ export function stepDown(state: RaftState, term: Term, leader: NodeId | undefine
     state.trace('became follower', { term, leader, reason, was: before.name })
   }
   state.leader = leader
-  // Do not reset a follower's timer, or a candidate that cannot win could keep the others from campaigning.
+  // Do not reset the election timer of a server that was already a follower. Otherwise a candidate that cannot win
+  // could keep the other servers from campaigning.
   if (before.name !== 'follower') state.resetElectionTimer()
   if (before.name !== 'leader') return
   for (const context of before.leadership.reads.drain()) state.refuse(context, 'NOT_LEADER')

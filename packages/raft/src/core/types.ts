@@ -18,8 +18,8 @@ export interface Entry {
   /** Opaque to the core. A configuration entry stores its servers in `configuration` instead. */
   readonly data: Uint8Array
   /**
-   * Set if and only if `type` is `configuration`. `data` is then empty, since storage and transport each have their own
-   * encoding.
+   * Set if and only if `type` is `configuration`. `data` is then empty, since the storage and the transport each encode
+   * a configuration in their own format.
    */
   readonly configuration?: Configuration
 }
@@ -29,7 +29,10 @@ export interface Server {
   readonly id: NodeId
   readonly suffrage: Suffrage
 }
-/** The full membership, in the order in which servers were added. Every configuration entry holds all of it. */
+/**
+ * The members of a group, in the order in which they were added. Every configuration entry holds the complete list, not
+ * a difference.
+ */
 export interface Configuration {
   readonly servers: readonly Server[]
 }
@@ -42,8 +45,8 @@ export interface HardState {
   /** The group ID: '' if the group has none yet, undefined if this server does not know whether it has one. */
   readonly group?: string
   /**
-   * Set after this server lost its state. It neither votes nor campaigns until its log reaches this index
-   * (docs/raft.md#readmission).
+   * Set after this server lost its stored state. The server neither votes nor campaigns until its log reaches this
+   * index (docs/raft.md#readmission).
    */
   readonly since?: Index
 }
@@ -58,8 +61,8 @@ export interface SnapshotMeta {
 
 interface Header {
   /**
-   * Correlates a response with its request; chosen by the sender. It is not on the wire: responses do not echo their
-   * request, so the transport tracks it (docs/go/raft.md#messages).
+   * The request ID, chosen by the sender to match a response with its request. The ID is not sent on the wire, so the
+   * transport tracks it (docs/go/raft.md#messages).
    */
   readonly id: number
   readonly from: NodeId
@@ -79,7 +82,10 @@ export interface AppendRequest extends Header {
   readonly admits?: Admission | undefined
 }
 export interface Admission {
-  /** The incarnation number of the admitted process. The admission is not valid for earlier or later ones. */
+  /**
+   * The incarnation number (a random ID per process) of the admitted process. The admission is not valid for earlier or
+   * later runs of the same server.
+   */
   readonly life: number
   /** Once the server's log reaches this index, it has every entry that it may ever have acknowledged. */
   readonly since: Index
@@ -92,9 +98,14 @@ export interface AppendResponse extends Header {
   /** The follower's last index before this request. */
   readonly lastIndex: Index
   readonly noRetryBackoff: boolean
-  /** Set by a follower without a log to request admission. The value is its random incarnation number. */
+  /**
+   * Set by a follower without a log to ask the leader for admission. The value is the follower's incarnation number, a
+   * random ID of its process.
+   */
   readonly blank?: number | undefined
-  /** The follower was readmitted but is still catching up, and must not be promoted to voter yet. */
+  /**
+   * The follower was readmitted after losing its log and is still catching up, so it must not be promoted to voter yet.
+   */
   readonly isReturning?: boolean | undefined
 }
 /** An empty append that only asserts leadership (docs/go/raft.md#heartbeats). Its response needs no disk write. */
@@ -119,7 +130,9 @@ export interface VoteResponse extends Header {
   readonly type: 'vote-response' | 'pre-vote-response'
   readonly granted: boolean
 }
-/** The node writes the bytes of the snapshot to disk before the core gets this message. */
+/**
+ * A snapshot from the leader. The node writes the snapshot's data to disk before it passes this message to the core.
+ */
 export interface SnapshotRequest extends Header {
   readonly type: 'snapshot'
   readonly meta: SnapshotMeta
@@ -130,7 +143,10 @@ export interface SnapshotResponse extends Header {
   /** The request's `meta.index`. Like `id`, it is not on the wire; the transport copies it from the request. */
   readonly index: Index
 }
-/** Has no term on the wire. On arrival, `term` is 0 in both request and response, and is never read. */
+/**
+ * Tells the target of a leadership transfer to campaign immediately. This message has no term on the wire, so `term` is
+ * 0 in a received request or response and is never read.
+ */
 export interface TimeoutNow extends Header {
   readonly type: 'timeout-now'
 }
@@ -157,7 +173,9 @@ export type RaftInput =
   /** `context` identifies the proposal in the output's `refused` and `proposed` lists. */
   | { readonly type: 'propose'; readonly context: number; readonly data: readonly Uint8Array[] }
   | { readonly type: 'conf-change'; readonly context: number; readonly change: ConfChange }
-  /** Linearizable read: answered in `reads` when leadership is confirmed (dissertation 6.4). */
+  /**
+   * Requests a linearizable read. It appears in the output's `reads` once leadership is confirmed (dissertation 6.4).
+   */
   | { readonly type: 'read'; readonly context: number }
   | { readonly type: 'transfer'; readonly context: number; readonly to: NodeId | undefined }
   /**
@@ -188,7 +206,7 @@ export interface Refusal {
 export interface Proposed {
   readonly context: number
   readonly term: Term
-  /** Indexes of the entries of this proposal: first … last. */
+  /** The proposal's entries have the indexes `first` to `last`, inclusive. */
   readonly first: Index
   readonly last: Index
 }
@@ -206,7 +224,10 @@ export interface TraceEvent {
   readonly data: Readonly<Record<string, number | string | boolean | undefined>>
 }
 
-/** A snapshot to send to a peer: the request fields that do not come from the snapshot itself. */
+/**
+ * A snapshot that the node must send to a peer. It holds only the header of the request; the node adds the snapshot
+ * itself.
+ */
 export interface SnapshotToSend extends Pick<Header, 'to' | 'id' | 'term' | 'group'> {}
 
 /**
@@ -250,7 +271,10 @@ export interface PeerProgress {
   readonly state: 'probe' | 'replicate' | 'snapshot'
   /** Ticks since the peer's last response. */
   readonly silentTicks: number
-  /** Increases whenever the peer responds to a newer request, except while it awaits readmission. */
+  /**
+   * The highest request ID that the peer has responded to. It does not advance while a peer that lost its log is
+   * waiting to be readmitted.
+   */
   readonly ackedId: number
 }
 
@@ -279,7 +303,7 @@ export interface RaftStatus {
   readonly lastTerm: Term
   readonly configuration: Configuration
   readonly configurationIndex: Index
-  /** The last committed configuration. Used only to decide when a removed peer stops. */
+  /** The last committed configuration. It is used only to decide when a removed peer should shut down. */
   readonly committedConfiguration: Configuration
   /** Replication progress per follower. Empty unless this server is the leader. */
   readonly progress: readonly PeerProgress[]

@@ -3,9 +3,10 @@ import type { AppendRequest, Entry, Heartbeat, Index, SnapshotRequest } from './
 import { EntryType } from './types.ts'
 
 /**
- * Whether a leader missing from the local configuration belongs to this group. It may have joined while this server was
- * offline, or lead another group that still lists this server. The group ID decides. Go leaders send none, so they must
- * resend a locally committed entry instead: two groups can share indexes and terms, but not entry contents.
+ * Whether a leader that is missing from the local configuration belongs to this group. That leader may have joined
+ * while this server was offline, or may lead another group that still lists this server. The group ID normally decides.
+ * Go leaders send no group ID, so they must instead resend an entry that this server has committed: two groups can
+ * share indexes and terms, but not entry contents.
  */
 export function isOfThisGroup(state: RaftState, message: AppendRequest | Heartbeat | SnapshotRequest): boolean {
   const isShared = state.group.isShared(message.group)
@@ -16,7 +17,10 @@ export function isOfThisGroup(state: RaftState, message: AppendRequest | Heartbe
   return compared.length > 0 && compared.every((entry) => isSame(state.log.at(entry.index), entry))
 }
 
-/** The index of the entry that an unknown leader must resend to prove its group, unless it has already done so. */
+/**
+ * The index of the entry that a leader missing from the local configuration must resend, to prove that it belongs to
+ * this group. Undefined if no such proof is needed or possible, or if the message already resends a committed entry.
+ */
 export function entryToCompare(state: RaftState, message: AppendRequest): Index | undefined {
   const { membership, log, group, leader } = state
   if (!state.knowsMembers || membership.knows(message.from) || leader === message.from) return undefined

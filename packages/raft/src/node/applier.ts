@@ -35,7 +35,9 @@ export class Applier {
     this.#at = at
   }
 
-  /** The state machine's current position, in the form of snapshot metadata. */
+  /**
+   * The state machine's current position in the log (index, term and configuration), in the form of snapshot metadata.
+   */
   get at(): SnapshotMeta {
     return this.#at
   }
@@ -150,7 +152,7 @@ export class Applier {
   }
 }
 
-/** The position of a state machine at `at` after applying `entries`. */
+/** The log position that a state machine reaches by applying `entries`, starting from position `at`. */
 export function advance(at: SnapshotMeta, entries: readonly Entry[]): SnapshotMeta {
   let { index, term, configuration, configurationIndex } = at
   for (const entry of entries) {

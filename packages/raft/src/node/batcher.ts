@@ -3,9 +3,9 @@ import { yieldToEventLoop } from '@cluster/runtime'
 import type { Index, Proposed } from '../core/types.ts'
 
 /**
- * The commit index is piggybacked on the next append. If none is sent within this time, an empty append carries it. Go
- * waits 50 ms (`commit_timeout`); a shorter delay makes pins visible on followers sooner. Under load the next append
- * comes in time, which saves a round trip.
+ * The leader piggybacks its commit index on the next append. If no append is sent within this time, an empty append
+ * carries the index. Go waits 50 ms (`commit_timeout`); a shorter delay makes pins visible on followers sooner. Under
+ * load the next append comes in time, which saves a round trip.
  */
 const ANNOUNCE_AFTER_MS = 10
 
@@ -17,9 +17,9 @@ const ANNOUNCE_AFTER_MS = 10
 const GATHER_MS = 20
 
 /**
- * Clients usually send their next proposal as soon as the previous one commits. So after a batch of at least
- * `LINGER_BATCH_MIN`, linger up to this long for as many new proposals. Otherwise clients split into two alternating
- * groups, doubling the writes and messages.
+ * After a batch of at least `LINGER_BATCH_MIN` proposals commits, the leader waits up to this long for the same number
+ * of new proposals. Clients usually propose again as soon as their previous proposal commits. Without the wait, the
+ * clients would split into two alternating batches, doubling the writes and messages.
  */
 const LINGER_MS = 1
 const LINGER_BATCH_MIN = 4
@@ -39,7 +39,7 @@ export class Batcher {
   #gathering: Timer | undefined
   /** The index of the last entry proposed on this node. */
   #proposed: Index = 0
-  /** The number of proposals since the last time that all were committed. */
+  /** The number of proposals made since the last moment at which every proposal was committed. */
   #open = 0
   /** The number of further proposals that the current batch is waiting for. */
   #expected = 0
@@ -64,7 +64,7 @@ export class Batcher {
     if (last === undefined) return
     this.#proposed = last
     this.#open += proposed.length
-    // The append for these entries carries the commit index.
+    // Cancel the scheduled empty append: the append for these new entries will carry the commit index.
     this.#announcement?.cancel()
     this.#announcement = undefined
     this.#gathering ??= this.#clock.schedule(GATHER_MS, () => this.#endGathering())
@@ -94,8 +94,8 @@ export class Batcher {
     this.#expected = committed
     this.#gathering?.cancel()
     const timer = this.#clock.schedule(LINGER_MS, async () => {
-      // Responding to the clients may have used up the delay. Yield, so that requests already received are read and
-      // proposed first.
+      // Responding to the clients may have taken all of `LINGER_MS`. Yield to the event loop before closing the batch,
+      // so that requests that have already arrived are read and join it.
       await yieldToEventLoop()
       await yieldToEventLoop()
       if (this.#gathering === timer) this.#endGathering()

@@ -40,8 +40,8 @@ export async function recover(storage: RaftStorage, configuration: Configuration
     const recovered = entries.map((entry) => recoveredEntry(entry, configuration))
     const firstAt = recovered.findIndex((entry, i) => entry !== entries[i])
     const rewritten = firstAt < 0 ? [] : recovered.slice(firstAt)
-    // Drop `since`: a server that was still catching up gets its vote back, as no survivor may have the missing
-    // entries.
+    // Keep only the term and vote, and drop `since`, the index that a server must reach before it votes again after
+    // losing its log. The entries up to that index may no longer exist on any surviving node.
     const { term, vote } = hardState
     const newest = await storage.newestSnapshot()
     const copy = newest && (await copySnapshot(storage, newest, configuration))
@@ -59,15 +59,18 @@ export async function recover(storage: RaftStorage, configuration: Configuration
   }
 }
 
-/** Replaces the entry's configuration, or strips its group ID. */
+/**
+ * Returns the entry as forced recovery rewrites it: a configuration is replaced with the new one, and a group ID is
+ * removed.
+ */
 function recoveredEntry(entry: Entry, configuration: Configuration): Entry {
   if (entry.configuration) return { ...entry, configuration }
   return entry.type === EntryType.noop && entry.data.length > 0 ? { ...entry, data: new Uint8Array(0) } : entry
 }
 
 /**
- * Copies the snapshot and leaves the commit to the caller, so that a corrupt snapshot or a full disk fails before
- * anything has changed.
+ * Copies the snapshot with the new configuration, but leaves committing the copy to the caller. A corrupt snapshot or a
+ * full disk therefore fails the recovery before anything has changed.
  */
 async function copySnapshot(
   storage: RaftStorage,
@@ -88,7 +91,10 @@ async function copySnapshot(
   }
 }
 
-/** Ignores errors, so that the caller reports the original one. The next start removes any leftovers. */
+/**
+ * Discards an unfinished snapshot copy. Errors are ignored, so that the caller can report the error that caused the
+ * failure. The next start removes any leftover file.
+ */
 async function discard(sink: SnapshotSink | undefined): Promise<void> {
   await sink?.abort().catch(() => undefined)
 }

@@ -6,9 +6,12 @@ import type { RaftChange } from './changes.ts'
 export class ChangeLogger {
   readonly #logger: Logger
   readonly #electionTicks: number
-  /** The last known leader. Undefined once its loss is logged. */
+  /** The last known leader. Reset to undefined once losing the leader has been logged. */
   #leader: NodeId | undefined
-  /** A leadership transfer is in progress, as on shutdown. It is logged as a loss only if no successor is elected. */
+  /**
+   * Whether a leadership transfer is in progress, as when the leader shuts down. The leader is then logged as lost only
+   * if no successor is elected.
+   */
   #isHandover = false
   #isStarted = false
   #isStopping = false
@@ -40,8 +43,8 @@ export class ChangeLogger {
     const hasLed = before.role === 'leader'
     if (before.leader !== undefined)
       this.#isHandover = hasLed ? term > before.term : ticksSinceLeader < this.#electionTicks
-    // Log nothing on a removed peer, which is expected to lose its leader. During a transfer, log the loss only once
-    // this peer becomes a pre-candidate.
+    // Do not warn if this peer was removed, since it is then expected to lose its leader. During a leadership transfer,
+    // warn only once this peer starts a pre-vote, which shows that no successor took over.
     if ((this.#isHandover && role !== 'pre-candidate') || !configuration.servers.some((server) => server.id === id))
       return
     this.#leader = undefined
@@ -54,7 +57,7 @@ export class ChangeLogger {
     const isStart = !this.#isStarted
     this.#isStarted = true
     this.#logger.debug('peerset', { members })
-    // The initial peerset is logged when the peer becomes ready.
+    // Skip the initial peerset, which is logged elsewhere when this peer becomes ready.
     if (isStart) return
     const peers = servers.length
     if (before.servers.length === 0) {

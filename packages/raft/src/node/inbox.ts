@@ -15,8 +15,9 @@ export class Inbox {
   }
 
   /**
-   * Returns false if the inbox is full. Only requests from other nodes are dropped, since they are retried. Other
-   * inputs arrive only once, and their number is bounded by this node's own requests.
+   * Queues an input, and returns false if it was dropped because the inbox is full. Only requests from other nodes are
+   * dropped, since their senders retry. All other inputs arrive only once, and their number is bounded by this node's
+   * own requests.
    */
   put(input: RaftInput): boolean {
     const isRetried = input.type === 'message' && isRequest(input.message)

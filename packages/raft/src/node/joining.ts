@@ -35,7 +35,7 @@ function hasCaughtUp(group: Group, id: NodeId): boolean {
   return peer?.state === 'replicate' && lastIndex - peer.match <= LAG_MAX
 }
 
-/** Returns false if another membership change is pending. */
+/** Attempts a membership change. Returns false if another change is still pending. */
 async function tryChange(group: Group, wanted: ConfChange, options: AbortOptions): Promise<boolean> {
   try {
     await group.changeMembership(wanted, options)

@@ -123,7 +123,7 @@ export class Loop {
   add(what: Parameters<Proposals['add']>[0], options: AbortOptions): Promise<readonly ApplyResult[]> {
     const proposal = this.#proposals.add(what, options)
     this.#batcher.onQueued()
-    // If the loop is not accepting proposals, it wakes itself as soon as it is.
+    // While the loop is holding proposals back, do not wake it: it wakes itself once it accepts them again.
     if (this.#acceptsProposals) this.#wake()
     return proposal
   }
@@ -267,7 +267,7 @@ export class Loop {
     } catch (err) {
       this.#fail(err)
     }
-    // Not a microtask, which would starve timers and sockets for as long as messages keep arriving.
+    // Continue in `setImmediate`. A microtask would starve timers and sockets for as long as messages keep arriving.
     if (!this.#inbox.isEmpty) setImmediate(() => this.#wake())
   }
 
@@ -356,7 +356,7 @@ export class Loop {
     })
   }
 
-  /** Deletes log segments up to `covered`, the index of the snapshot on disk. The core may already know a newer one. */
+  /** Deletes compacted log segments, but never past `covered`, the index of the snapshot that is durable on disk. */
   #compact(covered: Index): void {
     const { lastIndex, tailEntries } = this.#core.status()
     const firstKept = Math.min(lastIndex - tailEntries, covered) + 1
@@ -388,7 +388,7 @@ export class Loop {
   }
 
   async #shutDown(): Promise<void> {
-    // The order matters. Each component is stopped even if an earlier one failed.
+    // The components must stop in the order of `steps`. Each one is stopped even if an earlier one failed.
     const { transport, storage } = this.#deps
     const steps = [transport, this.#snapshots, this.#writer, this.#applier, { stop: () => storage.close() }]
     const failures: unknown[] = []

@@ -13,7 +13,8 @@ interface Sent {
 
 /**
  * Reports lost requests to the core, which resends them after the next heartbeat. Lost snapshots are reported with
- * exponential backoff; otherwise a follower that cannot store one would be sent the entire state ten times a second.
+ * exponential backoff. Otherwise a follower that cannot store a snapshot would be sent the entire state ten times a
+ * second.
  */
 export class LossReporter {
   readonly #clock: Clock

@@ -32,11 +32,11 @@ export interface ProposalLimits {
  */
 export class Proposals {
   readonly #limits: ProposalLimits
-  /** Not yet passed to the core. */
+  /** Proposals that have not been passed to the Raft core yet. */
   readonly #queued: Proposal[] = []
-  /** Passed to the core, which appends or rejects them in the same loop iteration. */
+  /** Proposals passed to the Raft core, which appends or rejects them in the same loop iteration. */
   #stepping = new Map<number, Proposal>()
-  /** Appended to the log, in log order. An aborted proposal stays here until its entries are applied. */
+  /** Proposals appended to the log, in log order. An aborted proposal stays here until its entries are applied. */
   #logged: Proposal[] = []
   #queuedBytes = 0
   #nextContext = 1
@@ -49,7 +49,7 @@ export class Proposals {
     return this.#queued.length > 0
   }
 
-  /** Resolves with one result per item. */
+  /** Queues a proposal. Resolves with the state machine's result for each of its items. */
   add(content: ProposalContent, options: AbortOptions): Promise<readonly ApplyResult[]> {
     const { proposalsMax, bytesMax, entryBytesMax } = this.#limits
     const bytes = content.type === 'propose' ? content.data.reduce((sum, item) => sum + item.length, 0) : 0
@@ -86,8 +86,8 @@ export class Proposals {
       count++
     }
     const taken = this.#queued.splice(0, count)
-    // V8 links each outgrown hash table of a Map to its successor. In a long-lived Map, that chain retains all
-    // proposals until the next major GC.
+    // Replace the Map with a copy to free memory. V8 links each outgrown hash table of a Map to its successor, so a
+    // long-lived Map retains all past proposals until the next major garbage collection.
     this.#stepping = new Map(this.#stepping)
     for (const proposal of taken) {
       this.#queuedBytes -= proposal.bytes
@@ -104,7 +104,7 @@ export class Proposals {
     this.#logged.push(proposal)
   }
 
-  /** Returns false if the refusal does not belong to a proposal. */
+  /** Fails the proposal that the core refused. Returns false if the refused request was not a proposal. */
   onRefused(refusal: Refusal): boolean {
     const proposal = this.#stepping.get(refusal.context)
     if (!proposal) return false
@@ -115,7 +115,7 @@ export class Proposals {
     return true
   }
 
-  /** Entries were applied, in order. `results` has one item for each. */
+  /** Called after entries were applied, in log order. `results` has one item per entry. */
   onApplied(entries: readonly Entry[], results: readonly ApplyResult[]): void {
     let done = 0
     for (const [i, entry] of entries.entries()) {
@@ -142,7 +142,10 @@ export class Proposals {
     this.#queuedBytes = 0
   }
 
-  /** A snapshot has replaced the entries up to `index`, so their results are not known here. */
+  /**
+   * Called when a snapshot has replaced the entries up to `index`. This node never learns the results of proposals in
+   * that range.
+   */
   onReplaced(index: Index): void {
     const later = this.#logged.findIndex(({ at }) => at !== undefined && at.last > index)
     for (const { caller } of this.#logged.splice(0, later < 0 ? this.#logged.length : later))

@@ -157,7 +157,10 @@ export class RaftNode implements Startable {
     return this.#leading().read(options)
   }
 
-  /** Makes a leader send its commit index to all followers, or only `to`, without waiting for the next append. */
+  /**
+   * Makes a leader send its commit index to all followers, or only to the follower `to`, without waiting for the next
+   * append.
+   */
   announceCommit(to?: NodeId): void {
     this.#loop?.announce(to)
   }
@@ -176,7 +179,7 @@ export class RaftNode implements Startable {
     return this.#leading().transfer(to)
   }
 
-  /** Resolves when this node is the leader. Keeps the process alive until then, which Raft's own timers do not. */
+  /** Resolves when this node is the leader. The wait keeps the process alive, unlike Raft's own timers. */
   whenLeading(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
     const end = this.onChange(() => this.isLeader && resolve())
@@ -296,7 +299,8 @@ export class RaftNode implements Startable {
   }
 
   async #stop(): Promise<void> {
-    // Wait for a pending start, which still uses the storage and state machine. Its errors go to its own caller.
+    // Wait for a pending `start`, which still uses the storage and state machine. Ignore its error here, since the
+    // caller of `start` receives it.
     await this.#starting?.catch(() => undefined)
     this.#changeLogger.stopping()
     const loop = this.#loop

@@ -47,8 +47,8 @@ export class Reads {
   }
 
   /**
-   * Batches the queued reads under a new context and returns it. Read contexts are negative, so they never collide with
-   * those of proposals.
+   * Groups the queued reads into one request to the core, and returns that request's context (its correlation ID). Read
+   * contexts are negative, so they never collide with those of proposals.
    */
   takeContext(): number {
     const context = this.#nextContext--

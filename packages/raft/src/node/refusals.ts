@@ -13,7 +13,7 @@ export function refusalErrors({ tailEntriesMax }: RaftConfig) {
     CONF_CHANGE_PENDING: () => new ClusterError('MEMBERSHIP_CHANGE_PENDING', {}),
     LAST_VOTER: () => new ClusterError('LAST_PEER', {}),
     UNKNOWN_SERVER: (_, target) => new ClusterError('NOT_A_MEMBER', { peer: target ?? 'another voter' }),
-    // Safe to retry on the new leader.
+    // A proposal refused during a leadership transfer is safe to retry on the new leader.
     TRANSFER_IN_PROGRESS: () => new ClusterError('PROPOSAL_DROPPED', {}),
     LOG_FULL: () => new ClusterError('BUSY', { queue: 'raft log', limit: tailEntriesMax }),
   }

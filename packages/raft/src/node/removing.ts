@@ -38,7 +38,7 @@ export class Removals {
 
   async remove(id: NodeId, options: AbortOptions): Promise<void> {
     const { node } = this.#deps
-    // One at a time: two removals that are each safe may not be safe together.
+    // Run one removal at a time: two removals that each keep a quorum may lose it together.
     while (this.#isBusy) await node.nextTick(options)
     this.#isBusy = true
     try {
@@ -49,7 +49,10 @@ export class Removals {
     }
   }
 
-  /** Counts only responses received from now on: a voter that responded a moment ago may have just been stopped. */
+  /**
+   * Waits until a quorum of the voters other than `removed` has responded. Only responses received after this call
+   * count, since a voter that responded a moment ago may have just been stopped.
+   */
   async #awaitQuorumWithout(removed: NodeId, options: AbortOptions): Promise<void> {
     const { node, clock, timeoutMs } = this.#deps
     const before = node.status()

@@ -17,7 +17,10 @@ export class OpenRequests {
     return this.#open.size
   }
 
-  /** `answer` resolves to undefined if the request is dropped. */
+  /**
+   * Registers an inbound request under a new local ID. `answer` resolves to the core's response, or to undefined if the
+   * request is dropped.
+   */
   add(request: Request): { readonly request: Request; readonly answer: Promise<Response | undefined> } {
     const id = this.#nextId++
     const { promise, resolve } = Promise.withResolvers<Response | undefined>()
@@ -64,6 +67,6 @@ const REQUEST_TYPES: ReadonlySet<Message['type']> = new Set<Request['type']>([
 
 export const isRequest = (message: Message): message is Request => REQUEST_TYPES.has(message.type)
 
-/** The IDs of the requests that an output responds to, immediately or after its write. */
+/** The IDs of the requests that a core output responds to, either immediately or after its disk write. */
 const answeredBy = ({ messages, messagesAfterPersist }: RaftOutput): ReadonlySet<number> =>
   new Set([...messages, ...messagesAfterPersist].filter((message) => !isRequest(message)).map(({ id }) => id))

@@ -17,17 +17,17 @@ export interface SnapshotDeps {
   readonly stateMachine: StateMachine
   readonly clock: Clock
   readonly logger: Logger
-  /** Runs `run` between two `apply` calls. */
+  /** Runs `run` between two `apply` calls of the state machine. */
   readonly call: (run: () => Promise<void>) => void
-  /** The state machine's current position. */
+  /** The state machine's current position in the log. */
   readonly at: () => SnapshotMeta
   readonly onTaken: (meta: SnapshotMeta) => void
   readonly onUnreachable: (to: NodeId, id: number) => void
 }
 
 /**
- * Snapshot immediately when the in-memory log exceeds this fraction of its limit. Trailing entries use at most half of
- * the limit, so at least a quarter of it is filled between two snapshots.
+ * A snapshot is taken immediately when the in-memory log exceeds this fraction of its size limit. The entries kept
+ * after compaction use at most half of the limit, so at least a quarter of the limit is filled between two snapshots.
  */
 const FULL_SHARE = 0.75
 
@@ -53,7 +53,10 @@ export class Snapshots {
   #lastIndex: number
   #lastTime: number
   #retryTime = 0
-  /** Retries without waiting for new entries, which never arrive if the log is full or the cluster is idle. */
+  /**
+   * The timer that checks again whether a snapshot is due. The check cannot rely on new entries, since none arrive
+   * while the log is full or the cluster is idle.
+   */
   #retry: Timer | undefined
   #seen: { readonly applied: number; readonly tail: Tail } | undefined
   /** A received snapshot, held until the core decides whether to install it. */
@@ -151,7 +154,7 @@ export class Snapshots {
         throw err
       }
     } catch (err) {
-      // Log it locally, since the sender is not told the reason.
+      // Log a disk failure on this node, since the leader that sent the snapshot is not told why it failed.
       if (isClusterError(err, 'DISK_FAILED'))
         this.#deps.logger.error('cannot store the snapshot received from the leader', { err })
       throw err
@@ -169,7 +172,10 @@ export class Snapshots {
     this.#lastIndex = Math.max(this.#lastIndex, meta.index)
   }
 
-  /** Discards a snapshot that the core rejected, but keeps a different one that is still waiting to be committed. */
+  /**
+   * Discards the received snapshot if it is the one that the core rejected. A different snapshot that is still waiting
+   * to be committed is kept.
+   */
   async refuse({ meta }: SnapshotRequest): Promise<void> {
     if (this.#received?.meta === meta) await this.#discard()
   }
@@ -253,7 +259,10 @@ export class Snapshots {
     }
   }
 
-  /** Replaces a corrupt snapshot right away. Otherwise no follower could get one until the next is due. */
+  /**
+   * Takes a new snapshot right away if the stored one is corrupt. Otherwise no follower could receive a snapshot until
+   * the next one is due.
+   */
   #renewIfDamaged(err: unknown): void {
     if (isClusterError(err, 'DATA_DAMAGED') && !this.#abort.signal.aborted) void this.take()
   }
@@ -263,9 +272,9 @@ export type SnapshotRequest = Extract<Request, { type: 'snapshot' }>
 
 /**
  * Whether a snapshot's sender is neither a member nor the current leader. Such snapshots are rejected before being
- * written, since they could fill the disk or block the leader's snapshot. A legitimate leader missing from the local
- * configuration either presents the group ID or is already being followed. A server without a log must be admitted
- * before it is sent a snapshot.
+ * written, since they could fill the disk or block the real leader's snapshot. No legitimate leader is locked out: one
+ * that is missing from the local configuration either presents the group ID or is already being followed. A server
+ * without a log starts following its leader, through admission, before it is sent a snapshot.
  */
 export function isFromNonMember({ from, group: reported }: SnapshotRequest, status: RaftStatus): boolean {
   const { configuration, leader, group, memory } = status

@@ -3,22 +3,25 @@ import type { Clock, Timer } from '@cluster/interface'
 export interface TickDeps {
   readonly clock: Clock
   readonly tickMs: number
-  /** The number of upcoming ticks that only advance counters. */
+  /** The number of upcoming idle ticks, in which the core only advances its counters and no timeout can fire. */
   readonly idleTicks: () => number
-  /** Delivers one idle tick. */
+  /** Delivers one idle tick, which only advances the core's counters. */
   readonly count: () => void
-  /** Delivers one regular tick. */
+  /** Delivers one regular tick, which may fire a timeout in the core. */
   readonly onTick: () => void
 }
 
 /**
- * Drives the core's clock. Idle ticks get no timer of their own, to avoid waking the process. They are delivered in a
- * batch on the next event, or when the idle period ends.
+ * Drives the core's clock. A tick in which no timeout can fire is called idle. Idle ticks get no timer of their own, to
+ * avoid waking the process. They are delivered in a batch on the next event, or when the last of them is due.
  */
 export class Ticks {
   readonly #deps: TickDeps
   #timer: Timer | undefined
-  /** The idle ticks not yet delivered, and the time at which they start. */
+  /**
+   * The idle ticks (those in which no timeout can fire) that are not delivered yet: how many are left, and when they
+   * start.
+   */
   #idle = { left: 0, from: 0 }
   #waiting: (() => void)[] = []
   #hasEnded = false
@@ -46,7 +49,7 @@ export class Ticks {
     return next
   }
 
-  /** Delivers the idle ticks that have elapsed. */
+  /** Delivers the ticks that have elapsed while the timer was skipping them. */
   catchUp(): void {
     const { clock, tickMs, count } = this.#deps
     const { left, from } = this.#idle
@@ -55,7 +58,10 @@ export class Ticks {
     this.#idle = { left: left - elapsed, from: from + elapsed * tickMs }
   }
 
-  /** Call after each input: losing the leader ends the idle period early. */
+  /**
+   * Reschedules the timer if the core now needs a tick sooner than planned, for example after losing the leader. Call
+   * it after each input to the core.
+   */
   adjust(): void {
     if (this.#idle.left > this.#deps.idleTicks()) this.#schedule()
   }
@@ -71,7 +77,8 @@ export class Ticks {
   }
 
   #elapsed(wereIdle: boolean): void {
-    // Wait one more tick after an idle period, so that a stalled process reads its messages before it times out.
+    // If the timer has skipped ticks, wait one more tick before a timeout can fire. A process that was stalled then
+    // reads the leader's queued messages before it starts an election.
     if (!wereIdle) this.#deps.onTick()
     this.#resolveWaiting()
     this.#schedule()

@@ -3,7 +3,10 @@ import type { NodeId, RaftInput, Refusal } from '../core/types.ts'
 
 type TransferInput = Extract<RaftInput, { type: 'transfer' }>
 
-/** Transfer contexts start here, so that they never collide with those of proposals. */
+/**
+ * The contexts (correlation IDs) of leadership transfers start at this number, so that they never collide with those of
+ * proposals.
+ */
 const FIRST_CONTEXT = 2 ** 52
 
 /** Tracks callers waiting for a leadership transfer. */
@@ -25,7 +28,7 @@ export class Transfers {
     return taken
   }
 
-  /** Returns false if the refusal does not belong to a transfer. */
+  /** Fails the leadership transfer that the core refused. Returns false if the refused request was not a transfer. */
   onRefused({ context }: Refusal, error: ClusterError): boolean {
     const waiting = this.#waiting.get(context)
     this.#waiting.delete(context)

@@ -4,7 +4,7 @@ import type { StorageWrite } from '../ports.ts'
 export interface WriterDeps {
   /** Writes to disk atomically. */
   write(write: StorageWrite): Promise<void>
-  /** Replaces the log with a received snapshot. Its hard state has already been persisted. */
+  /** Replaces the log with a received snapshot. `hardState` has already been persisted when this is called. */
   install(meta: SnapshotMeta, hardState: HardState | undefined): Promise<void>
   /** All outputs up to `seq` are on disk, so these messages may be sent. */
   onDurable(seq: number, messages: readonly Message[]): void
@@ -53,7 +53,7 @@ export class Writer {
       while (this.#isWriting) {
         const outputs = this.#take()
         await this.#write(outputs)
-        // Update the flag first, since the callback may read `isWriting`.
+        // Update `#isWriting` before calling `onDurable`, which may read it.
         this.#isWriting = this.#waiting.length > 0
         if (this.#isStopped) break
         const messages = outputs.flatMap((output) => output.messagesAfterPersist)

@@ -7,15 +7,24 @@ export interface StartInput {
   readonly self: NodeId
   /** The state of the local log. `lost` means that an earlier run recorded the loss of the log. */
   readonly disk: LogStatus['log']
-  /** A marker on disk shows that this server once had a log. Unreachable servers may hold the entries that it lost. */
+  /**
+   * Whether a marker on disk shows that this server once had a log. If so, unreachable servers may hold the entries
+   * that it lost.
+   */
   readonly hadLog?: boolean
   /** The initial voters of the group that this server would bootstrap, including itself. */
   readonly list: readonly NodeId[]
   /** Other servers that may have been in a group with this server. */
   readonly known: readonly NodeId[]
-  /** The log status received from each server by this process. `newerLogStatus` picks between two replies. */
+  /**
+   * The log status that this process has received from each other server. If a server replied twice, `newerLogStatus`
+   * picks the reply to keep.
+   */
   readonly heard: ReadonlyMap<NodeId, LogStatus>
-  /** The grace period has expired: where a quorum suffices, stop waiting for servers that have not replied. */
+  /**
+   * Whether the startup grace period has expired. After it, decisions that need only a quorum no longer wait for
+   * servers that have not replied.
+   */
   readonly isPatienceOver: boolean
 }
 
@@ -24,9 +33,15 @@ export type StartStep =
   | { readonly type: 'go-on' }
   /** Bootstrap a group with `list` as its voters. */
   | { readonly type: 'found'; readonly list: readonly NodeId[] }
-  /** Start without a log and wait for readmission. `through` are the servers whose group lists this one. */
+  /**
+   * Start without a log and wait for a leader to readmit this server. `through` are the servers that list this server
+   * as a member.
+   */
   | { readonly type: 'return'; readonly through: readonly NodeId[] }
-  /** Do not start: `by` is in a group without this server, or plans to bootstrap with a different list. */
+  /**
+   * Do not start: the server `by` is in a group that excludes this server, or plans to bootstrap with different initial
+   * voters.
+   */
   | { readonly type: 'refuse'; readonly by: NodeId }
   /** Wait for replies from these servers. */
   | { readonly type: 'ask'; readonly whom: readonly NodeId[] }
@@ -34,8 +49,9 @@ export type StartStep =
 type Reply = LogStatus & { readonly id: NodeId }
 
 /**
- * Decides how a server starts (docs/raft.md#bootstrapping). It bootstraps only if no other server has a log. A server
- * that lost its disk cannot tell that it is not new, and bootstrapping the group again could lose acknowledged entries.
+ * Decides how a server starts (docs/raft.md#bootstrapping). A server bootstraps a group only if no other server has a
+ * log. A server that lost its disk looks like a new one, and bootstrapping the group again could lose acknowledged
+ * entries.
  */
 export function decideStart(input: StartInput): StartStep {
   const { self, disk, list, known, heard } = input
@@ -53,7 +69,8 @@ export function decideStart(input: StartInput): StartStep {
   if (through.length > 0) return { type: 'return', through }
   const [without] = withLog('member')
   if (without !== undefined) {
-    // That member's log may be stale, and the servers that have not replied may list this one.
+    // The server `without` has a log that does not list this server, but that log may be stale. Before refusing to
+    // start, wait for the remaining replies or for the end of the grace period.
     const isCertain = unreachable.length === 0 || input.isPatienceOver
     return isCertain ? { type: 'refuse', by: without.id } : { type: 'ask', whom: unreachable }
   }
@@ -62,7 +79,8 @@ export function decideStart(input: StartInput): StartStep {
     return bootstrapped.length > 0 ? { type: 'return', through: bootstrapped } : { type: 'ask', whom: others }
   const differing = replies.find((reply) => hasOtherPeerset(reply, input))
   if (differing !== undefined) return { type: 'refuse', by: differing.id }
-  // These peers can elect a leader without this server, which may have bootstrapped with them before losing its disk.
+  // If a quorum has already bootstrapped, wait for admission instead of bootstrapping. That quorum can elect a leader
+  // on its own, and this server may have bootstrapped with it before losing its disk.
   if (bootstrapped.length >= quorumSize(list.length)) return { type: 'return', through: bootstrapped }
   return unreachable.length === 0 || (bootstrapped.length === 0 && mayBootstrapWithout(unreachable, input))
     ? { type: 'found', list }
@@ -77,8 +95,9 @@ function hasOtherPeerset(reply: Reply, { self, list }: StartInput): boolean {
 }
 
 /**
- * Whether to bootstrap without the unreachable servers. After the grace period a quorum of the list is enough, unless
- * an unreachable server is known but not in the list: that one could have the log.
+ * Whether to bootstrap without the unreachable servers. After the grace period, a quorum of the initial voters (`list`)
+ * is enough. The exception is an unreachable server that is not an initial voter, since it could have the log of an
+ * existing group.
  */
 const mayBootstrapWithout = (unreachable: readonly NodeId[], { list, hadLog, isPatienceOver }: StartInput): boolean =>
   isPatienceOver &&

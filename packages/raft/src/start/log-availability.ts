@@ -9,11 +9,17 @@ export interface LogAvailability {
   readonly silent: readonly NodeId[]
   /** Members that have lost the log. */
   readonly lost: readonly NodeId[]
-  /** So many voters lost their log that no quorum can readmit them, even if all others return. An operator must act. */
+  /**
+   * Whether an operator must intervene: the voters that may still have the log cannot form a quorum, even if all of
+   * them come back, so no leader can readmit the voters that lost it.
+   */
   readonly needsDecision: boolean
 }
 
-/** `hasLog` returns undefined for a server that has not replied. */
+/**
+ * Sorts a group's members by whether they still have the log. `hasLog` returns undefined for a server that has not
+ * replied.
+ */
 export function logAvailabilityOf(
   members: readonly Server[],
   hasLog: (id: NodeId) => boolean | undefined,

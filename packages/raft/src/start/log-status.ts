@@ -11,16 +11,19 @@ export interface LogStatus {
   readonly log: 'none' | 'lost' | 'founding' | 'member'
   /** The group ID, if known. */
   readonly group: string | undefined
-  /** The group's members. Without a log, the planned initial peerset; empty if the server will not bootstrap. */
+  /**
+   * The members of the server's group. A server without a log reports the initial peerset that it plans to bootstrap
+   * with, or an empty list if it will not bootstrap.
+   */
   readonly members: readonly Server[]
   /** The log was bootstrapped by the running process, so it holds nothing from an earlier run. */
   readonly isNew: boolean
 }
 
 /**
- * Picks which of a server's two replies a process without a log should use. The later one wins, unless the server had
- * no log and has bootstrapped since. It then still counts as having none: this process was running throughout, so it
- * cannot have lost any part of that log.
+ * Picks which of two replies from the same remote server a local process without a log should use. The later reply
+ * wins, unless the remote server first had no log and has bootstrapped since. The remote server then still counts as
+ * having no log: the local process was running throughout, so it cannot have lost any part of that new log.
  */
 export const newerLogStatus = (before: LogStatus | undefined, now: LogStatus): LogStatus =>
   before?.log === 'none' && now.isNew ? before : now

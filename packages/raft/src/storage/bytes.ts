@@ -71,12 +71,16 @@ export class ByteReader {
       value += (byte & 0x7f) * factor
       if (!Number.isSafeInteger(value)) throw new FormatError('a number is larger than 2^53')
       if (byte < 0x80) return value
-      // Only the shortest encoding is ever written. Without this limit, zero padding could continue indefinitely.
+      // Limit a varint to 8 bytes, which is enough for any number that the writer produces. Without the limit, a varint
+      // padded with zeros could continue indefinitely.
       if (factor >= 2 ** 49) throw new FormatError('a number is longer than 8 bytes')
     }
   }
 
-  /** A view of the next `length` bytes. A log has millions of these, and a Uint8Array is smaller than a Buffer. */
+  /**
+   * Returns a view of the next `length` bytes. The view is a Uint8Array, which takes less memory than a Buffer; that
+   * matters for a log with millions of entries.
+   */
   view(length: number): Uint8Array {
     const at = this.#skip(length)
     return new Uint8Array(this.bytes.buffer, this.bytes.byteOffset + at, length)

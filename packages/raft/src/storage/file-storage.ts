@@ -16,7 +16,7 @@ export interface FileStorageOptions {
   readonly logger: Logger
   /** Size of the preallocated log segments. Default 16 MiB. */
   readonly segmentBytes?: number
-  /** Default 2. */
+  /** The number of snapshots to keep on disk. Default 2. */
   readonly snapshotsKept?: number
   readonly fs?: FileSystem
 }
@@ -124,7 +124,7 @@ export class FileStorage implements RaftStorage {
       image.reset(snapshot.index)
     }
     const entries = image.entries
-    // From now on the core owns the entries.
+    // Drop the storage's reference to the entries, since the Raft core owns them from now on.
     image.entries = []
     return { hardState: image.hardState, snapshot, entries }
   }

@@ -32,14 +32,16 @@ export interface FileSystem {
 }
 
 /**
- * A write with O_DSYNC takes three quarters of the time of a separate write and sync. On macOS it only reaches the
- * drive's cache, and Windows lacks it, so there each write is followed by a sync.
+ * Durable writes use O_DSYNC where possible, which takes three quarters of the time of a separate write and sync. On
+ * macOS an O_DSYNC write only reaches the drive's cache, and Windows lacks the flag, so on those systems each write is
+ * followed by a sync.
  */
 const { O_RDWR, O_DSYNC } = fs.constants
 const usesDsync = process.platform !== 'darwin' && O_DSYNC !== undefined
 const flags = { read: 'r', create: 'w+', durable: usesDsync ? O_RDWR | O_DSYNC : O_RDWR } as const
 
-// These need fewer event-loop iterations than FileHandle, which matters for small synchronous writes.
+// Use the callback API of `fs`: it needs fewer event-loop iterations than FileHandle, which matters for small durable
+// writes.
 const write = promisify(fs.write)
 const read = promisify(fs.read)
 const fdatasync = promisify(fs.fdatasync)

@@ -26,7 +26,7 @@ export class FrameEncoder {
     return aligned(FRAME_HEADER_BYTES + contentBytesMax(content))
   }
 
-  /** The result is valid until the next call. */
+  /** Encodes one frame. The returned buffer is reused, so it is valid only until the next call. */
   encode(content: FrameContent, number: number, salt: number): Buffer {
     const buffer = this.#bufferOf(FrameEncoder.bytesMax(content))
     const writer = new ByteWriter(buffer, FRAME_HEADER_BYTES)
@@ -49,7 +49,7 @@ export class FrameEncoder {
 
 export type FrameAt =
   | { readonly kind: 'whole'; readonly number: number; readonly payload: Buffer; readonly next: number }
-  /** Zeros: nothing was written here. */
+  /** The bytes are zeros, so no frame was written at this offset. */
   | { readonly kind: 'none' }
   /** The frame extends past the buffer, which may not hold the entire file yet. */
   | { readonly kind: 'beyond' }
@@ -86,7 +86,8 @@ export function findFrameAbove(bytes: Buffer, from: number, end: number, salt: n
   const highest = above + Math.ceil((end - from) / FRAME_BYTES_MIN) + 1
   for (let at = from; at + FRAME_HEADER_BYTES < end; at += ALIGNMENT) {
     if (bytes.readUInt32LE(at) === 0) continue
-    // This rules out most non-frames cheaply, so few checksums are computed on any input.
+    // Check the frame number first. That cheaply rules out most offsets at which no frame starts, so few checksums are
+    // computed for any input.
     const number = frameNumber(bytes, at)
     if (number <= above || number > highest) continue
     const frame = frameAt(bytes, at, end, salt)

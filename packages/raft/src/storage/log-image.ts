@@ -31,7 +31,7 @@ export class LogImage {
   }
 
   append(entry: Entry): void {
-    // Older entries may have been deleted, so the first one can have any index.
+    // The first replayed entry can have any index, since older entries may have been deleted.
     this.#base ??= entry.index - 1
     if (entry.index !== this.lastIndex + 1)
       throw new FormatError(`entry ${entry.index} follows entry ${this.lastIndex}`)

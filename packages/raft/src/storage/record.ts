@@ -3,7 +3,7 @@ import { EntryType } from '../core/types.ts'
 import type { StorageWrite } from '../ports.ts'
 import { type ByteReader, type ByteWriter, FormatError, VARINT_BYTES_MAX } from './bytes.ts'
 
-/** The first byte of a record. For an entry it is `entry` plus the type of the entry. */
+/** The first byte of a record, which gives its type. The tag of a log entry is `Tag.entry` plus the entry's type. */
 const Tag = { hardState: 1, truncate: 2, reset: 3, groupState: 4, entry: 0x10 } as const
 
 /** Flags for the optional fields of a `groupState` record. They distinguish an empty group ID from an unknown one. */
@@ -22,7 +22,7 @@ export interface ResetPoint {
   readonly term: Term
 }
 
-/** What goes into one frame. */
+/** The changes that one frame (one atomic write to the log) holds. */
 export interface FrameContent extends StorageWrite {
   readonly reset?: ResetPoint
 }
@@ -90,7 +90,10 @@ function writeEntry(to: ByteWriter, entry: Entry): void {
   to.raw(entry.data)
 }
 
-/** Whether the hard state needs a segment of version 2. */
+/**
+ * Whether the hard state has a group ID or a readmission index (`since`). Only a version 2 segment can store those
+ * fields.
+ */
 export const isGroupState = ({ group, since }: HardState): boolean => group !== undefined || since !== undefined
 
 function writeHardState(to: ByteWriter, hardState: HardState): void {

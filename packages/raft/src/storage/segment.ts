@@ -45,7 +45,7 @@ export function encodeSegmentHeader({ version, sequence, salt, size, nodeId }: S
   return writer.bytes.subarray(0, aligned(writer.at + 4))
 }
 
-/** Throws FormatError. */
+/** Decodes the header at the start of a segment. Throws FormatError if it is invalid. */
 export function decodeSegmentHeader(bytes: Buffer): SegmentHeader & { readonly bytes: number } {
   if (bytes.length < FIXED_BYTES || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) {
     throw new FormatError('it is not a log segment')
@@ -115,7 +115,10 @@ class ReadAhead {
     this.#next = this.#read()
   }
 
-  /** Returns false at the end of the file. `filled` does not advance if the file has shrunk. */
+  /**
+   * Waits for the next chunk of the file. Returns false at the end of the file. `filled` does not advance if the file
+   * has shrunk.
+   */
   async more(): Promise<boolean> {
     if (this.filled === this.bytes.length) return false
     this.filled += await this.#next
@@ -129,7 +132,7 @@ class ReadAhead {
 
   #read(): Promise<number> {
     const read = this.#file.read(this.bytes.subarray(this.filled, this.filled + READ_BYTES), this.filled)
-    // The next call of `more` throws the error.
+    // Avoid an unhandled rejection if the prefetch fails. The next call of `more` throws the error.
     read.catch(() => undefined)
     return read
   }
@@ -174,7 +177,8 @@ async function scan(
   const tornEnd = lastNonZero(bytes, at)
   if (tornEnd !== undefined) {
     if (!isLast) throw damaged(at, why)
-    // Writes never overlap, so if an intact frame follows, this one was durable and got corrupted later.
+    // Tell corruption from a torn write. Writes never overlap, so if an intact frame follows the unreadable one, the
+    // unreadable frame was once durable and got corrupted later.
     const later = findFrameAbove(bytes, aligned(at + 8), bytes.length, header.salt, number ?? 0)
     if (later) throw damaged(at, `${why}, but frame ${later.number} at byte ${later.offset} is intact`)
   }

@@ -8,10 +8,11 @@ import { ByteReader, ByteWriter, FormatError, VARINT_BYTES_MAX } from './bytes.t
 import type { FileSystem, OpenFile } from './file-system.ts'
 import { configurationBytesMax, readConfiguration, writeConfiguration } from './record.ts'
 
-/*
- * A snapshot file: magic, u32 version, data, meta, trailer. The trailer comes last because size and checksum are known
- * only then: u64 data length, u32 crc32 of the data, u32 meta length, u32 crc32 of magic, version, meta and the 16
- * trailer bytes before, end magic. Little endian.
+/**
+ * A snapshot file consists of: magic, u32 version, data, metadata, trailer. The trailer comes last because the size and
+ * checksum of the data are known only at the end. It holds: u64 data length, u32 crc32 of the data, u32 metadata
+ * length, u32 crc32 of the rest (magic, version, metadata and the first 16 trailer bytes), end magic. Numbers are
+ * little endian.
  */
 const MAGIC = Buffer.from('RAFTSNAP')
 const END_MAGIC = Buffer.from('SNAP-END')
@@ -79,7 +80,10 @@ export class SnapshotFiles {
     }
   }
 
-  /** Throws DATA_DAMAGED if the newest snapshot cannot be opened. Its data is verified as it is read. */
+  /**
+   * Opens the newest snapshot, or throws DATA_DAMAGED if it is corrupt. The snapshot's data is verified later, as it is
+   * read.
+   */
   async newest(): Promise<SnapshotSource | undefined> {
     const newest = (await this.#names())[0]
     return newest && openSnapshot(this.#fs, join(this.#folder, newest.name))
@@ -111,7 +115,8 @@ export class SnapshotFiles {
 
   async #prune(): Promise<void> {
     try {
-      // Safe even while a snapshot is being read: an unlinked file stays readable through open descriptors.
+      // Deleting an old snapshot is safe even while it is being read: an unlinked file stays readable through open
+      // descriptors.
       for (const { name } of (await this.#names()).slice(this.#kept)) await this.#fs.remove(join(this.#folder, name))
     } catch (err) {
       this.#logger.warn('cannot remove an old snapshot', { err })

@@ -20,7 +20,7 @@ import {
 interface Segment {
   readonly path: string
   readonly sequence: number
-  /** Only the last segment may have no frames. */
+  /** The number of frames in this segment. Only the last segment may have none. */
   frames: number
   /** The highest index in this segment, excluding entries truncated later; 0 if there are none. */
   lastIndex: Index
@@ -30,7 +30,7 @@ interface Segment {
 interface SpareSegment {
   readonly file: OpenFile
   readonly version: SegmentVersion
-  /** The size with which it was created. */
+  /** The size in bytes with which the file was preallocated. */
   readonly size: number
   readonly salt: number
   readonly end: number
@@ -40,13 +40,19 @@ interface WritableSegment extends Segment, Omit<SpareSegment, 'end'> {
   end: number
 }
 
-/** Size of a segment that is allocated while a write waits. It can be small, as the next one is preallocated. */
+/**
+ * Maximum size of a segment that must be allocated while a write is waiting, because no preallocated segment is ready.
+ * Such a segment can be small, since the following one is preallocated in the background.
+ */
 const AWAITED_SEGMENT_BYTES_MAX = 1 << 20
 
 export interface WalOptions {
   readonly folder: string
   readonly nodeId: NodeId
-  /** Segment size. Segments allocated while a write waits are smaller, and an oversized write extends its segment. */
+  /**
+   * The size of a preallocated segment in bytes. A segment allocated while a write is waiting may be smaller, and an
+   * oversized write extends its segment.
+   */
   readonly segmentBytes: number
   readonly fs: FileSystem
   readonly logger: Logger
@@ -87,7 +93,9 @@ export class Wal {
     return wal
   }
 
-  /** Whether no segment existed at open. An empty log still has one. */
+  /**
+   * Whether no segment file existed when the log was opened. A log that exists but is empty still has a segment file.
+   */
   get isNew(): boolean {
     return this.#isNew
   }
@@ -178,7 +186,8 @@ export class Wal {
           from: scan.end,
           to: scan.tornEnd,
         })
-        // Otherwise remains of the torn write could follow the next frame, if that frame is shorter.
+        // Overwrite the torn write with zeros. Otherwise its remains could follow the next frame, if that frame is
+        // shorter.
         await writeZeros(file, scan.end, scan.tornEnd)
       }
       if (!isLast) return
@@ -199,7 +208,7 @@ export class Wal {
       if (record.type === 'truncate') this.#forgetFrom(record.from)
       else if (record.type === 'reset') this.#forgetFrom(1)
       else if (record.type === 'entry') segment.lastIndex = record.entry.index
-      // The segment that is being read is not in the list yet.
+      // `#forgetFrom` does not update the segment being read, which is not in `#segments` yet, so update it here.
       if (record.type === 'truncate') segment.lastIndex = Math.min(segment.lastIndex, record.from - 1)
       if (record.type === 'reset') segment.lastIndex = 0
     }
@@ -212,10 +221,11 @@ export class Wal {
 
   async #append(content: FrameContent): Promise<void> {
     let current = this.#writable()
-    // Each segment begins with the hard state, so that older segments can be deleted.
+    // If this write starts a new segment, it must include the hard state, so that older segments can be deleted.
     const withState = { ...content, hardState: content.hardState ?? this.image.hardState }
     const isFull = current.frames > 0 && current.end + FrameEncoder.bytesMax(withState) > current.size
-    // Bump the segment version, so that an older release reports an unsupported format instead of corruption.
+    // Switch to segment version 2 if the hard state needs it, so that an older release reports an unsupported format
+    // instead of corruption.
     const version = isGroupState(withState.hardState) ? 2 : current.version
     if (isFull || version !== current.version) {
       await this.#rotate(current.frames > 0 ? current.sequence + 1 : current.sequence, version)
@@ -238,7 +248,7 @@ export class Wal {
     return this.#current
   }
 
-  /** Switches to the next segment, which replaces the current one if that has no frames. */
+  /** Switches to a new segment. If the current segment has no frames, the new one replaces it. */
   async #rotate(sequence: number, version: SegmentVersion): Promise<void> {
     const { fs, folder, segmentBytes } = this.#options
     let spare = await this.#spare
@@ -278,8 +288,8 @@ export class Wal {
       await writeZeros(file, header.length, size)
       await file.datasync()
     } catch (err) {
-      // The partial file may occupy the last free space, which is needed for the snapshot that lets old segments be
-      // deleted. If removing it fails too, report the original error.
+      // Remove the partial file. It may occupy the last free space, which is needed for a snapshot before old segments
+      // can be deleted. If the removal fails too, report the original error.
       await fs.remove(path).catch(() => undefined)
       throw err
     } finally {
@@ -302,9 +312,10 @@ export class Wal {
 }
 
 /**
- * Rewrites the last frame. The previous process's write may have failed and left the frame only in the page cache,
- * where Linux marks the pages clean after such a failure. A power failure would then lose entries that later ones
- * depend on. All earlier frames are durable, since a write starts only after the previous one succeeded.
+ * Rewrites the last frame at startup, to make sure that it is durable. The previous process's write may have failed and
+ * left the frame only in the page cache, since Linux marks the pages clean after such a failure. A power failure would
+ * then lose that frame while keeping later ones. All earlier frames are durable, since a write starts only after the
+ * previous one succeeded.
  */
 async function rewrite(file: OpenFile, from: number, to: number): Promise<void> {
   const frame = Buffer.allocUnsafe(to - from)

@@ -19,7 +19,7 @@ export const configurationEntry = (index: Index, term: Term, configuration: Conf
   configuration,
 })
 
-/** Commands first … last of one term. */
+/** Creates command entries with the indexes `first` to `last`, all in one term. */
 export const commands = (first: Index, last: Index, term: Term): Entry[] =>
   Array.from({ length: last - first + 1 }, (_, i) => command(first + i, term, `entry ${first + i} of term ${term}`))
 

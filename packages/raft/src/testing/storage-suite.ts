@@ -7,7 +7,7 @@ export interface StorageSuite {
   readonly name: string
   /** A fresh, unopened storage. */
   create(): Promise<RaftStorage>
-  /** A new, unopened storage on the disk of a closed storage, as after a restart. */
+  /** Creates a new, unopened storage on the same disk as the closed `storage`, as after a restart. */
   reopen(storage: RaftStorage): Promise<RaftStorage>
   destroy(storage: RaftStorage): Promise<void>
 }
@@ -319,7 +319,8 @@ function installTests(storage: () => RaftStorage, restart: Restart): void {
     expect(found.hardState).toStrictEqual({ ...state(4, 'a'), ...group })
     await storage().write(write(commands(101, 101, 4)))
     expect(plain((await restart()).entries)).toEqual(plain(commands(101, 101, 4)))
-    // The crash also lost the leader's term, which is written with the log reset.
+    // Simulate a crash after the snapshot is committed. The leader's term is lost too, since it is written only with
+    // the log reset.
     await snapshotOf(storage(), snapshotMeta(200, 6), 'installed')
     expect((await restart()).hardState).toStrictEqual({ ...state(6), ...group })
     expect((await restart()).hardState).toStrictEqual({ ...state(6), ...group })

@@ -59,7 +59,7 @@ export const withoutId = (request: Request): Request => ({ ...request, id: 0 })
 
 export const until = (check: () => void): Promise<void> => vi.waitFor(check, { interval: 2, timeout: 5_000 })
 
-/** `pause` is awaited before each chunk. */
+/** Creates a snapshot source that yields `chunks`. `pause` is awaited before each chunk. */
 export function sourceOf(chunks: readonly Uint8Array[], pause: () => Promise<void> = async () => undefined) {
   const state = { closed: 0, read: 0 }
   const source: SnapshotSource = {

@@ -272,7 +272,7 @@ function streamTests(node: Node): void {
   })
 
   test('applies backpressure to a snapshot without blocking other messages', async () => {
-    // More than twice the maximum yamux window of 16 MiB.
+    // The snapshot is more than twice the maximum yamux window of 16 MiB, so it cannot be buffered in full.
     const chunks = Array.from({ length: 700 }, () => Buffer.alloc(64 << 10))
     const { source, state } = sourceOf(chunks)
     const gate = Promise.withResolvers<void>()

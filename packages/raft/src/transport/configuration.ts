@@ -1,7 +1,10 @@
 import { array, type Codec, field, int, mapped, struct, text } from '@cluster/msgpack'
 import type { Configuration, Server } from '../core/types.ts'
 
-/** Go's third value, staging (2), also has no vote and is decoded as a non-voter. */
+/**
+ * The wire values for a server's suffrage. Go has a third value, staging (2), which has no vote and is decoded as a
+ * non-voter.
+ */
 const SUFFRAGE = { voter: 0, 'non-voter': 1 } as const
 
 const server: Codec<Server> = mapped(
@@ -11,7 +14,7 @@ const server: Codec<Server> = mapped(
     suffrage: field('Suffrage', int()),
   }),
   ({ id, address, suffrage }): Server => ({
-    // In a cluster, ID and address are both the peer ID. hashicorp/raft dials the address.
+    // In IPFS Cluster, a server's ID and its address are both the peer ID. hashicorp/raft dials the address.
     id: id === '' ? address : id,
     suffrage: suffrage === SUFFRAGE.voter ? 'voter' : 'non-voter',
   }),

@@ -10,9 +10,10 @@ export interface IntakeLimits {
 }
 
 /**
- * Bounds the memory held by inbound requests, partially received or awaiting a response, on top of the per-stream and
- * per-connection limits. A peer over its limit has its stream aborted. When the global limit is exceeded, the largest
- * consumer loses all its streams, so that no peer can starve the others.
+ * Bounds the memory held by inbound requests that are partially received or awaiting a response. These limits apply in
+ * addition to the per-stream and per-connection limits. If a peer exceeds its own limit, the offending stream is
+ * aborted. If the global limit is exceeded, all streams of the peer that uses the most memory are aborted, so that no
+ * peer can starve the others.
  */
 export class Intake {
   readonly #limits: IntakeLimits
@@ -27,7 +28,10 @@ export class Intake {
     return this.#bytes
   }
 
-  /** Registers a stream, which `abort` aborts. Returns undefined if the peer has too many streams. */
+  /**
+   * Registers a stream. `abort` is called to abort the stream if a memory limit is exceeded. Returns undefined if the
+   * peer has too many streams.
+   */
   open(peer: NodeId, abort: (why: Error) => void): StreamIntake | undefined {
     const known = this.#peers.get(peer)
     if (known !== undefined && known.streams.size >= this.#limits.peerStreamsMax) return undefined
@@ -41,7 +45,7 @@ export class Intake {
   #changed(peer: PeerIntake, stream: StreamIntake, bytes: number): void {
     peer.bytes += bytes
     this.#bytes += bytes
-    // If the peer has reconnected in the meantime, it is tracked by a new object.
+    // If the peer has reconnected in the meantime, `#peers` holds a new object for it, which must not be deleted.
     const isKnown = this.#peers.get(peer.id) === peer
     if (isKnown && peer.bytes === 0 && peer.streams.size === 0) this.#peers.delete(peer.id)
     if (bytes <= 0) return
@@ -94,7 +98,10 @@ export class StreamIntake {
     this.#changed(more)
   }
 
-  /** Charges `bytes` for a complete request until `answered` settles, even if the stream closes first. */
+  /**
+   * Counts a complete request's `bytes` against the memory limits until `answered` settles, even if the stream closes
+   * first.
+   */
   hold(bytes: number, answered: Promise<unknown>): void {
     const add = (more: number): void => {
       this.#peer.held += more

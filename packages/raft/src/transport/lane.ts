@@ -148,7 +148,7 @@ export class Lane {
     try {
       await open.writer.drained()
     } catch {
-      // The stream is closed. `#readResponses` reports it.
+      // The stream has closed. `#readResponses` notices that too, and fails the pending requests.
       return
     } finally {
       this.#flushing = false
@@ -230,7 +230,9 @@ export class Lane {
     for (const { request } of lost) this.#refuse(request, why)
   }
 
-  /** Deferred, so that the callback never runs before `send` returns. */
+  /**
+   * Reports a request to `onUnreachable`. The call is deferred, so that the callback never runs before `send` returns.
+   */
   #refuse(request: Request, why: Error): void {
     queueMicrotask(() => this.#options.onUnreachable(request, why))
   }

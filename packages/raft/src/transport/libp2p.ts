@@ -23,7 +23,7 @@ export type Libp2pTransportLimits = LaneLimits
 const DEFAULT_LIMITS: Libp2pTransportLimits = {
   requestsMax: 256,
   bytesMax: 8 * 1024 * 1024,
-  // Go's network_timeout.
+  // The same value as the `network_timeout` setting of Go peers.
   timeoutMs: 10_000,
   backoffMs: [50, 1_000],
   idleMs: 30_000,
@@ -34,8 +34,9 @@ const DEFAULT_LIMITS: Libp2pTransportLimits = {
 const INBOUND_MAX = 128
 
 /**
- * Per-peer memory for inbound requests, in maximum-size messages: one being received, under two awaiting a response,
- * and the stream's receive window. The global limit is only twice that, since only the leader sends large messages.
+ * Per-peer memory limit for inbound requests, as a multiple of the maximum message size. It covers one message being
+ * received, up to two awaiting a response, and the stream's receive window. The global limit is only twice the per-peer
+ * limit, since only the leader sends large messages.
  */
 const PEER_MESSAGES_MAX = 4
 const MESSAGES_MAX = 8
@@ -43,7 +44,7 @@ const MESSAGES_MAX = 8
 /** The streams to one peer. */
 interface Lanes {
   readonly replication: Lane
-  /** For heartbeats and votes, which must not wait behind entries. */
+  /** The stream for heartbeats and votes, which must not wait behind log entries. */
   readonly control: Lane
 }
 
@@ -175,7 +176,7 @@ export class Libp2pTransport implements RaftTransport {
     })
   }
 
-  /** Suppresses callbacks after `stop`. */
+  /** Runs the `report` callback, unless the transport has stopped. */
   #report(report: () => void): void {
     if (!this.#stopping.signal.aborted) report()
   }

@@ -86,7 +86,10 @@ export const writeRequest = (writer: Writer, request: Request, size = 0): void =
   }
 }
 
-/** Decoded entries may retain a buffer of up to this multiple of their data size. */
+/**
+ * Decoded entries are views into the message buffer. They are copied if that buffer is more than this many times the
+ * size of their data.
+ */
 const RETAINED_FACTOR_MAX = 4
 
 /** The field values that Go peers recognize as a heartbeat (docs/go/raft.md#heartbeats). */
@@ -156,7 +159,8 @@ const reading = <W, T>(inner: Codec<W>, decode: (message: W) => T): Codec<T> => 
 const appendOf = (message: wire.WireAppendRequest, ends: Ends, id: number): Request => {
   authenticate(ends, message.addr, message.id, message.leader)
   const common = { id, ...ends, term: message.term, group: message.group }
-  // Go does not check the version of heartbeats either.
+  // Return a heartbeat before the protocol version check, because Go peers do not check the version of heartbeats
+  // either.
   if (isHeartbeat(message)) return { type: 'heartbeat', ...common }
   checkVersion(message.protocolVersion)
   return {
@@ -170,7 +174,10 @@ const appendOf = (message: wire.WireAppendRequest, ends: Ends, id: number): Requ
   }
 }
 
-/** Entry data is a view into the message and retains all of it. Copy the data if the message is much larger. */
+/**
+ * Copies the entries' data if the message that carried them is much larger. Decoded data is a view into the message,
+ * and would keep the whole message in memory.
+ */
 const withOwnData = (entries: readonly Entry[]): readonly Entry[] => {
   let bytes = 0
   let held = 0

@@ -8,7 +8,7 @@ import type { IncomingSnapshot, RequestHandler } from '../ports.ts'
 import type { StreamIntake } from './intake.ts'
 import { requestReader, writeResponse } from './messages.ts'
 
-/** Stop reading a stream with this many requests awaiting a response. Go peers pipeline at most two. */
+/** Reading from a stream pauses while this many of its requests await a response. Go peers pipeline at most two. */
 const UNANSWERED_MAX = 128
 const CHUNK_BYTES = 64 * 1024
 const NO_DATA = 'no data received'
@@ -63,7 +63,7 @@ class Serving {
     this.#options = options
     this.#reader = new StreamReader(stream, { maxValueBytes: options.maxMessageBytes })
     this.#writer = new FrameWriter(stream)
-    // Registered after the reader's listener, so the reader has already buffered these bytes.
+    // This listener is registered after that of the `StreamReader`, so the reader has already buffered these bytes.
     stream.addEventListener('message', ({ data }) => {
       this.#arrived += data.byteLength
       options.intake.arriving(this.#reader.buffered)

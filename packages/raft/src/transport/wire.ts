@@ -22,7 +22,7 @@ import { configurationCodec } from './configuration.ts'
 export const PROTOCOL_VERSION = 3
 export const SNAPSHOT_VERSION = 1
 
-/** The byte before each request. */
+/** The type byte that precedes each request on the wire. */
 export const RpcType = { append: 0, vote: 1, snapshot: 2, timeoutNow: 3, preVote: 4 } as const
 
 /** Maximum entries per request. Go sends at most 64 by default. */
@@ -40,7 +40,7 @@ const header = {
 }
 const term = { term: field('Term', uint()) }
 
-/** Readmission extensions, which Go peers do not have. */
+/** Extra response fields for readmitting a server that lost its log. Go peers do not have them. */
 const memory = { blank: own('XBlank', nullable(uint())), isReturning: own('XReturning', nullable(bool())) }
 const admission = nullable(
   struct('hashicorp', {
@@ -90,8 +90,8 @@ const logOf = (entry: Entry): WireLog => ({
 export const entryCodec: Codec<Entry> = mapped(wireLog, entryOf, logOf)
 
 /**
- * Caches the last encoded entry list, since a leader usually sends the same one to all followers. Lists with the same
- * first and last entry are identical (paper 5.3), and entries are immutable.
+ * Caches the last encoded entry list, since a leader usually sends the same list to all followers. Two lists with the
+ * same first and last entry are identical (Raft paper 5.3), and entries are immutable.
  */
 const encodedOnce = <E>(inner: Codec<readonly E[]>): Codec<readonly E[]> => {
   let last: { readonly first: E | undefined; readonly end: E | undefined; readonly count: number } | undefined

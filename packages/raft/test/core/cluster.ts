@@ -25,7 +25,7 @@ export const defaults: Omit<RaftCoreConfig, 'id' | 'random'> = {
   inflightMax: 4,
   tailBytesMax: 1 << 20,
   tailEntriesMax: 1000,
-  // Terms increase by one as in the paper, unless a test covers term skipping.
+  // Terms increase by one per election, as in the Raft paper. Tests of random term skipping override this.
   termSpread: 1,
 }
 
@@ -61,7 +61,7 @@ const bodies: { [T in Message['type']]: Partial<MessageOf<T>> } = {
   'timeout-now-response': { type: 'timeout-now-response' },
 }
 
-/** A core with a disk that never fails, and a record of its outputs. */
+/** A Raft core with a disk that never fails, and a record of the core's outputs. */
 export class TestServer {
   readonly id: NodeId
   readonly core: RaftCore
@@ -143,7 +143,8 @@ export class TestServer {
    */
   receive<T extends Message['type']>(from: NodeId, type: T, fields: Partial<MessageOf<T>> = {}): Message[] {
     const header = { id: 1, from, to: this.id, term: this.status.term }
-    // The compiler cannot tell that the body and the fields belong to the same member of the union.
+    // The cast is needed because the compiler cannot tell that `bodies[type]` and `fields` belong to the same message
+    // type.
     const message = { ...header, ...bodies[type], ...fields } as Message
     this.core.step({ type: 'message', message })
     return this.drain().filter((sent) => sent.to === from)
@@ -276,7 +277,7 @@ export class Cluster {
   }
 }
 
-/** A settled group with `a` as its leader. */
+/** Creates a group with `a` as its leader and no messages in flight. */
 export function leading(...ids: NodeId[]): Cluster {
   const cluster = new Cluster(ids)
   cluster.elect('a')

@@ -12,7 +12,7 @@ describe('dissertation 4.1: one server at a time', () => {
     expect(cluster.at('a').status.commit).toBe(2)
     cluster.start('b', blank)
     cluster.run(4)
-    // The joiner has no log, and must catch up before it can vote.
+    // The joiner `b` has no log, so the leader demotes it to a non-voter until it has caught up.
     expect(cluster.at('a').status.commit).toBe(4)
     expect(members(cluster.at('b'))).toEqual(['a', '(b)'])
   })
@@ -240,7 +240,7 @@ describe('a non-member', () => {
 })
 
 describe('a leader that joined while a member was offline', () => {
-  /** In a group of a, b and c, c is offline until x has joined and become leader. */
+  /** Creates a group of a, b and c, in which c is cut off while a new server x joins and becomes leader. */
   const ledByX = () => {
     const cluster = leading('a', 'b', 'c')
     cluster.cut('c')

@@ -21,7 +21,10 @@ const messageTypes: Message['type'][] = [
   'timeout-now-response',
 ]
 
-/** Mostly plausible values, sometimes absurd ones: purely absurd input would not get past validation. */
+/**
+ * Draws a number that is usually plausible and sometimes absurd. Messages with only absurd values would never get past
+ * validation.
+ */
 function draw(random: SeededRandom, near: number): number {
   return random.chance(0.9) ? Math.max(0, near + random.int(-2, 3)) : random.pick(numbers)
 }
@@ -71,7 +74,8 @@ function drawMessage(random: SeededRandom, server: TestServer): Message {
     },
     ...{ index: draw(random, lastIndex), meta },
   }
-  // Includes the fields of every message type. The surplus fields are part of the test.
+  // The object has the fields of every message type at once. The surplus fields are intentional: the core must tolerate
+  // them.
   return fields as unknown as Message
 }
 
@@ -113,7 +117,8 @@ test('on arbitrary messages, a server either continues or stops with an invarian
         server.core.step(input)
         server.drain()
       } catch (error) {
-        // The only acceptable error: leaders that disagree on committed entries violate Raft itself.
+        // Only one error is acceptable: a conflict with a committed entry. Random messages can imitate leaders that
+        // disagree on committed entries, which violates Raft itself.
         expect(error, `seed ${seed}, input ${i}: ${JSON.stringify(input)}`).toBeInstanceOf(RaftInvariantError)
         expect(String(error)).toContain('a committed entry conflicts with the leader')
         stopped++

@@ -11,7 +11,7 @@ const command = (index: number, term: number, byte: number): Entry => ({
   type: EntryType.command,
   data: new Uint8Array([byte]),
 })
-/** A member of the group with this ID, with one committed command. */
+/** Creates a server whose group has the ID `group`, and whose log has one committed command. */
 function memberOf(group: string | undefined): TestServer {
   const entries = [bootstrapEntry({ servers: voters('a', 'b', 'c') }), command(2, 1, 7)]
   const hardState = { term: 1, vote: undefined, ...(group !== undefined && { group }) }
@@ -114,7 +114,7 @@ describe('a leader missing from the local configuration', () => {
   test.each([undefined, '?'])('with group ID %s is followed once it resends a locally committed entry', (group) => {
     const one = memberOf(name)
     expect(one.receive('x', 'heartbeat', { term: 5, group })).toMatchObject([{ success: false }])
-    // Probe at the end of the leader's log first, as hashicorp/raft does.
+    // The leader first probes at the end of its own log, as hashicorp/raft does.
     const next = { prevIndex: 4, prevTerm: 4, commit: 4 }
     expect(one.receive('x', 'append', { term: 5, group, ...next })).toMatchObject([
       { success: false, noRetryBackoff: true, lastIndex: 1 },

@@ -3,7 +3,7 @@ import { RaftInvariantError } from '../../src/core/invariants.ts'
 import { bootstrapEntry, changeConfiguration, isConfiguration, Membership } from '../../src/core/membership.ts'
 import { type Configuration, type Entry, EntryType } from '../../src/core/types.ts'
 
-/** `a` is a voter, `(a)` a non-voter. */
+/** Builds a configuration from names: `a` is a voter, and `(a)` is a non-voter. */
 function configuration(...names: string[]): Configuration {
   return {
     servers: names.map((name) =>

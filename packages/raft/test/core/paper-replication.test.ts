@@ -14,7 +14,7 @@ const entry = (index: number, term: number, size = 1): Entry => ({
 })
 const terms = (one: TestServer) => one.disk.log.map((each) => each.term)
 
-/** A follower in term 9 whose log has these terms from index 1 on. */
+/** Creates a follower in term 9. `list` gives the term of each log entry, starting at index 1. */
 function follower(...list: number[]): TestServer {
   const [first, ...rest] = abc.entries
   const entries = [...(first === undefined ? [] : [first]), ...rest]

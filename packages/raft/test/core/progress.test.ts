@@ -50,7 +50,7 @@ describe('progress of a peer', () => {
       peer.conflicted(probe, 200, 81)
     }
     expect(asked).toEqual([99, 98, 96, 92, 84, 80])
-    // Even the base conflicts, so the peer needs a snapshot.
+    // The peer's log conflicts even at the start of the leader's in-memory log, so the peer needs a snapshot.
     expect(peer.next).toBe(80)
   })
 

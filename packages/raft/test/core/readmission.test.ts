@@ -55,7 +55,8 @@ describe('a server with an empty disk', () => {
 
   test('cannot vote in the term of its admission, since an earlier incarnation may have voted', () => {
     const one = new TestServer('b', blank, {})
-    // hashicorp/raft does not implement admission, so its leaders are followed without it.
+    // The append imitates a hashicorp/raft leader. Those leaders never admit a server that lost its log, so the server
+    // follows them without admission.
     const configuration = { servers: voters('a', 'b', 'c') }
     const entries = [{ index: 1, term: 1, type: 5 as const, data: new Uint8Array(0), configuration }]
     one.receive('a', 'append', { term: 3, entries, commit: 1 })
@@ -219,7 +220,7 @@ test('a readmitted server does not become leader while replaying its time as sol
   cluster.run(4)
   lose(cluster, 'a')
   cluster.step('b', { type: 'conf-change', context: 1, change: { type: 'add-non-voter', id: 'a' } })
-  // Advance time between any two messages.
+  // Tick the readmitted server `a` after every delivered message, to give it every chance to start an election.
   for (let i = 0; i < 60; i++) {
     cluster.deliver()
     cluster.tick('a')

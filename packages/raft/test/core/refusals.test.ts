@@ -50,7 +50,7 @@ test('a follower with a full log rejects appends, and the leader retries from th
     cluster.run(2)
     for (const id of ['a', 'b']) cluster.at(id).compact(cluster.at(id).status.applied, 0)
   }
-  // c has never compacted, and stays within twice the limit.
+  // Follower c has never compacted its log, but still holds at most twice `tailEntriesMax` entries.
   expect(cluster.at('c').status.tailEntries).toBeLessThanOrEqual(40)
   cluster.at('c').compact(cluster.at('c').status.applied, 0)
   cluster.run(6)
@@ -61,7 +61,8 @@ test('a follower with a full log accepts appends if compaction cannot free space
   const one = new TestServer('a', bootstrapped(voters('a', 'b', 'c')), { tailEntriesMax: 4 })
   const append = (index: number, commit: number) =>
     one.receive('b', 'append', { prevIndex: index - 1, prevTerm: 1, entries: [entryAt(index, 1)], commit })
-  // Nothing is committed, so a snapshot cannot free space, and only further entries can commit these.
+  // Nothing is committed, so a snapshot cannot free space. The follower must keep accepting appends, or its entries
+  // could never commit.
   for (let index = 2; index <= 20; index++) expect(append(index, 0)).toMatchObject([{ success: true }])
   one.receive('b', 'append', { prevIndex: 20, prevTerm: 1, commit: 20 })
   expect(append(21, 20)).toMatchObject([{ success: false, noRetryBackoff: false }])

@@ -13,7 +13,10 @@ import { temporaryFolder } from '../storage/temporary-folder.ts'
 const KILLS = 250
 const OPERATIONS = ['compact', 'install', 'install during a snapshot', 'snapshot', 'write', 'write during a snapshot']
 
-/** Bundles the writer into one file, which starts much faster. Startup dominates this test's run time. */
+/**
+ * Bundles the child process (writer.ts) into one file, which starts much faster. Process startup dominates this test's
+ * run time.
+ */
 async function bundleWriter(folder: string): Promise<string> {
   const outfile = join(folder, 'writer.mjs')
   const entry = fileURLToPath(new URL('./writer.ts', import.meta.url))
@@ -50,7 +53,7 @@ async function runAndKill(writer: string, args: readonly string[], delayMs: numb
   return printed.split('\n').slice(1, -1)
 }
 
-/** The states that the storage may be in after the `done` steps. */
+/** The states that the storage may be in after the child process has reported the steps in `done`. */
 function replay(model: Model, seed: number, done: readonly string[]): readonly Model[] {
   const random = new SeededRandom(seed)
   let state = model

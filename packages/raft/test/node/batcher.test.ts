@@ -5,7 +5,7 @@ import { Batcher } from '../../src/node/batcher.ts'
 
 const proposal = (index: number) => ({ context: index, term: 1, first: index, last: index })
 
-/** A leader that has just committed a batch of `count` proposals. */
+/** Creates the batcher of a leader that has just committed a batch of `count` proposals. */
 function after(count: number) {
   const clock = new VirtualClock()
   const onAnnounce = vi.fn()

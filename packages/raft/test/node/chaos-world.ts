@@ -8,7 +8,7 @@ import { MemoryDisk, MemoryStorage } from '../../src/storage/memory-storage.ts'
 import { voters } from '../../src/testing/entries.ts'
 import { MemoryNetwork } from '../../src/transport/memory.ts'
 
-/** Records all commands in order. A command's result is its position. */
+/** A state machine that records all commands in a list. A command's result is its position in the list. */
 class ListMachine implements StateMachine {
   items: string[] = []
   #applied: Index = 0
@@ -99,7 +99,7 @@ export class ChaosWorld {
   readonly unknown = new Set<string>()
   readonly #logger = new MemoryLogger()
   #next = 0
-  /** The longest list observed by any read or result. */
+  /** The greatest number of applied commands that any client has observed, through a read or the result of a write. */
   #shown = 0
 
   constructor(seed: number) {
@@ -206,7 +206,7 @@ export class ChaosWorld {
   async #kill(id: NodeId, { node, storage }: Member): Promise<void> {
     storage.death = this.#random.pick(['before', 'after'] as const)
     const died = new Promise<void>((resolve) => node.onFatal(() => resolve()))
-    // The node crashes on its next write, or is stopped if there is none.
+    // The node crashes on its next disk write. If it makes no write within 500 ms, it is stopped instead.
     const waited = new Promise<void>((resolve) => this.#clock.schedule(500, resolve))
     await this.#let(Promise.race([died, waited]))
     await this.#stop(id, { node })

@@ -19,7 +19,7 @@ export interface GroupOptions {
   readonly ids: readonly NodeId[]
   readonly seed?: number
   readonly config?: Omit<RaftConfigInput, 'id'>
-  /** Defaults to in-memory storage that survives restarts. */
+  /** Creates the storage of a node. Defaults to in-memory storage that survives restarts. */
   readonly storage?: (id: NodeId) => RaftStorage
 }
 

@@ -15,7 +15,7 @@ import { set } from './map-machine.ts'
 const OLD: HardState = { term: 3, vote: 'b', group: 'old', since: 90 }
 const NEW: HardState = { term: 3, vote: 'b', group: '' }
 
-/** A member of `a, b, c`: its peerset is in the log, in a snapshot, or in both. */
+/** The stored state of a member of the group `a, b, c`. Its peerset is in the log, in a snapshot, or in both. */
 interface Member {
   readonly entries: readonly Entry[]
   readonly snapshot: SnapshotMeta | undefined
@@ -112,7 +112,8 @@ test('forced recovery changes nothing if there is no space for the snapshot', as
   const disk = new SimulatedDisk()
   await fill(on(disk), inBoth)
   const from = disk.calls
-  // Two calls sync the log directories, and the next two start copying the snapshot.
+  // Fail the fifth disk call, in the middle of the snapshot copy: two calls sync the log directories, and the next two
+  // start the copy.
   disk.fault = (call) => (call === from + 5 ? 'ENOSPC' : undefined)
   await expect(recover(on(disk), voters('a'))).rejects.toMatchObject({ code: 'DISK_FAILED' })
   const storage = on(disk)

@@ -18,18 +18,19 @@ export interface ElectionState {
   readonly lastTerm: number
   /** The latest configuration in its log. */
   readonly configuration: Configuration
-  /** Earlier configurations that may become active again. */
+  /** Earlier configurations of the node's group that may become active again. */
   readonly earlier: readonly Configuration[]
   /** The node may campaign: it is a voter, or its removal is not known to be committed. */
   readonly mayLead: boolean
-  /** The node still has all its votes and acknowledged entries. */
+  /** Whether the node still has all its stored votes and acknowledged entries. */
   readonly remembers: boolean
 }
 
 /**
- * A random set of nodes with which Raft must make progress. A quorum of the committed configuration is not enough. Each
- * member uses the latest configuration in its own log, so the set needs a quorum of each of those. And a non-voter with
- * entries from a failed leader may reject every eligible candidate, so the set needs a node that can win.
+ * Picks a random set of nodes with which Raft must make progress, even if all other nodes stay down. A quorum of the
+ * committed configuration is not enough. Each node uses the latest configuration in its own log, so the set needs a
+ * quorum of each of those configurations. The set also needs a node that can win an election, since a non-voter with
+ * entries from a failed leader may reject every eligible candidate.
  */
 export function chooseSurvivors(nodes: readonly ElectionState[], random: SeededRandom): ReadonlySet<NodeId> {
   const waiting = [...nodes]
@@ -57,15 +58,17 @@ export function canProgress(nodes: readonly ElectionState[], others: readonly El
 }
 
 /**
- * Whether this server may lose its state or vanish, given that any other may crash or lose uncommitted entries. A
- * leader unaware of the loss may still promote it, or servers that lost their state earlier.
+ * Whether the simulation may wipe or permanently remove the server `id` without making progress impossible. The check
+ * assumes that any other server may crash or lose uncommitted entries. It also assumes that a leader unaware of the
+ * loss may still promote `id`, or a server that lost its state earlier, to voter.
  */
 export function mayForget(id: NodeId, nodes: readonly ElectionState[]): boolean {
   const others = nodes.filter((node) => node.id !== id && node.remembers)
   const isPossible = (configuration: Configuration) =>
     hasMajority(configuration, others) && hasMajority(withVotes(configuration, others), others)
   const lost = nodes.find((node) => node.id === id)
-  // Entries sent by this server may still reach servers that cannot lead, making them reject all other candidates.
+  // Assume the worst case: entries sent by the wiped server still reach servers that cannot lead. With their longer
+  // logs, those servers would reject all other candidates.
   const after = others.map((node) =>
     node.mayLead || lost === undefined || !isAhead(lost, node)
       ? node
@@ -86,8 +89,8 @@ const withVotes = ({ servers }: Configuration, others: readonly ElectionState[])
 })
 
 /**
- * Whether this change may be proposed on `leader`. Servers that are down do not matter, since they return with their
- * logs. But once a server has lost its disk, removing another voter may destroy the last quorum.
+ * Whether the simulation may propose this membership change on `leader`. Servers that are down do not matter, since
+ * they return with their logs. But once a server has lost its disk, removing another voter may destroy the last quorum.
  */
 export function mayChange(leader: ElectionState, change: ConfChange, nodes: readonly ElectionState[]): boolean {
   const remembering = nodes.filter((node) => node.remembers).map(({ id }) => id)
@@ -122,9 +125,10 @@ export interface DurableState extends LogEnd {
 }
 
 /**
- * Whether `node`'s disk may be rolled back to a time when its configuration was `then`. In that and every later
- * configuration, a quorum without it must have all its entries, and must be in a later term or have cast the same vote.
- * Otherwise a second vote by this server could elect a second leader in its term.
+ * Whether the simulation may roll back the disk of `node` to a time when its configuration was `then`. In that
+ * configuration and every later one, a quorum of other servers must have all the entries of `node`. Those servers must
+ * also be in a later term, or have cast the same vote as `node`. Otherwise `node` could vote a second time and elect a
+ * second leader in the same term.
  */
 export function mayRollBack(node: DurableState, then: Configuration, all: readonly DurableState[]): boolean {
   const { term, vote } = node.hardState

@@ -10,7 +10,7 @@ import type { SimEvent } from './transport.ts'
 /** One tick, in simulation time units. */
 export const tick = 1000
 
-/** The subset of a `World` that fault injection needs. */
+/** The parts of the simulation (`World`) that fault injection needs. */
 export interface FaultTarget {
   readonly now: number
   readonly swarm: Swarm
@@ -35,7 +35,7 @@ export function victim({ nodes, swarm }: FaultTarget, random: SeededRandom): Sim
 export const electionStatesOf = (nodes: readonly SimNode[]): readonly ElectionState[] =>
   nodes.map((node) => node.electionState)
 
-/** Injects partitions and crashes, and requests changes at the worst moments. */
+/** Injects partitions and crashes, and requests membership changes and leadership transfers at the worst moments. */
 export class Chaos {
   readonly #world: FaultTarget
   readonly #random: SeededRandom
@@ -45,20 +45,21 @@ export class Chaos {
     this.#random = random
   }
 
-  /** Called on every tick until the world heals. */
+  /** Called on every tick until the simulation stops injecting faults. */
   injectFaults(): void {
     const { swarm, now, clients } = this.#world
     const random = this.#random
     if (!swarm.hasOperator && random.chance(swarm.membershipRate)) this.changeMembers(clients.askedNode())
     if (random.chance(swarm.transferRate)) this.#transfer()
     if (random.chance(swarm.partitionRate)) this.#partition(this.#victim())
-    // A full disk stops a node just like a crash: nothing is acknowledged unless it is durable.
+    // A full disk is simulated as a crash. It stops a node in the same way, since nothing is acknowledged unless it is
+    // durable.
     if (random.chance(swarm.crashRate) || random.chance(swarm.diskFullRate)) this.#crash(this.#victim())
     if (random.chance(swarm.pauseRate)) this.#victim().pausedUntil = now + random.int(1, swarm.pauseTicksMax) * tick
     if (random.chance(swarm.disconnectRate / 20)) this.#world.disconnect(this.#anyNode(), this.#anyNode().id)
   }
 
-  /** Sometimes proposes a change on a new leader before it has committed anything in its term. */
+  /** Decides at random whether a new leader gets a membership change before it has committed anything in its term. */
   onElected(): boolean {
     const { eagerRate, hasOperator } = this.#world.swarm
     return !hasOperator && this.#random.chance(eagerRate)
@@ -80,7 +81,7 @@ export class Chaos {
     if (isCutOff && !isCutOffBefore) this.#partition(node)
   }
 
-  /** Called on every tick, also after healing, to let state machines take snapshots. */
+  /** Lets state machines take snapshots. Called on every tick, also after fault injection has stopped. */
   compact(): void {
     const { now, swarm, nodes } = this.#world
     const { compactEntries, core, keepEntries } = swarm

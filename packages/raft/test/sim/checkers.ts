@@ -47,8 +47,9 @@ export function nextHash(hash: number, entry: Entry): number {
 }
 
 /**
- * Checks one group against the safety properties in figure 3 of the paper, and its clients' history for
- * linearizability. A server's actions before a disk loss still count, except its votes, which it cannot remember.
+ * Checks one group against the safety properties in figure 3 of the Raft paper, and checks the history of its clients
+ * for linearizability. What a server did before losing its disk is still checked. Its earlier votes are the exception,
+ * since the server cannot remember them.
  */
 export class Checkers {
   readonly #leaders = new Map<Term, NodeId>()
@@ -60,7 +61,7 @@ export class Checkers {
   /** The highest index that any completed operation has shown to a client. */
   #finished: Index = 0
 
-  /** The bootstrap entry is in every initial peer's log from the start. */
+  /** `firstEntry` is the bootstrap entry, which is in every initial peer's log from the start. */
   constructor(firstEntry: Entry) {
     this.#entries.set(keyOf(firstEntry), { digest: digestOf(firstEntry), prevTerm: 0 })
   }
@@ -75,7 +76,7 @@ export class Checkers {
     return this.#read.size
   }
 
-  /** Election safety. */
+  /** Checks election safety: a term has at most one leader. */
   leads(id: NodeId, term: Term): boolean {
     const other = this.#leaders.get(term)
     if (other !== undefined && other !== id)
@@ -127,7 +128,7 @@ export class Checkers {
     }
   }
 
-  /** State machine safety. */
+  /** Checks state machine safety: all servers commit the same entry at each index. */
   committed(id: NodeId, entry: Entry, term: Term): void {
     const digest = digestOf(entry)
     const known = this.#committed[entry.index]
@@ -153,7 +154,7 @@ export class Checkers {
     return this.#committed[index]?.hash ?? 0
   }
 
-  /** A state machine's state is the fold of the committed log. */
+  /** Checks that a state machine's hash equals the hash of the committed log up to `index`. */
   state(id: NodeId, index: Index, hash: number): void {
     const expected = this.#committed[index]
     if (expected === undefined || expected.hash !== hash) {
@@ -168,12 +169,18 @@ export class Checkers {
     }
   }
 
-  /** Starts a client operation. Returns the lowest index that it may observe. */
+  /**
+   * Starts a client operation. Returns the highest index that clients have seen so far; the operation must not observe
+   * an older state.
+   */
   invoke(): Index {
     return this.#finished
   }
 
-  /** Linearizability: every operation has a log position, after those that completed before it started. */
+  /**
+   * Checks that a completed write is linearizable: its log index must be after that of every operation that completed
+   * before the write started.
+   */
   acknowledge(operation: number, index: Index, invokedAt: Index): void {
     if (index <= invokedAt) throw new Violation('writes are linearizable', { operation, index, invokedAt })
     if (this.#written.has(operation)) throw new Violation('a write is done once', { operation, index })

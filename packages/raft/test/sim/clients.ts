@@ -9,7 +9,7 @@ interface ClientTarget {
   readonly nodes: ReadonlyMap<NodeId, SimNode>
 }
 
-/** Operations sent through one node, retried until one succeeds. */
+/** A client's write and read, sent through one node. Each is retried until an attempt succeeds. */
 interface Call {
   readonly operations: number[]
   readonly reads: number[]
@@ -40,7 +40,10 @@ export class Clients {
     return ++this.#context
   }
 
-  /** Usually picks a node that believes it is the leader, since the others just reject requests. */
+  /**
+   * Picks the node that gets a client request. It is usually one that believes it is the leader, since other nodes just
+   * reject requests.
+   */
   askedNode(): SimNode {
     const nodes = [...this.#world.nodes.values()]
     const leaders = nodes.filter((node) => node.isLeader)
@@ -72,7 +75,7 @@ export class Clients {
     )
   }
 
-  /** Retries a call, forwarding it to the leader known to the node, as the service does. */
+  /** Retries a call by forwarding it to the leader that `node` knows, as a real cluster peer does. */
   #repeat(node: SimNode, call: Call): void {
     const leader = this.#world.nodes.get(node.core?.status().leader ?? '')
     if (leader === undefined || !this.#isThere(leader) || isAnswered(node, call)) return

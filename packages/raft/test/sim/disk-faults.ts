@@ -6,7 +6,10 @@ import { configurationIn } from './disk.ts'
 import type { Copy, SimNode } from './sim-node.ts'
 
 interface Backup extends Copy {
-  /** A backup from before an earlier disk loss is not used: restoring it would be a second loss. */
+  /**
+   * The node's number of disk losses when the backup was taken. A backup from before a later loss is never restored,
+   * since that would amount to a second loss.
+   */
   readonly diskEpoch: number
   readonly lastIndex: Index
 }
@@ -23,7 +26,7 @@ export class DiskFaults {
     this.#random = random
   }
 
-  /** Called on every tick until the world heals. */
+  /** Called on every tick until the simulation stops injecting faults. */
   injectFaults(): void {
     const { swarm } = this.#world
     const random = this.#random
@@ -32,12 +35,12 @@ export class DiskFaults {
     if (random.chance(swarm.hungDiskRate)) this.#hang(victim(this.#world, random))
   }
 
-  /** Rolls back the disk of one of these nodes, if the fault budget allows it. */
+  /** Rolls back the disk of one of these nodes, if Raft is required to tolerate that fault (see budget.ts). */
   rollBackOne(nodes: readonly SimNode[]): void {
     nodes.some((node) => this.#rollBack(node))
   }
 
-  /** Wipes a disk, if the fault budget allows it. */
+  /** Wipes a node's disk, if Raft is required to tolerate that fault (see budget.ts). */
   #lose(): void {
     const all = [victim(this.#world, this.#random), ...this.#world.nodes.values()]
     const node = all.find((one) => one.disk.lastIndex > 0 && this.#mayForget(one))
@@ -46,7 +49,10 @@ export class DiskFaults {
     this.counts.lostDisks++
   }
 
-  /** Restores the node's last backup. Returns false if there is none or the fault budget forbids it. */
+  /**
+   * Restores the node's last backup. Returns false if there is no backup, or if Raft is not required to tolerate the
+   * rollback (see budget.ts).
+   */
   #rollBack(node: SimNode): boolean {
     const backup = this.#backups.get(node)
     const disks = this.#groupOf(node).map(({ onDisk }) => onDisk)

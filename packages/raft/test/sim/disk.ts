@@ -103,7 +103,10 @@ export class SimDisk {
     for (const step of this.#unsynced.splice(0)) this.#apply(step)
   }
 
-  /** Keeps a random prefix of the unsynced steps. Returns true if that leaves a snapshot without its log reset. */
+  /**
+   * Simulates a crash, in which only a random prefix of the unsynced steps survives. Returns true if that interrupts a
+   * snapshot installation, leaving the snapshot saved but the log not yet reset.
+   */
   crash(random: SeededRandom): boolean {
     const kept = random.chance(0.5) ? 0 : random.int(0, this.#unsynced.length)
     const steps = this.#unsynced.splice(0).slice(0, kept)

@@ -7,7 +7,7 @@ import type { DiskFaults } from './disk-faults.ts'
 import type { Group } from './group.ts'
 import type { SimNode } from './sim-node.ts'
 
-/** How long a fault injected before healing may still delay a node. */
+/** For how many ticks an earlier fault may still delay a node after fault injection has stopped. */
 const maxStallTicks = 70
 
 interface HealingTarget extends FaultTarget {
@@ -23,7 +23,10 @@ export class Healing {
   /** The nodes that must make progress even if all others stay down. */
   readonly #core = new Set<SimNode>()
   readonly #diskFaults: DiskFaults
-  /** All nodes stay up, so one of them may still be rolled back, which the current leader must detect. */
+  /**
+   * Whether all nodes stay up after fault injection stops. If so, one follower's disk may then be rolled back, which
+   * the current leader must detect.
+   */
   readonly #isComplete: boolean
 
   constructor(world: HealingTarget, random: SeededRandom, diskFaults: DiskFaults) {
@@ -74,7 +77,10 @@ export class Healing {
     this.#world.note(undefined, () => `heals, with ${[...chosen].join(' ')}`)
   }
 
-  /** Disables a node outside the healed set: it stays down, or keeps communicating with a permanently stalled disk. */
+  /**
+   * Disables a node that is not among those chosen to make progress. The node either stays down, or keeps communicating
+   * with a permanently stalled disk.
+   */
   #disable(node: SimNode): void {
     node.hasLeft = true
     if (node.isDown) return
@@ -92,7 +98,7 @@ export class Healing {
     const { swarm, groups, clients } = this.#world
     // Wait out earlier activity: membership changes, transfers, pauses and slow writes.
     this.#run(2 + maxStallTicks / swarm.core.electionTicks)
-    // The member that was added last may have been catching up until now.
+    // Wait for convergence again, since the member that was added last may have been catching up until now.
     this.#agree()
     const termsOf = () => groups.map((group) => this.#leaderOf(group)?.core?.status().term)
     const before = termsOf()
@@ -130,7 +136,10 @@ export class Healing {
     return [...this.#core].find((node) => node.group === group && node.isLeader)
   }
 
-  /** The leader's members that must make progress. A removed node may already have left by the time it is re-added. */
+  /**
+   * The nodes in the leader's configuration that must make progress. A node that shut down after its removal is
+   * excluded, even if it was re-added since.
+   */
   #membersOf(group: Group): readonly SimNode[] {
     const servers = this.#leaderOf(group)?.core?.status().configuration.servers ?? []
     const ids: readonly NodeId[] = servers.map(({ id }) => id)
@@ -144,7 +153,7 @@ export class Healing {
     return voters.length > 0 && this.#membersOf(group).every(({ id }) => voters.includes(id))
   }
 
-  /** Whether the group has a leader and all its healed members have applied past the earlier commit index. */
+  /** Whether the group has a leader, and all members that must make progress have applied the log up to `target`. */
   #hasConverged(group: Group, target: number): boolean {
     const status = this.#leaderOf(group)?.core?.status()
     if (status === undefined || status.commit < Math.max(target, status.configurationIndex)) return false

@@ -79,7 +79,10 @@ export class LogView {
     this.#commit = commit
   }
 
-  /** The noops and readmission entries that a leader appends by itself are exempt from the size limit. */
+  /**
+   * Checks the size limit of the in-memory log. Entries that a leader appends on its own initiative (noops, and entries
+   * that readmit a server) are exempt.
+   */
   #checkRoom({ tailEntries, applied, commit }: RaftStatus): void {
     const tailMax = this.#tailEntriesMax * 2
     if (tailEntries <= tailMax) return

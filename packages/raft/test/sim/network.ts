@@ -24,7 +24,7 @@ export class SimNetwork {
     if (this.#random.chance(this.#swarm.lossRate)) return []
     const delay = this.#random.next() * this.#swarm.latencyMax
     if (!this.#random.chance(this.#swarm.duplicateRate)) return [delay]
-    // The duplicate may arrive very late, after much has changed.
+    // Deliver the message twice. The duplicate may arrive very late, when the group's state has moved on.
     return [delay, this.#random.next() * this.#swarm.latencyMax * (this.#random.chance(0.5) ? lateFactor : 1)]
   }
 

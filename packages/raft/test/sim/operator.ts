@@ -14,14 +14,19 @@ interface OperatorTarget extends FaultTarget {
   readonly groups: readonly Group[]
 }
 
-/** Simulates an operator who removes members, adds them and moves them between clusters, and how the service reacts. */
+/**
+ * Simulates an operator who removes members, adds them and moves them between clusters. Also simulates how cluster
+ * peers react to those changes.
+ */
 export class Operator {
   readonly counts = { removals: 0, takenBack: 0, returns: 0, moves: 0 }
   readonly #world: OperatorTarget
   readonly #random: SeededRandom
   /** Nodes that are asking to join, or are being re-added without asking. */
   readonly #joining = new Set<SimNode>()
-  /** For each node, the incarnation in which it was seen as a member. */
+  /**
+   * For each node, the number of the process start (`incarnation`) during which the node last saw itself as a member.
+   */
   readonly #members = new Map<SimNode, number>()
 
   constructor(world: OperatorTarget, random: SeededRandom) {
@@ -29,7 +34,7 @@ export class Operator {
     this.#random = random
   }
 
-  /** Called on every tick, also after healing. */
+  /** Called on every tick, also after fault injection has stopped. */
   serve(): void {
     if (!this.#world.swarm.hasOperator) return
     for (const node of this.#world.nodes.values()) {
@@ -39,7 +44,7 @@ export class Operator {
     for (const node of this.#joining) if (this.#works()) this.#admit(node)
   }
 
-  /** Called on every tick until the world heals. */
+  /** Called on every tick until the simulation stops injecting faults. */
   injectFaults(): void {
     const { swarm, nodes, groups } = this.#world
     const random = this.#random
@@ -55,7 +60,7 @@ export class Operator {
     return this.#random.chance(workRate)
   }
 
-  /** Finds the leader through a node of the same group, which would forward the request. */
+  /** Finds the leader by asking a random node of the same group, as when a peer forwards a request. */
   #leaderOf({ group }: SimNode): SimNode | undefined {
     const asked = this.#random.pick([...this.#world.nodes.values()].filter((node) => node.group === group))
     const leader = this.#world.nodes.get(asked.core?.status().leader ?? '')
@@ -87,7 +92,7 @@ export class Operator {
     this.counts.returns++
   }
 
-  /** Moves a node to another group without notifying its old group, which still lists it. */
+  /** Moves a node to another group without notifying its old group, which keeps listing the node as a member. */
   #move(node: SimNode, to: Group): void {
     if (node.group === to || !mayForget(node.id, electionStatesOf(this.#groupOf(node)))) return
     this.#archiveLog(node, to)
@@ -95,7 +100,10 @@ export class Operator {
     this.counts.moves++
   }
 
-  /** Mirrors `Membership.onRemoved` in the service: peersets from before the node joined are ignored. */
+  /**
+   * Whether the node has learned of its own removal. Like `Membership.onRemoved` in a real cluster peer, it ignores
+   * peersets from before the node joined.
+   */
   #isRemoved(node: SimNode): boolean {
     const status = node.core?.status()
     if (status === undefined || node.pausedUntil > this.#world.now) return false
@@ -131,7 +139,7 @@ export class Operator {
     else this.#change(leader, { type: 'add-non-voter', id: node.id })
   }
 
-  /** Like the service, the leader promotes every non-voter that has caught up. */
+  /** Like a real cluster peer, the leader promotes every non-voter that has caught up. */
   #promote(leader: SimNode): void {
     const status = leader.core?.status()
     const isReady = ({ id, suffrage, state, match }: PeerProgress) =>

@@ -3,7 +3,9 @@ import { coreWith, plantedBugs } from './planted-bugs.ts'
 import { range } from './run-seeds.ts'
 import { World } from './world.ts'
 
-/** The number of seeds that run on every change. A bug that none of them exposes would go unnoticed. */
+/**
+ * The number of seeds that the regular simulation test runs. Each planted bug must be exposed by one of those seeds.
+ */
 const seedsMax = 2000
 
 test.each(plantedBugs)('detects the planted bug: $name', async (bug) => {
@@ -13,12 +15,14 @@ test.each(plantedBugs)('detects the planted bug: $name', async (bug) => {
       new World({ seed, steps: 5000, ...broken }).run()
       return false
     } catch (error) {
-      // Any other error is a bug in the test.
+      // A `Violation` or `RaftInvariantError` means that the planted bug was detected. Any other error is a bug in the
+      // test.
       if (error instanceof Error && ['Violation', 'RaftInvariantError'].includes(error.name)) return true
       throw error
     }
   }
-  // Try the recorded seed first. Searching takes a minute, and is only needed after the simulation changes.
+  // Try the seed recorded with the bug first. Searching all seeds takes a minute, and is only needed after the
+  // simulation changes.
   expect(bug.seed).toBeLessThanOrEqual(seedsMax)
   expect(isNoticed(bug.seed) || range(1, seedsMax).some(isNoticed)).toBe(true)
 })

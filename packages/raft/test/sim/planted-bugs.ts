@@ -4,10 +4,13 @@ import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { CoreClass, Sabotage } from './sim-node.ts'
 
-/** A mutation that the checkers must detect: either in the code around the core, or in a patched copy of its source. */
+/**
+ * A deliberate bug that the simulation must detect. It is planted either in the simulated code around the Raft core
+ * (`sabotage`), or in a patched copy of the core's source.
+ */
 export type PlantedBug = {
   readonly name: string
-  /** The first seed that exposed the bug in the last search. */
+  /** The first simulation seed that exposed the bug when the seeds were last searched. */
   readonly seed: number
 } & ({ readonly sabotage: Sabotage } | { readonly file: string; readonly right: string; readonly wrong: string })
 

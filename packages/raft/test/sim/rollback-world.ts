@@ -18,9 +18,9 @@ export interface RollbackResult {
 }
 
 /**
- * Rolls back every disk, each to a different time. `World` cannot simulate this, since its checkers require all
- * committed entries to survive. Here entries may be lost and servers may stop on detecting split brain, but servers
- * with diverged logs must never continue in the same group.
+ * A simulation that rolls back every server's disk, each to a different time. The main simulation (`World`) cannot do
+ * this, since its checkers require all committed entries to survive. In this simulation, entries may be lost and
+ * servers may stop on detecting split brain, but servers with diverged logs must never continue in the same group.
  */
 export class RollbackWorld {
   readonly #random: SeededRandom
@@ -38,7 +38,7 @@ export class RollbackWorld {
     this.#cluster = new Cluster(this.#ids, config)
   }
 
-  /** Throws `Violation`. */
+  /** Runs the simulation. Throws `Violation` if diverged logs go undetected. */
   run(): RollbackResult {
     const backups = this.#backUpOneByOne()
     this.#cluster.network = []
@@ -114,7 +114,8 @@ export class RollbackWorld {
     const backup = this.#down.get(id)
     if (backup === undefined) throw new RangeError(`${id} is not down`)
     this.#down.delete(id)
-    // A new process never receives responses to its predecessor's requests.
+    // Drop the messages in flight to this server, since a restarted process never receives responses to the previous
+    // process's requests.
     this.#cluster.network = this.#cluster.network.filter(({ to }) => to !== id)
     this.#cluster.start(id, backup.initial).applied.push(...backup.applied)
   }

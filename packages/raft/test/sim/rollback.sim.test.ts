@@ -3,7 +3,10 @@ import { RollbackWorld } from './rollback-world.ts'
 import { range } from './run-seeds.ts'
 
 const SEEDS = range(1, 1_000)
-/** Wider than the default, which could pick the same term twice over this many seeds. */
+/**
+ * The range of the random term skip after a restart. It is wider than the default, with which two elections could pick
+ * the same term somewhere in this many simulations.
+ */
 const TERM_SPREAD = 2 ** 24
 
 function simulate(termSpread: number) {

@@ -34,7 +34,7 @@ export interface Sabotage {
   readonly bootstrapAgain?: boolean
 }
 
-/** The subset of a `World` that a node needs. */
+/** The parts of the simulation (`World`) that a node needs. */
 export interface NodeHost {
   send(node: SimNode, messages: RaftOutput['messages']): void
   sendSnapshots(node: SimNode, output: RaftOutput): void
@@ -87,13 +87,13 @@ export class SimNode {
   incarnation = 0
   /** The number of times the node lost some or all of its persistent state. */
   diskEpoch = 0
-  /** The last log index before the most recent loss. */
+  /** The node's last log index before it most recently lost persistent state. */
   #hadIndex: Index = 0
   /** The process is running, but does not know yet whether it is new or has lost its log. */
   isAsking = false
   /** The node has no log and has learned of a group that lists it. */
   isKnownLost = false
-  /** The node was started with the addresses of members of `group`, to join them. */
+  /** Whether the node was started with the addresses of members of `group`, in order to join that group. */
   isJoining = false
   /** The process has exited, and only an operator restarts it. */
   hasLeft = false
@@ -140,12 +140,12 @@ export class SimNode {
       lastIndex: status?.lastIndex ?? disk.lastIndex,
       lastTerm: log?.lastTerm ?? disk.lastTerm,
       configuration,
-      // Initial peers that lost their logs bootstrap again if a majority of them did and the rest stay unreachable.
+      // Include the initial peerset: a majority of initial peers that lost their logs may bootstrap it again.
       earlier: [onDisk, committed, this.group.list],
       mayLead: [configuration, committed].some(({ servers }) =>
         servers.some((server) => server.id === this.id && server.suffrage === 'voter'),
       ),
-      // A crash may lose anything that is not on disk.
+      // Judge by the disk alone, since a crash may lose anything that is only in memory.
       remembers: disk.lastIndex >= this.#hadIndex && disk.isIntact && (status?.memory ?? 'whole') === 'whole',
     }
   }
@@ -158,12 +158,12 @@ export class SimNode {
     return { id, lastIndex, lastTerm, hardState: stored.hardState, configuration: configurationIn(stored), isCandidate }
   }
 
-  /** As in the service, a joining node accepts messages only from its target group until it has a log. */
+  /** Like a real cluster peer, a joining node accepts messages only from its target group until it has a log. */
   listensTo({ group }: SimNode): boolean {
     return !this.isJoining || group === this.group || (this.log?.lastTerm ?? 0) > 0
   }
 
-  /** Starts a process, which may first have to decide how to start. Returns its incarnation number. */
+  /** Starts a process, which first has to decide whether to bootstrap. Returns the number of starts so far. */
   begin(): number {
     this.isAsking = true
     return ++this.incarnation
@@ -232,7 +232,7 @@ export class SimNode {
     this.diskEpoch++
     this.group = group
     this.isKnownLost = false
-    // A wiped node learns from the leader how many entries it needs.
+    // A wiped node needs no record of its old last index: the leader tells it how far it must catch up.
     this.#hadIndex = copy === undefined ? 0 : Math.max(this.#hadIndex, this.disk.lastIndex)
     this.disk.restore(copy?.stored ?? nothing)
     this.#resumeAt(copy?.applied ?? 0)

@@ -22,7 +22,10 @@ interface Opening extends FaultTarget {
   open(node: SimNode): void
 }
 
-/** Simulates startup: a server without a log queries the others' log status and decides with `decideStart`. */
+/**
+ * Simulates startup: a server without a log asks the other servers for their log status, and `decideStart` then decides
+ * how it starts.
+ */
 export class Starting {
   readonly #world: Opening
   readonly #random: SeededRandom
@@ -43,7 +46,7 @@ export class Starting {
     else this.#world.open(node)
   }
 
-  /** Called on every tick, also after healing. */
+  /** Called on every tick, also after fault injection has stopped. */
   serve(): void {
     for (const [node, startup] of this.#startups) if (node.isAsking) this.#decide(node, startup)
   }

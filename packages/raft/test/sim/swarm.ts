@@ -6,7 +6,7 @@ import type { RaftCoreConfig } from '../../src/core/types.ts'
  * tick.
  */
 export interface Swarm {
-  /** The Raft groups; rarely more than one. */
+  /** The size of each Raft group in the simulation. Most simulations have only one group. */
   readonly groups: readonly { readonly voters: number; readonly spares: number }[]
   /** Probability that a fault targets the leader rather than a random node. */
   readonly leaderFaultRate: number
@@ -32,23 +32,34 @@ export interface Swarm {
   readonly oldDiskRate: number
   readonly hungDiskRate: number
   readonly hungTicksMax: number
-  /** How long an initial peer waits for all servers to reply. After that, a quorum is enough. */
+  /**
+   * How long an initial peer waits for all servers to reply at startup. After that, a quorum is enough to bootstrap.
+   */
   readonly graceTicks: number
   readonly applyLatencyMax: number
   readonly proposalRate: number
   readonly batchMax: number
   readonly readRate: number
   readonly membershipRate: number
-  /** Membership changes follow realistic operator and service behaviour, rather than anything that Raft allows. */
+  /**
+   * If true, membership changes imitate a real operator and real cluster peers. If false, any change that Raft allows
+   * may be proposed.
+   */
   readonly hasOperator: boolean
-  /** Probability that a new leader immediately gets a membership change and is partitioned just before or after. */
+  /**
+   * Probability that a new leader immediately gets a membership change, and is partitioned just before or after that
+   * change.
+   */
   readonly eagerRate: number
   readonly transferRate: number
   readonly compactEntries: number
   readonly keepEntries: number
 }
 
-/** Derives all parameters from the seed. Most simulations disable some faults, so that they do not mask the others. */
+/**
+ * Derives all parameters from the seed. Most simulations disable some kinds of fault, which could otherwise mask the
+ * effects of the remaining kinds.
+ */
 export function drawSwarm(seed: number): Swarm {
   const random = new SeededRandom(seed)
   // Even seeds stress disk loss and recovery; odd seeds find all other bugs faster.
@@ -74,7 +85,8 @@ export function drawSwarm(seed: number): Swarm {
       inflightMax: random.int(1, 4),
       tailBytesMax: 10_000,
       tailEntriesMax,
-      // Without term skipping, as with Go peers, candidates compete in the same term more often.
+      // Every third seed disables random term skipping, which Go peers lack too. Candidates then compete in the same
+      // term more often.
       ...(seed % 3 === 0 && { termSpread: 1 }),
     },
     driftMax: sometimes(0.5, 0.3),

@@ -7,16 +7,19 @@ import type { Swarm } from './swarm.ts'
 
 /** A scheduled event. */
 export interface SimEvent {
-  /** The delivery waits while this node is paused. Undefined if it waits for no node. */
+  /** The event is postponed while this node is paused. Undefined if the event does not depend on any node. */
   readonly node: SimNode | undefined
-  /** The target process incarnation; undefined for whichever is running at the time. */
+  /**
+   * Which start of the node's process the event is meant for. If undefined, the event goes to whichever process is
+   * running at the time.
+   */
   readonly incarnation: number | undefined
   readonly run: () => void
-  /** Called instead if the target process has exited. */
+  /** Called instead of `run` if the target process has exited. */
   readonly onLost?: () => void
 }
 
-/** The subset of a `World` that message delivery needs. */
+/** The parts of the simulation (`World`) that message delivery needs. */
 export interface TransportHost {
   readonly now: number
   readonly isCalm: boolean
@@ -37,7 +40,10 @@ interface RequestKey {
 
 interface Delivery {
   readonly message: Message
-  /** The incarnation of the process awaiting this response; undefined for a request. */
+  /**
+   * For a response, identifies which start of the receiver's process sent the request. Undefined if the message is a
+   * request.
+   */
   readonly incarnation: number | undefined
   readonly delay: number
   /** Whether this is a duplicate delivery. */
@@ -97,7 +103,8 @@ export class SimTransport {
       if (incarnation === undefined) this.#report(message.id, to.id)
     }
     const run = () => {
-      // Drop duplicates after healing: they can arrive late enough to disrupt a long-recovered group.
+      // Drop duplicates once fault injection has stopped. They can arrive late enough to disrupt a group that has long
+      // recovered.
       if (this.#host.isCalm && isCopy) return
       if (this.#host.isCalm && !(from.isUp && from.incarnation === sentIn)) {
         this.#dropStale(to, message)
@@ -117,14 +124,17 @@ export class SimTransport {
   }
 
   /**
-   * After healing, drops a message from a process that has since exited. A node awaiting that response sees a closed
-   * connection.
+   * Drops a message from a process that has since exited; used only after fault injection has stopped. If the message
+   * is a response, the node awaiting it sees a closed connection.
    */
   #dropStale(to: SimNode, message: Message): void {
     if (isResponse(message)) this.#notifyUnreachable(to, to.incarnation, { to: message.from, id: message.id })
   }
 
-  /** Notifies every node awaiting a response from `to` that its process has exited, like a closed connection. */
+  /**
+   * Notifies every node awaiting a response from `to` that the process of `to` has exited, as a closed connection
+   * would.
+   */
   endOf(to: NodeId): void {
     for (const [id, asked] of this.#unanswered) if (asked === to) this.#report(id, to)
   }

@@ -18,7 +18,7 @@ import { describe, type SimEvent, SimTransport, type TransportHost } from './tra
 
 export interface WorldOptions {
   readonly seed: number
-  /** The number of events in the safety phase. */
+  /** The number of events to simulate while faults are injected, before liveness is checked. */
   readonly steps: number
   readonly CoreClass?: CoreClass
   readonly sabotage?: Sabotage

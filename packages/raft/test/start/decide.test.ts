@@ -58,7 +58,7 @@ describe('a server without a log', () => {
     const heard = { b: reply('lost', 'abc'), c: reply('member', 'abc') }
     expect(decide('abc', heard)).toEqual({ type: 'return', through: ['c', 'b'] })
     expect(decide('a', heard, { known: ['b', 'c'] })).toEqual({ type: 'return', through: ['c', 'b'] })
-    // One member listing it is enough, since the others may be stale.
+    // It is enough that one member (c) lists server a, since the configurations of the other members may be stale.
     expect(decide('abc', { b: reply('member', 'bc'), c: reply('member', 'abc') })).toMatchObject({ type: 'return' })
   })
 
@@ -86,7 +86,8 @@ describe('a server without a log', () => {
   test('waits for unreachable servers once one has bootstrapped, as it may have committed with them before a disk loss', () => {
     const input = { isPatienceOver: true }
     expect(decide('abc', { b: reply('founding', 'abc') }, input)).toEqual({ type: 'ask', whom: ['c'] })
-    // This process saw the server without a log, so it cannot have lost any of that log.
+    // Server a saw b without a log before b bootstrapped. So a has been running throughout, and cannot have lost any
+    // part of b's new log.
     const heard = newerLogStatus(none, reply('founding', 'abc', { isNew: true }))
     expect(decide('abc', { b: heard }, input)).toMatchObject({ type: 'found' })
   })

@@ -19,8 +19,9 @@ interface Startup {
 const empty = (): Disk => ({ log: 'none', group: undefined, entries: [] })
 
 /**
- * A model of initial peers that start, stop and lose their disks. Raft is reduced to its effect: while a quorum of
- * servers with a log is up, an entry is written to the one with the longest log and to some others.
+ * A model of initial peers that start, stop and lose their disks. It does not run Raft, but only models the effect:
+ * while a quorum of servers with a log is up, an entry is written to the server with the longest log and to some of the
+ * others.
  */
 export class World {
   readonly list: readonly NodeId[]
@@ -48,7 +49,7 @@ export class World {
     this.#startups.delete(id)
   }
 
-  /** Wipes a disk, unless the group must first readmit others to tolerate another loss. */
+  /** Wipes a server's disk, unless that would leave fewer than a quorum of servers with their logs. */
   loseDisk(id: NodeId): void {
     const lost = new Set([...this.wiped, id])
     if (lost.size > this.list.length - quorumSize(this.list.length)) return

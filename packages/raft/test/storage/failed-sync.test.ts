@@ -15,7 +15,7 @@ test('a frame left by a failed write is made durable at startup, before anything
   const disk = new SimulatedDisk()
   const first = await open(disk)
   await write(first.storage, 1)
-  // The data only reaches the page cache: the write is one call, and its failing sync is the next.
+  // Fail the second disk call from now, which is the sync after the write. The data then reaches only the page cache.
   const sync = disk.calls + 2
   disk.fault = (call) => (call === sync ? 'EIO' : undefined)
   await expect(write(first.storage, 2)).rejects.toMatchObject({ code: 'DISK_FAILED' })

@@ -27,7 +27,8 @@ test('a snapshot whose rename fails leaves no file behind', async () => {
   await storage.open()
   const sink = await storage.createSnapshot(snapshotMeta(1, 1))
   await sink.write(Buffer.from('state'))
-  // The trailer write and the sync come before the rename.
+  // Fail the third disk call from now, which is the rename. The first two write the snapshot's trailer and sync the
+  // file.
   const rename = disk.calls + 3
   disk.fault = (call) => (call === rename ? 'ENOSPC' : undefined)
   await expect(sink.commit()).rejects.toMatchObject({ code: 'DISK_FAILED' })
@@ -44,7 +45,8 @@ test('a segment that cannot be preallocated is removed, and the log stays writab
   await storage.open()
   const write = (index: number) =>
     storage.write({ truncateFrom: undefined, entries: [command(index, 1, 'x'.repeat(400))], hardState: undefined })
-  // Allow the log write and its sync (two calls), then the new file and its header, and fail after that.
+  // Fail the fifth disk call. The first two write and sync the log, and the next two create the new segment file and
+  // write its header.
   const from = disk.calls
   disk.fault = (call) => (call === from + 5 ? 'ENOSPC' : undefined)
   await write(1)

@@ -32,8 +32,8 @@ class PowerCut extends Error {
 }
 
 /**
- * An in-memory disk that guarantees only what was synced. On a power failure, a random subset of unsynced sectors
- * survives, as does a prefix or subset of the unsynced directory changes.
+ * An in-memory disk that guarantees only what was synced. On a power failure, a random subset of the unsynced sectors
+ * survives. Of the unsynced directory changes, either a prefix or a random subset survives.
  */
 export class SimulatedDisk implements FileSystem {
   #names: Names = new Map()
@@ -117,7 +117,10 @@ export class SimulatedDisk implements FileSystem {
     return next
   }
 
-  /** The directory changes that survive a power failure. Many disks preserve their order, but none guarantees it. */
+  /**
+   * Picks the unsynced directory changes that survive a power failure. Many file systems persist such changes in order,
+   * but none guarantees it.
+   */
   #arrived(random: SeededRandom): readonly UnsyncedName[] {
     const unsynced = this.#unsyncedNames
     return random.chance(0.5)

@@ -82,7 +82,9 @@ export function startOn(found: StoredState): void {
   new RaftCore(config, { ...found, applied: found.snapshot?.index ?? 0 })
 }
 
-/** Disk failures are expected. Reports of corruption and invariant violations are not. */
+/**
+ * Rethrows reports of corruption and invariant violations. Disk failures are injected on purpose, so they are ignored.
+ */
 function rethrowDamage(err: unknown): void {
   if (!isClusterError(err, 'DISK_FAILED')) throw err
 }

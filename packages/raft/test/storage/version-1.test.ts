@@ -51,7 +51,7 @@ test('a group ID starts a version 2 segment, which the older release rejects by 
   const found = await again.open()
   expect(found.hardState).toStrictEqual(hardState)
   expect(plain(found.entries)).toEqual(plain([...VERSION_1_CONTENT.entries, command(4, 2, 'x')]))
-  // The old segment is not needed any more.
+  // Take a snapshot and compact the log, so that the version 1 segment is deleted.
   await (await again.createSnapshot(snapshotMeta(4, 2))).commit()
   await again.compact(4)
   await again.close()

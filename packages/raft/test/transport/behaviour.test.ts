@@ -180,7 +180,7 @@ describe('memory for inbound requests', () => {
       near.transport.send(heartbeat(2, 1, n))
       await eventually(() => expect(near.responses.at(-1)).toMatchObject({ id: n }))
     }
-    // The limit is four maximum-size messages.
+    // The per-peer memory limit holds four maximum-size messages, so only four of the streams stay open.
     const open = () => streams.filter(({ status }) => status === 'open').length
     await eventually(() => expect(open()).toBe(4))
     expect(near.unreachable).toEqual([])

@@ -82,8 +82,8 @@ const instants = (value: unknown): unknown => {
 
 const bytesOf = (hex: string): Uint8Array => new Uint8Array(Buffer.from(hex, 'hex'))
 /**
- * Recordings with numbers beyond the safe integers, which are rejected rather than rounded. No real cluster reaches
- * them.
+ * Names of recordings with numbers beyond the safe integer range. The decoder rejects such numbers rather than rounding
+ * them. No real cluster reaches such indexes or terms.
  */
 const TOO_LARGE = new Set(['log big index and term'])
 
@@ -114,7 +114,7 @@ describe('raft messages of Go peers', () => {
   }
 })
 
-/** Synthetic recordings. Real peers always write protocol version 3 and list all voters. */
+/** Names of recordings that no real peer would send. Real peers always write protocol version 3 and list all voters. */
 const SYNTHETIC = new Set([
   'raft AppendEntries short addresses',
   'raft InstallSnapshot',
@@ -145,7 +145,8 @@ describe('converting Go requests', () => {
       const entries = message.request.type === 'append' ? message.request.entries : []
       if (entries.length === 0 && !SYNTHETIC.has(vector.name))
         expect(Buffer.from(again).toString('hex')).toBe(vector.hex)
-      // Go's AppendedAt is dropped, since it only feeds Go's metrics.
+      // Compare decoded messages rather than bytes: re-encoding drops the entries' `AppendedAt` field, which only feeds
+      // Go's metrics.
       expect(codec?.decode(again.subarray(1))).toEqual(message)
     })
   }

@@ -56,7 +56,7 @@ describe('memory for requests', () => {
     const before = open(intake, 'a')
     before.stream.abort(new Error('too much'))
     const back = open(intake, 'a')
-    // The handler of the aborted stream also closes it.
+    // The aborted stream's handler closes that stream late, after the peer has already reconnected.
     before.stream.close()
     const others = [open(intake, 'b'), open(intake, 'c')]
     back.stream.arriving(90)
