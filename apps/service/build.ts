@@ -3,24 +3,25 @@ import { join } from 'node:path'
 import { bundleProgram } from '../../tools/build/bundle.ts'
 import { type WarmUp, waitForExit, waitForOutput, warmUp } from '../../tools/build/warm-up.ts'
 
-/** `node build.ts [folder]` */
+/** Builds the program. Usage: `node build.ts [folder]`, where `folder` is the output directory (default: `dist`). */
 const [folder] = process.argv.slice(2)
 await bundleProgram({
   entry: 'src/main.ts',
   folder: folder ?? 'dist',
-  // Native modules. The embedded IPFS node is bundled too, but only runs in peers configured to use it.
+  // Native modules stay out of the bundle. The embedded IPFS node is bundled, but its code only runs in peers that are
+  // configured to use it.
   external: ['classic-level', 'sodium-native'],
   separate: ['../../packages/core/src/state/import-thread.ts', '../../packages/cli/src/plugins.ts'],
 })
-// The dashboard, which the program expects next to its bundle.
+// Place the dashboard's files next to the bundle, where the program looks for them.
 const page = join(folder ?? 'dist', 'page')
 await rm(page, { recursive: true, force: true })
 await cp('../../packages/dashboard/dist/page', page, { recursive: true })
 if (folder === undefined) await warmUp('bin/ipfs-cluster-service', joinAndPin)
 
 /**
- * Warm-up workload for the code cache: a join and pins forwarded by a follower. These paths must be fast in a peer that
- * starts under load.
+ * The warm-up run from which V8's code cache is built: one peer joins another and forwards pins to it. These code paths
+ * must already be compiled when a peer starts under load.
  */
 async function joinAndPin({ folder, start, signal }: WarmUp): Promise<void> {
   const daemon = async (name: string, args: readonly string[], cached: boolean) => {

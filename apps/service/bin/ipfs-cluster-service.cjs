@@ -5,7 +5,8 @@ if (Number(process.versions.node.split('.')[0]) < 24) {
   process.stderr.write(`error: ipfs-cluster-service needs Node 24 or newer, this is ${process.version}\n`)
   process.exit(70)
 }
-// A user without a passwd entry, as is common in containers, may have no home directory, which oclif reads on load.
+// oclif reads the home directory when it loads. A user without a passwd entry, as is common in containers, may have
+// none, so fall back on `/`.
 if (!process.env.HOME) {
   try {
     require('node:os').userInfo()

@@ -1,13 +1,17 @@
 import type { Clock } from '@cluster/interface'
 
 /**
- * Maximum lines of one kind per period. Further lines are suppressed, and their count is logged when the period ends.
+ * Maximum log lines of one kind per rate-limiting period. Further lines are suppressed, and their count is logged when
+ * the period ends.
  */
 const LINES_MAX = 20
-/** Length of the first period. Each following period is twice as long, up to `PERIOD_MAX_MS`. */
+/** Length of the first rate-limiting period. Each following period is twice as long, up to `PERIOD_MAX_MS`. */
 const FIRST_PERIOD_MS = 10_000
 const PERIOD_MAX_MS = 60_000
-/** Maximum kinds of line tracked. A limit is needed because some messages contain a peer name or an address. */
+/**
+ * Maximum number of distinct log messages that the rate limiter tracks. The number would otherwise be unbounded,
+ * because some messages contain a peer name or an address.
+ */
 const KINDS_MAX = 1_000
 
 interface Burst {

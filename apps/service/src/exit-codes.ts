@@ -5,8 +5,8 @@ import { type ErrorCode, isClusterError } from '@cluster/interface'
 export const EXIT = {
   ok: 0,
   /**
-   * service.json, identity.json, an environment variable or an input file is invalid or missing. Go uses this code for
-   * all errors.
+   * service.json, identity.json, an environment variable or an input file is invalid or missing. The Go program exits
+   * with 1 for every kind of error.
    */
   config: 1,
   usage: 2,

@@ -29,7 +29,9 @@ export function failureLine(err: unknown): string {
   return `${doing}${oneLine(errorText(cause))}${fix}`
 }
 
-/** Library errors can span several lines and even include stack traces. */
+/**
+ * Reduces an error message to one line. Messages from libraries can span several lines and even include stack traces.
+ */
 const oneLine = (text: string): string =>
   text
     .replace(/\n\s+at .*/g, '')

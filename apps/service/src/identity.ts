@@ -91,8 +91,8 @@ export interface IdentitySources {
 }
 
 /**
- * Finds the identity without writing anything. `toMove` is set if it still has to be migrated to identity.json. Throws
- * like `loadIdentity`.
+ * Finds the peer's identity without writing anything. The returned `toMove` is set if the identity is still in an old
+ * service.json and must be moved to identity.json. Throws the same errors as `loadIdentity`.
  */
 export async function findIdentity({
   folder,

@@ -44,7 +44,8 @@ function tryLock(path: string, folder: string): DatabaseSync | undefined {
     database = new DatabaseSync(path)
     const problem = lockFileProblem(path)
     if (problem !== undefined) {
-      // The lock may be held by another user's process.
+      // The file may be unwritable because another user's process holds the lock. Only advise removing the file if no
+      // holder is found.
       const why =
         holderOf(path) === undefined ? `${problem}: remove it if no other process uses the directory` : 'locked'
       throw new Error(why)
@@ -78,7 +79,7 @@ export function lockFileProblem(path: string): string | undefined {
     accessSync(path, constants.W_OK)
     return undefined
   } catch {
-    // SQLite would take a shared lock, which does not exclude other processes.
+    // On a read-only file, SQLite would only take a shared lock, which does not exclude other processes.
     return 'it is not writable by this user'
   }
 }
@@ -113,12 +114,13 @@ class HeldLock implements FolderLock {
     const database = this.#database
     if (database === undefined) return
     this.#database = undefined
-    // Remove the file before releasing the lock. A process that has opened it in the meantime notices and creates a new
-    // one.
+    // Remove the lock file before releasing the lock. Another process that has already opened the file notices the
+    // removal and creates a new lock file.
     try {
       rmSync(this.#path, { force: true })
     } catch {
-      // The file stays on a read-only disk. That is harmless, since only the lock matters.
+      // The file cannot be removed, for example on a read-only disk. A leftover file is harmless, because it is no
+      // longer locked.
     }
     database.close()
   }

@@ -4,7 +4,10 @@ import type { Bursts } from './bursts.ts'
 export const LEVELS = ['debug', 'info', 'warn', 'error', 'fatal'] as const
 export type Level = (typeof LEVELS)[number]
 
-/** Go's level names, plus two that Go's help lists but its logger does not accept (docs/go/cli.md#logs). */
+/**
+ * The accepted names of log levels: those of Go's logger, plus `critical` and `notice`, which Go's help lists but its
+ * logger rejects (docs/go/cli.md#logs).
+ */
 const LEVEL_NAMES: Readonly<Record<string, Level>> = {
   debug: 'debug',
   info: 'info',
@@ -18,7 +21,10 @@ const LEVEL_NAMES: Readonly<Record<string, Level>> = {
   fatal: 'fatal',
 }
 
-/** Facilities of libraries. They only log errors unless the user sets another level. */
+/**
+ * Default levels for the log facilities (logger names) of libraries. They only log errors unless the user sets another
+ * level.
+ */
 const QUIET: Readonly<Record<string, Level>> = {
   'libp2p-raft': 'fatal',
   libp2p: 'error',

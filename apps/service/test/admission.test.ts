@@ -11,12 +11,12 @@ const signal = new AbortController().signal
 
 interface Cluster {
   readonly members: readonly PeerId[]
-  /** Whether its peers run this release. */
+  /** True if the cluster's peers run this release, false if they are Go peers. */
   readonly supportsLogStatus: boolean
   readonly leader: PeerId
 }
 
-/** Sets up peer `x` in front of a fake cluster that records the calls it receives. */
+/** Sets up the joining peer `x` and a fake cluster that records the calls it receives from `x`. */
 function setUp({ members, supportsLogStatus, leader }: Cluster, isToldToJoin = true) {
   const calls: string[] = []
   let listed = members
@@ -68,7 +68,8 @@ describe('a peer without a log', () => {
     expect(calls).toEqual(['a: add x'])
     expect(admission.admits(heartbeat('b'))).toBe(true)
     expect(admission.admits(heartbeat('b', 'one'))).toBe(true)
-    // A member that joined later is recognized by the cluster id. A peer of another cluster is not.
+    // Peer `d` is not in the known peerset, like a member that joined later. Its messages are accepted only if they
+    // carry the right cluster id.
     expect(admission.admits(heartbeat('d', 'one'))).toBe(true)
     expect(admission.admits(heartbeat('d', 'two'))).toBe(false)
     expect(admission.admits(heartbeat('d'))).toBe(false)
@@ -94,7 +95,7 @@ describe('a peer without a log', () => {
     await asked
     expect(calls).toEqual(['a: remove x', 'b: remove x', 'a: add x'])
     expect(admission.admits(heartbeat('b'))).toBe(true)
-    // The leader's message arrived during the join, so it must not trigger another one.
+    // The leader's heartbeat arrived while the join was in progress, so it must not make the peer leave and join again.
     void admission.rejoinIfNeeded(signal)
     await settle()
     expect(calls).toHaveLength(3)

@@ -32,7 +32,7 @@ describe('a cluster with a fixed peerset', () => {
     expect(alone.logged).toContain('connection refused: nothing is listening at that address')
     expect(filesOf(alone)).toEqual(['peerstore', 'raft.start'])
     for (const peer of [alone, ...others]) peer.settings['consensus.raft.wait_for_leader_timeout'] = '15s'
-    // The list was only set in the environment of the first start.
+    // Clear `init_peerset`, as if it had come from an environment variable that was only set for the first start.
     alone.settings['consensus.raft.init_peerset'] = []
     await startAll([alone, ...others])
     expect(await alone.members()).toHaveLength(3)

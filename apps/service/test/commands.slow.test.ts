@@ -42,7 +42,10 @@ const write = (changes: Readonly<Record<string, Json | undefined>>) =>
   writeFileSync(at('service.json'), JSON.stringify(changed(changes)))
 
 describe('a daemon that cannot start', () => {
-  /** Go's recording of the same failure, a function that causes it, and the expected message. */
+  /**
+   * Each row has the name of the Go program's recorded output for a failure, a function that causes that failure, and
+   * the expected message.
+   */
   const rows: ReadonlyArray<readonly [string, () => void, string]> = [
     ['svc-daemon-bad-json', () => writeFileSync(at('service.json'), '{"cluster":'), 'line 1, column 12'],
     [
@@ -145,7 +148,7 @@ describe('a daemon that cannot start', () => {
   it('names a port that is in use, or an address that is not local', async () => {
     const server = createServer()
     await once(server.listen(0, '127.0.0.1'), 'listening')
-    const { port } = server.address() as AddressInfo // a listening server has one
+    const { port } = server.address() as AddressInfo // a listening TCP server has an AddressInfo
     const taken = `/ip4/127.0.0.1/tcp/${port}`
     for (const [address, expected] of [
       [taken, 8],

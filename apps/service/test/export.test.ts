@@ -117,7 +117,7 @@ it.runIf(process.platform === 'linux')(
 it('exporting or recovering an empty peer creates no state', async () => {
   const folder = temporaryFolder()
   for (const name of ['service.json', 'identity.json']) writeFileSync(join(folder, name), goldenText(name))
-  // Like a fresh volume.
+  // Create an empty raft directory, as mounting a new volume does.
   mkdirSync(join(folder, 'raft'))
   const logger = new MemoryLogger()
   const peer = await loadPeer({ folder, force: false, logger, env: {} }, () => undefined)

@@ -26,7 +26,10 @@ const QUIET = {
   'ipfs_connector.ipfshttp.node_multiaddress': '/ip4/127.0.0.1/tcp/1',
 }
 
-/** Starts a peer and returns its listen address. With `bootstrap`, it stays waiting to join. */
+/**
+ * Starts a peer and returns its listen address. If `bootstrap` addresses are given, the peer keeps waiting to join
+ * them.
+ */
 async function startedPeer(bootstrap: readonly string[] = []): Promise<string> {
   const logger = new MemoryLogger()
   const configFolder = temporaryFolder()
@@ -87,7 +90,7 @@ it("a peer's identify response matches Go's, except as listed in docs/compatibil
   expect([GO.protocolVersion, protocolVersion]).toEqual(['', 'ipfs/0.1.0'])
   expect(GO.agentVersion).toBe('github.com/ipfs-cluster/ipfs-cluster@')
   expect(agentVersion).toMatch(/^ipfs-cluster-typescript\/\d+\.\d+\.\d+\/[0-9a-f]{16}$/)
-  // Go prefers the addresses of a signed record.
+  // Also check the signed peer record, because Go peers prefer its addresses to the plain listen addresses.
   expect(signedPeerRecord?.addresses.map(String)).toEqual([address.replace(/\/p2p\/.*/, '')])
   const listed = readFileSync(join(import.meta.dirname, '../../../docs/compatibility.md'), 'utf8')
   for (const text of [...missing, ...more, protocolVersion]) expect(listed).toContain(`\`${text}\``)

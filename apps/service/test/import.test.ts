@@ -77,7 +77,7 @@ it('an import stays on the disk that a symlinked raft directory points to', asyn
     expect(readdirSync(disk).sort()).toEqual(['pins', 'raft', 'raft.format', ...old])
     expect(readdirSync(session.folder).sort()).toEqual(['identity.json', 'raft', 'service.json'])
   }
-  // This leaves the symlink dangling.
+  // The cleanup renames the symlink's target, so the next import starts with a dangling `raft` symlink.
   await cleanRaftFolder((await loadPeer(session, say)).config, logger)
   await importFrom(session, file)
   expect(readdirSync(disk).sort()).toEqual(['pins', 'raft', 'raft.format', 'raft.old.0', 'raft.old.1'])

@@ -26,7 +26,8 @@ const run = (args: readonly string[], more: { env?: Record<string, string>; stdi
   runProgram({ bin, home: home(), args: ['-c', conf(), ...args], ...more })
 
 /**
- * Normalizes output for comparison with the recording: same directory names, and no time, caller or host in log lines.
+ * Normalizes output for comparison with the recorded output of the Go program. It uses the recording's directory names,
+ * removes the time and source location from log lines, and drops the hint on how to join.
  */
 const comparable = (text: string): string =>
   text
@@ -37,7 +38,10 @@ const comparable = (text: string): string =>
 const withoutSecrets = (text: string): string =>
   text.replace(/"secret": "\w+"/, '"secret": ""').replace(/"peername": "[^"]*"/, '"peername": ""')
 
-/** Applies the `init` defaults that differ from Go's (docs/compatibility.md). */
+/**
+ * Edits a service.json written by Go so that it has our `init` defaults where they differ from Go's
+ * (docs/compatibility.md).
+ */
 const withOurDefaults = (text: string): string =>
   text
     .replace(/^\{\n(?= *"cluster")/, '$&  "$schema": "./service.schema.json",\n')
@@ -52,10 +56,13 @@ async function replay({ argv, env, stdin }: GoldenRun) {
 }
 
 describe('init matches the recordings of Go', () => {
-  /** The recording, and the prior content of the directory. */
+  /**
+   * Each case has the name of a recorded run of Go's `init`, and what the configuration directory contains before the
+   * run.
+   */
   const cases: ReadonlyArray<readonly [string, 'nothing' | 'raft' | 'identity' | 'service']> = [
     ['svc-init-raft', 'nothing'],
-    ['svc-init-crdt', 'nothing'], // a bare init: here it is raft
+    ['svc-init-crdt', 'nothing'], // `init` without flags: Go defaults to crdt, this program to raft
     ['svc-init-peers', 'nothing'],
     ['svc-init-env', 'nothing'],
     ['svc-init-env-identity', 'nothing'],
@@ -227,7 +234,7 @@ it('init does not create a new identity next to existing raft state', async () =
 
 describe('init with a seed', () => {
   const SEED = 'a seed of thirty-two characters!'
-  /** Cross-checked with an independent implementation of HKDF and Ed25519. */
+  /** The peer ids derived from `SEED`, cross-checked with an independent implementation of HKDF and Ed25519. */
   const IDS = [
     '12D3KooWJqsEgCVSXNqL4v6cj5eNdUTDgEyoSYW7BEbbsbP6cd4z',
     '12D3KooWQyvbEHoGGycsyFTdkLzqikLv5yet4zD3oCpZ7SNf12LV',

@@ -145,10 +145,11 @@ it('an unlisted peer counts as removed, unless the members now have another clus
   expect(await end('one')).toMatchObject({ code: 'REMOVED' })
   expect(await end(undefined)).toMatchObject({ code: 'REMOVED' })
   expect(await end('recovered')).toBeUndefined()
-  // A member rolled back to an old copy of its data lacks part of the log, or has written different pins since.
+  // The peer does not count as removed if the member was rolled back to an old copy of its data. Such a member reports
+  // a lower log index, or a different pinset digest.
   expect(await end('one', { index: 6, digest: 'ours' })).toBeUndefined()
   expect(await end('one', { index: 7, digest: 'theirs' })).toBeUndefined()
-  // The member no longer has a digest for that index.
+  // Index 0 means that the member no longer has a digest to compare, so its report of the removal is believed.
   expect(await end('one', { index: 0, digest: '' })).toMatchObject({ code: 'REMOVED' })
 })
 

@@ -135,7 +135,8 @@ it('the documented manifest survives losing one volume automatically, and two wi
   if (command === false) throw new Error('no command')
   expect(command[1]).toBe(third.id)
   expect(command[2]?.split(',').toSorted()).toEqual([first.id, second.id].toSorted())
-  // Equivalent to `kubectl exec` and `kubectl delete pod`.
+  // Follow the documented recovery steps: write the `readmit` file (`kubectl exec`) and restart the pod (`kubectl
+  // delete pod`).
   writeFileSync(join(third.volume, 'readmit'), `${command[2]}\n`)
   await third.stop()
   third.start()

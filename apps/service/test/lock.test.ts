@@ -10,7 +10,7 @@ import { temporaryFolder } from './folder.ts'
 const NOBODY = 65_534
 const SOURCE = JSON.stringify(join(import.meta.dirname, '..', 'src', 'lock.ts'))
 
-/** Holds the lock until it is killed. */
+/** A script that takes the directory lock and holds it until its process is killed. */
 const HOLDER = `
 const { lockFolder } = await import(${SOURCE})
 await lockFolder(process.argv[1])
@@ -81,7 +81,8 @@ describe('the directory lock', () => {
   it('rejects a read-only file such as root leaves behind, which would not exclude other processes', async () => {
     const folder = temporaryFolder()
     writeFileSync(join(folder, 'cluster.lock'), '', { mode: 0o444 })
-    // Root can write to any file.
+    // Root can write to any file, so a test running as root hands the directory to the user `nobody`, who takes the
+    // lock.
     if (process.getuid?.() === 0) chownSync(folder, NOBODY, NOBODY)
     expect(await text(run(AS_NOBODY, folder).stdout)).toMatch(
       /cluster\.lock: it is not writable by this user: remove it/,

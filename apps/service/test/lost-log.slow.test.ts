@@ -25,7 +25,7 @@ it('an initial peer that lost its volume waits for the peers that have its ackno
   for (let n = 0; n < 3; n++) pins.push(await a.pin())
   await stopAll([a, b])
   b.wipe()
-  // The peer that has all entries comes back later.
+  // Start `b` (wiped) and `c` (outdated) first. Only `a`, which starts later, has all log entries.
   const early = await Promise.all([b.start(), c.start()])
   await eventually(() => b.logged.includes('lists this peer as a member, but its log is missing'))
   await startAll([a])
@@ -89,7 +89,8 @@ it('a joined peer that lost its raft directory rejoins automatically on a normal
   await expectPins([a, b, c], pins)
   expect(await c.members()).toHaveLength(3)
 
-  // Lose it again while the other peers are down. Now an operator has to decide.
+  // Delete the raft directory of `c` again, this time while the other peers are down. `c` cannot rejoin by itself, so
+  // its start must fail.
   await stopAll([a, b, c])
   rmSync(join(c.folder, 'raft'), { recursive: true })
   c.settings['consensus.raft.wait_for_leader_timeout'] = '1s'
@@ -106,13 +107,13 @@ it('a peer that is removed and added back before it exits keeps running and keep
   for (const joiner of [b, c]) await (await joiner.start([a.address])).ready
   const cid = await a.upload('what c keeps for others')
   await eventually(async () => (await c.hasPinned(cid)) || false, { timeoutMs: 10_000 })
-  // The removed peer keeps running while other peers may need its blocks.
+  // After its removal, `c` keeps running as long as other peers may need to fetch its blocks.
   await a.remove(c)
   await eventually(() => c.logged.includes('peer no longer in peerset'))
   await a.add(c)
   await eventually(() => c.logged.includes('was added back in the meantime and keeps running'), { timeoutMs: 20_000 })
   await b.stop()
-  // The quorum depends on the re-added peer.
+  // With `b` stopped, this pin only succeeds if the re-added `c` counts towards the quorum.
   await a.pin()
   await c.stop()
   expect(existsSync(join(c.folder, 'raft', 'wal'))).toBe(true)

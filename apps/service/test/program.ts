@@ -16,7 +16,8 @@ export function buildProgram(folder: string): string {
 }
 
 /**
- * These tests mostly consist of process starts, which are twice as fast with a code cache, as in a real installation.
+ * Writes a V8 code cache for the built program, as a real installation has. The tests spend most of their time starting
+ * processes, and the cache halves that time.
  */
 function writeCodeCache(bin: string, home: string): void {
   mkdirSync(home)
@@ -25,7 +26,7 @@ function writeCodeCache(bin: string, home: string): void {
       env: { PATH: process.env.PATH, HOME: home, WRITE_CODE_CACHE: '1', ...env },
     })
   run(['init'])
-  // Loads all modules of the daemon, then exits on the invalid secret.
+  // Run `daemon` with an invalid secret. It loads all its modules, which fills the cache, and then exits.
   run(['daemon'], { CLUSTER_SECRET: 'none' })
   rmSync(home, { recursive: true })
 }

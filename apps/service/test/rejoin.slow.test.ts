@@ -42,7 +42,7 @@ it('a peer that moves to another cluster is not captured by its old leader, whic
   await Promise.all([c.stop(), d.stop()])
   const before = c.logged.length
   const moving = c.start([d.address])
-  // Let the old leader connect first.
+  // Wait until the old leader `a` has connected to `c`, and only then start `d`, the peer that `c` wants to join.
   await eventually(() => c.logged.slice(before).includes(`negotiated protocol ${RAFT_PROTOCOL}`), { timeoutMs: 10_000 })
   await (await d.start()).ready
   await (await moving).ready

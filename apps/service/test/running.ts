@@ -16,7 +16,7 @@ import { temporaryFolder } from './folder.ts'
 const QUIET = {
   'cluster.mdns_interval': '0s',
   api: { restapi: { http_listen_multiaddress: '/ip4/127.0.0.1/tcp/0' } },
-  // A leader gives up on an unreachable removed peer after four of these timeouts.
+  // Keep this short: a leader tries to reach a removed peer for four heartbeat timeouts before it gives up.
   'consensus.raft.heartbeat_timeout': '500ms',
   'consensus.raft.election_timeout': '500ms',
   'consensus.raft.leader_lease_timeout': '250ms',

@@ -30,7 +30,7 @@ function started(more: { isPinned?: boolean; folder?: string } = {}) {
   }
   onTestFinished(stop)
   const files = () => readdirSync(folder).sort()
-  /** Files are written in real time, independently of the virtual clock. */
+  /** Waits until a backup file exists. Files are written in real time, so advancing the virtual clock is not enough. */
   const until = (name: string) => eventually(() => files().includes(name), { intervalMs: 1 })
   return { folder, clock, cluster, logger, files, until, stop }
 }

@@ -224,7 +224,8 @@ describe('state cleanup', () => {
     const folders: string[] = JSON.parse(goldenText('folders.json'))[
       'after 8 rounds of start, pin, stop, state cleanup -f'
     ]
-    // Go writes neither a format marker nor a record that the peer may bootstrap a cluster.
+    // The entries match Go's, plus two files that Go does not write: `raft.format` (the data format version) and
+    // `raft.start` (which allows the peer to bootstrap a new cluster).
     expect(kept).toEqual(['raft.format', ...folders.filter((name) => name.startsWith('raft')), 'raft.start'])
     expect(await new RaftFolder(at('raft')).startNote()).toMatchObject({ isAnew: true })
     expect(readFileSync(at('raft.old.0/round'), 'utf8')).toBe('7')

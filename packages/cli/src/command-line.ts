@@ -3,7 +3,7 @@ import { type FlagShapes, flagNames, flagWord, isFlag, readFlag } from './go-fla
 import { UnknownCommand } from './usage-error.ts'
 
 export type Invocation =
-  /** `asked` is false if help is only shown because no command was given. */
+  /** A request to show help. `asked` is false if the user did not ask for help, but just gave no command. */
   | { type: 'help'; topic: string | undefined; asked: boolean }
   | { type: 'version' }
   /** `words` holds the global flags before the command, then all arguments after it. The command parses them. */
@@ -54,8 +54,8 @@ export function readCommandLine(words: readonly string[], grammar: Grammar): Inv
 }
 
 /**
- * Returns the following arguments that name a subcommand. If both `topic` and `topic sub` exist, the longest match
- * wins.
+ * Returns the leading arguments of `next` that name a subcommand of the command `id`. If several subcommands match, the
+ * longest one wins.
  */
 function subcommandOf(id: string, next: readonly string[], { commands }: Grammar): readonly string[] {
   const end = next.findIndex(isFlag)

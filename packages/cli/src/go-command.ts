@@ -25,7 +25,7 @@ export abstract class GoCommand extends Command {
       await this.init()
       result = await this.run()
     } catch (err) {
-      // oclif passes on any thrown value, although its types only allow errors.
+      // The cast is safe: oclif's types only allow an `Error` here, but it handles any thrown value.
       failure = err as Error
       await this.catch(failure)
     } finally {

@@ -36,10 +36,13 @@ export function flagNames(...all: readonly FlagShapes[]): FlagNames {
   return names
 }
 
-/** In Go, `-name` and `--name` are the same. A single `-` is an argument. */
+/** Whether an argument is a flag. As in Go, a flag may start with one dash or two. A lone `-` is not a flag. */
 export const isFlag = (word: string): boolean => word.length > 1 && word.startsWith('-')
 
-/** Reads the flag at `index` and its value. `next` is the index of the following argument. Throws FlagError. */
+/**
+ * Reads the flag at `words[index]` and its value. The returned `next` is the index of the first argument after them.
+ * Throws FlagError.
+ */
 export function readFlag(words: readonly string[], index: number, names: FlagNames): { flag: GivenFlag; next: number } {
   const word = words[index] ?? ''
   const [, written = '', hasValue, inline = ''] = /^--?([^-=][^=]*)(=)?(.*)$/s.exec(word) ?? []

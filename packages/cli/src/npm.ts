@@ -25,8 +25,8 @@ export async function install(program: Program, host: PluginHost, wanted: string
   const file = join(folder, 'package.json')
   if (!existsSync(file)) writeFileSync(file, '{\n  "private": true\n}\n')
   const before = installed(folder)
-  // Skip peer dependencies: this program provides them, and they are not in a registry. A plugin given as a directory
-  // is copied rather than linked.
+  // Tell npm to skip the plugin's `peerDependencies`: this program provides them, and they are not in a registry. A
+  // plugin given as a directory is copied rather than linked.
   const spec = existsSync(wanted) ? resolve(wanted) : wanted
   await npm(folder, ['install', '--legacy-peer-deps', '--install-links', '--save-exact', spec])
   const isNew = ([name, version]: readonly [string, string]) => before[name] !== version

@@ -1,5 +1,6 @@
 /**
- * Imported individually, because oclif's index also loads plugins and themes, which takes longer than most commands.
+ * Re-exports parts of oclif from their own modules. Importing oclif's index would also load its code for plugins and
+ * themes, which takes longer than running most commands.
  */
 export * as Args from '@oclif/core/args'
 export * as Flags from '@oclif/core/flags'

@@ -15,10 +15,16 @@ export interface PluginHost {
   readonly api: { readonly name: string; readonly exports: Readonly<Record<string, unknown>> }
 }
 
-/** The home directory, as in Go. Node's `homedir` would lead to the working directory if HOME is empty. */
+/**
+ * Returns the user's home directory. An empty HOME counts as unset, as in Go. Node's `homedir` would return the empty
+ * string, which resolves to the working directory.
+ */
 export const homeFolder = (env: Readonly<Record<string, string | undefined>>): string => env.HOME || userInfo().homedir
 
-/** A program's plugin directory: `PROGRAM_DATA_DIR`, or a subdirectory of the user's XDG data directory. */
+/**
+ * Returns a program's plugin directory: the value of its `<PROGRAM_NAME>_DATA_DIR` environment variable, or else a
+ * subdirectory of the user's XDG data directory.
+ */
 export const pluginFolder = (program: string, env: Readonly<Record<string, string | undefined>>): string =>
   env[`${program.toUpperCase().replaceAll('-', '_')}_DATA_DIR`] ||
   join(env.XDG_DATA_HOME || join(homeFolder(env), '.local/share'), program)
@@ -45,7 +51,8 @@ export async function pluginsOf(
 }
 
 /**
- * Adds plugin commands to a program without overriding its own. `warn` is called for each plugin that fails to load.
+ * Adds the commands of the installed plugins to a program. They never override built-in commands. `warn` is called for
+ * each plugin that fails to load.
  */
 export async function withPlugins<P extends Program>(
   program: P,

@@ -2,7 +2,10 @@ import { readFileSync } from 'node:fs'
 import { errorText } from '@cluster/interface'
 import { UsageError } from './usage-error.ts'
 
-/** Matches `NAME_FILE` variables for secrets. They point to a file with the value, as is usual in containers. */
+/**
+ * Matches the `NAME_FILE` form of environment variables that hold secrets. Such a variable names a file that contains
+ * the secret, as is usual in containers.
+ */
 const SECRET =
   /^(CLUSTER_(?:SECRET|PRIVATEKEY|CREDENTIALS|IDENTITYSEED|\w+_PRIVATEKEY|\w+_BASICAUTHCREDENTIALS|\w+_AUTHORIZATION))_FILE$/
 const BYTES_MAX = 64 * 1024
@@ -34,7 +37,10 @@ function contentOf(name: string, path: string): string {
   return value
 }
 
-/** Hides the arguments from the process list, where other users can see them, if they include a secret flag. */
+/**
+ * If the command line contains one of the secret `flags`, sets the process title to `name`. This hides the arguments
+ * from the process list, where other users could read them.
+ */
 export function hideSecrets(name: string, words: readonly string[], flags: readonly string[]): void {
   const isSecret = (word: string) => flags.includes(/^--?([^=]+)/.exec(word)?.[1] ?? '')
   if (words.some(isSecret)) process.title = name

@@ -2,7 +2,7 @@ import { Args, Flags } from '@oclif/core'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { FlagError, GoCommand, HelpRequested, runCommand } from '../src/index.ts'
 
-/** Returns its parsed flags and arguments. */
+/** A command that returns its parsed flags and arguments. */
 class Probe extends GoCommand {
   static override baseFlags = {
     host: Flags.string({ char: 'l', default: 'here', env: 'PROBE_HOST' }),

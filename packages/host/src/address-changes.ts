@@ -4,7 +4,10 @@ import type { Connection, Libp2p } from '@libp2p/interface'
 import { isAlive } from './instances.ts'
 
 const POLL_MS = 1_000
-/** Probe timeout. It can be short, because a connection that is closed by mistake is reopened immediately. */
+/**
+ * Timeout for checking that a connection is still alive. It can be short, because a connection that is closed by
+ * mistake is reopened immediately.
+ */
 const PROBE_TIMEOUT_MS = 1_000
 
 const ownAddresses = (): ReadonlySet<string> =>
@@ -15,9 +18,10 @@ const ownAddresses = (): ReadonlySet<string> =>
   )
 
 /**
- * When a machine's IP address changes, its connections die without either end being notified. libp2p's pings would take
- * 15 seconds to notice. So connections are probed immediately: on that machine when an address disappears, and on the
- * other peers when it reconnects.
+ * Closes dead connections quickly after an IP address change. When a machine's address changes, its connections die
+ * without either end being notified, and libp2p's pings would take 15 seconds to notice. So a peer probes its
+ * connections as soon as it loses a local address. Likewise, when a remote peer connects again, its older connections
+ * are probed.
  */
 export function watchAddressChanges(host: Libp2p, logger: Logger): void {
   const probe = async (connection: Connection): Promise<void> => {

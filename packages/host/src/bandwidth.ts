@@ -69,8 +69,9 @@ export class BandwidthCounter {
     const { protocol } = stream
     const counters = this.#protocols.get(protocol) ?? { in: newCounter(0), out: newCounter(0) }
     this.#protocols.set(protocol, counters)
-    // Do not add a listener: libp2p starts reading when the first one is added, and bytes that arrive before the
-    // protocol handler adds its own would be lost.
+    // Count incoming bytes by wrapping `dispatchEvent` rather than by adding a listener. libp2p starts reading a stream
+    // when its first listener is added, so the protocol handler would miss the bytes that arrive before it adds its own
+    // listener.
     const dispatch = stream.dispatchEvent.bind(stream)
     stream.dispatchEvent = (event) => {
       if (event instanceof StreamMessageEvent) count(counters.in, event.data.byteLength, this.#monotonic())

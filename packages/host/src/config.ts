@@ -1,7 +1,7 @@
 import type { MultiaddrText } from '@cluster/interface'
 
 export interface PubSubConfig {
-  /** Milliseconds. */
+  /** Interval between gossipsub heartbeats, in milliseconds. */
   heartbeatIntervalMs: number
   /** Multiplier for the gossipsub mesh sizes (docs/go/network.md#gossip). */
   dFactor: number
@@ -17,7 +17,7 @@ export interface HostConfig {
   /** If not empty, only these addresses are announced. */
   announce: readonly MultiaddrText[]
   noAnnounce: readonly MultiaddrText[]
-  /** 32 bytes, or `undefined` for an open network. */
+  /** The 32-byte cluster secret, or `undefined` for an open network. */
   secret: Uint8Array | undefined
   mdns: boolean
   dialTimeoutMs: number
@@ -34,7 +34,10 @@ export const defaultPubSubConfig: PubSubConfig = {
   seenMessagesTtlMs: 30 * 60_000,
 }
 
-/** Has no listen addresses and no secret. To connect to members of a cluster, set its secret. */
+/**
+ * The default settings have no listen addresses and no secret. To connect to the members of a cluster, set `secret` to
+ * the cluster secret.
+ */
 export const defaultHostConfig: HostConfig = {
   listen: [],
   announce: [],

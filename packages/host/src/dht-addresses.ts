@@ -3,8 +3,8 @@ import type { PeerInfo } from '@libp2p/interface'
 import { removePrivateAddressesMapper } from '@libp2p/kad-dht'
 
 /**
- * Go's DHT strips loopback addresses (docs/go/network.md#dht), so Go peers on one machine cannot find each other
- * through it. This mapper only strips them if the peer has another address.
+ * Filters a peer's addresses for the LAN DHT: loopback addresses are dropped only if the peer has another address. Go's
+ * DHT always drops them (docs/go/network.md#dht), so Go peers on one machine cannot find each other through it.
  */
 export function lanAddresses(peer: PeerInfo): PeerInfo {
   const reachable = peer.multiaddrs.filter((address) => !isLoopback(address.toString()))

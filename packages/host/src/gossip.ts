@@ -32,8 +32,8 @@ export function gossipOptions(config: PubSubConfig): Partial<GossipsubOpts> {
     maxOutboundBufferSize: UNREAD_BYTES_MAX,
     allowPublishToZeroTopicPeers: true,
     msgIdFn: messageId,
-    // The library recomputes all peer scores at this interval, which must be at least one second. The scores have no
-    // effect, since no peer can reach the thresholds below.
+    // gossipsub recomputes all peer scores periodically, at an interval of at least one second. The scores have no
+    // effect, because the score thresholds are set so low that no peer can reach them.
     scoreParams: {
       IPColocationFactorWeight: 0,
       topics: {},
@@ -50,7 +50,8 @@ export function gossipOptions(config: PubSubConfig): Partial<GossipsubOpts> {
 }
 
 /**
- * The first 16 bytes of the sender's id, followed by the sequence number. Long peer ids can collide, as they do in Go.
+ * Computes a message id as Go does: the first 16 bytes of the sender's peer id, followed by the sequence number. Two
+ * senders whose peer ids share those 16 bytes can produce the same message id, as they can in Go.
  */
 function messageId(message: Message): Uint8Array {
   if (message.type !== 'signed') throw new Error('unsigned messages are never accepted')

@@ -54,8 +54,9 @@ export interface HostDeps {
 }
 
 /**
- * Maximum streams that the remote side may open before the connection is ready locally. The default of 10 would close
- * the connection: when a peer reconnects, other peers immediately open more streams than that.
+ * Maximum streams that the remote side may open before the local side has finished setting up the connection. libp2p
+ * closes a connection that exceeds the limit, and its default of 10 is too low: when a peer reconnects, other peers
+ * immediately open more streams than that.
  */
 const EARLY_STREAMS_MAX = 1_000
 
@@ -84,14 +85,14 @@ export async function createHost(deps: HostDeps, settings: Partial<HostConfig> =
     ...(deps.dns ? { dns: deps.dns } : {}),
     connectionGater: selfDialGater(() => host.getMultiaddrs()),
     connectionManager: {
-      // Many peers on one machine or behind one NAT may start at the same moment. In addition, connections that send
-      // nothing stay pending for ten seconds.
+      // Raise libp2p's limits on inbound connections. Many peers on one machine or behind one NAT may connect at the
+      // same moment, and a connection that sends nothing counts as pending for ten seconds.
       inboundConnectionThreshold: 1_000,
       maxIncomingPendingConnections: 1_000,
       maxConnections: config.connectionsMax,
       dialTimeout: config.dialTimeoutMs,
       addressDialTimeout: config.dialTimeoutMs,
-      // @cluster/peerstore reconnects to members.
+      // Disable libp2p's own reconnection, because @cluster/peerstore reconnects to members.
       reconnectRetries: 0,
     },
     logger: libp2pLogger(logger.child('libp2p')),
@@ -156,7 +157,8 @@ function learnFrom(
   { book, logger }: { book: AddressBook; logger: Logger },
 ): void {
   const peer = result.peerId.toString()
-  // The signed peer record is only a fallback: if the peer's clock was set back, libp2p keeps an outdated record.
+  // Prefer the listen addresses in the identify response to the signed peer record. If the remote peer's clock was set
+  // back, libp2p keeps its outdated record.
   const listed = result.listenAddrs.length > 0 ? result.listenAddrs : (result.signedPeerRecord?.addresses ?? [])
   const all = listed.map((address) => withPeerId(address.toString(), peer))
   const connectedAt = result.connection.remoteAddr.toString()
@@ -166,7 +168,7 @@ function learnFrom(
   const guessed = result.connection.direction === 'inbound' ? withPortMapping(usable, [connectedAt]) : []
   book.replace(peer, [...seen, ...guessed, ...usable]).catch((err: unknown) => logger.error(errorText(err)))
   if (guessed.length === 0) return
-  // The DHT advertises the addresses in libp2p's peer store.
+  // Also add the guessed public addresses to libp2p's peer store, from which the DHT advertises them to other peers.
   peerStore
     .merge(result.peerId, { multiaddrs: guessed.map((address) => multiaddr(address)) })
     .catch((err: unknown) =>

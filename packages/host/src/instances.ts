@@ -6,18 +6,24 @@ import type { Connection, Libp2p, Stream } from '@libp2p/interface'
 const PING = '/ipfs/ping/1.0.0'
 /** The protocol that notifies a process that another one is running with the same identity, and where. */
 const DUPLICATE_IDENTITY = '/ipfs-cluster-typescript/twin/1.0.0'
-/** Timeout for a response. A connection stays open for a while after its remote end has disappeared. */
+/**
+ * Timeout for a response from a remote process. It is needed because a connection still looks open for a while after
+ * its remote end has disappeared.
+ */
 const TIMEOUT_MS = 5_000
 /** Maximum size of a duplicate identity notification. */
 const LOCATION_MAX = 4_096
 
 const INSTANCE_DIGITS = 16
-/** How many of these hex digits encode the process's start time, in milliseconds since the Unix epoch. */
+/**
+ * How many of the `INSTANCE_DIGITS` hex digits in the agent version encode the process's start time, in milliseconds
+ * since the Unix epoch.
+ */
 const TIME_DIGITS = 11
 /**
- * The earliest valid start time. Releases before December 2026 send random digits instead of the time. These usually
- * decode to a time centuries ahead, so the old process counts as the later one and is told to exit. It does not support
- * that protocol and keeps running.
+ * The earliest start time that is accepted from a process's agent version. Releases before December 2026 send random
+ * digits instead of a start time. Those digits usually decode to a time centuries ahead, so a process of such a release
+ * counts as the newer duplicate and is told to exit. It keeps running, because it does not support that notification.
  */
 const FIRST_TIME = Date.UTC(2026, 11)
 
@@ -45,8 +51,8 @@ interface Seen {
 }
 
 /**
- * Detects two processes that use the same identity, for example after a data directory was copied to another machine.
- * This is dangerous: the votes and acknowledgements of one count for the other, so the log could lose entries. Logs an
+ * Detects two processes that use the same peer identity, for example after a data directory was copied to another
+ * machine. Raft cannot tell their votes and acknowledgements apart, so committed log entries could be lost. Logs an
  * error and tells the process that started later to exit.
  */
 export function watchInstances(host: Libp2p, logger: Logger): void {
@@ -67,7 +73,7 @@ export function watchInstances(host: Libp2p, logger: Logger): void {
     const later = laterOf(one, other)
     if (later === undefined) return
     await notifyDuplicate(later, later === one ? (first ?? '') : (second ?? '')).catch((err: unknown) => {
-      // Retry when one of them reconnects.
+      // Forget this pair of processes, so that the notification is retried when either of them reconnects.
       reported.delete(pair)
       logger.debug(`cannot notify ${one.remotePeer} of its duplicate identity`, { why: errorText(err) })
     })
@@ -103,7 +109,7 @@ const locationOf = ({ direction, remoteAddr }: Connection, seen: Seen | undefine
 /** Whether the remote end of a connection still responds. */
 export async function isAlive(connection: Connection, timeoutMs: number): Promise<boolean> {
   try {
-    // Only resolves once the remote end has accepted the protocol.
+    // `newStream` only resolves once the remote end has accepted the protocol, which proves that it is alive.
     const stream = await connection.newStream(PING, { signal: AbortSignal.timeout(timeoutMs), maxOutboundStreams: 8 })
     stream.abort(new Error('liveness probe complete'))
     return true

@@ -123,22 +123,24 @@ export class MdnsDiscovery implements Startable {
           })
         : [],
     )
-    // Anyone can respond, so only accept IP addresses. Hostnames would be kept forever and would replace the IP
-    // addresses in the peerstore file.
+    // Accept only IP addresses, because any machine on the network can send a response. A forged hostname would be kept
+    // forever and would replace the peer's IP addresses in the peerstore file.
     const others = found.filter((address) => /^\/ip[46]\/.*\/p2p\//.test(address) && !address.endsWith(this.#deps.self))
-    // Only use loopback addresses if the peer has no others: they may belong to another machine.
+    // Use the discovered peer's loopback addresses only if it has no others, because that peer may run on another
+    // machine.
     if (others.length > 0) this.#deps.onPeer(withoutLoopback(others))
   }
 }
 
 /**
- * The OS sends multicast over the default route. Without one, nothing is sent unless an interface is selected
- * explicitly, so this falls back on the first one. Connecting a UDP socket tests for a route without sending anything.
+ * Opens the mDNS socket. The OS sends multicast over the default route. If there is no default route, nothing would be
+ * sent, so this function then selects the first network interface explicitly. It tests for a route by connecting a UDP
+ * socket, which sends no packets.
  */
 function openLocalNetwork(): multicastDns.MulticastDNS {
   const socket = createSocket({ type: 'udp4', reuseAddr: true })
   const mdns = multicastDns({ socket })
-  // The library selects an interface just before this event.
+  // multicast-dns selects an interface just before it emits this event, so this is the moment to override its choice.
   mdns.on('networkInterface', () => {
     const probe = createSocket('udp4')
     probe.connect(MDNS_PORT, MDNS_GROUP, (err?: Error) => {

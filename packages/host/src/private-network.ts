@@ -54,9 +54,10 @@ export const privateNetwork = (
 const isConnection = (stream: MessageStream): stream is MultiaddrConnection => 'remoteAddr' in stream
 
 /**
- * Runs a function with stack traces disabled. libp2p-noise detects the end of each packet by throwing and catching a
- * RangeError, and capturing its stack takes a tenth of the time spent on a small message. Other errors created during
- * the call lose their stack too, but protocol handlers mostly run later.
+ * Runs a function with stack traces disabled, to save CPU time. libp2p-noise detects the end of each packet by throwing
+ * and catching a RangeError, and capturing that error's stack takes a tenth of the time spent on a small message. Any
+ * other error created inside `run` has no stack either. That rarely matters, because most protocol handlers run after
+ * `run` has returned.
  */
 function withoutStacks(run: () => void): void {
   const { stackTraceLimit } = Error
@@ -113,7 +114,7 @@ class SecretConnection extends AbstractMultiaddrConnection {
     if (this.#inner.status !== 'open') return
     this.#inner.pause()
     setImmediate(() => {
-      // The connection may have closed in the meantime, or its reader may have paused it.
+      // Resume reading, unless the connection has closed or its reader has paused it in the meantime.
       if (this.#inner.status === 'open' && this.readStatus !== 'paused') this.#inner.resume()
     })
   }
@@ -126,7 +127,7 @@ class SecretConnection extends AbstractMultiaddrConnection {
     return { sentBytes: data.byteLength, canSendMore: !this.#inner.writableNeedsDrain }
   }
 
-  /** Encrypts and sends a copy of the batch, since the sender may still need its bytes. */
+  /** Encrypts and sends the batched writes. It encrypts a copy, because the callers may still need their buffers. */
   #flush(): void {
     if (this.#batchBytes === 0 || this.#inner.status !== 'open') return
     const out = Buffer.concat(this.#batch, this.#batchBytes)

@@ -27,7 +27,8 @@ export function renewGossip(host: Host, logger: Logger): void {
       return
     }
     for (const stream of streams) stream.abort(new Error('reopening gossip streams on another connection'))
-    // `identify` makes gossipsub aware of the connection. The next heartbeat checks whether that worked.
+    // Running identify makes gossipsub notice the newest connection. The next gossipsub heartbeat checks whether the
+    // streams were reopened.
     const { protocols } = await identify.identify(newest)
     if (!protocols.some((protocol) => pubsub.protocols.includes(protocol))) affected.delete(key)
   }

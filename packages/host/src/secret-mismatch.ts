@@ -1,7 +1,10 @@
 import type { ClusterError, Logger } from '@cluster/interface'
 import type { MultiaddrConnection } from '@libp2p/interface'
 
-/** Maximum addresses reported. It bounds memory use, since an attacker can use any number of addresses. */
+/**
+ * Maximum number of remote addresses for which a secret mismatch is logged and remembered. It bounds memory use, since
+ * an attacker can use any number of addresses.
+ */
 const REPORTED_MAX = 1_000
 
 /** Warns once per address about peers that connect with a different secret. Such peers keep retrying. */

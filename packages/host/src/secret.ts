@@ -20,7 +20,7 @@ export const parseSecret = (written: string): Uint8Array<ArrayBuffer> | undefine
   return Uint8Array.from(Buffer.from(text, 'hex'))
 }
 
-/** 64 hexadecimal digits. Empty for an open network. */
+/** The schema of the cluster secret: 64 hexadecimal digits, or an empty string for an open network. */
 export const clusterSecret = z.codec(z.string(), z.union([z.instanceof(Uint8Array), z.undefined()]), {
   decode: (text, ctx) => {
     try {

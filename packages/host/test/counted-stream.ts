@@ -9,7 +9,7 @@ export async function openCounted(
   b: TestPeer,
   addresses = b.addresses(),
 ): Promise<{ stream: Stream; received: () => number }> {
-  // The first byte is not counted: its reply confirms that the stream is open on both sides.
+  // Start at -1 to skip the first byte. `b` answers that byte, which confirms that the stream is open on both sides.
   let received = -1
   await b.host.handle(PROTOCOL, (stream) => {
     stream.addEventListener('message', ({ data }) => {

@@ -46,7 +46,7 @@ describe('message ids of Go peers', () => {
       from: peerIdFromString(value.from?.peer ?? ''),
       sequenceNumber: Buffer.from(bytes(value.seqno)).readBigUInt64BE(),
     }
-    // The other fields of a message do not affect its id.
+    // The cast is safe, because the omitted fields of the message do not affect its id.
     const id = await gossipOptions(defaultPubSubConfig).msgIdFn?.(message as SignedMessage)
     expect(Buffer.from(id ?? [])).toEqual(Buffer.from(bytes(value.messageId)))
   })
@@ -80,7 +80,8 @@ describe('messages of Go peers over pubsub', () => {
     expect(await isSigned({ ...message, data: Uint8Array.of(1) })).toMatchObject({ valid: false })
   })
 
-  // These topics belong to crdt. Our peers never subscribe to them and only need to recognize them.
+  // The recorded topics with a cluster name are used by Go peers in crdt mode. Our peers never subscribe to them and
+  // only need to recognize them.
   const topics = vectors('pubsub', 'pubsub').filter(({ value }) => value.clusterName !== undefined)
   it.each(topics)('$name is the base58 of the MD5 of its name', ({ hex, value }) => {
     const md5 = createHash('md5').update(String(value.clusterName)).digest('hex')
@@ -92,7 +93,7 @@ describe('messages of Go peers over pubsub', () => {
 })
 
 describe("Go's private network traffic", () => {
-  /** A nonce, `/multistream/1.0.0` and `/noise`. */
+  /** The size of the host's first response: a nonce, then the `/multistream/1.0.0` and `/noise` messages. */
   const ANSWER_BYTES = 24 + 20 + 8
 
   /** Replays the bytes that Go sent. Returns true if the host responds, false if it closes the connection. */

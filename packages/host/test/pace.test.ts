@@ -36,7 +36,10 @@ it('a steady flow of small batches does not trigger a ping for each', async () =
   expect(pace.roomFor(STREAM, 1e9)).toBeLessThanOrEqual(200_000)
 })
 
-/** Returns the throughput in bytes per millisecond, if the first round trips take `first` and all others `later`. */
+/**
+ * Simulates a transfer of `size` bytes and returns its throughput in bytes per millisecond. `first` lists the durations
+ * of the first round trips in milliseconds, and all further round trips take `later`.
+ */
 async function rate(size: number, first: readonly number[], later: number): Promise<number> {
   const answers = [...first]
   let ms = 0

@@ -78,8 +78,8 @@ describe('a private network', () => {
       })
       for (let n = 0; n < 12; n++) {
         b.push(new Uint8Array(2 ** 16))
-        // libp2p delivers pushed bytes from a timer, in the next iteration. Adding a listener delivers them
-        // immediately.
+        // Add a dummy listener, which makes libp2p deliver the pushed bytes immediately. Otherwise it would deliver
+        // them from a timer, in the next event-loop iteration.
         b.addEventListener('message', () => {})
         await Promise.resolve()
       }
@@ -181,7 +181,7 @@ it('the native and the portable cipher produce the same output', () => {
     native(one, text)
     portable(other, text)
     expect(Buffer.from(one).equals(other)).toBe(true)
-    // In place.
+    // Encrypt in place, with the same buffer as input and output.
     native(one, one)
     portable(other, other)
     expect(Buffer.from(one).equals(other)).toBe(true)

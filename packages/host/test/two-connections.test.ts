@@ -40,7 +40,8 @@ describe('a peer with two connections', () => {
   it.each(['outbound', 'inbound'])('still exchanges gossip after the first one (%s) closes', async (direction) => {
     await using a = await startPeer()
     await using b = await startPeer()
-    // An identify push shortly after startup would hide the problem.
+    // Disable identify push. A push shortly after startup would restore gossip by itself, and the test would pass even
+    // if `renewGossip` did not work.
     for (const { host } of [a, b]) await host.unhandle('/ipfs/id/push/1.0.0')
     const [ours, theirs] = [gossipOf(a), gossipOf(b)]
     const expectBoth = async (word: string) =>

@@ -118,7 +118,8 @@ describe('frames queued on a full link', () => {
 describe('a window', () => {
   const HALF = FIRST_WINDOW / 2
   /**
-   * Returns the window update sent after half of the initial window has arrived, if the library grants `offered` bytes.
+   * Receives half of the initial window, lets libp2p-yamux grant `offered` bytes, and returns the size of the window
+   * update that is actually sent.
    */
   function grantAtHalf(shortest: number, offered: number): number {
     const windows = new Windows({ measure: () => undefined, shortest })

@@ -12,9 +12,9 @@ import { silentLogger } from '@cluster/runtime'
 import { makeFolder, onDisk, writeDurably } from '@cluster/runtime/files'
 import { formatPeerstore, parsePeerAddress, parsePeerstore } from './file-format.ts'
 
-/** These limits keep a remote peer from exhausting our memory. */
+/** Maximum addresses stored per peer. This limit and the two below keep a remote peer from exhausting our memory. */
 const ADDRESSES_PER_PEER_MAX = 32
-/** Maximum DNS addresses kept per peer beyond those that the peer announces itself. */
+/** Maximum previously learned DNS addresses that are kept for a peer when it announces a new list of addresses. */
 const NAMES_PER_PEER_MAX = 8
 const PEERS_MAX = 4096
 

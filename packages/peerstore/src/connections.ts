@@ -48,9 +48,12 @@ export interface ConnectionsDeps {
 interface ReconnectState {
   /** Consecutive attempts that failed or produced a short-lived connection. */
   failures: number
-  /** How many of those were short-lived connections. */
+  /** How many of the attempts counted in `failures` produced a short-lived connection. */
   shortLived: number
-  /** When the connection was opened, if the event was observed. */
+  /**
+   * When the latest connection to the peer was opened, on the monotonic clock. -Infinity if its opening was not
+   * observed.
+   */
   sinceMs: number
   timer: Timer | undefined
   /** When dials started failing. Undefined while connected. */
@@ -76,7 +79,7 @@ export class PeerConnections implements Startable {
   readonly #config: ConnectionsConfig
   readonly #state = new Map<PeerId, ReconnectState>()
   readonly #dialing = new Map<PeerId, Promise<Connection>>()
-  /** Pending dials, which an inbound connection from the peer also resolves. */
+  /** For each peer that is being dialed, a callback that completes the dial early if that peer connects to us first. */
   readonly #awaited = new Map<PeerId, (connection: Connection) => void>()
   readonly #failures = new Map<PeerId, readonly DialAttempt[]>()
   #started = false
@@ -231,12 +234,18 @@ export class PeerConnections implements Startable {
     return undefined
   }
 
-  /** libp2p also refuses to dial our own addresses, but its error does not explain why. */
+  /**
+   * Whether an address is one of this node's own. libp2p also refuses to dial those, but its error does not explain
+   * why.
+   */
   #isOwn(address: MultiaddrText): boolean {
     return isAmong(this.#deps.libp2p.getMultiaddrs(), address)
   }
 
-  /** Queries only peers that are already connected. */
+  /**
+   * Looks up a peer's addresses in the DHT. The lookup goes through peers that are already connected, so it finds
+   * nothing if there are none.
+   */
   async #findInDht(peer: PeerId): Promise<readonly MultiaddrText[]> {
     const { libp2p, logger } = this.#deps
     if (libp2p.getConnections().length === 0) return []
@@ -244,7 +253,8 @@ export class PeerConnections implements Startable {
       const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(this.#config.dialTimeoutMs)])
       const found = await libp2p.peerRouting.findPeer(peerIdFromString(peer), { signal })
       const addresses = found.multiaddrs.map((address) => withPeerId(address.toString(), peer))
-      // A peer on another machine also sends its loopback address, which does not work here.
+      // The DHT may return the loopback address of a peer on another machine, which does not work here. Keep loopback
+      // addresses only if some peer is connected over loopback.
       const hasLoopbackPeer = libp2p.getConnections().some(({ remoteAddr }) => isLoopback(remoteAddr.toString()))
       return hasLoopbackPeer ? addresses : addresses.filter((address) => !isLoopback(address))
     } catch (err) {

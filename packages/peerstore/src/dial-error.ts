@@ -5,7 +5,10 @@ import { multiaddr } from '@multiformats/multiaddr'
 
 const PROBE_TIMEOUT_MS = 1_000
 
-/** The cause of a failed dial. If a hostname resolved to several addresses, this is the error of the first. */
+/**
+ * Returns the cause of a failed dial. If a hostname resolved to several addresses, returns the error for the first
+ * address.
+ */
 export const dialCause = (err: unknown): unknown =>
   err instanceof AggregateError && err.errors.length > 0 ? err.errors[0] : err
 

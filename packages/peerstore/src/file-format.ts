@@ -29,7 +29,7 @@ const addressOf = (text: string): Multiaddr => {
 }
 
 export interface BadLine {
-  /** 1-based. */
+  /** The line number, counted from 1. */
   readonly line: number
   readonly text: string
   readonly why: string
@@ -42,7 +42,7 @@ export function parsePeerAddress(written: string): PeerAddress {
   const last = parsed.getComponents().at(-1)
   const peer = last?.name === 'p2p' ? last.value : undefined
   if (peer === undefined) throw new Error('it does not end in /p2p/<peer id>')
-  // `multiaddr` only checks the characters of the id, not that it is derived from a key.
+  // Validate the peer id separately. `multiaddr` only checks its characters, not that it is derived from a key.
   return { peer: dialablePeerId(peer), address: parsed.toString() }
 }
 
@@ -94,7 +94,8 @@ export function parsePeerstore(content: string | Uint8Array): { addresses: PeerA
 const isDns = (address: MultiaddrText): boolean => /^\/dns(4|6|addr)?\//.test(address)
 
 /**
- * Returns only the DNS addresses if there are any, since they stay valid longer. Otherwise the IP addresses, sorted.
+ * Selects the addresses of a peer to write to the peerstore file. If the peer has DNS addresses, only those are kept,
+ * since they stay valid longer. Otherwise its IP addresses are kept, sorted.
  */
 export function addressesToKeep(addresses: readonly MultiaddrText[]): readonly MultiaddrText[] {
   const names = addresses.filter(isDns)

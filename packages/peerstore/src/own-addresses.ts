@@ -44,9 +44,9 @@ export function withPortMapping(
 }
 
 /**
- * Returns the known addresses of a peer that share the IP of its current connection, or none if the peer announces that
- * IP itself. Peers behind a router or in a cloud need this: they do not know their public address, and the ones they
- * announce are unreachable from outside.
+ * Returns the `known` addresses of a peer that have the IP of its current connection (`connectedAt`). Returns none if
+ * the peer announces that IP itself. These addresses must be kept for peers behind a router or in a cloud, which do not
+ * know their public IP and only announce addresses that are unreachable from outside.
  */
 export const observedAddresses = (
   known: readonly MultiaddrText[],

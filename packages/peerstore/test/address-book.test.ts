@@ -134,7 +134,7 @@ describe('the address book', () => {
     const addresses = new AddressBook({ file: undefined, self: SELF, logger: new MemoryLogger() })
     await addresses.learn([at(P2, 1)])
     await addresses.setMembers([SELF, P2])
-    // Base58 has no digit 0.
+    // Builds the n-th fake peer id. Zeros are replaced because Base58 has no digit 0.
     const stranger = (n: number) => `QmX${String(n).replaceAll('0', 'z').padStart(43, 'a')}`
     await addresses.learn(Array.from({ length: 5_000 }, (_, n) => at(stranger(n), 1)))
     await addresses.replace(P3, [at(P3, 1)])

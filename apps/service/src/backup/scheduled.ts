@@ -102,7 +102,8 @@ async function saveNow(deps: BackupDeps, signal: AbortSignal): Promise<void> {
   const file = join(folder, nameOf(clock.now()))
   await writeStream(cluster.backup({ signal }), file)
   logger.info('the pinset was backed up', { file })
-  // Files dated in the future by a wrong clock must not cause the new backup to be deleted.
+  // Only rotate out backups that are older than the new one. Files that a wrong clock dated in the future would
+  // otherwise count as newer and cause the new backup to be deleted.
   const older = (await backupsIn(folder)).filter((name) => name < basename(file))
   for (const name of older.slice(keep - 1)) await rm(join(folder, name))
   if (isPinned) logger.info('the backup is pinned in the cluster', { cid: await pinFile(deps, file, signal) })

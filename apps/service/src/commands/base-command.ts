@@ -13,7 +13,10 @@ export interface Session {
   folder: string
   force: boolean
   logger: Logger
-  /** Applies the log levels from service.json. The command line and the environment take precedence. Unset in tests. */
+  /**
+   * Applies the log levels from service.json. Levels given on the command line or in the environment take precedence.
+   * Tests leave this function undefined.
+   */
   setLogLevels?: (levels: string) => void
   /** The most recent log lines. Unset in tests. */
   logTail?: LogTail

@@ -30,7 +30,7 @@ The flag has no effect on a member, so it can stay in a systemd unit file.`
     const stopping = new AbortController()
     const hangUp = new EventTarget()
     const isOnTerminal = process.stderr.isTTY === true
-    // Install the handlers first: a signal may arrive while the rest of the program is still loading.
+    // Install the signal handlers first, because a signal may arrive while the rest of the program is still loading.
     const removeHandlers = onSignals({
       stop: () => stopping.abort(),
       kill: () => process.exit(EXIT.config),
@@ -46,8 +46,8 @@ The flag has no effect on a member, so it can stay in a systemd unit file.`
 
   async #run(stop: AbortSignal, hangUp: EventTarget): Promise<void> {
     const { flags, argv } = await this.parse(Daemon)
-    // A stray argument is probably an address without `--bootstrap`. Ignoring it would start a new cluster instead of
-    // joining one.
+    // Reject positional arguments. A stray one is probably an address whose `--bootstrap` flag was forgotten, and
+    // ignoring it would start a new cluster instead of joining one.
     if (argv.length > 0)
       throw new UsageError(
         `daemon takes no arguments, got "${argv.join(' ')}". Fix: to join a cluster, use --bootstrap ADDRESS`,

@@ -8,7 +8,10 @@ const published = ({ informer: { disk, pinqueue, tags } }: ServiceConfig): reado
   ...Object.keys(tags?.tags ?? {}).map((name) => `tag:${name}`),
 ]
 
-/** Warns about metrics in `allocate_by` that this peer does not publish. Without them, no pins are allocated to it. */
+/**
+ * Warns about metrics in `allocate_by` that this peer does not publish. The allocator skips a peer that lacks any of
+ * those metrics.
+ */
 export function allocationWarnings(config: ServiceConfig): readonly ConfigWarning[] {
   const known = published(config)
   return config.allocator.balanced.allocate_by

@@ -2,7 +2,7 @@ import type { FieldMeta } from '@cluster/interface/settings'
 import * as z from 'zod'
 import { serviceSchema } from './schema.ts'
 
-/** The subset of JSON Schema that the generated settings reference also uses. */
+/** The JSON Schema keywords that describe a setting. The generator of the settings reference reads them too. */
 export interface EditorSchema {
   description?: string
   /** The value that applies if the key is absent. */
@@ -14,7 +14,10 @@ export interface EditorSchema {
 /** The JSON Schema is written next to service.json, which refers to it by this name. */
 export const SCHEMA_FILE = 'service.schema.json'
 
-/** The groups that service.json must contain. Other groups and their sections fall back to defaults. */
+/**
+ * The top-level keys that service.json must contain. Any other top-level key may be omitted, and then gets its
+ * defaults.
+ */
 const REQUIRED = ['cluster', 'consensus', 'informer']
 
 const CUSTOM_META = [

@@ -4,7 +4,10 @@ import { isObject, isUnsetByEmpty, type Json, type JsonObject, type Kind, leaves
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
-/** The environment variable for a key (docs/go/files.md#environment-variables). */
+/**
+ * Returns the name of the environment variable that overrides a key of service.json
+ * (docs/go/files.md#environment-variables).
+ */
 export const variableOf = ([_group, ...names]: readonly string[]): string =>
   ['CLUSTER', ...names.map((name) => name.replaceAll('_', '').toUpperCase())].join('_')
 
@@ -32,7 +35,10 @@ function parseAsJson(text: string, bracket: '[' | '{'): Json | undefined {
   }
 }
 
-/** Wraps single values in lists: service.json needs a list of values per header, but users usually give just one. */
+/**
+ * Wraps each non-list value of a map in a list. service.json needs a list of values per HTTP header, but users usually
+ * give just one value.
+ */
 const withLists = (map: Json): Json =>
   isObject(map)
     ? Object.fromEntries(Object.entries(map).map(([key, value]) => [key, Array.isArray(value) ? value : [value]]))
@@ -83,8 +89,8 @@ export const plainValue = (given: string): string => {
 }
 
 /**
- * Applies environment variables to `file`. `ignored` maps each variable whose section is missing from the file to the
- * name of that section.
+ * Overrides values in the parsed service.json (`file`) with environment variables. A variable has no effect if its
+ * section is missing from the file. The returned `ignored` maps each such variable to the name of the missing section.
  */
 export function applyEnvironment(
   file: JsonObject,

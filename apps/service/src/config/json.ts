@@ -20,7 +20,7 @@ export function parseJsonObject(content: string | Uint8Array): JsonObject {
     value = JSON.parse(text)
   } catch (err) {
     const { offset, mistake } = diagnoseJsonError(text, err)
-    // V8's message quotes the text around the error, which may contain a secret.
+    // Strip the excerpt of the input that V8 quotes in its error message, because the excerpt may contain a secret.
     const plain = errorText(err).replace(/,? (?:\.\.\.)?".*$/s, '')
     const why = mistake ?? plain.replace(/ (?:in JSON )?at position .*$/s, '')
     throw new JsonError(`invalid JSON: ${why} (${positionOf(text, offset)})`)
@@ -40,8 +40,8 @@ function textOf(bytes: Uint8Array): string {
 const TOKEN = /("(?:[^"\\]|\\.)*")\s*:|"(?:[^"\\]|\\.)*"|[{}]/g
 
 /**
- * Finds duplicate keys within an object, each with the line of the later occurrence, which wins. The content must be
- * valid JSON.
+ * Finds keys that appear more than once in the same JSON object. Returns each with the line of its later occurrence,
+ * whose value `JSON.parse` uses. `content` must be valid JSON.
  */
 export function repeatedKeys(content: Uint8Array): readonly { key: string; line: number }[] {
   const text = decodeText(content)

@@ -30,7 +30,7 @@ export interface LoadedConfig {
   /** All paths are absolute except `peerstore_file`, which is relative to the configuration directory. */
   config: ServiceConfig
   warnings: readonly ConfigWarning[]
-  /** The identity, which service.json contained before Go release 0.11. */
+  /** The peer's id and private key, if service.json contains them, as it did before Go release 0.11. */
   legacyIdentity: { id: string; private_key: string } | undefined
   /**
    * The source of each value by key: a file name or an environment variable. Keys left at their default are omitted.
@@ -80,14 +80,15 @@ const duplicateKeyWarnings = (text: Uint8Array): readonly ConfigWarning[] =>
   }))
 
 /**
- * Resolves the raft directory if it is a symlink, for example to another disk. Otherwise replacing the directory would
- * only rename the link.
+ * If the raft directory is a symlink, for example to another disk, replaces its path with the link's target. Commands
+ * that move the directory aside would otherwise only rename the link.
  */
 async function resolveRaftSymlink(loaded: LoadedConfig): Promise<LoadedConfig> {
   const { raft } = loaded.config.consensus
   const path = raft.data_folder
   const data_folder = await realpath(path).catch(async () => {
-    // After `state cleanup` the target may not exist.
+    // `realpath` fails if the link's target does not exist, as after `state cleanup`. Read the link itself in that
+    // case.
     const target = await readlink(path).catch(() => '')
     return resolve(dirname(path), target || path)
   })
@@ -160,7 +161,7 @@ export function legacyIdentityOf(json: JsonObject): LoadedConfig['legacyIdentity
   return typeof id === 'string' && typeof private_key === 'string' ? { id, private_key } : undefined
 }
 
-/** Removes null values, and durations and sizes that are empty strings. As in Go, they are treated as unset. */
+/** Removes null values from `json`, and durations and sizes that are empty strings. Go treats all of these as unset. */
 function dropUnset(json: JsonObject, schema: z.core.$ZodType): void {
   for (const [key, inner] of Object.entries(shapeOf(schema) ?? {})) {
     const value = json[key]
@@ -169,7 +170,9 @@ function dropUnset(json: JsonObject, schema: z.core.$ZodType): void {
   }
 }
 
-/** Adds the missing sections of components that always run (docs/go/files.md#servicejson). */
+/**
+ * Adds a section to `json` for each component that always runs, if the file omits it (docs/go/files.md#servicejson).
+ */
 function addAbsentSections(json: JsonObject): void {
   const always: Readonly<Record<string, JsonObject>> = {
     api: {},

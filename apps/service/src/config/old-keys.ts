@@ -1,6 +1,6 @@
 import { isObject, type Json, type JsonObject, valueAt } from './walk.ts'
 
-/** The replacement of an old key. */
+/** Describes the setting that replaces an obsolete key of service.json. */
 interface Moved {
   /** The new key. If the file also sets it, the old key is redundant. */
   to: string
@@ -15,7 +15,7 @@ const movedTo = (to: string, byDefault?: Json): Moved => ({
   ...(byDefault !== undefined && { byDefault }),
 })
 
-/** Keys of Go releases from 0.3 on that Go 1.1.6 ignores, by section. */
+/** Obsolete keys of service.json, by section. Go releases from 0.3 on used them, but Go release 1.1.6 ignores them. */
 const OLD_KEYS: Readonly<Record<string, Readonly<Record<string, Moved | undefined>>>> = {
   '': { state: undefined, datastore: undefined, sharder: undefined },
   cluster: {
@@ -41,7 +41,7 @@ const OLD_KEYS: Readonly<Record<string, Readonly<Record<string, Moved | undefine
     proxy_idle_timeout: movedTo('api.ipfsproxy.idle_timeout'),
   },
   'ipfs_connector.ipfshttp': {
-    // The proxy only runs if the file has the new `api.ipfsproxy` section.
+    // The IPFS proxy now has its own section, `api.ipfsproxy`, and does not run unless the file contains that section.
     proxy_listen_multiaddress: movedTo('api.ipfsproxy.listen_multiaddress'),
     proxy_read_timeout: undefined,
     proxy_read_header_timeout: undefined,
@@ -56,14 +56,18 @@ const OLD_KEYS: Readonly<Record<string, Readonly<Record<string, Moved | undefine
   informer: { numpin: undefined },
 }
 
-/** These keys are still needed until they have been moved to identity.json, so they get no warning. */
+/**
+ * The legacy identity keys. They get no "obsolete key" warning, because the peer still reads them until it has moved
+ * them to identity.json.
+ */
 const IDENTITY = ['cluster.id', 'cluster.private_key']
 
 const isEmpty = (value: Json | undefined): boolean =>
   value === undefined || value === null || value === '' || (Array.isArray(value) && value.length === 0)
 
 /**
- * Removes obsolete keys from `json`. Returns a warning for each key that has a replacement, and one for all the rest.
+ * Removes obsolete keys from `json`. Returns one warning for each key that the user must migrate to a new key, and a
+ * single warning that lists all other removed keys.
  */
 export function dropOldKeys(json: JsonObject): readonly { text: string; fix: string }[] {
   const found = Object.entries(OLD_KEYS).flatMap(([path, keys]) => {

@@ -60,7 +60,10 @@ const customMessage = (issue: z.core.$ZodIssue): string | undefined => {
   return issue.inclusive === false ? `must be larger than ${issue.minimum}` : undefined
 }
 
-/** Returns the environment variable that set a key, or that set the map or list containing it. */
+/**
+ * Returns the name of the environment variable that set the value at `path`, or that set a map or list containing that
+ * value.
+ */
 export const sourceOf = (path: readonly PropertyKey[], setBy: ReadonlyMap<string, string>): string | undefined =>
   path.map((_, end) => setBy.get(path.slice(0, end + 1).join('.'))).find((name) => name !== undefined)
 

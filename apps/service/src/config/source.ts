@@ -1,7 +1,9 @@
 import querystring from 'node:querystring'
 import { ClusterError, decodeLossy, errorText, formatGoDuration } from '@cluster/interface'
 
-/** Fetch timeout. It is short because a peer does not react to signals while it waits here. */
+/**
+ * Timeout for fetching a remote configuration. It is short because the peer does not react to signals during the fetch.
+ */
 const TIMEOUT_MS = 30_000
 
 /** Strips the credentials from a URL, for use in messages. */

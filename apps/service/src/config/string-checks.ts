@@ -15,7 +15,10 @@ function* stringsOf(value: Json, path: StringValue['path'] = []): Generator<Stri
   else if (isObject(value)) for (const [key, item] of Object.entries(value)) yield* stringsOf(item, [...path, key])
 }
 
-/** Reports each string that contains a control character. No setting needs one, and it could truncate a file name. */
+/**
+ * Reports each string in service.json that contains a control character. No setting needs control characters, and in a
+ * path they could truncate the file name.
+ */
 export const controlCharacterProblems = (file: Json, setBy: ReadonlyMap<string, string>): readonly string[] =>
   [...stringsOf(file)]
     .filter(({ value }) => /\p{Cc}/u.test(value.trim()))

@@ -16,7 +16,8 @@ const GO_ONLY = /^CLUSTER_(CRDT|BADGER3?|LEVELDB|PEBBLE)_/
 const letters = (words: readonly string[]): string => words.join('').replaceAll('_', '').toUpperCase()
 
 /**
- * Maps likely mistakes to the right name: the group added before the section, or the group used instead of the section.
+ * Maps likely misspellings of a variable to its correct name. Users often include the top-level key
+ * (CLUSTER_CONSENSUS_RAFT_… for CLUSTER_RAFT_…), or write it instead of the section name.
  */
 const CORRECTIONS: ReadonlyMap<string, string> = new Map(
   [...VARIABLES].flatMap(([name, { path }]) => {
@@ -26,11 +27,15 @@ const CORRECTIONS: ReadonlyMap<string, string> = new Map(
   }),
 )
 
-/** Minimum key length at which a matching suffix is unlikely to be a coincidence. */
+/**
+ * An unknown variable that ends with the name of a known key only counts as a misspelling if the key has at least this
+ * many letters. Shorter keys could match by coincidence.
+ */
 const KEY_LENGTH_MIN = 8
 
 /**
- * Finds a key that contains `written`, with or without its last letter, or that is within a small edit distance of it.
+ * Returns the key that the user probably meant by `written`. That is a key that contains `written` (ignoring the last
+ * letter of a longer word), or else a key within a small edit distance.
  */
 const similarKey = (keys: readonly string[], written: string): string | undefined =>
   keys.find((key) => key.includes(written.length > 4 ? written.slice(0, -1) : written)) ??

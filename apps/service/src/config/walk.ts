@@ -7,7 +7,7 @@ export type Json = string | number | boolean | null | readonly Json[] | JsonObje
 export interface JsonObject {
   [key: string]: Json
 }
-/** Type guard for values from a parsed file, whose members are known to be JSON. */
+/** Whether a value is a JSON object. Only use this on parsed JSON, because it does not check the object's members. */
 export const isObject = (value: unknown): value is JsonObject => isAnyObject(value)
 
 /** Unwraps defaults and other wrappers. Returns the inner schema and the merged metadata of all layers. */

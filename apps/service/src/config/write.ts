@@ -19,13 +19,16 @@ const MAPS: ReadonlySet<string> = new Set(
   FIELDS.filter(({ kind }) => kind.startsWith('map')).map(({ path }) => path.join('.')),
 )
 
-/** Encodes a configuration as file content. Its paths must not have been made absolute. */
+/**
+ * Converts a parsed configuration back to the JSON form of service.json. Pass a configuration whose relative paths have
+ * not been resolved yet, or the file would get absolute paths.
+ */
 export function fileOf(config: ServiceConfig): JsonObject {
   // The encoded form is JSON, although zod's type does not express that.
   return z.encode(serviceSchema, config) as unknown as JsonObject
 }
 
-/** Formats service.json exactly as Go does. The keys of `first` are written first. */
+/** Formats service.json exactly as Go does. The entries of the object `first` are placed at the top of the file. */
 export function formatConfig(config: ServiceConfig, first: JsonObject = {}): string {
   const file = fileOf(config)
   const defaults = fileOf(serviceSchema.parse(initFile()))

@@ -32,7 +32,10 @@ export async function loadPeer(
   })
 }
 
-/** Like `loadPeer`, but also completes changes on disk that a crash interrupted. The caller must hold the lock. */
+/**
+ * Like `loadPeer`, but also completes changes on disk that a crash interrupted. The caller must hold the lock on the
+ * configuration directory.
+ */
 export async function loadLockedPeer(session: Session, say: (text: string) => void): Promise<PeerWithOrigins> {
   const peer = await loadPeer(session, say)
   await during('loading state', () => new RaftFolder(peer.config.consensus.raft.data_folder).settle())

@@ -81,7 +81,10 @@ export async function runDaemon(options: DaemonOptions, runPeer: RunPeer): Promi
   }
 }
 
-/** Levels set with `ipfs-cluster-ctl log level` stay in effect until `cluster.log_level` changes in service.json. */
+/**
+ * Applies `cluster.log_level` now, and again whenever a reload changes that setting. Other reloads keep the levels that
+ * an operator has set with `ipfs-cluster-ctl log level`.
+ */
 function followLogLevels(live: LiveConfig, { setLogLevels }: Session): void {
   let levels = live.config.cluster.log_level
   setLogLevels?.(levels)
@@ -103,8 +106,9 @@ async function reloadAndLog(live: LiveConfig, logger: Logger): Promise<void> {
 }
 
 /**
- * Throws if the peer has no log yet; called when `--bootstrap` is empty. That usually comes from `--bootstrap "$PEERS"`
- * with an unset variable, and the user meant to join. An existing member needs no address.
+ * Throws if the peer has no raft log yet. This is called when the value of `--bootstrap` is empty, which usually comes
+ * from `--bootstrap "$PEERS"` with an unset variable. The user then meant to join a cluster, not to start a new one. A
+ * peer that has a log is already a member and needs no address.
  */
 async function requireExistingLog({ consensus }: ServiceConfig): Promise<void> {
   if (await new RaftFolder(consensus.raft.data_folder).hasContent()) return
@@ -139,8 +143,8 @@ async function runUntilStopped(start: () => Promise<RunningPeer>, options: Daemo
 }
 
 /**
- * Runs the peer once. Returns true if it found corrupt data and must restart: startup repairs the data or reports what
- * was lost.
+ * Runs the peer until it stops. Returns true if the peer stopped because it found corrupt data. The caller then
+ * restarts the peer, since startup repairs the data or reports what was lost.
  */
 async function runOnce(peer: RunningPeer, { session, stop }: DaemonOptions): Promise<boolean> {
   let isReady = false
@@ -165,7 +169,8 @@ async function runPeerUntil(stop: AbortSignal, peer: RunningPeer, session: Sessi
     const stopped = whenAborted(stop).then(() => during('shutting down cluster', () => peer.stop()))
     await Promise.race([stopped, during('running cluster', () => peer.stopped), failedStart(peer, session)])
   } finally {
-    // Also stops a peer that has failed. Errors while stopping must not mask the original one.
+    // Stop the peer even if it has failed. Ignore errors from `stop`, so that they do not mask the error that caused
+    // the failure.
     await peer.stop().catch(() => undefined)
   }
 }
@@ -176,7 +181,10 @@ const whenAborted = (signal: AbortSignal): Promise<void> =>
     else signal.addEventListener('abort', () => resolve(), { once: true })
   })
 
-/** Rejects if the start fails, unless the peer was stopped. Never resolves. */
+/**
+ * Returns a promise that rejects if the peer fails to start, except when a stop request interrupted the start. The
+ * promise never resolves. If the start succeeds, systemd is notified.
+ */
 const failedStart = (peer: RunningPeer, { env }: Session): Promise<never> =>
   new Promise((_, reject) => {
     const ready = peer.ready.then(() => notifyReady(env))

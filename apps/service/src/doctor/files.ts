@@ -36,7 +36,10 @@ export async function checkFolder({ folder }: Session): Promise<readonly Finding
   return [pass('folder', folder)]
 }
 
-/** Does not take the lock, because a peer may be starting at the same moment. */
+/**
+ * Checks the lock file of the configuration directory without taking the lock, which could make a peer fail that is
+ * starting at the same moment.
+ */
 export function checkLock(folder: string, holder: number | undefined): Finding {
   if (holder !== undefined) return pass('lock', `held by process ${holder}`)
   const path = join(folder, LOCK_FILE)
@@ -86,7 +89,10 @@ async function checkPermissions(path: string): Promise<readonly Finding[]> {
   return [warn('permissions', `${path} contains a secret but is readable by other users`, `chmod 600 ${path}`)]
 }
 
-/** Read-only: an identity in an old service.json is reported but not migrated. */
+/**
+ * Checks the peer's identity without writing anything. An identity that is still in an old service.json is reported,
+ * but not moved to identity.json.
+ */
 export async function checkIdentity(
   { folder, env }: Session,
   legacy: LoadedConfig['legacyIdentity'],

@@ -10,7 +10,7 @@ export async function runningStatusOf(config: ServiceConfig): Promise<PeerStatus
   try {
     return await clientOf(config).client.ready()
   } catch {
-    // `checkRunningPeer` reports that the peer is unreachable.
+    // Ignore the error here, because the separate check `checkRunningPeer` reports an unreachable peer.
     return undefined
   }
 }

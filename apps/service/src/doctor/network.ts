@@ -74,8 +74,8 @@ export interface DialResult {
 }
 
 /**
- * Dials the other peers with the cluster secret but a throwaway identity, so that they do not mistake the connection
- * for this peer.
+ * Dials the other peers with the cluster secret. It uses a throwaway identity, so that they do not mistake `doctor` for
+ * the local peer's daemon.
  */
 export async function dialPeers(
   addresses: readonly string[],
@@ -126,7 +126,10 @@ export const addressFindings = (dials: readonly DialResult[]): readonly Finding[
       : warn('peer', `${address}: ${error}`, fix),
   )
 
-/** After this long without a leader, the quorum may be permanently lost. Restarting all peers takes less time. */
+/**
+ * After this long without a leader, `doctor` suspects that the quorum is permanently lost. A normal restart of all
+ * peers takes less time.
+ */
 const LONG_OUTAGE_MS = 10 * 60_000
 
 const OUTSIDER_FIX =
@@ -140,8 +143,8 @@ export interface LocalPeerInfo {
 }
 
 /**
- * Checks whether a quorum is reachable: of `init_peerset` before the first start, and of the peers in the peerstore
- * file afterwards.
+ * Checks whether a majority of the expected peers is reachable. Before this peer's first start, the expected peers are
+ * those in `init_peerset`. Afterwards they are those in the peerstore file.
  */
 export function checkQuorum(
   { consensus }: ServiceConfig,
@@ -158,7 +161,8 @@ export function checkQuorum(
   const needed = Math.floor(voters.length / 2) + 1
   const list = isMember ? 'the peerstore' : 'init_peerset'
   const text = `${up.length} of ${voters.length} peers in ${list} are up, including this one; a quorum needs ${needed}`
-  // The peerstore only approximates the peerset. Only a leader proves that there is a quorum.
+  // Warn if enough peers seem to be up but the running peer knows no leader. The peerstore file only approximates the
+  // peerset, so only a leader proves that there is a quorum.
   if (up.length >= needed && status !== undefined && status.leader === undefined)
     return [
       warn('majority', `${text}, but this peer knows no leader`, 'check the log to see which peers it is waiting for'),

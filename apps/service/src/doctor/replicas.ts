@@ -8,7 +8,10 @@ const FIXES = {
   unavailable: 'start a peer that holds them, or add the content again',
 }
 
-/** Replica problems are only warnings, because a FAIL from `doctor` means that this peer cannot run. */
+/**
+ * Reports under-replicated and unavailable pins. They are only warnings, because `doctor` reserves FAIL for problems
+ * that keep this peer from running.
+ */
 export function replicaFindings(status: PeerStatus): readonly Finding[] {
   const problems = replicaProblems(status)
   if (problems.length > 0)

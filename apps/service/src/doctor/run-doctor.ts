@@ -20,7 +20,9 @@ import { type Finding, findingLine, warn } from './finding.ts'
 import { checkRunningPeer, runningStatusOf } from './history.ts'
 import { addressFindings, checkPorts, checkQuorum, dialPeers } from './network.ts'
 
-/** Discards all log output, since the findings already report each problem. */
+/**
+ * A logger that discards all output. `doctor` prints each problem as a check result, so log lines would only repeat it.
+ */
 const silent = new LineLogger({
   levels: new Levels({ overall: 'fatal', facilities: new Map() }),
   format: 'plain',

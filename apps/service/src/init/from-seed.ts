@@ -7,17 +7,23 @@ import type { Identity } from '../identity.ts'
 
 const SEED_MIN = 32
 const KEY_BYTES = 32
-/** Guards against typos: a key is generated for each peer. */
+/**
+ * Maximum number of peers that may share a seed. `init` derives a key for each initial peer, so a mistyped huge number
+ * would take very long.
+ */
 const PEERS_MAX = 1_000
 
-/** The values of flags or environment variables. */
+/** The unparsed seed options of `init`, as given in flags or environment variables. */
 export interface SeedOptions {
   seed: string | undefined
   index: string | undefined
   expect: string | undefined
 }
 
-/** The values that every peer can derive from the seed before the other peers exist. */
+/**
+ * The identity, secret and initial peer ids derived from a seed. Each peer can compute them without contacting the
+ * others.
+ */
 export interface Seeded {
   identity: Identity
   /** The cluster secret to use if none is given, as 64 hexadecimal digits. */
@@ -33,7 +39,7 @@ export async function fromSeed({ seed, index, expect }: SeedOptions): Promise<Se
     const flag = index === undefined ? '--bootstrap-expect' : '--identity-index'
     throw new UsageError(`${flag} requires a seed. Fix: set CLUSTER_IDENTITYSEED to the same value on all peers`)
   }
-  // A value read from a file often ends with a newline.
+  // Trim the seed, because a value read from a file often ends with a newline.
   const text = seed.trim()
   if (text.length < SEED_MIN)
     throw new UsageError(
@@ -65,6 +71,9 @@ async function identityOf(seed: string, index: number): Promise<Identity> {
   return { id: peerIdFromPrivateKey(privateKey).toString(), privateKey }
 }
 
-/** The HKDF labels must never change, or different releases would derive different ids. */
+/**
+ * Derives key material from the seed with HKDF. The `label` strings must never change, or different releases would
+ * derive different peer ids from the same seed.
+ */
 const derived = (seed: string, label: string): Buffer =>
   Buffer.from(hkdfSync('sha256', seed, '', `ipfs-cluster ${label}`, KEY_BYTES))

@@ -75,8 +75,8 @@ export async function initialise(options: InitOptions): Promise<void> {
     const content = await contentOf(options, { ipfs, peers, seeded }, prompt)
     const identity = await newIdentity(session, seeded?.identity ?? old)
     if (lock === undefined) {
-      // Taking the lock creates the directory, so it is deferred until after validation. Another `init` may have
-      // finished in the meantime.
+      // Taking the lock creates the configuration directory, so it is only taken now that all input is valid. A
+      // concurrent `init` may have written the files in the meantime, so check for them again.
       lock = await takeLock()
       if (has(CONFIG_FILE) || has(IDENTITY_FILE))
         throw new Failure('saving configuration', new ClusterError('LOCKED', { folder: session.folder }))
@@ -137,11 +137,14 @@ async function identityInConfig(folder: string): Promise<Identity | undefined> {
   }
 }
 
-/** Throws if there is raft state but no identity: the cluster would not recognize the peer under a new one. */
+/**
+ * Throws if the directory has raft state but no identity. `init` would generate a new peer id, which the cluster in
+ * that state does not know.
+ */
 async function rejectLostIdentity({ folder, force, env }: Session): Promise<void> {
   const hasIdentity = existsSync(join(folder, IDENTITY_FILE)) || env.CLUSTER_ID !== undefined
   if (hasIdentity || force || !existsSync(join(folder, 'raft'))) return
-  // The directory also exists if it is the mount point of an empty volume.
+  // An empty `raft` directory does not count as state. It may just be the mount point of a new volume.
   if (!(await new RaftFolder(join(folder, 'raft')).hasContent())) return
   throw new Failure(
     'creating identity',
@@ -170,7 +173,7 @@ async function contentOf(
   { ipfs, peers, seeded }: Choices,
   prompt: Prompt,
 ): Promise<Content> {
-  // The file form of the schema is JSON, but its type lacks the index signature to express that.
+  // The cast is safe: `initFile` returns plain JSON, but its type lacks the index signature that `JsonObject` requires.
   const file = structuredClone(initFile(ipfs)) as unknown as JsonObject
   addAbsentObjects(file, serviceSchema)
   setAt(file, ['cluster', 'secret'], seeded?.secret ?? randomBytes(32).toString('hex'))

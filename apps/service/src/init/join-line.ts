@@ -4,7 +4,7 @@ import { reachableAddresses } from '../reachable.ts'
 
 export interface MachineInfo {
   readonly ips: readonly string[]
-  /** Inside a container, the addresses of the host are unknown. */
+  /** Whether the program runs in a container, where it cannot see the IP addresses of the host machine. */
   readonly isContainer: boolean
 }
 

@@ -54,7 +54,7 @@ export async function withRandomPorts(file: JsonObject): Promise<void> {
       setAt(file, [group, section, key], await change(DEFAULT_PORTS[section] ?? ''))
     }
   } finally {
-    // The probes stay open until now, so that no port is assigned twice.
+    // Close the sockets that reserved the ports only after all ports are chosen, so that no port is assigned twice.
     for (const probe of probes) probe.close()
   }
 }

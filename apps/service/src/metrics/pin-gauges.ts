@@ -6,7 +6,9 @@ export interface PinGaugeDeps {
   readonly cluster: Pick<ClusterApi, 'peerStatus' | 'statusAll'>
 }
 
-/** Only these statuses are counted, so that a scrape does not read the whole pinset. */
+/**
+ * The pin statuses that the gauges count. Counting the other statuses too would make each scrape read the whole pinset.
+ */
 const PENDING = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerStatus.pinError
 
 async function countPending(cluster: PinGaugeDeps['cluster']) {
@@ -43,7 +45,8 @@ export function registerPinGauges(registry: Registry, { state, cluster }: PinGau
   gauge('pins_unavailable', 'Pins without any confirmed replica', () => replicas()?.unavailable)
   gauge('pins_scarce', 'Deprecated: use ipfscluster_pins_under_replicated', underReplicated)
 
-  // A scrape collects all gauges concurrently, so these four share one pass over the statuses.
+  // A scrape collects all gauges concurrently, so the gauges for queued, pinning and failed pins and for the oldest
+  // wait share one pass over the pin statuses.
   let counting: ReturnType<typeof countPending> | undefined
   const pending = () => {
     counting ??= countPending(cluster).finally(() => {

@@ -7,19 +7,22 @@ import type { LogStatuses } from './log-statuses.ts'
 const RPC_TIMEOUT_MS = 30_000
 
 /**
- * Gets a peer without a log admitted to a cluster.
+ * Gets this peer admitted to a cluster when it has no raft log.
  *
- * If the cluster already lists the peer, the peer has lost its log and the record of its votes. It must not vote again
- * until it has caught up (docs/raft.md). A leader running this release enforces that by demoting it to a non-voter. A
- * Go leader, or one running an older release, would count its vote immediately. Such a leader is recognized by the
- * missing group in its messages. In its cluster, the peer first has itself removed and then joins as a new peer.
+ * If the cluster already lists this peer, the peer has lost its log and the record of its votes. It must not vote again
+ * until it has caught up (docs/raft.md). A leader running this release enforces that by demoting the peer to a
+ * non-voter.
+ *
+ * A legacy leader (a Go peer or an older release) would count the vote immediately. Legacy leaders are recognized by
+ * their raft messages, which carry no cluster id (`group`). Under a legacy leader, this peer first has itself removed
+ * from the peerset and then joins as a new peer.
  */
 export class Admission {
   readonly target: Target
   readonly #deps: AskDeps & { readonly logStatuses: LogStatuses }
   readonly #isToldToJoin: boolean
   readonly #legacyLeader = Promise.withResolvers<PeerId>()
-  /** Whether to also accept messages from leaders that send no group. */
+  /** Whether to also accept raft messages without a cluster id, as sent by Go leaders and by older releases. */
   #acceptsLegacyLeaders = false
   #isJoining = true
 
@@ -33,34 +36,45 @@ export class Admission {
     this.#isToldToJoin = isToldToJoin
   }
 
-  /** The peerset of the cluster, if it already lists this peer. */
+  /** The peerset of the cluster that this peer is joining. Undefined unless that peerset already includes this peer. */
   get lists(): Configuration | undefined {
     const { clusterPeers } = this.target.info
     if (!clusterPeers.includes(this.#deps.self)) return undefined
     return { servers: clusterPeers.map((id) => ({ id, suffrage: 'voter' })) }
   }
 
-  /** True until the peer has joined. Until then, a removal in its log refers to an earlier membership. */
+  /**
+   * True until the join has completed. While it is true, a log entry that removes this peer stems from an earlier
+   * membership and must not stop the peer.
+   */
   get isJoining(): boolean {
     return this.#isJoining
   }
 
-  /** Whether raft may accept a message. Only consulted while the peer has no peerset. */
+  /**
+   * Whether raft may accept an incoming message, based on its sender and cluster id. Only called until this peer has
+   * received a peerset.
+   */
   readonly admits = ({ from, group }: Request): boolean => {
     const { clusterId, cluster } = this.target
     if (!cluster.has(from) && (group === undefined || group !== clusterId)) return false
     if (group !== undefined || this.#acceptsLegacyLeaders) return true
-    // Ignore the message while a join is in progress. The leader will retry, and if it is still rejected then, this
-    // peer has to be removed and rejoin.
+    // The sender is a Go or older leader, which cannot tell that this peer has lost its log, so reject its message.
+    // During a join that is enough, because the leader retries. At any other time, also trigger `rejoinIfNeeded`, which
+    // makes this peer leave and rejoin.
     if (!this.#isJoining) this.#legacyLeader.resolve(from)
     return false
   }
 
-  /** Resolves once the cluster has accepted this peer, or its leader will do so automatically. Throws JOIN_REFUSED. */
+  /**
+   * Asks the cluster to add this peer. Resolves once it has been added, or if the leader will readmit it without being
+   * asked. Throws JOIN_REFUSED.
+   */
   async ask(signal: AbortSignal): Promise<void> {
     const { self, logStatuses, logger } = this.#deps
     const { peer, info } = this.target
-    // If the target does not reply now, fall back on its earlier reply.
+    // Request the current peerset from the member through which this peer joins. If the request fails, use the peerset
+    // that the member reported earlier.
     const reply = await logStatuses.ask(peer, signal).catch((err: unknown): undefined => {
       logger.debug(`cannot get the log status of ${peer}`, { err })
     })
@@ -72,7 +86,10 @@ export class Admission {
     this.#isJoining = false
   }
 
-  /** Rejoins when a leader that sends no group contacts this peer. Never resolves otherwise. Throws JOIN_REFUSED. */
+  /**
+   * Waits until a Go or older leader, which cannot detect a lost log, contacts this peer. Then leaves the cluster and
+   * joins it again. Never resolves if no such leader makes contact. Throws JOIN_REFUSED.
+   */
   async rejoinIfNeeded(signal: AbortSignal): Promise<void> {
     const leader = await this.#legacyLeader.promise
     this.#deps.logger.info(`the leader ${leader} cannot detect that this peer has lost its log: leaving and rejoining`)
@@ -88,8 +105,8 @@ export class Admission {
   }
 
   /**
-   * Removes this peer from the peerset. If a majority of the members reject the call as unauthorized, it has already
-   * been removed.
+   * Asks the members in turn to remove this peer from the peerset. Also returns if a majority of them reject the call
+   * as unauthorized, which means that this peer is no longer a member.
    */
   async #leave(first: PeerId, signal: AbortSignal): Promise<void> {
     const { self, remote, clock, logger } = this.#deps

@@ -66,8 +66,8 @@ export class Apis {
   }
 
   /**
-   * Starts the APIs. `own` holds the addresses of the peer's host. Throws PORT_IN_USE, CONFIG_INVALID; call `stop` even
-   * then, since some APIs may have started.
+   * Starts the HTTP APIs. `own` holds the libp2p addresses of this peer. Throws PORT_IN_USE or CONFIG_INVALID. Call
+   * `stop` even after an error, since some APIs may have started.
    */
   async start(api: ClusterApi, own: readonly MultiaddrText[]): Promise<void> {
     const { config, configFolder, clock, logger, metrics, tracing } = this.#deps
@@ -126,7 +126,7 @@ export class Apis {
     return changes
   }
 
-  /** Idempotent. */
+  /** Stops all APIs. It is safe to call this more than once. */
   stop(): Promise<void> {
     return this.#stops.run()
   }

@@ -44,7 +44,10 @@ export async function becomeReady(base: Base, opened: OpenedPeer, readiness: Rea
   }
 }
 
-/** Startup of a peer whose own log lists it as a member. Compares its peerset with those of the other members. */
+/**
+ * Waits until a peer that is already a member according to its own log is ready. Meanwhile, compares the peer's peerset
+ * with those of the other members.
+ */
 async function startAsMember(
   base: Base,
   { peer, isFirstStart }: OpenedPeer,
@@ -86,14 +89,16 @@ async function startAsJoiner(
   const deps = joinDeps(base)
   const ended = new AbortController()
   const either = AbortSignal.any([signal, ended.signal])
-  // Each of these two goes on to wait for `ready` once it resolves. If either rejects, the start fails.
+  // `rejoined` and `listed` run in the background. If either rejects, the start fails. If either resolves, the start
+  // still waits for `ready`.
   const rejoined = admission.rejoinIfNeeded(either)
   const listed = expectMembership(deps, admission.target, {
     isMember: () => membership.isMember(deps.self),
     isJoining: () => admission.isJoining,
     signal: either,
   })
-  // While the peer is rejoining, `ready` may refer to its earlier membership, so also wait for the rejoin.
+  // If the peer is leaving and rejoining the cluster, `ready` may resolve because of its old membership. In that case,
+  // also wait for the rejoin to finish.
   const joined = ready.then(() => (admission.isJoining ? rejoined : undefined))
   try {
     await Promise.race([joined, rejoined.then(() => ready), listed.then(() => ready)])
@@ -136,7 +141,10 @@ interface FirstStart {
   readonly report: WaitingReport
 }
 
-/** A first start fails after wait_for_leader_timeout, or immediately if another peer has a different peerset. */
+/**
+ * Waits for the first leader of a new cluster. Throws if none is elected within wait_for_leader_timeout, or as soon as
+ * another peer reports a different peerset.
+ */
 async function firstStart(
   { options, settings }: Base,
   { membership }: ComposedPeer,
@@ -150,7 +158,8 @@ async function firstStart(
     logger.child('cluster').error(startTips(waitForLeaderMs, report.missingText()))
     timeout.reject(new ClusterError('NO_LEADER', { waitedMs: waitForLeaderMs, missing: [...membership.missing()] }))
   }
-  // The timeout only starts now: until this point the peer was waiting for the other peers to come up.
+  // Start the election timeout only now. The time spent earlier, waiting for the other initial peers to come up, does
+  // not count against it.
   const timer = waitForLeaderMs > 0 ? clock.schedule(waitForLeaderMs, onTimeout) : undefined
   const differs = mismatch.then((found): never => {
     throw new ClusterError('PEERSET_MISMATCH', found)

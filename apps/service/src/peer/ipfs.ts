@@ -19,13 +19,16 @@ export interface Ipfs {
   /** Returns the free space on the repository's disk, or undefined if unknown. */
   freeBytes: (options?: AbortOptions) => Promise<bigint | undefined>
   /**
-   * Resolves when no other node needs blocks from this one any more. Resolves immediately for Kubo, which keeps running
-   * after the peer exits.
+   * Resolves when other peers no longer need to fetch blocks from this IPFS node, so that this peer can exit. Resolves
+   * immediately for Kubo, which keeps running after the peer exits.
    */
   whenUnneeded(options: { readonly signal: AbortSignal }): Promise<void>
   /** Calls the listener after every `informer_trigger_interval` pins and adds, so that metrics can be refreshed. */
   onManyChanges(listener: () => void): void
-  /** Calls the listener when IPFS detects corruption. Its pin list must then be reloaded. */
+  /**
+   * Calls the listener when the IPFS node detects corrupt data. The caller must then check again which pins the node
+   * still has.
+   */
   onDoubt(listener: () => void): void
 }
 
@@ -86,8 +89,8 @@ async function freeBytesOf(folder: string): Promise<bigint> {
 }
 
 /**
- * Logs whether IPFS is reachable. A peer is useful without it: it replicates the pinset and votes, and starts pinning
- * once IPFS is up.
+ * Logs whether IPFS is reachable. An unreachable IPFS node is not fatal: the peer still replicates the pinset and
+ * votes, and it starts pinning once IPFS is up.
  */
 export async function reportIpfs({ connector, address }: Ipfs, logger: Logger): Promise<void> {
   logger.info('Waiting for IPFS to be ready...')

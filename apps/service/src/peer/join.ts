@@ -15,7 +15,7 @@ import { pause } from '@cluster/runtime'
 import type { Network } from './network.ts'
 
 export const RETRY_MS = 500
-/** How often a peer that has joined checks that the cluster still lists it. */
+/** How often a joining peer, while it waits for the raft log, checks that the cluster still lists it as a member. */
 const MEMBERSHIP_POLL_MS = 2_000
 /** Timeout per call. `PeerAdd` can be slow if a follower forwards it during a membership change. */
 const RPC_TIMEOUT_MS = 30_000
@@ -35,18 +35,18 @@ export interface JoinDeps extends AskDeps {
   network: Network
 }
 
-/** A member of the cluster to join that has responded. */
+/** A peer that has responded to this peer, and through which this peer will join a cluster. */
 export interface Target {
   readonly peer: PeerId
   readonly address: MultiaddrText
   readonly info: Pick<PeerInfo, 'clusterPeers'>
-  /** The id of its cluster. Undefined for Go peers. */
+  /** The id of the cluster that `peer` belongs to. Undefined if `peer` is a Go peer. */
   readonly clusterId: string | undefined
-  /** Every peer that has been seen in the peerset of its cluster. */
+  /** Every peer that `peer` has reported as a member of its cluster so far. */
   readonly cluster: Set<PeerId>
 }
 
-/** Filters out this peer's own address, since all peers may be started with the same list. */
+/** Removes this peer's own address from a `--bootstrap` list. Operators often give all peers the same list. */
 export const othersAmong = (addresses: readonly MultiaddrText[], self: PeerId): readonly MultiaddrText[] =>
   addresses.filter((address) => parsePeerAddress(address).peer !== self)
 
@@ -61,7 +61,7 @@ export async function contactTarget(
 ): Promise<Target> {
   const { network, remote, clock, logger } = deps
   const started = clock.monotonic()
-  // The addresses are kept in memory even if the file cannot be written.
+  // A failure to write the peerstore file is only logged, because the address book still keeps the addresses in memory.
   const learn = (found: readonly MultiaddrText[]) =>
     network.book.learn(found).catch((err: unknown) => logger.error(errorText(err)))
   await learn(addresses)
@@ -87,7 +87,10 @@ export async function contactTarget(
   }
 }
 
-/** Throws if the peer does not support raft. A crdt peer would accept this one, but never send it a log. */
+/**
+ * Throws if the remote `peer` does not support the raft protocol. A Go peer in crdt mode would accept a join request,
+ * but would never send a raft log.
+ */
 async function expectRaft({ connections }: Network, peer: PeerId, signal: AbortSignal): Promise<void> {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(RPC_TIMEOUT_MS)])
   const stream = await connections.openStream(peer, RAFT_PROTOCOL, { signal: deadline })
@@ -123,9 +126,9 @@ function causeOf(err: unknown, address: MultiaddrText): string {
 }
 
 /**
- * Asks the members of the cluster in turn to add this peer, until one succeeds. A call may fail at first because there
- * is no quorum yet or a membership change is in progress. Seeing this peer listed in the log is not enough to stop: the
- * entry may refer to an earlier membership. Throws JOIN_REFUSED.
+ * Asks the members of the cluster in turn to add this peer, until one call succeeds. Calls may fail while there is no
+ * quorum or another membership change is in progress. This keeps asking even if the local log already lists this peer,
+ * because that log entry may stem from an earlier membership. Throws JOIN_REFUSED.
  */
 export async function askToJoin(
   { self, network, remote, clock, logger }: AskDeps,
@@ -159,8 +162,8 @@ export async function askToJoin(
 }
 
 /**
- * Whether this peer was removed from its cluster while it was offline. A single member that does not list it may just
- * have a stale log, so a majority must agree: an entry in the logs of a majority is committed.
+ * Asks the members whether this peer was removed while it was offline. One member that omits this peer from its peerset
+ * may just have a stale log, so this returns true only if a majority omits it.
  */
 export async function wasRemoved(
   { self, remote, clock, logger }: JoinDeps,
@@ -181,9 +184,9 @@ export async function wasRemoved(
 }
 
 /**
- * Waits until this peer's own log lists it as a member. Throws JOIN_REFUSED if the target stops listing it: the peer
- * was then removed again before it received the log, and no leader would ever notify it. That check is suspended while
- * `isJoining` returns true.
+ * Waits until this peer's own log lists it as a member. Meanwhile it polls the member through which this peer joined,
+ * and throws JOIN_REFUSED if that member no longer lists this peer. That happens if this peer is removed before it
+ * receives the log, in which case no leader would notify it. Nothing is thrown while `isJoining` returns true.
  */
 export async function expectMembership(
   { self, remote, clock }: JoinDeps,
@@ -197,20 +200,21 @@ export async function expectMembership(
   for (let absences = 0; !isMember(); ) {
     await pause(clock, MEMBERSHIP_POLL_MS, signal)
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(RPC_TIMEOUT_MS)])
-    // A failed call proves nothing; the next iteration retries.
+    // Ignore a failed call, since it says nothing about this peer's membership. The next iteration retries.
     const info = await remote.id(peer, { signal: deadline }).catch(() => undefined)
     for (const id of info?.clusterPeers ?? []) cluster.add(id)
     const isAbsent = info !== undefined && info.clusterPeers.length > 0 && !info.clusterPeers.includes(self)
     absences = isAbsent && !isJoining() ? absences + 1 : 0
-    // A single reply may come from a follower with a stale log.
+    // Give up only after two consecutive replies omit this peer, because a single reply may come from a follower with a
+    // stale log.
     if (absences > 1 && !isMember())
       throw new ClusterError('JOIN_REFUSED', { address, why: 'it no longer lists this peer' })
   }
 }
 
 /**
- * Whether two cluster ids match; an unknown id matches any. The same peers can have a different cluster id after they
- * have bootstrapped a new cluster or some of them were recovered.
+ * Whether two cluster ids match. An undefined id matches any id. Comparing peersets is not enough, because the same
+ * peers get a new cluster id when they bootstrap again or run `state recover`.
  */
 export const isSameClusterId = (known: string | undefined, reported: string | undefined): boolean =>
   known === undefined || reported === undefined || known === reported

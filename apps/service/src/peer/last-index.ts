@@ -2,15 +2,16 @@ import type { PeerId } from '@cluster/interface'
 import type { RaftTransport } from '@cluster/raft'
 
 /**
- * Raft numbers its requests from 1. Starting far above that keeps a late response from being mistaken for a response to
- * raft.
+ * The first request id of the probes. Raft later uses the same transport and numbers its own requests from 1. Starting
+ * far above that keeps raft from mistaking a late response to a probe for a response to its own request.
  */
 const FIRST_ID = 2 ** 40
 
 /**
- * Probes the last log index of a peer that does not support `Consensus.Standing`, by sending it a raft append with term
- * 0. Any peer with a peerset has a higher term, so it rejects the append without side effects, and its response
- * contains the last index. The probe borrows the transport before raft starts using it.
+ * Finds out the last log index of a remote peer that does not support the log status RPC (`Consensus.Standing`). The
+ * probe is a raft append request with term 0. A remote peer that has a peerset has a higher term, so it rejects the
+ * request without side effects, and its rejection contains its last log index. Probes use the raft transport, so they
+ * only work before the local raft node starts.
  */
 export class LastIndexes {
   readonly #self: PeerId
@@ -29,7 +30,8 @@ export class LastIndexes {
   }
 
   /**
-   * Only for peers that have a peerset. Returns undefined if there is no response or raft already uses the transport.
+   * Returns the last log index of `peer`, which must already have a peerset. Returns undefined if `peer` does not
+   * respond, or if the local raft node has taken over the transport.
    */
   async ask(peer: PeerId): Promise<number | undefined> {
     if (this.#isClosed) return undefined
@@ -40,7 +42,7 @@ export class LastIndexes {
     return result
   }
 
-  /** Call this before raft starts using the transport. */
+  /** Stops probing. Call this before raft starts using the transport. */
   end(): void {
     this.#isClosed = true
     for (const id of this.#waiting.keys()) this.#settle(id, undefined)

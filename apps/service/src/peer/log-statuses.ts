@@ -2,7 +2,10 @@ import type { LogStatusHandler, RemotePeers, RequestLogStatus } from '@cluster/c
 import { ClusterError, isClusterError, type PeerId } from '@cluster/interface'
 import { type Configuration, type LogStatus, newerLogStatus, type RaftStatus } from '@cluster/raft'
 
-/** Maximum peers whose status is stored. Anyone with the secret can send one, and no real cluster is this large. */
+/**
+ * Maximum number of peers whose log status is stored. It bounds memory use, since any peer with the cluster secret can
+ * send a status. No real cluster is this large.
+ */
 const STATUSES_MAX = 1_000
 const RPC_TIMEOUT_MS = 5_000
 
@@ -15,11 +18,17 @@ export interface LogStatusesDeps {
 
 export interface LogStatusReply {
   readonly status: LogStatus
-  /** Whether the peer supports the log status call. If so, its raft messages also carry a group. */
+  /**
+   * Whether the remote peer supports the log status RPC. A peer that does also includes the cluster id in its raft
+   * messages.
+   */
   readonly supportsLogStatus: boolean
 }
 
-/** Discovers which peers have a log. Each call exchanges the log status of both sides. */
+/**
+ * Finds out which peers have a raft log. In each log status RPC, the caller and the callee both report the state of
+ * their own log.
+ */
 export class LogStatuses {
   /** The statuses received from other peers, used to decide how this peer starts. */
   readonly received = new Map<PeerId, LogStatus>()
@@ -40,8 +49,8 @@ export class LogStatuses {
   }
 
   /**
-   * Call this once it is decided how this peer starts. It keeps replying to other peers but stops storing their
-   * statuses.
+   * Call this once the peer has decided whether to resume, bootstrap or join. Afterwards it still answers log status
+   * requests, but no longer stores the statuses of other peers.
    */
   decided(): void {
     this.#isDecided = true
@@ -98,8 +107,8 @@ export class LogStatuses {
 }
 
 /**
- * Returns the log status of a peer whose log is open. `listedIn` is the peerset of the cluster that it is joining, if
- * that cluster already lists it.
+ * Returns the log status that this peer reports to other peers once raft is running. If this peer is joining a cluster
+ * that already lists it, `listedIn` is the peerset of that cluster.
  */
 export function logStatusOf(
   { memory, group, configuration, lastIndex, snapshotIndex }: RaftStatus,

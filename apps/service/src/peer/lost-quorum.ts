@@ -78,7 +78,8 @@ export class LostQuorumWatch {
 /** Returns advice for the operator based on the members' log statuses, or undefined if waiting may still help. */
 export function adviceOf(self: PeerId, statuses: ReadonlyMap<PeerId, LogStatus>): string | undefined {
   const own = statuses.get(self)
-  // A peer that has lost its log only knows the peerset second-hand, so prefer the status of a peer with a log.
+  // Take the peerset from a peer that still has its log, if there is one. A peer that has lost its log only knows what
+  // other peers have told it.
   const known = own?.log === 'member' ? own : ([...statuses.values()].find(({ log }) => log === 'member') ?? own)
   const isInOtherCluster = ({ log, group }: LogStatus) =>
     log === 'member' && group !== undefined && known?.group !== undefined && group !== known.group

@@ -30,10 +30,12 @@ export interface MissedRemoval extends OwnView {
 }
 
 /**
- * Handles a peer that was removed while it was offline. No leader notifies such a peer, so it would wait forever. When
- * a member's peerset no longer lists it, this logs a warning that explains how to rejoin. Once a majority has confirmed
- * the removal, returns the error to exit with. A peer that was given `--bootstrap` but initially reached no member has
- * started as a member; its next start rejoins the cluster.
+ * Checks whether this peer was removed while it was offline. No leader would notify it, so it would wait forever. If a
+ * member's peerset omits this peer, this logs a warning that explains how to rejoin. If a majority then confirms the
+ * removal, it returns the error to exit with.
+ *
+ * A peer with `--bootstrap` gets here if no member was reachable when it started. Its error says that the next start
+ * will rejoin the cluster.
  */
 export async function missedRemoval(
   deps: RemovalDeps,
@@ -53,9 +55,12 @@ export async function missedRemoval(
 }
 
 /**
- * Whether a majority confirms a removal that one member reports. Two kinds of report are ignored. Recovered members
- * belong to a different cluster, and this peer's cluster may still regain its quorum. A member rolled back to an old
- * copy of its data does not know about peers that joined since.
+ * Whether this peer was really removed, given that one member's peerset omits it. A majority must confirm the removal.
+ * Returns false without asking the majority in two cases:
+ *
+ * - The member has another cluster id, as after `state recover`. This peer's own cluster may still regain its quorum.
+ * - The member's pinset differs, because it was rolled back to an old copy of its data. It then does not know the peers
+ *   that joined since.
  */
 export async function isRemoved(deps: RemovalDeps, mismatch: Mismatch, own: OwnView): Promise<boolean> {
   const { signal, group } = own
@@ -68,8 +73,9 @@ const othersOf = ({ onlyHere, onlyThere }: Mismatch, { members }: OwnView): Read
   new Set([...members.filter((id) => !onlyHere.includes(id)), ...onlyThere])
 
 /**
- * Returns the log index at which a member's pinset differs from this peer's, if it does. A member that has removed this
- * peer has all of this peer's entries, so the two can compare digests. Go peers have no digests.
+ * Compares pinset digests with the remote `peer`, and returns the log index at which they differ. Returns undefined if
+ * they match or cannot be compared, as with Go peers, which have no digests. A member that really removed this peer has
+ * all of this peer's log entries, so its digest should match.
  */
 export async function differenceFrom(
   { remote }: Pick<RemovalDeps, 'remote'>,

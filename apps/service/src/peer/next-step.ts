@@ -4,7 +4,9 @@ import { parsePeerAddress } from '@cluster/peerstore'
 import { isSameClusterId, type Target } from './join.ts'
 import type { LogContent } from './own-log.ts'
 
-/** The input of `nextStep`. Facts that only other peers know are added as those peers reply. */
+/**
+ * The facts from which `nextStep` decides how this peer starts. The optional fields are filled in as other peers reply.
+ */
 export interface StartInput {
   readonly self: PeerId
   readonly disk: DiskFacts
@@ -13,16 +15,17 @@ export interface StartInput {
   /** `init_peerset` as configured. */
   readonly initPeerset: readonly string[]
   /**
-   * The reply of the cluster to join, requested with a short timeout. Only used by a peer that may already be a member.
+   * The result of contacting the `--bootstrap` addresses with a short timeout. Only requested if this peer may already
+   * be a member of that cluster.
    */
   readonly briefReply?: Reply
-  /** The reply of the cluster to join. */
+  /** The result of contacting the `--bootstrap` addresses with the full timeout. */
   readonly reply?: Reply
-  /** Whether a majority of that cluster confirms that this peer was removed. */
+  /** Whether a majority of the cluster at the `--bootstrap` addresses confirms that this peer was removed. */
   readonly wasRemoved?: boolean
   /**
-   * The log index at which this peer's pinset differs from that cluster's. This happens when a member was rolled back
-   * to an old copy of its data and continued without this peer.
+   * The log index at which this peer's pinset differs from that of the cluster it was told to join. They differ if a
+   * member of that cluster was rolled back to an old copy of its data and continued without this peer.
    */
   readonly differsSince?: number | undefined
   /** For a peer without a log: the outcome of polling other peers for their log status. */
@@ -31,16 +34,16 @@ export interface StartInput {
 
 export interface DiskFacts extends LogContent {
   readonly folder: string
-  /** The directory contains the log of a Go peer, which cannot be read. */
+  /** Whether the raft directory contains the log of a Go peer, which this program cannot read. */
   readonly isGo: boolean
   /** The id of the cluster. Only read for a peer that was told to join. */
   readonly group: string | undefined
 }
 
 export interface JoinOrder {
-  /** Empty for a peer that has left its cluster or was removed. */
+  /** The addresses of the peers to join through. Empty if this peer has left its cluster or was removed from it. */
   readonly addresses: readonly MultiaddrText[]
-  /** The join request was recorded by an earlier start, rather than given with `--bootstrap`. */
+  /** True if this start has no `--bootstrap` flag, and instead continues a join that an earlier start saved on disk. */
   readonly isResumed: boolean
   /** An earlier start has already attempted this join. */
   readonly isRepeated: boolean
@@ -48,13 +51,15 @@ export interface JoinOrder {
   readonly joinedThrough: readonly MultiaddrText[]
 }
 
-/** The member that responded, or PEER_UNREACHABLE if none did. */
+/** The result of contacting a cluster to join: the member that responded, or a PEER_UNREACHABLE error if none did. */
 export type Reply = Target | ClusterError
 
 export type WithoutLog =
   /** No peer has a log: this peer bootstraps a cluster with `voters`. */
   | { readonly type: 'bootstrap'; readonly voters: readonly PeerId[] }
-  /** A cluster lists this peer, which has lost its log. The leader readmits it. */
+  /**
+   * This peer has lost its log, but a cluster still lists it as a member. The leader of that cluster will readmit it.
+   */
   | { readonly type: 'rejoin'; readonly target: Target }
 
 /** A query that other peers must answer before a decision is possible. */
@@ -84,10 +89,11 @@ export interface Join {
   readonly target: Target
   /** The addresses that the peer was told to join through. */
   readonly addresses: readonly MultiaddrText[]
-  /** Whether the local log belongs to that cluster, left by an earlier attempt to join it. */
+  /** Whether to keep the local log. True if an earlier attempt to join the cluster of `target` left that log. */
   readonly keepsLog: boolean
   /**
-   * The cluster lists this peer, but its log is gone. Only true on the first attempt, so that the loss is logged once.
+   * Whether to warn that the cluster lists this peer although this peer has no log. Only true on the first join
+   * attempt, so that the warning is logged once.
    */
   readonly shouldReportLoss: boolean
 }
@@ -104,9 +110,10 @@ function withoutJoin({ self, disk, initPeerset, withoutLog }: StartInput): Start
 }
 
 /**
- * Whether a bootstrap that never elected a leader used the currently configured `init_peerset`. A different list
- * replaces the old one. An empty list does not: the old list may have come from an environment variable that was only
- * set for the first start, and that must not make the peer bootstrap a cluster of its own.
+ * Whether to retry an earlier bootstrap that never elected a leader. `members` are the peers of that bootstrap, and it
+ * is retried if `init_peerset` still lists the same peers. It is also retried if `init_peerset` is now empty: the list
+ * may have come from an environment variable that was only set for the first start, and the peer must not form a
+ * cluster of its own because of that.
  */
 function matchesInitPeerset(members: readonly PeerId[], initPeerset: readonly string[], self: PeerId): boolean {
   if (initPeerset.length === 0) return members.includes(self)
@@ -133,7 +140,8 @@ function withJoin(
   if (reply === undefined) return { type: 'ask-target', addresses }
   if (isClusterError(reply)) {
     if (!isResumed) return refuse(reply)
-    // A member of a multi-peer cluster stays in it: this start has no `--bootstrap`, and resuming creates no new
+    // No peer responded at the join addresses that an earlier start saved. If this peer is a member of a multi-peer
+    // cluster, it resumes there. That is safe: the current start has no `--bootstrap` flag, and resuming creates no new
     // cluster.
     if (isListedHere && members.length > 1) return { type: 'stay', unreachable: addresses }
     return refuse(new ClusterError('JOIN_INTENT', { addresses: [...addresses] }, { cause: reply }))
@@ -148,8 +156,9 @@ function withJoin(
     if (differsSince !== undefined)
       return refuse(new ClusterError('TWO_HISTORIES', { index: differsSince, leader: reply.peer }))
   }
-  // The cluster still relies on the votes in this log. The error tells the operator to remove the peer first, after
-  // which it can join without a log.
+  // Refuse to discard a Go peer's log while the cluster still lists this peer, because the cluster relies on the votes
+  // in that log. The error tells the operator to remove this peer from the cluster first. It can then join without a
+  // log.
   const isListedThere = reply.info.clusterPeers.includes(self)
   if (disk.isGo && isListedThere) return goData(disk)
   return {
@@ -161,9 +170,13 @@ function withJoin(
   }
 }
 
-/** Whether the reply to the quick check comes from the cluster in the local log. */
+/**
+ * Whether the peer at the `--bootstrap` address, judging by its `reply`, belongs to the cluster recorded in the local
+ * log.
+ */
 function isSameCluster(reply: Reply, { members, group }: DiskFacts, self: PeerId): boolean {
-  // The other peer may be down too, or waiting for this one. According to the local log, both are in the same cluster.
+  // Without a reply, trust the local log, which places both peers in the same cluster. The remote peer may be down, or
+  // may be waiting for this peer to start.
   if (isClusterError(reply)) return true
   if (!isSameClusterId(group, reply.clusterId)) return false
   return reply.info.clusterPeers.length === 0 || listEachOther(members, reply, self)
@@ -186,8 +199,8 @@ const isFromEarlierJoin = (ours: readonly PeerId[], { peer, info }: Target, self
   !ours.includes(self) && ours.includes(peer) && ours.every((id) => info.clusterPeers.includes(id))
 
 /**
- * The cluster was recovered on the assumption that this peer's log was lost. But the log still exists and may have pins
- * that the cluster lacks.
+ * The reason for refusing to join when the other peers ran `state recover` on the assumption that this peer's log was
+ * lost. The log still exists and may have pins that the recovered cluster lacks.
  */
 const RECOVERED =
   'its cluster was recovered and expects this peer to have no log, but the log still exists. Save its pins with `state export`, then run ' +

@@ -11,20 +11,21 @@ import { pinsetOnDisk } from './own-pinset.ts'
 import { askWhoHasLog, configurationOf, REUSING_PEERSET } from './without-log.ts'
 
 /**
- * How long a member waits for another member's reply before it starts anyway. Both may be starting at the same time.
+ * How long an existing member that is started with `--bootstrap` waits for a reply from that address before it resumes
+ * anyway. The wait is short, because the remote peer may be starting at the same time.
  */
 const MEMBER_TIMEOUT_MS = 1_000
 
-/** Defaults for a member that has its log. */
+/** The fields of `OpenedPeer` for the default case: an existing member that resumes with its log. */
 const MEMBER = { isFirstStart: false, isBootstrapper: false, admission: undefined } as const
 const EMPTY: LogContent = { log: 'none', members: [], hasTermOnly: false }
 
-/** Options for wiring the peer. */
+/** The arguments with which `wirePeer` opens the log and creates the peer's components. */
 export interface Opening {
   readonly log: OwnLog
-  /** For an empty log: the initial peerset of the cluster that this peer bootstraps. */
+  /** Set if the log is empty and this peer bootstraps a new cluster: the initial peerset of that cluster. */
   readonly bootstrap?: Configuration
-  /** For an empty log: the cluster that this peer joins. Raft messages from other clusters are ignored. */
+  /** Set if this peer is joining a cluster. It makes raft ignore messages from any other cluster. */
   readonly admission?: Admission
 }
 
@@ -48,8 +49,8 @@ export interface OpenedPeer {
   readonly peer: ComposedPeer
   /**
    * True if this peer bootstraps a cluster together with other peers. The start then fails if no leader is elected
-   * within wait_for_leader_timeout. That loses nothing, because nothing was ever committed, and the likely cause is a
-   * configuration error.
+   * within wait_for_leader_timeout. Giving up is safe, because nothing has been committed yet, and the likely cause is
+   * a configuration error.
    */
   readonly isFirstStart: boolean
   /** Whether this process bootstrapped the cluster. */
@@ -82,7 +83,8 @@ async function localFacts(deps: OpenDeps, log: OwnLog): Promise<StartInput> {
   const requested = othersAmong(deps.bootstrap, self)
   const isResumed = requested.length === 0
   const intent = await folder.joinIntent().catch((err: unknown): undefined => {
-    // With `--bootstrap`, a corrupt join record does not matter: it is rewritten.
+    // Ignore an unreadable file of saved join addresses if `--bootstrap` was given, because the file is about to be
+    // rewritten.
     if (isResumed) throw err
   })
   const isGo = folder.hasGoData()
@@ -90,14 +92,15 @@ async function localFacts(deps: OpenDeps, log: OwnLog): Promise<StartInput> {
   const disk = { ...content, folder: folder.path, isGo, group: undefined }
   if (isResumed && intent === undefined) return { self, disk, order: undefined, initPeerset }
 
-  // The peer may wait days for other peers and must not keep all log entries in memory during that time.
+  // Close the log to free the memory of its entries, because the peer may now wait days for other peers.
   await log.close()
-  // If the id is unreadable, report none to other peers. A warning is logged later, when the log is opened.
+  // If the cluster id file is unreadable, continue without an id. `wirePeer` warns about the file later.
   const group = await folder.clusterId().catch((err: unknown): undefined => {
     logger.debug('cannot read the cluster id', { err })
   })
   const { servers: members } = configurationOf(content.members)
-  // Other peers may be waiting for this status before they bootstrap the cluster that this peer will join.
+  // Start answering log status requests now. Other peers may need this peer's answer before they can bootstrap the
+  // cluster that it wants to join.
   logStatuses.setOwn(() => ({ log: content.log, group, members, isNew: false }))
   const order = {
     addresses: isResumed ? (intent?.addresses ?? []) : requested,
@@ -118,7 +121,8 @@ async function decide(deps: OpenDeps, log: OwnLog, known: StartInput): Promise<D
         facts = { ...facts, briefReply: await replyOf(deps, step.addresses, MEMBER_TIMEOUT_MS) }
         break
       case 'ask-target': {
-        // The query has no side effects, so it can start before the join record is on disk.
+        // Contacting the cluster has no side effects, so it can run while the join addresses are still being saved to
+        // disk.
         const pendingReply = replyOf(deps, step.addresses, settings.waitForLeaderMs)
         const [reply] = await Promise.all([pendingReply, folder.rememberJoin(step.addresses)])
         facts = { ...facts, reply }
@@ -172,7 +176,8 @@ async function applyDecision(
     case 'bootstrap-again': {
       const voters = disk.members
       if (deps.initPeerset.length === 0 && voters.length > 1) raftLogger.warn(REUSING_PEERSET)
-      // Earlier releases derived the cluster id from the peer list. Now the first leader generates it.
+      // Remove any stored cluster id, so that the first leader generates one. Earlier releases stored an id derived
+      // from the peer list.
       await folder.disown()
       const peer = await wire({ log })
       raftLogger.info(bootstrapText(voters))
@@ -242,8 +247,8 @@ const lossText = ({ address }: Target): string =>
   'with the log is up. Until then it does not count towards the quorum'
 
 /**
- * Warns about peers in `init_peerset` that are not members. The log determines the peerset, but the operator expected
- * these peers.
+ * Warns about peers that `init_peerset` lists but that are not in the peerset of the raft log. The log takes
+ * precedence, but the operator evidently expected those peers to be members.
  */
 function warnAboutNonMembers({ raft }: ComposedPeer, { self, initPeerset, folder, logger }: OpenDeps): void {
   const members = raft.status().configuration.servers.map(({ id }) => id)

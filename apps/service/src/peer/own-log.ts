@@ -22,7 +22,7 @@ export class OwnLog extends FileStorage {
     return stored
   }
 
-  /** The log can be reopened after this, and is then read from disk again. */
+  /** Closes the log and drops the content cached by `peek`. A later `open` or `peek` reads it from disk again. */
   override close(): Promise<void> {
     this.#stored = undefined
     return super.close()
@@ -42,7 +42,7 @@ export function contentOf({ entries, snapshot, hardState }: StoredLog): LogConte
   const members = latest?.servers.map(({ id }) => id) ?? []
   const lastIndex = entries.at(-1)?.index ?? snapshot?.index ?? 0
   const log = lastIndex > 1 || snapshot !== undefined ? 'member' : lastIndex === 1 ? 'founding' : 'none'
-  // `since` is set if a cluster has admitted this peer without a log. The peer then also has a term, which it must
-  // keep.
+  // A peer that a cluster has readmitted without a log (`hardState.since` is set) also has a term but no entries. It
+  // must keep that term, so `hasTermOnly`, which gets the log discarded, stays false.
   return { log, members, hasTermOnly: log === 'none' && hardState.term > 0 && hardState.since === undefined }
 }

@@ -9,7 +9,10 @@ interface Deps {
   readonly signal: AbortSignal
 }
 
-/** Returns the digest of the pinset on disk, or undefined if it is unknown. No peer may have the pinset open. */
+/**
+ * Returns the digest of the pinset on disk, or undefined if it is unknown. This opens the pinset's database, so call it
+ * only while the database is not in use.
+ */
 export async function pinsetOnDisk({ folder, clock, logger, signal }: Deps): Promise<PinsetPoint | undefined> {
   const state = await PinState.open({ stores: levelStores(folder.statePath), clock, logger })
   try {

@@ -37,7 +37,10 @@ export class PeersetCheck {
     this.#poll()
   }
 
-  /** Resolves when all currently connected members have replied or failed. A leader may be elected before that. */
+  /**
+   * Resolves when the peerset request to each currently connected member has succeeded or failed. This can take longer
+   * than the leader election.
+   */
   async settled(): Promise<void> {
     this.#requestAll()
     await Promise.all(this.#requests.values())
@@ -75,7 +78,8 @@ export class PeersetCheck {
   #compare(peer: PeerId, theirs: readonly PeerId[]): void {
     const { self, members, addressesOf, onMismatch } = this.#deps
     const ours = members()
-    // Equal peersets are only fine if they include this peer: its log may contain its own removal.
+    // Report a mismatch even for equal peersets if they omit this peer. That happens when this peer's log already
+    // contains its own removal.
     const isListed = theirs.includes(self)
     if (isListed && theirs.length === ours.length && ours.every((id) => theirs.includes(id))) return
     onMismatch({

@@ -3,9 +3,9 @@ import { errorText } from '@cluster/interface'
 import type { Base } from './prepare-peer.ts'
 
 /**
- * Writes the cluster id to a file as soon as raft knows it, for operators and in case the log is lost. `reported` is
- * the id that a member sent during the join; it is used if raft has none. Returns a function that unsubscribes from
- * raft.
+ * Writes the cluster id to a file as soon as raft knows it. The file informs operators, and preserves the id if the log
+ * is lost. If raft has no id, `reported` is written instead: the id that a member sent when this peer joined. Returns a
+ * function that stops watching raft.
  */
 export function persistClusterId(
   base: Base,

@@ -5,10 +5,16 @@ import type { Network } from './network.ts'
 
 /** How often to check for peers that can be queried. New connections and replies trigger a check immediately. */
 const POLL_MS = 200
-/** Delay before a peer that has replied is queried again. Its reply only changes if it gets a log. */
+/**
+ * Delay before a peer that has replied is asked for its log status again. The delay can be long, because the status
+ * only changes when that peer gets a raft log.
+ */
 const REQUERY_MS = 2_000
 
-/** The final decisions for a peer without a log. `go-on` only applies to peers with a log, and `ask` is not final. */
+/**
+ * The ways in which a peer without a log can start. Of the other `StartStep` types, `go-on` (resume) only applies to
+ * peers with a log, and `ask` means that more replies are needed.
+ */
 export type Decided = Exclude<StartStep, { type: 'ask' | 'go-on' }>
 
 export interface PollDeps {

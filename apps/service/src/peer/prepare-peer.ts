@@ -21,7 +21,10 @@ import { peerSettings, peerstorePath, raftFolderPath } from './settings.ts'
 
 export type OnStop = (stop: () => Promise<unknown>) => void
 
-/** The components that run before the log is opened. They can be stopped at any time. */
+/**
+ * The parts of a peer that are created before its raft log is opened, such as the network and the IPFS connector. They
+ * can be stopped at any time.
+ */
 export interface Base {
   options: RunPeerOptions
   settings: PeerSettings
@@ -61,9 +64,10 @@ export async function prepare(options: RunPeerOptions, signal: AbortSignal, onSt
     logger,
   })
   onStop(() => network.stop())
-  // Read this before mDNS adds peers from the local network.
+  // Read the peerstore file before mDNS adds peers from the local network to it.
   const knownPeers = await peersIn(peerstorePath(configFolder, config), identity.id)
-  // Keep peers from the local network out of the file, or the next start would mistake them for members.
+  // Restrict the peerstore file to the peers that it already lists. If peers found through mDNS were written to it, the
+  // next start would mistake them for members.
   await network.book.setMembers(knownPeers).catch((err: unknown) => logger.error(errorText(err)))
   const rpc = createRpc(network, {
     clock,
@@ -86,8 +90,8 @@ export async function prepare(options: RunPeerOptions, signal: AbortSignal, onSt
   const duplicateIdentity = Promise.withResolvers<string>()
   const known: Base['known'] = { members: [] }
   const onDuplicateReport = (location: string, from: string) => {
-    // Only a member may make this peer exit. A peer without a log knows no members, so it accepts the report from any
-    // peer.
+    // A report of a duplicate identity makes this peer exit, so only accept it from a member. A peer without a log
+    // knows no members yet, so it accepts the report from any peer.
     if (known.members.length === 0 || known.members.includes(from)) duplicateIdentity.resolve(location)
   }
   // Register all protocols before the first connection: Go peers cache the first identify response.
@@ -153,8 +157,8 @@ async function metricsOf({ config, logger }: RunPeerOptions, onStop: OnStop): Pr
 }
 
 async function peersIn(peerstore: string, self: PeerId): Promise<readonly PeerId[]> {
-  // Only a missing file counts as empty; other errors are thrown. With an empty list, the peer would assume that it is
-  // alone and might bootstrap a new cluster.
+  // A missing peerstore file counts as empty, but a read error is thrown. If an unreadable file counted as empty too,
+  // the peer would assume that it is alone and might bootstrap a new cluster.
   const text = existsSync(peerstore) ? await readFile(peerstore) : ''
   const peers = new Set(parsePeerstore(text).addresses.map(({ peer }) => peer))
   peers.delete(self)

@@ -50,14 +50,15 @@ export interface RunningPeer {
 }
 
 /**
- * Timeout for leaving the cluster. It is independent of how long other writes wait for a leader, because it blocks
- * shutdown.
+ * Timeout for leaving the cluster on shutdown. Leaving delays the shutdown, so it does not use the configurable timeout
+ * with which other writes wait for a leader.
  */
 const LEAVE_TIMEOUT_MS = 10_000
 
 /**
- * Runs a cluster peer on its configuration directory, which the caller must have locked. Throws STOPPED, or if the peer
- * cannot start at all (a port in use, a bad file, a rejected join). `ready` covers the slow startup steps.
+ * Runs a cluster peer on its configuration directory, which the caller must have locked. Throws if the peer cannot
+ * start at all (a port in use, a bad file, a rejected join), and throws STOPPED if `options.stop` aborts. The slow
+ * startup steps continue in the background: await the returned `ready` for them.
  */
 export async function runPeer(options: RunPeerOptions): Promise<RunningPeer> {
   const stopping = new AbortController()
@@ -107,8 +108,8 @@ class Running implements RunningPeer {
   }
 
   /**
-   * Startup steps 2 to 4 (docs/architecture.md#startup). Throws if the peer cannot start at all. The
-   * remaining steps run in the background.
+   * Starts the APIs, decides whether to resume, bootstrap or join, and opens the log (steps 2 to 4 in
+   * docs/architecture.md#startup). Throws if the peer cannot start at all. The remaining steps run in the background.
    */
   async open(onStop: OnStop): Promise<void> {
     void this.#base.duplicateIdentity.then((location) => this.#stopAsDuplicate(location))
@@ -150,7 +151,7 @@ class Running implements RunningPeer {
         return []
       }
       onStop(live.onChange(configure))
-      // The configuration may have changed since this start began.
+      // Apply the current configuration once, because it may have been reloaded before the listener above was added.
       await configure(live.config)
     }
     rpc.serve(peer.local, (id) => peer.membership.isMember(id))
@@ -161,14 +162,16 @@ class Running implements RunningPeer {
     ipfs.onManyChanges(() => peer.cluster.publishMetrics())
     this.#stopping.signal.throwIfAborted()
     this.#isRunning = true
-    // Both listeners also fire for a failure that has already happened. They are only added now, because an earlier
-    // shutdown would miss the components that start after it.
+    // Shut down on a fatal raft error or on corrupt data. These listeners are added only after all components have
+    // started, so that the shutdown stops all of them. No failure is missed: a listener is also called for one that
+    // happened before it was added.
     peer.raft.onFatal((err) => this.#end(err))
     peer.state.onDamage((err) => this.#end(err))
     const { membership } = peer
     membership.onRemoved(() => this.#removed(() => !membership.isMember(this.#base.options.identity.id)))
     this.#finishStartup(opened).then(this.#ready.resolve, (err: unknown) => {
-      // A diverged peer keeps running, so that its API can report what to do. A restart would not help.
+      // If this peer's pinset has diverged from the cluster's, keep running, so that the API can tell the operator what
+      // to do. A restart would not help.
       if (isClusterError(err, 'PINSET_DIVERGED')) return
       this.#ready.reject(err)
       this.#end(err)
@@ -180,7 +183,10 @@ class Running implements RunningPeer {
     return this.stopped
   }
 
-  /** Shuts down, because two processes with the same identity could cast their single vote twice. */
+  /**
+   * Shuts this peer down because another process runs with the same identity. Together, the two could vote twice in one
+   * election.
+   */
   #stopAsDuplicate(location: string): void {
     const error = new ClusterError('IDENTITY_IN_USE', { peer: this.#base.options.identity.id, place: location })
     if (this.#isRunning) this.#end(error)
@@ -214,7 +220,10 @@ class Running implements RunningPeer {
     onStop(async () => watch.end())
   }
 
-  /** Startup steps 5 to 8. */
+  /**
+   * Waits until the peer is a member and up to date, then starts its background tasks (steps 5 to 8 in
+   * docs/architecture.md#startup).
+   */
   async #finishStartup(opened: OpenedPeer): Promise<void> {
     const { options, folder, ipfs } = this.#base
     const { identity } = options
@@ -224,7 +233,7 @@ class Running implements RunningPeer {
       signal: this.#stopping.signal,
       onMissedRemoval: (end) => !this.#isReady && this.#end(end),
     })
-    // From now on the peer reports itself as ready, and may be asked to leave.
+    // From now on the peer counts as ready, and `leave_on_shutdown` takes effect.
     this.#isReady = true
     await folder.forgetJoin()
     await folder.rememberLog()
@@ -238,10 +247,11 @@ class Running implements RunningPeer {
     this.#backups.configure(backupSettingsOf((options.live?.config ?? options.config).cluster))
     unnotifiedRemoval(this.#base, peer, this.#stopping.signal).then(
       () => this.#removed(() => peer.membership.leader() === undefined),
-      // The peer has stopped.
+      // `unnotifiedRemoval` only rejects when the peer is stopping, so there is nothing to do.
       () => undefined,
     )
-    // Startup does not wait for IPFS: the peer is useful without it.
+    // Check IPFS in the background. Startup does not wait for it, because the peer can vote and replicate the pinset
+    // without IPFS.
     void reportIpfs(ipfs, logger)
   }
 
@@ -279,7 +289,8 @@ class Running implements RunningPeer {
       () => undefined,
       (err: unknown) => err,
     )
-    // Never move the log aside if the peer is a member again: it may have acknowledged the latest writes.
+    // Move the raft directory aside if this peer has left or was removed. Keep it if the peer was added back since its
+    // removal, because its log may then hold acknowledged writes.
     if (left || (this.#wasRemoved && !this.#isMember)) {
       await folder.rememberRemoval()
       const kept = await folder.replace(options.config.consensus.raft.backups_rotate)

@@ -19,7 +19,10 @@ export function peerSettings(config: ServiceConfig, leaveOnShutdown: boolean): P
   }
 }
 
-/** A relative path is resolved against the configuration directory, not the working directory. */
+/**
+ * Returns the path of the raft directory. A relative path is resolved against the configuration directory, not the
+ * working directory.
+ */
 export const raftFolderPath = (configFolder: string, { consensus }: ServiceConfig): string =>
   resolve(configFolder, consensus.raft.data_folder || 'raft')
 

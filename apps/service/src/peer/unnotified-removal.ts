@@ -10,9 +10,9 @@ import type { Base } from './prepare-peer.ts'
 const LEADERLESS_MS = 5_000
 
 /**
- * Resolves when this peer was removed without being notified: it was briefly suspended, or a Go leader stopped
- * replicating to it before the removal entry arrived. Without this check it would wait for a leader forever. Rejects
- * when `signal` aborts.
+ * Resolves if this peer finds that it was removed from the cluster without being notified. That happens if its process
+ * was suspended during the removal, or if a Go leader stopped replicating to it before sending the removal entry.
+ * Without this check the peer would wait for a leader forever. Rejects when `signal` aborts.
  */
 export async function unnotifiedRemoval(base: Base, peer: ComposedPeer, signal: AbortSignal): Promise<void> {
   const { membership } = peer

@@ -12,11 +12,11 @@ export type StartWaiting = Waiting | LogStatusWaiting
 interface LogStatusWaiting {
   readonly for: 'log-status'
   readonly from: readonly PeerId[]
-  /** This peer used to have a log. */
+  /** Whether this peer used to have a raft log and has lost it. */
   readonly isLost: boolean
   /**
-   * True if all awaited peers are initial peers of the new cluster. Any other peer may be permanently gone, which only
-   * an operator can know.
+   * True if every peer in `from` is an initial peer of the cluster being bootstrapped. If false, a peer in `from` may
+   * be permanently gone, so the log line also tells the operator how to start without it.
    */
   readonly areInitialPeers: boolean
 }
@@ -30,8 +30,8 @@ export interface WaitingReportDeps {
 }
 
 /**
- * Logs which peers startup is waiting for, with the last dial error per address: whenever that changes, and
- * periodically.
+ * Logs which peers startup is waiting for, with the last dial error for each address. The line is logged whenever its
+ * text changes, and repeated at growing intervals.
  */
 export class WaitingReport {
   readonly #deps: WaitingReportDeps
@@ -39,7 +39,7 @@ export class WaitingReport {
   #timer: Timer | undefined
   #last = ''
   #repeatMs = REPEAT_MS
-  /** Monotonic milliseconds. */
+  /** When to repeat the log line, in milliseconds on the monotonic clock. */
   #repeatAt = 0
 
   constructor(deps: WaitingReportDeps) {

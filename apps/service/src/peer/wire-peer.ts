@@ -28,7 +28,8 @@ export async function wirePeer(base: Base, { log, bootstrap, admission }: Openin
   let peer: ComposedPeer | undefined
   const hasPeerset = () => peer !== undefined && peer.membership.peers().length > 0
   await folder.create()
-  // The raft log contains the cluster id itself, unless it was written by an earlier release.
+  // Read the cluster id from its file. An unreadable file only causes a warning, because the raft log also contains the
+  // id, unless an earlier release wrote the log.
   base.clusterId = await folder.clusterId().catch((err: unknown): undefined => {
     logger.child('cluster').warn(errorText(err))
   })
@@ -40,8 +41,8 @@ export async function wirePeer(base: Base, { log, bootstrap, admission }: Openin
     logger,
     raftStorage: log,
     raftTransport: transport,
-    // A peer without a peerset would follow the first leader that contacts it. That could be the leader of its former
-    // cluster, which still lists it even though the peer has discarded its log to join another cluster.
+    // While a joining peer has no peerset yet, let `admission` filter its raft messages. The peer would otherwise
+    // follow the first leader that contacts it, which could be the leader of a former cluster that still lists it.
     admits: (request: Request) => admission === undefined || hasPeerset() || admission.admits(request),
     stateStores: levelStores(folder.statePath),
     ledger: new LevelLedger(folder.ledgerPath, { clock, logger: logger.child('pintracker') }),

@@ -9,8 +9,8 @@ import { startTips } from './tips.ts'
 import { WaitingReport } from './waiting.ts'
 
 /**
- * The fraction of `wait_for_leader_timeout` during which the peer waits for replies from all peers that may have a log.
- * After that, replies from a majority are enough.
+ * A peer without a log first waits for replies from all peers that may have one. After this fraction of
+ * `wait_for_leader_timeout`, replies from a majority are enough.
  */
 const WAIT_FOR_ALL_FRACTION = 1 / 3
 /** Waits shorter than this are not logged. */
@@ -19,9 +19,9 @@ const LOG_DELAY_MS = 1_000
 const NO_RECORD: StartRecord = { peerset: [], members: [], isAnew: false }
 
 /**
- * Asks other peers whether they have a log. If none does, this peer bootstraps a cluster. If a cluster lists this peer,
- * it has lost its log and rejoins that cluster. `former` holds the members of an earlier failed bootstrap. Throws
- * PEERSET_MISMATCH, LOG_MISSING, NO_LEADER.
+ * Decides how this peer starts when it has no raft log, by asking the other peers whether they have one. If none does,
+ * this peer bootstraps a cluster. If an existing cluster lists this peer, this peer has lost its log and rejoins that
+ * cluster. `former` holds the members of an earlier failed bootstrap. Throws PEERSET_MISMATCH, LOG_MISSING, NO_LEADER.
  */
 export async function askWhoHasLog(deps: OpenDeps, former: readonly PeerId[]): Promise<WithoutLog> {
   const plan = await planOf(deps, former)
@@ -34,7 +34,8 @@ export async function askWhoHasLog(deps: OpenDeps, former: readonly PeerId[]): P
     case 'return':
       return { type: 'rejoin', target: await rememberLoss(deps, plan, decided.through) }
     case 'refuse':
-      // Send that peer our list before exiting, so that it detects the mismatch too.
+      // Before exiting, send our initial peerset to the peer that disagrees with it (`decided.by`), so that it detects
+      // the mismatch too.
       await deps.logStatuses.ask(decided.by, deps.signal).catch((err: unknown) => {
         deps.logger.debug(`cannot send the initial peerset to ${decided.by}`, { err })
       })
@@ -57,7 +58,8 @@ async function planOf(deps: OpenDeps, former: readonly PeerId[]): Promise<Plan> 
   const record = (await folder.startNote()) ?? NO_RECORD
   if (initPeerset.length === 0 && record.peerset.length > 0) logger.child('raft').warn(REUSING_PEERSET)
   const list = initialVoters(initPeerset.length > 0 ? initPeerset : record.peerset, self)
-  // Persist the list: it may come from an environment variable that is not set on the next start.
+  // Save the initial peerset on disk, because it may come from an environment variable that is not set on the next
+  // start.
   if (list.length > 1 && list.join() !== record.peerset.join())
     await folder.writeStartNote({ ...record, peerset: list })
   const known = new Set([...(record.isAnew ? [] : knownPeers), ...record.members, ...former])
@@ -78,8 +80,8 @@ async function decideWithOthers(deps: OpenDeps, plan: Plan): Promise<Decided> {
   logStatuses.setOwn((): LogStatus => ({ log: disk, group: undefined, members, isNew: false }))
   const all = [...list, ...known]
   network.connections.keep(all)
-  // Keep only these peers in the peerstore file. Other peers from the local network would look like former members on
-  // the next start.
+  // Keep only the initial and previously known peers in the peerstore file. Peers found through mDNS would look like
+  // former members on the next start.
   await network.book.setMembers(all).catch((err: unknown) => logger.error(errorText(err)))
   const report = new WaitingReport({
     clock,
@@ -112,7 +114,7 @@ async function decideWithOthers(deps: OpenDeps, plan: Plan): Promise<Decided> {
         : new ClusterError('LOG_MISSING', { peers: [...unreachable], address: '', doAnswer: false }),
     )
   }
-  // A former member that has lost its log waits indefinitely.
+  // The timeout only applies to a new peer. A former member that has lost its log waits indefinitely.
   const isBounded = waitForLeaderMs > 0 && disk === 'none'
   const timer = isBounded ? clock.schedule(waitForLeaderMs, onTimeout) : undefined
   try {
@@ -124,14 +126,18 @@ async function decideWithOthers(deps: OpenDeps, plan: Plan): Promise<Decided> {
   }
 }
 
-/** Records on disk that a cluster lists this peer. Returns the member through which to rejoin. */
+/**
+ * Records on disk that this peer has lost its log but is still a member of a cluster. Returns the member through which
+ * to rejoin.
+ */
 async function rememberLoss(deps: OpenDeps, { record }: Plan, through: readonly PeerId[]): Promise<Target> {
   const { self, network, folder, logger, logStatuses } = deps
   const statuses = through.flatMap((peer) => logStatuses.received.get(peer) ?? [])
   const [{ members, group } = { members: [], group: undefined }] = statuses
   const [peer = self] = through
   const ids = [...new Set(statuses.flatMap((status) => status.members.map(({ id }) => id)))]
-  // From now on this peer never bootstraps a cluster, even if no peer with the log is reachable.
+  // Once the members are saved on disk, this peer never bootstraps a new cluster, even if a later start reaches no peer
+  // that has the log.
   await folder.writeStartNote({ ...record, members: ids, isAnew: false })
   logStatuses.setOwn(() => ({ log: 'lost', group, members, isNew: false }))
   logger.warn(`${peer} lists this peer as a member, but its log is missing: waiting for the leader to send it again`)

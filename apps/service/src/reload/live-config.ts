@@ -7,7 +7,8 @@ import { fileOf } from '../config/write.ts'
 import { isLive } from './live-keys.ts'
 
 /**
- * Applies a new configuration in which only reloadable keys have changed. Returns any additional changes it detected.
+ * A listener that applies a reloaded configuration, in which only reloadable keys have changed. It returns any changes
+ * that it finds outside service.json, such as a renewed TLS certificate.
  */
 type Apply = (config: ServiceConfig) => Promise<readonly ConfigChange[]>
 
@@ -45,7 +46,8 @@ export class LiveConfig {
   /** Reloads the files. Throws CONFIG_INVALID, CONFIG_MISSING or CONFIG_UNREACHABLE, in which case nothing changes. */
   reload(): Promise<ConfigReload> {
     const reloading = this.#latest.then(() => this.#reload())
-    // Errors reach the caller through `reloading`. `#latest` only serializes reloads.
+    // `#latest` only makes the next reload wait for this one, so it ignores errors. The caller receives them through
+    // `reloading`.
     this.#latest = reloading.catch(() => undefined)
     return reloading
   }

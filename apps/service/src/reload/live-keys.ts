@@ -17,12 +17,16 @@ function inCluster(key: string): string {
   return `cluster.${key}`
 }
 
-/** TLS cannot be enabled or disabled while a server is listening. */
+/**
+ * Matches the keys of TLS files. A reload can change their paths but cannot set or clear them, because TLS cannot be
+ * enabled or disabled while a server is listening.
+ */
 const TLS_KEYS = /\.ssl_(cert|key)_file$/
 
 export const isLive = (key: string, before: unknown, after: unknown): boolean =>
   LIVE_KEYS.has(key) &&
-  // Adding or removing a section starts or stops a component, which needs a restart.
+  // An undefined value means that the key's section was added or removed. That starts or stops a component, which needs
+  // a restart.
   before !== undefined &&
   after !== undefined &&
   !(TLS_KEYS.test(key) && (before === '' || after === ''))

@@ -4,8 +4,9 @@ import type { ServiceConfig } from '../config/schema.ts'
 import { markData } from '../upgrade/format-marker.ts'
 
 /**
- * Moves a peer's state to a backup and, if `successor` is given, puts that in its place. The peer also forgets its
- * former cluster and any pending join. Without a successor, it is then free to bootstrap a new cluster.
+ * Renames a peer's raft directory to a backup, and makes the peer forget its former cluster and any pending join. If
+ * `successor` is given, that directory becomes the new raft directory. Otherwise the peer is free to bootstrap a new
+ * cluster.
  */
 export async function cleanRaftFolder(
   { consensus: { raft } }: ServiceConfig,

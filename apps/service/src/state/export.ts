@@ -46,7 +46,7 @@ export async function* exportedLines(
   }
 }
 
-/** Restores the state from a snapshot that is ahead of it. */
+/** Replaces the stored pinset with the content of a raft snapshot that is newer than it. */
 async function restore(state: PinState, storage: RaftStorage, meta: SnapshotMeta): Promise<void> {
   const source = await storage.newestSnapshot()
   if (source === undefined) return

@@ -64,9 +64,9 @@ export async function importState(request: ImportRequest): Promise<number> {
 }
 
 /**
- * Makes a stopped peer one of `voters` in a new cluster with these pin records, and returns their number. The new state
- * is built in a separate directory and only replaces the old one when it is complete. The old state is kept as a
- * backup.
+ * Replaces the state of a stopped peer with a new cluster whose members are `voters` and whose pinset is the given pin
+ * records. Returns the number of pins. The new state is built in a separate directory and only replaces the old one
+ * when it is complete. The old state is kept as a backup.
  */
 export async function replaceState(
   peer: LoadedPeer,
@@ -106,12 +106,16 @@ const given = ({ replicationFactorMin: min, replicationFactorMax: max, allocatio
   ...(allocations.length > 0 && { allocations }),
 })
 
-/** The index of the snapshot, as in Go. It must be the same on all voters, because their logs start after it. */
+/**
+ * The log index of the snapshot that an import creates, as in Go. It must be the same on all voters, because their logs
+ * start after it.
+ */
 const FIRST_INDEX = 2
 
 /**
- * For a single peer, the new log continues the indexes of the old one. That way, a `GET /events` client that resumes
- * from an old index is told to reread the whole pinset.
+ * Returns the metadata of the snapshot that holds the imported pins. For a single peer, the snapshot's index follows
+ * `replaced`, the last index of the old state. A `GET /events` client that resumes from an old index is then told to
+ * reread the whole pinset.
  */
 const snapshotOf = (voters: readonly PeerId[], replaced: Index): SnapshotMeta => ({
   index: voters.length === 1 ? Math.max(FIRST_INDEX, replaced + 1) : FIRST_INDEX,
@@ -144,8 +148,8 @@ async function buildState(
       await state.close()
     }
     await sink.commit()
-    // Multiple voters get the cluster id from their first leader. A sole voter needs one from the start: without it, it
-    // would follow or vote for a peer of its former cluster.
+    // Generate a cluster id now if this peer is the only voter. Without an id, it would follow or vote for a peer of
+    // its former cluster. A cluster with several voters gets its id from its first leader instead.
     const group = meta.configuration.servers.length === 1 ? randomBytes(16).toString('hex') : ''
     await storage.resetTo(meta, { term: meta.term, vote: undefined, group })
   } finally {

@@ -56,12 +56,13 @@ export async function recoverPeerset(
   const folder = new RaftFolder(config.consensus.raft.data_folder)
   folder.refuseGoData()
   await rejectNewerData(folder)
-  // Check this first, because opening the log would create one.
+  // Check for existing state first, because opening the raft log would create an empty one.
   if (!(await folder.hasContent()))
     throw new ClusterError('BAD_REQUEST', { why: `there is nothing to recover: ${folder.path} has no state` })
   await recover(new FileStorage({ folder: folder.path, nodeId: identity.id, logger }), configuration)
   await folder.forgetName()
-  // Lift any quarantine: the operator has chosen to keep this pinset.
+  // Remove the marker, if any, that flags this peer's pinset as diverged. By recovering, the operator has chosen to
+  // keep this pinset.
   await quarantineFiles(folder.path).forget()
   return configuration
 }

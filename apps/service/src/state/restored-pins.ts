@@ -17,8 +17,8 @@ export function parseFactors(min: number | undefined, max: number | undefined): 
 }
 
 /**
- * Overrides a pin's factors. A factor that is not given is adjusted only to keep min <= max. Pins replicated to all
- * peers fit any cluster and are left unchanged.
+ * Overrides a pin's replication factors. If only `min` or only `max` is given, the other factor changes only as far as
+ * needed to keep min <= max. Pins that are replicated to all peers fit any cluster and are left unchanged.
  */
 export function withFactors(pin: Pin, { min, max }: Factors): Pin {
   if (pin.replicationFactorMin <= 0) return pin
@@ -27,7 +27,10 @@ export function withFactors(pin: Pin, { min, max }: Factors): Pin {
   return { ...pin, replicationFactorMin, replicationFactorMax }
 }
 
-/** Counts the pins in a backup that have expired or need more peers than the single restored one. */
+/**
+ * Counts the pins in a backup that the operator should be warned about: expired pins, and pins that need more than one
+ * replica. A restored cluster starts with a single peer.
+ */
 export class RestoreNotes {
   readonly #nowMs: number
   #expired = 0
@@ -42,7 +45,8 @@ export class RestoreNotes {
     const now = nanosOf(this.#nowMs)
     for (const { type, expireAt, replicationFactorMin: min } of pins) {
       const hasExpired = expireAt !== undefined && expireAt < now
-      // Shards expire with their root, and a sharded root has no replicas of its own.
+      // Sharded content counts once as expired, through its meta pin, because its shards expire with that pin. The meta
+      // pin has no replicas of its own, so it never needs more peers.
       if (hasExpired && (type === PinType.data || type === PinType.meta)) this.#expired++
       if (hasExpired || type === PinType.meta || min <= 1) continue
       this.#needingOthers++

@@ -78,7 +78,8 @@ async function preview(command: RestoreCommand, peer: LoadedPeer, backup: Reread
     }
     return [`: ${counts.added} added, ${counts.changed} changed, ${counts.removed} removed`, ...notes.lines()]
   } catch (err) {
-    // An unreadable state does not block the restore, and may be the reason for it. A bad backup throws again below.
+    // Continue if the peer's current state is unreadable, which may be the very reason for the restore. If the error
+    // came from the backup instead, reading the backup below throws it again.
     if (!isClusterError(err)) throw err
     const notes = new RestoreNotes(systemClock.now())
     for await (const _ of wanted(notes));
@@ -86,7 +87,10 @@ async function preview(command: RestoreCommand, peer: LoadedPeer, backup: Reread
   }
 }
 
-/** Verifies the backup again, since the file may have been modified in the meantime. */
+/**
+ * Yields the pin records of the backup. It verifies the backup again while reading, since the file may have changed
+ * after the first check.
+ */
 async function* recordsOf(backup: Rereadable, factors: Factors | undefined): AsyncGenerator<readonly Uint8Array[]> {
   for await (const records of importPins(checked(backup.read(), backup.name), { file: backup.name }))
     yield factors === undefined

@@ -18,12 +18,15 @@ import { rejectNewerData } from '../upgrade/format-marker.ts'
 
 /** Batch size for applying log entries. */
 const APPLY_BATCH_SIZE = 500
-/** Maximum CIDs listed in a finding. */
+/** Maximum number of CIDs listed in one line of the output. */
 const LISTED_MAX = 5
 
 const REBUILT_ON_START = 'none needed, the next start rebuilds it from the log'
 
-/** Reads all data of a stopped peer, and compares its pinset with its log and with the pins in IPFS. */
+/**
+ * Verifies a stopped peer. Reads all its data, and compares its stored pinset with its raft log and with the pins in
+ * its IPFS node.
+ */
 export async function* verifyState(peer: LoadedPeer, configFolder: string, logger: Logger): AsyncGenerator<Finding> {
   const folder = new RaftFolder(peer.config.consensus.raft.data_folder)
   if (!(await folder.hasContent())) return yield pass('log', `${folder.path} has no data`)
@@ -119,7 +122,8 @@ async function ipfsFinding(
       for (const pin of pins.filter(isAllocatedHere)) {
         count++
         if (held.has(pin.cid)) continue
-        // The content may be pinned under another form of its CID, or indirectly through another pin.
+        // Ask IPFS about this CID before reporting it as missing. The content may be pinned under another form of the
+        // CID, or indirectly through another pin.
         const status = await connector.pinLsCid(pin)
         if (status === IpfsPinStatus.unpinned) missing.push(pin.cid)
       }

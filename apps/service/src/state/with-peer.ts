@@ -3,7 +3,7 @@ import { type LoadedPeer, loadLockedPeer } from '../daemon/load-peer.ts'
 import { during } from '../failure.ts'
 import { lockFolder } from '../lock.ts'
 
-/** Runs a command on the data of a stopped peer while holding the lock. */
+/** Runs a command on the data of a stopped peer while holding the lock on its configuration directory. */
 export async function withStoppedPeer<T>(
   session: Session,
   say: (text: string) => void,

@@ -19,7 +19,8 @@ export function clientOf({ api: { restapi } }: ServiceConfig): { client: RestCli
   const client = createClient({
     host,
     tls: restapi.ssl_cert_file !== '',
-    // The certificate need not be valid for loopback, and the peer runs on this machine.
+    // Skip TLS verification. The peer runs on this machine, and its certificate is not necessarily valid for the
+    // loopback address.
     verifyTls: false,
     timeoutMs: TIMEOUT_MS,
     ...(user !== undefined && password !== undefined && { auth: { user, password } }),

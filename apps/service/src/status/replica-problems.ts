@@ -1,12 +1,15 @@
 import type { PeerStatus } from '@cluster/interface'
 
 export interface ReplicaProblem {
-  /** Also the name of the `ipfs-cluster-ctl status` flag that lists these pins. */
+  /** The kind of problem. `ipfs-cluster-ctl status` has a flag of the same name that lists the affected pins. */
   readonly state: 'under-replicated' | 'unavailable'
   readonly text: string
 }
 
-/** Returns the non-zero counts in a peer's status. A peer running an older release only reports `scarcePins`. */
+/**
+ * Returns the numbers of under-replicated and unavailable pins from a peer's status, omitting zeros. Older releases
+ * only report the under-replicated pins, as `scarcePins`.
+ */
 export function replicaProblems({ replicas, scarcePins = 0 }: PeerStatus): readonly ReplicaProblem[] {
   const counts = [
     ['under-replicated', replicas?.underReplicated ?? scarcePins],

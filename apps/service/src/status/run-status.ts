@@ -47,14 +47,16 @@ const unreachableError = (host: string, err: Error): ClusterError =>
     attempts: [{ address: host, error: errorText(err.cause ?? err) }],
   })
 
-/** If the `id` or `peers` request fails, only its part of the line is omitted. */
+/**
+ * Builds the status line. If the `id` or `peers` request fails, the line just omits the information from that request.
+ */
 async function lineOf(client: RestClient, status: PeerStatus): Promise<string> {
   const self = await client.id().catch(() => undefined)
   const peers: PeerInfo[] = []
   try {
     for await (const peer of client.peers()) peers.push(peer)
   } catch {
-    // Expected when there is no quorum.
+    // Listing the peers fails when there is no quorum. The status line is still printed.
   }
   return statusLine({ status, self, peers })
 }

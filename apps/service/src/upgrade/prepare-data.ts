@@ -9,8 +9,9 @@ import { exportedLines } from '../state/export.ts'
 import { DATA_FORMAT, markData, rejectNewerData } from './format-marker.ts'
 
 /**
- * Call this before a peer starts, since startup migrates older data to the current format. Backs up the pinset of such
- * data and returns the path of the backup. Throws NEWER_DATA.
+ * If an earlier version wrote the peer's data, backs up the pinset and returns the path of the backup. Call this before
+ * the peer starts, because startup migrates the data to the current format. Throws NEWER_DATA if a newer version wrote
+ * the data.
  */
 export async function prepareData(peer: LoadedPeer, logger: Logger): Promise<string | undefined> {
   const folder = new RaftFolder(peer.config.consensus.raft.data_folder)

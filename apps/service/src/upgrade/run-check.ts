@@ -41,7 +41,7 @@ async function dataFinding({ consensus }: ServiceConfig): Promise<Finding> {
   }
 }
 
-/** A restart takes one peer down, so the remaining peers must still form a quorum. */
+/** Checks that the other peers still form a quorum while one peer restarts for the upgrade. */
 async function peersFinding(config: ServiceConfig): Promise<Finding> {
   const fix = 'wait until `ipfs-cluster-ctl peers ls` shows all peers, then restart them one at a time'
   const peers: PeerInfo[] = []

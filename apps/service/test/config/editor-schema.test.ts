@@ -5,7 +5,7 @@ import { initFile } from '../../src/config/schema.ts'
 import type { Json } from '../../src/config/walk.ts'
 import { changed, goldenFile } from './golden-file.ts'
 
-// An editor only sees the serialized schema.
+// Pass the schema through JSON, because an editor only sees the serialized form.
 const inEditor = z.fromJSONSchema(JSON.parse(JSON.stringify(editorSchema())))
 const pathsOf = (file: unknown) => inEditor.safeParse(file).error?.issues.map(({ path }) => path.join('.')) ?? []
 

@@ -15,8 +15,9 @@ const under = (section: string, values: Readonly<Record<string, Json | undefined
   Object.fromEntries(Object.entries(values).map(([key, value]) => [`${section}.${key}`, value]))
 
 /**
- * The files that `init` wrote for raft, derived from `Default` and `ToJSON` in each config.go at the tags of
- * github.com/ipfs-cluster/ipfs-cluster. Releases that are not listed wrote the same file as their predecessor.
+ * The service.json that each Go release's `init` wrote for raft, as changes from the previous release. The values come
+ * from `Default` and `ToJSON` in each config.go at the tags of github.com/ipfs-cluster/ipfs-cluster. Releases that are
+ * not listed wrote the same file as their predecessor.
  */
 const CHANGES: Readonly<Record<string, Change>> = {
   '0.3.0': {
@@ -228,12 +229,13 @@ const CHANGES: Readonly<Record<string, Change>> = {
   },
 }
 
-/** Returns each file with the release that first wrote it. */
+/** Returns each version of service.json, paired with the Go release that first wrote it. */
 export function goReleases(): ReadonlyArray<readonly [string, JsonObject]> {
   const file: JsonObject = {}
   return Object.entries(CHANGES).map(([release, change]) => {
     for (const [path, value] of Object.entries(change)) {
-      // Clone the value, since later releases modify it. Keys set to undefined disappear on serialization.
+      // Clone the value, because the changes of later releases would otherwise modify `CHANGES` itself. Keys set to
+      // undefined are dropped by `JSON.stringify` below.
       setAt(file, path.split('.'), structuredClone(value) as Json)
     }
     return [release, JSON.parse(JSON.stringify(file))]

@@ -27,7 +27,7 @@ export const goldenRun = (name: string): GoldenRun =>
 /** The output of Go's `init --consensus raft`. */
 export const goldenFile = (): JsonObject => JSON.parse(goldenText('service.json'))
 
-/** Returns the golden file with some keys changed. `undefined` removes a key. */
+/** Returns the service.json recorded from Go's `init`, with some keys changed. `undefined` removes a key. */
 export function changed(changes: Readonly<Record<string, Json | undefined>>): JsonObject {
   const file = goldenFile()
   for (const [path, value] of Object.entries(changes)) {

@@ -12,7 +12,10 @@ import { EXIT, exitCodeOf } from '../../src/exit-codes.ts'
 import { temporaryFolder } from '../folder.ts'
 import { goldenText } from './golden-file.ts'
 
-/** Starts a server with a fixed response per path, and a redirect to it. */
+/**
+ * Starts an HTTP server with a fixed status and body for each path. For status 302, the body is used as the redirect
+ * location.
+ */
 async function serve(answers: Readonly<Record<string, readonly [number, string]>>): Promise<string> {
   const server = createServer((request, response) => {
     const [status, body] = answers[request.url ?? ''] ?? [404, 'not here']

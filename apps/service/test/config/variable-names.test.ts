@@ -6,18 +6,18 @@ const meant = (name: string, value = 'x') => variableWarnings({ [name]: value })
 
 describe('an unknown CLUSTER_ variable', () => {
   it.each([
-    // The group instead of the section, or both.
+    // Names that use the top-level key of service.json instead of the section name, or in addition to it.
     ['CLUSTER_ALLOCATOR_ALLOCATEBY', 'CLUSTER_BALANCED_ALLOCATEBY'],
     ['CLUSTER_API_RESTAPI_HTTPLISTENMULTIADDRESS', 'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS'],
     ['CLUSTER_INFORMER_TAGS_TAGS', 'CLUSTER_TAGS_TAGS'],
     ['CLUSTER_CONSENSUS_RAFT_INITPEERSET', 'CLUSTER_RAFT_INITPEERSET'],
     ['CLUSTER_CLUSTER_SECRET', 'CLUSTER_SECRET'],
-    // Underscores as in service.json.
+    // Names that keep the underscores of the key in service.json.
     ['CLUSTER_REPLICATION_FACTOR_MIN', 'CLUSTER_REPLICATIONFACTORMIN'],
     ['CLUSTER_PEER_NAME', 'CLUSTER_PEERNAME'],
     ['CLUSTER_RESTAPI_HTTP_LISTEN_MULTIADDRESS', 'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS'],
     ['CLUSTER_REST_API_BASIC_AUTH_CREDENTIALS', 'CLUSTER_RESTAPI_BASICAUTHCREDENTIALS'],
-    // A wrong word, or one from an old release.
+    // Names with a wrong word, or with a word from an old release.
     ['CLUSTER_REST_HTTPLISTENMULTIADDRESS', 'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS'],
     ['CLUSTER_RESTAPI_LISTENMULTIADDRESS', 'CLUSTER_RESTAPI_HTTPLISTENMULTIADDRESS'],
     ['CLUSTER_IPFSHTTP_NODEMULTIADDR', 'CLUSTER_IPFSHTTP_NODEMULTIADDRESS'],

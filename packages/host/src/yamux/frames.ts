@@ -65,7 +65,9 @@ export function frameOf({ type, flags, stream, length }: Header, data: Bytes = n
   return { type, flags, stream, length, bytes: data }
 }
 
-/** Splits a data frame in two. The first gets `length` bytes and the flags that open a stream. */
+/**
+ * Splits a data frame in two. The first frame gets `length` bytes of the payload, and any flags that open the stream.
+ */
 export function splitFrame({ flags, stream, length: all, bytes }: Frame, length: number): [Frame, Frame] {
   const part = (from: number, to: number) =>
     bytes instanceof Uint8Array ? bytes.subarray(from, to) : bytes.sublist(from, to)

@@ -75,8 +75,8 @@ class ShapedConnection extends AbstractMessageStream {
   }
 
   /**
-   * The library sends one frame per call. It is forwarded without buffering, since the inner connection already
-   * buffers.
+   * Handles one outgoing frame: libp2p-yamux calls this once per frame. The base class's write buffer is bypassed,
+   * since the inner connection already buffers.
    */
   override send(data: Bytes): boolean {
     const frame = parseFrame(data)

@@ -2,17 +2,18 @@ import { type Bytes, DATA, FIN, type Frame, GO_AWAY, HEADER_BYTES, RST, splitFra
 import type { Pace } from './pace.ts'
 
 /**
- * Maximum payload per frame. With its header, it fills exactly one noise message. The receiver only processes complete
- * frames, so a frame as large as the window would have to arrive in full before any window update is sent.
+ * Maximum payload per yamux frame. A frame of this size, with its header, fills exactly one noise message. Frames are
+ * kept small because the receiver only processes complete frames: with a frame as large as the receive window, it could
+ * send no window update until the whole frame had arrived.
  */
 const DATA_MAX = 65_535 - 16 - HEADER_BYTES
 
 export interface OutboxDeps {
   readonly pace: Pick<Pace, 'roomFor' | 'sent'>
   send(bytes: Bytes): void
-  /** Frames of this stream are queued, so its writer should apply backpressure. */
+  /** Called when frames of a stream are queued, so that the stream's writer can be paused. */
   onWaiting(stream: number): void
-  /** All queued frames of this stream have been sent. */
+  /** Called when all queued frames of a stream have been sent. */
   onSent(stream: number): void
 }
 
@@ -33,7 +34,8 @@ export class Outbox {
     const { type, flags, stream } = frame
     // The connection is about to close, so flush everything.
     if (type === GO_AWAY) this.#sendAll()
-    // If the writer has already closed the stream, its data is delivered even if a reset follows.
+    // A reset (RST) discards the stream's queued frames, unless they include a close (FIN). Data that was written
+    // before a close is still delivered.
     if (flags & RST && !this.#waiting.get(stream)?.some((each) => each.flags & FIN)) this.drop(stream)
     if (type === WINDOW_UPDATE && flags === 0) this.#deps.send(frame.bytes)
     else this.#sendOrQueue(frame)
@@ -43,7 +45,7 @@ export class Outbox {
     this.#waiting.delete(stream)
   }
 
-  /** Sends queued frames while there is room. */
+  /** Sends queued frames for as long as `Pace` allows more bytes in flight. */
   resume(): void {
     // A stream that has sent a frame moves to the end of the map, so this loop reaches it again.
     for (const [stream, frames] of this.#waiting) {

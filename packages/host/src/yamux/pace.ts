@@ -6,33 +6,39 @@ export interface PaceDeps {
   ping(): Promise<number>
   /** Round-trip time of the last ping, including yamux keep-alives. -1 before the first response. */
   latestRoundTrip(): number
-  /** Called when there may be room to send again. */
+  /** Called when the limit on bytes in flight may allow sending again. */
   onRoom(): void
   log(format: string, ...values: unknown[]): void
 }
 
-/** How long a heartbeat may be queued behind other data. A leader steps down after a second without responses. */
+/**
+ * The longest time that a raft heartbeat should wait behind other data on the link. A leader steps down after a second
+ * without responses.
+ */
 const QUEUE_MS = 100
 /**
- * The initial and minimum limit on bytes in flight. It is small because an add sends to many peers concurrently over
- * the same link. The limit doubles with each round trip that is as fast as on an idle link.
+ * The initial and minimum limit on bytes in flight. It is small because a peer that adds a file sends its blocks to
+ * many peers concurrently over the same link. The limit doubles with each round trip that is as fast as on an idle
+ * link.
  */
 const LIMIT_MIN = 4_096
 const LIMIT_MAX = 64 * 2 ** 20
 /**
- * Minimum send rate, in bytes per millisecond. On an overloaded machine all responses are late however little is sent,
- * so without a floor content would never arrive. Four transfers at this rate use half of a 1 Mbit/s link.
+ * Minimum send rate, in bytes per millisecond. On an overloaded machine all pings are slow however little is sent, so
+ * without a minimum rate, transfers would slow down until they never finish. Four transfers at this rate use half of a
+ * 1 Mbit/s link.
  */
 const RATE_MIN = 16
 /**
- * Number of recent round trips whose minimum is used. On a congested link all of them are slow; if only some are, the
- * remote machine was just busy.
+ * Congestion is judged by the fastest of this many recent round trips. On a congested link all of them are slow. If
+ * only some are slow, the remote machine was just busy.
  */
 const RTT_SAMPLES = 4
 /** Bytes of short messages, such as heartbeats, that each stream may send per round trip regardless of the limit. */
 const SHORT_BYTES = 4_096
 /**
- * Minimum interval between pings while far below the limit. Otherwise every batch of raft entries would trigger one.
+ * Minimum interval between pings while the bytes in flight are far below their limit. Without it, every batch of raft
+ * entries would trigger a ping.
  */
 const MEASURE_MS = QUEUE_MS / 2
 
@@ -63,7 +69,8 @@ export class Pace {
     const short = size > SHORT_BYTES ? 0 : SHORT_BYTES - (this.#sentBy.get(stream) ?? 0)
     const room = Math.max(short, this.#limit - (this.#sent - this.#arrived))
     if (room > 0) return room
-    // Nothing can be sent now, so `sent` will not trigger a measurement.
+    // Send a ping from here, because only its response can make room. Pings are normally triggered by `sent`, which is
+    // not called while nothing can be sent.
     this.measure()
     return 0
   }
@@ -87,7 +94,8 @@ export class Pace {
 
   async #round(): Promise<void> {
     const [sent, inFlight] = [this.#sent, this.#sent - this.#arrived]
-    // Keep-alive pings usually measure an idle link.
+    // Include yamux's latest keep-alive ping in the shortest round-trip time, because keep-alives usually measure an
+    // idle link.
     const before = this.#deps.latestRoundTrip()
     if (before >= 0) this.shortest = Math.min(this.shortest, before)
     const rtt = await this.#deps.ping()
@@ -96,12 +104,14 @@ export class Pace {
     this.#sentBy.clear()
     this.#latest.push(rtt)
     if (this.#latest.length > RTT_SAMPLES) this.#latest.shift()
-    // A lost packet costs a second round trip, which does not mean that the link is congested.
+    // The target round-trip time allows for two idle round trips. Retransmitting a lost packet takes a second round
+    // trip, and that must not count as congestion.
     const target = 2 * this.shortest + QUEUE_MS
     const growth = Math.min(2, target / Math.max(1, rtt))
     const change = growth >= 1 ? growth : Math.min(1, target / Math.min(...this.#latest))
     const floor = Math.max(LIMIT_MIN, RATE_MIN * rtt)
-    // If far less than the limit was in flight, a fast response is no evidence that the limit can grow.
+    // Raise the limit only if at least half of it was in flight. With less traffic, a fast response does not show that
+    // the link can carry more.
     if (change < 1 || inFlight >= this.#limit / 2)
       this.#limit = Math.min(LIMIT_MAX, Math.floor(Math.max(floor, this.#limit * change)))
     this.#isMeasuring = false

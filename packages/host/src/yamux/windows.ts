@@ -4,8 +4,8 @@ import type { Pace } from './pace.ts'
 /** The initial window of every yamux stream, in bytes. */
 export const FIRST_WINDOW = 256 * 1024
 /**
- * Allowance for processing time: a busy peer answers a ping immediately but takes this much longer to handle data and
- * update the window.
+ * Time that a busy peer may need, beyond the round-trip time, to process data and update the window. Pings do not
+ * include this time, because they are answered immediately.
  */
 const HANDLING_MS = 20
 
@@ -13,22 +13,23 @@ interface Window {
   size: number
   /** Bytes that the sender may still send. */
   open: number
-  /** Bytes that the library has granted but that have not been announced to the sender yet. */
+  /** Window credit, in bytes, that libp2p-yamux has granted but that has not been passed on to the sender yet. */
   withheld: number
   grantedAt: number
 }
 
 /**
- * Decides which of the library's window updates reach the sender. The library sends one after every frame, and doubles
- * a window based on the last round-trip time. That time increases with the data in flight, so windows that are already
- * too large keep growing.
+ * Decides which of libp2p-yamux's window updates reach the sender. That library sends an update after every frame, and
+ * doubles a receive window based on the last round-trip time. The round-trip time increases with the data in flight, so
+ * windows that are already too large keep growing.
  *
- * Here, as in Go, an update is sent when half of the window is used. The window only doubles if that took no longer
- * than an idle round trip. The sender never gets more credit than the library has granted.
+ * This class, like Go's yamux, only sends an update when half of the window is used. It doubles the window only if
+ * using that half took no longer than a round trip on an idle link. The sender never gets more credit than the library
+ * has granted.
  */
 export class Windows {
   readonly #pace: Pick<Pace, 'measure' | 'shortest'>
-  /** By stream. */
+  /** The receive window of each stream, by stream id. */
   readonly #windows = new Map<number, Window>()
 
   constructor(pace: Pick<Pace, 'measure' | 'shortest'>) {
@@ -40,7 +41,10 @@ export class Windows {
     if (window !== undefined && header.type === DATA) window.open -= header.length
   }
 
-  /** Call this for each frame that the library sends. Returns the length to put in its header on the wire. */
+  /**
+   * Call this for each frame that libp2p-yamux sends. Returns the value to send in the header's `length` field, which
+   * for a window update is the credit granted.
+   */
   sending(header: Header): number {
     const window = this.#windowOf(header)
     if (header.type !== WINDOW_UPDATE) return header.length
@@ -49,7 +53,10 @@ export class Windows {
     return window.open > window.size / 2 ? 0 : this.#grant(window)
   }
 
-  /** Drops the windows of all other streams, so that their number stays within the library's stream limit. */
+  /**
+   * Forgets the windows of all streams that are not in `streams`. This keeps the number of tracked windows within
+   * libp2p-yamux's stream limit.
+   */
   keepOnly(streams: readonly { readonly streamId: number }[]): void {
     if (this.#windows.size <= streams.length) return
     const open = new Set(streams.map(({ streamId }) => streamId))
@@ -57,7 +64,8 @@ export class Windows {
   }
 
   #windowOf({ stream, flags }: Header): Window | undefined {
-    // Stream 0 is the connection itself, whose pings also carry the SYN flag.
+    // A SYN flag opens a stream, except on stream 0. That id stands for the connection itself, whose pings also carry
+    // the SYN flag.
     if (flags & SYN && stream !== 0 && !this.#windows.has(stream))
       this.#windows.set(stream, { size: FIRST_WINDOW, open: FIRST_WINDOW, withheld: 0, grantedAt: performance.now() })
     return this.#windows.get(stream)
@@ -65,7 +73,8 @@ export class Windows {
 
   #grant(window: Window): number {
     const pace = this.#pace
-    // Measure again: the first ping was sent while the peers were starting, when responses are slow.
+    // Measure the round-trip time again. The first measurement may be too high, because peers respond slowly while they
+    // are starting.
     pace.measure()
     const now = performance.now()
     const isFast = Number.isFinite(pace.shortest) && now - window.grantedAt <= pace.shortest + HANDLING_MS

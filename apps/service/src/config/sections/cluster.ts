@@ -9,7 +9,10 @@ import { parseLevels } from '../../logging.ts'
 const peer = clusterKeys.shape
 const host = hostKeys.shape
 
-/** Several components share this section. The keys are in the order in which Go writes them. */
+/**
+ * The keys of the `cluster` section of service.json, collected from several components. They are listed in the order in
+ * which Go writes them.
+ */
 const keys = z.strictObject({
   peername: peer.peername,
   secret: host.secret,

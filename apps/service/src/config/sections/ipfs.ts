@@ -6,7 +6,7 @@ const shape = ipfsHttpConfig.shape
 
 export const ipfshttp = about(
   ipfsHttpConfig.extend({
-    // As in Go, this key is required.
+    // Remove the default value, because `node_multiaddress` is a required key in Go too.
     node_multiaddress: shape.node_multiaddress.unwrap(),
     unpin_disable: shape.unpin_disable.meta({ hidden: true }),
     authorization: shape.authorization.meta({ hidden: true, secret: true }),
