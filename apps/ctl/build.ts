@@ -2,7 +2,7 @@ import { createServer } from 'node:http'
 import { bundleProgram } from '../../tools/build/bundle.ts'
 import { type WarmUp, waitForExit, warmUp } from '../../tools/build/warm-up.ts'
 
-/** `node build.ts [folder]` */
+/** Usage: `node build.ts [folder]`, where `folder` is the output directory. */
 const [folder] = process.argv.slice(2)
 await bundleProgram({
   entry: 'src/main.ts',

@@ -36,7 +36,7 @@ const page = (await readFile(join(SOURCE, 'index.html'), 'utf8'))
   .replace('style.css', nameOf('style-', '.css'))
   .replace('main.tsx', nameOf('main-', '.js'))
 const files = [
-  // The page loads the worker by its unhashed name.
+  // The worker's file name has no content hash, because the page loads it by a fixed name.
   ...outputFiles.map(({ path, contents }) => ({
     name: basename(path) === worker ? 'reach.js' : basename(path),
     contents,
@@ -48,7 +48,7 @@ const files = [
 const bytes = files.reduce((sum, { contents }) => sum + gzipSync(contents).length, 0)
 if (bytes > BYTES_MAX) throw new Error(`the dashboard is ${bytes} bytes gzipped, over the budget of ${BYTES_MAX}`)
 
-// File names contain hashes, so the files of the previous build would not be overwritten.
+// Delete the previous build. File names contain content hashes, so old files would not be overwritten.
 await rm(FOLDER, { recursive: true, force: true })
 await mkdir(FOLDER, { recursive: true })
 for (const { name, contents } of files) await writeFile(join(FOLDER, name), contents)

@@ -12,7 +12,10 @@ import { parseArgs } from 'node:util'
 const { values } = parseArgs({ options: { runs: { type: 'string', default: '25' } }, strict: false })
 const RUNS = Number(values.runs)
 const LIMIT_MS = 100
-/** Node's bare startup time on the reference machine. The limit scales proportionally on a slower or busier machine. */
+/**
+ * The startup time of an empty Node process on the reference machine. If Node starts more slowly here, `LIMIT_MS` is
+ * scaled up by the same factor.
+ */
 const NODE_MS = 30
 
 const RESPONSE =
@@ -29,7 +32,7 @@ const commands: Readonly<Record<string, readonly string[]>> = {
   'ctl id': [bin, '--host', `/ip4/127.0.0.1/tcp/${port}`, 'id'],
 }
 const times = new Map<string, number[]>(Object.keys(commands).map((name) => [name, []]))
-// The first round fills the compile cache.
+// Round 0 is a warm-up that fills V8's compile cache.
 for (let round = 0; round <= RUNS; round++) {
   for (const [name, args] of Object.entries(commands)) {
     const start = performance.now()

@@ -19,10 +19,10 @@ import { ClientError } from './client-error.ts'
 /** CIDv1 in all common bases. The first character is the multibase prefix. */
 const V1 =
   /^(b[a-z2-7]{20,}|B[A-Z2-7]{20,}|k[a-z0-9]{20,}|z[1-9A-HJ-NP-Za-km-z]{20,}|f[0-9a-f]{20,}|F[0-9A-F]{20,}|[mMuU][A-Za-z0-9+/_-]{20,}=*)$/
-/** Peer IDs with an inlined key, and peer IDs written as a CID. */
+/** Matches peer IDs that embed their public key (`12D3KooW…`), and peer IDs written as a CID. */
 const PEER = /^(1[1-9A-HJ-NP-Za-km-z]{40,}|[bkz][a-zA-Z0-9]{40,})$/
 
-/** All multibase prefixes. Any other first character produces the same error as in Go. */
+/** Matches any multibase prefix. For input with another first character, the error is the same as in Go. */
 const MULTIBASE = /^[079fFvVtTbBcChkKzZmMuU]/
 function cidError(text: string): string {
   if (text.length < 2) return 'invalid cid: cid too short'
@@ -35,7 +35,10 @@ function cidError(text: string): string {
 const isCid = (text: string): boolean => hasV0Form(text) || V1.test(text)
 const isPeer = (text: string): boolean => hasV0Form(text) || PEER.test(text)
 
-/** Checks only the syntax of a CID; the server validates the rest. Throws `error <doing>: …`. */
+/**
+ * Checks only the syntax of a CID; the server validates the rest. `doing` names the action in the error, as in `error
+ * parsing cid: …`.
+ */
 export function cidArgument(input: string | undefined, doing = 'parsing cid'): CidText {
   const text = cidIn(input ?? '')
   if (isCid(text)) return text
@@ -60,7 +63,10 @@ export function pathArgument(text = ''): string {
   return path
 }
 
-/** Validates every argument of a command. With no arguments, validates an empty string so that the command fails. */
+/**
+ * Validates every argument of a command with `check`. If there are no arguments, `check` is called with an empty
+ * string, so that it throws its usual error.
+ */
 export const eachArgument = (args: readonly unknown[], check: (text: string) => string): readonly string[] =>
   (args.length === 0 ? [''] : args).map((arg) => check(String(arg)))
 
@@ -94,7 +100,10 @@ export function metadataArgument(pairs: readonly string[]): Readonly<Record<stri
   )
 }
 
-/** As in Go, an unknown mode means recursive. A misspelt "direct" is rejected, since it would pin all blocks. */
+/**
+ * Parses a pin mode. As in Go, an unknown mode means recursive. A likely misspelling of "direct" is rejected instead,
+ * because treating it as recursive would pin the whole DAG.
+ */
 export function modeArgument(text: string): PinMode {
   const mode = text.trim().toLowerCase()
   if (mode === 'direct') return mode
@@ -136,7 +145,7 @@ export function selectionArgument(flags: SelectionFlagValues): SelectionOptions 
   }
 }
 
-/** Adds a duration to the current time. Returns undefined for an empty string. */
+/** Returns the expiry time: the current time plus the duration in `text`. Returns undefined for an empty string. */
 export function expireArgument(text: string, nowMs: number): UnixNanos | undefined {
   if (text === '') return undefined
   const ms = parseGoDuration(text)

@@ -22,5 +22,8 @@ export class SilentExit extends Error {
   }
 }
 
-/** Go's exit codes (docs/go/cli.md#exit-codes-of-ipfs-cluster-ctl), plus `unsafe` for a negative `peers check`. */
+/**
+ * The exit codes of Go's ipfs-cluster-ctl (docs/go/cli.md#exit-codes-of-ipfs-cluster-ctl), plus `unsafe`, which `peers
+ * check` uses when a peer is not safe to stop or wipe.
+ */
 export const EXIT = { ok: 0, client: 1, api: 2, unknownCommand: 3, unsafe: 4, waitTimeout: 62 } as const

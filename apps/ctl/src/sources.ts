@@ -42,7 +42,10 @@ export async function* sourcesOf(paths: readonly string[], options: SourceOption
 /** Removes a trailing slash, which would make the OS follow a symbolic link that must be added as a link. */
 const withoutSlash = (path: string): string => join(dirname(path), basename(path))
 
-/** `below` is the path that ignore rules match, relative to the directory named on the command line. */
+/**
+ * Yields the file at `path`, or the directory and its contents. `below` is the same path relative to the directory
+ * named on the command line; ignore rules are matched against it.
+ */
 async function* walk(path: string, name: string, below: string, options: SourceOptions): AsyncIterable<AddSource> {
   const found = statOf(path)
   if (found.isSymbolicLink()) yield { type: 'symlink', path: name, target: await readlink(path) }
@@ -80,7 +83,7 @@ async function* readWhole(path: string): AsyncIterable<Uint8Array> {
   yield readFileSync(path)
 }
 
-/** The name for the content of a path or a URL. */
+/** Returns the file name under which a path or a URL is added. */
 export const nameOf = (path: string): string => {
   if (!isUrl(path)) return basename(resolve(path))
   const { pathname, hostname } = new URL(path)
@@ -98,7 +101,7 @@ async function* download(url: string): AsyncIterable<Uint8Array> {
   }
 }
 
-/** Synchronous, because that is ten times faster for thousands of small files. */
+/** Stats a path synchronously, which is ten times faster than the async call for thousands of small files. */
 function statOf(path: string): Stats {
   try {
     return lstatSync(path)

@@ -6,16 +6,16 @@ import type { Output } from './output.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
-/** Counts the steps of a bulk change. */
+/** Counts the per-pin results (steps) of a bulk change, such as a restore or an undo. */
 export class Tally {
   readonly counts: StepCounts = { add: 0, change: 0, remove: 0, keep: 0, failed: 0, expired: 0, under_replicated: 0 }
   operation: string | undefined
-  /** An operation that only adds pins is not in the history. */
+  /** Whether any pin was changed or removed. An operation that only adds pins is not recorded, and cannot be undone. */
   isUndoable = false
   hasSteps = false
-  /** The leader keeps no history. */
+  /** Whether a removal cannot be undone because the leader keeps no history. */
   lacksUndo = false
-  /** Removals whose content is on peers that keep no history. */
+  /** Number of removed pins whose content gets no grace period, because the peers that store it keep no history. */
   unheld = 0
 
   add({ change, what, error, operation, isUnderReplicated }: RestoredPin): void {
@@ -75,7 +75,8 @@ export async function printSteps(
       if (isDryRun || step.error !== '') await out.item(step, ROUTES.restore.answer.codec, restoredText)
     }
   } catch (err) {
-    // With no steps, the peer rejected the request or was unreachable, so there is nothing to undo.
+    // Warn only if some step was reported. Otherwise the peer rejected the request or was unreachable, so there is
+    // nothing to undo.
     if (tally.hasSteps) reportIncomplete()
     throw err
   }

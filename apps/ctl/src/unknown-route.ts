@@ -1,6 +1,9 @@
 import { RestError } from '@cluster/rest-api/client'
 
-/** Whether the peer lacks a route, as Go peers and earlier releases may. Errors from known routes have a code. */
+/**
+ * Whether an error means that the peer does not have the requested route, as with Go peers and earlier releases. Errors
+ * from existing routes are distinguished by having an error `code`.
+ */
 export const isUnknownRoute = (err: unknown): err is RestError =>
   err instanceof RestError && [404, 405].includes(err.status) && err.code === undefined
 

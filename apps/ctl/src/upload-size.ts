@@ -2,7 +2,7 @@ import { statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { isUrl, type SourceOptions, sourcesOf } from './sources.ts'
 
-/** Smaller uploads need no hint, since they fit in any peer's reserved space. */
+/** Minimum upload size for which a size hint is sent. Smaller uploads fit in the space that every peer keeps free. */
 const HINT_FROM = 1_000_000
 /** Maximum number of entries to count, so that uploading a huge tree starts promptly. */
 const ENTRIES_MAX = 20_000

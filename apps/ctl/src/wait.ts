@@ -78,7 +78,7 @@ function progressOf({ peerMap }: GlobalPinInfo, { target, limit }: WaitOptions):
   return { reached: atTarget + remote, wanted: statuses.length }
 }
 
-/** Statuses of peers that have nothing more to do for the command. */
+/** For each target status, the statuses in which a peer has no more work to do for the pin or unpin. */
 const SETTLED: Readonly<Record<WaitOptions['target'], ReadonlySet<TrackerStatus>>> = {
   pinned: new Set([...FAILED, TrackerStatus.pinned, TrackerStatus.remote, TrackerStatus.sharded]),
   unpinned: new Set([...FAILED, TrackerStatus.unpinned]),

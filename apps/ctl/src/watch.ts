@@ -10,7 +10,7 @@ waiting for them. The exit code is 0 only when the operation is complete.`
 
 const RESUME = 'the operation may still be running: run the command again to watch it'
 
-/** These failures interrupt the progress stream, but not the operation. */
+/** Whether an error only interrupted the progress stream, so that the operation itself may still be running. */
 const isInterruption = (err: unknown): err is RestError =>
   err instanceof RestError && (err.status === 0 || err.code === 'STOPPED' || err.code === 'NO_LEADER')
 

@@ -1,7 +1,7 @@
 export interface Difference {
   /** The first column of the row in docs/compatibility.md that explains the difference. */
   row: string
-  /** What is printed instead. */
+  /** The exit code and output that this implementation produces instead of Go's. */
   exit?: number
   stdout?: string
   stderr?: string
@@ -17,7 +17,9 @@ const notClusterApi: Difference = {
 
 const withHint = (stderr: string): Difference => ({ row: 'Commands and values that are refused', stderr })
 
-/** Recordings whose outcome differs on purpose. */
+/**
+ * The recordings of Go's ipfs-cluster-ctl whose exit code or output this implementation intentionally does not match.
+ */
 export const DIFFERENCES: ReadonlyMap<string, Difference> = new Map<string, Difference>([
   ['ctl-bad-host', { row: '`--host` with a URL or `host:port`', stdout: noResponse, stderr: '' }],
   [

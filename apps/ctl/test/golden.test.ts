@@ -58,7 +58,7 @@ const takesValue = (word = '') => [...VALUE_FLAGS, ...MORE_VALUE_FLAGS, '--cid-v
 const positionalsOf = (argv: readonly string[]): string[] =>
   argv.filter((word, i) => !word.startsWith('-') && !takesValue(argv[i - 1]))
 
-/** The recorded command line, pointed at the servers of this test. */
+/** The command line from a recording of Go's program, with its addresses replaced by those of this test's servers. */
 function commandLine({ name, argv }: Recording): string[] {
   const port = name.startsWith('ctl-')
     ? CLOSED_PORT

@@ -19,7 +19,10 @@ const ONE = { replicationFactorMin: 1, replicationFactorMax: 1 }
 const lines = (values: readonly object[]) => values.map((value) => `${JSON.stringify(value)}\n`).join('')
 const listOf = (cids: readonly string[]) => lines(cids.map((cid) => ({ cid })))
 
-/** A cluster with these pins. Without `bulk` and `operations`, it behaves like an older release. */
+/**
+ * Starts a fake cluster that has these CIDs pinned. It lacks the `bulk` and `operations` methods, like an older
+ * release.
+ */
 async function startTarget(cids: readonly string[]) {
   const { api, host } = await startCluster()
   for (const cid of cids) api.pinset.set(cid, { ...pinOf(cid), ...ONE })
@@ -61,7 +64,10 @@ const kubo = (listed: readonly string[], held: readonly string[]) =>
     return isRecursive && held.includes(cid) ? [200, '{"Keys":{}}'] : [500, `{"Message":"path '${cid}' is not pinned"}`]
   })
 
-/** A service with whole-second timestamps, so the next page skips pins created in the same second. */
+/**
+ * A fake pinning service with whole-second timestamps. When paginating, it omits pins that were created in the same
+ * second as the last pin of the previous page.
+ */
 const service = (held: readonly string[], page: number) =>
   startSource(({ searchParams }) => {
     const found = held

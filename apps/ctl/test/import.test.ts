@@ -24,7 +24,7 @@ beforeEach(() => {
   path = join(folder, 'pins.json')
 })
 
-/** An export line for a stored pin. */
+/** Builds one line of `state export` output for a pin. */
 const lineOf = (cid: string, pin: Partial<Pin> = {}): string =>
   ROUTES.allocations.answer.codec.encode({ ...pinOf(cid), replicationFactorMin: 1, replicationFactorMax: 1, ...pin })
 
@@ -57,7 +57,7 @@ describe('pin import', () => {
     })
     expect(api.pinset.get(A)).toMatchObject(known)
     expect(api.pinset.get(B)).toMatchObject(direct)
-    // The previous allocations are requested again, since their IPFS nodes have the content.
+    // The import requests the allocations from the export, since the IPFS nodes of those peers have the content.
     expect(pin.mock.calls.map(([{ cid, userAllocations }]) => [cid, userAllocations])).toContainEqual([A, [OTHER]])
   })
 

@@ -11,7 +11,7 @@ const B = 'QmaRBkAqVsxHs1MnLUBeD7onrWyNnKYctSpBh4mkau5PFg'
 async function read(text: string) {
   const warnings: string[] = []
   async function* chunks() {
-    // A chunk may end anywhere.
+    // Feed the input one byte at a time, to test every possible chunk boundary.
     for (const byte of Buffer.from(text)) yield Buffer.of(byte)
   }
   const found: Read<Pin>[] = await Array.fromAsync(listedCids(chunks(), text, (warning) => warnings.push(warning)))

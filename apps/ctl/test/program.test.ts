@@ -101,7 +101,7 @@ describe('pin add', () => {
   it('waits for the requested number of peers, up to the timeout', async () => {
     const { api, host } = await startCluster()
     const pinning = { ...(await api.status(A)).peerMap.get(OTHER), status: TrackerStatus.pinning }
-    // The status of the fake has all the fields.
+    // The cast is safe: the status from the fake cluster has all the required fields.
     api.statuses.set(A, new Map([[OTHER, pinning as never]]))
     const add = (...args: string[]) => runProgram(['-l', host, 'pin', 'add', ...args, A])
     expect(await add('--wait', '-wl', '1')).toMatchObject({ code: 0, stderr: '' })
@@ -161,7 +161,7 @@ it('pin explain shows the cause for each peer', async () => {
     inPinset: false,
     ipfs: 'unpinned',
   }
-  // Both are defined, since the fake has two members.
+  // The cast is safe: `one` and `two` are both defined, since the fake cluster has two members.
   api.explanations.set(A, { cid: A, pin, peers: [{ ...one, ...stuck }, two] } as PinExplanation)
   const [, ...lines] = (await explain()).stdout.trimEnd().split('\n')
   expect(lines).toEqual([

@@ -14,7 +14,10 @@ import {
   TrackerStatus,
 } from '@cluster/interface'
 
-/** Parses ctl's text output back into values, to reconstruct the responses of the recorded server. */
+/**
+ * Parses the recorded text output of Go's ipfs-cluster-ctl back into values, from which the tests reconstruct the API
+ * responses that produced it.
+ */
 
 /** Peer ids by name. */
 export type PeerIds = Readonly<Record<string, string>>
@@ -137,7 +140,7 @@ const bytesOf = (text: string): bigint => {
 
 const METRIC = { valid: true, partitionable: false, receivedAt: 0n }
 
-/** Adds half a second, so that the time still formats to the same text when it is printed. */
+/** Converts "N seconds from now" to a timestamp. Adds half a second, so that it still prints as N a moment later. */
 const fromNow = (seconds: string, nowMs: number): bigint => BigInt(nowMs + Number(seconds) * 1000 + 500) * 1_000_000n
 const ago = (seconds: string, nowMs: number): bigint => BigInt(nowMs - Number(seconds) * 1000) * 1_000_000n
 

@@ -45,7 +45,7 @@ const compactLines = (json: string): string =>
     .filter((value) => value !== '')
     .join('\n')
 
-/** The server's error response, if the output shows one. */
+/** Returns the API error response that the recorded stdout shows, or undefined if it shows none. */
 function errorOf({ stdout }: Recording): Reply | undefined {
   const text = /^An error occurred:\n {2}Code: (\d+)\n {2}Message: ([\s\S]*)\n$/m.exec(stdout)
   const json = /^\{\n {4}"code": (\d+),\n {4}"message": (".*")\n\}$/m.exec(stdout)
@@ -91,13 +91,13 @@ export function scriptOf(recording: Recording, args: readonly string[], nowMs: n
     on(route, isPin ? reply(() => lines(CODEC.pin, readPins(stdout))) : CODEC.pin.encode(pinOf(cid)))
     on(`GET /pins/${cid}`, isPin ? CODEC.status.encode(statusOf(cid)) : reply(statuses))
   }
-  // The pin is accepted, and then fails.
+  // In these recordings the API accepts the pin, and its status then reports an error.
   if (/while attempting to reach status/.test(recording.stderr)) {
     on(`POST /pins/ipfs/${subject}`, CODEC.pin.encode(pinOf(subject)))
     on(`GET /pins/${subject}`, lines(CODEC.status, readStatuses(FAILED_STATUS.replace('CID', subject), {})))
     return script
   }
-  // The pinning service API, which serves its listing at the same path.
+  // These recordings ran against the pinning service API, which also serves a listing at `/pins`.
   if (recording.name.startsWith('ctl1-wrong-api'))
     return new Map([['GET /pins', { status: 200, body: PINNING_SERVICE }]])
   const path = (text: string) => (text.startsWith('/') ? text : `/ipfs/${text}`)
@@ -201,7 +201,7 @@ export class ReplayServer {
     })
   }
 
-  /** Returns the port. */
+  /** Starts listening, and returns the port. */
   async start(): Promise<number> {
     await once(this.#server.listen(0, '127.0.0.1'), 'listening')
     // Always an AddressInfo for a server that listens on a port.

@@ -32,8 +32,8 @@ const infoOf = (words: readonly StatusName[]): GlobalPinInfo => ({
 })
 
 /**
- * A fake cluster that returns one scripted status per poll and then repeats the last, with a clock that only pauses
- * advance.
+ * A fake cluster that returns one scripted status per poll and then repeats the last. Its fake clock advances only when
+ * the code under test sleeps.
  */
 class Script {
   polls = 0

@@ -14,7 +14,9 @@ const stderrSoFar = () =>
     .join('')
 
 const NOTHING = { moved: 0, pending: 0, short: 0, why: '', everywhere: 0, left: 0, peers: [] }
-/** These fixtures have the fields of all three progress types. */
+/**
+ * These fixtures combine the progress fields of a removal, a drain and a rebalance, so all three commands can use them.
+ */
 const WAITING = { ...NOTHING, isRemoved: false, pending: 1, left: 1 }
 const DONE = { ...NOTHING, isRemoved: true, moved: 1 }
 

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { type PinFilter, PinSource } from '../src/page/pin-source.ts'
 
 const ALL: PinFilter = { search: '', holder: '', state: '', isNewestFirst: false }
-/** In list order. */
+/** The CIDs of the test's pins, in the order in which the API lists them. */
 const cids = Array.from({ length: 350 }, (_, i) => {
   const digits = [i % 32, Math.floor(i / 32)].map((digit) => 'abcdefghijklmnopqrstuvwxyz234567'[digit] ?? 'a')
   return `bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s${digits.join('')}zy`

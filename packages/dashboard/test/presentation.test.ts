@@ -19,7 +19,7 @@ test.each([
   [[pinned, remote], [1, 2], 'warn', '1 of 2 pinned', true],
   [[pinned, pinError, pinning], [1, 1], 'bad', '1 of 3 pinned, 1 failed, 1 in progress', true],
   [[clusterError, remote], [0, 1], 'bad', '0 of 1 pinned, 1 peer unreachable', false],
-  // During a retry no peer reports an error.
+  // While a failed pin is being retried, its peers report `pinning` rather than an error.
   [[pinning, pinning], [0, 2], 'bad', '0 of 2 pinned, 2 in progress', false],
   [[sharded, clusterError], undefined, 'none', 'sharded', true],
   [[unpinned], undefined, 'none', 'no replicas', false],

@@ -62,15 +62,18 @@ export interface RestoredPin {
   /** `keep`: nothing is done, because the pin is not in the backup or has expired. */
   readonly change: 'add' | 'change' | 'remove' | 'keep'
   /**
-   * Details. For a change: the comma-separated keys that differ. For an expired pin: `expired`. For a removal: `no
-   * undo` if the leader cannot record it, or `no grace period` if the pin's peers cannot retain the content. Otherwise
-   * empty.
+   * Details about the step. For `change`: the comma-separated names of the pin options that differ. For an expired pin:
+   * `expired`. For `remove`: `no undo` if the leader cannot record the removal in the history, or `no grace period` if
+   * the pin's peers cannot retain the content. Otherwise empty.
    */
   readonly what: string
   /** Why the change failed. Empty on success. */
   readonly error: string
-  /** The id for `undo`. Missing until the operation has unpinned or overwritten a pin, and with a Go leader. */
+  /**
+   * The operation ID to pass to `undo`. Missing until a pin has been unpinned or overwritten, and always missing if the
+   * leader is a Go peer.
+   */
   readonly operation?: string
-  /** Set if the pin is restored although there are fewer peers for it than its minimum replication factor. */
+  /** Set if the pin was restored although fewer peers are available than its minimum replication factor. */
   readonly isUnderReplicated?: true
 }

@@ -7,7 +7,7 @@ import type { CidText } from './pin.ts'
  * which restricts the last character.
  */
 const COMMON_V1 = /^baf(?:ybei|krei|yrei)[a-h][a-z2-7]{50}[aeimquy4]$/
-/** CIDv0. Base58 preserves numeric order, so two of these strings can be compared with `<`. */
+/** Matches a CIDv0. Base58 preserves numeric order, so two CIDv0 strings can be compared with `<`. */
 const V0 = /^Qm[1-9A-HJ-NP-Za-km-z]{44}$/
 const V0_FIRST = 'QmNLei78zWmzUdbeRB3CiUfAizWUrbeeZh5K1rhAQKCh51'
 const V0_LAST = 'QmfZy5bvk7a3DQAjCbGNtmrPXWkyVvPrdnZMyBZ5q5ieKG'
@@ -15,7 +15,9 @@ const V0_LAST = 'QmfZy5bvk7a3DQAjCbGNtmrPXWkyVvPrdnZMyBZ5q5ieKG'
 /** Whether a string looks like a CIDv0. Peer IDs of RSA keys have the same form. */
 export const hasV0Form = (text: string): boolean => V0.test(text)
 
-/** Fast check that accepts most canonical CIDs. If it returns false, only decoding (which is slow) can tell. */
+/**
+ * A fast check that recognizes most canonical CIDs. A string that fails it may still be a CID: decode it to find out.
+ */
 export const isCommonCid = (text: string): text is CidText =>
   COMMON_V1.test(text) || (hasV0Form(text) && text >= V0_FIRST && text <= V0_LAST)
 

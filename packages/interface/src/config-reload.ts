@@ -2,7 +2,10 @@
 export interface ConfigValue {
   /** A key of service.json, such as `cluster.replication_factor_min`. */
   readonly key: string
-  /** The value as JSON, since it may be of any type. For a secret, only indicates that it is set. */
+  /**
+   * The value as JSON, since it may be of any type. A secret is replaced by a placeholder that only shows that it is
+   * set.
+   */
   readonly value: string
   /** The source of the value: a file, an environment variable, a flag, or `default`. */
   readonly origin: string

@@ -16,7 +16,7 @@ export const goDuration = z
     },
     encode: formatGoDuration,
   })
-  // Editors only know the JSON Schema, so they need the format as a pattern.
+  // Repeat the format as a regular expression, so that editors can validate durations from the JSON Schema.
   .meta({ pattern: '^(0|((\\d+\\.?\\d*|\\.\\d+)(ns|us|µs|μs|ms|s|m|h))+)$' })
 
 /** A duration above zero. */

@@ -105,7 +105,7 @@ export const ERRORS: ErrorTable = {
     text: ({ needed, wanted, available, refused }) =>
       `not enough peers to allocate CID. Needed at least: ${needed}. Wanted at most: ${wanted}. Available candidates: ${available}.` +
       (refused.length ? ` Refused: ${refused.map((r) => `${r.peer} (${r.why})`).join(', ')}.` : ''),
-    fix: 'lower the replication factor, or make the refused peers available again',
+    fix: 'lower the replication factor, or fix the problems of the peers that the error lists under "Refused"',
   },
   UNAUTHORIZED: {
     text: () => 'unauthorized', // wire
@@ -202,7 +202,7 @@ export const ERRORS: ErrorTable = {
   SHARDS_UNKNOWN: {
     text: ({ root, why }) =>
       `nothing was unpinned: other sharded content (${root}) may share these shards, and its Cluster DAG cannot be read: ${why}`,
-    fix: 'check that IPFS is running. If that Cluster DAG is lost, add the other content again, or unpin it first',
+    fix: 'check that IPFS is running, then retry. If the unreadable Cluster DAG is permanently lost, first re-add or unpin the sharded content whose CID is in the error message',
   },
   CONTENT_NOT_HERE: {
     text: ({ cid }) => `the local IPFS node does not have all blocks of ${cid}`,
@@ -220,7 +220,7 @@ export const ERRORS: ErrorTable = {
   },
   GC_MUST_WAIT: {
     text: ({ why }) => `garbage collection was skipped because it would delete content that is not pinned yet: ${why}`,
-    fix: 'run `ipfs-cluster-ctl ipfs gc` again when that has finished',
+    fix: 'run `ipfs-cluster-ctl ipfs gc` again once the pending content has been pinned',
   },
   COPIES_PENDING: {
     text: ({ held, needed }) => `replica kept until the allocated peers hold the pin: pinned on ${held} of ${needed}`,
@@ -294,7 +294,7 @@ export const ERRORS: ErrorTable = {
       `${file === undefined ? 'Its pins are not saved in a file' : `Its pins are saved in ${file}`}. To merge them: stop this peer, run ` +
       `${file === undefined ? '`ipfs-cluster-service state export --file pins.json` and ' : ''}\`ipfs-cluster-service state cleanup\`, ` +
       `start it with \`daemon --bootstrap\` and the address of a member, then run \`ipfs-cluster-ctl pin import ${file ?? 'pins.json'}\``,
-    fix: 'use another peer until then; docs/operations/split-brain.md has the details',
+    fix: 'use another peer until the pins of this peer have been merged into the cluster; docs/operations/split-brain.md has the details',
   },
   INTERNAL: {
     text: ({ why }) => why,
@@ -320,8 +320,8 @@ export class ClusterError<C extends ErrorCode = ErrorCode> extends Error {
 }
 
 /**
- * Compares the name instead of using `instanceof`: a bundled program and its lazily loaded chunks each have their own
- * copy of the class.
+ * Whether `err` is a ClusterError, optionally with the given code. Compares the error's name instead of using
+ * `instanceof`, because a bundled program and its lazily loaded chunks each have their own copy of the class.
  */
 export const isClusterError = <C extends ErrorCode = ErrorCode>(err: unknown, code?: C): err is ClusterError<C> =>
   err instanceof Error &&
@@ -332,7 +332,7 @@ export const isClusterError = <C extends ErrorCode = ErrorCode>(err: unknown, co
 /** The message of any thrown value. Never empty for an `Error`. */
 export const errorText = (err: unknown): string => {
   if (err instanceof Error && err.message !== '') return err.message
-  // Node throws this, without a message, when a hostname has several addresses and all connection attempts fail.
+  // Node throws an AggregateError without a message when connecting fails for every address of a hostname.
   if (err instanceof AggregateError && err.errors.length > 0)
     return err.errors.map((each) => errorText(each)).join('; ')
   return String(err)

@@ -12,18 +12,21 @@ export interface OperationExplanation {
   since: number
   queue: 'priority' | 'normal' | 'unpin' | undefined
   /**
-   * The kind of concurrency slot that the pin occupies or waits for: the content is `local`, is held by a `member`, or
-   * needs a network `search`; `check` while that is being determined. Missing for unpins, and from peers running
-   * earlier releases.
+   * The concurrency pool that the pin runs in or waits for, which depends on where its content is: `local` (in this
+   * IPFS node), `member` (on another cluster peer) or `search` (must be found on the network). `check` means that the
+   * location is still being determined. Missing for unpins, and from peers running earlier releases.
    */
   slot?: 'local' | 'check' | 'member' | 'search' | undefined
   /** Number of operations ahead of this one in the queue. */
   position: number | undefined
   startedAt: number | undefined
-  /** Progress of the running attempt, or else of the last one. */
+  /** Blocks fetched by the running attempt or, if none is running, by the last attempt. */
   blocks: number | undefined
   bytes: number | undefined
-  /** Blocks per second since the attempt started, up to now or, if it has ended, up to its last block. */
+  /**
+   * Average blocks per second of the attempt, measured from its start until now, or until its last block if it has
+   * ended.
+   */
   blockRate: number | undefined
   lastProgressAt: number | undefined
   /** No block has arrived recently: no IPFS node with the content was found. */
@@ -37,7 +40,10 @@ export interface OperationExplanation {
 /** The state of a CID in one peer's pin tracker. */
 export interface TrackerExplanation {
   cid: CidText
-  /** Whether the cluster itself pinned the CID in this IPFS daemon, according to its records. */
+  /**
+   * The entry for this CID in the peer's ledger of pins that the cluster made in IPFS: `started` if pinning has begun,
+   * `held` if it has completed. Undefined if there is no entry.
+   */
   ledger: 'started' | 'held' | undefined
   /** Set while the IPFS daemon is unreachable. Pinning and unpinning are suspended. */
   ipfsAway: { error: string; sinceMs: number } | undefined
@@ -56,11 +62,11 @@ export interface PeerExplanation {
   status: TrackerStatus
   error: string
   /**
-   * Whether the pin is in that peer's pinset. This field and the next two are undefined for Go peers and unreachable
-   * peers.
+   * Whether the pin is in this peer's copy of the pinset. `inPinset`, `ipfs` and `tracker` are undefined for Go peers
+   * and unreachable peers.
    */
   inPinset: boolean | undefined
-  /** The pin status in that peer's IPFS daemon (`recursive`, `direct` or `unpinned`), or the daemon's error. */
+  /** The pin status in this peer's IPFS daemon (`recursive`, `direct` or `unpinned`), or the daemon's error. */
   ipfs: string | undefined
   tracker: TrackerExplanation | undefined
   /** The most likely cause of the status. Empty when all is well. */

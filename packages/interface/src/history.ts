@@ -6,9 +6,9 @@ import type { AbortOptions, ChangeOptions } from './runtime.ts'
 export interface OperationInfo {
   /** The id that `undo` takes. */
   readonly operation: string
-  /** Such as `unpin`, `pin`, `restore`, `mirror`, `undo` or `expire`. */
+  /** The kind of request, such as `unpin`, `pin`, `restore`, `mirror`, `undo` or `expire`. */
   readonly command: string
-  /** Empty without authentication, and for writes through a Go peer. */
+  /** The API user who made the request. Empty without authentication, or if the request was sent to a Go peer. */
   readonly user: string
   /** Unix milliseconds. */
   readonly time: number
@@ -22,7 +22,7 @@ export interface HistoryEntry extends OperationInfo {
   readonly pin: Pin
 }
 
-/** Shards and cluster DAGs are not counted. */
+/** An operation with the number of pins that it affected. The counts exclude shards and cluster DAGs. */
 export interface OperationSummary extends OperationInfo {
   readonly unpinned: number
   readonly overwritten: number
@@ -33,28 +33,31 @@ export interface HistoryFilter {
   readonly operation?: string | undefined
 }
 
-/** The number of pins whose grace period was ended on one peer. If `error` is set, the peer still holds them. */
+/**
+ * The result of a purge on one peer: the number of pins whose grace period was ended. If `error` is set, the peer may
+ * still protect their content from garbage collection.
+ */
 export interface Purged {
   readonly peer: PeerId
   readonly pins: number
   readonly error: string
 }
 
-/** `pin` is a pin request, as passed to `ClusterApi.pin`. */
+/** One change in a bulk request. The `pin` field is the same request that `ClusterApi.pin` accepts. */
 export type BulkChange = { readonly type: 'pin'; readonly pin: Pin } | { readonly type: 'unpin'; readonly cid: CidText }
 
 /** Bulk changes, and the history of unpins and overwrites (docs/operations/undo.md). */
 export interface HistoryApi {
   /**
-   * Applies changes as one operation. Nothing changes until `changes` has ended without an error. Pins come first; if
-   * one fails, every unpin is reported as failed. An unpin of a CID without a pin is not reported. `command` labels the
-   * operation in the history. Throws TOO_MANY_REMOVALS.
+   * Applies changes as one operation. Nothing is applied until the `changes` stream has ended without an error. Pins
+   * are applied before unpins; if any pin fails, every unpin is reported as failed. Unpinning a CID that is not pinned
+   * yields no result. `command` labels the operation in the history. Throws TOO_MANY_REMOVALS.
    */
   bulk?(
     changes: AsyncIterable<BulkChange>,
     options?: { readonly command?: string } & BulkOptions & ChangeOptions,
   ): AsyncIterable<readonly RestoredPin[]>
-  /** Newest first. */
+  /** Streams the pins that were unpinned or overwritten, newest first. */
   history?(options?: HistoryFilter & AbortOptions): AsyncIterable<readonly HistoryEntry[]>
   /** The newest `limit` operations (100 by default), newest first. */
   operations?(options?: { readonly limit?: number } & AbortOptions): Promise<readonly OperationSummary[]>

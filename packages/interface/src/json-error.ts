@@ -28,7 +28,10 @@ function parseErrorOf(text: string): string {
   }
 }
 
-/** Recognizes common mistakes from the text at the error. The mistake starts `before` characters ahead of `offset`. */
+/**
+ * Recognizes common JSON mistakes from the text around the syntax error at `offset`. In the result, `before` is the
+ * number of characters by which the mistake precedes `offset`.
+ */
 function mistakeAt(text: string, offset: number, message: string): { what: string; before: number } | undefined {
   if (text.trim() === '') return { what: 'the input is empty', before: 0 }
   const rest = text.slice(offset)

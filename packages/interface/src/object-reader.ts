@@ -27,7 +27,7 @@ export class ObjectReader {
   /** The backing buffer of `#bytes`, with spare capacity for appending. */
   #store: Buffer = Buffer.alloc(0)
   #bytes: Buffer = this.#store
-  /** The scan for the end of the object at `#at`. It resumes when more bytes arrive. */
+  /** The state of the search for the end of the object that starts at `#at`. It resumes when more bytes arrive. */
   #scan: ObjectScan | undefined
   #at = 0
   /** The offset of `#bytes` in the whole input. */
@@ -46,7 +46,7 @@ export class ObjectReader {
     this.#parse = parse
   }
 
-  /** The position of the latest object, even if it failed to parse. */
+  /** The line number of the most recently read object, even if it failed to parse. */
   line = 1
   offset = 0
 
@@ -102,7 +102,7 @@ export class ObjectReader {
 
   #readLine(): unknown {
     const end = this.#hasLines && this.#scan === undefined ? this.#bytes.indexOf(NEWLINE, this.#at) : -1
-    // A shorter line cannot have too many values.
+    // Take the fast path only for lines of at most `VALUES_MAX` bytes, which cannot contain too many values.
     if (end < 0 || end - this.#at > VALUES_MAX) return undefined
     try {
       const value = this.#parse(this.#text(end))
@@ -131,7 +131,7 @@ export class ObjectReader {
     }
   }
 
-  /** An index below 0 means the end of `#bytes`. */
+  /** Moves the read position to `index` and counts the lines skipped. A negative index means the end of `#bytes`. */
   #goTo(index: number): void {
     const end = index < 0 ? this.#bytes.length : index
     for (let at = this.#at; at < end; at++) if (this.#bytes[at] === NEWLINE) this.#linesBefore++

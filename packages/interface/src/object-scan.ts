@@ -1,14 +1,16 @@
 const [NEWLINE, SPACE, QUOTE, COMMA, COLON, OPEN_ARRAY, BACKSLASH, OPEN, CLOSE] = [10, 32, 34, 44, 58, 91, 92, 123, 125]
 /**
- * Maximum nesting depth. Parsing resumes inside an unterminated object, so this also bounds how often a byte is
- * scanned.
+ * Maximum nesting depth. After an error, parsing resumes on the next line of the unterminated object, so this limit
+ * also bounds how many times the same byte can be scanned.
  */
 const DEPTH_MAX = 64
 
 export interface ScanStop {
   /** The index after the last byte that was scanned. */
   readonly at: number
-  /** False if the object cannot be valid, whatever follows. */
+  /**
+   * True if the scan reached the end of the object or line. False if it stopped early because the object is malformed.
+   */
   readonly isEnd: boolean
 }
 
@@ -51,7 +53,8 @@ export class ObjectScan {
   }
 
   /**
-   * Returns false for a `{` on a later line where JSON allows no value, which means the previous object was truncated.
+   * Handles a `{`. Returns false if the object being scanned must have been truncated: it has already spanned a line
+   * break, and this `{` is nested too deeply or appears where JSON allows no value.
    */
   #opens(): boolean {
     const previous = this.#previous

@@ -17,6 +17,8 @@ export interface OperatorApi {
   ): AsyncIterable<readonly RestoredPin[]>
   /** Reloads this peer's configuration and applies the settings that can change at run time. Throws CONFIG_INVALID. */
   reloadConfig?(): Promise<ConfigReload>
-  /** The settings of a peer. Throws RPC_NOT_AUTHORIZED for a peer without this call, such as a Go peer. */
+  /**
+   * Returns the settings of a peer. Throws RPC_NOT_AUTHORIZED if that peer does not support the call, as with Go peers.
+   */
   peerConfig?(peer: PeerId, options?: AbortOptions): Promise<readonly ConfigValue[]>
 }

@@ -6,7 +6,7 @@ import type { PeerState, ReplicaHealth } from './replicas.ts'
 export interface PeerWork {
   readonly queued: number
   readonly pinning: number
-  /** Pins whose last attempt has failed. During a retry they count here, and not as queued or pinning. */
+  /** Number of pins whose last attempt failed. A pin being retried is counted here, not in `queued` or `pinning`. */
   readonly failed: number
   /** Replicas waiting to be unpinned, including those whose unpin has failed. */
   readonly unpinning: number
@@ -31,7 +31,7 @@ export interface PeerOverview {
   readonly freeBytes: bigint | undefined
   /** The URLs of the peer's dashboard. Some may only work from the peer's own machine. */
   readonly dashboards: readonly string[]
-  /** Set in the cluster overview, even for unreachable peers. */
+  /** The peer's administrative state. Only set within a `ClusterOverview`, where even unreachable peers have it. */
   readonly state?: PeerState
 }
 

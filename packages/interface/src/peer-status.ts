@@ -46,9 +46,9 @@ export interface PeerStatus {
 export interface StateAge {
   appliedIndex: number
   /**
-   * Milliseconds since this peer had last applied everything that the leader reported as committed; 0 on the leader.
-   * Just after a leader change, it may be off by the duration of an election. Undefined if the peer has never caught
-   * up.
+   * Milliseconds since this peer was last fully caught up, meaning that it had applied every entry that the leader
+   * reported as committed. 0 on the leader, and undefined if the peer has never caught up. Just after a leader change,
+   * the value may be off by the duration of an election.
    */
   ageMs: number | undefined
 }

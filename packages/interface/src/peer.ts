@@ -16,16 +16,22 @@ export interface PeerRemoval {
   /** Number of reallocated pins that their new peers have not pinned yet. */
   pending: number
   /**
-   * Number of pins below their minimum replication factor because no other peer can take them. `why` explains the
-   * first.
+   * Number of pins below their minimum replication factor because no other peer can take them. `why` gives the reason
+   * for the first of these pins.
    */
   short: number
   why: string
-  /** Pending pins whose move cannot finish, for lack of space or of a source. The removal keeps waiting for them. */
+  /**
+   * Pins that their new peers cannot fetch, because those peers lack space or no node provides the content. The removal
+   * keeps waiting for these pins.
+   */
   stuck?: BlockedPins
   /** What else the removal waits for, such as a quorum. */
   waitingFor?: string
-  /** For a forced removal or an unreachable peer: pins that no other peer holds. Set from the first item on. */
+  /**
+   * The pins that no other peer holds. Set only for a forced removal or an unreachable peer, and then in every progress
+   * update.
+   */
   lastReplicas?: BlockedPins
   /** False if the peer was not a member, so there was nothing to remove. Missing otherwise. */
   wasMember?: boolean
@@ -37,12 +43,17 @@ export interface PeerDrain {
   moved: number
   /** Number of reallocated pins that their new peers have not pinned yet. */
   pending: number
-  /** Number of pins that stay because no other peer can take them. `why` explains the first. */
+  /**
+   * Number of pins that stay because no other peer can take them. `why` gives the reason for the first of these pins.
+   */
   short: number
   why: string
   /** Number of pins with replication factor -1, which stay on this peer too. */
   everywhere: number
-  /** Pending pins whose move cannot finish, for lack of space or of a source. The drain keeps waiting for them. */
+  /**
+   * Pins that their new peers cannot fetch, because those peers lack space or no node provides the content. The drain
+   * keeps waiting for these pins.
+   */
   stuck?: BlockedPins
 }
 
@@ -67,7 +78,10 @@ export interface Rebalance {
   /** Number of pins still to move. */
   left: number
   peers: readonly PeerShare[]
-  /** Moves that cannot finish, for lack of space or of a source. They count as `left`. */
+  /**
+   * Pins that their new peers cannot fetch, because those peers lack space or no node provides the content. These pins
+   * are included in `left`.
+   */
   stuck?: BlockedPins
 }
 

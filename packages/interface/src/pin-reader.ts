@@ -26,7 +26,7 @@ export interface PinTexts {
   address(text: string): unknown
 }
 
-/** Undefined for Go's zero time. */
+/** Parses a timestamp. Returns undefined for Go's zero time, which means "not set". */
 const timeOf = (text: string): UnixNanos | undefined => {
   const time = parseTime(text)
   if (time === undefined) throw new TypeError('invalid time: expected a form like 2026-01-31T10:00:00Z')
@@ -39,7 +39,7 @@ const KEYS: ReadonlySet<string> = new Set([
   ...['replication_factor_min', 'replication_factor_max', 'name', 'mode', 'shard_size', 'user_allocations'],
   ...['expire_at', 'metadata', 'pin_update', 'origins', 'cid', 'type', 'allocations', 'max_depth', 'reference'],
   'timestamp',
-  // The APIs add it to a pin. It is not part of the state, and is ignored.
+  // The APIs add `size` to the pins that they return. It is not part of the stored pin, so it is accepted but ignored.
   'size',
 ])
 
@@ -157,7 +157,7 @@ export const pinReader = (texts: PinTexts): ((fields: unknown) => Pin) => {
       replicationFactorMax: integerAt(fields, 'replication_factor_max', 0),
       name: stringAt(fields, 'name', ''),
       mode,
-      // JSON.parse rounds larger numbers.
+      // Limit the shard size to safe integers, because JSON.parse rounds larger numbers.
       shardSize: BigInt(integerAt(fields, 'shard_size', 0, { min: 0, max: Number.MAX_SAFE_INTEGER })),
       userAllocations: stringsAt(fields, 'user_allocations', peer),
       expireAt: timeAt(fields, 'expire_at'),

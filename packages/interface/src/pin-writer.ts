@@ -32,6 +32,9 @@ const pinJson = (pin: Pin, empty: EmptyForms): string =>
 /** A pin from the state, as the REST API and `state export` write it. */
 export const storedPinJson = (pin: Pin): string => pinJson(pin, STORED)
 
-/** A new pin, as returned in the response to its request. The pin of an update is a copy of a stored pin. */
+/**
+ * Encodes a new pin for the response to its pin request. A pin created by `pin update` is copied from a stored pin, so
+ * its empty fields are encoded as in a stored pin.
+ */
 export const submittedPinJson = (pin: Pin): string =>
   pinJson(pin, pin.pinUpdate === undefined || pin.pinUpdate === pin.cid ? SUBMITTED : STORED)

@@ -48,7 +48,7 @@ export interface PinOptions {
   expireAt: UnixNanos | undefined
   metadata: Readonly<Record<string, string>>
   pinUpdate: CidText | undefined
-  /** Each ends in `/p2p/<id>`. */
+  /** Addresses of IPFS nodes that have the content. Each ends in `/p2p/<id>`. */
   origins: readonly MultiaddrText[]
 }
 

@@ -78,7 +78,7 @@ export interface Consensus {
   readBarrier(options?: AbortOptions): Promise<void>
   /** Voters and non-voters of the latest configuration, sorted. */
   peers(): readonly PeerId[]
-  /** The subset of `peers` that counts towards the quorum. Not implemented if all peers do. */
+  /** The subset of `peers` that counts towards the quorum. Implementations in which every peer votes omit this. */
   voters?(): readonly PeerId[]
   leader(): PeerId | undefined
 }
@@ -114,8 +114,8 @@ export interface PinCallOptions extends AbortOptions {
 
 export interface PinLocalOptions extends AbortOptions {
   /**
-   * When the pins were requested, in monotonic milliseconds. Older recursive pins are left unchanged. If omitted, the
-   * pins that exist at the start of the request are left unchanged, which is slower to determine.
+   * When the pins were requested, in monotonic milliseconds. To leave existing recursive pins unchanged, the connector
+   * may consult a pin list read since that time. If omitted, it looks up each CID in IPFS, which is slower.
    */
   readonly wantedAt?: number
   /** Number of further pins that are queued for subsequent requests. */
@@ -140,7 +140,7 @@ export interface ReadBack {
   repaired?: number
   /** @deprecated Use `repaired`. */
   mended: number
-  /** Number of blocks that are still missing or corrupt. `why` explains the first. */
+  /** Number of blocks that are still missing or corrupt. `why` describes the first such block. */
   bad: number
   why: string
   /** Set if a stored block is corrupt. Unlike a missing block, this is a fault even while pinning is incomplete. */
@@ -165,20 +165,20 @@ export interface HoldNode {
 
 export interface BlockPutOptions extends AbortOptions {
   /**
-   * If IPFS runs automatic garbage collection, the blocks are protected by pinning hold nodes that link to them. This
-   * callback receives the hold nodes before they are pinned. The caller must `unpin` them later, but not before
-   * `requestEnded` resolves, because IPFS may still pin them until then.
+   * If IPFS runs automatic garbage collection, the blocks are protected by temporary pins on "hold nodes", which link
+   * to them. This callback receives the hold nodes before they are pinned. The caller must `unpin` them later, but not
+   * before `requestEnded` resolves, because IPFS may still pin them until then.
    */
   readonly onHold?: (nodes: readonly HoldNode[], requestEnded: Promise<void>) => Promise<void>
 }
 
 export interface ConnectOptions extends AbortOptions {
-  /** IPFS stays connected to these peers and sends them all of its block requests. */
+  /** If true, IPFS stays connected to the given peers and sends them all of its block requests. */
   readonly isLasting?: boolean
 }
 
 export interface UnpinOptions extends BlockPutOptions {
-  /** The root block will be pinned directly next, without its descendants. */
+  /** Keeps the root block from being garbage-collected, because the caller will pin it directly next. */
   readonly keepsBlock?: boolean
 }
 
@@ -201,7 +201,7 @@ export interface IpfsConnector extends Startable {
    * CID is not pinned. Not implemented by nodes in which only the cluster pins.
    */
   ownerOf?(cid: CidText, options?: AbortOptions): Promise<PinOwner | undefined>
-  /** The pins that have the cluster's name. None if IPFS stores no names. Only for nodes that have `ownerOf`. */
+  /** Lists the IPFS pins that the cluster labelled as its own. Empty if IPFS has no pin names. Requires `ownerOf`. */
   namedPins?(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }>
   /** Direct and recursive pins (not indirect ones). */
   pinLs(options?: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }>
@@ -218,7 +218,7 @@ export interface IpfsConnector extends Startable {
   repoGc(options?: AbortOptions): AsyncIterable<GcKey>
   /** True if `repoGc` blocks until all running pin requests have finished. */
   readonly pinsHoldUpGc: boolean
-  /** True if `pinLs` is fast enough to run at every startup. Otherwise the tracker's ledger is used. */
+  /** True if `pinLs` is fast enough to run at every startup. If not, the tracker uses its own record of pins. */
   readonly listsAtOnce?: boolean
   /** True if `unpin_disable` is set in the configuration. Then `unpin` always throws. */
   readonly keepsPins: boolean
@@ -276,7 +276,7 @@ export interface Allocator {
 /** The addresses of the members. */
 export interface PeerAddresses {
   addressesOf(peer: PeerId): readonly MultiaddrText[]
-  /** Remembers addresses, also on disk. Each ends with `/p2p/ID`. */
+  /** Adds addresses of members and persists them to disk. Each ends with `/p2p/ID`. */
   learn(addresses: readonly MultiaddrText[]): Promise<void>
   forget(peer: PeerId): Promise<void>
 }

@@ -9,8 +9,8 @@ const KEY = 'pin-replaced-by'
 
 /** The CID that will replace this pin, or undefined if it is not being replaced. */
 export function successorOf({ cid, metadata }: Pick<Pin, 'cid' | 'metadata'>): CidText | undefined {
-  // `pin update` copies the metadata to the pin of another CID. Compare the old CID so that this copy is not replaced
-  // too.
+  // Check that the marker names this pin's own CID. `pin update` copies metadata to the pin of another CID, and that
+  // new pin must not be replaced too.
   const [replaced, by] = (metadata[KEY] ?? '').split(' ')
   return replaced === cid ? by : undefined
 }
@@ -29,8 +29,8 @@ const FAILED_STATUSES: ReadonlySet<TrackerStatus> = new Set([
 ])
 
 /**
- * Whether enough peers hold a pin. If that can no longer happen, `fault` explains why. A pin with replication factor -1
- * must be held by all reachable peers.
+ * Whether enough peers hold a pin. If the pin can no longer reach that number of peers, `fault` explains why. A pin
+ * with replication factor -1 must be held by all reachable peers.
  */
 export function replicationStatusOf(pin: Pin, { peerMap }: GlobalPinInfo): { isHeld: boolean; fault?: string } {
   const peers = [...peerMap.values()].filter(({ status }) => status !== TrackerStatus.remote)

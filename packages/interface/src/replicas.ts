@@ -30,13 +30,13 @@ export type PeerState = (typeof PEER_STATES)[number]
 /** Pins that block an operation. */
 export interface BlockedPins {
   readonly count: number
-  /** The first few, each with its reason. */
+  /** The first few of the blocking pins, each with its reason. */
   readonly examples: readonly PinFault[]
 }
 
 export interface Verdict {
   readonly isSafe: boolean
-  /** One sentence for each obstacle. Empty if it is safe. */
+  /** One sentence for each reason why the action is unsafe. Empty if it is safe. */
   readonly reasons: readonly string[]
   readonly pins: BlockedPins
 }
@@ -45,7 +45,7 @@ export interface PeerCheck {
   readonly peer: PeerId
   /** Whether the cluster keeps its quorum, and every pin keeps a replica, while the peer is stopped. */
   readonly stop: Verdict
-  /** Whether, in addition, the other peers hold the minimum number of replicas of every pin that this peer stores. */
+  /** Whether the peer is safe to stop, and the other peers also hold the minimum number of replicas of all its pins. */
   readonly wipe: Verdict
 }
 

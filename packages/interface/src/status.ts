@@ -79,7 +79,10 @@ export interface GlobalPinInfo {
   created: UnixNanos | undefined
   metadata: Readonly<Record<string, string>>
   peerMap: ReadonlyMap<PeerId, PeerPinStatus>
-  /** Set in the cluster-wide status of one pin. In lists, only under-replicated pins have it. */
+  /**
+   * The replica count. Always set in the cluster-wide status of a single pin; in a listing, only for under-replicated
+   * pins.
+   */
   replicas?: ReplicaCount
   /** The content size in bytes, if known. */
   size?: number

@@ -49,8 +49,8 @@ export const formatTime = (time: UnixNanos | undefined): string => {
 const textOf = (time: UnixNanos): string => {
   if (time < FIRST) return textOf(FIRST)
   if (time > LAST) return textOf(LAST)
-  // V8 divides 64-bit integers much faster. Times after 2262 need more bits, such as 9999-12-31, a common way to say
-  // "never".
+  // V8 divides a BigInt much faster if it is known to fit in 64 bits. Times after the year 2262 do not fit, and they do
+  // occur: 9999-12-31 is a common way to say "never".
   const is64Bits = time < MAX_INT64 && time > -MAX_INT64
   const seconds = is64Bits ? BigInt.asIntN(64, time) / NANOS : time / NANOS
   const rest = Number(time - seconds * NANOS)
@@ -64,7 +64,10 @@ const fraction = (nanos: number): string => String(nanos).padStart(9, '0').repla
 
 let readDate = ''
 let readDay: number | undefined
-/** Days since 1970 of `2006-01-02`. `Date.parse` rolls over days that do not exist, such as February 30. */
+/**
+ * Converts a date such as `2006-01-02` to days since 1970. Returns undefined for a date that does not exist, such as
+ * February 30, which `Date.parse` would roll over into the next month.
+ */
 const dayOf = (date: string): number | undefined => {
   if (date !== readDate) {
     const ms = /^\d{4}-\d\d-\d\d$/.test(date) ? Date.parse(date) : Number.NaN

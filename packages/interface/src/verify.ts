@@ -13,9 +13,9 @@ export interface PinsetCheck {
   peername: string
   /** How many pins are allocated to the peer. */
   pins: number
-  /** How many of these are still being pinned. */
+  /** How many of the allocated pins are still being pinned. */
   pending: number
-  /** How many blocks and bytes were read from its disk. */
+  /** How many blocks and bytes were read from the peer's disk. */
   blocks: number
   bytes: number
   /** The faults that were found. The peer has started to repair them. */
@@ -23,8 +23,8 @@ export interface PinsetCheck {
   /** Number of faults beyond those listed in `faults`. */
   more: number
   /**
-   * Fault-free pins with blocks that could not be checked: their count, and the first few with the reason. Missing if
-   * there are none, or if the peer runs a release that does not report them.
+   * Pins in which no fault was found, but some blocks could not be checked. Gives their count, and the first few with
+   * the reason. Missing if there are none, or if the peer runs a release that does not report them.
    */
   notChecked?: { readonly count: number; readonly examples: readonly PinFault[] }
   /** Why the check is incomplete. Empty if it is complete. */

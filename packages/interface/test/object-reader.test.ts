@@ -208,7 +208,7 @@ test.each([
 test('a scan resumes where it has stopped', () => {
   const scan = new ObjectScan()
   expect(scan.resume(Buffer.from('{"a":"\\'), 0)).toBeUndefined()
-  // If the first bytes were scanned again, the line would end at once.
+  // The first 7 bytes are now newlines. If the scan wrongly restarted from the beginning, it would stop at index 0.
   expect(scan.resume(Buffer.from('\n\n\n\n\n\n\n""}'), 0)).toEqual({ at: 10, isEnd: true })
 })
 

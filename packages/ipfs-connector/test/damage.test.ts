@@ -141,7 +141,7 @@ it('never silently returns a wrong pin or block, whichever bit is flipped', asyn
     })
     await repo.close()
     if (damages.length > 0) noticed++
-    // Missing pins are fine: the tracker checks all pins at startup and recreates them.
+    // A lost pin record is acceptable, because the pin tracker recreates missing pins at startup. A wrong one is not.
     for (const { cid, depth, isSuspect } of pins) if (!isSuspect) expect(all, flip).toContain(`${cid} ${depth}`)
   }
   expect(noticed).toBeGreaterThan(10)
@@ -150,7 +150,7 @@ it('never silently returns a wrong pin or block, whichever bit is flipped', asyn
 describe('a pin record corrupted', () => {
   const [{ key } = blockOf('')] = blocks
   const cid = cidOfKey(key).toString()
-  /** Returns the pins of a repository after the first block's pin has had its CID or record changed. */
+  /** Applies `change` to the stored CID and record of one pin, reopens the repository, and returns its pins. */
   const pinsAfter = async (change: (record: string) => readonly [cid: string, record: string]) => {
     const folder = await closedRepo()
     const before = await Repo.open(folder, Number.MAX_SAFE_INTEGER)

@@ -25,7 +25,7 @@ it('writes a pin only after fsyncing the logs that may hold its blocks', async (
     sync.mockImplementation(async () => pinnedAtSync.push((await repo.pin(cid)) !== undefined))
     await repo.put([{ key: keyOf(CID.parse(cid)), data }])
     await repo.putPin(cid, -1)
-    // Nothing new needs an fsync.
+    // Pinning again must not fsync the logs, since no block was stored in between.
     await repo.putPin(cid, -1)
   }
   expect(pinnedAtSync).toEqual([false, false])

@@ -182,7 +182,8 @@ describe('pins', () => {
     const connector = await startNode(await tempFolder())
     const leaf = rawBlock('beside such fields')
     const data = Buffer.from(dagCbor.encode({ '/': 'x', bytes: '?', link: CID.parse(leaf.cid) }))
-    // The encoder itself mistakes such a map for a CID if both fields are equal.
+    // Make the `/` and `bytes` fields equal only after encoding. If they were equal before, the encoder would treat the
+    // map as a CID.
     data.write('x', data.indexOf('?'))
     const root = { cid: CID.createV1(dagCbor.code, await sha256.digest(data)).toString(), data }
     await connector.blockPut(stream([leaf, root]))

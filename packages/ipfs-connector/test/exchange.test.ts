@@ -11,7 +11,7 @@ import { CID } from 'multiformats/cid'
 import { expect, it, onTestFinished } from 'vitest'
 import { startNode, tempFolder } from './nodes.ts'
 
-/** A TCP proxy to the same server that can stall traffic without either side noticing. */
+/** Starts a TCP proxy to `port` that can stall traffic without either side noticing. */
 const proxyTo = async (port: number) => {
   const sockets: Socket[] = []
   const server = createServer((near) => {
@@ -44,11 +44,11 @@ it('returns a received block immediately, even if another node has stopped readi
   const [address = ''] = (await silent.id()).addresses
   const proxy = await proxyTo(Number(/tcp\/(\d+)/.exec(address)?.[1]))
   await node.connectSwarms([address.replace(/tcp\/\d+/, `tcp/${proxy.port}`), ...(await source.id()).addresses])
-  // Open bitswap sessions between the node and both others.
+  // Fetch one block from each of the two other nodes, to open bitswap streams to both.
   await Promise.all([first, second].map(({ cid }) => node.blockGet(cid)))
 
   proxy.holdUp()
-  // A send to the stalled node takes minutes to time out.
+  // The 5 s limit shows that the read does not wait for the stalled node, since a send to it takes minutes to time out.
   expect(await node.blockGet(wanted.cid, { signal: AbortSignal.timeout(5_000) })).toHaveLength(wanted.data.length)
 })
 

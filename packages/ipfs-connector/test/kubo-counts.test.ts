@@ -10,7 +10,7 @@ const others = Array.from({ length: 100 }, (_, i) => rawBlock(`other pin ${i}`).
 
 type Work = (kubo: KuboConnector) => Promise<unknown>
 
-/** The calls that the cluster makes to release a CID. */
+/** Unpins a CID the way a cluster peer does: only after checking that the cluster owns the pin. */
 const release: Work = async (kubo) => {
   if ((await kubo.ownerOf(cid)) === 'cluster') await kubo.unpin(cid)
 }

@@ -32,7 +32,7 @@ const outcomeOf = (promise: Promise<unknown>) => {
 const cid = rawBlock('a').cid
 const other = rawBlock('b').cid
 
-/** Sets up a daemon that was unreachable, with a probe due that will get no response. */
+/** Returns a connector whose circuit breaker is open. The next call will probe the daemon, and that probe will hang. */
 async function openAtProbe() {
   const clock = new VirtualClock()
   const opened = await open(clock)
@@ -54,7 +54,7 @@ describe('an unreachable daemon', () => {
 
     await fake.resumeListening()
     const calls = fake.counts.get('version') ?? 0
-    // Calls fail fast right after the daemon was unreachable.
+    // The daemon is back, but calls still fail immediately until the circuit breaker's next probe is due.
     const early = Array.from({ length: 50 }, () => outcomeOf(kubo.repoStat()))
     await settle()
     expect(early.every(({ error }) => Object(error).code === 'IPFS_UNREACHABLE')).toBe(true)

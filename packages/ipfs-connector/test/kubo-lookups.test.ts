@@ -109,7 +109,7 @@ it('yields to the event loop while reading a long list that arrives all at once,
     most = Math.max(most, inTurn)
     all++
   }
-  // Recursive and direct pins.
+  // The server sends the list twice: once for recursive pins and once for direct pins.
   expect(all).toBe(20_000)
   expect(most).toBeLessThan(1_500)
 })

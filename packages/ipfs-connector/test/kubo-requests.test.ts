@@ -260,7 +260,7 @@ it('does not pin offline with a Kubo that would not announce the content', async
 it("caches an old Kubo's pin list for as long as it took to read", async () => {
   const time = new VirtualClock()
   let lists = () => 0
-  /** The first list takes a second. */
+  /** A clock that jumps by one second once the first pin list is requested, as if reading it took that long. */
   const monotonic = () => time.monotonic() + (lists() > 0 ? 1_000 : 0)
   const clock: Clock = { now: () => time.now(), schedule: (ms, run) => time.schedule(ms, run), monotonic }
   const { fake, kubo } = await open({}, { everythingExists: true }, clock)

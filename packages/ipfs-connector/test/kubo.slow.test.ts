@@ -34,7 +34,7 @@ if (missing !== undefined) {
           for (const kubo of daemons) await kubo[Symbol.asyncDispose]()
         }
         return { a, b, damage: (cid: string) => daemons[0].damage(cid), [Symbol.asyncDispose]: dispose }
-        // Kubo reports progress twice a second.
+        // The pin timeout below must be well above 500 ms, the interval at which Kubo reports progress.
       },
       { pinTimeoutMs: 2_000 },
     )

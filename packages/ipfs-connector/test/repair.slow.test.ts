@@ -12,13 +12,16 @@ import { blockOf, CODECS, copiesFrom, joseOver } from './dag-content.ts'
 const missing = await kuboMissing()
 /** Fails the test if a call gets stuck waiting for one of Kubo's locks. */
 const withTimeout = () => ({ signal: AbortSignal.timeout(20_000) })
-/** A small cache makes evictions take milliseconds. The end-to-end `verify` test covers Kubo's default size. */
+/**
+ * A repair must flush Kubo's block key cache, which takes only milliseconds at this size. The end-to-end `verify` test
+ * covers Kubo's default size.
+ */
 const SMALL_CACHE = { BlockKeyCacheSize: 1_024 }
 
 const zeroed = (bytes: Buffer) => Buffer.alloc(bytes.length)
 const truncated = (bytes: Buffer) => bytes.subarray(0, bytes.length - 3)
 const emptied = () => Buffer.alloc(0)
-/** Corrupts the digest of a dag-pb node's first link, which is at this offset. */
+/** Corrupts a dag-pb node by flipping a bit in byte 20, which is within the digest of its first link. */
 const wrongLink = (bytes: Buffer) => bytes.map((byte, at) => (at === 20 ? byte ^ 1 : byte))
 
 async function open(config: Record<string, object>) {

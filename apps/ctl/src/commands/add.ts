@@ -48,7 +48,7 @@ content.`
     quiet: Flags.boolean({ char: 'q', description: 'Write only hashes to output (one per line)' }),
     quieter: Flags.boolean({ char: 'Q', description: 'Write only final hash to output' }),
     'no-stream': Flags.boolean({ description: 'Buffer output locally. Produces a valid JSON array with --enc=json.' }),
-    local: Flags.boolean({ description: 'Add to local peer but pin normally' }),
+    local: Flags.boolean({ description: 'Send blocks only to the contacted peer; others fetch them when they pin' }),
     ...pinOptionFlags,
     'no-pin': Flags.boolean({ description: 'Do not pin after adding' }),
     ...addWaitFlags,
@@ -129,7 +129,10 @@ interface AddFlags {
   'cid-version': number
 }
 
-/** Converts the flags to add options. Throws ClientError, or the same error as the API. */
+/**
+ * Converts the flags to add options. For an invalid flag, throws ClientError or the RestError that the API would
+ * return.
+ */
 function addOptions(flags: AddFlags, nowMs: number, hasSeveral: boolean) {
   const version = flags.hash === DEFAULT_HASH ? flags['cid-version'] : 1
   return {

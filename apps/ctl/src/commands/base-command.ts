@@ -76,7 +76,8 @@ export abstract class BaseCommand extends GoCommand {
     this.#out = out
     const hosts = flags.host.split(',')
     const overLibp2p = hosts.some(isLibp2p)
-    // CLUSTER_SECRET is read only for libp2p hosts, since a container always has it set for the peer.
+    // Read CLUSTER_SECRET only when connecting over libp2p. In a peer's container the variable is always set, even when
+    // this command uses plain HTTP.
     const secret = parseSecret(flags.secret ?? (overLibp2p ? secretOf(process.env) : undefined))
     if (overLibp2p) this.#libp2p = new Libp2pConnections(secret)
     const options = clientOptions(flags, this.#libp2p)
@@ -112,7 +113,7 @@ export abstract class BaseCommand extends GoCommand {
     await super.finally(err)
   }
 
-  /** API errors are printed on stdout, like results. */
+  /** Prints API errors on stdout, where results are printed too. */
   protected override async catch(err: Error): Promise<void> {
     if (!(err instanceof RestError) || this.#out === undefined) throw err
     const hint =

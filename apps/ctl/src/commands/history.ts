@@ -31,7 +31,8 @@ for confirmation. Its exit code is 0 only if every peer has confirmed the purge.
   async run(): Promise<void> {
     const { args, argv, flags } = await this.parse(History)
     const { operation } = flags
-    // Neither of these mistakes must be allowed to purge everything.
+    // Reject an empty --operation, and an argument given with --purge. If either were ignored, --purge would apply to
+    // all operations instead of one.
     if (operation === '') throw new ClientError('', '--operation is empty')
     if (flags.purge && argv.length > 0)
       throw new ClientError('', '--purge takes no argument: name an operation with --operation, or none for all')

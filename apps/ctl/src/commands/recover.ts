@@ -7,7 +7,7 @@ import { BaseCommand } from './base-command.ts'
 export class Recover extends BaseCommand {
   static override summary = 'Recover tracked items in error state'
   static override description = `
-This command asks Cluster peers to re-track or re-forget CIDs in error state,
+This command asks Cluster peers to retry pinning or unpinning CIDs in error state,
 usually because the IPFS pin or unpin operation has failed.
 
 The command will wait for any operations to succeed and will return the status

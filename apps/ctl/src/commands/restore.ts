@@ -55,7 +55,7 @@ override the replication factors.`
     if (args.file === undefined) throw new ClientError('', 'need a file, or - for the standard input')
     const { client, out } = await this.session(flags)
     await using input = await openRereadable(args.file).catch(unreadable)
-    // Older peers apply a backup while reading it, so verify it before sending.
+    // Verify the whole backup before sending it, because older peers apply each pin as they read it.
     const trailer = await checkBackup(input.read(), input.name).catch(unreadable)
     await warnIfOtherCluster(client, trailer)
     const isDryRun = flags['dry-run']
@@ -85,7 +85,7 @@ async function warnIfOtherCluster(client: RestClient, trailer: BackupTrailer): P
     if (isUnknownRoute(err)) return undefined
     throw err
   })
-  // A peer that is not ready may not know its cluster yet.
+  // Skip the comparison if the contacted peer cannot tell its cluster ID, as can happen before it is ready.
   if (status === undefined || (status.cluster === undefined && !status.ready)) return
   if ((status.cluster ?? null) === trailer.cluster) return
   const nameOf = (cluster: string | null | undefined) =>
@@ -100,7 +100,7 @@ async function keepsHistory(client: RestClient): Promise<boolean> {
     await Array.fromAsync(client.operations({ limit: 1 }))
     return true
   } catch (err) {
-    // A server whose `ClusterApi` lacks the method still has the route, and responds with 400.
+    // A server whose `ClusterApi` does not implement `operations` still has the route, and responds with 400.
     if (isUnknownRoute(err) || (err instanceof RestError && err.status === 400)) return false
     throw err
   }

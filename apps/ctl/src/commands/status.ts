@@ -52,21 +52,25 @@ replicas if it is under-replicated.`
     const { local, consistent, unavailable: isUnavailable } = flags
     const isUnderReplicated = flags['under-replicated'] || flags.scarce
     const options = { local, consistent, isUnderReplicated, isUnavailable, ...selectionArgument(flags) }
-    // A peer that does not count replicas would return a different list, which could be empty and look healthy.
+    // Fail if the contacted peer does not count replicas. It would not apply the replica filters correctly, and an
+    // empty result would wrongly suggest that all pins are healthy.
     if (needsCounts) await requireReplicaCounts(client.replicaHealth())
     await out.stream(checked(statuses(client, cids, filter, options)), ROUTES.statusAll.answer.codec, statusText)
     if (cids.length === 0 && !isUnderReplicated && !isUnavailable) await warnAboutReplicas(client)
   }
 }
 
-/** Writes to stderr, so that stdout contains only the list. Go peers have neither the counts nor this route. */
+/**
+ * Warns about under-replicated and unavailable pins, on stderr so that stdout contains only the list. Prints nothing
+ * for a Go peer, which does not report these counts.
+ */
 async function warnAboutReplicas(client: RestClient): Promise<void> {
   const { replicas, scarcePins = 0 } = await client.ready().catch((): Partial<PeerStatus> => ({}))
   const warn = (count: number, state: string, flag: string) => {
     const pins = count === 1 ? '1 pin is' : `${count} pins are`
     if (count > 0) process.stderr.write(`${pins} ${state}: see \`ipfs-cluster-ctl status --${flag}\`\n`)
   }
-  // An older peer has only the deprecated count and filter.
+  // An older peer reports only `scarcePins`, and supports only the deprecated `--scarce` filter.
   if (replicas === undefined) return warn(scarcePins, 'under-replicated', 'scarce')
   warn(replicas.underReplicated, 'under-replicated', 'under-replicated')
   warn(replicas.unavailable, 'unavailable', 'unavailable')
@@ -84,7 +88,10 @@ async function* statuses(
   else yield* client.statusCids(cids, options)
 }
 
-/** Throws if the response is not from the REST API. Other APIs, such as the pinning service, have the same route. */
+/**
+ * Passes statuses through, and throws if an item is not a pin status. That happens when --host points to another API
+ * that also serves `/pins`, such as the pinning service API.
+ */
 async function* checked(infos: AsyncIterable<GlobalPinInfo>): AsyncIterable<GlobalPinInfo> {
   for await (const info of infos) {
     if (info.cid === '')

@@ -40,7 +40,7 @@ function is not supported.`
       await out.item(check, ROUTES.verify.answer.codec, checkText)
     }
     const shortage = flags.local ? undefined : await shortageOf(client, cid)
-    // With JSON output, stdout contains only the per-peer results.
+    // With JSON output, report under-replication on stderr, so that stdout contains only the per-peer results.
     if (shortage !== undefined && out.isJson) process.stderr.write(`${shortage}\n`)
     else if (shortage !== undefined) out.line(shortage)
     if (!isOk || shortage !== undefined) throw new SilentExit(EXIT.client)

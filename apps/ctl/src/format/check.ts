@@ -41,7 +41,7 @@ const pinLines = (mark: string, pins: readonly PinFault[], more: number): string
   ...(more === 0 ? [] : [`  ${mark} and ${more.toLocaleString('en')} more`]),
 ]
 
-/** Undefined if the pin has enough replicas. */
+/** Describes the missing replicas of one pin. Returns undefined if the pin has enough replicas. */
 export function replicaShortage(cid: string, replicas: ReplicaCount): string | undefined {
   const { confirmed, required } = replicas
   if (confirmed > 0 && !isUnderReplicated(replicas)) return undefined
@@ -49,7 +49,7 @@ export function replicaShortage(cid: string, replicas: ReplicaCount): string | u
   return `${cid} is ${state}: ${confirmed} of ${count(required, 'required replica')} confirmed. See "pin explain ${cid}"`
 }
 
-/** Undefined if all pins have enough replicas. */
+/** Summarizes how many pins are under-replicated or unavailable. Returns undefined if there are none. */
 export function replicaShortages({ underReplicated, unavailable }: ReplicaHealth): string | undefined {
   if (underReplicated === 0) return undefined
   const lost = unavailable === 0 ? '' : `, ${unavailable.toLocaleString('en')} of them unavailable`

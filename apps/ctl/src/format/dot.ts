@@ -50,7 +50,10 @@ function ipfsLinks({ ipfsLinks: links }: ConnectGraph, allIpfsPeers: boolean): R
   return new Map([...links, ...others.map((peer): [PeerId, readonly PeerId[]] => [peer, []])])
 }
 
-/** The nodes for IPFS daemons. A cluster peer without a daemon also gets one, under its own id. */
+/**
+ * The graph nodes for IPFS daemons. If a cluster peer reports no daemon, an "Errored" placeholder is added, keyed by
+ * the ID of that cluster peer.
+ */
 function ipfsNodes(graph: ConnectGraph, ids: Iterable<PeerId>): Map<PeerId, Node> {
   const nodes = new Map<PeerId, Node>()
   const add = (id: PeerId, subtitle: string, color: string) => {

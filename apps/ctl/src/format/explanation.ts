@@ -24,7 +24,7 @@ function peerLines({ peer, peername, status, error, tracker, ...rest }: PeerExpl
   return lines
 }
 
-/** A one-line summary of the peer's work on the pin. Empty if there is none. */
+/** A one-line summary of what one peer's pin tracker is doing for the pin. Empty if there is nothing to report. */
 function workText({ ledger, ipfsAway, paused, operation }: TrackerExplanation, nowMs: number): string {
   const parts = operation === undefined ? [] : operationParts(operation, nowMs)
   if (ipfsAway !== undefined)

@@ -2,7 +2,7 @@
 
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB']
 
-/** Uses SI units. Numbers below 10 have one decimal. */
+/** Formats a byte count in SI units (kB, MB, …). Numbers below 10 have one decimal. */
 export function humanBytes(bytes: bigint): string {
   const value = Number(bytes)
   if (value < 10) return `${value} B`
@@ -28,7 +28,9 @@ const WEEK = 7 * DAY
 const MONTH = 30 * DAY
 const YEAR = 12 * MONTH
 
-/** `unit` is used for distances below `limit`. Both are in seconds. */
+/**
+ * The units for relative times. A time difference below `limit` is shown in multiples of `unit`. Both are in seconds.
+ */
 const STEPS: readonly (readonly [limit: number, unit: number, word: string])[] = [
   [MINUTE, 1, 'second'],
   [HOUR, MINUTE, 'minute'],

@@ -9,7 +9,10 @@ import { countOf, humanBytes } from './human.ts'
 
 export const sizeText = (size: number): string => `Size: ${humanBytes(BigInt(size))}`
 
-/** The status fields that Go lacks: the size, and the replicas if under-replicated. Empty if neither applies. */
+/**
+ * Formats the status fields that Go does not print: the pin's size, and its replica count if it is under-replicated.
+ * Empty if neither applies.
+ */
 export function sizeAndReplicasText({ size, replicas }: GlobalPinInfo): string {
   const fields = size === undefined ? [] : [sizeText(size)]
   if (replicas !== undefined && isUnderReplicated(replicas)) {

@@ -5,7 +5,10 @@ import { countOf } from './human.ts'
 export const restoredText = ({ cid, name, change, what, error }: RestoredPin): string =>
   `${change.padEnd(6)} ${cid}${name === '' ? '' : ` | ${name}`}${what === '' ? '' : ` (${what})`}${error === '' ? '' : `: ERROR: ${error}`}`
 
-/** The keys are those of the JSON output. `under_replicated` counts a subset of `add` and `change`. */
+/**
+ * The number of pins with each outcome of a restore, keyed as in the JSON output. Pins counted in `under_replicated`
+ * are also counted in `add` or `change`.
+ */
 export type StepCounts = Record<RestoredPin['change'] | 'failed' | 'expired' | 'under_replicated', number>
 
 const ifAny = (count: number, text: string): readonly string[] => (count === 0 ? [] : [text])

@@ -13,7 +13,7 @@ const COLOURS: Readonly<Partial<Record<TrackerStatus, 'green' | 'yellow' | 'red'
   [TrackerStatus.unexpectedlyUnpinned]: 'red',
 }
 
-/** The name of a status in uppercase. It is coloured only on a terminal, because scripts also parse it. */
+/** The name of a status in uppercase. It is coloured only on a terminal, because colour codes would break scripts. */
 export function statusLabel(
   status: TrackerStatus,
   { isTTY }: Pick<NodeJS.WriteStream, 'isTTY'> = process.stdout,

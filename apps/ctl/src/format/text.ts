@@ -46,7 +46,8 @@ export function statusText(info: GlobalPinInfo): string {
       `    > ${(status.peername || peer).padEnd(20)} : ${statusLabel(status.status)}${error} | ${rfc3339(status.timestamp)} | ${attempts}`,
     )
   }
-  // Use a separate line, so that scripts still match every line of Go's format.
+  // Print the size and replica count on their own line, so that the lines shared with Go's format stay unchanged for
+  // scripts that parse them.
   const more = sizeAndReplicasText(info)
   if (more !== '') lines.push(`    ${more}`)
   return lines.join('\n')
@@ -80,7 +81,8 @@ export function metricText({ peer, name, value, weight, expire }: Metric, nowMs:
 }
 
 /**
- * The value of these alerts is an explanation, and is printed. For Go's alerts it is the last metric value, and is not.
+ * The alerts whose `value` is a human-readable explanation, which is printed. In the alerts that Go also raises,
+ * `value` is only the last metric value, and is not printed.
  */
 const EXPLAINED: ReadonlySet<string> = new Set(['too_few_copies', 'pins_unavailable', 'no_space', 'shared_ipfs'])
 

@@ -9,7 +9,7 @@ const CONCURRENCY = 64
 const FATAL_CODES: ReadonlySet<string | undefined> = new Set([
   ...['UNAUTHORIZED', 'FOLLOWER_MODE', 'STARTING', 'STOPPED', 'NO_LEADER', 'CATCHING_UP'],
 ])
-/** Also true if there was no response (0) or the server does not know the route (404). */
+/** Whether an error would also fail all later pins: a fatal code, no response (status 0), or an unknown route (404). */
 const isFatal = ({ status, code }: RestError): boolean => status === 0 || status === 404 || FATAL_CODES.has(code)
 
 /** Processes items concurrently. Rejects with the first error, once all workers have finished. */
@@ -28,7 +28,10 @@ export async function inParallel<T>(
   for (const result of results) if (result.status === 'rejected') throw result.reason
 }
 
-/** Returns false if the API rejects only this pin. Throws on errors that would affect every pin. */
+/**
+ * Runs the request for one pin. If the API rejects only this pin, records the failure and returns false. Rethrows
+ * errors that would affect every pin.
+ */
 export async function guarded(
   progress: Progress,
   at: string,

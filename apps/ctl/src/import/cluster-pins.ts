@@ -13,7 +13,7 @@ export async function clusterHas(cluster: RemoteSource, cid: CidText, query = '?
     return true
   } catch (err) {
     if (!(err instanceof HttpStatusError)) throw err
-    // A Go leader does not support consistent reads.
+    // A Go leader does not support consistent reads, so retry with an ordinary read.
     if (err.status === 501 && query !== '') return clusterHas(cluster, cid, '')
     // Check the body: a reverse proxy whose backend is down may also return 404.
     if (err.status === 404 && /"code": ?404/.test(err.message)) return false

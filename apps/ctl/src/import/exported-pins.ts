@@ -8,7 +8,7 @@ export type Read<T> = { at: string; value: T } | { at: string; cid: string | und
 export const toPin = pinReader({
   cid: (text) => canonicalCid(cidArgument(text)),
   peer: peerArgument,
-  // The server checks the rest.
+  // Check only the leading slash of a multiaddress. The server validates the rest.
   address: (text) => {
     if (!text.startsWith('/')) throw new TypeError('a multiaddress must start with /')
   },
@@ -45,7 +45,7 @@ function* objectsIn<T>(reader: ObjectReader, read: (value: unknown) => T): Gener
       if (backupTrailerOf(value) !== undefined) continue
       next = { at: `line ${reader.line}`, value: read(value) }
     } catch (err) {
-      // The error quotes the input, which may span several lines.
+      // Collapse whitespace, because the error message quotes the input, which may span several lines.
       next = { at: `line ${reader.line}`, cid: cidIn(value), why: errorText(err).replaceAll(/\s+/g, ' ') }
     }
     yield next

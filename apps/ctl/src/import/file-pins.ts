@@ -7,8 +7,8 @@ import { THE_SOURCE } from './progress.ts'
 import { TruncationCheck } from './truncation-check.ts'
 
 /**
- * Yields the pins in a file, or in stdin for `-`: an export or a list of CIDs. Throws ClientError if the input is
- * unreadable, has no pins, or does not start with one. With `mustBeComplete`, it also throws for a corrupt backup.
+ * Yields the pins in a file (stdin for `-`), which is an export or a list of CIDs. Throws ClientError if the input is
+ * unreadable or empty, or if its first item is not a pin. With `mustBeComplete`, it also throws for a corrupt backup.
  */
 export async function* filePins(
   file: string,

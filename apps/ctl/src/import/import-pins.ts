@@ -9,7 +9,7 @@ export interface ImportDeps {
   readonly client: TargetClient
   readonly source: { pins(): AsyncIterable<Read<Pin>> }
   readonly dryRun: boolean
-  /** The source is read repeatedly, and only pins that changed since the previous pass are compared. */
+  /** Set by `--follow`: the source is read repeatedly, and pins unchanged since the previous pass are skipped. */
   readonly isFollowing: boolean
   /** Milliseconds since the unix epoch. */
   now(): number
@@ -26,7 +26,10 @@ export class Importer {
    * The latest in-flight request for each CID. If a source lists a CID twice, the second request waits for the first.
    */
   readonly #inFlight = new Map<CidText, Promise<void>>()
-  /** The CIDs of a followed source, each with the digest of its pin unless the pin needs to be retried. */
+  /**
+   * With `--follow`: maps each CID read in this pass to a digest of its pin, to detect changes in the next pass. The
+   * digest is undefined if the import of that pin failed and must be retried.
+   */
   #seen = new Map<CidText, string | undefined>()
   #seenBefore: ReadonlyMap<CidText, string | undefined> = new Map()
 
@@ -35,7 +38,10 @@ export class Importer {
     this.#target = new Target(deps.client, deps.dryRun)
   }
 
-  /** Rejects on a source error, or on an API error that would also fail all remaining pins. */
+  /**
+   * Runs one pass over the source. Rejects on a source error, or on an API error that would also fail all remaining
+   * pins.
+   */
   async run(progress: Progress): Promise<void> {
     this.#seenBefore = this.#seen
     this.#seen = new Map()
@@ -47,7 +53,7 @@ export class Importer {
         else progress.fail(next.at, next.cid, next.why)
       })
     } catch (err) {
-      // The source was only partly read. Keep the previous pass's state for the pins that were not reached.
+      // The source was only partly read. Keep the digests from the previous pass for the pins that were not reached.
       this.#seen = new Map([...this.#seenBefore, ...this.#seen])
       throw err
     }

@@ -20,10 +20,10 @@ export const isCid = (cell: string): boolean => {
   }
 }
 
-/** Also true for a row with a mistyped CID, which must not be mistaken for a header. */
+/** Whether a row describes a pin. A row with a mistyped CID counts too, so that it is not mistaken for a header. */
 const isPin = (row: readonly string[]): boolean => row.some((cell) => isCid(cell) || cidTypoHint(cell) !== undefined)
 
-/** Detects the cell delimiter. Spreadsheets use that of their locale, and `ipfs pin ls` uses a space. */
+/** Detects the cell delimiter, which depends on the locale in spreadsheet exports, and is a space in `ipfs pin ls`. */
 function delimiterOf(start: string): string {
   const lines = start.split(/\r?\n|\r/)
   const first = lines.find((line) => isPin(line.split(/[\s,;"]+/))) ?? ''
@@ -52,7 +52,8 @@ export async function* listedCids(
     const row: readonly string[] = record
     if (isTable === undefined) {
       if (!isPin(row)) {
-        // The header row may have other lines above and below it.
+        // Titles or notes may surround the header row. Use the row with a `cid` column, or else the last row before the
+        // first pin.
         if (!headers.includes('cid')) headers = row.map(headerOf)
         continue
       }
@@ -79,13 +80,16 @@ function pinOf(row: readonly string[], headers: readonly string[] | undefined, a
   }
 }
 
-/** Without a header, the name follows the CID, or follows the pin type in the output of `ipfs pin ls`. */
+/**
+ * Reads a row of a list without a header. The cell after the CID is the pin's name, except in the output of `ipfs pin
+ * ls`, where the pin type comes first.
+ */
 function plainFields(row: readonly string[]): Record<string, unknown> {
   const [kind = '', ...rest] = row.slice(row.findIndex(isCid) + 1)
   return KINDS.includes(kind) ? { mode: kind, name: rest.join(' ') } : { name: kind }
 }
 
-/** The column names are the keys of an export. */
+/** Reads a row of a table with a header. Its column names are the JSON keys used by `state export`. */
 function fieldsByHeader(row: readonly string[], headers: readonly string[]): Record<string, unknown> {
   const cells = headers.flatMap((header, i): [string, string][] => (row[i] ? [[header, row[i]]] : []))
   const metadata = cells.filter(([header]) => header.startsWith(METADATA))

@@ -17,7 +17,7 @@ const isEmpty = (metadata: Pin['metadata']): boolean => Object.keys(metadata).le
  */
 export const optionsOf = (pin: Pin): PinOptions => ({
   name: pin.name,
-  // Old exports have only the depth, and no mode.
+  // Derive the mode from the depth, because old exports have no mode field.
   mode: modeOfDepth(pin.maxDepth),
   replicationFactorMin: pin.replicationFactorMin,
   replicationFactorMax: pin.replicationFactorMax,
@@ -25,9 +25,9 @@ export const optionsOf = (pin: Pin): PinOptions => ({
   userAllocations: pin.userAllocations.length > 0 ? pin.userAllocations : pin.allocations,
   expireAt: isUnsetTime(pin.expireAt) ? undefined : wholeSeconds(pin.expireAt),
   metadata: { ...pin.metadata },
-  // Must be unset, or the cluster would copy the options of the referenced pin.
+  // Clear `pinUpdate`. If it were set, the cluster would copy the options of the pin that it names.
   pinUpdate: undefined,
-  // The API rejects an origin without a peer ID, since it cannot be dialed.
+  // Drop origins without a peer ID. They cannot be dialed, and the API rejects them.
   origins: pin.origins.filter((origin) => origin.includes('/p2p/')),
 })
 

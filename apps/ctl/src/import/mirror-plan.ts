@@ -3,12 +3,12 @@ import type { Read } from './exported-pins.ts'
 import { mergedOptions, optionsOf, replacement } from './merge.ts'
 import { digestOf, type Progress, skipReason, THE_SOURCE, unsupportedReason } from './progress.ts'
 
-/** Maximum concurrent lookups in the cluster, and in the source. */
+/** Maximum concurrent lookups in the target cluster (`TARGET_LOOKUPS`) and in the source (`SOURCE_LOOKUPS`). */
 const TARGET_LOOKUPS = 64
 const SOURCE_LOOKUPS = 8
 /**
- * Number of listed pins to spot-check with the source. More than one, since some may have been unpinned since the
- * listing.
+ * Maximum number of listed pins that are looked up in the source, to check that its lookups work. One is not enough,
+ * because that pin may have been unpinned since the listing.
  */
 const SPOT_CHECKS = 8
 
@@ -28,7 +28,10 @@ export interface PlanDeps {
   readonly progress: Progress
   /** Unix milliseconds. */
   now(): number
-  /** For a followed source: the digests of the pins that the previous pass settled. These are not compared again. */
+  /**
+   * With `--follow`: the digests of the source pins that needed no more work after the previous pass. A pin whose
+   * digest is unchanged is skipped.
+   */
   readonly settled?: ReadonlyMap<CidText, string | undefined> | undefined
 }
 
@@ -44,7 +47,7 @@ export interface PlannedPin {
 export interface MirrorPlan {
   readonly pins: ReadonlyMap<CidText, PlannedPin>
   readonly removals: readonly Pin[]
-  /** Every CID in the source. When following, each pin that has not failed maps to its digest. */
+  /** Every CID in the source. With `--follow`, each maps to a digest of its pin, or to undefined if the pin failed. */
   readonly listed: Map<CidText, string | undefined>
 }
 
@@ -94,16 +97,20 @@ export async function planMirror(deps: PlanDeps): Promise<MirrorPlan> {
     progress.fail(THE_SOURCE, undefined, why)
     return { pins, removals: [], listed }
   }
-  // The source may have been read before it finished loading its pins.
+  // Do not trust an empty listing: the source may have just started and not have loaded its pins yet.
   if (listed.size === 0) return keepAll('the listing is empty, so no pins are removed')
   if (!isReadable) return keepAll('some items are unreadable, so no pins are removed')
-  // IPFS lists the cluster DAG and the shards of sharded content, but not its root.
+  // Keep a sharded pin if the source lists its cluster DAG (`reference`). A Kubo source lists the cluster DAG and the
+  // shards of sharded content, but never its root CID.
   const removals = (await Array.fromAsync(target.others(listed))).filter(({ reference = '' }) => !listed.has(reference))
   const mismatch = removals.length > 0 && source.has ? await contradiction(source.has, removals, listed) : undefined
   return mismatch === undefined ? { pins, removals, listed } : keepAll(`${mismatch}, so no pins are removed`)
 }
 
-/** A truncated listing can look complete, so confirm it with individual lookups. Returns the contradiction, if any. */
+/**
+ * Checks the source's listing against lookups of individual CIDs, because a truncated listing can look complete.
+ * Returns a description of the first mismatch, or undefined if there is none.
+ */
 async function contradiction(
   has: (cid: CidText) => Promise<boolean>,
   removals: readonly Pin[],
@@ -115,7 +122,7 @@ async function contradiction(
     if (omitted !== undefined)
       return `a lookup finds ${omitted.cid}, which is missing from the listing of ${listed.size} pins`
   }
-  // A source that has just restarted may report every pin as missing.
+  // Check that lookups find at least one listed pin: a source that has just restarted may report every pin as missing.
   const sample = [...listed.keys().take(SPOT_CHECKS)]
   for (const cid of sample) if (await has(cid)) return undefined
   return `a lookup does not find ${sample[0]}, which is in the listing`

@@ -11,7 +11,10 @@ import { Target, type TargetClient } from './target.ts'
 const THE_CLUSTER = 'the cluster'
 /** Maximum number of removals listed in the confirmation prompt. */
 const EXAMPLES = 10
-/** The statuses returned for a history route by Go peers, older releases, and a `ClusterApi` without history (400). */
+/**
+ * The HTTP statuses which mean that a server keeps no history. They come from Go peers, from older releases, and (400)
+ * from a `ClusterApi` that does not implement the history methods.
+ */
 const NO_ROUTE: ReadonlySet<number> = new Set([400, 404, 405, 501])
 
 export interface MirrorDeps {
@@ -42,14 +45,18 @@ export class Mirror {
     this.#settled = deps.isFollowing ? new Map() : undefined
   }
 
-  /** Rejects on a source error, before any change, or on an API error that affects all pins. */
+  /**
+   * Runs one pass. Rejects if the source cannot be read, in which case nothing has been changed, or on an API error
+   * that affects all pins.
+   */
   async run(progress: Progress): Promise<void> {
     const { source, now, dryRun, isFollowing } = this.#deps
     let plan = await planMirror({ source, now, progress, target: this.#target, settled: this.#settled })
     if (progress.tally.failed > 0) plan = withoutRemovals(plan, progress)
     if (this.#isFirst && !dryRun) await this.#confirm(plan)
     this.#isFirst = false
-    // The next pass compares these pins again unless their change succeeds.
+    // Clear the digests of the pins that are about to change, and restore each one when its change succeeds. That way,
+    // the next pass of `--follow` retries the failed changes.
     const digests = new Map(isFollowing ? plan.pins.keys().map((cid) => [cid, plan.listed.get(cid)]) : [])
     for (const cid of digests.keys()) plan.listed.set(cid, undefined)
     if (isFollowing) this.#settled = plan.listed
@@ -112,8 +119,8 @@ export class Mirror {
       }
     } catch (err) {
       if (steps > 0 || !(err instanceof RestError) || err.status !== 400) throw err
-      // One invalid pin makes the server reject the whole plan. Individual requests identify it and still apply the
-      // other pins.
+      // One invalid pin makes the server reject the whole plan. Fall back to one request per pin, which identifies the
+      // invalid pin and still applies the others.
       const { failed } = progress.tally
       await this.#applyOneByOne({ ...plan, removals: [] }, progress, onPinned)
       if (progress.tally.failed === failed) throw err
@@ -123,7 +130,7 @@ export class Mirror {
       else if (progress.tally.unpinned > 0) log(NOT_RECORDED)
       if (unheld > 0) log(unheldWarning(unheld))
     }
-    // The server does not report a pin that needed no change.
+    // The server does not report pins that needed no change, so count all unreported pins as unchanged.
     progress.count('unchanged', plan.pins.values().reduce((sum, { merged }) => sum + 1 + merged, 0) - pinSteps)
   }
 
@@ -151,7 +158,10 @@ export class Mirror {
 
 type OnPinned = (cid: CidText, planned: PlannedPin) => void
 
-/** Drops the removals, since a failed pin may be the replacement for one that would be removed. */
+/**
+ * Returns the plan without its removals. Used after a pin has failed, because that pin may be the replacement for
+ * content that the plan would unpin.
+ */
 function withoutRemovals(plan: MirrorPlan, { observer }: Progress): MirrorPlan {
   const { length } = plan.removals
   if (length > 0)

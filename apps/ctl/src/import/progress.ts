@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { nanosOf, type Pin, PinType } from '@cluster/interface'
 import { optionsOf } from './merge.ts'
 
-/** The `at` of a failure that concerns the whole source rather than one item. */
+/** The location (`at`) reported for a failure that concerns the whole source rather than one item. */
 export const THE_SOURCE = 'the source'
 
 /** The number of pins with each outcome. All except `unpinned` add up to `read`. */
@@ -14,7 +14,7 @@ export interface Tally {
   /** The pin existed and needed no change. */
   unchanged: number
   expired: number
-  /** Shards and cluster DAGs. They belong to a meta pin, which is counted separately. */
+  /** Shards and cluster DAGs of sharded content. The root pin (meta pin) of that content is not counted here. */
   sharded: number
   failed: number
   /** The pin was in the cluster but not in the mirrored source. */
@@ -24,7 +24,7 @@ export interface Tally {
 export interface Observer {
   /** Called after each change, or for each planned change in a dry run. */
   onChange(what: 'added' | 'changed' | 'removed', pin: Pin): Promise<void>
-  /** `at` is the pin's location in the source. */
+  /** Called for each item that fails. `at` is its location in the source, such as `line 3`. */
   onFailure(at: string, cid: string | undefined, why: string): void
   onProgress(tally: Readonly<Tally>): void
 }

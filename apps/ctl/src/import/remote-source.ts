@@ -24,10 +24,10 @@ export class HttpStatusError extends ClientError {
 export class RemoteSource {
   readonly #address: string
   readonly #headers: Readonly<Record<string, string>>
-  /** No keep-alive: after a long pause, the server might close a connection just as the next request is sent. */
+  /** Keep-alive is disabled, because the server might close an idle connection just as the next request is sent. */
   readonly #transport = createNodeTransport({ idleConnections: 0 })
 
-  /** `credentials` are `user:password`, or a token, which has no colon. */
+  /** `credentials` is either `user:password`, or a bearer token if it contains no colon. */
   constructor(address: string, credentials: string | undefined) {
     this.#address = address
     this.#headers = credentials ? { authorization: authorization(credentials) } : {}
@@ -95,7 +95,7 @@ async function startOf(body: AsyncIterable<Uint8Array>): Promise<string> {
   return text.slice(0, ERROR_MAX).trim().replaceAll(/\s+/g, ' ')
 }
 
-/** Aborts `stop` if the promise takes too long. */
+/** Awaits `work`, and aborts the controller `stop` if that takes longer than `IDLE_TIMEOUT_MS`. */
 async function withIdleTimeout<T>(stop: AbortController, work: Promise<T>): Promise<T> {
   const timer = setTimeout(() => stop.abort(), IDLE_TIMEOUT_MS)
   try {

@@ -15,7 +15,8 @@ export class Report implements Observer {
   readonly #line = new StatusLine()
   #shownAt = 0
   /**
-   * The messages of the previous and the current pass, for deduplication: a followed source repeats the same errors.
+   * The messages logged in the previous and in the current pass. They are used to suppress duplicates, because with
+   * `--follow` every pass hits the same errors.
    */
   #loggedBefore: ReadonlySet<string> = new Set()
   #logged = new Set<string>()

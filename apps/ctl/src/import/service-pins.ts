@@ -9,7 +9,7 @@ const LIST_QUERY = `/pins?status=queued,pinning,pinned&limit=${PAGE}`
 
 /** Yields the pins of a pinning service, newest first. Pins that failed at the service are omitted. */
 export async function* servicePins(service: RemoteSource): AsyncGenerator<Read<Pin>> {
-  /** The request IDs on the previous page, which overlaps with the next. */
+  /** The request IDs on the previous page. Consecutive pages overlap, so these IDs are used to skip duplicates. */
   let known: ReadonlySet<unknown> = new Set()
   let read = 0
   let total: number | undefined
@@ -41,7 +41,10 @@ export async function serviceHas(service: RemoteSource, cid: CidText): Promise<b
   throw service.fail(`a lookup of ${cid} returns other pins, so the service cannot confirm a removal`)
 }
 
-/** One millisecond after the oldest pin on a page, so that pages overlap: services may round timestamps. */
+/**
+ * Returns the `before` timestamp for the next page: one millisecond after the oldest pin on this page. The pages
+ * overlap on purpose, because services may round timestamps.
+ */
 function endOf(page: readonly Record<string, unknown>[], service: RemoteSource): string {
   const times = page.map(({ created }) => Date.parse(String(created)))
   if (!times.every((time, i) => i === 0 || time <= (times[i - 1] ?? 0)))

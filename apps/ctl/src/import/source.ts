@@ -19,7 +19,7 @@ interface SourceOptions {
   /** A path, or an address. */
   readonly location: string
   readonly credentials: string | undefined
-  /** Checks a file for signs of truncation. */
+  /** If true, a source file is checked for signs of truncation. */
   readonly mustBeComplete: boolean
   /** Receives warnings about source data that is ignored. */
   warn(text: string): void
@@ -50,13 +50,13 @@ const KINDS: Readonly<Record<string, Open>> = {
   },
 }
 
-/** Undefined if there is no such kind. */
+/** Opens a source of the given kind (the value of `--from`). Returns undefined for an unknown kind. */
 export const openSource = (kind: string, options: SourceOptions): PinSource | undefined =>
   Object.hasOwn(KINDS, kind) ? KINDS[kind]?.(options) : undefined
 
 /**
- * Yields the pins of a source, with their allocations mapped to the peers of this cluster that use the same IPFS
- * daemons, since those already have the content.
+ * Yields the pins of a source, with each allocation replaced by the peer of the target cluster that uses the same IPFS
+ * daemon. That daemon already has the content.
  */
 export async function* withLocalAllocations(
   source: PinSource,

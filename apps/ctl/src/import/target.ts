@@ -1,7 +1,7 @@
 import { type CidText, type Pin, type PinOptions, PinType } from '@cluster/interface'
 import { type RestClient, RestError } from '@cluster/rest-api/client'
 
-/** Number of recent pins to remember. A responsive peer never lags this far behind the leader. */
+/** Number of recently pinned CIDs to remember. A responsive follower never lags this many writes behind the leader. */
 const RECENT_MAX = 10_000
 const URL_TOO_LONG = 431
 
@@ -27,7 +27,7 @@ export class Target {
     // A consistent read takes as long as a write, so use it only when necessary.
     const consistent = !this.#isCaughtUp || this.#recent.has(cid)
     const pin = await this.#read(cid, consistent).catch((err: unknown) => {
-      // A Go leader does not support consistent reads.
+      // A Go leader does not support consistent reads, so retry with an ordinary read.
       if (consistent && err instanceof RestError && err.code === 'NO_CONSISTENT_READ') return this.#read(cid, false)
       throw err
     })
@@ -42,7 +42,7 @@ export class Target {
       return pin
     } catch (err) {
       if (!(err instanceof RestError) || err.status !== URL_TOO_LONG) throw err
-      // The previous allocations are only a hint, so retry without them.
+      // The URL is too long. The preferred allocations are only a hint, so retry without them.
       if (options.userAllocations.length > 0) return this.pin(cid, { ...options, userAllocations: [] })
       const fix = 'increase `max_header_bytes` under `restapi` in the service.json of the contacted peer'
       throw new RestError(err.status, `the metadata exceeds the request size limit: ${fix}`, err.code, { cause: err })

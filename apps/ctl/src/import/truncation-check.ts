@@ -18,8 +18,8 @@ export class TruncationCheck {
       if (!result.done) read.push(this.#observe(result.value))
       return result
     }
-    // Only the last line reveals whether the file is a backup. So verify every file as a backup, and keep reading if
-    // that fails.
+    // Only the last line reveals whether the file is a backup, so verify every file as if it were one. If verification
+    // fails, save the error for `verify` and keep reading.
     const rest = { [Symbol.asyncIterator]: () => ({ next }) }
     try {
       for await (const _ of checked(rest, 'the file')) yield* read.splice(0)
@@ -32,14 +32,15 @@ export class TruncationCheck {
   }
 
   /**
-   * Call this at the end of the file. Returns why it looks truncated, if it does. Throws BACKUP_DAMAGED for a corrupt
-   * backup.
+   * Call this at the end of the file. Returns the reason why the file looks truncated, or undefined if it looks
+   * complete. Throws BACKUP_DAMAGED for a corrupt backup.
    */
   verify(): string | undefined {
     const tail = Buffer.from(this.#tail).toString()
     if (this.#corruption !== undefined && /^\{"backup":/m.test(tail)) throw this.#corruption
     if (this.#start === '[') return tail.trimEnd().endsWith(']') ? undefined : 'the JSON array is not terminated'
-    // A truncated object or CID fails to parse, but a truncated name or number would go unnoticed.
+    // A truncated JSON object or CID fails to parse, but a truncated name or number would go unnoticed. So a table
+    // whose last cell is not a CID must end with a line break.
     const lastCell = /[^\s,;"]*(?="?[ \t]*$)/.exec(tail)?.[0] ?? ''
     if (this.#start === '{' || /[\r\n][ \t]*$/.test(tail) || isCid(lastCell)) return undefined
     return 'the last line has no line break and may be truncated: add one if the file is complete'

@@ -55,7 +55,7 @@ export class Libp2pConnections {
     })
   }
 
-  /** Stops the host. Otherwise it would keep the process running. */
+  /** Stops the libp2p host, which would otherwise keep the process running. */
   async close(): Promise<void> {
     // If the host failed to start, the caller has already received the error.
     const dialer = await this.#dialer?.catch(() => undefined)

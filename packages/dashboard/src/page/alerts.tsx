@@ -13,7 +13,7 @@ export function alertText({ name, peer, value }: Alert, { peers }: ClusterOvervi
   const now = peers.find((each) => each.peer === peer)
   const displayName = peerName(peer, now?.peername ?? '')
   if (name === 'two_histories') return { what: t.splitBrain(displayName), fix: texts.finding.splitBrainFix }
-  // The value continues after the comma with a CID, which is too long to show.
+  // Show the alert's text only up to the first comma. The rest contains a CID, which is too long to display.
   if (name === 'too_few_copies') return { what: value.split(',')[0] ?? '', fix: texts.finding.underReplicatedFix }
   if (name === 'pins_unavailable') return { what: value.split(',')[0] ?? '', fix: texts.finding.unavailableFix }
   if (name === 'no_space') return { what: t.noSpace(displayName), fix: value }
@@ -25,7 +25,7 @@ export function alertText({ name, peer, value }: Alert, { peers }: ClusterOvervi
   return { what: t.metric(displayName, name), fix: now?.ipfsError ? texts.finding.ipfsFix : fix }
 }
 
-/** An unreachable peer raises one alert per metric. Collapses those into its ping alert. */
+/** An unreachable peer raises one alert for each of its metrics. This function keeps only its `ping` alert. */
 function eventsOf(alerts: readonly Alert[]): readonly Alert[] {
   const unreachable = new Set(alerts.filter(({ name }) => name === 'ping').map(({ peer }) => peer))
   return alerts.filter(({ name, peer }) => name === 'ping' || name.includes('_') || !unreachable.has(peer))

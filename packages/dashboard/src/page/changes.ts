@@ -9,7 +9,7 @@ export interface SeenChange {
   readonly seenAt: number | undefined
 }
 
-/** When a change was made, if that is known. A pin has its own timestamp. */
+/** When a pinset change was made, if that is known. For a new pin, this is the timestamp of the pin. */
 export const timeOf = ({ change, seenAt }: SeenChange): number | undefined =>
   change.type === 'pin' && change.pin.timestamp !== undefined ? millisOf(change.pin.timestamp) : seenAt
 
@@ -52,13 +52,14 @@ export async function followChanges(): Promise<never> {
       for await (const change of server.changes({ since, signal: hidden.signal })) {
         since = change.index
         const seenAt = change.index > openedAt ? Date.now() : undefined
-        // A `replaced` event from before the page was opened only means that older changes are no longer available.
+        // Hide `replaced` events from before the page was opened. They only mean that the peer no longer has older
+        // changes.
         if (change.type !== 'replaced' || seenAt !== undefined)
           changes.value = [{ change, seenAt }, ...changes.value].slice(0, MAX_CHANGES)
         if (seenAt !== undefined) for (const listener of listeners) listener(change)
       }
     } catch {
-      // Ignored: the banner already shows that the peer is unreachable.
+      // Ignore the error: the page's banner already shows that the peer is unreachable.
     }
     document.removeEventListener('visibilitychange', onHidden)
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS))

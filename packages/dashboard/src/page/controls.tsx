@@ -45,7 +45,7 @@ export const CopyButton = ({ text, name }: { text: string; name: string }) => (
   </button>
 )
 
-/** Browsers only expose the clipboard in secure contexts: over HTTPS or on localhost. */
+/** Copies text to the clipboard. Browsers only allow this in secure contexts: over HTTPS or on localhost. */
 async function copy(text: string): Promise<void> {
   if (navigator.clipboard === undefined) throw new Error(texts.noClipboard)
   await navigator.clipboard.writeText(text)
@@ -66,7 +66,7 @@ export const Dialog = ({
     const dialog = element.current
     const before = document.activeElement
     dialog?.showModal()
-    // By default the browser would focus the button that closes the dialog.
+    // Focus the first input or footer button. By default the browser would focus the dialog's close button.
     dialog?.querySelector<HTMLElement>('form input, footer button')?.focus()
     return () => {
       dialog?.close()

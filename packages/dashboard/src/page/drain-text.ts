@@ -5,7 +5,10 @@ const t = texts.drain
 
 const sentences = (...all: readonly (string | false | undefined)[]): string => all.filter(Boolean).join(' ')
 
-/** The result of a drain's dry run. Each pin of the peer is in one of the three counts. */
+/**
+ * Describes the dry run of a drain. Each pin on the drained peer either will move (`pending`), has no other peer to go
+ * to (`short`), or is allocated to all peers (`everywhere`).
+ */
 export const planText = ({ pending, short, why, everywhere }: PeerDrain): string =>
   sentences(
     pending > 0 ? t.plan(pending) : short === 0 && t.planNone,

@@ -59,7 +59,9 @@ const Blocked = ({ pins, title }: { pins: BlockedPins | undefined; title: (n: nu
     </div>
   )
 
-/** Warns before a removal that does not wait for replicas. */
+/**
+ * Warns about pins that may lose their last replica if the peer is removed before its pins are replicated elsewhere.
+ */
 const LastReplicas = ({ peer }: { peer: string }) => {
   const { value, error } = useOnce((signal) => longRunningClient.peerCheck(peer, { signal }), peer)
   if (value !== undefined && value.stop.pins.count > 0) return <Blocked pins={value.stop.pins} title={t.lastReplicas} />

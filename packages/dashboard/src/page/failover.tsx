@@ -7,7 +7,10 @@ import { upload } from './upload.ts'
 /** Delay before failing over to another peer, long enough to ride out a restart. */
 const FAILOVER_DELAY_MS = 6_000
 
-/** Loaded eagerly: by the time the worker is needed, the peer that serves it is unreachable. */
+/**
+ * The worker that probes other peers. It is loaded up front, because it is only needed once the peer that serves its
+ * script is unreachable.
+ */
 const probe = new Worker('reach.js')
 
 /** Whether navigating away would lose something: an upload, an open dialog, a selection or a pending undo. */

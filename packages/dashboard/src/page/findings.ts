@@ -45,7 +45,7 @@ export function findingsOf(overview: ClusterOverview, now: number): readonly Fin
       ...{ level: 'bad', title: t.unavailable(unavailable), fix: t.unavailableFix },
       ...{ path: ['pins'], query: { state: 'unavailable' } },
     })
-  // The unavailable pins are among the under-replicated ones.
+  // `underReplicated` includes the unavailable pins, which are reported above. Warn only if there are others.
   if (underReplicated > unavailable)
     found.push({
       ...{ level: 'warn', title: t.underReplicated(underReplicated), fix: t.underReplicatedFix },
@@ -73,12 +73,13 @@ function ofPeer(peer: PeerOverview, all: readonly PeerOverview[], isLeaderless: 
   if (error !== '')
     return mayBeDown ? [] : [{ level: 'bad', title: t.peerUnreachable(name), fix: t.peerUnreachableFix, path }]
   const found: Finding[] = []
-  // In a split brain, each side reports the other. One report is enough.
+  // In a split brain, each peer reports that the other has diverged. Use only the first peer's report, to avoid
+  // duplicates.
   for (const { peer: other } of all[0] === peer ? (status?.differsFrom ?? []) : []) {
     const peername = all.find((each) => each.peer === other)?.peername ?? ''
     found.push({ level: 'bad', title: t.splitBrain(peerName(other, peername)), fix: t.splitBrainFix })
   }
-  // Without a leader no peer is ready, and the missing leader is already reported.
+  // Do not report unready peers while there is no leader: no peer is ready then, and that problem is already reported.
   if (status !== undefined && !status.ready && !isLeaderless && !mayBeDown)
     found.push({ level: 'warn', title: t.notReady(name), fix: t.notReadyFix, path })
   if (ipfsError !== '' && !mayBeDown) found.push({ level: 'bad', title: t.ipfs(name), fix: t.ipfsFix, path })

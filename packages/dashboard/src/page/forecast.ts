@@ -1,6 +1,6 @@
 import type { MetricHistory } from '@cluster/interface'
 
-/** The shortest history that allows a forecast. */
+/** Minimum time span of free-space measurements that is needed for a forecast. */
 const MIN_SPAN_MS = 600_000
 const MIN_POINTS = 5
 

@@ -8,7 +8,7 @@ export interface Link {
   readonly isSeenBack: boolean
 }
 
-/** Every pair of peers once. */
+/** Returns one link for each pair of cluster peers. */
 export function linksOf({ clusterLinks }: Pick<ConnectGraph, 'clusterLinks'>): readonly Link[] {
   const peers = [...clusterLinks.keys()].sort()
   const sees = (from: PeerId, to: PeerId) => clusterLinks.get(from)?.includes(to) ?? false

@@ -7,8 +7,8 @@ export interface Outcome<T> {
 }
 
 /**
- * Makes one request per `key`, and repeats it after a login. Neither field is set while the request is in flight, so a
- * response for another key is never shown.
+ * Makes one request per `key`, and repeats it after a login. While a request is in flight, both `value` and `error` are
+ * undefined, so the result for a previous key is never shown.
  */
 export function useOnce<T>(request: (signal: AbortSignal) => Promise<T>, key: string): Outcome<T> {
   const [outcome, setOutcome] = useState<Outcome<T> & { key?: string }>({})

@@ -28,7 +28,7 @@ function healthyText(overview: ClusterOverview): string {
 
 const Health = ({ overview }: { overview: ClusterOverview }) => {
   const findings = findingsOf(overview, Date.now())
-  // Until replicas have been counted, having no findings does not mean that the pins are healthy.
+  // Do not claim that the cluster is healthy before replicas have been counted, even if no problem has been found.
   if (findings.length === 0 && overview.replicas === undefined)
     return (
       <section class="health unknown">

@@ -8,7 +8,10 @@ import { longRunningClient } from './server.ts'
 import { texts } from './texts.ts'
 
 const t = texts.check
-/** A check makes every peer list all of its IPFS pins, so above this pinset size it runs only on request. */
+/**
+ * Largest pinset for which the safe-to-stop check runs automatically. For a larger one the user must start it, because
+ * the check makes every peer list all of its IPFS pins.
+ */
 const AUTOMATIC_MAX = 20_000
 
 const VerdictRow = ({ question, isSafe, reasons, pins }: Verdict & { question: string }) => (

@@ -11,7 +11,10 @@ const WIDTH = 420
 const HEIGHT = 270
 /** Room for the peer names above and below the drawing. */
 const MARGIN = 46
-/** With more peers the graph would be unreadable. The list of broken connections is always shown. */
+/**
+ * Maximum number of peers for which the graph is drawn; with more it would be unreadable. The list of broken
+ * connections is always shown.
+ */
 const DRAWN_MAX = 24
 
 const stateOf = ({ isSeen, isSeenBack }: Link): 'good' | 'half' | 'broken' =>

@@ -91,8 +91,8 @@ function usePlan(values: FormValues, before: Pin | undefined): Plan {
   const isLoggedOut = needsLogin.value
   useEffect(() => {
     const content = contentIn(values.content)
-    // While the content is unchanged, keep the previous plan until the new one arrives. Otherwise the submit button
-    // would be disabled and a click right after typing would be lost.
+    // Clear the allocation preview only when the CID or path changes. For other edits, keep it until the new preview
+    // arrives: clearing it disables the submit button, so a click right after typing would be lost.
     if (planned.current !== values.content) setPlan(undefined)
     planned.current = values.content
     if (content === undefined || isLoggedOut) return

@@ -47,7 +47,9 @@ export class PinSource {
   isLoading = false
   readonly #server: PinLists
   readonly #filter: PinFilter
-  /** Replaced by a new map on reload. */
+  /**
+   * The loaded rows, by page number. `reload` replaces the map itself, so that a running load can detect the reload.
+   */
   #pages = new Map<number, readonly PinRow[]>()
   /** The rows of the next page that have arrived so far. Among a million pins, each match can take seconds to find. */
   #found: readonly PinRow[] = []
@@ -67,7 +69,7 @@ export class PinSource {
     return search === '' && holder === '' && state === ''
   }
 
-  /** Whether the rows can change while the pinset stays the same. */
+  /** Whether the list is filtered by pin status, in which case its rows can change while the pinset stays the same. */
   get isByStatus(): boolean {
     return this.#filter.state !== '' && this.#filter.state !== 'expiring'
   }
@@ -97,7 +99,7 @@ export class PinSource {
     return [...[...this.#pages.values()].flat(), ...this.#found]
   }
 
-  /** Loads the first page. An empty list has no visible rows and would otherwise never request any. */
+  /** Loads the first page. Later pages are loaded when their rows become visible, but an empty list has no rows yet. */
   start(): void {
     void this.#load()
   }
@@ -113,7 +115,8 @@ export class PinSource {
     const shown = this.#visiblePages()
     const first = this.#isRandomAccess ? (shown[0] ?? 0) : 0
     const wanted = ((shown.at(-1) ?? 0) - first + 1) * PAGE
-    // Too many rows to reload. A user who has scrolled this far sees new pins after scrolling back.
+    // Skip the reload if it needs more rows than one request can return. A user who has scrolled this far sees new pins
+    // after scrolling back.
     if (wanted > ROWS_MAX) return
     try {
       const rows = await Array.fromAsync(this.#rows(first, undefined, wanted))
@@ -175,7 +178,7 @@ export class PinSource {
       }
       this.#found = []
       if (this.#isStopped) return false
-      // The list was reloaded in the meantime.
+      // Discard these rows if the list was reloaded while they were being fetched.
       if (pages !== this.#pages) return true
       this.error = undefined
       pages.set(page, rows)
@@ -227,7 +230,9 @@ export class PinSource {
     }
   }
 
-  /** Fetches the statuses of the visible pins. Settled pins are skipped unless `all` is set. */
+  /**
+   * Fetches the statuses of the visible pins. Unless `all` is set, skips pins whose status is unlikely to change soon.
+   */
   async pollStatuses(all: boolean): Promise<void> {
     const [first, last] = this.#range
     const cids: string[] = []

@@ -84,7 +84,10 @@ const Options = ({ pin, size }: { pin: Pin; size: number | undefined }) => (
   </dl>
 )
 
-/** The changes to a pin seen since the page was opened, plus the change implied by the pin's timestamp. */
+/**
+ * The changes to a pin seen since the page was opened. If its creation is not among them, an entry for it is added,
+ * dated by the pin's timestamp.
+ */
 function historyOf(cid: string, pin: Pin | undefined): readonly SeenChange[] {
   const seen = changes.value.filter(
     ({ change }) => change.type !== 'replaced' && (change.type === 'pin' ? change.pin.cid : change.cid) === cid,

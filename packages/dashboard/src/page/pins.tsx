@@ -23,7 +23,7 @@ const DEBOUNCE_MS = 300
 /** Minimum interval between reloads, since a busy cluster changes many times a second. */
 const RELOAD_MS = 2_000
 const STATUS_POLL_MS = 4_000
-/** The statuses of settled pins are refreshed only every this many polls. */
+/** Every Nth status poll also refreshes the pins that are not in progress. The other polls skip those pins. */
 const FULL_POLL_EVERY = 5
 /** Maximum number of pins listed in the unpin confirmation. */
 const MAX_LISTED = 8
@@ -32,7 +32,7 @@ const filterIn = (query: URLSearchParams, pins: number): PinFilter => ({
   isNewestFirst: (query.get('order') ?? (pins > SORTED_MAX ? 'cid' : 'newest')) === 'newest',
   search: query.get('search') ?? '',
   holder: query.get('peer') ?? '',
-  // Bookmarks may still use the old name.
+  // Accept `scarce`, the former name of the `under-replicated` filter, because bookmarks may still use it.
   state: PIN_STATES.find((state) => state === query.get('state')?.replace('scarce', 'under-replicated')) ?? '',
 })
 
@@ -130,8 +130,8 @@ const Cells = ({
 }
 
 /**
- * Polls the statuses of the visible pins, and reloads the list when the pinset changes. When the overview's counts
- * change it does both, so that rows and counts agree.
+ * Polls the statuses of the visible pins, and reloads the list when the pinset changes. A change in the pin counts of
+ * the cluster overview also triggers a refresh, so that the rows agree with those counts.
  */
 const useLiveRows = (source: PinSource, overview: ClusterOverview): void => {
   const counts = useRef('')
@@ -148,7 +148,7 @@ const useLiveRows = (source: PinSource, overview: ClusterOverview): void => {
       seenCounts = counts.current
       // After an error, retry in case the peer is back.
       if (source.error !== undefined || (isChanged && source.isByStatus)) await source.reload()
-      // Ignored: the banner already shows that the peer is unreachable.
+      // Ignore errors: the page's banner already shows that the peer is unreachable.
       await source.pollStatuses(round++ % FULL_POLL_EVERY === 0 || isChanged).catch(() => undefined)
       isPolling = false
     }
@@ -160,7 +160,7 @@ const useLiveRows = (source: PinSource, overview: ClusterOverview): void => {
         isStale = false
         await source.reload()
         reloading = undefined
-        // The reload may have missed a change that arrived meanwhile.
+        // Reload again if the pinset changed during this reload, which may have missed the change.
         if (isStale) reloadSoon()
         await pollStatuses()
       }, RELOAD_MS)
@@ -205,7 +205,7 @@ export const PinsPage = ({ overview }: { overview: ClusterOverview }) => {
       isAllSelected ? [] : [...selected.value, ...loaded.map(({ cid, name }) => [cid, name] as const)],
     )
   }
-  // Status listings are always ordered by CID.
+  // A list filtered by status cannot be sorted, because the API always returns statuses in CID order.
   const canSort = !source.isByStatus
   const sort = () => {
     const { search, holder: peer, state, isNewestFirst } = filter

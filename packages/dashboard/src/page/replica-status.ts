@@ -14,7 +14,10 @@ const t = texts.replicas
 
 /** Peers with these statuses do not have to hold the pin. */
 const NOT_ALLOCATED = TrackerStatus.remote | TrackerStatus.sharded | TrackerStatus.unpinned
-/** The failures that a peer can report without listing all IPFS pins. Used for both red rows and the error filter. */
+/**
+ * The error statuses that a peer can report without listing all its IPFS pins. They determine both which rows are shown
+ * in red and which pins the error filter matches.
+ */
 export const FAILED = TrackerStatus.pinError | TrackerStatus.unpinError
 const IN_PROGRESS =
   TrackerStatus.pinning | TrackerStatus.pinQueued | TrackerStatus.unpinning | TrackerStatus.unpinQueued
@@ -42,7 +45,10 @@ type Status = Pick<GlobalPinInfo, 'allocations' | 'replicas'> & {
   readonly peerMap: ReadonlyMap<PeerId, Pick<PeerPinStatus, 'status'>>
 }
 
-/** Summarizes a pin's cluster-wide status. The level is derived from `replicas`, like the counts in the overview. */
+/**
+ * Summarizes a pin's status across all peers. The severity (`level`) is derived from the replica count, so that it
+ * agrees with the counts on the overview page.
+ */
 export function replicaStatusOf({ allocations, peerMap, replicas }: Status): ReplicaStatus {
   // An unreachable peer does not matter for a pin that is not allocated to it.
   const statuses = [...peerMap]

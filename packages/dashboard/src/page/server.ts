@@ -8,7 +8,7 @@ export const API = new URL('..', document.baseURI)
 /** Request timeout. It is generous because a write may have to wait for a leader election. */
 const TIMEOUT_MS = 60_000
 
-/** Whether the serving peer is unreachable. */
+/** Whether the peer that serves this dashboard is unreachable. */
 export const isUnreachable = signal(false)
 /** Whether the API has asked for credentials. */
 export const needsLogin = signal(false)

@@ -12,6 +12,6 @@ export const savePreference = (name: string, value: string): void => {
   try {
     localStorage.setItem(`cluster-${name}`, value)
   } catch {
-    // The browser forbids storage.
+    // The browser blocks localStorage, so the preference is not saved.
   }
 }

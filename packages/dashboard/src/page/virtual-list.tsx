@@ -19,8 +19,8 @@ export interface VirtualListProps {
 }
 
 /**
- * A list of any length that renders only the visible rows. ARIA roles make it a table, since the rows of a real table
- * cannot be positioned.
+ * A list of any length that renders only the visible rows. It uses ARIA table roles instead of a `<table>`, whose rows
+ * cannot be positioned absolutely.
  */
 export const VirtualList = ({ name, count, rowHeight, onRange, children }: VirtualListProps) => {
   const box = useRef<HTMLDivElement>(null)

@@ -14,7 +14,9 @@ const V0_LENGTH = 34
 const V0_TEXT_LENGTH = 46
 const SHA2_256 = 0x12
 
-/** Caches the last conversion. A CID is often needed twice in a row: for a pin's key, then for its record. */
+/**
+ * Caches the last conversion. A CID is often converted twice in a row: for a pin's database key, then for its value.
+ */
 let last: { text: CidText; bytes: Uint8Array; isCommon: boolean } = {
   text: '',
   bytes: new Uint8Array(),
@@ -29,8 +31,8 @@ const convert = (text: CidText): typeof last => {
 }
 
 /**
- * An identity CID embeds its data and may exceed the length limit. Its canonical form is base32, which decodes in
- * linear time and needs no limit.
+ * Decodes a CID that exceeds the usual length limit, as an identity CID can, since it embeds its data. Only base32 is
+ * accepted here: it is the canonical form, and decodes in linear time, so it needs no limit.
  */
 const longCidBytes = (text: string): Uint8Array | undefined => {
   if (text.length <= CHARACTERS_MAX || !text.startsWith('b')) return undefined
@@ -77,8 +79,8 @@ const isV1 = (bytes: Uint8Array): boolean => {
 }
 
 /**
- * Strings are assembled here as bytes. A string built by concatenating characters would use several times as much
- * memory.
+ * A reusable buffer in which CID strings are assembled as bytes. A string built by concatenating characters would use
+ * several times as much memory.
  */
 const scratch = Buffer.alloc(256)
 const bufferFor = (length: number): Buffer => (length <= scratch.length ? scratch : Buffer.alloc(length))
@@ -97,14 +99,14 @@ const v1Bytes = (text: string): Uint8Array | undefined => {
 }
 
 /**
- * The key of a CID in snapshots: uppercase base32 without prefix or padding (docs/go/raft.md#snapshots). The next
- * conversion overwrites the result, so copy it first.
+ * Returns the key of a CID in Raft snapshots: uppercase base32 without prefix or padding (docs/go/raft.md#snapshots).
+ * The result is a view of a shared buffer, so copy it before converting another CID.
  */
 export const snapshotKey = (bytes: Uint8Array): Uint8Array => {
   const out = bufferFor(base32Length(bytes.length))
   return out.subarray(0, writeBase32(bytes, BASE32_UPPER, out, 0))
 }
-/** Throws if the text is not base32. */
+/** Decodes a snapshot key back into the bytes of a CID. Throws if the text is not base32. */
 export const fromSnapshotKey = (text: string): Uint8Array => {
   const bytes = fromBase32(text, 0, BASE32_UPPER)
   if (bytes === undefined) throw new SyntaxError(`${JSON.stringify(text)} is not uppercase base32`)

@@ -99,12 +99,12 @@ const readMultiaddr = (text: string): Multiaddr => {
   return multiaddr(text)
 }
 
-/** The result is cached, so do not modify it. Throws if the string is not a multiaddress. */
+/** The bytes of a multiaddress. The result is cached, so do not modify it. Throws if the string is invalid. */
 export const multiaddrToBytes: (text: MultiaddrText) => Uint8Array = memoizeByString(
   (text) => readMultiaddr(text).bytes,
 )
 
-/** Throws BAD_REQUEST with Go's error message. */
+/** Parses a multiaddress. Throws BAD_REQUEST with Go's error message if it is invalid. */
 export const parseMultiaddr = (text: string): Multiaddr => {
   try {
     return readMultiaddr(text)

@@ -11,11 +11,14 @@ export interface FieldMeta {
   noEffect?: string | undefined
   /** Another key of the section, which must be changed together with this one. */
   tiedTo?: string | undefined
-  /** For a key without effect: the value that `init` of earlier Go releases wrote. `doctor` does not warn about it. */
+  /**
+   * For a key that has no effect: the value that `init` wrote in earlier Go releases. `doctor` does not warn if the key
+   * still has this value.
+   */
   formerInit?: string
-  /** Not written to the file as long as it has its initial value. */
+  /** The key is omitted from service.json as long as it has its initial value. */
   hidden?: boolean
-  /** Never displayed. */
+  /** The value is a secret, and is never displayed. */
   secret?: boolean
   /** An empty string selects the default. */
   unsetByEmpty?: boolean
@@ -25,10 +28,12 @@ export interface FieldMeta {
 export const about = <S extends z.ZodType>(schema: S, ...sentences: readonly string[]): S =>
   schema.describe(sentences.join(' '))
 
-/** Copies the description of a package's key to the service's own schema for that key. */
+/**
+ * Returns `schema` with the description of `key`. Used where the service redefines a configuration key of a package.
+ */
 export const describedAs = <S extends z.ZodType>(key: z.ZodType, schema: S): S => about(schema, key.description ?? '')
 
-/** The default value of a package's key. */
+/** Returns the default value that the schema of a configuration key defines. */
 export const defaultOf = <S extends z.ZodType>(key: S): z.output<S> => key.parse(undefined)
 
 /** Marks a key as having no effect. Its value is still validated, and `doctor` warns if it was changed. */
@@ -52,7 +57,7 @@ export const refuseKey = <S extends object>(
 
 export const durationAtLeast = (minMs: number, text: string) => goDuration.refine((ms) => ms >= minMs, { error: text })
 
-/** For keys in which 0 means the default, as in Go. */
+/** Returns a transform that replaces 0 with `value`, for settings in which 0 selects the default, as in Go. */
 export const orDefault = (value: number) =>
   z.codec(z.int(), z.int(), { decode: (n) => (n === 0 ? value : n), encode: (n) => n })
 

@@ -53,5 +53,5 @@ export async function inspect(
   return { cid, isMissing: failure === 'missing', why: `block ${cid} ${FAILURE_MESSAGES[failure]}` }
 }
 
-/** Also true if the hash cannot be verified. */
+/** Whether the data matches the CID's hash. Also returns true if the hash function is unknown and cannot be checked. */
 export const isIntact = (cid: CID, data: Uint8Array): boolean => !hasKnownHash(cid) || isDataOf(cid, data)

@@ -19,7 +19,7 @@ interface HashFunction {
 /** Digest size limits in bytes, as in Go's verifcid. Shorter digests can be forged. */
 const MIN_DIGEST = 20
 const MAX_DIGEST = 128
-/** A BLAKE2 multicodec is this base plus the digest size in bytes. */
+/** The multicodec code of a BLAKE2 hash function is this base value plus the digest size in bytes. */
 const BLAKE2B = 0xb200
 const BLAKE2S = 0xb240
 
@@ -80,7 +80,7 @@ export const isDataOf = (cid: CID, data: Uint8Array): boolean => {
   return found !== undefined && Buffer.compare(found, digest) === 0
 }
 
-/** Returns undefined if hashes with this function and size cannot be verified. */
+/** Hashes the data into a multihash. Returns undefined if the hash function or the digest size is not supported. */
 export const multihashOf = (data: Uint8Array, code: number, size: number): MultihashDigest | undefined => {
   const digest = digestOf(data, code, size)
   return digest && Digest.create(code, digest)

@@ -40,7 +40,7 @@ export const linksOf = (cid: CID, data: Uint8Array): CID[] => {
   }
 }
 
-/** Decoding the links in a directory slice of this size takes 3 ms. */
+/** Large directory blocks are decoded in slices of this size, each of which blocks the event loop for about 3 ms. */
 const SLICE_BYTES = 32 * 1024
 
 /**
@@ -68,11 +68,17 @@ function fieldEnd(data: Uint8Array, at: number): number {
   }
 }
 
-/** The decoder returns links as CID instances. `CID.asCID` alone would also accept a plain map with a CID's fields. */
+/**
+ * Returns the value if it is a DAG-CBOR link, which the decoder represents as a CID instance. `CID.asCID` alone is not
+ * enough, because it also accepts a plain map that has the fields of a CID.
+ */
 const cborLink = (value: object): CID | undefined =>
   Object.getPrototypeOf(value) === Object.prototype ? undefined : (CID.asCID(value) ?? undefined)
 
-/** As in Kubo, a map is a link only if "/" is its only key. `@ipld/dag-json` rejects other maps starting with "/". */
+/**
+ * Returns the CID if the value is a DAG-JSON link: as in Kubo, a map whose only key is "/". `@ipld/dag-json` is not
+ * used, because it rejects maps that have "/" as the first of several keys.
+ */
 const jsonLink = (value: object): CID | undefined =>
   '/' in value && typeof value['/'] === 'string' && Object.keys(value).length === 1 ? parseCid(value['/']) : undefined
 

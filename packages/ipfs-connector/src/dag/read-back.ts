@@ -8,7 +8,10 @@ import { hasKnownCodec, linksOf } from './links.ts'
 import { Repair } from './repair.ts'
 import { type Walk, walkDag } from './walk.ts'
 
-/** Reads a pin's blocks from disk and verifies them. With `copiesOf`, also replaces missing and corrupt blocks. */
+/**
+ * Reads a pin's blocks from disk and verifies them. If the `copiesOf` option provides a source of replicas, also
+ * replaces missing and corrupt blocks.
+ */
 export async function readBack(
   disk: BlockDisk,
   { cid: root, maxDepth }: Pick<Pin, 'cid' | 'maxDepth'>,
@@ -28,7 +31,7 @@ export async function readBack(
       signal,
       onFailed,
       onRepaired: () => result.mended++,
-      // Storing can take longer than the pin timeout, so report progress as unknown until it finishes.
+      // Storing the repaired blocks can take longer than the pin timeout, so report progress as unknown meanwhile.
       onStoring: () => onProgress?.({ blocks: undefined, bytes: undefined }),
     })
 
@@ -37,7 +40,8 @@ export async function readBack(
       if (hasKnownCodec(cid)) return linksOf(cid, data)
       result.notChecked ??= `the links of block ${cid} were not followed: codec 0x${cid.code.toString(16)} is not supported`
     } catch (err) {
-      // The bytes match their hash, so this is not corruption: Kubo's decoders are more lenient than ours.
+      // The block cannot be decoded, but it matches its hash, so it is not corrupt. Kubo's decoders accept more than
+      // ours.
       result.notChecked ??= `links were not followed: ${errorText(err)}`
     }
     return []
@@ -52,7 +56,8 @@ export async function readBack(
       if (repair === undefined) return void onFailed(fault.why)
       const copy = await repair.replace(fault, signal)
       if (copy === undefined) return undefined
-      // IPFS only protects children from garbage collection through an intact parent, so store the parent first.
+      // Store a repaired parent before repairing its children. While the parent is corrupt, IPFS cannot follow its
+      // links and may garbage-collect the children.
       if (!isLeaf && links(cid, copy).length > 0) await repair.flush()
       data = copy
     }

@@ -6,7 +6,9 @@ import { hasKnownHash, isDataOf } from './hashes.ts'
 
 /** Stop fetching from the network after this long without a new block. */
 const FETCH_TIMEOUT_MS = 30_000
-/** Batch size for storing copies. A write takes Kubo seconds, however few blocks it contains. */
+/**
+ * Replacement blocks are stored in batches of this size, because a write takes Kubo seconds even for a single block.
+ */
 const BATCH_BYTES = 32 * 1024 * 1024
 const BATCH_BLOCKS = 4_096
 
@@ -50,7 +52,10 @@ export class Repair implements Disposable {
     this.#fetchDeadline.restart()
   }
 
-  /** Returns the intact bytes, which are stored no later than the next `flush`, or undefined if no copy is found. */
+  /**
+   * Fetches an intact copy of a missing or corrupt block and returns its bytes, or undefined if no copy is found. The
+   * copy is stored no later than the next `flush`.
+   */
   async replace(fault: BlockFault, signal: AbortSignal): Promise<Uint8Array | undefined> {
     const { cid, isMissing } = fault
     const copy = await this.#copyOf(cid, signal)
@@ -60,7 +65,8 @@ export class Repair implements Disposable {
       if (this.#batchBytes >= BATCH_BYTES || this.#batch.length >= BATCH_BLOCKS) await this.flush()
       return copy
     }
-    // IPFS does not fetch a block it already has. Don't delete it to force that: a corrupt block is better than none.
+    // Ask IPFS to fetch the block only if it is missing, since IPFS does not refetch a block that it already has. A
+    // corrupt block is not deleted to force a fetch, because it is better than no block.
     const fetched = isMissing ? await this.#fetch(cid, signal) : undefined
     if (fetched !== undefined) this.#deps.onRepaired()
     else this.#deps.onFailed(`${fault.why}, and no peer has an intact copy. ${this.#noCopyAdvice(fault)}`)

@@ -164,7 +164,7 @@ export class EmbeddedConnector implements IpfsConnector {
     const get = options.isOffline ? this.#getOffline : this.#get
     const visit: Walk['visit'] = async (cid, key, isLeaf, signal) => {
       await work.hold(key)
-      // Read every block of a suspect pin, since only reading reveals corruption.
+      // If the pin may be corrupt (`isSuspect`), read even its leaf blocks, since only reading reveals corruption.
       const data = isLeaf && !isSuspect && (await this.#hasLocally(cid, key)) ? undefined : await get(cid, signal)
       deadline.restart()
       progress.blocks++
@@ -208,7 +208,7 @@ export class EmbeddedConnector implements IpfsConnector {
         this.#logger.debug('IPFS could not connect to a peer', { address, err })
       }
     }
-    // libp2p limits the number of concurrent dials.
+    // Start all dials at once; libp2p itself limits how many run concurrently.
     await Promise.all(addresses.map(dial))
   }
 
@@ -278,7 +278,7 @@ export class EmbeddedConnector implements IpfsConnector {
     }
     if (empty) throw new ClusterError('BAD_REQUEST', { why: 'BlockStream: no blocks to peek in blocks channel' })
     await store()
-    // The add is about to be acknowledged, but its pin may be queued. Sync now, or a power loss could lose the blocks.
+    // Fsync before the add is acknowledged. Pinning also fsyncs, but may run much later, after a power loss.
     await repo.sync()
     this.#changed()
   }
@@ -295,7 +295,7 @@ export class EmbeddedConnector implements IpfsConnector {
     return await readBack(diskOf(repo, exchange, this.#clock), pin, { ...options, signal: deadline.signal })
   }
 
-  /** Corruption in one place suggests that more is missing, so all pins are suspect until their blocks are verified. */
+  /** Refetches a corrupt block, and marks all pins as suspect until verified, since more data may be corrupt. */
   #onCorruption(why: string, cid: CID | undefined): void {
     // `#node` is undefined while the repository opens. In that case the repository marks the pins as suspect itself,
     // and they are verified after startup.
@@ -390,7 +390,7 @@ export class EmbeddedConnector implements IpfsConnector {
 
 const statusOf = (depth: number): IpfsPinStatus => (depth === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive)
 
-/** Whether a pin with the depth `held` satisfies a request for `wanted`. A direct pin (0) satisfies only a direct one. */
+/** Whether a pin of depth `held` satisfies a request for depth `wanted`. Depth 0 (direct) satisfies only depth 0. */
 const covers = (held: number, wanted: number): boolean => {
   if (held === 0 || wanted === 0) return held === wanted
   return held < 0 || (wanted > 0 && held >= wanted)

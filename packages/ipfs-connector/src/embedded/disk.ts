@@ -4,7 +4,10 @@ import { keyOf } from '../dag/block-key.ts'
 import type { Exchange } from './exchange.ts'
 import type { Repo } from './repo.ts'
 
-/** The repository treats a corrupt block as missing, so any write or fetch replaces it. */
+/**
+ * Block-level access to the embedded repository. The repository treats a corrupt block as missing, so writing or
+ * fetching the block replaces it.
+ */
 export const diskOf = (repo: Repo, exchange: Exchange, clock: Clock): BlockDisk => ({
   clock,
   read: async (cid) => (await repo.get(keyOf(cid))) ?? 'missing',

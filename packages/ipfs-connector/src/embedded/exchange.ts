@@ -125,7 +125,8 @@ export class Exchange {
   #want(cid: CID, key: BlockKey): Want {
     const controller = new AbortController()
     const block = this.#retrieve(cid, key, controller.signal)
-    // Waiting callers receive the error. This prevents an unhandled rejection when there are none left.
+    // Callers that wait for the block receive any error themselves. This handler only prevents an unhandled rejection
+    // when no caller is waiting any more.
     block.catch(() => {})
     const want = { block, waiters: 0, controller }
     this.#wants.set(key, want)

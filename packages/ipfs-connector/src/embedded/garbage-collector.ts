@@ -44,7 +44,10 @@ export class GarbageCollector {
     }
   }
 
-  /** Removes blocks that are neither pinned nor held, and yields their keys. Only one collection may run at a time. */
+  /**
+   * Removes the blocks that are neither pinned nor in use by a running operation, and yields their keys. Only one
+   * collection may run at a time.
+   */
   async *collect(signal: AbortSignal): AsyncGenerator<BlockKey> {
     this.#collecting = true
     // A snapshot of the keys. Blocks stored later are kept.
@@ -92,7 +95,10 @@ export class GarbageCollector {
     return { has: (key) => marked.some((keys) => keys.has(key)) }
   }
 
-  /** Marks the blocks of a depth-limited pin. Here a mark does not imply that the block's descendants are marked. */
+  /**
+   * Marks the blocks of a depth-limited pin as reachable. Unlike in `#markRecursive`, the descendants of a marked block
+   * are not necessarily marked.
+   */
   async #markToDepth(root: CID, depth: number, marked: Set<BlockKey>, signal: AbortSignal): Promise<void> {
     const visit: Walk['visit'] = async (cid, key, isLeaf) => {
       marked.add(key)
@@ -102,8 +108,8 @@ export class GarbageCollector {
   }
 
   /**
-   * Marks the blocks of a recursive pin. A mark implies that all descendants are marked, so they are not read again.
-   * Marks are kept per codec, because the same bytes have different links under different codecs.
+   * Marks the blocks of a recursive pin as reachable. An already marked block is skipped along with its descendants.
+   * There is one set of marked blocks per codec, because the same bytes have different links under different codecs.
    */
   async #markRecursive(root: CID, marked: Map<number, Set<BlockKey>>, signal: AbortSignal): Promise<void> {
     const visit: Walk['visit'] = async (cid, key, isLeaf) => {

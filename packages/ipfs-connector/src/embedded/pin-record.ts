@@ -15,11 +15,17 @@ export interface StoredPin {
 
 const checksumOf = (cid: string, depth: number, epoch: number): number => crc32(`${cid} ${depth} ${epoch}`)
 
-/** `epoch` must have been read before the pin's first block. */
+/**
+ * Encodes a pin record. `epoch` is the repository's corruption epoch, which changes whenever corruption is found. The
+ * caller must have read it before reading the first block of the pin.
+ */
 export const encodePin = (cid: string, depth: number, epoch: number): string =>
   JSON.stringify([depth, epoch, checksumOf(cid, depth, epoch)])
 
-/** `current` is the repository's epoch. A new epoch starts whenever corruption is found. */
+/**
+ * Decodes a pin record. `current` is the repository's corruption epoch, which changes whenever corruption is found. A
+ * pin written in another epoch may lack blocks, and is returned with `isSuspect` set.
+ */
 export const decodePin = (cid: string, record: string, current: number): StoredPin => {
   // Early releases wrote only the depth, or the depth and the epoch, without a checksum.
   const [depth, epoch = 0, checksum] = numbersIn(record)
@@ -37,8 +43,8 @@ const numbersIn = (record: string): readonly number[] => {
 }
 
 /**
- * Removes corrupt pin records whose root block is not stored locally. In that case the CID itself is wrong, and garbage
- * collection would look for its blocks.
+ * Removes corrupt pin records whose root block is not stored locally. A missing root means that the corruption has
+ * changed the record's CID, and garbage collection would search in vain for the blocks of that CID.
  */
 export const dropOrphans = async (pins: readonly StoredPin[], repo: Repo): Promise<StoredPin[]> => {
   const kept: StoredPin[] = []

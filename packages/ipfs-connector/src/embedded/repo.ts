@@ -18,7 +18,7 @@ const CHUNK = 512
 const SIZE = 'size'
 const EPOCH = 'epoch'
 const EPOCHS = 2 ** 32
-/** Every key sorts between these two. */
+/** Every LevelDB key sorts between `BEFORE_ALL` and `AFTER_ALL`. */
 const BEFORE_ALL = ' '
 const AFTER_ALL = '~'
 
@@ -47,7 +47,7 @@ export class Repo {
   /** Corrupt blocks that have not been replaced yet. */
   readonly #corrupt = new Set<BlockKey>()
   #closed = false
-  /** The number of failed writes, and the value of that counter at the last repair. */
+  /** Counts failed writes. `#failuresAtRepair` is the value of this counter when LevelDB was last repaired. */
   #failures = 0
   #failuresAtRepair = 0
   #restoring: Promise<void> | undefined
@@ -95,7 +95,7 @@ export class Repo {
   async close(): Promise<void> {
     this.#closed = true
     await this.#writing
-    // A failure is reported to the call that started the recovery.
+    // Wait for any running recovery. Ignore its error, which is reported to the call that started it.
     await this.#restoring?.catch(() => {})
     await this.#db.close()
   }
@@ -164,7 +164,7 @@ export class Repo {
     return pin
   }
 
-  /** Marks all pins as suspect. Each stays suspect until it is pinned again. */
+  /** Marks all pins as suspect, meaning that they may lack blocks. Each stays suspect until it is pinned again. */
   async markPinsSuspect(): Promise<void> {
     await this.#writable()
     // Use a random epoch rather than a counter, because the previous value may have been lost.
@@ -174,7 +174,7 @@ export class Repo {
     this.#epoch = epoch
   }
 
-  /** Read this before pinning and pass it to `putPin`, so the pin is suspect if corruption is found in between. */
+  /** Changes whenever corruption is found. Read it before pinning and pass it to `putPin`, which records it. */
   get epoch(): number {
     return this.#epoch
   }
@@ -267,7 +267,7 @@ export class Repo {
         if (known.has(key)) continue
         changes.set(key, data)
         known.set(key, data.length)
-        // A corrupt block is already included in the size.
+        // Do not count the replacement of a corrupt block: the total size already includes that block.
         if (!this.#corrupt.has(key)) size += data.length
       }
       for (const key of write.removes) {
@@ -380,7 +380,8 @@ export class Repo {
   async #onDisk(write: Promise<void>): Promise<void> {
     try {
       await write
-      // Another write failed in the meantime. This one may follow it in the log, where recovery would drop it.
+      // If another write failed meanwhile, this write may follow a partial record in the write-ahead log, and would be
+      // dropped on the next open. Flush the log to a table to prevent that.
       if (this.#failures !== this.#failuresAtRepair) await this.#rotateLog()
     } catch (cause) {
       this.#failures++

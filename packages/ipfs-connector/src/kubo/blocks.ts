@@ -30,9 +30,12 @@ const HIGH_WATER = 256 * 1024
 const YIELD_BYTES = 256 * 1024
 const NEXT_PART = Buffer.from(`\r\n${PART_HEADER}`)
 const HOLD_TIMEOUT_MS = 10_000
-/** Kubo re-reads about this many bytes in the time that two requests take. */
+/**
+ * Import size above which the blocks are protected from garbage collection with two extra requests, instead of having
+ * Kubo re-read them all. Re-reading this many bytes takes about as long as those requests.
+ */
 const REREAD_BYTES = 16 * 1024 * 1024
-/** A pin only takes longer than this when Kubo is about to collect garbage. */
+/** Timeout for pinning with `block/put`. The call only takes longer when Kubo is about to collect garbage. */
 const PIN_TIMEOUT_MS = 1_000
 const imported = z.object({ Stats: z.object({ BlockCount: z.number() }).optional() })
 const put = z.object({ Key: z.string() })
@@ -74,7 +77,8 @@ export async function blockPut(
     const hold = async function* () {
       const holders = await holdersOf(counts.roots?.all() ?? [])
       if (holders.length === 0) return
-      // Kubo fsyncs all blocks whenever it pins. A node without links is enough to trigger that.
+      // Kubo fsyncs all blocks whenever it pins. For a large import, pin an empty node (`flusher`) to trigger that
+      // fsync without making Kubo re-read the blocks.
       const flusher = counts.bytes < REREAD_BYTES ? undefined : await holderOf([])
       await onHold?.(flusher === undefined ? holders : [...holders, flusher], request.promise)
       const carRoots =
@@ -89,15 +93,15 @@ export async function blockPut(
     throw new ClusterError('IPFS_FAILED', { why: `IPFS stored ${stored} of ${counts.sent} blocks` })
   } finally {
     request.resolve()
-    // Stop the source, which may be waiting for its next block.
+    // Stop reading from `blocks`, which may be waiting for its next block.
     ended.abort(new Error('the import has ended'))
     await sections.return(undefined)
   }
 }
 
 /**
- * Protects a stored block, but not its descendants, from garbage collection. It does so by linking to the block with
- * the raw codec: raw blocks have no links, and Kubo looks blocks up by hash alone.
+ * Protects a stored block, but not its descendants, from garbage collection. It pins a temporary node that links to the
+ * block with a raw-codec CID. Kubo finds the block by its hash alone, and does not follow links in raw blocks.
  */
 export async function holdBlock(rpc: KuboRpc, text: CidText, { signal, onHold }: BlockPutOptions): Promise<void> {
   if (onHold === undefined) return
@@ -132,7 +136,8 @@ async function pinWithoutReading(rpc: KuboRpc, holders: readonly Holder[], signa
   const pin = async ({ cid, data }: Holder): Promise<boolean> => {
     const { Key } = await rpc.json(put, { path: PIN_PATH, deadline, kind: 'short', body: fileBody(data) })
     if (canonicalCid(Key) === cid) return true
-    // The ledger does not know this CID, so nothing else would ever unpin it.
+    // Kubo pinned the node under an unexpected CID. Unpin it now: the cluster has only recorded the expected CID, so
+    // nothing would remove this pin later.
     using removal = rpc.deadline('pin/rm', HOLD_TIMEOUT_MS)
     await rpc.bytes({ path: `pin/rm?arg=${canonicalCid(Key)}`, deadline: removal, kind: 'short' })
     return false

@@ -32,7 +32,8 @@ export class Pool {
   readonly #host: string
   readonly #closed: AbortSignal
   /**
-   * Requests waiting for a connection. The queue in Node's agent would open a connection even for cancelled requests.
+   * Requests waiting for a connection. They are queued here rather than in Node's HTTP agent, which would open a
+   * connection even for a cancelled request.
    */
   readonly #waiting = new Set<() => void>()
   #free: number

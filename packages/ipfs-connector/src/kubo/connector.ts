@@ -132,7 +132,8 @@ export class KuboConnector implements IpfsConnector {
   async pin(pin: Pin, options: PinCallOptions = {}): Promise<void> {
     const cid = canonicalCid(pin.cid)
     const wanted = pin.maxDepth === 0 ? IpfsPinStatus.direct : IpfsPinStatus.recursive
-    // Not batched: most CIDs here are new, and Kubo ends a batched lookup at the first CID that is not pinned.
+    // Look up this CID on its own, not in a batch: it is usually not pinned yet, and Kubo ends a batched lookup at the
+    // first CID that is not pinned.
     const status = await pinLsCid(this.#rpc, cid, pin.maxDepth, this.#config.ipfs_request_timeout, options.signal)
     if (status === wanted) return
     this.#changed()
@@ -142,11 +143,12 @@ export class KuboConnector implements IpfsConnector {
     if (options.isOffline) await expectLocal(call, cid, { ...options, depth: pin.maxDepth })
     const [direct] = pin.maxDepth === 0 ? [] : (await this.#names.usersDirect([cid], options)).values()
     const name = direct === undefined ? NAME : nameOver(direct)
-    // `pin/update` creates a recursive pin that inherits the old pin's name.
+    // Use `pin/update` only if a recursive pin with the cluster's usual name is wanted: it always pins recursively, and
+    // copies the name of the old pin.
     const mayUpdate = pin.maxDepth !== 0 && !options.isOffline && direct === undefined
     const from = pin.pinUpdate === undefined || !mayUpdate ? undefined : canonicalCid(pin.pinUpdate)
-    // Older Kubo versions take up to a day to announce an offline pin, so pin online there. All blocks were just found
-    // locally, so nothing is fetched.
+    // Older Kubo versions take up to a day to announce content that was pinned offline, so pin online on those
+    // versions. This fetches nothing, because `expectLocal` has just found all blocks locally.
     const isOffline = options.isOffline === true && (await this.#release.capabilities(options)).announcesOffline
     if (from !== undefined && (await this.#names.isPlain(from, options))) await pinUpdate(call, from, cid, options)
     else await pinAdd(call, [cid], { ...options, isOffline, depth: pin.maxDepth, name })
@@ -180,7 +182,7 @@ export class KuboConnector implements IpfsConnector {
     const name = this.#names.toRestore(canonicalCid(cid))
     if (name !== undefined || options.keepsBlock) {
       await expectPinnableRoot(this.#rpc, cid, this.#config.ipfs_request_timeout, options.signal)
-      // Kubo may collect garbage before the next pin is created.
+      // The CID will be pinned directly after this unpin. Protect its root block from garbage collection in between.
       await holdBlock(this.#rpc, cid, options)
     }
     const path = `pin/rm?arg=${canonicalCid(cid)}`
@@ -302,7 +304,8 @@ export class KuboConnector implements IpfsConnector {
   }
 
   async blockPut(blocks: AsyncIterable<Block>, options: BlockPutOptions = {}): Promise<void> {
-    // With unpinning disabled, temporary holds could never be released, so don't create any.
+    // Drop `onHold` if unpinning is disabled. The temporary pins that protect the blocks from garbage collection could
+    // never be removed.
     const { onHold, ...others } = options
     await blockPut(this.#rpc, blocks, this.keepsPins ? others : options)
     this.#changed()

@@ -11,7 +11,7 @@ import type { KuboRpc } from './rpc.ts'
 const reference = z.object({ Err: z.string().nullish() })
 
 const READ_FAILURES: readonly (readonly [RegExp, ReadFailure])[] = [
-  // With `Datastore.HashOnRead`.
+  // Kubo reports this error for a corrupt block if `Datastore.HashOnRead` is enabled.
   [/different hash than requested/, 'corrupt'],
   [/input\/output error/, 'unreadable'],
   [/not found|could not find/, 'missing'],
@@ -46,15 +46,18 @@ export async function readBlock(
   return failure ?? data
 }
 
-/** Names the block's file in flatfs, Kubo's default datastore. `ipfs block rm` refuses to remove a pinned block. */
+/**
+ * Tells the operator how to delete a corrupt block's file from flatfs, Kubo's default datastore. `ipfs block rm` cannot
+ * be used, because it refuses to remove a pinned block.
+ */
 function howToRemove(cid: CID): string {
   const name = base32upper.baseEncode(cid.multihash.bytes)
   return `delete blocks/${name.slice(-3, -1)}/${name}.data in Kubo's repository (\`ipfs repo verify --drop\` deletes all corrupt blocks, in any datastore)`
 }
 
 /**
- * Throws CONTENT_DAMAGED if the root of a recursive pin is missing or undecodable. Kubo could not create the direct pin
- * that should replace the recursive one, and would wait for the missing block while holding its pin lock.
+ * Call this before replacing a recursive pin with a direct one. Throws CONTENT_DAMAGED if the root block is missing or
+ * undecodable: Kubo could not create the direct pin, and would wait for a missing block while holding its pin lock.
  */
 export async function expectPinnableRoot(
   rpc: KuboRpc,

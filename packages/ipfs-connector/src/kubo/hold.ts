@@ -9,9 +9,9 @@ import { sha256 } from 'multiformats/hashes/sha2'
 import { type BlockKey, keyOf } from '../dag/block-key.ts'
 import { linksOf, splitForDecoding } from '../dag/links.ts'
 
-/** Maximum links per holder node, about 400 KB. Kubo accepts blocks of up to 2 MiB. */
+/** Maximum links per `Holder`, which makes its block about 400 KB. Kubo accepts blocks of up to 2 MiB. */
 const LINKS_MAX = 10_000
-/** Number of linked block keys to remember, about 4 MB. */
+/** Maximum number of already linked blocks that `RootFinder` remembers. Their keys take about 4 MB. */
 const SEEN_MAX = 30_000
 /** Keys are evicted in batches: to find the oldest key of a Set, V8 scans past all previously deleted entries. */
 const EVICTION_BATCH = 1_000
@@ -25,13 +25,13 @@ export class RootFinder {
   /** Blocks that are linked to but have not arrived yet. */
   readonly #missing = new Set<BlockKey>()
   /**
-   * Blocks that have arrived and are linked to. Only the most recent are kept, since duplicate chunks tend to be close
-   * together.
+   * Blocks that have arrived and have a parent, so that a duplicate of one is not mistaken for a root. Only the most
+   * recent are kept, since duplicate chunks tend to be close together.
    */
   readonly #child = new Set<BlockKey>()
   #isReadable = true
 
-  /** Yields to the event loop while decoding the links of a large directory. */
+  /** Records a block and its links. Yields to the event loop while decoding the links of a large directory. */
   async add(cid: CID, data: Uint8Array): Promise<void> {
     const key = keyOf(cid)
     if (this.#missing.delete(key)) this.#remember(key)
@@ -42,7 +42,7 @@ export class RootFinder {
     }
   }
 
-  /** Returns an empty list if a block is missing. */
+  /** Returns the roots, or an empty list if any block is missing or undecodable. */
   all(): readonly CID[] {
     return this.#isReadable && this.#missing.size === 0 ? [...this.#roots.values()] : []
   }
@@ -69,19 +69,19 @@ export class RootFinder {
   }
 }
 
-/** A node that links to `links`, so that pinning it protects them temporarily. */
+/** A temporary DAG node. While it is pinned, the blocks that it links to are protected from garbage collection. */
 export interface Holder extends HoldNode {
   readonly data: Uint8Array
 }
 
-/** Includes a random id, so that every holder has a unique CID. */
+/** Builds a temporary node that links to `links`. It includes a random ID, so that every such node has a unique CID. */
 export async function holderOf(links: readonly CID[]): Promise<Holder> {
   const data = dagCbor.encode({ 'ipfs-cluster-add': randomUUID(), links })
   const cid = CID.createV1(dagCbor.code, await sha256.digest(data))
   return { cid: cid.toString(), data, links: links.map(String) }
 }
 
-/** Returns several holders if the links do not fit in one. */
+/** Builds temporary nodes that together link to all `roots`, with at most `LINKS_MAX` links each. */
 export const holdersOf = (roots: readonly CID[]): Promise<Holder[]> => {
   const starts = Array.from({ length: Math.ceil(roots.length / LINKS_MAX) }, (_, i) => i * LINKS_MAX)
   return Promise.all(starts.map((start) => holderOf(roots.slice(start, start + LINKS_MAX))))

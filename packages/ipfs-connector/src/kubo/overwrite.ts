@@ -12,7 +12,10 @@ const DEFAULT_CACHE_KEYS = 65_536
 /** Evicting every entry from a cache of this size takes Kubo about a minute. */
 const MAX_CACHE_KEYS = 2 ** 20
 const KEYS_PER_REQUEST = 1_024
-/** Eviction is retried, because a client that reads the block before the write puts it back in the cache. */
+/**
+ * Maximum attempts to evict a block's key from Kubo's cache. One may not be enough: if another client reads the block
+ * before it is overwritten, the key is cached again.
+ */
 const MAX_EVICTIONS = 3
 /** Prefix of a base16 CIDv1 (raw, sha2-256), up to the digest. */
 const CID_PREFIX = 'f01551220'
@@ -48,7 +51,7 @@ export class Overwriter {
     this.#deps = deps
   }
 
-  /** Calls are serialized, so one eviction benefits all queued calls. */
+  /** Overwrites the given blocks. Calls run one at a time, so that one cache eviction also serves the queued calls. */
   overwrite(blocks: readonly CidBlock[], signal: AbortSignal): Promise<ReplaceFailure | undefined> {
     const result = this.#idle.then(() => this.#overwrite(blocks, signal))
     this.#idle = Promise.allSettled([result])
@@ -69,7 +72,10 @@ export class Overwriter {
     return remaining.length === 0 ? undefined : failure('Kubo did not overwrite it')
   }
 
-  /** Returns the blocks that are still bad: Kubo reports success even for writes that it skipped. */
+  /**
+   * Writes the blocks and returns those that are still bad afterwards. Kubo reports success even for writes that it
+   * skipped.
+   */
   async #write(blocks: readonly CidBlock[], signal: AbortSignal): Promise<readonly CidBlock[]> {
     // Kubo stores blocks by hash alone. Sending them as raw blocks means that Kubo need not decode them.
     const asRaw = async function* () {
@@ -83,7 +89,7 @@ export class Overwriter {
     return remaining
   }
 
-  /** Returns the cache size, or the reason why eviction would not help. */
+  /** Returns the size of Kubo's block key cache, or the reason why evicting keys would not allow an overwrite. */
   async #cache(signal: AbortSignal): Promise<{ keys: number } | { obstacle: string }> {
     const { rpc, release, timeoutMs } = this.#deps
     if (!(await release.capabilities({ signal })).writesThrough) return { obstacle: 'before release 0.33' }
@@ -92,14 +98,15 @@ export class Overwriter {
     const keys = Datastore.BlockKeyCacheSize ?? DEFAULT_CACHE_KEYS
     if (Datastore.WriteThrough === false) return { obstacle: 'while Datastore.WriteThrough is false' }
     if (keys > MAX_CACHE_KEYS) return { obstacle: `while Datastore.BlockKeyCacheSize is above ${MAX_CACHE_KEYS}` }
-    // The Bloom filter answers lookups of absent keys before they reach the cache.
+    // With a Bloom filter, lookups of absent keys never reach the cache, so they cannot evict anything.
     if (keys > 0 && Datastore.BloomFilterSize)
       return { obstacle: 'while Datastore.BloomFilterSize is set, unless Datastore.BlockKeyCacheSize is 0' }
     return { keys }
   }
 
   /**
-   * Looks up nonexistent blocks. Each is requested twice, because the 2Q cache keeps reused keys in a separate queue.
+   * Flushes Kubo's block key cache by looking up nonexistent blocks. Each is requested twice, because the cache (2Q)
+   * keeps keys that were used more than once in a separate queue, which must be flushed too.
    */
   async #evict(keys: number, signal: AbortSignal): Promise<void> {
     const { rpc, timeoutMs } = this.#deps

@@ -5,9 +5,9 @@ import type { ReleaseDeps } from './release.ts'
 
 /** In Kubo 0.43, one pipelined lookup takes as long as reading this many list entries. */
 const ENTRIES_PER_LOOKUP = 8
-/** Minimum number of CIDs for which the list is read. */
+/** Kubo's full pin list is read only to check at least this many CIDs. Fewer are looked up individually. */
 const MIN_CIDS = 10
-/** Longer lists take too much time and memory. */
+/** Maximum number of pins read from Kubo's list. Longer lists take too much time and memory. */
 const LIST_MAX = 100_000
 /** How long a list is cached. */
 const CACHE_TTL_MS = 5_000
@@ -63,7 +63,7 @@ export class PinList {
     this.#length += count
   }
 
-  /** Not cancellable, because several callers may be waiting for the same list. */
+  /** Reads Kubo's pin list. The read cannot be cancelled, because several callers may be waiting for it. */
   async #read(): Promise<ReadonlySet<CidText> | undefined> {
     const { rpc, timeoutMs } = this.#deps
     const path = `pin/ls?stream=true&type=${this.#kind}`

@@ -18,7 +18,7 @@ const STATUSES: Readonly<Record<string, IpfsPinStatus>> = {
   indirect: IpfsPinStatus.indirect,
 }
 
-/** The type may be followed by more text, as in `indirect through Qm…`. */
+/** Parses Kubo's pin type. Only the first word counts, since more may follow, as in `indirect through Qm…`. */
 const statusOf = (type: string): IpfsPinStatus => STATUSES[type.split(' ')[0] ?? ''] ?? IpfsPinStatus.bug
 
 export async function pinLsCid(
@@ -65,7 +65,7 @@ export const recursiveStatuses = (rpc: KuboRpc, timeoutMs: number): Batches<CidT
 
 /**
  * Returns the CIDs that are pinned recursively. Kubo accepts many CIDs per request, but its response stops at the first
- * unpinned one. If all are pinned, which is typical after a rename, one request is enough.
+ * unpinned one. If all are pinned, which is typical when existing pins are only renamed, one request is enough.
  */
 export async function pinnedAmong(
   rpc: KuboRpc,
@@ -93,7 +93,8 @@ export async function pinnedAmong(
     count = await countPinned(rest)
     for (const cid of rest.slice(0, count)) found.add(cid)
   }
-  // If the first CID is not pinned, the rest are usually new too, and each needs its own lookup.
+  // After an unpinned CID at the start of a request, the remaining CIDs are usually unpinned too. Each then needs its
+  // own request, so pipeline those requests.
   if (rest.length >= MIN_BURST) {
     const unpinned = notPinnedIn(await unlessAborted(rpc.burst(rest.map((cid) => pathOf([cid]))), signal))
     rest = rest.filter((cid) => !unpinned.has(cid))

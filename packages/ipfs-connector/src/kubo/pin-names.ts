@@ -9,8 +9,8 @@ import type { Release, ReleaseDeps } from './release.ts'
 /** Up to this length, listing all pins is faster than looking up each CID. */
 const SHORT_LIST = 1_000
 /**
- * Maximum number of other pins' names kept in memory. Beyond that they are all ignored; such large sets are mostly
- * unnamed.
+ * Maximum number of names kept in memory for pins that do not have the cluster's name. If Kubo has more such pins, all
+ * of them are ignored; in sets that large, most pins are unnamed.
  */
 const OTHERS_MAX = 100_000
 
@@ -24,8 +24,8 @@ export interface PinNamesDeps extends ReleaseDeps {
 }
 
 /**
- * Uses Kubo's pin names to tell whether the cluster or a user created a pin. Old Kubo versions have no pin names; the
- * cluster's ledger decides in that case.
+ * Uses Kubo's pin names to tell whether the cluster or a user created a pin. Old Kubo versions have no pin names. With
+ * those, the peer relies on its own record of the pins that it created.
  */
 export class PinNames {
   readonly #deps: PinNamesDeps
@@ -52,7 +52,10 @@ export class PinNames {
     return support === 'per pin' && !this.#toRestore.has(cid) ? undefined : 'cluster'
   }
 
-  /** Lists the pins that carry the cluster's name. Unlike `ownerOf`, it never assumes ownership. */
+  /**
+   * Lists the pins that carry the cluster's name. Unlike `ownerOf`, it does not attribute pins to the cluster when Kubo
+   * has no pin names.
+   */
   async *named(options: AbortOptions): AsyncIterable<{ cid: CidText; status: IpfsPinStatus }> {
     const { rpc, timeoutMs, release } = this.#deps
     if ((await release.capabilities(options)).names === 'never') return
@@ -67,7 +70,10 @@ export class PinNames {
     }
   }
 
-  /** The name of the user's direct pin to restore after unpinning. Call `ownerOf` first. */
+  /**
+   * If the cluster's pin replaced a user's direct pin, returns the name of that direct pin, so that it can be restored
+   * after unpinning. Call `ownerOf` for the CID first.
+   */
   toRestore(cid: CidText): string | undefined {
     return this.#toRestore.get(cid)
   }
@@ -139,7 +145,10 @@ export class PinNames {
     return (await this.#list(kind, { maxOthers: OTHERS_MAX })) ?? new Map()
   }
 
-  /** Like `#others`, but uncached. Returns undefined for more than `max` pins or more than `maxOthers` other names. */
+  /**
+   * Reads the names of the pins that do not have the cluster's name, bypassing the cache. Returns undefined if there
+   * are more than `maxOthers` such pins, or more than `max` pins in total.
+   */
   async #list(
     kind: Kind,
     { max = Number.POSITIVE_INFINITY, maxOthers = max, signal }: { max?: number; maxOthers?: number } & AbortOptions,

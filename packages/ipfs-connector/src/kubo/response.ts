@@ -4,7 +4,10 @@ import type { Pool } from './connections.ts'
 
 /** Apply backpressure to the daemon once this many bytes are buffered. */
 const HIGH_WATER = 64 * 1024
-/** Kubo sends each list line as its own chunk. Buffered chunks are merged up to this size, parsed in under 1 ms. */
+/**
+ * Kubo sends each line of a listing as its own chunk. Buffered chunks are merged up to this size, which takes less than
+ * 1 ms to parse.
+ */
 const JOINED_BYTES = 16 * 1024
 
 export interface Request {

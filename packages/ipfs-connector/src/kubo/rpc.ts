@@ -15,7 +15,7 @@ import { type KuboResponse, post } from './response.ts'
  */
 const POOLS = { long: 512, short: 32, lookup: 4 }
 const BURST_TIMEOUT_MS = 2_000
-/** A proxy in front of Kubo may not support pipelining. After a burst fails, pipelining is disabled for this long. */
+/** How long pipelining stays disabled after pipelined requests fail. A proxy in front of Kubo may not support it. */
 const NO_BURSTS_MS = 60_000
 const PROBE_TIMEOUT_MS = 10_000
 /** Maximum size of a buffered response. Any block is smaller, and so is a list of 100,000 swarm peers. */
@@ -35,7 +35,9 @@ export interface KuboRpcOptions {
 export interface Call {
   /** The path after `/api/v0/`, with the query. */
   path: string
-  /** Aborts the call. The caller can restart it to get an idle timeout instead of a total one. */
+  /**
+   * Aborts the call when it expires. A caller that restarts it on progress gets an idle timeout instead of a total one.
+   */
   deadline: Deadline
   kind: keyof typeof POOLS
   body?: { type: string; stream: Readable }
@@ -189,7 +191,7 @@ export class KuboRpc {
     }
   }
 
-  /** A response that Kubo aborts ends like a complete one. Only this trailer reveals the error. */
+  /** Throws if the `X-Stream-Error` trailer is set. Apart from that trailer, an aborted response looks complete. */
   #checkEnd(call: Call, response: KuboResponse): void {
     const failure = response.trailers['x-stream-error']
     if (failure === undefined || call.isExpectedError?.(String(failure))) return
@@ -242,7 +244,9 @@ async function readAll(path: string, response: KuboResponse): Promise<Uint8Array
   return chunks.length === 1 && only !== undefined ? only : Buffer.concat(chunks)
 }
 
-/** Uses the same message as Go, since users and dashboards may search for it. */
+/**
+ * Builds the error for a failed request, with the same message as in Go, since users and dashboards may search for it.
+ */
 const ipfsError = (call: Call, status: number, message: string) =>
   new ClusterError('IPFS_FAILED', { why: `IPFS error (${call.path}). Code: ${status}. Message: ${message}` })
 

@@ -296,7 +296,8 @@ export const connectorSuite = (
       const pin = b.pin(pinOf(content.root)).catch(() => {})
       await a.blockPut(stream(content.blocks))
       await pin
-      // Kubo may miss a block that reaches the other node at the same moment as its want.
+      // Pin again, because the first attempt can fail: Kubo may miss a block that is stored on the other node at the
+      // same moment as Kubo's request for it arrives.
       await b.pin(pinOf(content.root))
       expect(await b.pinLsCid(recursive(content.root))).toBe(IpfsPinStatus.recursive)
     })

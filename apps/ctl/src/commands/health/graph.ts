@@ -17,7 +17,7 @@ the cluster's connection state.`
       description: 'sets an output dot-file for the connectivity graph',
     }),
     'all-ipfs-peers': Flags.boolean({
-      description: 'causes the graph to mark nodes for ipfs peers not directly in the cluster',
+      description: 'also draw connected IPFS nodes that do not belong to any cluster peer',
     }),
   }
 

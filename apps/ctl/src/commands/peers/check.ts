@@ -25,7 +25,7 @@ this moment only: wait until that peer is back before checking the next one.`
 
   async run(): Promise<void> {
     const { args, argv, flags } = await this.parse(PeersCheck)
-    // Two peers that can each be stopped cannot always be stopped together.
+    // Accept only one peer: two peers that are each safe to stop may not be safe to stop at the same time.
     if (argv.length > 1) throw new ClientError('', `check one peer at a time, not ${argv.length}`)
     const peer = peerArgument(args.peer)
     const { client, out } = await this.session(flags)

@@ -55,10 +55,10 @@ async function remove(client: RestClient, peer: PeerId, isForced: boolean): Prom
     if (last.wasMember === false) warnNotMember(peer)
     if (last.moved + last.short > 0) process.stderr.write(`${summaryText(escapeStrings(last))}\n`)
   } catch (err) {
-    // Earlier releases report a non-member as an error.
+    // Earlier releases respond with an error if the peer is not a member. Treat that as a warning too.
     if (err instanceof RestError && err.code === 'NOT_A_MEMBER') return warnNotMember(peer)
     if (!isUnknownRoute(err)) throw err
-    // A Go peer removes a peer without reporting progress.
+    // A Go peer cannot stream the progress of a removal, so fall back to the plain removal request.
     await client.peerRemove(peer)
   }
 }

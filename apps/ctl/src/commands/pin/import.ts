@@ -5,7 +5,10 @@ import { ClientError, EXIT, SilentExit } from '../../client-error.ts'
 import { terminalConfirm } from '../../confirm.ts'
 import { BaseCommand } from '../base-command.ts'
 
-/** Minimum delay between passes over a followed source. After a slower pass, the delay equals its duration. */
+/**
+ * Minimum delay between two passes over the source with `--follow`. If a pass takes longer than this, the delay is as
+ * long as that pass took.
+ */
 const MIN_INTERVAL_MS = 5_000
 
 export class PinImport extends BaseCommand {
@@ -96,7 +99,8 @@ is safe to interrupt: run it again to resume.`
       try {
         await importer.run(progress)
       } catch (err) {
-        // Only the first pass must succeed. Later, an unreachable source or cluster is retried.
+        // An error in the first pass ends the command. In later passes of `--follow`, an unreachable source or cluster
+        // is retried.
         if (isFirst) throw err
         report.log(`error${err instanceof ClientError ? ` ${err.doing}` : ''}: ${errorText(err)}`)
       } finally {

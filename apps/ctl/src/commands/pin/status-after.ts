@@ -27,7 +27,7 @@ export async function printAfter(
   else out.value(waited ?? (await settledStatus(client, options)), ROUTES.statusAll.answer.codec, statusText)
 }
 
-/** Waits, and shows the progress on a terminal. */
+/** Waits until enough peers report the target status, and shows the progress on a terminal. */
 export async function waitWithProgress(client: Session['client'], options: WaitOptions) {
   const line = new StatusLine()
   const onProgress = (reached: number, wanted: number) =>

@@ -14,7 +14,9 @@ interface PendingFetch extends Wanted {
   /** The nodes that reported having the block. */
   readonly holders: Set<Source>
   readonly found: (data: Uint8Array) => void
-  /** The node that received the want-block. If it lacks the block, it sends it once it has it. */
+  /**
+   * The node that was sent the want-block request. If it does not have the block yet, it sends the block once it does.
+   */
   chosen?: Source | undefined
   timer?: ReturnType<Clock['schedule']>
 }
@@ -46,7 +48,7 @@ export class Fetcher {
       resolve(data)
     }
     signal.addEventListener('abort', abort, { once: true })
-    // Guessing a source saves the want-have round trip.
+    // Request the block directly from the fastest node that probably has it. This saves a want-have round trip.
     const chosen = fastest(this.#sources.values().filter((source) => source.isPromising))
     const pending: PendingFetch = { cid, key: keyOf(cid), holders: new Set(), found, chosen }
     this.#fetches.set(pending.key, pending)
@@ -55,7 +57,10 @@ export class Fetcher {
     return promise
   }
 
-  /** Call for each new connection: a restarted node has forgotten our wants. */
+  /**
+   * Adds a node and sends it the pending wants. Call this for each new connection, because a node that has restarted
+   * has lost the wants that it was sent before.
+   */
   add(source: Source): void {
     this.#sources.add(source)
     for (const pending of this.#fetches.values()) resend(source, pending)
@@ -97,7 +102,8 @@ export class Fetcher {
   #repeatAfter(ms: number, pending: PendingFetch): void {
     pending.timer = this.#clock.schedule(ms, () => {
       for (const source of this.#sources) resend(source, pending)
-      // Switch sources after resending; otherwise the resent want would replace the cancel to the previous source.
+      // Switch sources only after resending. Switching queues a cancel for the previous source, and a want resent after
+      // that would overwrite the queued cancel.
       choose(betterHolder(pending), pending)
       this.#repeatAfter(Math.min(2 * ms, MAX_RETRY_MS), pending)
     })
@@ -119,17 +125,20 @@ function choose(source: Source | undefined, pending: PendingFetch): void {
 
 function resend(source: Source, pending: PendingFetch): void {
   if (source.expects(pending.key)) {
-    // Resending the want while the block is in transit would deliver a duplicate.
+    // Do not resend the want while the block is in transit, because the node would send the block twice.
     if (!isInTransit(source, pending.key)) source.ask(pending, 'block')
   } else if (!pending.holders.has(source)) source.ask(pending, 'have')
 }
 
-/** Returns a node that could probably have sent the block twice in the time spent waiting for the chosen node. */
+/**
+ * Returns another node to request the block from, if the wait for the chosen node has exceeded twice that other node's
+ * estimated latency.
+ */
 function betterHolder({ key, chosen, holders }: PendingFetch): Source | undefined {
   if (chosen === undefined || (chosen.next === key && isInTransit(chosen, key))) return undefined
   const other = fastest(holders.values().filter((holder) => holder !== chosen))
   if (other === undefined) return undefined
-  // Even the slowest node is better than a node that sends nothing.
+  // If the chosen node is sending nothing, switch after `TRANSFER_TIMEOUT_MS` at the latest, even to a very slow node.
   const limitMs = chosen.isSending ? 2 * other.delayMs : Math.min(2 * other.delayMs, TRANSFER_TIMEOUT_MS)
   return chosen.waitedMs(key) > limitMs ? other : undefined
 }

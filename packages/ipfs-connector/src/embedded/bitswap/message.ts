@@ -28,7 +28,8 @@ export interface Message {
 /** The protocol's maximum message size. */
 export const MESSAGE_BYTES = 4 * 2 ** 20
 /**
- * Maximum list length. Extra entries are ignored, as they would stall the event loop; nodes resend unanswered wants.
+ * Maximum number of entries read from each list in a message. Further entries are ignored, because decoding them would
+ * stall the event loop. Senders repeat any wants that go unanswered.
  */
 export const LIST_MAX = 4_096
 /** Maximum fields read per list entry. The protocol defines at most five. */
@@ -79,8 +80,8 @@ export function encodeMessage({
 }
 
 /**
- * A block's CID is computed from its data, so a corrupt block simply matches no want. Blocks whose hash cannot be
- * verified are skipped. Throws on a malformed message.
+ * Decodes a bitswap message, and throws if it is malformed. Each block's CID is computed from its data, so a corrupt
+ * block simply matches no want. Blocks whose hash cannot be verified are skipped.
  */
 export function decodeMessage(bytes: Uint8Array): Message {
   const message = fieldsOf(bytes, LIST_MAX)
@@ -113,7 +114,7 @@ function blockOf(fields: Fields): CidBlock | undefined {
   return multihash && { cid: CID.create(version === 0 ? 0 : 1, codec, multihash), data }
 }
 
-/** Copies the bytes; otherwise a retained CID would keep the whole message in memory. */
+/** Decodes a CID from a copy of the bytes. Without the copy, a retained CID would keep the whole message in memory. */
 const cidOf = (bytes: Uint8Array): CID | undefined =>
   bytes.length > CID_BYTES ? undefined : CID.decode(new Uint8Array(bytes))
 

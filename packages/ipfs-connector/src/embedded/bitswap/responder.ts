@@ -4,7 +4,7 @@ import type { Repo } from '../repo.ts'
 import { MESSAGE_BYTES, type Message, type Want } from './message.ts'
 import type { Send } from './streams.ts'
 
-/** Maximum wants kept per node. The oldest are evicted, because Helia never cancels a want. */
+/** Maximum wants kept per remote node. The oldest are evicted, since Helia nodes never cancel their wants. */
 export const WANTS_MAX = 4_096
 /** Blocks read per batch. This bounds the memory used per node, however slowly the node reads. */
 const READ_BATCH = 16
@@ -33,7 +33,10 @@ export class Responder {
   readonly #options: ResponderOptions
   /** A want is kept until it is cancelled or answered. */
   readonly #wants = new Map<BlockKey, Want>()
-  /** Wants that need a repository lookup. The remaining wants are waiting for their block to be stored. */
+  /**
+   * The wants that still need a lookup in the repository. The other entries of `#wants` were not found, and wait for
+   * their block to be stored.
+   */
   readonly #due = new Map<BlockKey, Want>()
   #isResponding = false
 
@@ -51,7 +54,7 @@ export class Responder {
     void this.#respondToAll()
   }
 
-  /** Call when a block is stored. */
+  /** Call this when a block is stored, so that a pending want for it gets a response. */
   offer(key: BlockKey): void {
     const want = this.#wants.get(key)
     if (want === undefined) return
@@ -65,7 +68,8 @@ export class Responder {
   }
 
   #remember(key: BlockKey, want: Want): void {
-    // Kubo keeps broadcasting want-haves, even to the node it sent a want-block to. Don't downgrade the want.
+    // Do not let a want-have replace an earlier want-block. Kubo keeps broadcasting want-haves to all nodes, including
+    // the one that it asked for the block.
     const latest: Want = this.#wants.get(key)?.kind === 'block' ? { ...want, kind: 'block' } : want
     this.#wants.set(key, latest)
     this.#due.set(key, latest)
@@ -115,7 +119,8 @@ export class Responder {
       blocks: responses.flatMap(({ want: { cid }, data }) => (data === undefined ? [] : { cid, data })),
       presences: responses.flatMap(({ want: { cid }, data, has }) => (data === undefined ? { cid, has } : [])),
     })
-    // This also drops wants that were resent during the send. On a slow link, duplicates would delay all other blocks.
+    // Forget the answered wants, including any that the remote node repeated while the response was being sent.
+    // Answering those again would send duplicate blocks, which delay all other blocks on a slow link.
     for (const response of responses) if (response.has && isWanted(response)) this.#forget(response.key)
   }
 }

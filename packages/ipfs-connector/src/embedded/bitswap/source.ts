@@ -5,7 +5,7 @@ import type { BlockKey } from '../../dag/block-key.ts'
 import type { Want } from './message.ts'
 import type { Send } from './streams.ts'
 
-/** Helia keeps at most this many wants per node. */
+/** Maximum wants per message. Helia keeps at most this many wants for each remote node. */
 const WANTS_PER_MESSAGE = 1_024
 /** A node no longer counts as sending after this long without block data. */
 const IDLE_MS = 1_000
@@ -17,12 +17,17 @@ export interface Wanted {
 
 /** A remote node as a source of blocks: tracks the wants sent to it and how fast it delivers. */
 export class Source {
-  /** Whether the node had the last block it responded about. If so, it probably has the next one too. */
+  /**
+   * Whether the node's latest response said that it had the requested block. If so, it probably has the next one too.
+   */
   isPromising = true
   readonly #send: Send
   readonly #clock: Clock
   readonly #unsent = new Map<BlockKey, Want>()
-  /** Wants already sent. Only these need a cancel, so the queue stays bounded if the node stops reading. */
+  /**
+   * The wants that were sent to the node. Cancels are queued only for these, which keeps the send queue bounded even if
+   * the node stops reading.
+   */
   readonly #sent = new Set<BlockKey>()
   /** When each outstanding block was requested, oldest first. */
   readonly #expected = new Map<BlockKey, number>()

@@ -21,11 +21,14 @@ export interface StreamDeps {
   onError: (err: unknown) => void
 }
 
-/** Sends to one node over a long-lived stream. A new stream would cost a round trip and start with a small window. */
+/**
+ * Returns a function that sends messages to one node over a long-lived stream. Opening a stream per message would cost
+ * a round trip and start with a small flow-control window.
+ */
 export function sender(newest: () => Connection | undefined, { clock, onError }: StreamDeps): Send {
   let open: { connection: Connection; stream: Stream } | undefined
   return async (message) => {
-    // If the node's address has changed, its older connection is dead.
+    // Always use the newest connection: if the remote node's address has changed, its older connections are dead.
     const connection = newest()
     if (connection === undefined) return
     using deadline = messageDeadline(clock)
@@ -45,7 +48,8 @@ export function sender(newest: () => Connection | undefined, { clock, onError }:
 async function write(stream: Stream, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
   stream.send(lengthPrefixed.encode.single(bytes, { maxDataLength: MESSAGE_BYTES }))
   if (stream.writeBufferLength === 0) return
-  // `onDrain` would resolve as soon as there is room for part of the message.
+  // Wait for `idle`, which fires once the whole message is written. `onDrain` would resolve as soon as there is room
+  // for part of it.
   for await (const _ of on(stream, 'idle', { signal, close: ['close'] })) return
 }
 
@@ -60,7 +64,8 @@ export async function receive(stream: Stream, receiver: Receiver, { clock, onErr
   using deadline = messageDeadline(clock)
   const { signal } = deadline
   let messages = 0
-  // The stream's own iterator never ends if the remote node closed the stream before reading started.
+  // Read the stream through its events. Its built-in iterator never ends if the remote node closed the stream before
+  // reading started.
   async function* chunks(): AsyncGenerator<StreamMessageEvent['data']> {
     if (stream.readableEnded) return
     for await (const [{ data }] of on(stream, 'message', { signal, close: ['end', 'close'] })) {
