@@ -26,7 +26,7 @@ export interface BulkRequest {
   readonly command: string
   /** Reads the whole input into the plan. Throws if the input is corrupt or truncated. */
   plan(plan: Plan): Promise<void>
-  /** Whether the input may lack shards that its sharded pins need. */
+  /** Whether the input may contain the root of sharded content without all of that root's shards. */
   readonly mayLackShards?: boolean
 }
 
@@ -58,7 +58,8 @@ export async function* applyBulkChange(
   let isRecorded = false
   const apply = async (steps: readonly Step[], run: (step: Step) => Promise<Partial<Outcome>>) => {
     const outcomes = await Promise.all(steps.map((step) => outcomeOf(() => run(step), options)))
-    // A Go leader drops the operation tag from writes, which leaves no operation to undo.
+    // A Go leader drops the operation ID from writes, so nothing can be undone. Report the ID only once the history has
+    // recorded it.
     isRecorded ||= history.hasRecorded(operation.id)
     return steps.map(({ pin, change, what }, i): RestoredPin => {
       const { cid, name } = pin
@@ -84,8 +85,8 @@ export async function* applyBulkChange(
 }
 
 /**
- * Warns about peers that keep no history. If the leader is one, the removal cannot be undone. If all of the pin's
- * holders are, its content is freed without a grace period.
+ * Returns the warning to show for a removal when some peers keep no history. If the leader keeps none, the removal
+ * cannot be undone. If none of the pin's allocated peers keeps one, its content is freed without a grace period.
  */
 function removalNote({ consensus }: ClusterDeps, pin: Pin, withoutHistory: readonly PeerId[]): string {
   if (withoutHistory.includes(consensus.leader() ?? '')) return 'no undo'
@@ -128,7 +129,7 @@ async function removePin(deps: ClusterDeps, { cid }: Pin, options: StepOptions):
   try {
     if (!options.isDryRun) await unpinRoot(deps, await storedPin(deps, cid, options), uninterrupted)
   } catch (err) {
-    // A concurrent request has unpinned it since the plan was made.
+    // PIN_NOT_FOUND is not a failure: a concurrent request has unpinned the CID since the plan was made.
     if (!isClusterError(err, 'PIN_NOT_FOUND')) throw err
   }
   return {}

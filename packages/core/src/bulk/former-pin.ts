@@ -4,7 +4,7 @@ import { isPart } from '../part-needs.ts'
 import { differingKeys } from '../state/pinset-difference.ts'
 import type { Step } from './plan.ts'
 
-/** Returns the step that restores a pin from a backup or the history, or no step if the pinset already has it. */
+/** Returns the step that restores a pin from a backup or the history, or no step if the pinset has an identical pin. */
 export function stepsToRestore(former: Pin, stored: Pin | undefined, clock: Pick<Clock, 'now'>): readonly Step[] {
   const keys = stored === undefined ? [] : differingKeys(stored, former)
   if (stored !== undefined && keys.length === 0) return []

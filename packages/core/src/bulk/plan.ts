@@ -9,8 +9,9 @@ export type Step =
   | { readonly change: 'keep' | 'remove'; readonly pin: Pin; readonly what: string }
 
 /**
- * The phases in execution order. A root is pinned after its shards and cluster DAG, so it never exists without them.
- * Sharded content is removed one root at a time, because a shared shard is freed only when the other roots are gone.
+ * The phases of a bulk change, in execution order. The root of sharded content is pinned after its `parts` (shards and
+ * cluster DAG nodes), so the root never exists without them. Sharded content is removed one root at a time, because a
+ * shard that several roots share is unpinned only with the last of those roots.
  */
 const PHASES = ['parts', 'pins', 'kept', 'removals', 'sharded removals'] as const
 export type Phase = (typeof PHASES)[number]

@@ -5,8 +5,9 @@ import { planPin } from '../cluster/pin.ts'
 import { isPart, needsOf, withNeeds } from '../part-needs.ts'
 
 /**
- * Restores a pin with its original timestamp and those of its allocations that are still members. If there are too few
- * peers, the pin is restored anyway with its replication factors unchanged. Returns whether it is under-replicated.
+ * Restores a pin with its original timestamp, on its original peers if they are still members. If too few peers are
+ * available, the pin is restored anyway, with its replication factors unchanged. Returns whether the pin is
+ * under-replicated.
  */
 export async function restorePin(
   deps: ClusterDeps,

@@ -65,7 +65,9 @@ async function planRestore(
   } finally {
     await view.close()
   }
-  // An add marks its cluster DAG nodes last. If one of them references a root in the backup, the add had completed.
+  // A finishing add marks its shards, and lastly its cluster DAG nodes, as belonging to a root. If a still unmarked
+  // node references a root that is in the backup, the add had stored all its content, so its shards and nodes are
+  // restored.
   const isOfRoot = ({ type, reference }: Pin) => type === PinType.clusterDag && roots.has(reference ?? '')
   const complete = new Set(unrooted.filter(isOfRoot).flatMap((node) => needsOf(node).adds))
   for (const part of unrooted) {

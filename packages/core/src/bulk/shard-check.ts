@@ -8,8 +8,9 @@ import { isPart, needsOf } from '../part-needs.ts'
 import { restorePin } from './restore-pin.ts'
 
 /**
- * Restores shards that are missing from the plan. Roots can share shards, so a shard may have stayed in the pinset for
- * another root and been unpinned later, with that root. Such a shard is found in the history.
+ * Restores shards that a restored root needs but that the plan of the bulk change lacks. This happens when two roots
+ * share a shard: the shard stays pinned when the first root is removed, and is unpinned later with the second root. The
+ * missing shard is then looked up in the history.
  */
 export class ShardCheck {
   readonly #deps: ClusterDeps
@@ -18,20 +19,26 @@ export class ShardCheck {
   readonly #former = new Map<CidText, Pin>()
   #through: number
 
-  /** `plannedAt` is the log index at which the plan contained every shard, or undefined if it never did. */
+  /**
+   * `plannedAt` is the log index at which the plan was made, or undefined if the plan may have lacked shards even then.
+   */
   constructor(deps: ClusterDeps, plannedAt: number | undefined) {
     this.#deps = deps
     this.#plannedAt = plannedAt
     this.#through = plannedAt ?? 0
   }
 
-  /** Restores the missing parts of a root that was just pinned. Throws if a part is not in the history either. */
+  /**
+   * Restores the missing shards and cluster DAG nodes of a root that was just pinned. Throws if one of them is in
+   * neither the pinset nor the history.
+   */
   async complete(root: Pin, options: WriteOptions): Promise<void> {
     const deps = this.#deps
     await this.#readHistory(options)
-    // Nothing can be missing, so skip reading the cluster DAG, which IPFS may not have yet in a new cluster.
+    // No shard was unpinned since the plan was made, so none can be missing. Skip reading the cluster DAG, which IPFS
+    // may not have yet in a new cluster.
     if (this.#plannedAt !== undefined && this.#former.size === 0) return
-    // Repeat, because a restored cluster DAG node can link to further missing parts.
+    // Repeat, because a restored cluster DAG node can link to further missing shards or nodes.
     for (let hasRestored = true; hasRestored; ) {
       hasRestored = false
       for (const cid of await this.#partsOf(root, options)) {

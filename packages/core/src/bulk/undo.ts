@@ -15,7 +15,8 @@ export async function* undoOperation(
   const { state, history, clock } = deps
   const plan = async (steps: Plan): Promise<void> => {
     let isFound = false
-    // Newest first, so that the oldest version of a pin ends up in the plan.
+    // Entries arrive newest first and later steps overwrite earlier ones, so the plan ends up with each pin's oldest
+    // version.
     for await (const entries of listHistory(deps, { ...options, operation })) {
       isFound = true
       const planned = entries.map(async ({ pin }) => {

@@ -28,9 +28,9 @@ export interface CapacityDeps extends Omit<SizeServiceDeps, 'store' | 'livePeers
   random: Random
 }
 
-/** Tracks the sizes of pins and the space that members have for them (docs/capacity.md). */
+/** Tracks the sizes of pins and the free space of each member (docs/capacity.md). */
 export class Capacity implements Startable {
-  /** The connector, wrapped so that pins that do not fit fail with IPFS_NO_SPACE. */
+  /** The IPFS connector, wrapped so that a pin that does not fit on the disk fails with IPFS_NO_SPACE. */
   readonly ipfs: IpfsConnector
   readonly sizes: SizeService
   readonly members: MemberSpace
@@ -86,12 +86,17 @@ export class Capacity implements Startable {
     this.own.measured(space)
   }
 
-  /** The size of a pin in bytes, if this peer or the pin's peers know it. Calls in the same tick share one request. */
+  /**
+   * Returns the size of a pin in bytes, if this peer or one of the allocated peers knows it. Calls in the same tick
+   * share one request.
+   */
   sizeOf(pin: Pin, options: AbortOptions = {}): Promise<number | undefined> {
     return this.sizes.sizeOf(pin, options)
   }
 
-  /** Whether a member reports that it has reached its reserve. Being drained or offline does not count as full. */
+  /**
+   * Whether a member reports that it has no free space left for pins. Being drained or offline does not count as full.
+   */
   isFull(peer: PeerId): boolean {
     return this.members.isFull(peer)
   }

@@ -17,11 +17,11 @@ type Level = ClassicLevel<string, string>
 export class LevelSizeStore implements SizeStore {
   readonly #folder: string
   readonly #logger: Logger
-  /** An undefined value deletes the entry. */
+  /** Buffers writes to the database. An undefined value deletes the entry. */
   readonly #buffer: WriteBuffer<StoredSize | undefined>
   /** Resolves to undefined if the database cannot be opened or has been closed. */
   #level: Promise<Level | undefined> | undefined
-  /** All CIDs that have or had an entry. Saves listings a lookup for each pin without a known size. */
+  /** All CIDs that have or had an entry in the database. Pin listings skip the database lookup for any other CID. */
   readonly #index = new CidSet()
   #isIndexed = false
   #hasWarned = false
@@ -114,7 +114,7 @@ export class LevelSizeStore implements SizeStore {
     return open()
   }
 
-  /** Runs in the background. Rejects if the database is closed meanwhile. */
+  /** Loads all keys into `#index`, in the background. Rejects if the database is closed meanwhile. */
   async #buildIndex(level: Level): Promise<void> {
     await using iterator = level.keys()
     for (let keys = await iterator.nextv(INDEX_CHUNK); keys.length > 0; keys = await iterator.nextv(INDEX_CHUNK))

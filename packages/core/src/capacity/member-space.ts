@@ -2,7 +2,7 @@ import type { Alert, Clock, Metric, Monitor, PeerId } from '@cluster/interface'
 import { AlertLog, alertOf } from '../cluster/alerts.ts'
 import { heldNote, type SpaceReport, spaceReportOf } from './space-report.ts'
 
-/** Tracks the space of all members, based on their metrics. */
+/** Tracks the free disk space of all members, based on their metrics. */
 export class MemberSpace {
   readonly #latest: Monitor['latest']
   readonly #clock: Clock
@@ -16,7 +16,8 @@ export class MemberSpace {
 
   observe(metric: Metric): void {
     const { name, peer } = metric
-    // Anyone with the cluster secret can publish metrics, but `latest` returns only those of members.
+    // Ignore pings from non-members, since anyone with the cluster secret can publish metrics. `#isLive` is true only
+    // for members.
     if (name !== 'ping' || !this.#isLive(peer)) return
     const report = spaceReportOf(metric)
     const before = this.#reports.get(peer)
@@ -48,7 +49,10 @@ export class MemberSpace {
     return this.#latest('ping').some((ping) => ping.peer === peer)
   }
 
-  /** The bytes that each member can store before reaching its reserve. Omits members without a `freespace` metric. */
+  /**
+   * Returns the bytes that each member has available for pins: its free space minus the space it keeps in reserve.
+   * Omits members without a `freespace` metric.
+   */
   rooms(): ReadonlyMap<PeerId, number> {
     return new Map(
       this.#latest('freespace').map(({ peer, weight }) => [

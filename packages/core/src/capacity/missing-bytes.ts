@@ -14,13 +14,16 @@ import { decodeDagPb } from './root-size.ts'
 const SAMPLES = 32
 /** With fewer samples than this, no estimate is made. */
 const SAMPLES_MIN = 8
-/** Safety margin of three standard deviations, subtracted from the missing fraction if any sample is stored locally. */
+/**
+ * Safety margin for sampling error (three standard deviations). It is subtracted from the estimated fraction of missing
+ * bytes, unless every sampled block is missing.
+ */
 const MARGIN = 0.25
 /** Sampling timeout. Shorter than the time after which the tracker considers a pin stalled. */
 const LIMIT_MS = 3_000
-/** Stepping by this fraction covers a range evenly, however few steps are taken. */
+/** Sample offsets advance by this fraction of the DAG's size, which spreads them evenly for any number of samples. */
 const GOLDEN_RATIO = 0.618_033_988_749_895
-/** A UnixFS leaf has less overhead than this, and a node with links has more. */
+/** A UnixFS leaf block exceeds its content by fewer bytes than this, whereas a node with links exceeds it by more. */
 const LEAF_OVERHEAD_MAX = 32
 const LEVELS_MAX = 64
 
@@ -35,7 +38,7 @@ interface Subtree {
   readonly cid: CidText
   readonly start: number
   readonly size: number
-  /** Known from its parent, so it need not be fetched. */
+  /** Derived from the link in the parent node. A leaf has no links, so the sampler does not need to download it. */
   readonly isLeaf: boolean
 }
 
@@ -77,7 +80,9 @@ class Sampler {
   readonly #ipfs: SamplerDeps['ipfs']
   readonly #signal: AbortSignal
   readonly #visited = new Map<CidText, Visited>()
-  /** The offset at which each CID was first seen. At any other offset it is a duplicate. */
+  /**
+   * The byte offset in the DAG at which each CID was first seen. The same CID at another offset is a duplicate block.
+   */
   readonly #firstStart = new Map<CidText, number>()
 
   constructor(ipfs: SamplerDeps['ipfs'], signal: AbortSignal) {
@@ -85,7 +90,10 @@ class Sampler {
     this.#signal = signal
   }
 
-  /** Whether the block that covers this offset needs space. A stored inner node implies nothing about its children. */
+  /**
+   * Whether the leaf block at `offset` would have to be stored. Always descends to the leaf, because an inner node can
+   * be stored without its children.
+   */
   async isMissing(root: Subtree, offset: number): Promise<boolean> {
     let subtree = root
     for (let level = 0; level < LEVELS_MAX; level++) {
@@ -128,7 +136,7 @@ function childrenOf(block: Uint8Array, from: number): readonly Subtree[] {
   })
 }
 
-/** The content size under each link of a UnixFS file. Empty for anything else. */
+/** Returns the content size under each link of a UnixFS file node, or an empty array for any other node. */
 function contentSizesOf(data: Uint8Array | undefined): readonly bigint[] {
   try {
     return data === undefined ? [] : UnixFS.unmarshal(data).blockSizes

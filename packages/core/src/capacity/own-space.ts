@@ -7,7 +7,7 @@ const REPORT_MS = 3_600_000
 /** Debounce interval for publishing changes. */
 const DEBOUNCE_MS = 200
 const WARN_INTERVAL_MS = 10_000
-/** Maximum length of a reason. Pings must stay small, and IPFS error messages can be long. */
+/** Maximum length of the error text for a pin that did not fit. Pings must stay small, and IPFS errors can be long. */
 const WHY_MAX = 400
 
 /** The space report that this peer publishes to the other peers. */
@@ -31,7 +31,7 @@ export class OwnSpace {
     return this.#space
   }
 
-  /** Undefined if there is nothing to report. */
+  /** Returns the space report for this peer's ping, or undefined if there is nothing to report. */
   report(): SpaceReport | undefined {
     const space = this.#space
     const recent = this.#noSpace.filter(({ at }) => this.#clock.now() - at < REPORT_MS)
@@ -56,7 +56,7 @@ export class OwnSpace {
     if (before === undefined || isFull(before) !== isFull(space)) this.#fullChanged()
   }
 
-  /** Records how much unpinned content this peer keeps for its grace period. */
+  /** Records how much removed content this peer keeps during the grace period in which a removal can be undone. */
   holds(held: NonNullable<SpaceReport['held']>): void {
     const before = this.#held
     this.#held = held.pins > 0 ? held : undefined

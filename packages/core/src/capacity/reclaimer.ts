@@ -3,7 +3,9 @@ import type { AbortOptions, Clock, Logger, Timer } from '@cluster/interface'
 /** Debounce interval, so that pins that fail together share one garbage collection. */
 const DEBOUNCE_MS = 500
 const PAUSE_MS = 60_000
-/** Garbage collection blocks pins and adds, so the pause after it is this multiple of its duration. */
+/**
+ * Garbage collection blocks pins and adds, so the next collection waits this many times as long as the last one took.
+ */
 const PAUSE_FACTOR = 10
 
 export interface ReclaimerDeps {

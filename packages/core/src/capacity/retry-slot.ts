@@ -10,8 +10,9 @@ export interface RetryCandidate {
 }
 
 /**
- * Retries pins that filled the disk together one at a time, so that those that fit on their own succeed. Their retries
- * always arrive in the same order, so a pin that is more likely to fit preempts the running one.
+ * When several pins have filled the disk together, lets only one of them retry at a time, so that any pin that fits on
+ * its own succeeds. Retries always arrive in the same order, so the first pin would always win; to prevent that, a pin
+ * that is more likely to fit preempts the running pin.
  */
 export class RetrySlot {
   readonly #waiting = new Set<CidText>()
@@ -29,7 +30,9 @@ export class RetrySlot {
     return true
   }
 
-  /** Returns the pins that no longer have to wait: once one pin has fit, all waiting pins are released. */
+  /**
+   * Ends the candidate's retry. If its content has fit on the disk, releases all waiting pins and returns their CIDs.
+   */
   end(candidate: RetryCandidate, { hasFit }: { hasFit: boolean }): readonly CidText[] {
     if (this.#current === candidate) this.#current = undefined
     const released = hasFit ? [...this.#waiting] : []

@@ -6,7 +6,7 @@ import { measureSpace, type Space, type SpaceDeps } from './space.ts'
 const BYTES_PER_MS = 1_000_000
 const MIN_AGE_MS = 250
 const MAX_AGE_MS = 30_000
-/** Measuring a large repository can take seconds. Pins do not wait longer than this. */
+/** Maximum time that a pin waits for a free-space measurement, which can take seconds on a large repository. */
 const WAIT_MS = 1_000
 const LIMIT_MS = 60_000
 
@@ -17,7 +17,7 @@ export interface RoomGaugeDeps extends SpaceDeps {
   logger: Logger
 }
 
-/** Tracks how many bytes IPFS can still store before it reaches the reserve. */
+/** Tracks how many more bytes IPFS can store for pins: the free space minus the space that is kept in reserve. */
 export class RoomGauge {
   readonly #deps: RoomGaugeDeps
   #room = Number.POSITIVE_INFINITY
@@ -28,10 +28,11 @@ export class RoomGauge {
     this.#deps = deps
   }
 
-  /** Records a measurement that was made elsewhere. */
+  /** Records a free-space measurement, such as one made by the disk informer. */
   update({ free, freeOnDisk, reserve }: Space): void {
     const { ipfs, clock } = this.#deps
-    // An external daemon (the only connector with `ownerOf`) does not enforce StorageMax, and many run far beyond it.
+    // For an external daemon (the only connector with `ownerOf`), only the disk is the limit: Kubo does not enforce
+    // StorageMax, and many repositories are far larger than that setting.
     const limit = ipfs.ownerOf === undefined ? free : freeOnDisk
     this.#room = limit === undefined ? Number.POSITIVE_INFINITY : Number(limit - reserve)
     this.#freshUntil = clock.monotonic() + Math.min(Math.max(this.#room / BYTES_PER_MS, MIN_AGE_MS), MAX_AGE_MS)

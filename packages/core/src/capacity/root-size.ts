@@ -5,7 +5,7 @@ import * as raw from 'multiformats/codecs/raw'
 
 export const isDagPb = (cid: CidText): boolean => parseCid(cid).code === dagPb.code
 
-/** Undefined if the block is not valid dag-pb. Reporting that is left to IPFS. */
+/** Returns undefined if the block is not valid dag-pb. IPFS reports an invalid block itself when it pins the CID. */
 export function decodeDagPb(block: Uint8Array): dagPb.PBNode | undefined {
   try {
     return dagPb.decode(block)

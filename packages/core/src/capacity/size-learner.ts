@@ -15,14 +15,22 @@ import { isSizedByRoot } from './root-size.ts'
 import type { SizeSources } from './size-sources.ts'
 
 const QUEUE_MAX = 2_000
-/** These three constants cap the load at 1,000 lookups and 50 IPFS requests per second. */
+/**
+ * `ROUND_MS`, `PINS_PER_ROUND` and `READS_PER_ROUND` cap the load at 1,000 size lookups and 50 IPFS requests per
+ * second.
+ */
 const ROUND_MS = 100
 const PINS_PER_ROUND = 100
 const READS_PER_ROUND = 5
-/** More changes than this between two rounds indicate bulk pinning, which has priority: the next round is delayed. */
+/**
+ * More pin changes than this between two lookup rounds indicate bulk pinning. Lookups then slow down to one round per
+ * `BULK_ROUND_MS`, so that they do not compete with the pinning.
+ */
 const BULK_CHANGES = 20
 const BULK_ROUND_MS = 1_000
-/** Retry delays for one pin. After the last one, the pin is retried only when its size is requested. */
+/**
+ * Delays between attempts to look up one pin's size. After the last attempt, the lookup is repeated only on request.
+ */
 const RETRY_MS = [200, 500, 1_000, 2_000, 5_000, 15_000, 60_000] as const
 
 export interface SizeLearnerDeps {
@@ -40,7 +48,7 @@ export interface SizeLearnerDeps {
 
 interface Wanted {
   attempts: number
-  /** In monotonic milliseconds. Infinite while a lookup is in progress. */
+  /** When the next lookup is due, in monotonic milliseconds. Infinite while a lookup is in progress. */
   dueAt: number
 }
 
@@ -52,7 +60,10 @@ export class SizeLearner implements Startable {
   #timer: Timer | undefined
   #timerDueAt = Number.POSITIVE_INFINITY
   #round: Promise<void> | undefined
-  /** A full replica is being read. That can take hours, so it runs outside the rounds, one replica at a time. */
+  /**
+   * True while all blocks of a local replica are being read to compute its size. That can take hours, so only one
+   * replica is read at a time, and lookup rounds do not wait for it.
+   */
   #isWalking = false
   #isStarted = false
   #changes = 0
@@ -119,7 +130,7 @@ export class SizeLearner implements Startable {
     })
   }
 
-  /** Handles the newest entries first, since a user is most likely waiting for those. */
+  /** Looks up a batch of queued sizes, newest first, since a user is most likely waiting for the newest pins. */
   async #runRound(): Promise<void> {
     const { self, state, sizes, isBusy, clock } = this.#deps
     const now = clock.monotonic()
@@ -153,7 +164,7 @@ export class SizeLearner implements Startable {
       return
     }
     this.#isWalking = true
-    // A walk is too expensive to repeat.
+    // Use up all attempts: reading every block of the replica is too expensive to retry.
     wanted.attempts = RETRY_MS.length
     void this.#try(pin, wanted, (options) => sources.fromReplica(pin, options)).finally(() => {
       this.#isWalking = false
@@ -171,7 +182,8 @@ export class SizeLearner implements Startable {
   async #try(pin: Pin, wanted: Wanted, find: (options: AbortOptions) => Promise<number | undefined>): Promise<void> {
     const { sizes, clock } = this.#deps
     wanted.dueAt = Number.POSITIVE_INFINITY
-    // Sources throw only on stop. Each gets its own signal, because a signal allows only a few listeners.
+    // `find` throws only when the learner stops. Each lookup gets its own signal, because Node warns when one signal
+    // has many listeners.
     const size = await find({ signal: AbortSignal.any([this.#control.signal]) }).catch(() => undefined)
     const current = this.#wanted.get(pin.cid)
     if (size !== undefined && current !== undefined) sizes.record(pin, size)

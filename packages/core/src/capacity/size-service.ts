@@ -23,7 +23,7 @@ const QUERIED_PEERS_MAX = 3
 
 export interface SizeServiceDeps extends SizeSourcesDeps, Pick<SizeLearnerDeps, 'self' | 'state' | 'isBusy'> {
   store: SizeStore
-  /** Whether IPFS keeps an unpinned CID for its grace period. */
+  /** Whether IPFS still keeps the content of a removed pin, so that the removal can be undone. */
   isHeld?: (cid: CidText) => boolean
   /** The members with a valid ping. */
   livePeers: () => readonly PeerId[]
@@ -58,7 +58,7 @@ export class SizeService implements Startable {
   apply(change: StateChange): void {
     const { store } = this.#deps
     if (change.type === 'pin') this.#learner.prioritize(change.pin.cid)
-    // A snapshot does not list the pins that were removed.
+    // The pinset was replaced by a snapshot, which does not say which pins were removed, so drop all cached sizes.
     else if (change.type === 'replaced') store.clear()
     else {
       this.#learner.forget(change.cid)
@@ -66,7 +66,7 @@ export class SizeService implements Startable {
     }
   }
 
-  /** Drops the sizes of CIDs whose grace period has ended. */
+  /** Drops the cached sizes of removed pins whose content is no longer kept for undo. */
   forget(cids: readonly CidText[]): void {
     for (const cid of cids) this.#deps.store.delete(cid)
   }
@@ -76,7 +76,7 @@ export class SizeService implements Startable {
     this.#learner.prioritize(cid)
   }
 
-  /** Returns the cached size, or else queries the pin's peers. */
+  /** Returns the cached size of a pin, or else queries the peers that the pin is allocated to. */
   async sizeOf(pin: Pin, options: AbortOptions): Promise<number | undefined> {
     const [known] = await this.known.cached([pin])
     if (known !== undefined) return known
@@ -116,7 +116,10 @@ export class SizeService implements Startable {
     return pin === undefined ? info : this.#withSize(info, (await this.known.cached([pin]))[0])
   }
 
-  /** A status has no depth, so the size is briefly stale after a direct pin has become recursive. */
+  /**
+   * Adds cached sizes to statuses. A status does not include the pin depth, so the size is briefly stale after a direct
+   * pin has become recursive.
+   */
   async *ofStatuses(lists: AsyncIterable<readonly GlobalPinInfo[]>): AsyncIterable<readonly GlobalPinInfo[]> {
     for await (const infos of lists) {
       const sizes = await this.#deps.store.getMany(infos.map(({ cid }) => cid))
@@ -125,14 +128,15 @@ export class SizeService implements Startable {
   }
 
   /**
-   * Serves another peer's request from the cache. Missing sizes are looked up in the background for its next request.
+   * Serves another peer's request for pin sizes from the cache. Missing sizes are looked up in the background, so that
+   * they are ready when that peer asks again.
    */
   async answer(cids: readonly CidText[]): Promise<readonly (StoredSize | null)[]> {
     const { store, isBusy, self, state } = this.#deps
     const sizes = await store.getMany(cids)
     for (const [i, cid] of cids.entries()) {
       if (sizes[i] !== undefined || isBusy(cid)) continue
-      // Look up only local replicas. Otherwise two peers could keep querying each other.
+      // Start a lookup only if this peer has a replica of the pin. Otherwise two peers could keep querying each other.
       const pin = await state.get(cid)
       if (pin !== undefined && pinnedHere(pin, self)) this.#learner.request(cid)
     }
@@ -145,7 +149,10 @@ export class SizeService implements Startable {
     return item
   }
 
-  /** The pin's peers that can be queried. If there are none, falls back to all other peers, which may know the size. */
+  /**
+   * Returns the peers to query for a pin's size: its reachable allocated peers or, if there are none, all other
+   * reachable peers.
+   */
   #peersFor(pin: Pin): readonly PeerId[] {
     const { self, livePeers } = this.#deps
     const others = livePeers().filter((peer) => peer !== self && this.#sources.mayQuery(peer))

@@ -17,7 +17,10 @@ import type { StoredSize } from './size-store.ts'
 
 const RPC_TIMEOUT_MS = 2_000
 const SKIP_UNREACHABLE_MS = 15_000
-/** How long to skip a peer that lacks the RPC. Go peers and earlier releases do, but may be upgraded. */
+/**
+ * How long to skip a peer that does not support the pin size RPC. Go peers and earlier releases do not, but they may be
+ * upgraded.
+ */
 const SKIP_REFUSING_MS = 600_000
 const ROOT_TIMEOUT_MS = 500
 
@@ -38,7 +41,7 @@ export class SizeSources {
     this.#deps = deps
   }
 
-  /** Reads the root block, if it is stored locally. */
+  /** Computes the size from the root block, if that block is stored locally. */
   async fromRoot(cid: CidText, depth: number, options: AbortOptions): Promise<number | undefined> {
     const { ipfs, clock } = this.#deps
     try {
@@ -49,7 +52,7 @@ export class SizeSources {
     }
   }
 
-  /** Reads all blocks of a replica. */
+  /** Computes the size by reading all blocks of the local replica. */
   async fromReplica(pin: Pin, options: AbortOptions): Promise<number | undefined> {
     try {
       const read = await this.#deps.ipfs.readBack?.(pin, { ...options, isWhole: true })
@@ -64,7 +67,7 @@ export class SizeSources {
     return (this.#skippedUntil.get(peer) ?? Number.NEGATIVE_INFINITY) <= this.#deps.clock.monotonic()
   }
 
-  /** Calls in the same event-loop iteration share one request. */
+  /** Requests a pin's size from another peer. Calls in the same event-loop iteration share one request. */
   async fromPeer(peer: PeerId, cid: CidText, depth: number, options: AbortOptions): Promise<number | undefined> {
     const batches = this.#batches.get(peer) ?? this.#batchesFor(peer)
     const size = await batches.call(cid, options)

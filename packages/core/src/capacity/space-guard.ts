@@ -19,19 +19,31 @@ import type { RoomGauge } from './room-gauge.ts'
 import { isDagPb, sizeFromRoot } from './root-size.ts'
 import { formatBytes } from './space.ts'
 
-/** With more space than this, the size check is deferred until the pin is running, which saves small pins a request. */
+/**
+ * With more free bytes than this, a pin's size is checked only once its download is running. Small pins finish before
+ * that check, which saves an IPFS request.
+ */
 const AMPLE_ROOM = 1_000_000_000
-/** Timeout for fetching the root. A slower root is left to the pin, which has `pin_timeout` and dials the origins. */
+/**
+ * Timeout for fetching the root block to read a pin's size. On timeout the pin starts without a known size: the pin
+ * request waits longer (`pin_timeout`) and also dials the pin's origins.
+ */
 const ROOT_WAIT_MS = 1_000
 const CHECK_INTERVAL_MS = 250
 /** A pin that filled the disk is retried once the available space has grown by this factor. */
 const MORE_ROOM = 1.1
-/** Something else may have filled the disk, so a pin is retried after this time regardless. */
+/**
+ * A pin that did not fit is retried after this time even if no space was freed, because something else may have filled
+ * the disk.
+ */
 const REMEMBER_MS = 6 * 3_600_000
 /** Backoff after the second failure of a pin that should have fit, judging by its size. It doubles each time. */
 const FIRST_BACKOFF_MS = 10 * 60_000
 const REMEMBERED_MAX = 10_000
-/** Kubo passes on the operating system's error message. The last pattern is the embedded node's. */
+/**
+ * Matches out-of-space errors. Kubo passes on the operating system's message; the last pattern comes from the embedded
+ * IPFS node.
+ */
 const NO_SPACE_TEXTS = /no space left|ENOSPC|quota exceeded|not enough space|the disk is full|repository is full/i
 
 export interface SpaceGuardDeps extends SamplerDeps {
@@ -58,11 +70,11 @@ interface Refusal extends Pick<Stop, 'needs'> {
   readonly size: number | undefined
   /** How many times the pin has filled the disk. */
   readonly failures: number
-  /** When the `needs` requirement expires, in monotonic milliseconds. */
+  /** After this time (in monotonic milliseconds), the pin is retried even if fewer than `needs` bytes are available. */
   readonly until: number
 }
 
-/** One download. */
+/** The state of one pin's running download. */
 interface Fetch {
   readonly pin: Pin
   readonly roomAtStart: number
@@ -106,8 +118,9 @@ export class SpaceGuard {
   }
 
   /**
-   * If Kubo has the roots, it downloads the rest even for this request, until the tracker's timeout. So when space is
-   * tight the request is rejected, and the tracker falls back to pinning each CID individually, which is guarded.
+   * Pins CIDs whose content should already be local. If Kubo has only their root blocks, it still downloads the rest,
+   * without any space check, until the tracker's timeout. So when space is tight this method rejects, and the tracker
+   * falls back to pinning each CID individually, with space checks.
    */
   async #pinLocal(cids: readonly CidText[], options: PinLocalOptions): Promise<void> {
     const { ipfs, gauge, onFilled } = this.#deps
@@ -137,7 +150,9 @@ export class SpaceGuard {
       await refuse('another pin that ran out of space is being retried first')
   }
 
-  /** Returns false if another pin holds the retry slot or preempts this one. */
+  /**
+   * Retries a pin that filled the disk, one such pin at a time. Returns false if another pin's retry takes precedence.
+   */
   async #runExclusively(fetch: Fetch, { size, failures }: Refusal, options: PinCallOptions): Promise<boolean> {
     const { cid } = fetch.pin
     const preempted = new AbortController()
@@ -149,7 +164,8 @@ export class SpaceGuard {
     } catch (err) {
       this.#retrySlot.end(candidate, { hasFit: false })
       if (preempted.signal.aborted && !options.signal?.aborted) return false
-      // The pin may have no provider, and must not block the other pins on every retry.
+      // The pin failed for a reason other than space, for example because it has no provider. Forget that it filled the
+      // disk, or each of its retries would block the retries of other pins.
       if (!isClusterError(err, 'IPFS_NO_SPACE')) this.forget(cid)
       throw err
     }
@@ -227,7 +243,10 @@ export class SpaceGuard {
     return fetch.size === undefined ? this.#checkSize(fetch, options) : undefined
   }
 
-  /** Only dag-pb declares its size and allows a cheap estimate of how much is already stored. */
+  /**
+   * Returns a reason to stop the pin if its missing content does not fit. Only recursive dag-pb pins are checked,
+   * because only dag-pb declares its size and allows a cheap estimate of how much is already stored.
+   */
   async #checkSize(fetch: Fetch, options: AbortOptions): Promise<Stop | undefined> {
     const { gauge } = this.#deps
     const { cid, maxDepth } = fetch.pin
@@ -285,7 +304,10 @@ export class SpaceGuard {
   }
 }
 
-/** The first failure may be due to other downloads or programs, so a pin that might fit on its own gets one retry. */
+/**
+ * Returns the free bytes required before retrying a pin that filled the disk. The first failure may be due to other
+ * downloads or programs, so a pin that might fit on its own gets one retry without more space.
+ */
 function needsAfterFilling({ roomAtStart, isRetry, isShared, size }: Fetch): number {
   const mayFit = !isRetry && (size === undefined ? isShared : size <= roomAtStart)
   if (mayFit || !Number.isFinite(roomAtStart)) return size ?? 1

@@ -2,16 +2,16 @@ import type { Metric } from '@cluster/interface'
 import * as z from 'zod'
 import { formatBytes } from './space.ts'
 
-/** Maximum number of recent out-of-space pins reported in a ping. */
+/** Maximum number of pins that a ping reports as having recently failed for lack of space. */
 export const NO_SPACE_MAX = 5
 
 const reportSchema = z.object({
   /** Bytes of the published free space that are not available to pins. */
   reserve: z.number().nonnegative().optional(),
   is_full: z.boolean().optional(),
-  /** Content of bulk removals that IPFS keeps for the grace period. */
+  /** Content of bulk removals that IPFS still keeps, so that the removals can be undone. */
   held: z.object({ pins: z.int().nonnegative(), bytes: z.number().nonnegative() }).optional(),
-  /** `at` is in Unix milliseconds. */
+  /** Pins that recently failed for lack of space. `at` is in Unix milliseconds. */
   no_space: z
     .array(z.object({ at: z.number(), text: z.string().max(1_000) }))
     .max(NO_SPACE_MAX)
@@ -22,7 +22,7 @@ const pingSchema = z.object({ space: reportSchema })
 /** A peer's report on its disk space, in the `space` field of its ping. Go peers neither send nor read it. */
 export type SpaceReport = z.output<typeof reportSchema>
 
-/** Empty if the ping has no valid report. */
+/** Extracts the space report from a ping metric. Returns an empty object if the ping has no valid report. */
 export function spaceReportOf({ value }: Metric): SpaceReport {
   try {
     return pingSchema.safeParse(JSON.parse(value)).data?.space ?? {}

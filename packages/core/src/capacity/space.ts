@@ -19,7 +19,10 @@ export interface Space {
   readonly reserve: bigint
 }
 
-/** Without `reserveBytes`, the reserve is 5% of the capacity, and at most 1 GB. */
+/**
+ * Measures the repository's space. If `reserveBytes` is undefined, 5% of the capacity (at most 1 GB) is kept free of
+ * pins.
+ */
 export async function measureSpace(
   { ipfs, freeBytes }: SpaceDeps,
   reserveBytes: number | undefined,

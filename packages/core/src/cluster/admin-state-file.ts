@@ -9,7 +9,7 @@ const content = z.strictObject({ format: z.literal(1), notes: z.array(adminRecor
 
 /**
  * Stores the admin records (drain, maintenance and so on) in `upkeep.json`. The file lives in the raft directory
- * because the records belong to that cluster.
+ * because the records apply only to the cluster whose raft log is stored there.
  */
 export const adminStateFile = (folder: string): AdminStateStore => {
   const file = join(folder, 'upkeep.json')

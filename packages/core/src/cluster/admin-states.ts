@@ -8,7 +8,7 @@ import * as z from 'zod'
  * - `evict`: the offline or removed peer is replaced without a grace period.
  * - `rebalance`: pins move to underloaded members. Its `peer` is `WHOLE_CLUSTER`.
  *
- * Earlier releases understand the first two and ignore the rest in a ping.
+ * Earlier releases understand only `drain` and `maintenance`, and ignore the other kinds when they arrive in a ping.
  */
 const KINDS = ['drain', 'maintenance', 'leave', 'evict', 'rebalance'] as const
 export type AdminStateKind = (typeof KINDS)[number]
@@ -17,7 +17,10 @@ export type AdminStateKind = (typeof KINDS)[number]
 export const NEVER_EXPIRES = Number.MAX_SAFE_INTEGER
 /** Used instead of a peer ID in records that apply to the whole cluster. */
 export const WHOLE_CLUSTER = 'cluster'
-/** Retention for records about former members, so they override stale copies on peers that missed the removal. */
+/**
+ * How long admin records about a former member are kept. They must override outdated records on peers that missed the
+ * member's removal.
+ */
 const FORMER_MEMBER_MS = 7 * 24 * 3_600_000
 /** Maximum number of records sent to other peers, newest first. They must fit into a ping. */
 const SHARED_MAX = 400
@@ -171,7 +174,7 @@ export class AdminStates {
 
   /** Resolves when pending writes have finished. */
   async stop(): Promise<void> {
-    // Write errors are handled by `set` and `merge`.
+    // Only wait here: `set` and `merge` have already reported any write error.
     await this.#writing.catch(() => undefined)
   }
 

@@ -5,7 +5,9 @@ import type { ClusterDeps } from './deps.ts'
 
 /** How long to wait for metrics from reachable members before rejecting a pin for lack of peers. */
 const FRESH_METRICS_WAIT_MS = 5_000
-/** After a peer fails to publish its metrics on request, other pins do not wait for it for this long. */
+/**
+ * After a peer fails to publish its metrics on request, allocations stop waiting for that peer's metrics for this long.
+ */
 const METRICS_BACKOFF_MS = 30_000
 
 type Excluded = ReadonlyMap<PeerId, string>
@@ -29,9 +31,10 @@ export async function allocatePin(
 }
 
 /**
- * The size is only a hint: it may be overestimated, and some of the content may already be stored. If too few peers
- * have room, this retries ignoring pending bytes, then ignoring the size. Current and user-specified peers are never
- * excluded for lack of room.
+ * Allocates a pin, treating `size` only as a hint: it may be overestimated, and some of the content may already be
+ * stored. If too few peers have room, the allocation is retried first ignoring the space that running downloads will
+ * take, then ignoring `size`. Peers that already have the pin, or that the user named, are never excluded for lack of
+ * room.
  */
 function allocateBySize(
   deps: ClusterDeps,
@@ -66,9 +69,9 @@ export function allocateNow(
 ): readonly PeerId[] {
   const members = consensus.peers()
   const metrics = new Map(allocator.metricNames.map((name) => [name, inFlight.discount(monitor.latest(name))] as const))
-  // A peer that has just filled up still has a valid `freespace` metric for a while.
+  // Exclude full peers explicitly: a peer that has just filled up still has a valid `freespace` metric for a while.
   const full = members.filter((peer) => capacity.isFull(peer) && !current.includes(peer))
-  // In raft every member is trusted.
+  // With raft every member is trusted, so `pin_only_on_untrusted_peers` rejects all members.
   const rejected = settings.pinOnlyOnUntrustedPeers
     ? new Map(members.map((peer) => [peer, 'it is trusted, and pin_only_on_untrusted_peers is set']))
     : new Map([
@@ -95,7 +98,7 @@ export interface CandidateRequest {
   readonly count: number
   /** Peers that must not be chosen, with the reason. Holders of the pin are candidates unless they are listed here. */
   readonly excluded: Excluded
-  /** Bytes. Undefined if unknown. */
+  /** The pin's size in bytes, or undefined if it is unknown. */
   readonly size: number | undefined
 }
 

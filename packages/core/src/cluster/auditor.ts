@@ -26,8 +26,8 @@ export class Auditor {
   }
 
   /**
-   * Returns the next batch. The first run starts at a random pin, or a peer that restarts often would only ever audit
-   * the first pins.
+   * Returns the next batch of pins to audit. The first run starts at a random pin; otherwise a peer that restarts often
+   * would only ever audit the start of the pinset.
    */
   async #next(options: AbortOptions): Promise<readonly Pin[]> {
     const { state, self, random } = this.#deps
@@ -51,14 +51,14 @@ export class Auditor {
   async #audit(pin: Pin, options: AbortOptions): Promise<void> {
     const { ipfs, tracker, logger } = this.#deps
     const { cid } = pin
-    // Check the IPFS pin before reading, since a pin in progress also lacks blocks. The tracker status cannot be used
-    // for this: a complete pin may have been queued again.
+    // Ask IPFS whether the CID is pinned before reading its blocks, because missing blocks are normal while a pin is in
+    // progress. The tracker status cannot tell this, because the tracker may have queued a complete pin again.
     const held = await ipfs.pinLsCid(pin, options)
     const found = await ipfs.readBack?.(pin, options)
     if (found === undefined || found.bad === 0) return
     const isHeld = held === IpfsPinStatus.recursive || held === IpfsPinStatus.direct
     const hasFailed = (await tracker.status(cid, options)).status === TrackerStatus.pinError
-    // A corrupt block may be the reason why the pin failed.
+    // Repair only a completed pin, or a failed pin with a corrupt block, which may be the reason why it failed.
     if (!isHeld && !(hasFailed && found.hasCorruptBlock)) return
     if (!hasFailed)
       logger.error('IPFS has lost blocks of a pin; fetching them from other peers. Check its disk', {

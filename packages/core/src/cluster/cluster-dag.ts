@@ -9,12 +9,15 @@ import { changePart } from './part-changes.ts'
 
 /** Timeout for reading a cluster DAG. It can be short because every peer's IPFS daemon pins the DAG. */
 export const DAG_READ_TIMEOUT_MS = 10_000
-/** Number of cluster DAGs read concurrently. Garbage collection waits for these reads, even for a lost DAG. */
+/**
+ * Number of cluster DAGs read concurrently. Garbage collection waits for these reads, and reading a lost DAG takes the
+ * full timeout.
+ */
 const READ_CONCURRENCY = 32
 
 type Readers = Pick<ClusterDeps, 'ipfs' | 'state'>
 
-/** Returns the parts of a meta pin: its shards, then its cluster DAG nodes. The DAG is read from IPFS. */
+/** Returns the CIDs of a meta pin's shards, followed by those of its cluster DAG nodes. The DAG is read from IPFS. */
 export async function partsOf(
   deps: Readers,
   { reference }: Pick<Pin, 'reference'>,
@@ -37,8 +40,8 @@ export async function partsOf(
 export const mayBeTopOnly = (pin: Pin): boolean => pin.type === PinType.clusterDag && !hasNeeds(pin)
 
 /**
- * Pins the remaining nodes of these cluster DAGs, so that garbage collection cannot remove them and orphan the shards.
- * The top node's needs are recorded last, which marks the whole DAG as pinned.
+ * Pins all nodes below the given top nodes of cluster DAGs, so that garbage collection cannot remove those nodes and
+ * orphan the shards. Each top node's own pin is updated last, which marks its whole DAG as pinned.
  */
 export async function pinAllNodes(deps: ClusterDeps, tops: readonly Pin[], options: AbortOptions): Promise<void> {
   for (let at = 0; at < tops.length; at += READ_CONCURRENCY) {
@@ -72,7 +75,7 @@ async function nodesBelow(
   }
 }
 
-/** Records in a node's pin that a root needs it. Does nothing if the top node is no longer pinned. */
+/** Pins a cluster DAG node and marks it as needed by sharded content. Does nothing if `top` is no longer pinned. */
 async function pinNode(deps: ClusterDeps, node: CidText, top: CidText, options: AbortOptions): Promise<void> {
   await changePart(
     deps,

@@ -1,6 +1,6 @@
 import type { HistorySettings } from '../history/settings.ts'
 
-/** The settings of the use cases. `clusterKeys` documents each one. */
+/** The settings of the cluster logic. The `clusterKeys` schema documents each one. */
 export interface ClusterSettings {
   peername: string
   leaveOnShutdown: boolean
@@ -45,7 +45,7 @@ export const LIVE_SETTINGS = [
   ...(['stateSyncIntervalMs', 'pinRecoverIntervalMs', 'replicationFactorMin', 'replicationFactorMax'] as const),
   ...(['disableRepinning', 'repinGraceMs'] as const),
 ] as const satisfies readonly (keyof ClusterSettings)[]
-/** The live settings that are intervals. */
+/** The interval settings that can change while a peer runs. */
 export type IntervalKey = 'pinRecoverIntervalMs' | 'stateSyncIntervalMs'
 export type LiveSettings = Pick<ClusterSettings, (typeof LIVE_SETTINGS)[number]>
 

@@ -11,7 +11,7 @@ import { exporter, type UnixFSDirectoryEntry, type UnixFSEntry, walkPath } from 
 import { CID } from 'multiformats/cid'
 import type { ClusterDeps } from './deps.ts'
 
-/** Timeout for one block, since no IPFS node may have it. */
+/** Timeout for fetching one block. Without it, a request for a block that no IPFS node has would hang. */
 const BLOCK_TIMEOUT_MS = 30_000
 /** Number of blocks to read ahead. */
 const READ_AHEAD = 8
@@ -28,8 +28,9 @@ export async function fileAt(deps: Deps, path: string, options: AbortOptions = {
 }
 
 /**
- * The exporter does not handle rejections of its read-ahead, so one would crash the process. Failures and aborts are
- * therefore hidden from it: its read never settles, and the error goes directly to the consumer.
+ * Streams a file's content. The UnixFS exporter does not handle rejections of the block reads that it starts ahead of
+ * time, so a failed read would crash the process. A failed or aborted read therefore never settles for the exporter,
+ * and the error goes directly to the consumer of the stream.
  */
 async function* contentOf(deps: Deps, cid: UnixFSEntry['cid'], options: AbortOptions): AsyncGenerator<Uint8Array> {
   const control = new AbortController()
@@ -88,7 +89,7 @@ export async function* entriesAt(
 /** An entry of type `object` has no content and is reported as an empty file. */
 const entryOf = (found: UnixFSEntry): ContentEntry => ({
   name: found.name,
-  // The exporter may use a different copy of the CID class.
+  // Decode the CID again, because the UnixFS exporter may use a different copy of the CID class.
   cid: CID.decode(found.cid.bytes).toString(),
   size: found.size,
   isFolder: found.type === 'directory',
@@ -105,7 +106,7 @@ async function find(deps: Deps, path: string, options: AbortOptions): Promise<Un
   try {
     let [last, beyond]: [UnixFSEntry['cid'] | undefined, readonly string[]] = [undefined, []]
     for await (const { cid, remainder } of walkPath(resolved, blocks, options)) [last, beyond] = [cid, remainder]
-    // The exporter ignores path segments after a file.
+    // Reject a path that continues after a file. The UnixFS exporter would silently ignore the extra segments.
     if (last === undefined || beyond.length > 0) throw new Error(`there is no ${beyond[0]} in ${last}`)
     return { ...(await exporter(last, blocks, options)), name: resolved.split('/').at(-1) ?? '' }
   } catch (err) {

@@ -36,7 +36,7 @@ import type { FailureLog } from './failure-log.ts'
 import type { OwnIdentity } from './identity.ts'
 import type { PinsetComparison } from './pinset-comparison.ts'
 
-/** What the use cases need from the libp2p host. */
+/** What the cluster logic needs from the libp2p host. */
 export interface HostInfo {
   /** This peer's addresses, each ending in `/p2p/ID`. */
   addresses(): readonly MultiaddrText[]
@@ -59,7 +59,7 @@ export interface ControlledTracker extends PinTracker {
   released: ReleasedPins
 }
 
-/** The dependencies of the use cases, assembled by `compose` or by a test. */
+/** The dependencies of the cluster logic, assembled by `compose` or by a test. */
 export interface ClusterDeps {
   self: PeerId
   version: string
@@ -90,7 +90,10 @@ export interface ClusterDeps {
   divergence: () => PeerStatus['diverged']
   stateAge: () => StateAge
   clock: Clock
-  /** For deadlines that delete data: unlike `clock`, it does not immediately follow a forward jump. */
+  /**
+   * The clock for deadlines that delete data. Unlike `clock`, it does not immediately follow a forward jump of the
+   * system time.
+   */
   steadyClock: Pick<Clock, 'now'>
   random: Random
   logger: Logger

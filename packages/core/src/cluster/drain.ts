@@ -26,7 +26,8 @@ export async function* drainPeer(
   assertMember(deps, peer)
   const assess = async (surveying: Promise<Survey>, how: DepartureOptions) => {
     using survey = await surveying
-    // A survey has no data on a peer that has left, so its drain would wrongly look complete.
+    // Fail if `peer` has left the cluster: the replica reports then do not cover it, so its drain would wrongly look
+    // complete.
     if (!survey.reports.has(peer)) throw new ClusterError('NOT_A_MEMBER', { peer })
     return await assessDeparture(deps, survey, peer, { ...options, ...how, skipsShort: isForced })
   }
@@ -46,7 +47,8 @@ export async function* drainPeer(
     const isDone = async (departure: Departure) =>
       departure.movable === 0 && (await settles(deps, peer, departure, options))
     let departure = await assess(replicas.survey(options), {})
-    // Throws if there is no leader. No move can be written then, and the drain would hang without an error.
+    // `catchUp` throws if there is no leader. Without a leader no pin can be reallocated, and the drain would hang
+    // without an error.
     if (departure.movable > 0) await catchUp(deps, options)
     yield [{ ...progress.of(departure), everywhere }]
     if (!(await isDone(departure))) continue
@@ -57,7 +59,7 @@ export async function* drainPeer(
   }
 }
 
-/** The counts that a drain and a removal report. */
+/** Computes the pin counts (moved, pending and so on) that a peer's drain or removal reports as progress. */
 export class DepartureProgress {
   #allocated: number
 

@@ -24,8 +24,10 @@ import { endKilledAdds, unpinRoot } from './unpin.ts'
 
 /**
  * Unpins expired pins. A pin counts as expired only if a majority of the members' clocks agree, so that one wrong clock
- * cannot cause data loss. The closest of the agreeing peers unpins it. The same pass then removes parts left behind by
- * killed adds, unpins replaced pins, and pins all nodes of cluster DAGs written by old releases.
+ * cannot cause data loss. Of the agreeing peers, the one whose ID is closest to the CID unpins the pin.
+ *
+ * The same pass also removes the shards that killed adds left behind, unpins replaced pins, and pins all nodes of
+ * cluster DAGs written by old releases.
  */
 export async function unpinExpired(
   deps: ClusterDeps,
@@ -60,11 +62,12 @@ export async function unpinExpired(
     replaced.push(...chunk.filter((pin) => successorOf(pin) !== undefined))
     tops.push(...chunk.filter(mayBeTopOnly))
     for (const { cid } of chunk.filter(isOurs)) {
-      // Outside the `try`: this throws if there is no leader, which should abort the whole run.
+      // This call is outside the `try` because it throws if there is no leader, which should abort the whole run.
       const root = await stillOurs(cid, { signal })
       if (root === undefined) continue
       let isExpired = true
-      // Reading the shards or waiting for a new leader can take long. Meanwhile a user may have extended the pin.
+      // Checks the expiry again just before the write. Reading the shards or waiting for a new leader can take a long
+      // time, and a user may have extended the pin meanwhile.
       const isWanted = async (options: AbortOptions): Promise<boolean> => {
         isExpired = (await stillOurs(cid, options)) !== undefined
         return isExpired
@@ -85,7 +88,7 @@ export async function unpinExpired(
     logger.error('cannot unpin the shards left behind by killed adds', { pins: killed.length, err })
   }
   await unpinReplaced(deps, replaced, { signal })
-  // Right after startup, this only means that no pings have arrived yet.
+  // Log at info level only: right after startup, a pin lacks a majority simply because no pings have arrived yet.
   if (disputed > 0)
     logger.info('keeping pins that have expired by the local clock but not by the clocks of a majority', {
       pins: disputed,

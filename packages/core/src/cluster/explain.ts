@@ -21,7 +21,10 @@ import type { ClusterDeps } from './deps.ts'
 import { callAll } from './fan-out.ts'
 import { statusOnAll } from './status.ts'
 
-/** IPFS timeout. After it, the explanation is sent without the IPFS state, before the calling peer times out. */
+/**
+ * Timeout for querying IPFS. When it expires, the explanation is sent without the IPFS state, so that the reply arrives
+ * before the calling peer times out.
+ */
 const IPFS_TIMEOUT_MS = 10_000
 
 type Cause = Pick<PeerExplanation, 'cause' | 'fix'>

@@ -17,11 +17,17 @@ import { catchUp } from './pin.ts'
 import { assertNotDiverged } from './quarantine.ts'
 import type { LocalOption } from './status.ts'
 
-/** Maximum number of CIDs listed in a result. A reply with a million would stall both peers for seconds. */
+/**
+ * Maximum number of removed CIDs listed in a garbage collection result. A reply with a million CIDs would stall its
+ * sender and its receiver for seconds.
+ */
 const KEYS_MAX = 50_000
 
 interface CollectOptions extends AbortOptions {
-  /** The disk is full, probably with blocks of a pin that did not fit. Those blocks must not block the collection. */
+  /**
+   * The disk is full, probably with blocks of a pin that did not fit. Garbage collection then runs even if it removes
+   * the only partial copy of a pin.
+   */
   readonly isFull?: boolean
 }
 
@@ -44,8 +50,9 @@ export async function collectGarbage(deps: ClusterDeps, options: LocalOption = {
 
 /**
  * Collects the blocks that no pin or add needs (docs/content.md#garbage-collection). New pins and adds are paused
- * meanwhile. First, this peer's pins are pinned in IPFS if their content is local. Some IPFS versions wait for running
- * pins to finish, so pins that make no progress are requeued. If any of these steps fails, nothing is collected.
+ * meanwhile. Before collecting, every pin allocated to this peer whose content is already local is pinned in IPFS. Some
+ * IPFS versions start collecting only when running pins have finished, so pins that make no progress are requeued. If
+ * any of these steps fails, nothing is collected.
  */
 export async function collectLocalGarbage(deps: ClusterDeps, options: CollectOptions = {}): Promise<RepoGc> {
   const { self, identity, tracker, ipfs } = deps
@@ -108,8 +115,8 @@ async function* collected(deps: ClusterDeps, { isFull = false, ...options }: Col
 }
 
 /**
- * Throws if this peer may have the only copy of a pin. Content that was added here but allocated to other peers is
- * unpinned here while they fetch it.
+ * Throws if this peer may have the only copy of a pin's content. Content that was added on this peer but allocated to
+ * other peers is not pinned here, so garbage collection could delete it before those peers have fetched it.
  */
 async function assertNotOnlySource(deps: ClusterDeps, isFull: boolean, options: AbortOptions): Promise<void> {
   using survey = await deps.replicas.survey(options)

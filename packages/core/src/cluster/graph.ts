@@ -4,7 +4,10 @@ import type { ClusterDeps } from './deps.ts'
 import { callAll, PEER_TIMEOUT_MS } from './fan-out.ts'
 import { allPeers } from './peers.ts'
 
-/** Each queried peer in turn calls all other peers, and may wait a full timeout for one that hangs. */
+/**
+ * Twice the usual timeout, because each queried peer itself calls all other peers, and may wait a full timeout for one
+ * that hangs.
+ */
 const TIMEOUT_MS = 2 * PEER_TIMEOUT_MS
 
 interface Links {

@@ -13,7 +13,10 @@ import type { SpaceReport } from '../capacity/space-report.ts'
 import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
 import type { Identity } from '../tracker/listing.ts'
 
-/** Timeout for the IPFS ID request. It is shorter than the timeout of a peer that calls this one. */
+/**
+ * Timeout for the IPFS ID request. It is shorter than the RPC timeout, so that this peer can still reply to a remote
+ * caller when IPFS hangs.
+ */
 const TIMEOUT_MS = 10_000
 /** Cache TTL for the IPFS ID, which is the slowest part of `GET /id`. Errors are not cached. */
 const CACHE_TTL_MS = 1_000

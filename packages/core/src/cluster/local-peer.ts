@@ -18,7 +18,7 @@ export const localPeerOf = (cluster: Cluster, deps: ClusterDeps, asLeader: Leade
   const { tracker, ipfs, intake, consensus, comparison } = deps
   return {
     id(options) {
-      // The caller may be about to reject a pin because it lacks this peer's metrics.
+      // Publish metrics now: the caller may be about to reject a pin because it lacks this peer's metrics.
       cluster.publishMetrics()
       return cluster.id(options)
     },
@@ -26,14 +26,15 @@ export const localPeerOf = (cluster: Cluster, deps: ClusterDeps, asLeader: Leade
     async peerAdd(added, { from, ...options }) {
       if (from !== added && !consensus.peers().includes(from))
         throw new ClusterError('RPC_NOT_AUTHORIZED', { method: 'Cluster.PeerAdd for another peer' })
-      // A peer's request to add itself is only logged once it has been added.
+      // Log only requests to add another peer. A peer that asks to add itself is logged later, once it has been added.
       if (from !== added) logPeerRequest(deps, 'add', added, { by: { user: undefined, address: from } })
       return addPeer(deps, added, options)
     },
     peerRemove: (removed, { from, ...options }) =>
       cluster.removeFor(removed, { ...options, by: { user: undefined, address: from } }),
     async *replicaReport(request, options) {
-      // Failing here makes other peers count a diverged peer as unreachable, for both replicas and quorum.
+      // If this peer's pinset has diverged, fail the request. Other peers then treat it as unreachable, and count it
+      // towards neither replicas nor quorum.
       assertNotDiverged(deps.divergence())
       yield* deps.replicas.reporter.report(request, options)
     },

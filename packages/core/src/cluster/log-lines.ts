@@ -7,8 +7,8 @@ const NAME_MAX = 100
 type Deps = Pick<ClusterDeps, 'logger'>
 
 /**
- * Logs a pinset change and its requester on the peer that received the request. Other peers only log their own
- * resulting actions.
+ * Logs a pinset change and who requested it. Only the peer that received the request logs this line; the other peers
+ * log just their own pinning and unpinning.
  */
 export function logPinned({ logger }: Deps, pin: Pin, options: ChangeOptions): void {
   const { cid, pinUpdate } = pin
@@ -23,8 +23,8 @@ export function logUnpinned({ logger }: Deps, pin: Pin, { why, ...options }: { w
 }
 
 /**
- * Logs a request to change the peerset. Raft logs the change itself on every peer, which may be much later: before a
- * peer is removed, its pins are copied.
+ * Logs a request to change the peerset. The change itself is logged by raft on every peer, possibly much later, because
+ * a peer's pins are copied to other peers before it is removed.
  */
 export function logPeerRequest(
   { logger }: Deps,
@@ -35,7 +35,10 @@ export function logPeerRequest(
   logger.info(`peerset: asked to ${what} a peer`, { peer, ...requesterOf(options) })
 }
 
-/** `until` is in Unix milliseconds; 0 means that the state has ended. */
+/**
+ * Logs a change of a peer's drain or maintenance state. `until` is in Unix milliseconds; 0 means that the state has
+ * ended.
+ */
 export function logAdminState(
   { logger }: Deps,
   what: 'drain' | 'maintenance',
@@ -48,7 +51,7 @@ export function logAdminState(
   logger.info(`peerset: ${text}`, { peer, ...end, ...requesterOf(options) })
 }
 
-/** Logs a single line for the whole change, which may cover millions of pins. */
+/** Logs a single line for a whole bulk change, which may cover millions of pins. */
 export function logBulkChange({ logger }: Deps, command: string, fields: object, options: ChangeOptions): void {
   const text = command === 'restore' ? 'pinset: restored from a backup' : 'pinset: bulk change'
   logger.info(text, { command, ...fields, ...requesterOf(options) })

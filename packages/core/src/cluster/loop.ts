@@ -3,7 +3,7 @@ import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
 
 export interface LoopOptions {
   name: string
-  /** A function is evaluated after each run, so the interval can change. */
+  /** The delay between runs. If this is a function, it is called after each run, so that the interval can change. */
   intervalMs: number | (() => number)
   clock: Clock
   logger: Logger

@@ -21,7 +21,7 @@ export interface MetricsPushDeps {
   pingIntervalMs: number
   /** The cluster-wide tasks that this peer opts out of. */
   leavesToOthers: () => readonly string[]
-  /** Whether the last replica report of this peer was empty. */
+  /** Whether this peer's last replica report listed no difference between the pinset and what its IPFS has pinned. */
   isInSync: () => boolean
   adminStates: AdminStates
   capacity: Pick<Capacity, 'own'>
@@ -29,7 +29,7 @@ export interface MetricsPushDeps {
   logger: Logger
 }
 
-/** Minimum interval between publications requested by other peers. */
+/** Minimum interval between two publications of this peer's metrics that other peers have requested. */
 const REQUEST_INTERVAL_MIN_MS = 1_000
 
 /**
@@ -84,7 +84,10 @@ export class MetricsPush implements Startable {
     this.again()
   }
 
-  /** Pings immediately if the last ping claimed that this peer is in sync, because other peers rely on that claim. */
+  /**
+   * Call this when this peer's IPFS no longer matches the pinset. If the last ping claimed that it does (`in_sync`), a
+   * new ping is sent immediately, because other peers rely on that claim.
+   */
   retractInSync(): void {
     if (this.#claimedInSync) this.#ping.trigger()
   }
@@ -124,8 +127,8 @@ const pingMetric = ({
 })
 
 /**
- * Publishes an informer's valid metrics, retrying after a quarter of their TTL on failure. A drained peer only records
- * them locally, because Go peers allocate no pins to a peer without metrics.
+ * Publishes an informer's valid metrics, retrying after a quarter of their TTL on failure. A drained peer records its
+ * metrics locally without publishing them, so that Go peers, which skip peers without metrics, allocate no pins to it.
  */
 async function inform(
   informer: Informer,

@@ -42,13 +42,13 @@ export class Overview {
     const withTimeout = <T>(call: () => Promise<T>) => within(clock, IPFS_TIMEOUT_MS, options, call)
     const [ipfsError, measured, work] = await Promise.all([
       withTimeout(() => identity.ipfsIdentity()).then(({ error }) => error, errorText),
-      // Prefer the informer's measurement, which includes the disk and decides whether the peer is full. There is none
-      // with `reposize`.
+      // Prefer the disk informer's measurement, which accounts for free disk space and decides whether the peer is
+      // full. That measurement does not exist if the informer's metric is `reposize`.
       capacity.own.space ?? withTimeout(() => this.#space.get()).catch(() => undefined),
       this.#work.get(),
     ])
     options.signal?.throwIfAborted()
-    // If IPFS is unreachable, omit its space; `ipfsError` has the reason.
+    // If IPFS is unreachable, omit the disk usage; `ipfsError` has the reason.
     const space = ipfsError === '' ? measured : undefined
     return {
       peer: self,

@@ -3,7 +3,7 @@ import { needsOf } from '../part-needs.ts'
 import type { ClusterDeps } from './deps.ts'
 import { catchUp } from './pin.ts'
 
-/** The adds running in this process. */
+/** The names of the add operations (uploads) that are running in this process. */
 const running = new Set<string>()
 let count = 0
 
@@ -14,7 +14,10 @@ export function beginAdd({ self, clock }: ClusterDeps): { name: string; end: () 
   return { name, end: () => void running.delete(name) }
 }
 
-/** Whether an add may still be running. Only its own peer knows; other peers assume so while that peer is a member. */
+/**
+ * Whether an add may still be running. Only the peer that started the add knows for sure; other peers assume that the
+ * add is running as long as that peer is a member.
+ */
 const mayRun = (add: string, self: PeerId, members: readonly PeerId[]): boolean => {
   const peer = add.slice(0, add.indexOf('/'))
   return peer === self ? running.has(add) : members.includes(peer)
@@ -31,7 +34,10 @@ export const hasKilledAdd = (deps: ClusterDeps, part: Pin): boolean =>
 export type PartChange = { readonly type: 'pin' | 'unpin'; readonly pin: Pin } | undefined
 type Decide = (stored: Pin | undefined, options: AbortOptions) => PartChange | Promise<PartChange>
 
-/** Read-modify-write of a part's pin. Before each attempt, `decide` gets the current pin and returns the change. */
+/**
+ * Read-modify-write of the pin of a shard or cluster DAG node. Before each attempt, `decide` gets the current pin and
+ * returns the change.
+ */
 export async function changePart(
   deps: ClusterDeps,
   cid: CidText,

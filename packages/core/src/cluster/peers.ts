@@ -36,8 +36,8 @@ export async function* allPeers(deps: ClusterDeps, options: AbortOptions = {}): 
 }
 
 /**
- * Returns a hint for a peer that is unreachable although its pings arrive. It is probably behind a NAT that maps to a
- * different port, or it has exited since its last ping, which stays valid for 30 seconds.
+ * Returns a hint for a peer that is unreachable although it has a valid ping. That peer is probably behind a NAT that
+ * maps to a different port, or it has exited within the 30 seconds for which its last ping stays valid.
  */
 function hintFor({ monitor }: ClusterDeps, { peer, error }: { peer: PeerId; error: unknown }): string {
   const hasPing = monitor.latest('ping').some((metric) => metric.peer === peer)

@@ -42,7 +42,10 @@ export async function pinCid(deps: ClusterDeps, request: Pin, options: ChangeOpt
   return pin
 }
 
-/** Tags the write with an operation only if there is a user to record. The history derives the rest from the pin. */
+/**
+ * Attaches history operation details to a pin write only if there is a user name to record. The history can derive all
+ * other details from the pin itself.
+ */
 const asPinOperation = (deps: ClusterDeps, options: ChangeOptions): WriteOptions =>
   options.by?.user === undefined ? options : asOperation(deps, 'pin', options)
 
@@ -67,14 +70,16 @@ export async function planPin(
   const timestamp = now(deps.clock)
   const everywhere = pin.replicationFactorMin < 0
   if (everywhere || pin.type === PinType.meta) return { pin: { ...pin, timestamp }, gained: [] }
-  // An upload's peers were allocated when it started, and one of them may have been removed since.
+  // The pin of an upload arrives with the allocations chosen when the upload started. Drop any of those peers that has
+  // left the cluster since.
   const members = new Set(deps.consensus.peers())
   const preset = pin.allocations.filter((peer) => members.has(peer))
   if (preset.length > 0 && preset.length === pin.allocations.length) return { pin: { ...pin, timestamp }, gained: [] }
   const before = preset.length > 0 ? preset : (existing?.allocations ?? [])
   const size = await deps.capacity.sizes.peek(pin, options)
   const allocations = await allocatePin(deps, pin, before, { ...options, size }).catch((err: unknown) => {
-    // Do not fail an upload for lack of a replacement peer: its content is already stored.
+    // If an upload's peer has left and no other peer can replace it, keep the original allocations rather than fail:
+    // the content is already stored.
     if (preset.length > 0 && isClusterError(err, 'NOT_ENOUGH_PEERS')) return pin.allocations
     throw err
   })
@@ -150,8 +155,8 @@ function typeFault({ type, reference, maxDepth, allocations }: Pin): string | un
 }
 
 /**
- * Resolves when the local state includes every write acknowledged before the call. A Go leader does not support this,
- * in which case it resolves immediately.
+ * Resolves when the local state includes every write acknowledged before the call. If the leader is a Go peer, which
+ * does not support read barriers, resolves immediately.
  */
 export async function catchUp({ consensus }: ClusterDeps, options: AbortOptions): Promise<void> {
   try {

@@ -35,18 +35,28 @@ export interface PinsetComparisonDeps {
 }
 
 const INTERVAL_MS = 60_000
-/** Shorter interval while a member differs: a peer that has not replied yet may decide which side is the majority. */
+/**
+ * The comparison interval while a member's pinset differs from this peer's. It is short because a peer that has not
+ * replied yet may decide which pinset has the majority.
+ */
 const DIFFERING_INTERVAL_MS = 5_000
-/** A difference with a non-member is dropped when that peer has not called for this long. */
+/**
+ * A recorded pinset difference with a non-member is dropped when that peer has sent no comparison request for this
+ * long.
+ */
 const NON_MEMBER_TTL_MS = 3 * INTERVAL_MS
-/** Maximum number of differences tracked, since any peer with the cluster secret can send a comparison. */
+/**
+ * Maximum number of differing peers tracked. The limit is needed because any peer with the cluster secret can send a
+ * comparison request.
+ */
 const DIFFERENCES_MAX = 100
 
 const indexOf = ({ index, entry }: PinsetPoint): number => entry?.index ?? index
 
 /**
- * Whether two peers have the same pinset at the same log index; undefined if unknown. A crash loses the earlier
- * digests, but different terms for the same applied entry also prove that the logs have diverged.
+ * Whether two peers have the same pinset at the same log index; undefined if unknown. A peer that has crashed no longer
+ * has the digests for earlier indexes. In that case the terms are compared: different terms for the same applied entry
+ * also prove that the logs have diverged.
  */
 function agrees(a: PinsetPoint, b: PinsetPoint): boolean | undefined {
   if (indexOf(a) !== indexOf(b)) return undefined
@@ -56,7 +66,10 @@ function agrees(a: PinsetPoint, b: PinsetPoint): boolean | undefined {
 
 interface Found extends PinsetDifference {
   readonly alert: Alert
-  /** When the other peer last called, in monotonic milliseconds. It calls for as long as it considers us a member. */
+  /**
+   * When the differing peer last sent a comparison request, in monotonic milliseconds. It keeps sending them for as
+   * long as it considers this peer a member.
+   */
   readonly calledAt: number
 }
 
@@ -112,14 +125,16 @@ export class PinsetComparison implements Startable {
   }
 
   /**
-   * Whether raft must ignore a voter's request while pinsets differ. A differing voter is ignored as long as the
-   * remaining voters could form a majority; otherwise it could win this peer's vote before they are up. A voter that is
-   * not known to agree is ignored until the next comparison finishes, which may show that this peer has diverged.
+   * Whether raft must ignore requests from `peer` while some pinsets are known to differ. A voter whose pinset differs
+   * is ignored as long as the remaining voters could form a majority, so that it cannot win this peer's vote before the
+   * remaining voters are up. A voter that has not been compared yet is ignored until the next comparison finishes,
+   * which may show that this peer has diverged.
    */
   distrusts(peer: PeerId): boolean {
     if (this.#found.size === 0) return false
     const voters = this.#deps.majority?.voters() ?? []
-    // Let requests from a leader that is not a voter here through: raft stops this peer if its log contradicts it.
+    // Never ignore a peer that is not a voter in the local peerset. If it is a leader whose log contradicts the local
+    // log, raft detects that and stops this peer.
     if (!voters.includes(peer)) return false
     const undisputed = voters.filter((voter) => !this.#found.has(voter)).length
     if (this.#found.has(peer) && undisputed > voters.length / 2) return true
@@ -163,8 +178,9 @@ export class PinsetComparison implements Startable {
     const call = async (peer: PeerId, options: { signal: AbortSignal }): Promise<number | undefined> => {
       const theirs = await remote.comparePinset(peer, ours, options)
       const { index, ledTerm = lastTerm } = theirs
-      // After a crash the earlier digests are gone, so compare terms. A majority voted in the term of our last log
-      // entry, so a majority can only have a leader in an earlier term if its disks were rolled back.
+      // After a crash the digests for earlier indexes are gone, so compare terms instead. A majority voted in the term
+      // of this peer's last log entry. If a majority now follows a leader of an earlier term, their disks must have
+      // been rolled back.
       if (ledTerm < lastTerm && (index === 0 || state.digestAt(index) === undefined)) rolledBack.add(peer)
       if (!this.#compare(peer, theirs)) return undefined
       // A lagging peer cannot compare our latest digest, so send it the one for its own index.
@@ -193,7 +209,10 @@ export class PinsetComparison implements Startable {
     }
   }
 
-  /** Peers that differ from this one may also differ from each other, so compare them all at the same log index. */
+  /**
+   * Looks for a majority that shares one pinset. Peers that differ from this peer may also differ from each other, so
+   * they are all compared at the same log index.
+   */
   async #findMajority(differing: ReadonlyMap<PeerId, number>, voters: number, signal: AbortSignal): Promise<void> {
     const { remote, majority, clock } = this.#deps
     const ours = this.#pointAt(Math.min(...differing.values()))

@@ -9,8 +9,9 @@ import type { QuarantineStore } from './quarantine.ts'
 const content = z.object({ index: z.number(), majority: z.array(z.string()), file: z.string().optional() })
 
 /**
- * The divergence marker lives in the raft directory, so it is discarded with the pinset it describes. The pins are
- * saved next to that directory, so `state cleanup` leaves them at the path that was reported.
+ * Stores the files of a peer whose pinset has diverged. The marker `diverged.json` lives in the raft directory, so it
+ * is discarded together with the diverged pinset. The backup of the pins is saved next to that directory, so that
+ * `state cleanup` does not move it away from the path shown to the operator.
  */
 export function quarantineFiles(folder: string): QuarantineStore & { forget(): Promise<void> } {
   const marker = join(folder, 'diverged.json')

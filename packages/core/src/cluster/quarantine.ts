@@ -62,9 +62,9 @@ export class Quarantine {
   }
 
   /**
-   * Opens the raft transport once `compare` resolves, unless this peer has diverged. A data directory restored from a
-   * backup may have a higher term than the running cluster: the peer would depose the leader and could be elected with
-   * its diverged log.
+   * Opens the raft transport once the first pinset comparison (`compare`) resolves, unless this peer has diverged. The
+   * delay is needed because a data directory restored from a backup may have a higher term than the running cluster:
+   * this peer would depose the leader and could be elected with its diverged log.
    */
   async start(compare: () => Promise<void>): Promise<void> {
     const { quarantine, raftGate, clock } = this.#deps
@@ -87,7 +87,7 @@ export class Quarantine {
     await this.#entering
   }
 
-  /** Takes effect immediately. The pins are saved in the background. */
+  /** Takes this peer out of service immediately. A backup of its pins is saved in the background. */
   enter(divergence: PinsetDivergence): void {
     if (this.#divergence !== undefined || this.#stop.signal.aborted) return
     const { raftGate, stopWork, membership } = this.#deps
@@ -108,7 +108,8 @@ export class Quarantine {
   async #save(divergence: PinsetDivergence): Promise<void> {
     const { quarantine, state, raft, clusterId, clock } = this.#deps
     if (quarantine === undefined || divergence.file !== undefined) return
-    // Write the marker first: it is small, and keeps this peer out of service after a crash.
+    // Write the divergence marker before the backup: the marker is small, and keeps this peer out of service after a
+    // crash.
     await quarantine.write(divergence)
     const logger = this.#logger
     const facts = { cluster: clusterId() ?? null, time: new Date(clock.now()).toISOString() }

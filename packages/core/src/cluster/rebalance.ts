@@ -26,8 +26,8 @@ export interface RebalanceOptions extends AbortOptions {
 }
 
 /**
- * Asks the reconciler to move pins to peers that have few for their capacity, and reports progress until those peers
- * hold them. If this call is interrupted, the reconciler continues.
+ * Asks the reconciler to move pins to underloaded peers (those with few pins relative to their capacity), and reports
+ * progress until the new replicas exist. If this call is interrupted, the reconciler continues.
  */
 export async function* rebalance(
   deps: ClusterDeps,
@@ -79,7 +79,7 @@ async function transfersOf(
   options: AbortOptions,
 ) {
   using survey = await deps.replicas.survey(options)
-  // A peer that is down cannot report the replicas that it retains until their move completes.
+  // A move's source peer keeps its replica until the move completes, but cannot report that replica while it is down.
   const isSourceDown = [...survey.reports.values()].some(
     ({ peer, confirms }) => !confirms && (sources.includes(peer) || isExpectedBack(deps, peer)),
   )
@@ -93,7 +93,8 @@ async function transfersOf(
       const isRetained = [...replicas.values()].includes('retained')
       const isOpen = (peer: string) => {
         const state = replicas.get(peer) ?? 'unknown'
-        // A peer that is down counts as a move target only if another peer still retains the pin.
+        // A peer that is down counts as the target of an unfinished move only if a former holder still retains its
+        // replica.
         return state === 'unknown' ? isRetained : state !== 'pinned'
       }
       if (!targets.some(isOpen)) continue

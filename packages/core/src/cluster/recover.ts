@@ -5,7 +5,10 @@ import type { ClusterDeps } from './deps.ts'
 import { catchUp } from './pin.ts'
 import { polls } from './watch.ts'
 
-/** Maximum wait. If more pins need reallocating, the reconciler continues after the command has returned. */
+/**
+ * Maximum time that `recover` waits for reallocations. The reconciler handles any remaining pins after the command has
+ * returned.
+ */
 const WAIT_MS = 30_000
 
 /**
@@ -30,7 +33,8 @@ export async function evictLostPeers(deps: ClusterDeps, options: AbortOptions): 
       await Promise.all(chunk.map(check))
     }
     if (lost.size === 0) return
-    // Throws if there is no leader. No move can be written then, and this loop would wait without an error.
+    // `catchUp` throws if there is no leader. Without a leader no pin can be reallocated, and this loop would wait
+    // without an error.
     await catchUp(deps, options)
     for (const peer of lost) if (!adminStates.has('evict', peer)) await adminStates.set('evict', peer, NEVER_EXPIRES)
     if (deps.clock.monotonic() >= until) return

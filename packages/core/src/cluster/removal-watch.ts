@@ -14,9 +14,9 @@ export interface RemovalWatchDeps {
 }
 
 /**
- * Finds out whether this peer's removal is committed. A TypeScript leader reports that, but a Go leader sends the
- * removal entry and nothing after it (docs/go/raft.md#rules). In that case this peer polls the remaining voters: the
- * entry is committed once a majority of the new peerset has it.
+ * Finds out whether this peer's removal from the cluster is committed. A TypeScript leader tells the removed peer, but
+ * a Go leader sends the removal entry and nothing after it (docs/go/raft.md#rules). With a Go leader, this peer
+ * therefore polls the remaining voters: the entry is committed once a majority of the new peerset has it.
  */
 export class RemovalWatch implements Startable {
   readonly #deps: RemovalWatchDeps

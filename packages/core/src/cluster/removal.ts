@@ -13,17 +13,23 @@ import { polls } from './watch.ts'
 const NO_PROGRESS_MS = 30_000
 const LAST_STEP = 'uploads involving the peer must finish, and then all members verify their replicas'
 const LAST_STEP_NOTICE_MS = 5_000
-/** The admin states of a removal. `evict` outlasts it, so remaining pins move even with `disable_repinning`. */
+/**
+ * The admin states that a removal sets on the departing peer. `evict` stays set after the removal, so that pins still
+ * allocated to that peer are reallocated even with `disable_repinning`.
+ */
 const LEAVE_STATES = ['drain', 'leave', 'evict'] as const
 
 export interface RemovalOptions extends AbortOptions {
-  /** Removes the peer without waiting for replicas. */
+  /** Removes the peer without waiting until other peers have copied its pins. */
   readonly isForced?: boolean
-  /** Allows fewer peers to remain than a pin's minimum, as Go does. All remaining peers must then hold the pin. */
+  /**
+   * Allows the removal even if fewer peers remain than a pin's minimum replication factor, as Go does. All remaining
+   * peers must then hold that pin.
+   */
   readonly isLenient?: boolean
 }
 
-/** Removes a peer through Go's API calls, which report no progress. */
+/** Removes a peer for the Go-compatible API calls, which report no progress. */
 export async function removePeer(
   deps: ClusterDeps,
   reconciler: Reconciler,
@@ -61,7 +67,8 @@ export async function* removalOf(
   }
   const first = await assess(deps, peer, { ...how, readsAll: true })
   const isAbrupt = isForced || !first.isReachable
-  // If a graceful removal is already in progress, only watch it: it waits for its preconditions instead of failing.
+  // If a graceful removal of `peer` is already in progress, only report its progress and skip the checks below. That
+  // removal waits until its preconditions are met, instead of failing.
   const isWatching = !isAbrupt && adminStates.has('leave', peer)
   if (!isWatching && first.refusal !== undefined) throw first.refusal
   if (!isWatching && !isAbrupt && !isLenient) assertNotNeeded(peer, first.departure)
@@ -98,8 +105,8 @@ async function* depart(
 
   for (const what of LEAVE_STATES) await adminStates.set(what, peer, NEVER_EXPIRES, { isLenient })
   if (!first.isReachable) {
-    // This survey exchanges admin records, so of two concurrent removals at least one sees that the other peer is
-    // leaving.
+    // `assess` also exchanges admin records with the other members. So if two peers are being removed concurrently, at
+    // least one of the removals learns about the other.
     await catchUp(deps, options)
     const { departure } = await assess(deps, peer, { ...how, readsAll: true })
     warning = { lastReplicas: departure.lastReplicas }
@@ -109,7 +116,8 @@ async function* depart(
   const steps = isAbrupt ? abruptly(deps, peer, how) : gracefully(deps, peer, how)
   for await (const { departure, waitingFor } of peer === self ? until(left, steps) : steps) {
     const isRemoved = !first.isReachable
-    // Pins may have arrived since the first warning, or the other holders may be leaving by now.
+    // Refresh the warning about last replicas: the departing peer may have received more pins, or the other peers that
+    // hold its pins may now be leaving too.
     if (isAbrupt && !isRemoved) warning = { lastReplicas: departure.lastReplicas }
     yield [{ ...progress.of(departure), isRemoved, ...warning, ...(waitingFor !== undefined && { waitingFor }) }]
   }
@@ -169,16 +177,17 @@ async function* gracefully(deps: ClusterDeps, peer: PeerId, options: DepartureOp
       const lastStep = clock.monotonic() - busyAt >= LAST_STEP_NOTICE_MS ? LAST_STEP : undefined
       yield { ...seen, waitingFor: seen.waitingFor ?? lastStep }
     }
-    // This peer stops once it has left, so it learns of its own removal from the reconciler instead.
+    // When removing itself, this peer stops once it has left and cannot catch up. Keep polling: the reconciler's `left`
+    // promise ends this loop.
     if (peer === deps.self && !consensus.peers().includes(peer)) continue
-    // The peerset may have changed in an entry that is not committed yet.
+    // Catch up first, because the local peerset may reflect a log entry that is not committed yet.
     await catchUp(deps, options)
     if (!consensus.peers().includes(peer)) return await expel(deps, peer, options)
     if (!adminStates.has('leave', peer)) throw new ClusterError('CANCELLED', { what: `the removal of ${peer}` })
   }
 }
 
-/** Waits only until the pins have been reallocated where possible, not until the new replicas exist. */
+/** Removes a peer as soon as its pins have been reallocated where possible, without waiting for the new replicas. */
 async function* abruptly(deps: ClusterDeps, peer: PeerId, options: DepartureOptions): AsyncIterable<Assessment> {
   let fewest = { movable: Number.POSITIVE_INFINITY, at: 0 }
   for await (const _ of polls(deps, options)) {

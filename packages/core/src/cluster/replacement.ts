@@ -16,8 +16,8 @@ import { statusOfCid } from './status.ts'
 import { unpinRoot } from './unpin.ts'
 
 /**
- * Pins `request` as the replacement of `from`. The old pin is marked in its metadata, and `unpinReplaced` unpins it
- * once enough peers hold the new one, even after a restart.
+ * Pins `request` as the replacement of `from`. The old pin's metadata records the new CID, and `unpinReplaced` unpins
+ * the old pin once enough peers hold the new one, even after a restart.
  */
 export async function replacePin(
   deps: ClusterDeps,
@@ -54,8 +54,8 @@ export async function replacePin(
 }
 
 /**
- * Unpins replaced pins once enough peers hold their replacement. Every peer runs this: if only the closest peer did, a
- * pin would never be unpinned when that is a Go peer.
+ * Unpins replaced pins once enough peers hold their replacement. Every peer runs this check. If it were left to the
+ * peer closest to the CID, as expiry is, the old pin would stay forever whenever the closest peer runs Go.
  */
 export async function unpinReplaced(deps: ClusterDeps, replaced: readonly Pin[], options: AbortOptions): Promise<void> {
   const { logger } = deps
@@ -66,7 +66,8 @@ export async function unpinReplaced(deps: ClusterDeps, replaced: readonly Pin[],
       const by = successorOf(pin) ?? ''
       canUnpin.set(pin.cid, canUnpin.get(by) || (await isHeld(deps, by, options)))
     }
-    // Oldest first: if a newer version were unpinned first, the older one's replacement would look cancelled.
+    // Unpin the oldest version first. If a newer version were unpinned first, its predecessor would find its
+    // replacement gone, and would be kept.
     for (const pin of order) await settle(deps, pin, canUnpin.get(pin.cid) === true, options)
   } catch (err) {
     options.signal?.throwIfAborted()
@@ -79,12 +80,18 @@ async function isHeld(deps: ClusterDeps, cid: CidText, options: AbortOptions): P
   return pin !== undefined && replicationStatusOf(pin, await statusOfCid(deps, cid, options)).isHeld
 }
 
-/** Unpins a replaced pin if `canUnpin`. If its replacement was unpinned, the old pin is unmarked and kept instead. */
+/**
+ * Unpins a replaced pin if `canUnpin`. If its replacement has been unpinned, the old pin is kept and no longer counts
+ * as replaced.
+ */
 async function settle(deps: ClusterDeps, pin: Pin, canUnpin: boolean, options: AbortOptions): Promise<void> {
   const { state, consensus } = deps
   const { cid } = pin
   const by = successorOf(pin) ?? ''
-  /** Returns the old pin if it is still marked. Pinning it again clears the mark, so it is kept. */
+  /**
+   * Returns the old pin if its metadata still names `by` as its replacement. Pinning the old CID again removes that
+   * metadata, which keeps the pin.
+   */
   const marked = async (to: AbortOptions): Promise<Pin | undefined> => {
     await catchUp(deps, to)
     const stored = await state.get(cid)

@@ -16,7 +16,7 @@ const normalizeName = (name: string): string =>
     .replace(/\p{Zs}/gu, ' ')
     .replace(/^[ \t\r\n]+|[ \t\r\n]+$/g, '')
 
-/** The keys of section `cluster` of service.json that the use cases need. */
+/** The keys of the `cluster` section of service.json that the cluster logic reads. */
 export const clusterKeys = z.object({
   peername: about(
     z
@@ -95,7 +95,7 @@ export type ClusterKeys = z.output<typeof clusterKeys>
 
 export function checkClusterKeys(ctx: z.core.ParsePayload<ClusterKeys>): void {
   const { replication_factor_min: min, replication_factor_max: max } = ctx.value
-  // A factor below -1 has its own error.
+  // Skip this check for a factor below -1, which the schema has already reported.
   if (Math.min(min, max) >= -1 && replicationFault(min, max) !== undefined) {
     const why =
       min === -1 || max === -1

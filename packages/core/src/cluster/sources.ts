@@ -13,7 +13,10 @@ import { PEER_TIMEOUT_MS } from './fan-out.ts'
 
 /** Number of CIDs looked up concurrently. */
 const CONCURRENCY = 4
-/** How long to use a fallback before retrying the method that a peer rejected: it may have been upgraded. */
+/**
+ * After a peer rejects the `Holdings` RPC, an older method is used for this long. Then `Holdings` is tried again, since
+ * the peer may have been upgraded.
+ */
 const FALLBACK_TTL_MS = 600_000
 
 export interface SourcesDeps {
@@ -31,13 +34,13 @@ export function sourcesOf({ self, members, remote, clock }: SourcesDeps): Source
     (await remote.status(peer, cid, options)).status === TrackerStatus.pinned
   const batched: Query = async (peer, cids, options) =>
     [...(await remote.holdings(peer, cids, options))].map((byte) => HOLDINGS[byte] ?? 'none')
-  /** Fallback for earlier releases, which can serve blocks. */
+  /** Fallback for peers of earlier releases, which lack the `Holdings` RPC: requests the root block of each CID. */
   const byBlock: Query = (peer, cids, options) =>
     lookUp(cids, async (cid) => {
       if ((await remote.blockGet(peer, cid, options)).length === 0) return 'none'
       return (await isPinned(peer, cid, options)) ? 'pin' : 'root'
     })
-  /** Fallback for Go peers, which only know about the pins allocated to them. */
+  /** Fallback for Go peers: requests the status of each CID, which reveals only the pins allocated to that peer. */
   const byStatus: Query = (peer, cids, options) =>
     lookUp(cids, async (cid) => ((await isPinned(peer, cid, options)) ? 'pin' : 'none'))
   const fallbacks = new Map<PeerId, { query: Query; until: number }>()

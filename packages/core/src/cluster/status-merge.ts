@@ -22,8 +22,9 @@ export interface MergeOptions extends AbortOptions {
 }
 
 /**
- * Maximum number of statuses that a peer may be ahead of the slowest one; raised if the streams would deadlock. Every
- * V8 scavenge copies the buffered statuses, which takes 10 ms with 4,096 for each of two peers.
+ * Maximum number of statuses by which one peer's stream may be ahead of the slowest stream. The limit is raised if the
+ * streams would deadlock. It is small because every minor V8 garbage collection copies the buffered statuses: that
+ * takes 10 ms when two peers are each 4,096 ahead.
  */
 const AHEAD_MAX = 512
 /** Number of CIDs per output batch. Backpressure applies while more than one batch is waiting. */
@@ -199,7 +200,8 @@ class Merge {
 
   #complete(cid: CidText, statuses: Statuses): void {
     this.#partial.delete(cid)
-    // A Map in V8's old generation leaves its garbage there: 150 MB for a million CIDs. A copy stays in the young one.
+    // Copy the Map regularly, so that it stays in V8's young generation. Once promoted to the old generation, it would
+    // accumulate garbage there: 150 MB for a million CIDs.
     if (++this.#completed % AHEAD_MAX === 0 && this.#partial.size <= 2 * AHEAD_MAX)
       this.#partial = new Map(this.#partial)
     for (const peerIndex of statuses.keys()) if (statuses[peerIndex] !== undefined) this.#count(peerIndex, -1)
@@ -223,7 +225,8 @@ class Merge {
     if (this.#control.signal.aborted) return false
     if (this.#ready.length > 1) return true
     if ((this.#ahead[peerIndex] ?? 0) < this.#allowance) return false
-    // If every other stream is already paused, their orders differ: raise the limit to avoid a deadlock.
+    // If every other stream is already paused, the peers list CIDs in different orders: raise the limit to avoid a
+    // deadlock.
     if (this.#waiting + 1 < this.#open.length) return true
     this.#allowance *= 2
     this.#wakeReaders()

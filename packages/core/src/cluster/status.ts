@@ -46,7 +46,9 @@ export async function statusOfCid(deps: ClusterDeps, cid: CidText, options: Loca
   return gather(deps, cid, { ...options, select: allocatedTo, call: requestStatus(deps, cid) })
 }
 
-/** Like `statusOfCid`, but queries all peers: one without an allocation may still hold the pin until it drops it. */
+/**
+ * Like `statusOfCid`, but queries all peers, because a peer that has lost its allocation may still hold the content.
+ */
 export function statusOnAll(deps: ClusterDeps, cid: CidText, options: AbortOptions = {}): Promise<GlobalPinInfo> {
   const select: SelectPeers = (pin, members) => [...new Set([...members, ...allocatedTo(pin, members)])]
   return gather(deps, cid, { ...options, select, call: requestStatus(deps, cid) })
@@ -69,8 +71,8 @@ export async function recoverCid(deps: ClusterDeps, cid: CidText, options: Local
 }
 
 /**
- * Recovers a CID on this peer only, including the parts of a meta pin. As in Go, a CID that is not in the pinset is an
- * error, unless this peer still has to unpin it.
+ * Recovers a CID on this peer only, including the shards and cluster DAG of a meta pin. As in Go, a CID that is not in
+ * the pinset is an error, unless this peer still has to unpin it.
  */
 export async function recoverLocal(deps: ClusterDeps, cid: CidText, options: AbortOptions = {}): Promise<PinInfo> {
   const { state, tracker } = deps
@@ -157,7 +159,10 @@ async function* gatherAll(
 const unreachable = (deps: ClusterDeps, peer: PeerId, cid: CidText, pin: Pin | undefined, err: unknown): PinInfo =>
   statusFor(deps, peer, cid, pin, { status: TrackerStatus.clusterError, error: errorText(err) })
 
-/** Builds a status on behalf of another peer. Its name and addresses come from its last ping. */
+/**
+ * Builds a status for a peer that was not queried or did not reply. That peer's name and addresses come from its last
+ * ping.
+ */
 function statusFor(
   { monitor, clock }: ClusterDeps,
   peer: PeerId,

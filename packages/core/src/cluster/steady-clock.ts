@@ -3,9 +3,12 @@ import { Loop } from './loop.ts'
 
 /** A forward jump of the system clock by more than this counts as a clock step. */
 const STEP_MS = 60_000
-/** Downtime is indistinguishable from a forward clock step. Up to this much is trusted immediately after a restart. */
+/**
+ * After a restart, downtime looks the same as a forward jump of the system clock. An advance of up to this much since
+ * the last saved time is trusted immediately.
+ */
 const DOWNTIME_MS = 600_000
-/** How long a stepped clock is distrusted, in case it gets corrected. */
+/** How long a forward jump of the system clock is ignored, in case the clock gets corrected. */
 const DISTRUST_MS = 3_600_000
 const SAVE_INTERVAL_MS = 60_000
 
@@ -56,7 +59,8 @@ export class SteadyClock implements Pick<Clock, 'now'>, Startable {
     const aheadMs = this.#clock.now() - last.now
     if (aheadMs <= DOWNTIME_MS) return
     const monotonic = this.#clock.monotonic()
-    // Resume the saved wait, so that it also ends on a peer that never stays up for an hour.
+    // If a clock jump was already distrusted before the restart, continue its countdown instead of starting a new one.
+    // Otherwise a peer that never stays up for an hour would never trust the new time.
     const doubt = last.doubt ?? { aheadMs, leftMs: DISTRUST_MS }
     this.#offset = last.now - monotonic
     this.#doubt = { offset: this.#offset + doubt.aheadMs, until: monotonic + Math.min(doubt.leftMs, DISTRUST_MS) }
@@ -80,7 +84,8 @@ export class SteadyClock implements Pick<Clock, 'now'>, Startable {
     const monotonic = this.#clock.monotonic()
     const offset = this.#clock.now() - monotonic
     if (this.#doubt !== undefined && monotonic >= this.#doubt.until) {
-      // A further jump during the wait starts a new wait.
+      // Trust only the jump whose waiting period has ended. If the clock has jumped again since, that jump gets its own
+      // waiting period.
       this.#offset = Math.min(offset, this.#doubt.offset)
       this.#doubt = undefined
     }

@@ -76,7 +76,8 @@ export class SwarmLinks implements Startable {
       const announced = ipfsAddresses.map((address) =>
         address.includes('/p2p/') ? address : `${address}/p2p/${ipfsId}`,
       )
-      // An IPFS node runs on the same host as its cluster peer, so the peer's addresses help to reach it.
+      // An IPFS node runs on the same host as its cluster peer, so also dial it at the hosts in the cluster peer's
+      // addresses.
       return [...withoutLoopback(announced), ...withPortMapping(announced, addresses.addressesOf(peer))]
     })
     if (found.length === 0) return

@@ -75,7 +75,8 @@ export class Tasks implements Startable {
     for (const key of LIVE_SETTINGS) Object.assign(settings, { [key]: next[key] })
     if (!this.#isRunning) return
     for (const { task } of due) task.trigger()
-    // Publish right away: other peers may need to know that this peer now repins, or that its tags changed.
+    // Publish metrics right away: other peers may need to know that this peer's `disable_repinning` setting or its tags
+    // have changed.
     this.push.now()
     this.health.soon()
   }
@@ -92,7 +93,8 @@ export class Tasks implements Startable {
       if (report === undefined || hasChanged) this.health.soon()
     })
     adminStates.onChange(() => {
-      // Publish the record immediately, along with the metrics of a peer that is no longer drained.
+      // Publish all metrics now. The ping carries the changed admin record, and if this peer is no longer drained,
+      // other peers need its informer metrics again.
       this.push.again()
       if (this.#isRunning) this.reconciler.wake({ isUrgent: true })
       this.health.soon()

@@ -35,7 +35,10 @@ export interface UnpinOptions extends WriteOptions {
   readonly isWanted?: (options: AbortOptions) => Promise<boolean>
 }
 
-/** Unpins the parts before the root: they can only be found through the root, so it must survive an interruption. */
+/**
+ * Unpins a pin. For sharded content, the shards and cluster DAG are unpinned first: they can only be found through the
+ * root, so the root must still exist if the unpin is interrupted.
+ */
 export async function unpinRoot(deps: ClusterDeps, pin: Pin, options: UnpinOptions): Promise<void> {
   if (isPart(pin)) {
     const what = pin.type === PinType.shard ? 'a shard' : 'a Cluster DAG'
@@ -56,7 +59,9 @@ export async function unpinPath(deps: ClusterDeps, path: string, options: Change
   return unpinCid(deps, await deps.ipfs.resolve(path, options), options)
 }
 
-/** Unpins the parts of a meta pin, except parts that other roots or running adds need. */
+/**
+ * Unpins the shards and cluster DAG nodes of a meta pin, except those that other meta pins or running adds still need.
+ */
 export async function unpinParts(deps: ClusterDeps, meta: Pin, options: UnpinOptions): Promise<void> {
   const dag = meta.reference === undefined ? undefined : await deps.state.get(meta.reference)
   // Pin the whole cluster DAG first: after an interruption it is needed to find the remaining shards.
@@ -67,14 +72,15 @@ export async function unpinParts(deps: ClusterDeps, meta: Pin, options: UnpinOpt
 }
 
 /**
- * Cleans up after adds whose peer was killed. Their parts are unpinned unless a root needs them, since the add may
- * already have pinned its root.
+ * Cleans up after adds whose peer was killed. The shards and cluster DAG nodes of such an add are unpinned, unless a
+ * meta pin needs them: the add may have pinned its root before it was killed.
  */
 export async function endKilledAdds(deps: ClusterDeps, pins: readonly Pin[], options: AbortOptions): Promise<void> {
   const cids = pins.filter((pin) => hasKilledAdd(deps, pin)).map(({ cid }) => cid)
   const rootsNeed = async () => {
     const rooted = await partsOfRoots(deps, options)
-    // Go peers pin the shards before the root, too, so a shard may be waiting for its root.
+    // Also keep shards that were already marked as belonging to a root. A Go peer may have pinned such a shard, and Go
+    // peers pin the root only after its shards.
     const before = pins.filter((pin) => needsOf(pin).isRooted).map(({ cid }) => cid)
     return new Set([...rooted, ...before])
   }
@@ -82,12 +88,13 @@ export async function endKilledAdds(deps: ClusterDeps, pins: readonly Pin[], opt
 }
 
 interface SettleOptions extends UnpinOptions {
-  /** Finds all parts that roots need. */
+  /** Returns the CIDs of all shards and cluster DAG nodes that the meta pins in the pinset need. */
   readonly rootsNeed: () => Promise<ReadonlySet<CidText>>
 }
 
 /**
- * Unpins the parts that no root or running add needs. A part that changed after the roots were read is checked again.
+ * Unpins those of the given shards and cluster DAG nodes that no meta pin or running add needs. If one of these pins
+ * changes after the meta pins were read, it is checked again.
  */
 async function settleParts(deps: ClusterDeps, cids: readonly CidText[], options: SettleOptions): Promise<void> {
   const { isWanted = always, rootsNeed } = options
@@ -99,7 +106,8 @@ async function settleParts(deps: ClusterDeps, cids: readonly CidText[], options:
       const part = await deps.state.get(cid)
       if (part !== undefined) seen.set(cid, part)
     }
-    // Read the live adds before the roots: an add that is killed in between may already have pinned its root.
+    // Determine the running adds before reading the meta pins. In the opposite order, an add could pin its root and end
+    // in between, and its shards would look unneeded.
     const adds = new Map([...seen].map(([cid, part]) => [cid, liveAddsOf(deps, part)]))
     const rooted = await rootsNeed()
     const changed: CidText[] = []
@@ -119,15 +127,18 @@ async function settleParts(deps: ClusterDeps, cids: readonly CidText[], options:
   }
 }
 
-/** A value that changes with each write of the part. It includes the timestamp because Go peers write no versions. */
+/**
+ * A value that changes with each write of a shard's or cluster DAG node's pin. It includes the timestamp because Go
+ * peers do not update the version number.
+ */
 const stateOf = (part: Pin): string => `${versionOf(part)} ${part.timestamp}`
 const areSame = (a: Needs, b: Needs): boolean => a.isRooted === b.isRooted && a.adds.length === b.adds.length
 
 type OwnParts = { isLost: false; cids: readonly CidText[] } | { isLost: true; reference: CidText }
 
 /**
- * Finds the parts of a meta pin, or reports that its cluster DAG is lost. In that case the root can still be unpinned,
- * but its shards cannot be found.
+ * Finds the shards and cluster DAG nodes of a meta pin, or reports that its cluster DAG is lost. If the DAG is lost,
+ * the meta pin can still be unpinned, but its shards cannot be found.
  */
 async function ownParts(deps: ClusterDeps, meta: Pin, options: AbortOptions): Promise<OwnParts> {
   const { ipfs, clock, logger } = deps
@@ -136,7 +147,7 @@ async function ownParts(deps: ClusterDeps, meta: Pin, options: AbortOptions): Pr
     return { isLost: false, cids: await within(clock, DAG_TIMEOUT_MS, options, (to) => partsOf(deps, meta, to)) }
   } catch (err) {
     options.signal?.throwIfAborted()
-    // If IPFS is unreachable, the cluster DAG is not necessarily lost.
+    // Consider the cluster DAG lost only if IPFS is reachable. Otherwise rethrow the read error.
     const { error } = await within(clock, DAG_READ_TIMEOUT_MS, options, (to) => ipfs.id(to))
     if (error !== '' || reference === undefined) throw err
     logger.error('the Cluster DAG of the unpinned content is lost: its shards stay pinned until it is added again', {
@@ -148,8 +159,8 @@ async function ownParts(deps: ClusterDeps, meta: Pin, options: AbortOptions): Pr
 }
 
 /**
- * Returns all parts needed by roots other than `except`, since versions of the same data can share shards. Throws if a
- * root's cluster DAG cannot be read, because that root could need any part.
+ * Returns the shards and cluster DAG nodes of all meta pins other than `except`, which may share shards with `except`.
+ * Throws if a meta pin's cluster DAG cannot be read, because that pin could need any shard.
  */
 async function partsOfRoots(deps: ClusterDeps, options: AbortOptions, except?: Pin): Promise<ReadonlySet<CidText>> {
   const found = new Set<CidText>()

@@ -25,7 +25,7 @@ const SAMPLES = 1_000
 const CONCURRENCY = 8
 /** Maximum number of faults listed; the rest are only counted. */
 const FAULTS_MAX = 1_000
-/** Maximum number of unchecked pins listed. */
+/** Maximum number of pins listed as examples of those that could not be checked. */
 const NOT_CHECKED_EXAMPLES = 10
 /** Per-peer timeout. Reading all of a peer's blocks can take days. */
 const TIMEOUT_MS = 7 * 24 * 60 * 60 * 1_000
@@ -117,7 +117,7 @@ const WANTED = new Set<TrackerStatus>([
   TrackerStatus.unexpectedlyUnpinned,
 ])
 
-/** The statuses of one pin. For sharded content these are the statuses of its parts. */
+/** Yields the local status of one pin or, for sharded content, the statuses of its shards and cluster DAG nodes. */
 async function* statusesOf(deps: ClusterDeps, cid: CidText, options: AbortOptions): AsyncIterable<readonly PinInfo[]> {
   const pin = await deps.state.get(cid)
   if (pin === undefined) throw new ClusterError('PIN_NOT_FOUND', { cid })
@@ -147,7 +147,8 @@ async function findingOf(
   const hasFailed = status === TrackerStatus.unexpectedlyUnpinned || status === TrackerStatus.pinError
   const found = hasFailed || status === TrackerStatus.pinned ? await readPin(deps, cid, inspect) : undefined
   if (hasFailed) {
-    // IPFS does not refetch a block it already has, so a corrupt block would make every retry fail.
+    // Repair a corrupt block before retrying the pin. IPFS does not refetch a block it already has, so every retry
+    // would fail.
     if (typeof found === 'object' && found.hasCorruptBlock) await tracker.repair(cid)
     await tracker.recover(cid, inspect.options)
     return { type: 'fault', why: error }

@@ -3,7 +3,7 @@ import { pause } from '@cluster/runtime'
 import type { ClusterDeps } from './deps.ts'
 
 const INTERVAL_MS = 1_000
-/** Polling starts fast, because small moves finish almost immediately. */
+/** Polling starts at this short interval, because moving a few small pins finishes almost immediately. */
 const FIRST_INTERVAL_MS = 125
 
 /** Paces a command that polls the reconciler's progress. Each delay is at least as long as the preceding poll took. */

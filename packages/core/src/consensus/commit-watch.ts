@@ -8,8 +8,8 @@ export interface HeardCommit {
 }
 
 /**
- * Tracks the commit index that leaders announce. Raft caps its own commit index at the end of its log, which may be far
- * behind on a starting peer. This tells such a peer how much it still has to apply.
+ * Tracks the commit index that leaders announce. The local raft node caps its commit index at the end of its own log,
+ * which may be far behind on a starting peer. The announced index tells a starting peer how much it still has to apply.
  */
 export class CommitWatch {
   /** Pass this to the raft node instead of the original transport. */
@@ -22,7 +22,10 @@ export class CommitWatch {
   /** The first known entry from the current leader's own term. */
   #own: { readonly term: Term; readonly index: Index } | undefined
 
-  /** A request that `admits` rejects is dropped without a reply and is not tracked. */
+  /**
+   * If `admits` returns false for a raft request, the request is dropped without a reply and its commit index is
+   * ignored.
+   */
   constructor(transport: RaftTransport, admits: (request: Request) => boolean = () => true) {
     this.transport = {
       onRequest: (handler) =>
@@ -42,8 +45,8 @@ export class CommitWatch {
   }
 
   /**
-   * Sets which leaders to track from now on. The leader of another cluster may still list this peer, and its indexes
-   * are meaningless here.
+   * Sets which leaders' commit indexes to track from now on. The leader of another cluster may still list this peer as
+   * a member and send it requests, but that leader's indexes refer to a different log.
    */
   heed(isTracked: (from: NodeId) => boolean): void {
     this.#isTracked = isTracked
@@ -61,7 +64,10 @@ export class CommitWatch {
     return this.#heard
   }
 
-  /** Calls `listener` when `heard` moves to a new term. Returns an unsubscribe function. */
+  /**
+   * Calls `listener` the first time that `heard` holds the commit index of a new term's leader. Returns an unsubscribe
+   * function.
+   */
   onHeard(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)

@@ -3,7 +3,10 @@ import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { syncPath } from '@cluster/runtime/files'
 
-/** Entries of a mounted raft directory that are not part of the peer's state. */
+/**
+ * Names inside a mounted raft directory that are not part of the peer's current state, such as backups and staged
+ * directories.
+ */
 const ASIDE = /^(lost\+found|raft\.(old\.\d+|import|next|leaving|arriving))$/
 
 const codeOf = (err: unknown): unknown => (err instanceof Error && 'code' in err ? err.code : undefined)
@@ -21,8 +24,8 @@ function isMountPoint(folder: string): boolean {
   const stats = statSync(folder, { throwIfNoEntry: false })
   if (stats === undefined) return false
   if (stats.dev !== statSync(dirname(folder)).dev) return true
-  // A bind mount can be on the same device as its parent. Linux's rename fails with EXDEV across mounts before it
-  // checks that the source exists.
+  // Detect a bind mount, which can be on the same device as its parent, by renaming a nonexistent file out of the
+  // directory. Across mounts, Linux fails with EXDEV before it checks that the source exists.
   try {
     renameSync(join(folder, 'no such file'), `${folder}.no such file`)
     return false
@@ -76,7 +79,10 @@ export class FolderSwap {
     return `${prefix}.0`
   }
 
-  /** Stages a complete draft. `settle` moves it into place once the current content has been backed up. */
+  /**
+   * Stages the fully written directory `draft` as `raft.next`. `settle` moves it into place once the current content
+   * has been backed up.
+   */
   async stage(draft: string): Promise<void> {
     await move(draft, this.aside('next'))
   }
@@ -112,7 +118,10 @@ export class FolderSwap {
     return join(this.#path, `raft.${suffix}`)
   }
 
-  /** Whether entries are moved in place. Also true for a copy of a mounted directory, whose backups must not move. */
+  /**
+   * Whether the directory's entries must be moved one by one instead of renaming the directory. True for a mount point,
+   * and for a copy of one: the copy contains backups, which a rename would move along with it.
+   */
   #isInPlace(): boolean {
     return namesIn(this.#path).some((name) => ASIDE.test(name)) || isMountPoint(this.#path)
   }

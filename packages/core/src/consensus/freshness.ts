@@ -17,10 +17,14 @@ export class Freshness {
   readonly #unsubscribe: readonly (() => void)[]
   /** When this peer last had applied everything committed, in monotonic time. */
   #freshAt: number | undefined
-  /** The first commit index announced after that, which is not applied yet. */
+  /**
+   * The first commit index that the leader announced after `#freshAt` and that is not applied yet, with its arrival
+   * time.
+   */
   #pending: { readonly index: Index; readonly at: number } | undefined
   /**
-   * Set while this peer is the leader. Its pinset is current once it has applied `from`, its last index when elected.
+   * Set while this peer is the leader. `from` is its last log index when it was elected; its pinset is current once
+   * that index is applied.
    */
   #lead: { readonly term: Term; readonly from: Index } | undefined
 

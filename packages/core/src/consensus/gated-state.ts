@@ -1,7 +1,9 @@
 import type { CidText, ListOptions, Pin, StateReader } from '@cluster/interface'
 import type { ReadGate } from './read-gate.ts'
 
-/** The pinset as served to users. Every read first passes the `ReadGate`. */
+/**
+ * The pinset as served to users. Every read first waits at the `ReadGate` until this peer has caught up after startup.
+ */
 export class GatedState implements StateReader {
   readonly #state: StateReader
   readonly #gate: ReadGate

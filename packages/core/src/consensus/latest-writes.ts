@@ -1,7 +1,10 @@
 import type { CidText } from '@cluster/interface'
 import type { RaftNode } from '@cluster/raft'
 
-/** Maximum number of pins tracked. A peer's read-modify-write takes milliseconds, or a few seconds at most. */
+/**
+ * Maximum number of recently written pins to track. A write only has to be remembered for as long as another peer's
+ * read-modify-write can take, which is a few seconds at most.
+ */
 const TRACKED_MAX = 10_000
 /** Entries are evicted in batches: to find the oldest entry of a Map, V8 walks over all deleted entries before it. */
 const EVICTION_BATCH = 1_000
@@ -21,7 +24,7 @@ export class LatestWrites {
   readonly #raft: Pick<RaftNode, 'status'>
   /** Ordered by last write. */
   readonly #writes = new Map<CidText, Write>()
-  /** Writes up to this log index are unknown. */
+  /** Writes up to this log index are no longer tracked, so any pin may have been written by then. */
   #forgotten = 0
   #term = 0
 
@@ -29,10 +32,14 @@ export class LatestWrites {
     this.#raft = raft
   }
 
-  /** Whether a pin is unchanged since `index` was applied. The write must start in the same event-loop iteration. */
+  /**
+   * Whether a pin is unchanged since log entry `index`. The caller must start its write in the same event-loop
+   * iteration as this check.
+   */
   isUnchanged(cid: CidText, index: number): boolean {
     const { term, lastIndex } = this.#raft.status()
-    // In an intervening term, another leader may have written any pin.
+    // If the term has changed, another leader may have written any pin in the meantime, so treat all earlier writes as
+    // untracked.
     if (term !== this.#term) this.#forgotten = lastIndex
     this.#term = term
     const { inFlight, index: last } = this.#writes.get(cid) ?? { inFlight: 0, index: 0 }

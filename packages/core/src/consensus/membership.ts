@@ -52,8 +52,8 @@ export class Membership {
       deps.watch.onHeard(() => this.#update(this.#configuration)),
     ]
     this.#update(deps.raft.status().configuration)
-    // A leader that joined while this peer was offline is tracked once raft follows it. Without a peerset, any leader
-    // is tracked.
+    // Track the commit index of any member, and of the leader that raft follows, which may have joined while this peer
+    // was offline. If this peer has no peerset yet, track any leader.
     deps.watch.heed((from) => this.isMember(from) || this.leader() === from || this.peers().length === 0)
   }
 
@@ -230,14 +230,20 @@ export class Membership {
     for (const attempt of [...this.#watchers]) attempt()
   }
 
-  /** Takes the catch-up target from the first announced commit index. Later ones also include writes after startup. */
+  /**
+   * Sets `#target`, the index that this peer must apply to be caught up, to the first commit index that the leader
+   * announces. Later announcements would also include writes made after startup.
+   */
   #takeAnnouncedTarget(): void {
     const { raft, watch } = this.#deps
     if (this.#target !== undefined || watch.heard === undefined || watch.heard.from !== raft.leader) return
     this.#target = watch.heard.index
   }
 
-  /** Sets the catch-up target on a leader, which has applied everything committed once a consistent read completes. */
+  /**
+   * Sets `#target`, the index that this peer must apply to be caught up, when this peer is the leader. Once `readIndex`
+   * resolves, a leader has applied everything committed.
+   */
   async #takeOwnTarget(options: AbortOptions): Promise<void> {
     const { raft } = this.#deps
     try {
@@ -250,7 +256,10 @@ export class Membership {
     }
   }
 
-  /** A removal does not count while log entries are still missing, because one of them may add this peer again. */
+  /**
+   * Notifies the listeners if this peer's removal is committed. While committed log entries are still missing, it does
+   * not, because one of those entries may add this peer again.
+   */
   #checkRemoved(configuration: Configuration | undefined): void {
     const { raft, watch } = this.#deps
     const isNew = configuration !== this.#configuration
@@ -276,7 +285,7 @@ export class Membership {
     for (const listener of this.#onRemoved) listener()
   }
 
-  /** Undefined if the node has stopped. */
+  /** Returns the raft status, or undefined if the raft node has stopped. */
   #raftStatus(): ReturnType<RaftNode['status']> | undefined {
     try {
       return this.#deps.raft.status()

@@ -3,8 +3,9 @@ import type { RaftNode } from '@cluster/raft'
 import { isUpToDate } from '../part-needs.ts'
 
 /**
- * Serializes, on the leader, the writes to pins of shards and cluster DAG nodes. Such a pin lists the content that
- * needs it. Each write is a compare-and-swap against the stored pin, so no write loses another one's update.
+ * Serializes, on the leader, the writes to pins of shards and cluster DAG nodes. The metadata of such a pin records
+ * whether a root needs it, and which running adds do. Each write is a compare-and-swap against the stored pin, so that
+ * concurrent updates of that metadata are not lost.
  */
 export class PartWrites {
   readonly #raft: Pick<RaftNode, 'readIndex'>
@@ -17,8 +18,8 @@ export class PartWrites {
   }
 
   /**
-   * Throws PROPOSAL_DROPPED if the pin has changed, in which case the caller must recompute the write. Aborting the
-   * signal does not cancel the write.
+   * Queues `write`. Throws PROPOSAL_DROPPED if the stored pin has changed since the caller read it, in which case the
+   * caller must recompute the write. Aborting the signal does not cancel the write.
    */
   async run(pin: Pin, write: () => Promise<void>, { signal }: AbortOptions): Promise<void> {
     signal?.throwIfAborted()

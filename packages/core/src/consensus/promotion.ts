@@ -50,7 +50,8 @@ export class Promotion {
       if (!isCancelled) this.#logger.warn('cannot promote a peer to voter', { peer, err })
     }
     this.#running.delete(peer)
-    // The peer may have been added again in the meantime, and the next change event may be a long way off.
+    // After a cancelled promotion, check the latest peerset again: the peer may have been re-added in the meantime, and
+    // the next change event may be a long way off.
     if (abort.signal.aborted && this.#latest !== undefined) this.#update(this.#latest)
   }
 }

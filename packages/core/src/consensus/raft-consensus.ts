@@ -39,7 +39,7 @@ export interface RaftConsensusDeps {
   readonly onCommit?: ((ms: number) => void) | undefined
   /** How long a write is retried; 0 retries until its signal aborts. */
   readonly waitForLeaderMs: number
-  /** Delay before a write is retried. A new leader cuts it short. */
+  /** Delay before a write is retried. The retry happens sooner if a new leader is elected. */
   readonly retryDelayMs: number
   /** Maximum number of retries after an unrecognized error from the leader. */
   readonly commitRetries: number
@@ -204,8 +204,8 @@ export class RaftConsensus implements Consensus {
         if (membership.leader() === undefined) await membership.whenLeader(call)
         const write = typeof next === 'function' ? await next(call) : next
         if (write === undefined) return
-        // The leader may have changed in the meantime. If there is none, call `next` again after the election, since
-        // other writes may get in first.
+        // The leader may have changed while `next` ran. If there is no leader now, start over and call `next` again
+        // after the election, because other writes may change the pin before this one is sent.
         const leader = membership.leader()
         if (leader === undefined) continue
         try {
@@ -214,8 +214,8 @@ export class RaftConsensus implements Consensus {
             : whileLeader(membership, leader, call, (forwarded) => write.forward(leader, forwarded)))
           return
         } catch (err) {
-          // After such an error the write may have been applied, whatever later attempts return. An error that is not a
-          // ClusterError is the abort reason of a cancelled call to another peer.
+          // Remember if this attempt may have been applied, whatever later attempts return. That is the case after a
+          // `MAYBE_DONE` error, and after a cancelled call to the leader, whose abort reason is not a ClusterError.
           isUncertain ||= isOneOf(err, MAYBE_DONE) || !isClusterError(err)
           if (isClusterError(err, 'RPC_FAILED')) leaderErrors.push(err)
           const isRetriable =
@@ -280,8 +280,8 @@ export class RaftConsensus implements Consensus {
   }
 
   /**
-   * Commits a forwarded write. The forwarding peer replies to its client only after applying the entry, so it is
-   * notified of the commit immediately.
+   * Commits a write that a follower has forwarded, then notifies that follower of the commit immediately, because it
+   * replies to its client only after applying the entry.
    */
   async #commitForwarded(op: LogOp, options: ForwardedOptions = {}): Promise<void> {
     await this.#step('raft: commit', options.trace, (trace) =>
@@ -303,7 +303,7 @@ export class RaftConsensus implements Consensus {
     const from = clock.monotonic()
     const outcome = await this.#latest.note(op.pin.cid, async () => {
       const [result] = await this.#deps.raft.propose(commandOf(op), options)
-      // The results come from `PinState`, which is the state machine.
+      // The cast is safe: raft returns the results of its state machine, which is `PinState`.
       return result as ApplyOutcome
     })
     onCommit?.(clock.monotonic() - from)

@@ -28,15 +28,23 @@ const Start = z.strictObject({
   hadLog: z.boolean().optional(),
 })
 
-/** What a peer remembers while it has no log yet, or after losing it. */
+/**
+ * Facts stored outside the raft directory that decide whether a peer without a raft log may bootstrap a new cluster.
+ */
 export interface StartRecord {
   /** The initial peerset with which to bootstrap a cluster. */
   readonly peerset: readonly PeerId[]
-  /** The members of an existing cluster that lists this peer. If set, it has lost its log and must not bootstrap. */
+  /**
+   * The members of an existing cluster that lists this peer. If not empty, this peer has lost its log and must not
+   * bootstrap.
+   */
   readonly members: readonly PeerId[]
   /** The state was removed with `state cleanup`, so the peer may bootstrap regardless of its previous cluster. */
   readonly isAnew: boolean
-  /** The peer once had a log. If that is gone, it bootstraps only after all other peers report that they have none. */
+  /**
+   * This peer once had a raft log. If the log is gone, this peer bootstraps only after all other peers report that they
+   * have no log either.
+   */
   readonly hadLog?: boolean | undefined
 }
 
@@ -55,7 +63,7 @@ export interface JoinIntent {
  * | `state` | the pinset |
  * | `pinned` | what the cluster has pinned in IPFS |
  * | `sizes` | a cache of the sizes of pins |
- * | `orphans.txt` | pins of a cluster that IPFS holds and the pinset lacks |
+ * | `orphans.txt` | CIDs that a cluster once pinned in IPFS, but that are not in the current pinset |
  * | `cluster.json` | the cluster ID |
  * | `joined.json` | the addresses through which the peer has joined |
  *
@@ -63,7 +71,7 @@ export interface JoinIntent {
  * | --- | --- |
  * | `raft.old.N` | backups of earlier directories; 0 is the newest |
  * | `raft.join` | a pending join |
- * | `raft.start` | the start record of a peer without a log |
+ * | `raft.start` | facts that decide whether a peer without a log may bootstrap (`StartRecord`) |
  * | `raft.format` | the version that wrote this data; managed by the service |
  * | `raft.next` | a staged directory that is about to replace `raft` |
  *
@@ -100,8 +108,8 @@ export class RaftFolder {
   }
 
   /**
-   * Returns undefined before the first start, in a cluster bootstrapped by Go peers, and after joining through a Go
-   * peer. Throws DATA_DAMAGED.
+   * Returns the stored cluster ID. It is undefined before the first start, in a cluster bootstrapped by Go peers, and
+   * after joining through a Go peer. Throws DATA_DAMAGED.
    */
   async clusterId(): Promise<string | undefined> {
     return (await readJson(this.#identityFile, Identity))?.clusterId
@@ -128,12 +136,15 @@ export class RaftFolder {
     await this.#onDisk(this.#identityFile, () => writeDurably(this.#identityFile, `${text}\n`))
   }
 
-  /** Removes the cluster ID, for a log that continues as a new cluster. */
+  /** Removes the stored cluster ID. Call this when the existing log becomes the start of a new cluster. */
   async forgetName(): Promise<void> {
     await this.#remove(this.#identityFile)
   }
 
-  /** Removes the cluster ID and join addresses for an empty log. An abandoned join may have left them behind. */
+  /**
+   * Removes the stored cluster ID and join addresses. Call this when the log is empty: an abandoned join may have left
+   * both behind.
+   */
   async disown(): Promise<void> {
     await this.forgetName()
     await this.#remove(this.#joinedFile)
@@ -175,9 +186,12 @@ export class RaftFolder {
     await this.#writeBeside(this.#startFile, record)
   }
 
-  /** Call this when the peer is ready. From then on the start record only states that a log existed. */
+  /**
+   * Overwrites `raft.start` so that it only records that this peer has had a raft log. Call this when the peer is
+   * ready.
+   */
   async rememberLog(): Promise<void> {
-    // A corrupt record is overwritten.
+    // Ignore read errors: a corrupt `raft.start` file is simply overwritten.
     const record = await this.startNote().catch(() => undefined)
     if (record?.hadLog && record.peerset.length === 0 && record.members.length === 0) return
     await this.writeStartNote({ peerset: [], members: [], isAnew: false, hadLog: true })
@@ -195,7 +209,7 @@ export class RaftFolder {
     return (await readJson(this.#joinedFile, Addresses))?.addresses
   }
 
-  /** Records the addresses of the join that fills this peer's empty log. */
+  /** Records the addresses through which this peer, starting with an empty log, joins an existing cluster. */
   async markJoined(addresses: readonly MultiaddrText[]): Promise<void> {
     await this.#writeAddresses(this.#joinedFile, addresses)
   }
@@ -242,8 +256,9 @@ export class RaftFolder {
   }
 
   /**
-   * Replaces this directory with `draft`, backing it up as `replace` does. After a crash, `settle` completes the
-   * replacement: a peer that found no directory would bootstrap an empty cluster.
+   * Replaces this directory with `draft`, keeping a backup as `replace` does. If a crash interrupts this, `settle`
+   * completes the replacement on the next start; otherwise the peer would find no directory and bootstrap an empty
+   * cluster.
    */
   async replaceBy(draft: RaftFolder, keep: number): Promise<string | undefined> {
     await this.#onDisk(this.path, () => this.#swap.stage(draft.path))
@@ -266,7 +281,10 @@ export class RaftFolder {
     await this.#onDisk(this.path, () => this.#swap.settle(forget))
   }
 
-  /** Throws GO_DATA for a Go peer's directory. Its log is unreadable, so this peer would bootstrap a new cluster. */
+  /**
+   * Throws GO_DATA if this is a Go peer's directory. This peer cannot read Go's log, so without this check it would
+   * bootstrap a new cluster.
+   */
   refuseGoData(): void {
     if (this.hasGoData()) throw new ClusterError('GO_DATA', { folder: this.path })
   }

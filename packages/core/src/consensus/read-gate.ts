@@ -5,7 +5,10 @@ import type { Membership } from './membership.ts'
 
 export interface ReadGateDeps {
   readonly membership: Pick<Membership, 'isCaughtUp' | 'whenCaughtUp' | 'assertCaughtUp'>
-  /** Set when this peer is out of service, in which case all reads are rejected. */
+  /**
+   * Returns a value if this peer is out of service because its pinset differs from the majority's. All reads are then
+   * rejected.
+   */
   readonly divergence?: () => PinsetDivergence | undefined
   readonly clock: Clock
   /** How long a read waits before it is rejected. */

@@ -2,7 +2,10 @@ import type { AbortOptions, CidText, Clock, StateChange } from '@cluster/interfa
 import { Deadline } from '@cluster/runtime'
 import type { PinState } from '../state/pin-state.ts'
 
-/** Maximum wait for the write to be applied locally. After that the call succeeds anyway, since it is committed. */
+/**
+ * Maximum wait for a forwarded write to be applied locally. After that the call succeeds anyway, since the write is
+ * committed.
+ */
 const LAG_MAX_MS = 1_000
 
 /**

@@ -26,7 +26,8 @@ export class TransportGate {
       start: () => inner.start(),
       send: (request) => (this.#state === 'open' ? inner.send(request) : void later(() => inner.send(request))),
       sendSnapshot: (request, source, options) => {
-        // Raft only sends a snapshot to a peer that has replied, so never while held. The transport closes `source`.
+        // Only the open and closed states occur here, because raft sends a snapshot only to a peer that has replied. If
+        // the gate is closed, pass an aborted signal, so that the inner transport just closes `source`.
         const signal = this.#state === 'open' ? options?.signal : AbortSignal.abort()
         inner.sendSnapshot(request, source, signal && { signal })
       },
@@ -34,13 +35,13 @@ export class TransportGate {
     }
   }
 
-  /** Does nothing after `close`. */
+  /** Lets raft messages through, including those that were held back. Does nothing after `close`. */
   open(): void {
     if (this.#state === 'held') this.#state = 'open'
     this.#decided.resolve()
   }
 
-  /** Also aborts any snapshot transfer in progress. */
+  /** Disconnects raft permanently, and aborts any snapshot transfer in progress. */
   close(): Promise<void> {
     this.#state = 'closed'
     this.#decided.resolve()

@@ -2,8 +2,8 @@ import { type AbortOptions, ClusterError, type PeerId } from '@cluster/interface
 import type { Membership } from './membership.ts'
 
 /**
- * Calls the leader, and fails with RPC_LOST as soon as another peer becomes the leader. If the old leader's host has
- * died, no reply comes and the connection looks alive for many seconds.
+ * Calls the leader, and fails with RPC_LOST as soon as another peer becomes the leader. Without this, a call to a
+ * leader whose host has died would hang for the many seconds that the connection still looks alive.
  */
 export async function whileLeader<T>(
   membership: Pick<Membership, 'leader' | 'onLook'>,

@@ -9,7 +9,10 @@ export interface StoredEntry {
   readonly index: number
   readonly change: 'unpin' | 'overwrite'
   readonly operation: Operation
-  /** Local time, so that another peer's wrong clock cannot shorten the retention. */
+  /**
+   * When this peer recorded the entry, by its own clock, so that another peer's wrong clock cannot shorten the
+   * retention.
+   */
   readonly recordedAt: number
   /** The former pin, as the pinset stored it. */
   readonly record: Uint8Array
@@ -42,11 +45,15 @@ export const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer,
 
 export const formerPin = ({ record }: StoredEntry, cid?: CidText): Pin => decodePinRecord(record, cid)
 
-/** Returns undefined if the write leaves the pin options unchanged, as a reallocation does. */
+/**
+ * Builds the history entry for a write. Returns undefined if the write leaves the pin options unchanged, as a
+ * reallocation does.
+ */
 export function entryOf(write: Write, record: Uint8Array, now: number): StoredEntry | undefined {
   const { index, term, cid, pin } = write
   if (pin !== undefined && differingKeys(pin, decodePinRecord(record, cid)).length === 0) return undefined
-  // Writes from Go peers and earlier releases carry no operation. Every peer derives the same ID for them.
+  // Writes from Go peers and earlier releases carry no operation details. Derive them from the log entry, so that every
+  // peer gets the same operation ID.
   const operation = parseOperation(write.operation ?? '') ?? {
     id: operationId(term, index, cid),
     command: pin === undefined ? 'unpin' : 'pin',

@@ -25,12 +25,15 @@ const TRUNCATED_MAX = 100
 const RECENT_MAX = 1_000
 
 const Meta = z.object({
-  /** The history is complete after this log index, except for `gap`. */
+  /** The history covers all log entries after this index, except for the range in `gap`. */
   since: z.number(),
   /** The last log index that was seen. */
   through: z.number(),
   bytes: z.number(),
-  /** Log entries that were skipped by installing a snapshot, and still have to be fetched from other peers. */
+  /**
+   * The range of log entries that this peer skipped by installing a snapshot. Their history entries still have to be
+   * fetched from other peers.
+   */
   gap: z.object({ after: z.number(), through: z.number() }).optional(),
   /** The most recent bulk operations that have lost entries to the retention or size limit. */
   truncated: z.array(z.string()),
@@ -52,7 +55,8 @@ export interface EntryRange extends AbortOptions {
 
 /**
  * The undo history: pins that were unpinned or overwritten, by log index, and the grace periods of bulk removals
- * (docs/operations/undo.md). `PinState` flushes it before its own changes, so raft replays anything lost in a crash.
+ * (docs/operations/undo.md). `PinState` flushes the history before it writes its own changes, so any history entry lost
+ * in a crash is recreated when raft replays the log.
  */
 export class History implements StateJournal {
   readonly holds: Holds
@@ -97,7 +101,9 @@ export class History implements StateJournal {
     await this.flush().finally(() => this.#level.close())
   }
 
-  /** Called when there is a new gap, or the holds have changed. */
+  /**
+   * Sets the listener that is called when a snapshot skips log entries, or when the set of CIDs held for undo changes.
+   */
   onChange(listener: () => void): void {
     this.#onChange = listener
   }
@@ -111,7 +117,10 @@ export class History implements StateJournal {
     return this.#meta.gap
   }
 
-  /** Whether IPFS must keep a CID that is not in the pinset. While entries are missing, any CID may have a hold. */
+  /**
+   * Whether IPFS must keep an unpinned CID so that the unpin can be undone. True for every CID while history entries
+   * are missing, because any of them could start a grace period.
+   */
   isHeld(cid: CidText): boolean {
     return this.#meta.gap !== undefined || this.holds.get(cid) !== undefined
   }
@@ -137,7 +146,8 @@ export class History implements StateJournal {
   }
 
   opened(applied: number): void {
-    // The last index is saved only along with entries, so only a never-written history can have missed entries here.
+    // Treat a brand-new history as missing all entries up to `applied`. An existing history is not checked: `through`
+    // is saved only along with entries, so it can lag behind `applied` although nothing is missing.
     if (this.#meta.through === 0) this.skipped(0, applied)
   }
 
@@ -153,7 +163,8 @@ export class History implements StateJournal {
   record(write: Write, before: Uint8Array | undefined): void {
     const { index, cid } = write
     const meta = this.#meta
-    // Skip entries that raft replays after a crash: their holds may have been purged since.
+    // Skip a log entry that is already recorded and that raft replays after a crash. Recording it again would restart a
+    // grace period that a purge may have ended since.
     if (index <= meta.through && this.#level.getSync(entryKey(index)) !== undefined) return
     // Save the index on the first write, so that the history is not mistaken for a new one after a restart.
     this.#isMetaChanged ||= meta.through === 0
@@ -169,7 +180,9 @@ export class History implements StateJournal {
     if (entry.change === 'unpin') this.#beginGrace(cid, entry)
   }
 
-  /** Adds an entry fetched for the gap. `heldMs` is its remaining grace period. */
+  /**
+   * Adds a missing history entry that was fetched from another peer. `heldMs` is the entry's remaining grace period.
+   */
   fill(entry: StoredEntry, heldMs: number): void {
     const { index, operation } = entry
     if (this.#unwritten.get(index) === undefined && this.#level.getSync(entryKey(index)) === undefined) this.#put(entry)
@@ -179,7 +192,10 @@ export class History implements StateJournal {
       this.holds.set(cid, { index, operation: operation.id, until, type, maxDepth })
   }
 
-  /** Holds a CID that was removed by a snapshot at `index`. Returns false if it is already held. */
+  /**
+   * Starts a grace period for a CID that the snapshot at `index` removed from the pinset. Returns false if the CID
+   * already has one.
+   */
   holdUnexplained(cid: CidText, index: number): boolean {
     const { clock, settings } = this.#deps
     if (this.holds.get(cid) !== undefined) return false
@@ -188,7 +204,10 @@ export class History implements StateJournal {
     return true
   }
 
-  /** Marks the gap as filled. Does nothing if another snapshot has widened it in the meantime. */
+  /**
+   * Records that the history entries missing up to `through` have been fetched. Does nothing if another snapshot has
+   * skipped more entries in the meantime.
+   */
   async closeGap(through: number, { isComplete, truncated }: { isComplete: boolean; truncated: readonly string[] }) {
     const meta = this.#meta
     if (meta.gap?.through !== through) return
@@ -205,7 +224,8 @@ export class History implements StateJournal {
   }
 
   /**
-   * Resolves when everything is on disk. After one DISK_FAILED it always throws: a torn write would hide later ones.
+   * Resolves when all buffered changes are on disk. After one DISK_FAILED, every later call throws too, because a torn
+   * write would make later writes unreadable.
    */
   flush(): Promise<void> {
     this.#writing = this.#writing.then(() => this.#write())
@@ -222,7 +242,10 @@ export class History implements StateJournal {
     }
   }
 
-  /** Releases the matching holds and yields their CIDs in chunks. Shards go last, as held roots may share them. */
+  /**
+   * Ends the grace period of the CIDs that `matches` selects, and yields those CIDs in chunks. Shards are handled last,
+   * because a shard must be kept while any root that may share it is still in its grace period.
+   */
   async *release(matches: (hold: Hold) => boolean, options: AbortOptions): AsyncGenerator<readonly CidText[]> {
     const { holds } = this
     for (const areParts of [false, true]) {
@@ -277,7 +300,7 @@ export class History implements StateJournal {
     const { gracePeriodMs } = this.#deps.settings
     const { index, operation, recordedAt } = entry
     const { type, maxDepth } = formerPin(entry, cid)
-    // A gap may hide a held root.
+    // While history entries are missing, assume that any shard may belong to a root that is in its grace period.
     const mayBeShared = this.holds.mayBeShared({ type, index }) || (isPart({ type }) && this.#meta.gap !== undefined)
     if (gracePeriodMs === 0 || !(operation.hasGrace || mayBeShared)) return
     const until = operation.hasGrace ? recordedAt + gracePeriodMs : 0

@@ -9,7 +9,10 @@ export interface Hold {
   /** The log index of the unpin. */
   readonly index: number
   readonly operation: string
-  /** Expiry in Unix milliseconds. 0 for a shard that is held only because a held root may share it. */
+  /**
+   * When the grace period ends, in Unix milliseconds. 0 for a shard that is kept only because a root that is in its own
+   * grace period may share it.
+   */
   readonly until: number
   readonly type: Pin['type']
   readonly maxDepth: number
@@ -26,14 +29,17 @@ function decode(value: Uint8Array): Hold {
   return { index: Number(index), operation, until: Number(until), maxDepth: Number(maxDepth), type }
 }
 
-/** The CIDs that are in their grace period. `History` writes changes to them in the same batch as its entries. */
+/**
+ * The unpinned CIDs that IPFS keeps for a grace period, so that the unpin can be undone. `History` writes changes to
+ * this set in the same batch as its entries.
+ */
 export class Holds {
   readonly #level: Level
-  /** A superset of the held CIDs. It avoids a database lookup for most pins. */
+  /** A superset of the CIDs that are in their grace period. It avoids a database lookup for most pins. */
   readonly #known = new CidSet()
-  /** The held roots of sharded content, with the log index of their unpin. */
+  /** The roots of sharded content that are in their grace period, with the log index of their unpin. */
   readonly #roots = new Map<CidText, number>()
-  /** Buffered writes. Undefined deletes the hold. */
+  /** Changes that are not on disk yet. An undefined value deletes the CID's entry. */
   readonly #unwritten = new Map<CidText, Hold | undefined>()
 
   private constructor(level: Level) {
@@ -63,8 +69,8 @@ export class Holds {
   }
 
   /**
-   * Whether a held root may need this shard. A root that was unpinned earlier leaves a shared shard in the pinset if
-   * another root still needed it at the time.
+   * Whether this shard may belong to a root that is still in its grace period. That is possible for any root that was
+   * unpinned before the shard, because a shared shard is unpinned only with the last root that needs it.
    */
   mayBeShared(hold: Pick<Hold, 'type' | 'index'>): boolean {
     return isPart(hold) && this.#roots.values().some((index) => index < hold.index)
@@ -75,7 +81,7 @@ export class Holds {
     if (type === PinType.meta) this.#roots.set(cid, index)
   }
 
-  /** Ends a CID's hold, unless the hold is from a log entry after `index`. Returns whether it was ended. */
+  /** Ends a CID's grace period, unless it was started by a log entry after `index`. Returns whether it was ended. */
   end(cid: CidText, index: number): boolean {
     const hold = this.get(cid)
     if (hold === undefined || hold.index > index) return false
@@ -100,7 +106,7 @@ export class Holds {
     }
   }
 
-  /** Lists the holds on disk, excluding buffered changes. */
+  /** Lists the CIDs in their grace period as stored on disk, excluding buffered changes. */
   async *list({ signal }: AbortOptions = {}): AsyncGenerator<readonly (readonly [CidText, Hold])[]> {
     await using iterator = this.#level.iterator(RANGE)
     for (let chunk = await iterator.nextv(CHUNK); chunk.length > 0; chunk = await iterator.nextv(CHUNK)) {

@@ -5,10 +5,16 @@ import { Loop } from '../cluster/loop.ts'
 import { fillGap } from './sync.ts'
 
 const INTERVAL_MS = 60_000
-/** Delay before retrying to fill a gap, and before measuring the holds after a change. */
+/**
+ * Delay before retrying to fetch missing history entries, and before measuring the content held for undo after it has
+ * changed.
+ */
 const SOON_MS = 1_000
 
-/** Fills gaps of the history, ends grace periods, enforces the limits, and measures how much content is held. */
+/**
+ * Fetches missing history entries from other peers, ends grace periods, enforces the retention and size limits, and
+ * measures how much content is held for undo.
+ */
 export class HistoryMaintenance implements Startable {
   readonly #deps: ClusterDeps
   readonly #loop: Loop
@@ -43,7 +49,7 @@ export class HistoryMaintenance implements Startable {
     const { history, tracker, capacity, clock, steadyClock, logger } = this.#deps
     const options = { signal }
     if (!(await fillGap(this.#deps, options))) return SOON_MS
-    // The tracker skipped all unpins while the gap was open, so run them now.
+    // The tracker postponed all unpins while history entries were missing, so run those unpins now.
     if (this.#hadGap) await tracker.released.unpinAll(options)
     this.#hadGap = history.gap !== undefined
     const now = steadyClock.now()
@@ -59,7 +65,8 @@ export class HistoryMaintenance implements Startable {
     const started = clock.monotonic()
     if (this.#hasChanged && started >= this.#pausedUntil) {
       await this.#measure(options)
-      // A long bulk removal keeps changing the holds. Spend at most 10% of the time measuring them.
+      // A long bulk removal keeps changing the content held for undo. Spend at most 10% of the time measuring that
+      // content.
       this.#pausedUntil = clock.monotonic() + Math.max(9 * (clock.monotonic() - started), SOON_MS)
     }
     const next = this.#hasChanged ? this.#pausedUntil - clock.monotonic() : this.#nextExpiry - steadyClock.now()
@@ -88,7 +95,10 @@ export class HistoryMaintenance implements Startable {
     capacity.own.holds(held)
   }
 
-  /** Returns 0 if the root block is unreadable or has no size, so the total is an estimate. */
+  /**
+   * Reads a pin's size from its root block. Returns 0 if that block is unreadable or declares no size, so the total may
+   * be too low.
+   */
   async #sizeFromRoot(pin: Pin, options: AbortOptions): Promise<number> {
     const { ipfs, capacity } = this.#deps
     const root = await ipfs.blockGet(pin.cid, { ...options, isOffline: true }).catch(() => undefined)

@@ -1,14 +1,20 @@
 import { hash } from 'node:crypto'
 import type { ChangeOptions, Clock, PeerId } from '@cluster/interface'
 
-/** One request that may unpin or overwrite pins. Its log entries carry it, so every peer records the same history. */
+/**
+ * One request that may unpin or overwrite pins. These details are stored in each of the request's log entries, so every
+ * peer records the same history.
+ */
 export interface Operation {
   readonly id: string
   readonly command: string
   readonly user: string
   /** Unix milliseconds. */
   readonly time: number
-  /** Whether the content that it unpins gets the grace period. */
+  /**
+   * Whether IPFS keeps the content that this operation unpins for the grace period, so that the operation can be
+   * undone.
+   */
   readonly hasGrace: boolean
 }
 
@@ -17,7 +23,10 @@ const TEXT_MAX = 255
 const COMMAND = /^[a-z][a-z0-9-]{0,31}$/
 const TEXT = /^([0-9a-f]{12}) ([a-z][a-z0-9-]{0,31}) (\d{1,15}) ([01]) (\S*)$/
 
-/** Commands that change one pin. For sharded content, `undo` finds missing parts by itself. */
+/**
+ * Commands that change a single pin, as opposed to bulk commands. If that pin is sharded, `undo` searches the whole
+ * history for its missing shards.
+ */
 export const SINGLE_COMMANDS: ReadonlySet<string> = new Set(['pin', 'unpin', 'expire', 'replace'])
 
 export const isCommand = (text: string): boolean => COMMAND.test(text)

@@ -6,10 +6,13 @@ import { assertWritable } from '../cluster/pin.ts'
 import { completeHistory, listHistory } from './queries.ts'
 import { lacksHistory } from './sync.ts'
 
-/** IPFS may have to unpin a million CIDs. */
+/** The timeout is this long because IPFS may have to unpin a million CIDs. */
 const PURGE_TIMEOUT_MS = 3_600_000
 
-/** Ends the grace period of one or all operations on every peer. Go peers and earlier releases hold nothing. */
+/**
+ * Ends the undo grace period of one or all operations on every peer. Go peers and earlier releases keep no content for
+ * undo, and are omitted from the result.
+ */
 export async function purgeAll(
   deps: ClusterDeps,
   { operation, ...options }: { operation?: string | undefined } & ChangeOptions = {},
@@ -34,7 +37,10 @@ async function assertExists(deps: ClusterDeps, operation: string, options: Abort
   throw new ClusterError('OPERATION_NOT_FOUND', { operation })
 }
 
-/** Resolves when IPFS has unpinned the content, so that garbage collection frees it. Returns the number of CIDs. */
+/**
+ * Ends the undo grace period of one or all operations on this peer. Resolves with the number of CIDs once IPFS has
+ * unpinned them, so that garbage collection can free them.
+ */
 export async function purgeHere(
   deps: ClusterDeps,
   operation: string | undefined,

@@ -59,7 +59,9 @@ export function levelHistoryStores(folder: string): HistoryStores {
   }
 }
 
-/** In-memory stores. The history survives a restart of the peer that uses them, as files would. */
+/**
+ * In-memory stores. If a restarted peer is given the same object, its history is still there, as it would be on disk.
+ */
 export function memoryHistoryStores(): HistoryStores {
   const open = async (level = new MemoryLevel<Uint8Array, Uint8Array>(BYTES)) => level.open().then(() => level)
   let entries: MemoryLevel<Uint8Array, Uint8Array> | undefined

@@ -26,7 +26,9 @@ export async function peersWithoutHistory(deps: ClusterDeps, options: AbortOptio
   return replies.filter((reply) => 'value' in reply && reply.value).map(({ peer }) => peer)
 }
 
-/** Returns the next page of entries in a range, for a peer that has a gap. */
+/**
+ * Returns the next page of history entries in a range, for a peer that skipped those entries by installing a snapshot.
+ */
 export async function historyPage(
   { history, clock, stateAge, divergence }: ClusterDeps,
   { after, through }: HistoryRequest,
@@ -50,8 +52,9 @@ export async function historyPage(
 }
 
 /**
- * Fetches the entries that were skipped by installing a snapshot. The gap closes when one member has sent all of them,
- * or a majority has sent what it has. Returns false if the gap is still open.
+ * Fetches the history entries that this peer skipped by installing a snapshot. This is finished when one member has
+ * sent all of them, or when a majority of the members have each sent what they have. Returns false if it is not
+ * finished yet.
  */
 export async function fillGap(deps: ClusterDeps, options: AbortOptions): Promise<boolean> {
   const { history, consensus, self, logger } = deps
@@ -82,8 +85,9 @@ export async function fillGap(deps: ClusterDeps, options: AbortOptions): Promise
 }
 
 /**
- * Holds content that a snapshot removed although the history has no unpin for it. That happens if the snapshot came
- * from a diverged peer, when disks were rolled back and the pinsets could not be compared.
+ * Starts a grace period for content that a snapshot removed from the pinset although the history has no unpin for it.
+ * That happens if the snapshot came from a diverged peer, when disks were rolled back and the pinsets could not be
+ * compared.
  */
 async function holdUnexplained(deps: ClusterDeps, index: number, options: AbortOptions): Promise<void> {
   const { history, tracker, logger } = deps

@@ -4,7 +4,10 @@ import { isIpfsUnreachable } from '../ipfs-unreachable.ts'
 import type { DiskConfig } from './config.ts'
 import { type InformerDeps, metricOf } from './metric.ts'
 
-/** A weight is a signed 64-bit integer. The free space of an unlimited repository would overflow it. */
+/**
+ * A metric's weight is a signed 64-bit integer, so it is capped here. The free space of an unlimited repository would
+ * overflow it.
+ */
 const WEIGHT_MAX = 2n ** 63n - 1n
 
 export interface DiskInformerDeps extends InformerDeps, SpaceDeps {
@@ -14,8 +17,8 @@ export interface DiskInformerDeps extends InformerDeps, SpaceDeps {
 }
 
 /**
- * Reports the free (or used) space of IPFS. A peer that has reached its reserve publishes no valid metric, and so gets
- * no new pins.
+ * Reports the free (or used) space of IPFS. A peer whose free space has dropped to `reserve_bytes` publishes no valid
+ * metric, and so gets no new pins.
  */
 export class DiskInformer implements Informer {
   readonly names: readonly string[]

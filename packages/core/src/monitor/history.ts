@@ -1,6 +1,6 @@
 import { type Metric, type MetricHistory, millisOf, type PeerId } from '@cluster/interface'
 
-/** At this many points, a series drops every second point and halves its sampling rate. */
+/** When a time series reaches this many points, it drops every second point and halves its sampling rate. */
 const POINTS_MAX = 512
 /** The initial sampling interval. */
 const FIRST_STEP_MS = 30_000

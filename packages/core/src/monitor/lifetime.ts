@@ -2,11 +2,17 @@ import { type Metric, millisOf } from '@cluster/interface'
 
 /** The TTL of every metric in Go's default configuration. */
 export const USUAL_TTL_MS = 30_000
-/** A TTL is capped at this multiple of the expected one. */
+/** The TTL that a received metric claims is capped at this multiple of the expected TTL. */
 const TTL_FACTOR_MAX = 4
-/** Tolerated clock skew. Go peers tolerate the same, since metrics are sent twice per TTL. */
+/**
+ * Tolerated clock skew between peers. Go peers tolerate the same skew, because a metric is republished after half of
+ * its TTL.
+ */
 const TOLERATED_SKEW_MS = USUAL_TTL_MS / 2
-/** Consecutive skewed metrics before the sender's clock counts as wrong. A single one may just have been delayed. */
+/**
+ * The sender's clock counts as wrong after this many consecutive metrics with an implausible expiry time. A single such
+ * metric may just have been delayed.
+ */
 const SKEWED_IN_ROW = 3
 /** Use the median of this many arrival intervals, so that a single lost metric does not matter. */
 const GAPS = 3
@@ -31,25 +37,27 @@ export interface Arrival {
 
 export interface Lifetime {
   readonly lifetimeMs: number
-  /** The skew of the sender's clock; 0 unless it is certain. */
+  /** The skew of the sender's clock, or 0 unless several consecutive metrics have shown it. */
   readonly skewMs: number
   readonly arrivals: Arrivals
 }
 
 /**
- * Computes how long a metric stays valid. The sender sets the expiry by its own clock, which may be wrong, and peers
- * may use different intervals. So the lifetime is clamped: no shorter than this peer's own TTL or the TTL implied by
- * the arrival intervals, and at most a few times as long. Otherwise a live peer could look dead, or a dead one alive
- * forever. All peers send two metrics per TTL.
+ * Computes how long a received metric stays valid. The sender sets the expiry by its own clock, which may be wrong, and
+ * may use a different TTL than this peer. Trusting that expiry could make a live peer look dead, or a dead one alive
+ * forever. So the lifetime is clamped: it is at least this peer's own TTL and the TTL implied by the arrival intervals
+ * (peers publish twice per TTL), and at most a few times the longer of the two.
  */
 export function lifetimeOf({ metric, nowMs, arrivedAt, expectedMs, before }: Arrival): Lifetime {
   const claimedMs = millisOf(metric.expire) - nowMs
   const gaps = before === undefined ? [] : [arrivedAt - before.arrivedAt, ...before.gaps].slice(0, GAPS)
   const gap = [...gaps].sort((a, b) => a - b)[(gaps.length - 1) >> 1]
-  // A single long interval may just mean that the peer was offline.
+  // Cap the TTL inferred from arrival intervals until `GAPS` intervals are known: one long interval may just mean that
+  // the sender was offline.
   const observedMax =
     gaps.length === GAPS ? Number.POSITIVE_INFINITY : TTL_FACTOR_MAX * Math.max(expectedMs, USUAL_TTL_MS)
-  // If the claimed TTL is a usual one, long intervals mean that the peer was offline, such as in a crash loop.
+  // If the metric claims about the expected or the default TTL, use that TTL and ignore the arrival intervals. Long
+  // intervals then mean that the sender was offline, for example in a crash loop.
   const ordinary = [expectedMs, USUAL_TTL_MS].find((ttlMs) => Math.abs(claimedMs - ttlMs) <= ttlMs / 2)
   const observedMs = gap === undefined ? expectedMs : (ordinary ?? Math.min(2 * gap, observedMax))
   const longest = Math.max(expectedMs, observedMs, USUAL_TTL_MS)

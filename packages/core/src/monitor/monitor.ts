@@ -157,7 +157,8 @@ export class PubSubMonitor implements Monitor {
     const { clock, checkIntervalMs } = this.#deps
     const from = clock.monotonic()
     this.#timer = clock.schedule(checkIntervalMs, () => {
-      // If this process or machine was suspended, it could not receive metrics in the meantime.
+      // A late timer means that this process or machine was suspended and could not receive metrics, so extend the
+      // metrics that expired meanwhile.
       const now = clock.monotonic()
       if (now - from > 2 * checkIntervalMs) this.#store.resume(from, now)
       this.#check()

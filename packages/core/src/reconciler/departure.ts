@@ -21,7 +21,10 @@ import { mayRetain, UnreportedContent } from './unreported.ts'
 /** Maximum number of pins examined individually, to get their size or to recheck their replicas. */
 const EXAMINED_MAX = 1_000
 const SOURCES_SHOWN = 16
-/** With a steady stream of new pins, some are always still replicating. These bound the wait for them. */
+/**
+ * While new pins keep arriving, some are always still replicating. `SETTLE_ROUNDS` and `SETTLE_MS` limit how long a
+ * drain or removal waits for such pins in one check.
+ */
 const SETTLE_ROUNDS = 6
 const SETTLE_MS = 500
 
@@ -30,30 +33,31 @@ export interface DepartureOptions extends AbortOptions {
   /** Do not wait for pins that have too few other peers to move to. */
   readonly skipsShort?: boolean
   /**
-   * Reads every pin. By default only `Survey.exceptions` is read, which suffices only if the peer is already draining.
+   * Examines every pin. By default only pins that may be under-replicated or misplaced are examined, which covers the
+   * departing peer's pins only if it is already draining.
    */
   readonly readsAll?: boolean
 }
 
 /** What has to happen before the cluster can safely lose a peer's disk. */
 export interface Departure {
-  /** Pins allocated to the peer. */
+  /** The number of pins allocated to the departing peer. */
   readonly allocated: number
-  /** Allocated pins that have no replacement peer yet. */
+  /** The number of the departing peer's pins that have no replacement peer yet. */
   readonly unplaced: number
-  /** Allocated pins for which the reconciler has yet to write a move. */
+  /** The number of the departing peer's pins whose allocations the reconciler can change but has not changed yet. */
   readonly movable: number
   /** Pins with replication factor -1. */
   readonly everywhere: number
   /** Pins whose minimum replication factor exceeds the number of other peers. */
   readonly short: BlockedPins
-  /** Pins that the peer may hold, and that have too few confirmed replicas without it. */
+  /** Pins that the departing peer may hold, and that have too few confirmed replicas on other peers. */
   readonly uncovered: BlockedPins
-  /** The CIDs of the first uncovered pins. */
+  /** The CIDs of the first `EXAMINED_MAX` pins counted in `uncovered`. */
   readonly waiting: readonly CidText[]
-  /** Uncovered pins that cannot make progress without intervention. */
+  /** The pins in `uncovered` that cannot get enough replicas without an operator's intervention. */
   readonly stuck: BlockedPins
-  /** Pins that the peer may hold, and that no other peer has confirmed, not counting peers that are leaving. */
+  /** Pins that the departing peer may hold, and of which no peer that stays in the cluster has confirmed a replica. */
   readonly lastReplicas: BlockedPins
 }
 
@@ -67,7 +71,7 @@ export async function assessDeparture(
   const { guard } = replicas
   const planner = new Planner(deps, survey)
   const isAvailable = (other: PeerId) => survey.reports.get(other)?.isReachable || adminStates.has('maintenance', other)
-  // A peer may have left since it reported its replicas.
+  // Also count non-members as leaving: a peer may have left since it reported its replicas.
   const isLeaving = (other: PeerId) => adminStates.has('leave', other) || !deps.consensus.peers().includes(other)
   const others = guard.staying(peer).filter(isAvailable).length
   const counts = { allocated: 0, unplaced: 0, movable: 0, everywhere: 0 }
@@ -105,7 +109,8 @@ export async function assessDeparture(
     ].filter((why) => why !== undefined)
     if (obstacles.length > 0) stuck.add(pin, obstacles.join('; '))
   }
-  // Assessments that gate a removal read all pins; the others only report progress.
+  // With `readsAll`, the result decides whether the peer may be removed, so every pin in doubt is checked. Without it,
+  // the result only shows progress, so a few are enough.
   const max = readsAll ? Number.POSITIVE_INFINITY : SOURCES_SHOWN
   const unreported = new UnreportedContent(deps, survey.reports.get(peer), max)
   for await (const chunk of readsAll ? survey.all() : survey.exceptions())
@@ -128,13 +133,19 @@ function isOnDisk(observed: ObservedPin, peer: PeerId): boolean {
 const otherHolders = ({ replicas }: ObservedPin, peer: PeerId): readonly PeerId[] =>
   [...replicas].flatMap(([other, state]) => (other !== peer && isConfirmed(state) ? [other] : []))
 
-/** Surveys the latest pinset, with every member first checking it against the pins in its IPFS node. */
+/**
+ * Catches up with the log and collects the replica reports of all members. Each member first checks the pinset against
+ * the pins in its IPFS node.
+ */
 export async function verifiedSurvey(deps: ClusterDeps, options: AbortOptions): Promise<Survey> {
   await catchUp(deps, options)
   return deps.replicas.survey({ ...options, isVerified: true })
 }
 
-/** Whether an assessment's uncovered pins have enough replicas now, or get them within a few seconds. */
+/**
+ * Whether the pins that lacked replicas outside the departing peer (`uncovered`) have enough now, or get them within a
+ * few seconds.
+ */
 export async function settles(
   deps: ClusterDeps,
   peer: PeerId,
@@ -145,7 +156,7 @@ export async function settles(
   if (uncovered.count > waiting.length || stuck.count > 0) return false
   const isOpen = async (pin: Pin | undefined) =>
     pin !== undefined && !isCovered(await replicas.guard.confirm(pin, { ...options, without: peer }))
-  // Check one pin at a time: the first one that stays uncovered decides the result.
+  // Check one pin at a time: the first pin that still lacks replicas after the last round makes the result false.
   let rounds = SETTLE_ROUNDS
   for (const cid of waiting) {
     while (await isOpen(await state.get(cid))) {

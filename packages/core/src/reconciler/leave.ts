@@ -14,8 +14,8 @@ export async function expel(deps: ClusterDeps, peer: PeerId, options: AbortOptio
 }
 
 /**
- * Removes a leaving peer if that is safe, and returns whether it did. TypeScript peers remove themselves, because only
- * the leaving peer can stop new content from arriving between the last check and the removal.
+ * Removes a leaving peer if that is safe, and returns whether it did. A TypeScript peer runs this for its own removal,
+ * because only the leaving peer itself can stop new content from arriving between the last check and the removal.
  */
 export async function tryLeave(deps: ClusterDeps, peer: PeerId, options: AbortOptions): Promise<boolean> {
   const { self, replicas, tracker, adminStates } = deps
@@ -31,12 +31,14 @@ export async function tryLeave(deps: ClusterDeps, peer: PeerId, options: AbortOp
   if (!(await isReady(replicas.survey(options), false))) return false
 
   if (peer === self && !(await uploadsFinished(deps, options))) return false
-  // Pause the tracker: a pin that completed here during the last check could be the only replica.
+  // When this peer is the one leaving, pause its tracker: a pin that completed here during the final check could be the
+  // only replica.
   const resume = peer === self ? await tracker.pause({ untilIdle: false, ...options }) : undefined
   using _ = { [Symbol.dispose]: () => resume?.() }
   if (!(await isReady(verifiedSurvey(deps, options), true))) return false
   try {
-    // Omit the signal for self-removal: it stops this peer, and the abort must not turn success into an error.
+    // When this peer removes itself, pass no abort signal. A successful removal stops this peer, which aborts the
+    // signal and would turn the success into an error.
     await expel(deps, peer, peer === self ? {} : options)
     return true
   } catch (err) {
@@ -46,7 +48,10 @@ export async function tryLeave(deps: ClusterDeps, peer: PeerId, options: AbortOp
   }
 }
 
-/** Waits for the uploads that this leaving peer accepted earlier. Returns false if some are still not in the pinset. */
+/**
+ * Waits until the uploads that this leaving peer has already accepted are in the pinset. Returns false if some still
+ * are not.
+ */
 async function uploadsFinished(
   { intake, state, changes, stateAge }: ClusterDeps,
   options: AbortOptions,
@@ -57,7 +62,8 @@ async function uploadsFinished(
     for await (const _ of changes.read({ since, signal })) if ((await state.get(cid)) !== undefined) return
   }
   try {
-    // Do not wait for uploads from before a restart: they fail if their peers have left by the time they are pinned.
+    // `isAlone` skips the wait for uploads that sent blocks here before this peer restarted. That is safe, because such
+    // an upload fails if its allocated peers have left by the time it is pinned.
     const reopen = await intake.close(untilPinned, { isAlone: true, ...options })
     reopen()
     return true

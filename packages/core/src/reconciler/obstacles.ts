@@ -28,13 +28,13 @@ export function obstacleOf(
 }
 
 /**
- * Predicts from a survey whether removing a member would be rejected. The leader has the final say
- * (`RaftNode.removeMember`). This check avoids moving pins for a removal that will fail, and covers leaders that do not
- * check, such as Go's.
+ * Predicts from the members' reports whether removing `peer` would be rejected for lack of a quorum. The leader makes
+ * the final decision (`RaftNode.removeMember`). This earlier check avoids moving pins for a removal that will fail, and
+ * also protects clusters whose leader does not check, such as a Go leader.
  */
 export function removalRefusal(consensus: Consensus, { reports }: Survey, peer: PeerId): ClusterError | undefined {
   const voters = consensus.voters?.() ?? consensus.peers()
-  // A voter that is missing from the survey has only just joined, so it counts as reachable.
+  // A voter without a report has only just joined, so it counts as reachable.
   return quorumRefusal(voters, peer, (id) => reports.get(id)?.isReachable !== false)
 }
 

@@ -1,15 +1,20 @@
 import { isEverywhere, type PeerId, type PeerState, type Pin } from '@cluster/interface'
 import { confirmedOf, isConfirmed, mayHold, type ObservedPin } from '../replicas/observed.ts'
 
-/** `failed`: the peer has confirmed no replicas for the whole grace period. `removed`: it is no longer a member. */
+/**
+ * A peer's state for planning. `failed`: the peer has confirmed no replicas for the whole `repin_grace_period`.
+ * `removed`: it is no longer a member.
+ */
 export type Disposition = PeerState | 'failed' | 'removed'
 
-/** The desired state, apart from the pinset. */
+/** The inputs for planning a pin's allocations, other than the pin and its observed replicas. */
 export interface Desired {
   readonly dispositionOf: (peer: PeerId) => Disposition
   /** Returns up to `count` peers that can accept a replica, best first, or the reason why there is none. */
   readonly choose: (pin: Pin, count: number, excluded: readonly PeerId[]) => readonly PeerId[] | { why: string }
-  /** The safety invariant: whether enough of these allocations have confirmed their replicas. */
+  /**
+   * Whether enough of the pin's allocated peers have confirmed their replicas for another peer to drop its own safely.
+   */
   readonly isCovered: (observed: ObservedPin) => boolean
 }
 
@@ -31,10 +36,12 @@ export interface Plan {
 const NOTHING: Plan = { move: undefined, shortage: undefined }
 
 /**
- * Computes the next step for one pin, purely from the desired and the observed state (docs/replication.md#moves).
+ * Computes the next change to one pin's allocations, purely from the desired and the observed state
+ * (docs/replication.md#moves).
  *
- * A move first adds the new peer, and removes the old one in a later step, once the pin has enough replicas without it.
- * The allocations may exceed the maximum in between. They are the only record of a move, so any peer can resume it.
+ * A move first adds the new peer, and removes the old peer in a later step, once the pin has enough replicas without
+ * it. In between, the pin may have more allocations than its maximum. The allocations are the only record of a move, so
+ * any peer can resume the move.
  */
 export function plan(observed: ObservedPin, desired: Desired): Plan {
   const { pin } = observed
@@ -42,7 +49,8 @@ export function plan(observed: ObservedPin, desired: Desired): Plan {
   const { min, max } = factorsOf(pin)
   const reasons = new Map(pin.allocations.map((peer) => [peer, reasonToReplace(observed, peer, desired)]))
   const usable = pin.allocations.filter((peer) => reasons.get(peer) === undefined)
-  // A failed peer may return, so it is replaced only below the minimum. Any other unusable peer is always replaced.
+  // A failed peer may return, so it is replaced only if the pin is below its minimum replication factor. Any other
+  // unusable peer is always replaced.
   const wantsMore = usable.length < min || [...reasons.values()].some((why) => why !== undefined && why !== 'failed')
   const { added, why } = targetsOf(observed, wantsMore ? max - usable.length : 0, desired)
   const staying = [...usable, ...added]
@@ -54,8 +62,8 @@ export function plan(observed: ObservedPin, desired: Desired): Plan {
     const reason = reasons.get(peer)
     if (reason === 'removed') return staying.length > 0
     if (reason === 'departing') return isCovered || (staying.length >= min && !mayHold(observed.replicas.get(peer)))
-    // Keep a full peer allocated until its replacement has the pin. Otherwise it could be chosen again, and the pin
-    // would bounce between full peers.
+    // Keep a full peer in the allocations until its replacement has the content. Otherwise the full peer could be
+    // chosen again, and the pin would bounce between full peers.
     if (reason === 'no-space' && !hasArrived) return false
     // A peer that has failed, is full or has a corrupt replica keeps its allocation until another peer replaces it.
     if (reason !== undefined) return isCovered && staying.length >= max
@@ -90,7 +98,10 @@ function reasonToReplace({ replicas }: ObservedPin, peer: PeerId, { dispositionO
   return state === 'no-space' || state === 'damaged' ? state : undefined
 }
 
-/** Picks new peers for a pin, preferring those that still hold it: they need neither space nor a source. */
+/**
+ * Picks new peers for a pin. Peers that still have its content from an earlier allocation come first, since they need
+ * no extra space and no download.
+ */
 function targetsOf({ pin, replicas }: ObservedPin, count: number, { dispositionOf, choose }: Desired) {
   if (count <= 0) return { added: [], why: '' }
   const isStaying = (peer: PeerId) => ['active', 'full', 'maintenance'].includes(dispositionOf(peer))

@@ -13,7 +13,10 @@ export function peerStateOf({ adminStates, capacity }: ClusterDeps, peer: PeerId
   return capacity.isFull(peer) ? 'full' : 'active'
 }
 
-/** Supplies `plan` with the desired state at the time of one survey. */
+/**
+ * Plans pin moves by calling `plan` with the peer states from one survey (a collection of replica reports from all
+ * members).
+ */
 export class Planner {
   readonly #deps: ClusterDeps
   readonly #survey: Survey
@@ -22,26 +25,34 @@ export class Planner {
   readonly #awaited = new Set<PeerId>()
   readonly #chosen = new Map<string, ReturnType<Desired['choose']>>()
 
-  /** With `evictsAll`, every unreachable or removed peer is replaced, whatever the grace period and the settings. */
+  /**
+   * With `evictsAll`, every unreachable or removed peer is replaced, regardless of `repin_grace_period` and
+   * `disable_repinning`.
+   */
   constructor(deps: ClusterDeps, survey: Survey, { evictsAll = false } = {}) {
     this.#deps = deps
     this.#survey = survey
     this.#evictsAll = evictsAll
   }
 
-  /** Two planners with the same fingerprint produce the same plans, unless `hasRefused` or `awaited` is set. */
+  /**
+   * A summary of the planner's inputs. Two planners with the same fingerprint produce the same plans, unless
+   * `hasRefused` is true or `awaited` is not empty.
+   */
   get fingerprint(): string {
     const { adminStates, settings } = this.#deps
     const dispositions = [...this.#survey.reports.keys()].map((peer) => this.#dispositionOf(peer))
     return [this.#survey.fingerprint, dispositions, adminStates.peers('evict'), settings.disableRepinning].join(' ')
   }
 
-  /** Whether any pin found no target peer. That can change whenever the peers' metrics do. */
+  /** Whether no peer could accept a new replica of some pin. That can change whenever the peers' metrics change. */
   get hasRefused(): boolean {
     return [...this.#chosen.values()].some((chosen) => 'why' in chosen)
   }
 
-  /** Non-members that keep their allocations for the grace period, in case they join. */
+  /**
+   * Non-members that pins are allocated to. They keep those allocations for `repin_grace_period`, in case they join.
+   */
   get awaited(): readonly PeerId[] {
     return [...this.#awaited].sort()
   }
@@ -57,8 +68,8 @@ export class Planner {
   }
 
   /**
-   * Plans with the pin's size. `use` runs synchronously after the choice, to reserve the space before other pins
-   * choose.
+   * Plans a pin's move, taking its size into account. `use` is called synchronously once the targets are chosen, so
+   * that the caller can reserve their space before another pin is planned.
    */
   async final(observed: ObservedPin, options: AbortOptions, use?: (plan: Plan, size?: number) => void): Promise<Plan> {
     const draft = this.draft(observed)
@@ -102,7 +113,7 @@ export class Planner {
     const isEvicted = adminStates.has('evict', peer)
     const report = this.#survey.reports.get(peer)
     if (report === undefined) {
-      // The peer may have joined since the survey.
+      // A member without a report has joined since the reports were collected.
       if (consensus.peers().includes(peer)) return 'active'
       if (isEvicted || this.#evictsAll) return 'removed'
       if (settings.disableRepinning) return 'active'

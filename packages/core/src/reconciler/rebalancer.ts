@@ -8,9 +8,12 @@ import { lackOfRoom, mustWait, planRebalance, type Transfer, transfer } from './
 import { DUTY_CYCLE, MOVES_PER_SECOND, runMoves } from './runner.ts'
 
 export const REBALANCE_PER_SECOND = 32
-/** A step makes at most this much time's worth of moves, so that repairs do not queue behind a rebalance. */
+/**
+ * One `step` makes at most as many moves as the rate limit allows in this time, so that repairs do not queue behind a
+ * rebalance.
+ */
 const SLICE_MS = 3_000
-/** Minimum delay before replanning while the remaining moves have no room. */
+/** Minimum delay before planning again while the target peers have no room for the remaining pins. */
 export const REPLAN_MS = 5_000
 
 interface Round {
@@ -19,19 +22,22 @@ interface Round {
   readonly isLast: boolean
   moved: number
   lacksRoom: boolean
-  /** The rate limit is used up until this time, in monotonic milliseconds. */
+  /** The moves made so far have used up the rate limit until this time, in monotonic milliseconds. */
   usedUntil: number
-  /** If this round lacked room, the earliest start of the next one, in monotonic milliseconds. */
+  /** The earliest start of the next round if target peers lacked room in this one, in monotonic milliseconds. */
   readonly idleUntil: number
 }
 
-/** Executes the rebalance that an admin record requests, in rounds that are each planned from the current pinset. */
+/** Executes a rebalance that an operator has requested. It works in rounds, each planned from the current pinset. */
 export class Rebalancer {
   readonly #deps: ClusterDeps
-  /** The timestamp of the admin record that the current round belongs to. */
+  /** The timestamp of the rebalance request that the current round belongs to. */
   #saidAt: number | undefined
   #round: Round | undefined
-  /** The pins moved to each peer. A pin that bounces back because it did not fit is not sent there again. */
+  /**
+   * The pins already moved to each peer. If a pin did not fit on its target and was moved away again, it is not sent to
+   * that target a second time.
+   */
   readonly #given = new Map<PeerId, CidSet>()
 
   constructor(deps: ClusterDeps) {
@@ -48,8 +54,8 @@ export class Rebalancer {
       this.#given.clear()
     }
     if (record === undefined) return
-    // Throws without a leader. A partitioned peer considers itself the coordinator, and would otherwise find nothing to
-    // move and end the rebalance.
+    // `catchUp` throws if there is no leader. Without this check, a partitioned peer would consider itself responsible
+    // for the rebalance, find nothing to move, and end it.
     await catchUp(deps, options)
     if (this.#round === undefined || this.#round.queue.length === 0) {
       const checksRoom = this.#round?.lacksRoom === true

@@ -32,7 +32,7 @@ export interface RebalancePlan {
   readonly count: number
   readonly transfers: readonly Transfer[]
   readonly peers: readonly PeerShare[]
-  /** Further moves that the balance needs, but whose targets have no room. */
+  /** Pins that would also have to move to reach a balance, but whose target peers have no room for them. */
   readonly stuck: BlockedPins
 }
 
@@ -68,11 +68,17 @@ export async function planRebalance(
   return { count, transfers, peers, stuck: stuck.result }
 }
 
-/** Whether a member is not confirming replicas, but is still within its grace period. */
+/**
+ * Whether a member has stopped confirming its replicas (for example because it is down), but for less than
+ * `repin_grace_period`.
+ */
 export const isExpectedBack = ({ replicas, settings }: ClusterDeps, peer: PeerId): boolean =>
   (replicas.downtimeOf(peer) ?? Number.POSITIVE_INFINITY) < settings.repinGraceMs
 
-/** Whether a move must wait for its source or target to come back, or for a returned target to publish metrics. */
+/**
+ * Whether a move must wait because its source or target peer is temporarily down, or because the target has just come
+ * back and has not published metrics yet.
+ */
 export function mustWait(deps: ClusterDeps, { from, to }: Transfer): boolean {
   const { replicas, allocator, monitor, capacity } = deps
   if (isExpectedBack(deps, from)) return true
@@ -83,8 +89,8 @@ export function mustWait(deps: ClusterDeps, { from, to }: Transfer): boolean {
 }
 
 /**
- * Moves a pin. Returns false if it has changed or its source has failed. The pin keeps its timestamp, so that new pins
- * are still fetched first.
+ * Reallocates a pin from one peer to another. Returns false if the pin's allocations have changed or the source peer
+ * has failed. The pin keeps its timestamp, so that newly created pins are still fetched before it.
  */
 export async function transfer(
   deps: ClusterDeps,
@@ -96,8 +102,8 @@ export async function transfer(
   if (!replicas.reports.get(from)?.confirms) return false
   inFlight.add([to], size)
   const swapped = withPeerReplaced(pin.allocations, from, to)
-  // This release retains a replica until enough others exist. Go would unpin immediately, so other kinds of peer stay
-  // allocated until `plan` removes them.
+  // A source peer of the current release keeps its replica until enough others exist, so it can lose its allocation
+  // now. Any other source peer (Go would unpin immediately) stays allocated until `plan` removes it.
   const allocations = replicas.reports.get(from)?.kind === 'current' ? swapped : [...swapped, from]
   return writeAllocations(deps, pin, { allocations }, options)
 }

@@ -14,7 +14,9 @@ import { Planner } from './planner.ts'
 import { Rebalancer } from './rebalancer.ts'
 import { DUTY_CYCLE, MOVES_PER_SECOND, reconcilePin, runMoves } from './runner.ts'
 
-/** Maximum moves per pass, so that the pass's survey does not go stale. */
+/**
+ * Maximum moves per reconciler pass, so that the replica reports collected at the start of the pass do not go stale.
+ */
 const MOVES_PER_PASS = 5_000
 /** Minimum delay between passes while a drain, removal or rebalance is in progress. */
 const BUSY_INTERVAL_MS = 1_000
@@ -23,8 +25,9 @@ export const roleOf = ({ followerMode, disableRepinning }: ClusterSettings): Rec
   followerMode ? 'none' : disableRepinning ? 'planned' : 'all'
 
 /**
- * Returns the peer that writes the moves: the reachable member with the broadest role, with ties broken by ID. Brief
- * disagreement is harmless, because each write is conditional on the allocations that it was planned for.
+ * Returns the coordinator, the one peer that reallocates pins: the reachable member whose settings allow it to
+ * reconcile the most, with ties broken by peer ID. If peers briefly disagree about the coordinator, no harm is done,
+ * because each write is conditional on the allocations that it was planned for.
  */
 export function coordinatorOf(reports: ReadonlyMap<PeerId, Report>): PeerId | undefined {
   const rank = ({ role, peer }: Report) => `${RECONCILER_ROLES.indexOf(role)} ${peer}`
@@ -34,7 +37,8 @@ export function coordinatorOf(reports: ReadonlyMap<PeerId, Report>): PeerId | un
 
 /**
  * Drives the allocations and the peerset towards the desired state (docs/replication.md#the-reconciler). It is
- * level-triggered: each pass starts from a new survey, so it may stop anywhere, and any peer can take over.
+ * level-triggered: each pass starts from fresh replica reports, so a pass may stop at any point, and any peer can take
+ * over.
  */
 export class Reconciler implements Startable {
   readonly #deps: ClusterDeps
@@ -42,13 +46,19 @@ export class Reconciler implements Startable {
   readonly #leaves: Loop
   readonly #rebalancer: Rebalancer
   #left = Promise.withResolvers<void>()
-  /** The last survey found pins that need attention, or the desired state has changed since the last pass. */
+  /**
+   * True if the last replica reports showed pins that may need to move, or the desired state has changed since the last
+   * pass.
+   */
   #hasWork = false
   /** Until this time, in monotonic milliseconds, a non-urgent `wake` does not start a pass. */
   #idleUntil = 0
   #shortage = ''
   #awaited = ''
-  /** The fingerprint of the last plan, if it left nothing to do. */
+  /**
+   * The fingerprint of the last pass's inputs, if that pass found nothing to do. Planning is skipped while it stays the
+   * same.
+   */
   #settled: string | undefined
 
   constructor(deps: ClusterDeps) {
@@ -75,14 +85,20 @@ export class Reconciler implements Startable {
     return this.#left.promise
   }
 
-  /** Call this when the desired state has changed, or a survey has found pins that need attention. */
+  /**
+   * Requests a reconciler pass. Call this when the desired state has changed, or replica reports show pins that may
+   * need to move.
+   */
   wake({ isUrgent }: { isUrgent: boolean }): void {
     this.#hasWork = true
     if (isUrgent) this.#leaves.trigger()
     if (isUrgent || this.#deps.clock.monotonic() >= this.#idleUntil) this.#moves.trigger()
   }
 
-  /** Takes the next step for one pin now, without a grace period for its unreachable peers. */
+  /**
+   * Reconciles the allocations of one pin now, replacing its unreachable peers without waiting for
+   * `repin_grace_period`.
+   */
   async repair(cid: CidText, options: AbortOptions): Promise<void> {
     const deps = this.#deps
     using survey = await deps.replicas.survey(options)
@@ -137,7 +153,8 @@ export class Reconciler implements Startable {
     const shortage = count === 0 ? '' : `${count}`
     if (count > 0 && shortage !== this.#shortage) {
       this.#deps.logger.error('no peer can take a replica of some pins', { pins: count, ...examples[0] })
-      // Right after startup, the cause may be that members have not published metrics yet.
+      // Request missing metrics: right after startup, pins may find no peer only because members have not published
+      // metrics yet.
       const notConfirming = [...survey.reports.values()].filter(({ confirms }) => !confirms)
       await freshMetrics(this.#deps, options, new Map(notConfirming.map(({ peer, error }) => [peer, error])))
     }
@@ -157,7 +174,10 @@ export class Reconciler implements Startable {
     this.#awaited = peers.join()
   }
 
-  /** Revokes the evictions of peers that are back, so that their next outage gets a grace period again. */
+  /**
+   * Clears the `evict` state of peers that are back online, so that their next outage is again subject to
+   * `repin_grace_period`.
+   */
   async #endEvictions({ reports }: Survey): Promise<void> {
     const { adminStates } = this.#deps
     for (const peer of adminStates.peers('evict'))

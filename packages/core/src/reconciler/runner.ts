@@ -9,7 +9,7 @@ import { mayHold, type ObservedPin } from '../replicas/observed.ts'
 import type { Move } from './plan.ts'
 import type { Planner } from './planner.ts'
 
-/** The writes of a batch share a commit. */
+/** Number of moves written concurrently, so that they share one raft commit. */
 const BATCH_SIZE = 32
 export const MOVES_PER_SECOND = 500
 /** Maximum fraction of time spent planning. */
@@ -45,7 +45,8 @@ export async function reconcilePin(
   )
   if (move === undefined) return false
   const { pin } = observed
-  // A Go peer unpins as soon as it loses its allocation, so confirm the replicas again instead of trusting the survey.
+  // Before removing a peer that may hold a replica, query the other replicas again instead of trusting the earlier
+  // reports: a Go peer unpins as soon as it loses its allocation.
   const dropsReplica = move.removed.some((peer) => mayHold(observed.replicas.get(peer)))
   const next = { ...pin, allocations: move.allocations }
   const mayRemove =
@@ -57,7 +58,10 @@ export async function reconcilePin(
   return writeAllocations(deps, pin, { allocations, timestamp }, options)
 }
 
-/** Updates the allocations of the current pin, unless its placement has changed since `seen` was read. */
+/**
+ * Writes new allocations to the stored pin, unless its allocations or replication factors differ from those of `seen`.
+ * Returns whether it wrote.
+ */
 export async function writeAllocations(
   deps: ClusterDeps,
   seen: Pin,
@@ -76,7 +80,8 @@ export async function writeAllocations(
     await deps.consensus.logPin(decide, options)
     return isWritten
   } catch (err) {
-    // Any other error, such as a lost leader, aborts the pass. Otherwise every pin would time out in turn.
+    // Only PIN_INVALID skips just this pin. Any other error, such as a lost leader, aborts the whole pass; otherwise
+    // every remaining pin would time out in turn.
     if (!isClusterError(err, 'PIN_INVALID')) throw err
     deps.logger.error('cannot reallocate a pin', { cid: seen.cid, err })
     return false

@@ -7,33 +7,42 @@ import type { Report } from '../replicas/report.ts'
 import { hasRoot } from '../tracker/root-checks.ts'
 
 const CONCURRENCY = 8
-/** A peer that is still reading blocks after this long has many of them, and is assumed to store the pin. */
+/**
+ * Timeout for checking whether a peer stores a pin. A peer that is still reading the pin's blocks by then has many of
+ * them, and is assumed to store it.
+ */
 const TIMEOUT_MS = 10_000
 
-/** Whether a peer that cannot report retained replicas may have one of this under-replicated pin. */
+/**
+ * Whether `peer` may still have a replica of this under-replicated pin from an earlier allocation: the pin is not
+ * allocated to it, and its report does not say whether it has one.
+ */
 export const mayRetain = (observed: ObservedPin, peer: PeerId): boolean =>
   observed.replicas.get(peer) === 'unknown' &&
   !isAllocatedTo(observed.pin, peer) &&
   confirmedOf(observed) < Math.max(1, observed.pin.replicationFactorMin)
 
 /**
- * Queries a departing peer for content that its report omits. This is unpinned content that may be the only copy,
- * because it was added directly to the peer's IPFS node or arrived after its pin attempt. For an earlier release, it
- * also covers retained replicas. Go peers cannot be queried.
+ * Queries a departing peer for content that its replica report omits. Unpinned content on that peer may be the only
+ * copy, if it was added directly to the peer's IPFS node or arrived after the peer's pin attempt. Peers of earlier
+ * releases also omit replicas that they keep from former allocations. Go peers cannot be queried.
  */
 export class UnreportedContent {
   readonly #deps: ClusterDeps
   readonly #report: Report | undefined
   #budget: number
 
-  /** `max` limits the pins that are read block by block. */
+  /** `max` is the maximum number of pins for which the departing peer is asked to read its blocks. */
   constructor(deps: ClusterDeps, report: Report | undefined, max: number) {
     this.#deps = deps
     this.#report = report
     this.#budget = max
   }
 
-  /** Returns the same pins, with `unchecked` where the peer may store the content, and `absent` where it does not. */
+  /**
+   * Returns the same pins with the departing peer's replica state corrected: `unchecked` if it may store the content,
+   * `absent` if it does not.
+   */
   async mark(pins: readonly ObservedPin[], options: AbortOptions): Promise<readonly ObservedPin[]> {
     const report = this.#report
     if (report === undefined) return pins

@@ -7,9 +7,15 @@ import type { ReportRequest } from '../rpc/replica-report.ts'
 import { type Report, stateOfStatus } from './report.ts'
 
 const IDLE_TIMEOUT_MS = 10_000
-/** Shorter timeout for a peer that was unreachable last time, so that it does not slow down every survey. */
+/**
+ * Shorter timeout for a peer that was unreachable last time, so that it does not slow down every collection of replica
+ * reports.
+ */
 const UNREACHABLE_TIMEOUT_MS = 2_000
-/** Timeout for a verified report. IPFS takes minutes to list millions of pins. */
+/**
+ * Timeout for a report for which the peer first lists all pins in its IPFS node. That takes minutes with millions of
+ * pins.
+ */
 const VERIFY_TIMEOUT_MS = 600_000
 
 /** The CID of empty content. */
@@ -18,7 +24,7 @@ const EMPTY_CID = 'bafkqaaa'
 const IN_PROGRESS = TrackerStatus.pinQueued | TrackerStatus.pinning | TrackerStatus.pinError
 
 export interface CollectDeps {
-  /** Also handles calls addressed to this peer. */
+  /** Requests a peer's replica report. Unlike `remote`, this also accepts the local peer's ID. */
   readonly replicaReport: RemotePeers['replicaReport']
   readonly remote: Pick<RemotePeers, 'statusAll' | 'id' | 'explain'>
   readonly adminStates: Pick<AdminStates, 'merge'>
@@ -30,7 +36,7 @@ export interface CollectOptions extends AbortOptions {
   readonly wasUnreachable: boolean
 }
 
-/** Fills in the report of a member. A failure becomes the report's `error`. */
+/** Requests a member's replica report and stores the result in `report`. A failure is stored in `report.error`. */
 export async function collect(deps: CollectDeps, report: Report, options: CollectOptions): Promise<void> {
   try {
     await readReport(deps, report, options).catch((err: unknown) => {
@@ -70,8 +76,9 @@ async function readReport({ replicaReport, adminStates, clock }: CollectDeps, re
 }
 
 /**
- * Fallback for peers without the report call: reads their in-progress statuses, which they serve from memory. They do
- * not report their applied index, so a verified survey counts only the pins that they explicitly list as pinned.
+ * Fallback for peers without the `ReplicaReport` RPC: reads the statuses of their unfinished pins, which they serve
+ * from memory. These peers do not report their applied log index, so with `isVerified` only the pins that they
+ * explicitly list as pinned count as replicas.
  */
 async function readStatuses({ remote, clock }: CollectDeps, report: Report, options: CollectOptions) {
   const { peer } = report
@@ -81,7 +88,8 @@ async function readStatuses({ remote, clock }: CollectDeps, report: Report, opti
   const { ipfs } = await unlessAborted(remote.id(peer, { signal: first.signal }), first.signal)
   if (ipfs.error !== '') throw new Error(`its IPFS is unreachable: ${ipfs.error}`)
   report.ipfsId = ipfs.id
-  // Go and earlier releases reject the report call with the same error, but only Go also rejects this one.
+  // Tell Go peers from earlier releases: both reject `ReplicaReport` with the same error, but only Go also rejects
+  // `Explain`.
   const explained = unlessAborted(remote.explain(peer, EMPTY_CID, { signal: first.signal }), first.signal)
   if (await explained.then(() => false, isRefusal)) report.kind = 'go'
   const filter = isVerified ? IN_PROGRESS | TrackerStatus.pinned | TrackerStatus.unexpectedlyUnpinned : IN_PROGRESS

@@ -9,21 +9,27 @@ export interface GuardDeps {
   readonly departing: () => readonly PeerId[]
   /** The IPFS node of a member, as last seen. */
   readonly ipfsIdOf: (peer: PeerId) => PeerId | undefined
-  /** Also handles calls addressed to this peer. */
+  /** Requests a pin's status from a peer. Also accepts the local peer's ID. */
   readonly status: RemotePeers['status']
   readonly clock: Clock
 }
 
-/** A replica may be dropped when `held >= needed`. */
+/**
+ * The confirmed (`held`) and required (`needed`) replicas of a pin. Another peer may drop its replica when `held >=
+ * needed`.
+ */
 export interface Cover {
   readonly held: number
   readonly needed: number
 }
 
 export interface CoverOptions {
-  /** The peer that is dropping its replica while the pin is still allocated to it. */
+  /**
+   * A peer whose replica must not be counted, because it is about to be dropped although the pin is still allocated to
+   * that peer.
+   */
   readonly without?: PeerId
-  /** Lowers the minimum to the number of peers that stay, but not below one. */
+  /** Lowers the required number of replicas to the number of peers that stay in the cluster, but not below one. */
   readonly isLenient?: boolean
 }
 
@@ -35,12 +41,12 @@ export interface ConfirmOptions extends CoverOptions, AbortOptions {
 export const isCovered = ({ held, needed }: Cover): boolean => held >= needed
 
 /**
- * The safety invariant: no peer drops a replica, and no reachable peer leaves, until enough other peers have confirmed
- * theirs. The tracker, the reconciler and the peer check all enforce it through this class.
+ * Enforces the safety invariant for the tracker, the reconciler and the peer check: no peer drops a replica, and no
+ * reachable peer leaves, until enough other peers have confirmed their replicas.
  *
- * Only replicas that will stay count: those on allocated members that are not departing. Otherwise two peers could each
- * drop a replica while relying on the other's. A replica also does not count if it is on the same IPFS node as one that
- * is being dropped or was already counted.
+ * A replica counts only if it will stay, that is, if its peer is allocated and not departing. Otherwise two peers could
+ * each drop a replica while relying on the other's. A replica also does not count if it is on the same IPFS node as a
+ * replica that is being dropped or was already counted.
  */
 export class ReplicaGuard {
   readonly #deps: GuardDeps
@@ -55,7 +61,7 @@ export class ReplicaGuard {
     return this.#deps.members().filter((peer) => peer !== without && !departing.includes(peer))
   }
 
-  /** The members whose replicas count for a pin. */
+  /** Returns the members whose replicas count towards a pin's minimum: those that are allocated and not departing. */
   guarantors(pin: Pin, without?: PeerId): readonly PeerId[] {
     const staying = this.staying(without)
     return isEverywhere(pin) ? staying : staying.filter((peer) => pin.allocations.includes(peer))
@@ -67,7 +73,7 @@ export class ReplicaGuard {
     return id !== undefined && other !== undefined && id === this.#deps.ipfsIdOf(other)
   }
 
-  /** Counts a pin's replicas from the result of a survey. */
+  /** Counts a pin's replicas from reports that were already collected, without querying any peer. */
   observed({ pin, replicas }: ObservedPin, options: CoverOptions = {}): Cover {
     const holds = (peer: PeerId) => replicas.get(peer) === 'pinned' && !this.sharesNode(peer, options.without)
     const held = this.guarantors(pin, options.without).filter(holds).length

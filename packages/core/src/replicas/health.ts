@@ -24,12 +24,18 @@ import type { SurveyOptions } from './observer.ts'
 import type { Report } from './report.ts'
 import { type Tally, tallyOf } from './tally.ts'
 
-/** Maximum fraction of time spent counting. */
+/** Maximum fraction of time spent counting under-replicated pins. */
 const DUTY_CYCLE = 1 / 20
-/** Minimum delay between surveys. It grows with the cluster size, since every peer queries every other. */
+/**
+ * Minimum delay between two counts of the replicas. The delay grows with the cluster size, since every peer queries
+ * every other.
+ */
 const INTERVAL_MIN_MS = 1_000
 const INTERVAL_PER_MEMBER_MS = 150
-/** New pins are under-replicated until they are fetched. The log warns only when the count stays above zero. */
+/**
+ * Warn only when under-replicated pins have existed for this long, because every new pin is under-replicated until it
+ * is fetched.
+ */
 const WARN_AFTER_MS = 60_000
 
 /** Counts under-replicated and unavailable pins. Status, alerts, metrics and the dashboard all read these counts. */
@@ -41,12 +47,15 @@ export class HealthMonitor implements Startable {
   #alerts: readonly Alert[] = []
   #startedAt: number | undefined
   #intervalMs = 0
-  /** Monotonic milliseconds. */
+  /** The next scheduled count starts no earlier than this time, in monotonic milliseconds. */
   #idleUntil = 0
   #soon: Timer | undefined
   #unhealthy: { since: number; hasWarned: boolean } | undefined
 
-  /** `onExceptions` is called after each survey that found work for the reconciler. */
+  /**
+   * `onExceptions` is called after each count that found work for the reconciler, such as pins that may be
+   * under-replicated or misplaced.
+   */
   constructor(deps: ClusterDeps, onExceptions: () => void) {
     const { clock, logger, settings, replicas } = deps
     this.#deps = deps
@@ -67,7 +76,7 @@ export class HealthMonitor implements Startable {
     return this.#loop.stop()
   }
 
-  /** Undefined until the first count. */
+  /** The latest numbers of under-replicated and unavailable pins. Undefined until the first count has finished. */
   get counts(): ReplicaHealth | undefined {
     return this.#latest && { underReplicated: this.#latest.underReplicated, unavailable: this.#latest.unavailable }
   }
@@ -76,7 +85,7 @@ export class HealthMonitor implements Startable {
     return this.#alerts
   }
 
-  /** Schedules a recount as soon as the duty cycle allows. */
+  /** Schedules a recount of the replicas, as early as the limit on time spent counting (`DUTY_CYCLE`) allows. */
   soon(): void {
     const { clock } = this.#deps
     if (this.#soon !== undefined || this.#startedAt === undefined) return
@@ -126,7 +135,8 @@ export class HealthMonitor implements Startable {
   }
 
   /**
-   * Returns the delay until the next survey: the ping interval when healthy, and less while the counts are changing.
+   * Counts the replicas, and returns the delay until the next count: the ping interval when all pins are healthy, and
+   * less while the counts are changing.
    */
   async #run(signal: AbortSignal): Promise<number> {
     const { monitor, settings, clock } = this.#deps
@@ -150,7 +160,8 @@ export class HealthMonitor implements Startable {
     const now = clock.monotonic()
     this.#idleUntil = now + (now - startedAt) / DUTY_CYCLE
     const reports = [...survey.reports.values()]
-    // Right after startup, connections are still being established, so healthy members would appear to be down.
+    // Right after startup, publish no under-replicated pins until all members have replied: connections are still being
+    // established, so healthy members would appear to be down.
     const isStarting = now - (this.#startedAt ?? now) < pingLifetimeMs(settings.monitorPingIntervalMs)
     const isEarly = this.#latest === undefined && isStarting && tally.underReplicated > 0
     if (!isEarly || reports.every(({ confirms }) => confirms)) this.#publish(tally, reports)

@@ -2,8 +2,8 @@ import { isAllocatedTo, isEverywhere, type PeerId, type Pin, type ReplicaCount }
 import type { Deviation } from '../tracker/deviations.ts'
 
 /**
- * The state of a pin's replica on one member. `absent`: neither allocated nor held. `unknown`: the member or its IPFS
- * node is unreachable, or does not report this.
+ * The state of a pin's replica on one member. `absent`: the member is not allocated and has no replica. `unknown`: the
+ * member or its IPFS node is unreachable, or its report does not cover this pin.
  */
 export type ReplicaState = 'pinned' | 'absent' | 'unknown' | Deviation
 
@@ -16,7 +16,7 @@ export interface ObservedPin {
 /** Whether IPFS has confirmed a complete replica. */
 export const isConfirmed = (state: ReplicaState | undefined): boolean => state === 'pinned' || state === 'retained'
 
-/** States in which a peer certainly has nothing that another peer could need. */
+/** Replica states in which a peer certainly has no copy of the pin that another peer could need. */
 const EMPTY: ReadonlySet<ReplicaState> = new Set(['absent', 'fetching', 'stalled', 'failed', 'no-space'])
 
 export const mayHold = (state: ReplicaState | undefined): boolean => state !== undefined && !EMPTY.has(state)
@@ -30,15 +30,16 @@ export function confirmedOf({ replicas }: Pick<ObservedPin, 'replicas'>): number
 const MAY_COMPLETE: ReadonlySet<ReplicaState> = new Set(['unknown', 'unchecked', 'fetching', 'stalled'])
 
 /**
- * Whether another allocated peer may still complete the pin. Until it has, even a partial copy may hold the only
- * missing blocks, for example after `pin update`.
+ * Whether an allocated peer other than `except` may still finish fetching the pin. Until it has finished, even a
+ * partial copy on `except` matters: that copy may have the only blocks that the fetching peer lacks, for example after
+ * `pin update`.
  */
 export const isAwaited = ({ pin, replicas }: ObservedPin, except: PeerId): boolean =>
   [...replicas].some(([peer, state]) => peer !== except && isAllocatedTo(pin, peer) && MAY_COMPLETE.has(state))
 
 /**
- * Counts confirmed and required replicas, which defines under-replicated and unavailable. Replicas on peers that are
- * down for maintenance are expected back, so they lower the requirement.
+ * Counts a pin's confirmed and required replicas, which determine whether it is under-replicated or unavailable.
+ * Replicas on peers that are down for maintenance are expected back, so they lower the required number.
  */
 export function countOf(observed: ObservedPin, inMaintenance: readonly PeerId[]): ReplicaCount {
   const { pin, replicas } = observed

@@ -32,7 +32,10 @@ type Status = RemotePeers['status']
 export interface SurveyOptions extends AbortOptions {
   /** Each member first compares the whole pinset with the pins of its IPFS. */
   readonly isVerified?: boolean
-  /** Members whose pings claim that they are in sync. They are not queried again while the pinset is unchanged. */
+  /**
+   * Members whose pings claim that their IPFS node matches their allocations. They are not queried again while the
+   * pinset is unchanged.
+   */
   readonly inSync?: ReadonlySet<PeerId>
 }
 
@@ -49,9 +52,12 @@ export class ReplicaObserver {
   #latest: { index: number; reports: ReadonlyMap<PeerId, Report> } = { index: -1, reports: new Map() }
   /** When each member stopped confirming its replicas, in monotonic milliseconds. */
   readonly #downSince = new Map<PeerId, number>()
-  /** Every peer that a survey has found in the peerset. */
+  /** Every peer that was a member during any collection of replica reports since startup. */
   readonly #everMembers = new Set<PeerId>()
-  /** When this peer started waiting for each allocated peer that was never a member, in monotonic milliseconds. */
+  /**
+   * For each peer that has allocations but was never a member: when this peer started waiting for it to join, in
+   * monotonic milliseconds.
+   */
   readonly #awaitedSince = new Map<PeerId, number>()
 
   constructor(deps: ObserverDeps) {
@@ -68,20 +74,24 @@ export class ReplicaObserver {
     log.onChange((changes) => this.#apply(changes))
   }
 
-  /** The reports of the last survey. */
+  /** The most recently collected replica report of each member. */
   get reports(): ReadonlyMap<PeerId, Report> {
     return this.#latest.reports
   }
 
-  /** Returns for how many milliseconds a member has confirmed no replicas; undefined if it did in the last survey. */
+  /**
+   * Returns for how many milliseconds a member has been unable to confirm its replicas, or undefined if its latest
+   * report confirmed them.
+   */
   downtimeOf(peer: PeerId): number | undefined {
     const since = this.#downSince.get(peer)
     return since === undefined ? undefined : this.#deps.clock.monotonic() - since
   }
 
   /**
-   * Returns for how many milliseconds this peer has waited for an allocated peer to join, as former holders do after a
-   * restore. The first call starts the wait. Returns undefined for a peer that has been seen as a member.
+   * Returns for how many milliseconds this peer has waited for `peer` to join. After a restore, pins can be allocated
+   * to peers that have not rejoined yet. The first call starts the wait. Returns undefined if `peer` has been seen as a
+   * member.
    */
   absenceOf(peer: PeerId): number | undefined {
     if (this.#everMembers.has(peer)) return undefined

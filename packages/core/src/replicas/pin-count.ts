@@ -43,7 +43,10 @@ export async function* withReplicasIfUnder(
     yield infos.some((info) => health.wasUnderReplicated(info)) ? await Promise.all(infos.map(counted)) : infos
 }
 
-/** Counts replicas from a status. The last survey fills in retained replicas and peers that a filter omitted. */
+/**
+ * Counts a pin's replicas from its status. The latest replica reports fill in what the status lacks: replicas kept on
+ * formerly allocated peers, and peers that a status filter omitted.
+ */
 function countByStatus(
   { consensus, replicas, adminStates }: ClusterDeps,
   pin: Pin,
@@ -54,14 +57,18 @@ function countByStatus(
     const status = isAllocatedTo(pin, peer) ? peerMap.get(peer) : undefined
     const reported = replicas.reports.get(peer)?.stateOf(pin) ?? 'unknown'
     const state = status === undefined ? reported : stateOfStatus(status)
-    // A peer whose IPFS is down still shows the status of its last attempt.
+    // If the peer's report is `unknown`, ignore any status other than pinned: a peer whose IPFS is down still shows the
+    // status of its last attempt.
     return reported === 'unknown' && state !== 'pinned' ? reported : state
   }
   const states = new Map(consensus.peers().map((peer) => [peer, stateOf(peer)]))
   return countOf({ pin, replicas: states }, adminStates.peers('maintenance'))
 }
 
-/** Returns the count of the least replicated shard, or undefined if the cluster DAG is held but cannot be read. */
+/**
+ * Returns the replica count of the least replicated shard, or undefined if the cluster DAG has a replica but cannot be
+ * read.
+ */
 async function weakestShard(deps: ClusterDeps, meta: Pin, options: AbortOptions): Promise<ReplicaCount | undefined> {
   const { state, replicas, adminStates, clock } = deps
   using survey = await replicas.survey(options)

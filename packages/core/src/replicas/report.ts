@@ -13,17 +13,26 @@ export class Report {
   error = 'it has not replied'
   /** The member had not yet applied the log index in the request. */
   isBehind = false
-  /** Go peers and earlier releases have no reconciler. Earlier releases retain replicas but do not report them. */
+  /**
+   * The software that the member runs. Go peers and earlier releases have no reconciler. Earlier releases keep a
+   * replica after losing its allocation, but do not report it.
+   */
   kind: 'current' | 'earlier' | 'go' = 'current'
   role: ReconcilerRole = 'none'
   ipfsId: PeerId | undefined
-  /** Set if the member shares its IPFS node with another member, to which the replicas are credited. */
+  /** Another member that uses the same IPFS node as this one. The node's replicas count only for that other member. */
   sharesWith: PeerId | undefined
-  /** In a verified survey of a peer without the report call: the pins that it explicitly listed as pinned. */
+  /**
+   * The pins that the member explicitly listed as pinned. Only set if verification was requested and the member lacks
+   * the `ReplicaReport` RPC.
+   */
   pinned: CidSet | undefined
   readonly #listedMax: number
   readonly #listed = new Map<CidText, Deviation>()
-  /** Deviations beyond `listedMax`. These sets need a tenth of the memory but cannot be enumerated. */
+  /**
+   * Once `#listed` is full, further CIDs are stored here, grouped by replica state. These sets need a tenth of the
+   * memory but cannot be enumerated.
+   */
   readonly #overflow = new Map<Deviation, CidSet>()
   #checksum = 0
 
@@ -45,7 +54,10 @@ export class Report {
     return `${this.peer} ${this.confirms} ${this.kind} ${this.#checksum}`
   }
 
-  /** The pins that deviate; undefined if there are too many to enumerate. */
+  /**
+   * The pins whose state in the member's IPFS node differs from their allocations; undefined if there are too many to
+   * enumerate.
+   */
   get deviating(): Iterable<CidText> | undefined {
     return this.#overflow.size === 0 ? this.#listed.keys() : undefined
   }
@@ -75,7 +87,10 @@ export class Report {
   }
 }
 
-/** Members that share an IPFS node have only one replica between them, which is credited to the first of them. */
+/**
+ * Members that share an IPFS node have only one replica between them. Counts it for the first such member in `reports`,
+ * and sets an error on the others.
+ */
 export function discountSharedNodes(reports: readonly Report[]): void {
   const owners = new Map<PeerId, PeerId>()
   for (const report of reports) {

@@ -13,13 +13,18 @@ import { Cached } from '../cluster/cached.ts'
 import type { ReconcilerRole, ReportChunk, ReportRequest } from '../rpc/replica-report.ts'
 import type { StatePinTracker } from '../tracker/pin-tracker.ts'
 
-/** The sum of these timeouts stays below the calling peer's idle timeout. */
+/**
+ * `IPFS_TIMEOUT_MS` plus `CATCH_UP_TIMEOUT_MS` must stay below the idle timeout of the peer that requests the report.
+ */
 const IPFS_TIMEOUT_MS = 5_000
 const CATCH_UP_TIMEOUT_MS = 3_000
 /** How long the IPFS health check is cached across reports. */
 const IPFS_FRESH_MS = 250
 const POLL_MS = 25
-/** If the tracker's own comparison with IPFS has not finished after this long, it probably failed, so run another. */
+/**
+ * The tracker compares the pinset with IPFS on its own. If that has not finished after this long, it probably failed,
+ * so the reporter starts another comparison.
+ */
 const COMPARE_AGAIN_MS = 60_000
 
 export interface ReporterDeps {
@@ -32,7 +37,8 @@ export interface ReporterDeps {
 }
 
 /**
- * Reports where this peer's IPFS node deviates from its allocations. Any other allocated pin is a confirmed replica.
+ * Produces this peer's replica report, which lists the pins whose state in the local IPFS node differs from their
+ * allocations. An allocated pin that is not listed counts as a confirmed replica.
  */
 export class Reporter implements Startable {
   readonly #deps: ReporterDeps
@@ -63,7 +69,7 @@ export class Reporter implements Startable {
     await this.#verifying
   }
 
-  /** Whether the last report was complete and empty. */
+  /** Whether this peer's last report succeeded and listed no differences between its allocations and its IPFS node. */
   get isInSync(): boolean {
     return this.#isInSync
   }
@@ -74,8 +80,8 @@ export class Reporter implements Startable {
 
   async *report(request: ReportRequest, options: AbortOptions = {}): AsyncIterable<ReportChunk> {
     const { tracker, adminStates, role, appliedIndex } = this.#deps
-    // Exchanging admin records here ensures that, of two peers departing concurrently, at least one learns of the
-    // other.
+    // Exchange admin records (drain, leave and so on) with the caller. If two peers are departing concurrently, this
+    // ensures that at least one learns of the other.
     adminStates.merge(request.notes)
     yield { type: 'head', role: role(), notes: adminStates.records }
     const error = await this.#prepare(request, options).then(() => '', errorText)
@@ -92,7 +98,7 @@ export class Reporter implements Startable {
     yield { type: 'end', error, isBehind, ipfsId: this.#ipfsId }
   }
 
-  /** Throws the reason if this peer cannot confirm its replicas. */
+  /** Waits until this peer can confirm its replicas. If it cannot, throws an error that says why. */
   async #prepare({ index, isVerified }: ReportRequest, options: AbortOptions): Promise<void> {
     const { tracker, appliedIndex, clock } = this.#deps
     if (this.#control === undefined) throw new Error('it is starting')

@@ -18,13 +18,16 @@ import { type Report, stateOfStatus } from './report.ts'
 import { type HealthyPeers, isSuspect, type Suspects } from './suspects.ts'
 
 const CHUNK = 256
-/** Maximum number of CIDs to sort. Sorting more would stall the event loop; the pinset is scanned in order instead. */
+/**
+ * Maximum number of CIDs to sort in memory. Sorting more would stall the event loop, so the pinset is then scanned in
+ * key order instead.
+ */
 const SORTED_MAX = 20_000
 
 export interface SurveyDeps {
   readonly state: StateReader
   readonly suspects: Suspects
-  /** Also handles calls addressed to this peer. */
+  /** Requests a pin's status from a peer. Also accepts the local peer's ID. */
   readonly status: RemotePeers['status']
   readonly clock: Clock
 }
@@ -32,9 +35,9 @@ export interface SurveyDeps {
 export interface SurveyResult {
   readonly reports: ReadonlyMap<PeerId, Report>
   readonly healthy: HealthyPeers
-  /** The number of pinset changes up to the start of the survey. */
+  /** The number of pinset changes that had been applied when the reports were requested. */
   readonly revision: number
-  /** The pins that were written since the reports were requested. It keeps growing until `release` is called. */
+  /** The pins that were written since the reports were requested. The set keeps growing until `release` is called. */
   readonly written: Pick<CidSet, 'has'>
   readonly release: () => void
 }
@@ -69,8 +72,8 @@ export class Survey implements Disposable {
   }
 
   /**
-   * Yields the pins that may be under-replicated or misplaced. All others are held by exactly their allocated peers.
-   * The whole pinset is scanned only if such pins are a large share of it.
+   * Yields the pins that may be under-replicated or misplaced. Every pin that is not yielded is held by exactly its
+   * allocated peers. The whole pinset is scanned only if a large share of it has to be yielded.
    */
   async *exceptions({ inKeyOrder = false } = {}): AsyncIterable<readonly ObservedPin[]> {
     const { state, suspects } = this.#deps
@@ -108,7 +111,10 @@ export class Survey implements Disposable {
     return replicas
   }
 
-  /** Queries the replicas of a pin written after the reports: its absence from a report proves nothing. */
+  /**
+   * Queries the replicas of a pin that was written after the reports were requested. Reports list only problems, so a
+   * report that omits such a new pin does not prove that the peer has it.
+   */
   async #requery(pin: Pin, replicas: Map<PeerId, ReplicaState>): Promise<void> {
     const { status, clock } = this.#deps
     const unlisted = [...replicas].flatMap(([peer, state]) => (state === 'pinned' || state === 'absent' ? [peer] : []))

@@ -20,7 +20,10 @@ export interface HealthyPeers {
 /** Maximum number of CIDs to track. Beyond it, scanning the pinset is cheaper than storing and looking up each CID. */
 export const listedMaxOf = ({ count }: Pick<StateReader, 'count'>): number => Math.max(10_000, count / 10)
 
-/** Whether a pin may need attention although no peer reports a deviation for it. */
+/**
+ * Whether a pin may need reallocating even if no peer reports a problem with it: it has too few or too many
+ * allocations, or is allocated to an unhealthy peer.
+ */
 export function isSuspect(pin: Pin, { peers, doAllConfirm }: HealthyPeers): boolean {
   const { allocations, replicationFactorMin: min, replicationFactorMax: max } = pin
   if (pin.type === PinType.meta) return false
@@ -28,7 +31,10 @@ export function isSuspect(pin: Pin, { peers, doAllConfirm }: HealthyPeers): bool
   return allocations.length < min || (max > 0 && allocations.length > max) || !allocations.every((p) => peers.has(p))
 }
 
-/** An index of the suspect pins. It is updated incrementally, and rebuilt only when a peer becomes unhealthy. */
+/**
+ * An index of the pins that may need reallocating (see `isSuspect`). It is updated incrementally, and rebuilt only when
+ * a peer becomes unhealthy.
+ */
 export class Suspects {
   readonly #state: StateReader
   #index: { healthy: HealthyPeers; cids: Set<CidText> } | undefined
@@ -44,13 +50,13 @@ export class Suspects {
       if (index === undefined) return
       if (change.type === 'replaced') this.#index = undefined
       else if (change.type === 'unpin') index.cids.delete(change.cid)
-      // A pin that is healthy now stays indexed until `review`, because a running survey has no report on its new
-      // peers.
+      // A rewritten pin is only ever added here. If it has become healthy, `review` removes it later, because the
+      // replica reports that are in use do not cover its new peers yet.
       else if (isSuspect(change.pin, index.healthy)) this.#add(index.cids, change.pin.cid)
     }
   }
 
-  /** A superset of the suspect pins; undefined if there are too many to enumerate. */
+  /** Returns a superset of the pins that may need reallocating, or undefined if there are too many to enumerate. */
   list(healthy: HealthyPeers, options: AbortOptions): Promise<readonly CidText[] | undefined> {
     const listing = this.#last.then(() => this.#list(healthy, options))
     // The error goes to this caller only. The next call just waits for this one to settle.
@@ -58,7 +64,10 @@ export class Suspects {
     return listing
   }
 
-  /** Call this with each pin that was just read, so that the pins of recovered peers leave the index. */
+  /**
+   * Removes a pin from the index if it no longer needs reallocating, for example because its peer has recovered. Call
+   * this with each pin that was just read.
+   */
   review(cid: CidText, pin: Pin | undefined): void {
     const index = this.#index
     if (index !== undefined && (pin === undefined || !isSuspect(pin, index.healthy))) index.cids.delete(cid)

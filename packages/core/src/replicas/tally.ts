@@ -13,7 +13,10 @@ export interface Tally extends ReplicaHealth {
   readonly fingerprint: string
 }
 
-/** Counts the unhealthy pins in a survey. Returns `last` if the inputs are unchanged. */
+/**
+ * Counts the under-replicated and unavailable pins from the members' replica reports. Returns `last` if the inputs are
+ * unchanged.
+ */
 export async function tallyOf(survey: Survey, inMaintenance: readonly PeerId[], last?: Tally): Promise<Tally> {
   const fingerprint = `${survey.fingerprint} ${inMaintenance}`
   if (last?.fingerprint === fingerprint) return last

@@ -7,7 +7,7 @@ export const historyRequest = z.object({ after: index, through: index }).readonl
 export type HistoryRequest = z.infer<typeof historyRequest>
 
 export const historyPage = z.object({
-  /** `value` is the stored entry in base64, and `heldMs` is its remaining grace period. */
+  /** `value` is the stored history entry in base64. `heldMs` is how much longer its content is kept for undo. */
   entries: z.array(z.object({ index, value: z.string(), heldMs: z.number().nonnegative() })).readonly(),
   hasMore: z.boolean(),
   /** Whether the peer has seen every log entry of the range. */

@@ -4,12 +4,15 @@ import type { RpcClient } from '@cluster/rpc'
 import * as z from 'zod'
 import type { PeerMethods } from './methods.ts'
 
-/** Receives another peer's log status and returns this peer's. Throws STARTING if that is not known yet. */
+/**
+ * Receives the status of another peer's raft log, and returns the status of this peer's log. Throws STARTING if the
+ * local status is not known yet.
+ */
 export type LogStatusHandler = (from: PeerId, theirs: LogStatus) => LogStatus
 
 /**
- * Sends this peer's log status to another peer and returns that peer's. Throws RPC_NOT_AUTHORIZED or RPC_FAILED if the
- * peer does not support the method.
+ * Sends the status of this peer's raft log to another peer, and returns the status of that peer's log. Throws
+ * RPC_NOT_AUTHORIZED or RPC_FAILED if the other peer does not support the method.
  */
 export type RequestLogStatus = (peer: PeerId, own: LogStatus, options?: AbortOptions) => Promise<LogStatus>
 
@@ -26,7 +29,7 @@ const logStatus = z.object({
   isNew: z.boolean(),
 })
 
-/** Encodes as a JSON string, like the other methods that Go lacks. */
+/** Encodes the status of a raft log as a JSON string, the format of the RPC methods that Go peers do not have. */
 export const encodeLogStatus = ({ group, ...rest }: LogStatus): string =>
   JSON.stringify({ ...rest, group: group ?? null })
 

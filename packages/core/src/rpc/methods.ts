@@ -9,7 +9,10 @@ import { decodeLocalExplanation, encodeLocalExplanation } from './pin-explanatio
 import { decodePinsetCheck, decodeVerifyOptions, encodePinsetCheck, encodeVerifyOptions } from './pinset-check.ts'
 import { decodeReportChunk, decodeReportRequest } from './replica-report.ts'
 
-/** A JSON string. That is fast enough for infrequent methods that Go lacks. */
+/**
+ * A codec that sends a value as a JSON string. JSON is fast enough for the infrequent methods that Go peers do not
+ * have.
+ */
 const json = <T>(decode: (text: string) => T, encode: (value: T) => string): Codec<T> => mapped(text(), decode, encode)
 
 /** An optional string, with the empty string standing for undefined. */
@@ -37,7 +40,10 @@ export interface PinsetPoint {
   readonly digest: string
   /** In a reply: the current raft term if the peer knows a leader, otherwise 0. */
   readonly ledTerm?: number
-  /** The applied log entry in question, sent even if its digest is unknown. Earlier releases omit it. */
+  /**
+   * The log entry at which the pinsets are compared. It is sent even if the digest is unknown. Earlier releases omit
+   * it.
+   */
   readonly entry?: { readonly index: number; readonly term: number }
 }
 const pinsetPoint: Codec<PinsetPoint> = mapped(
@@ -67,7 +73,10 @@ const pinsetPoint: Codec<PinsetPoint> = mapped(
 const small = { argBytesMax: 1_024 }
 /** Size limit for a list of 200 pins, which may have large metadata. */
 const LIST_BYTES_MAX = 256 << 20
-/** Any block that an add can store must also be fetchable. */
+/**
+ * Size limit for a fetched block. It equals the limit for uploaded blocks, so that any block that an add can store can
+ * also be fetched.
+ */
 const BLOCK_BYTES_MAX = clusterMethods['IPFSConnector.BlockStream'].argBytesMax
 /** Size limit for a verify reply: 1,000 faults, each with its pin's name. */
 const CHECK_BYTES_MAX = 16 << 20
@@ -86,12 +95,13 @@ const configValues = z.array(z.object({ key: z.string(), value: z.string(), orig
 const CONFIG_BYTES_MAX = 1 << 20
 /** Size limit for an overview, which may contain a long error message. */
 const OVERVIEW_BYTES_MAX = 64 << 10
-/** Size limit for a log status, which may list a few hundred peers. */
+/** Size limit for the status of a peer's raft log, which may list a few hundred members. */
 const LOG_STATUS_BYTES_MAX = 64 << 10
 
 /**
- * All peer-to-peer RPC methods: Go's, plus extensions that Go peers reject. `access` defines who may call a method. A
- * method with `as` becomes a function of `RemotePeers` on the caller and of `LocalPeer` on the callee.
+ * All peer-to-peer RPC methods: Go's, plus extensions that Go peers reject. `access` defines who may call a method. If
+ * a method has an `as` property, it is exposed under that name in `RemotePeers` (client side) and `LocalPeer` (server
+ * side).
  */
 export const peerMethods = defineMethods({
   ...clusterMethods,
@@ -103,7 +113,7 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: LIST_BYTES_MAX,
   }),
-  /** Reports where the peer's IPFS node deviates from its allocations. */
+  /** Lists the pins whose state in the peer's IPFS node differs from their allocations. */
   'PinTracker.ReplicaReport': streaming({
     arg: json(decodeReportRequest, JSON.stringify),
     reply: json(decodeReportChunk, JSON.stringify),
@@ -199,7 +209,9 @@ export const peerMethods = defineMethods({
     access: 'trusted',
     replyBytesMax: LIST_BYTES_MAX,
   }),
-  /** Ends the grace period of one or all operations. Returns the number of CIDs that the peer unpinned from IPFS. */
+  /**
+   * Ends the undo grace period of one or all operations. Returns the number of CIDs that the peer unpinned from IPFS.
+   */
   'Cluster.Purge': unary({ ...small, as: 'purge', arg: maybeText, reply: uint(), access: 'trusted' }),
   /** Returns a log index that includes every write acknowledged before the call. Leader only. */
   'Consensus.ReadIndex': unary({ ...small, as: 'readIndex', arg: empty(), reply: uint(), access: 'trusted' }),
@@ -226,7 +238,10 @@ export const peerMethods = defineMethods({
     access: 'open',
     replyBytesMax: 1_024,
   }),
-  /** Exchanges log statuses. A peer serves this method even while it is starting. */
+  /**
+   * Exchanges the status of the two peers' raft logs (none, lost and so on). A peer serves this method even while it is
+   * starting.
+   */
   'Consensus.Standing': unary({
     arg: text(),
     reply: text(),

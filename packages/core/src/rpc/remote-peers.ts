@@ -13,9 +13,9 @@ import type { PeerMethods } from './methods.ts'
 import type { ReportChunk, ReportRequest } from './replica-report.ts'
 
 /**
- * Client for calls to other peers: one function per `peerMethods` entry with `as`, plus those below. Each call may
- * throw PEER_UNREACHABLE, RPC_NOT_AUTHORIZED or the remote peer's error. A peer never calls itself through this
- * interface.
+ * Client for calls to other peers. It has the functions declared below, plus one for each `peerMethods` entry that has
+ * an `as` name. Each call may throw PEER_UNREACHABLE, RPC_NOT_AUTHORIZED or the remote peer's error. A peer never calls
+ * itself through this interface.
  */
 export interface RemotePeers extends Callers<PeerMethods> {
   /** The members, as the remote peer sees them. */

@@ -1,7 +1,7 @@
 import * as z from 'zod'
 import { DEVIATIONS } from '../tracker/deviations.ts'
 
-/** Admin records. `cluster/admin-states.ts` validates each one. */
+/** Admin records (drain, maintenance and so on). `cluster/admin-states.ts` validates each one. */
 const notes = z.array(z.unknown()).readonly()
 
 const request = z.object({
@@ -13,16 +13,23 @@ const request = z.object({
 })
 export type ReportRequest = z.infer<typeof request>
 
-/** What a peer may reconcile: everything, everything except failed peers, or nothing. Broadest role first. */
+/**
+ * Which pins a peer may reallocate, from most to least: `all`; `planned`, which excludes the pins of failed peers; and
+ * `none`.
+ */
 export const RECONCILER_ROLES = ['all', 'planned', 'none'] as const
 export type ReconcilerRole = (typeof RECONCILER_ROLES)[number]
 
-/** A report is a `head`, any number of `deviations`, and an `end`, which proves that the stream is complete. */
+/**
+ * A replica report is streamed as one `head` chunk, any number of `deviations` chunks, and one `end` chunk, which
+ * proves that the stream is complete.
+ */
 const chunk = z.discriminatedUnion('type', [
   z.object({ type: z.literal('head'), role: z.enum(RECONCILER_ROLES), notes }),
   z.object({
     type: z.literal('deviations'),
-    // A later release may add kinds. `unchecked` is the safe reading: it neither counts as a replica nor rules one out.
+    // A later release may send replica states that this one does not know. They are read as `unchecked`, which neither
+    // counts as a replica nor rules one out.
     pins: z.array(z.tuple([z.string(), z.enum(DEVIATIONS).catch('unchecked')]).readonly()).readonly(),
   }),
   z.object({ type: z.literal('end'), error: z.string(), isBehind: z.boolean(), ipfsId: z.string().optional() }),

@@ -36,7 +36,8 @@ async function log(
       await client.call(peer, 'Consensus.LogDecision', decision, options)
       return
     } catch (err) {
-      // The remote peer may run an older release that lacks this method.
+      // On RPC_FAILED, fall back to the unconditional call below: the remote peer may run an older release that lacks
+      // `LogDecision`.
       if (!isClusterError(err, 'RPC_FAILED')) throw err
     }
   }
@@ -50,7 +51,8 @@ async function sendBlocks(
   options: AbortOptions | undefined,
 ): Promise<void> {
   async function* sent() {
-    // Go uses the cumulative size only for sharding, which TypeScript peers do on the sending side.
+    // Send each block's own size as `cumulativeSize`. Go needs the true value only for sharding, which TypeScript peers
+    // do before sending.
     for await (const block of blocks) yield { ...block, cumulativeSize: BigInt(block.data.length) }
   }
   for await (const _ of client.stream(peer, 'IPFSConnector.BlockStream', sent(), options)) {

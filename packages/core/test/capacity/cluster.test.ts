@@ -119,7 +119,8 @@ describe('allocation', () => {
     const chosen = []
     for (const name of ['a', 'b', 'c']) chosen.push((await add({ ...factors(1), sizeHint: 20_000 }, name))?.allocations)
     expect(chosen.flat().toSorted()).toEqual([B, B, C].toSorted())
-    // After subtracting pending bytes no peer has space, but two would if those bytes never arrive.
+    // Counting the bytes still in flight, no peer has room for another add. B and C would have room if those bytes
+    // never arrived, so they are still preferred to A.
     for (const name of ['d', 'e', 'f', 'g'])
       expect((await add({ ...factors(1), sizeHint: 20_000 }, name))?.allocations).not.toEqual([A])
   })

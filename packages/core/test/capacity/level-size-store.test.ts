@@ -38,7 +38,7 @@ it('finds sizes among many CIDs without one, before and after the index is built
   for (const [i, size] of sizes.entries()) if (size !== undefined) first.set(`cid ${i}`, size)
   await first.close()
   const second = open()
-  // The index is built in the background during these calls.
+  // The store builds its in-memory index of CIDs in the background during these calls.
   for (let i = 0; i < 10; i++) expect(await second.getMany(cids)).toEqual(sizes)
   await second.close()
 })

@@ -121,7 +121,7 @@ function setup(change: (ipfs: SmallIpfs) => Partial<CapacityDeps> = () => ({})) 
 }
 
 const fileDag = (seed: string, bytes: number) => dagOf(file(seed, noise(seed, bytes)))
-/** The same blocks under a root that does not declare their size. */
+/** Returns the same DAG under a root CID from which the size cannot be read. */
 const unsized = (dag: Dag): Dag => ({ ...dag, cid: cidOf(dag.cid) })
 const asDaemon = (ipfs: IpfsConnector) => withMethods(ipfs, { ownerOf: async () => undefined })
 
@@ -171,7 +171,7 @@ describe('a pin whose root declares more than the available space', () => {
     const content = noise('a', 600_000)
     ipfs.store(await dagOf(file('a', content)))
     ipfs.limit = ipfs.used + 120_000
-    // Every inner node changes.
+    // Change one byte in every 20 kB: every inner node of the DAG changes, but most leaves stay the same.
     const changed = content.map((byte, i) => (i % 20_000 === 0 ? byte ^ 1 : byte))
     expect(await pin(ipfs.offer(await dagOf(file('a', changed))))).toBeUndefined()
   })

@@ -21,7 +21,7 @@ beforeEach(async () => {
 })
 afterEach(() => world.stop())
 
-/** Pins only the top node, as Go peers and releases without `needs` metadata do. */
+/** Pins sharded content as Go peers and old releases do: of the cluster DAG, only the top node is pinned. */
 async function pinAsGo(): Promise<void> {
   const everywhere = { replicationFactorMin: -1, replicationFactorMax: -1 }
   // Allocate the shards to another peer, so that this test does not have to pin thousands of them.
@@ -81,7 +81,7 @@ describe('a cluster DAG with only its top node pinned', () => {
       state.pin(...lost.map((cid) => ({ ...pinOf(cid), type: PinType.clusterDag, maxDepth: 0, reference: root })))
     await settle()
     expect(state.count).toBe(30)
-    // Simulate IPFS searching the network for them.
+    // Make `blockGet` hang, as when IPFS searches the network for the lost cluster DAGs.
     ipfs.blockGet = (_, { signal } = {}) =>
       new Promise((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason)))
     let answer: unknown

@@ -109,7 +109,7 @@ describe('explaining a pin', () => {
       allocation: 'it was chosen, but is no longer a member',
       cause: expect.stringContaining('its pins were not reallocated'),
     })
-    // The suggested fix works.
+    // Check that the fix suggested by the explanation, `recover`, works.
     await world.first.cluster.recover(a)
     expect(world.first.state.pins.get(a)?.allocations).toEqual([PEERS[0]])
   })

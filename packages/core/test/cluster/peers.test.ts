@@ -197,7 +197,7 @@ describe('repinning', () => {
     world.crash(3)
     await world.clock.advance(300_000)
     expect(state.pins.get(a)?.allocations.slice(0, 2)).toEqual([PEERS[0], PEERS[1]])
-    // The failed peers stay, since their replicas are still needed when they return.
+    // The two crashed peers stay in the allocations, because the pin still needs their replicas when they return.
     expect(state.pins.get(a)?.allocations).toHaveLength(4)
     world.log.length = 0
     await world.clock.advance(300_000)

@@ -133,7 +133,7 @@ it('a side that does not list the other as members learns of the difference from
   await peers.write(['b', 'c'], 4, 5, 6)
   await peers.look()
   expect(peers.differing()).toEqual({ a: 'b@3,c@3', b: 'a@3', c: 'a@3' })
-  // b and c have removed a, and stop calling it.
+  // Now peers `b` and `c` remove `a` from their peerset, so they stop sending it comparison requests.
   for (const id of ['b', 'c']) peers.members.set(id, ['b', 'c'])
   await peers.clock.advance(MINUTE)
   expect(peers.differing()).toEqual({ a: 'b@3,c@3', b: '', c: '' })

@@ -6,7 +6,8 @@ import { RemovalWatch } from '../../src/cluster/removal-watch.ts'
 const INTERVAL_MS = 5_000
 
 /**
- * Runs the watch of peer `self` once. `answers` maps each remaining voter to its peerset, or undefined if it is down.
+ * Runs the `RemovalWatch` of peer `self` once. `answers` maps each remaining voter to the peerset that it reports, or
+ * to undefined if that voter is down.
  */
 async function isRemoved(answers: Readonly<Record<PeerId, readonly PeerId[] | undefined>>): Promise<boolean> {
   let isConfirmed = false

@@ -149,7 +149,7 @@ describe('removing a peer without losing a replica', () => {
     for (const index of [0, 1]) world.peer(index).ipfs.stuck.add(a)
     const removing = removal(PEERS[2])
     await settle()
-    // By then the leaving peer has dropped its replica.
+    // Wait long enough for the pin `held` to move, and for the leaving peer to drop its replica of that pin.
     await world.clock.advance(60_000)
     const asked = [0, 1].map((index) => vi.spyOn(world.peer(index).tracker, 'status'))
     await world.clock.advance(10_000)

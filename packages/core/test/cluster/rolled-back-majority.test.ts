@@ -3,7 +3,10 @@ import { MemoryLogger, VirtualClock } from '@cluster/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 import { PinsetComparison } from '../../src/cluster/pinset-comparison.ts'
 
-/** Returns the divergence that a peer detects after a crash, with only its latest digest and a last log term of 9. */
+/**
+ * Returns the divergence detected by a peer that has crashed: it knows only its latest digest, and its last log term is
+ * 9. `ledTerms` maps each other voter to the term of its leader, if it has one.
+ */
 async function divergenceWith(ledTerms: Readonly<Record<string, number | undefined>>) {
   let found: PinsetDivergence | undefined
   const voters = () => ['self', ...Object.keys(ledTerms)]
@@ -44,7 +47,10 @@ it.each([
   expect(await divergenceWith(ledTerms)).toBeUndefined()
 })
 
-/** Peer `a` has a different pinset. The peers in `agreeing` match this one, and the rest are unreachable. */
+/**
+ * Sets up a comparison in which peer `a` has a different pinset than the local peer, the peers in `agreeing` have the
+ * same one, and the rest are unreachable.
+ */
 async function afterFindingDifference(voters: readonly string[], agreeing: readonly string[] = []) {
   const clock = new VirtualClock()
   const comparison = new PinsetComparison({

@@ -160,7 +160,7 @@ describe('the background auditor', () => {
     await pinned(2)
     const { ipfs, logger } = world.peer(1)
     ipfs.lost.add(a)
-    // With two pins, one is audited per minute.
+    // The auditor checks one of the two pins per minute, so three minutes cover both.
     await world.clock.advance(180_000)
     await settle()
     expect(ipfs.lost.size).toBe(0)

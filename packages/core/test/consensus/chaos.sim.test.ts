@@ -12,7 +12,7 @@ const ids = ['a', 'b', 'c', 'd', 'e']
 
 type Outcome = 'pending' | 'done' | 'not done' | 'unknown'
 
-/** Writes through all peers while they are partitioned, restarted and deposed. */
+/** Sends writes through all peers while randomly partitioning and restarting peers, and forcing leader changes. */
 class Chaos {
   readonly random: SeededRandom
   readonly group: Group

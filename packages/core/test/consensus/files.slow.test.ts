@@ -31,7 +31,7 @@ describe('peers with on-disk storage', () => {
   beforeEach(async () => {
     root = await mkdtemp(join(everything, 'test-'))
   })
-  // Not `afterEach`: a test's peers are stopped after its hooks have run.
+  // Clean up in `afterAll`, not `afterEach`: a test's peers are stopped only after its `afterEach` hooks have run.
   afterAll(() => rm(everything, { recursive: true, force: true }))
 
   test('a lagging peer gets a snapshot, and drops what was unpinned in the meantime', async () => {

@@ -22,7 +22,7 @@ export interface GroupOptions {
   /** Overrides for the default raft settings. */
   readonly raft?: Omit<ConstructorParameters<typeof RaftNode>[1], 'id'>
   readonly waitForLeaderMs?: number
-  /** Returns a peer's data directory. Without it, everything is in memory. */
+  /** Returns a peer's data directory. If this option is omitted, all state is kept in memory. */
   readonly folderOf?: (id: PeerId) => string
   readonly seed?: number
 }
@@ -142,13 +142,13 @@ export class Group {
     for (let ms = 0; ms < limitMs; ms += 10) {
       if (check()) return
       await this.#virtual.advance(10)
-      // The stores need real event-loop iterations.
+      // Let real event-loop iterations run: the stores do asynchronous work that virtual time does not drive.
       for (let i = 0; i < 4; i++) await settle()
     }
     throw new Error(`not within ${limitMs} ms of virtual time`)
   }
 
-  /** Virtual time only. */
+  /** Advances the virtual clock. Only for groups that run in virtual time. */
   advance(ms: number): Promise<void> {
     return this.#virtual.advance(ms)
   }
@@ -246,7 +246,10 @@ const cancellable = <T>(call: Promise<T>, { signal }: AbortOptions = {}): Promis
     call.then(resolve, reject).finally(() => signal?.removeEventListener('abort', abort))
   })
 
-/** Returns the reply, unless a partition comes first. Then the reply is lost, but the callee still runs the call. */
+/**
+ * Returns the reply to a call, or rejects with `lost` if a partition separates the peers first. The callee still runs
+ * the call in that case.
+ */
 const orLost = <T>(call: Promise<T>, lost: Error, onCut: Set<() => void>, isLost: () => boolean): Promise<T> =>
   new Promise((resolve, reject) => {
     const look = () => {

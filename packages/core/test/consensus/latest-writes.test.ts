@@ -7,7 +7,9 @@ const cid = cidOf(1)
 const peer = '12D3KooWKVPxPdHKZxHXJc82becvn7fBuL6DzgKSCxurjXa4QyuE'
 const first = pinOf(cid, { name: 'first' })
 
-/** Runs a peer's read-modify-write, with a user's write reaching the leader in between. */
+/**
+ * Runs a peer's read-modify-write of a pin, and lets a user's write reach the leader between the read and the write.
+ */
 async function overtaken(
   decided: (peer: Peer) => Promise<void>,
   byUsers: (leader: Peer) => Promise<void>,

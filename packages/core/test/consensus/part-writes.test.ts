@@ -12,7 +12,10 @@ const joining =
     return withNeeds(shard, stored, { isRooted: false, adds: [...needsOf(stored).adds, add] })
   }
 
-/** Runs a peer's read-modify-write, with `first` reaching the leader in between. */
+/**
+ * Runs `write`, a follower's read-modify-write, and lets the write `first` reach the leader between the read and the
+ * write.
+ */
 async function overtaken(write: (peer: Peer) => Promise<void>, first: (leader: Peer) => Promise<void>) {
   const group = await Group.start(['a', 'b', 'c'])
   const leader = await group.untilLeader()

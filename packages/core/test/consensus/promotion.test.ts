@@ -26,7 +26,7 @@ test('a peer that is removed and re-added during its promotion is still promoted
   const joining = { servers: [...without.servers, { id: 'b', suffrage: 'non-voter' }] } as const
   for (const configuration of [joining, without, joining]) notify({ ...isLed, configuration })
   expect(attempts[0]?.signal?.aborted).toBe(true)
-  // Raft only checks the signal on its next tick.
+  // Reject the aborted attempt only now, because real raft checks the abort signal only on its next tick.
   attempts[0]?.end.reject(attempts[0].signal?.reason)
   await settle()
   expect(attempts).toHaveLength(2)

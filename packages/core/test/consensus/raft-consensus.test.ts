@@ -114,7 +114,7 @@ describe('writes', () => {
     const group = await Group.start(ids, { waitForLeaderMs: 60_000 })
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
-    // The old leader's connection still looks alive.
+    // Calls to the old leader hang, as on a dead connection that still looks alive.
     group.intercept = (_, to) => (to === leader.id ? new Promise(() => undefined) : undefined)
     const write = follower.consensus.logPin(pin(1))
     const read = follower.consensus.readBarrier()
@@ -129,7 +129,7 @@ describe('writes', () => {
     const group = await Group.start(ids, { waitForLeaderMs: 60_000 })
     const leader = await group.untilLeader()
     const follower = await group.untilFollower()
-    // The old leader's connection still looks alive.
+    // Calls to the old leader hang, as on a dead connection that still looks alive.
     group.intercept = (_, to) => (to === leader.id ? new Promise(() => undefined) : undefined)
     const started = group.clock.monotonic()
     const write = follower.consensus.logPin(async (options) => {

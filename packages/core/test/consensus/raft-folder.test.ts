@@ -83,7 +83,7 @@ describe('replacing the raft directory', () => {
     if (hasOld) await folder.claim('old')
     await folder.settle()
     expect(await folder.clusterId()).toBe(expected)
-    // The pending join is cleared together with the old log, not before.
+    // The pending join (`raft.join`) is deleted only if the new directory is installed, not if the old one is kept.
     expect((await readdir(base)).sort()).toEqual(hasOld ? ['raft', 'raft.join'] : ['raft'])
   })
 

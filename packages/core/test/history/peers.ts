@@ -100,7 +100,7 @@ export class Peers {
   async pass(ms: number): Promise<void> {
     for (let left = ms; left > 0; left -= 100) {
       await this.clock.advance(Math.min(left, 100))
-      // The stores need real event-loop iterations.
+      // Let real event-loop iterations run: the stores do asynchronous work that virtual time does not drive.
       for (let i = 0; i < 4; i++) await settle()
     }
   }

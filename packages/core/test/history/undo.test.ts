@@ -21,7 +21,7 @@ async function pin(peers: Peers, ...cids: CidText[]): Promise<void> {
   await peers.pass(500)
 }
 
-/** Returns the id of the operation. */
+/** Unpins the CIDs in one bulk operation, and returns the operation's ID. */
 async function removeInBulk(peers: Peers, cids: readonly CidText[], options = {}): Promise<string> {
   const changes = cids.map((cid): BulkChange => ({ type: 'unpin', cid }))
   const steps = await peers.all(peers.at(0).cluster.bulk(each(changes), options))
@@ -144,7 +144,8 @@ describe('the grace period', () => {
     const peers = await Peers.start(3)
     await pin(peers, a)
     await peers.stop(2)
-    // Simulate a pin that this peer acknowledged in a diverged log.
+    // Simulate a pin that only the third peer knows, from a diverged log: add it to that peer's record of cluster-made
+    // pins.
     await peers.disks[2]?.ledger.set(b, 'held')
     await peers.ipfs(2).pin(pinOf(b))
     await peers.run(peers.at(0).cluster.unpin(a))

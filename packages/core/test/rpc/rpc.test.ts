@@ -163,7 +163,8 @@ class RecordingPeer implements LocalPeer {
   }
   async blockGet(cid: string) {
     this.#take('blockGet', cid)
-    // An add can store a block this large: a CAR may contain blocks above the chunker's limit.
+    // Return a 7 MiB block. An add can store a block this large, because a CAR may contain blocks above the chunker's
+    // limit.
     return new Uint8Array(7 << 20).fill(7)
   }
   async pinSizes(cids: readonly string[]) {
@@ -252,7 +253,8 @@ describe('peer RPC', () => {
     remote = createRemotePeers(client(true))
     ask = requestLogStatus(client(true))
     remoteOfGo = createRemotePeers(client(false))
-    // Each test gets its own recorder behind the shared server.
+    // The server is shared by all tests, so it looks up `local` on each call: every test assigns its own
+    // `RecordingPeer`.
     const handlers = rpcHandlers(
       () => local,
       (from, theirs) => tell(from, theirs),
